@@ -37,9 +37,9 @@ static const char *line_take(struct data_keys *keys, struct slice line)
                                  &size, NULL) == 0;
     const char *problem = NULL;
     if (!is_hex || (size != 0 && size != sizeof given)) {
-        problem = "is no key, which is 64 hexadecimal digits";
+        problem = "is not a key: expected 64 hexadecimal digits";
     } else if (size != 0 && keys->count == DATA_KEYS_MAX) {
-        problem = "is a key too many: take out those that are needed no more";
+        problem = "exceeds the number of keys allowed: remove unused keys";
     } else if (size != 0) {
         data_key_derive(given, &keys->of[keys->count++]);
     }
@@ -66,7 +66,7 @@ bool data_keys_parse(struct data_keys *keys, struct slice text, char *out_proble
     }
     if (keys->count == 0) {
         snprintf(out_problem, DATA_KEYS_PROBLEM_BYTES,
-                 "there is no key in it (`columbactl keys data` makes one)");
+                 "it contains no key (create one with `columbactl keys data`)");
     }
     return keys->count > 0;
 }

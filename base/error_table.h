@@ -15,60 +15,60 @@
     /* The cluster could not do it now. */                                                            \
     X(UNAVAILABLE,           1, 1, "not enough replicas are alive for this consistency level")        \
     X(TIMEOUT,               2, 1, "the replicas did not answer in time")                             \
-    X(OVERLOADED,            3, 1, "a bounded queue is full; slow down and try again")                \
+    X(OVERLOADED,            3, 1, "the node or client is overloaded; slow down and try again")     \
     X(OUTCOME_UNKNOWN,       4, 1, "some replicas may have applied the write; the same call may be repeated") \
     X(SHUTTING_DOWN,         5, 1, "the node is draining; use another node")                          \
     X(NO_NODE,               6, 1, "none of the contact nodes could be reached")                      \
-    X(DISCONNECTED,          7, 1, "the connection was lost before the answer")                       \
+    X(DISCONNECTED,          7, 1, "the connection was lost before the response")                   \
     X(STALE_TOPOLOGY,        8, 1, "the sender's topology is older than the replica's")               \
-    X(DISK_FULL,             9, 1, "the disk is full: the node takes no writes until there is room")   \
+    X(DISK_FULL,             9, 1, "the disk is full: the node rejects writes until space is freed") \
     X(CLOCK_WRONG,          10, 1, "the node's clock is wrong; use another node")                     \
-    X(BAD_ANSWER,           11, 1, "a replica's answer does not fit what it was asked; use another node") \
-    X(UNDECIDED,            12, 1, "it is not known yet which of two bodies under this id stays; read it later") \
-    X(RATE_LIMITED,         13, 1, "more than one user or connection may send in this time; wait and try again") \
+    X(BAD_ANSWER,           11, 1, "a replica's response does not match the request; use another node") \
+    X(UNDECIDED,            12, 1, "two bodies were sent under this message id and the conflict is not resolved yet; read it later") \
+    X(RATE_LIMITED,         13, 1, "rate limit exceeded; wait and try again")                       \
     X(STARTING,             14, 1, "a node that is needed has just stopped or started; try again in a moment") \
     /* The request cannot be done as it is. */                                                        \
     X(INVALID,              20, 0, "the request is not valid")                                        \
-    X(TOO_LARGE,            21, 0, "larger than the limit")                                           \
+    X(TOO_LARGE,            21, 0, "a size limit was exceeded")                                     \
     X(UNKNOWN_CONVERSATION, 22, 0, "there is no such conversation")                                   \
     X(NOT_A_MEMBER,         23, 0, "the user is not a member of the conversation")                    \
-    X(CLOCK_AHEAD,          24, 0, "the id or time lies too far in the future of the node's clock")   \
-    X(ID_CONFLICT,          25, 0, "this message id already carries another body")                    \
-    X(WRONG_SENDER,         26, 0, "this message id was made for another sender")                     \
+    X(CLOCK_AHEAD,          24, 0, "the id or timestamp is too far ahead of the node's clock")      \
+    X(ID_CONFLICT,          25, 0, "this message id is already used for a different body")          \
+    X(WRONG_SENDER,         26, 0, "this message id was generated for another sender")              \
     X(NOT_A_REPLICA,        27, 0, "the node does not own this partition")                            \
-    X(NOT_FOUND,            28, 0, "there is no such thing")                                          \
+    X(NOT_FOUND,            28, 0, "not found")                                                     \
     X(CANCELLED,            29, 0, "cancelled by the caller")                                         \
     X(UNKNOWN_MESSAGE,      30, 0, "the conversation has no such message")                            \
-    X(NOT_THE_SENDER,       31, 0, "somebody else sent the message: only its sender may do this")     \
+    X(NOT_THE_SENDER,       31, 0, "only the sender of the message may do this")                    \
     X(MESSAGE_DELETED,      32, 0, "the message was deleted")                                         \
-    X(DISPLACED,            33, 0, "a later session of the same device has taken the place of this one") \
+    X(DISPLACED,            33, 0, "a newer session of the same device has replaced this one")      \
     X(NOT_ALLOWED,          34, 0, "the user's role in the conversation does not allow this")         \
-    X(STALE_MEMBERS,        35, 1, "the conversation's members have changed meanwhile; try again")     \
-    X(UNLINKED,             36, 0, "the device was unlinked, for good; to use it again give it another name") \
-    X(MESSAGE_EXPIRED,      37, 0, "the message's lifetime is over")                                   \
-    X(TOO_MANY_PINS,        38, 0, "as many messages are pinned as may be: unpin one first")           \
-    X(FORBIDDEN,            39, 0, "the identity that asks does not give this right")                  \
+    X(STALE_MEMBERS,        35, 1, "the conversation's members have changed; try again")            \
+    X(UNLINKED,             36, 0, "the device was permanently unlinked; link it again under another name") \
+    X(MESSAGE_EXPIRED,      37, 0, "the message has expired")                                       \
+    X(TOO_MANY_PINS,        38, 0, "too many pinned messages; unpin one first")                     \
+    X(FORBIDDEN,            39, 0, "permission denied for this identity")                           \
     /* The other side does not speak as we do. */                                                     \
-    X(MALFORMED,            40, 0, "bytes that do not form a valid message")                          \
+    X(MALFORMED,            40, 0, "malformed message")                                             \
     X(PROTOCOL_VERSION,     41, 0, "no common protocol version")                                      \
     X(WRONG_CLUSTER,        42, 0, "the node belongs to another cluster")                             \
-    X(NOT_SUPPORTED,        43, 0, "this node does not know the request")                             \
+    X(NOT_SUPPORTED,        43, 0, "this node does not support the request")                        \
     X(WIPED,                44, 0, "the node's data directory is not the one the cluster knows it by") \
-    X(UNTRUSTED,            45, 0, "it is not shown who the other side is")                           \
+    X(UNTRUSTED,            45, 0, "could not authenticate the peer")                               \
     X(UNKNOWN_KEYSPACE,     46, 0, "the cluster has no such keyspace")                                \
     X(OLDER_COPY,           47, 0, "the node's data directory is an older copy of the one it had")     \
     /* The library and its caller. */                                                                 \
     X(NO_MEMORY,            60, 1, "out of memory")                                                   \
-    X(WRONG_KEY,            61, 0, "the key does not open this message, or the message was altered")  \
+    X(WRONG_KEY,            61, 0, "the key does not decrypt this message, or the message was altered") \
     X(IO,                   62, 0, "an input or output operation failed")                             \
     X(CONFIGURATION,        63, 0, "the configuration is not valid")                                  \
-    X(CORRUPT,              64, 0, "stored bytes fail their check")                                   \
+    X(CORRUPT,              64, 0, "stored data is corrupt")                                        \
     X(IN_USE,               65, 0, "in use by another process")                                       \
     X(NEWER_FORMAT,         66, 0, "written by a newer version")                                      \
     X(INTERNAL,             67, 0, "a bug in Columba")                                                \
     X(OLDER_FORMAT,         68, 0, "written by an older version, in a format no longer read")         \
-    X(WRONG_STORE,          69, 0, "the file is no store, or one of another user, device or cluster") \
-    X(NOT_QUEUED,           70, 0, "no such message waits to be sent; it may have left")
+    X(WRONG_STORE,          69, 0, "the file is not a store, or belongs to another user, device or cluster") \
+    X(NOT_QUEUED,           70, 0, "no such message is queued; it may already have been sent")
 /* clang-format on */
 
 #endif

@@ -11,12 +11,12 @@ static enum columba_error factor_check(const struct topology *now,
     uint8_t number = topology_datacenter_by_name(now, wanted->datacenter);
     if (number == TOPOLOGY_DATACENTER_NONE) {
         return problem_about(problem, "data centre", wanted->datacenter,
-                             "has no node: one has to join there first");
+                             "has no node: add a node there first");
     }
     if (wanted->factor > now->datacenters[number].node_count &&
         (had == NULL || wanted->factor > had->datacenters[number].factor)) {
         return problem_about(problem, "data centre", wanted->datacenter,
-                             "has fewer nodes than that: add some first");
+                             "has fewer nodes than that: add nodes first");
     }
     return COLUMBA_OK;
 }

@@ -30,8 +30,7 @@ static enum columba_error create(const struct ring_change *change, struct arena 
     const uint16_t number = number_next(spec);
     if (number == 0) {
         return problem_about(problem, "keyspace", change->name,
-                             "cannot be made: there were 65,535 of them, and none may have the "
-                             "number of an earlier one");
+                             "cannot be created: all 65,535 keyspace numbers have been used");
     }
     if (spec->other_count > 0) {
         memcpy(others, spec->others, spec->other_count * sizeof(*others));
@@ -61,7 +60,8 @@ static uint32_t other_find(const struct topology_spec *spec, struct slice name)
 
 static enum columba_error unknown(struct slice name, struct topology_problem *problem)
 {
-    return problem_about(problem, "keyspace", name, "is not there: see `columbactl keyspace list`");
+    return problem_about(problem, "keyspace", name,
+                         "does not exist: see `columbactl keyspace list`");
 }
 
 static bool is_changed(const struct ring_change *change, enum consistency *read,
@@ -105,7 +105,8 @@ static enum columba_error alter(const struct topology *now, const struct ring_ch
     enum columba_error error = factors_begin(now, change, place, arena, spec, problem);
     return error != COLUMBA_OK || changes || spec->keyspace.is_changing
                ? error
-               : problem_about(problem, "keyspace", now->keyspaces[place].name, "is so already");
+               : problem_about(problem, "keyspace", now->keyspaces[place].name,
+                               "already has these settings");
 }
 
 static enum columba_error drop(const struct ring_change *change, struct arena *arena,
@@ -114,7 +115,7 @@ static enum columba_error drop(const struct ring_change *change, struct arena *a
     const uint32_t at = other_find(spec, change->name);
     if (slice_equal(change->name, spec->keyspace.name)) {
         return problem_about(problem, "keyspace", change->name,
-                             "is the default one: clients that name none are in it, and it stays");
+                             "is the default keyspace and cannot be dropped");
     }
     if (at == spec->other_count) {
         return unknown(change->name, problem);
@@ -150,7 +151,8 @@ void keyspaces_name_all(const struct topology *topology, struct slice unknown_na
     out_text->text[0] = '\0';
     problem_add(out_text, "there is no keyspace ");
     problem_add_quoted(out_text, unknown_name);
-    problem_add(out_text, topology->keyspace_count == 1 ? ": there is only " : ": there are ");
+    problem_add(out_text,
+                topology->keyspace_count == 1 ? ": the only keyspace is " : ": the keyspaces are ");
     for (uint16_t i = 0; i < topology->keyspace_count; i++) {
         problem_add(out_text, i == 0 ? "" : ", ");
         problem_add_quoted(out_text, topology->keyspaces[i].name);

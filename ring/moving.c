@@ -146,7 +146,7 @@ enum columba_error moving_place(const struct topology *topology, struct topology
     }
     if (error == ERR_INVALID) {
         return problem_about(problem, "cluster", topology->cluster_name,
-                             "would have no node before or afterwards");
+                             "would have no node before or after the change");
     }
     const bool thins = is_thinned(topology);
     uint32_t old = 0, new = 0;
@@ -156,8 +156,8 @@ enum columba_error moving_place(const struct topology *topology, struct topology
         if (!set_make(topology, thins, &before.replicas[old % before.count],
                       &after.replicas[new % after.count], &ring->replicas[i])) {
             error = problem_about(problem, "keyspace", topology->keyspaces[0].name,
-                                  "keeps so many replicas that they cannot move: 16 are the most, "
-                                  "those from before and from afterwards together");
+                                  "has too many replicas to move data: old and new replicas "
+                                  "together may be at most 16");
         }
     }
     if (error == COLUMBA_OK) {

@@ -92,7 +92,7 @@ static enum columba_error busy_tell(const struct topology_node *moving,
 {
     problem_about(problem, "node", moving->name,
                   topology_node_joins(moving) ? "is joining: one change at a time"
-                  : moving->other_count > 0   ? "is getting other tokens: one change at a time"
+                  : moving->other_count > 0   ? "is changing its tokens: one change at a time"
                                               : "is leaving: one change at a time");
     return ERR_UNAVAILABLE;
 }
@@ -106,7 +106,7 @@ static enum columba_error begin_check(struct making *making)
     }
     if (making->now->are_factors_changing) {
         refuse(making, "keyspace", factors_changing(making->now)->name,
-               "is getting other replication factors: one change at a time");
+               "is changing its replication factors: one change at a time");
         return ERR_UNAVAILABLE;
     }
     return COLUMBA_OK;
@@ -179,7 +179,8 @@ static enum columba_error name_check(struct making *making,
         if (id_equal(&node->host_id, &joining->host_id) || slice_equal(node->name, joining->name)) {
             return refuse(making, "node", node->name,
                           node->state == MEMBER_LEFT
-                              ? "was part of the cluster before: a name is used once, give another"
+                              ? "was part of the cluster before: names cannot be reused, give "
+                                "another node_name"
                               : "is part of the cluster already: give another node_name");
         }
     }
@@ -216,7 +217,7 @@ static enum columba_error join(struct making *making)
         making->spec.node_count == NODES_MAX || joining->token_count == 0 ||
         joining->token_count > TOKENS_PER_NODE_MAX) {
         return refuse(making, "node", joining->name,
-                      "cannot join: more data centres, nodes or tokens than there may be");
+                      "cannot join: the cluster would have too many data centres, nodes or tokens");
     }
     struct topology_node_spec *added = &making->nodes[making->spec.node_count++];
     *added = *joining;
@@ -273,14 +274,15 @@ static enum columba_error too_few_tell(struct making *making, uint8_t datacenter
             staying) {
             refuse(making, "keyspace", now->keyspaces[i].name, "keeps more replicas in ");
             problem_add_quoted(making->problem, own->name);
-            problem_add(making->problem,
-                        " than there would be nodes: add one, or `columbactl keyspace alter` it");
+            problem_add(
+                making->problem,
+                " than there would be nodes: add a node, or use `columbactl keyspace alter`");
             return ERR_INVALID;
         }
     }
     return refuse(making, "data centre", own->name,
-                  "would have fewer nodes than it keeps replicas: add one first. The place "
-                  "of one that is gone for good another one can take (`replace`)");
+                  "would have fewer nodes than replicas: add a node first, or replace a "
+                  "permanently lost node (`replace`)");
 }
 
 /* Every copy has its node afterwards. */
@@ -330,17 +332,17 @@ static enum columba_error losses_check(struct making *making)
         return COLUMBA_OK;
     }
     problem->text[0] = '\0';
-    problem_add(problem, "what is to be taken out has ");
+    problem_add(problem, "the nodes to be removed hold ");
     if (losses.all > 0) {
         problem_add(problem, "all copies of ");
         share_add(problem, losses.all);
-        problem_add(problem, ": bring one back, or start it anew under its name, on an empty data "
+        problem_add(problem, ": bring one back, or start it with its old name on an empty data "
                              "directory, with `columbad --accept-data-loss`");
     } else {
         problem_add(problem, "most copies of ");
         share_add(problem, losses.newest);
-        problem_add(problem, ", and what only those had acknowledged would be lost: bring one "
-                             "back, or say --accept-data-loss");
+        problem_add(problem, ", so writes that only they acknowledged would be lost: bring one "
+                             "back, or add --accept-data-loss");
     }
     return ERR_INVALID;
 }
@@ -371,7 +373,7 @@ static enum columba_error place_check(struct making *making, const struct topolo
         slice_equal(gone->rack, coming->rack)) {
         return COLUMBA_OK;
     }
-    refuse(making, "node", coming->name, "has to stand where the one did that it replaces: ");
+    refuse(making, "node", coming->name, "must be in the same location as the node it replaces: ");
     problem_add(making->problem, "datacenter ");
     problem_add_quoted(making->problem, gone->datacenter);
     problem_add(making->problem, ", rack ");
@@ -401,10 +403,11 @@ static enum columba_error place_losses_check(struct making *making)
         return COLUMBA_OK;
     }
     refuse(making, "node", making->change->name,
-           losses.all > 0 ? "has the last copy of " : "may be alone with the newest of ");
+           losses.all > 0 ? "has the last copy of " : "may hold the only current copy of ");
     share_add(making->problem, losses.all > 0 ? losses.all : losses.newest);
-    problem_add(making->problem, " of a keyspace: bring it back, or start the new one with "
-                                 "`columbad --accept-data-loss`");
+    problem_add(
+        making->problem,
+        " of a keyspace: bring it back, or start the new node with `columbad --accept-data-loss`");
     return ERR_INVALID;
 }
 
@@ -416,14 +419,15 @@ static enum columba_error replace_check(struct making *making,
     if (error == COLUMBA_OK && gone == NULL) {
         return refuse(making, "node", making->change->name,
                       has_left(making, making->change->name)
-                          ? "has left the cluster: another one may have taken its place already"
+                          ? "has left the cluster: it may have been replaced already"
                           : "is not part of the cluster");
     }
     if (error == COLUMBA_OK) {
         error = name_check(making, coming);
     }
     if (error == COLUMBA_OK && making->spec.node_count == NODES_MAX) {
-        return refuse(making, "node", coming->name, "is one more than there may ever be");
+        return refuse(making, "node", coming->name,
+                      "would exceed the maximum number of nodes, counting those that have left");
     }
     if (error == COLUMBA_OK) {
         error = place_check(making, gone, coming);
@@ -468,7 +472,7 @@ static enum columba_error move(struct making *making)
         return refuse(making, "node", node->name, "can have 1 to 256 tokens");
     }
     if (count == node->token_count) {
-        return refuse(making, "node", node->name, "has so many tokens already");
+        return refuse(making, "node", node->name, "already has that many tokens");
     }
     node->is_moving = true;
     node->since = making->spec.version;
@@ -526,7 +530,7 @@ static enum columba_error end_check(struct making *making)
     return making->now->is_changing || making->now->is_parting
                ? COLUMBA_OK
                : refuse(making, "cluster", making->now->cluster_name,
-                        "has no node that joins, leaves or moves, and no factor that changes");
+                        "has no topology change in progress");
 }
 
 /* Members stand in the spec where they do in the topology. */
@@ -551,7 +555,7 @@ static enum columba_error named_drop(struct making *making, struct slice name)
 {
     const uint16_t index = topology_node_by_name(making->now, name);
     if (index == TOPOLOGY_NODE_NONE || !has_part(&making->now->nodes[index])) {
-        return refuse(making, "node", name, "does not join, leave or move");
+        return refuse(making, "node", name, "is not joining, leaving or moving");
     }
     making->nodes[index].goes_on = false;
     return COLUMBA_OK;
@@ -563,12 +567,12 @@ static enum columba_error parting_refuse(struct making *making)
     for (uint16_t i = 0; i < now->node_count; i++) {
         if (now->nodes[i].goes_on) {
             refuse(making, "node", now->nodes[i].name,
-                   "goes on when another one's part is taken back: one change at a time");
+                   "is continuing after another node's change was aborted: one change at a time");
             return ERR_UNAVAILABLE;
         }
     }
     return refuse(making, "node", moving_find(now)->name,
-                  "holds nothing any more: that it goes cannot be taken back");
+                  "has already handed over its data: its departure cannot be aborted");
 }
 
 static enum columba_error take_back(struct making *making)
@@ -643,8 +647,8 @@ static enum columba_error size_check(struct making *making)
     memory_release(making->memory, bytes);
     return fits ? COLUMBA_OK
                 : refuse(making, "cluster", making->spec.cluster_name,
-                         "would have too many tokens for the 384 KiB that say who has which: give "
-                         "new nodes fewer (num_tokens)");
+                         "would have too many tokens for the 384 KiB token map: give new nodes "
+                         "fewer (num_tokens)");
 }
 
 /* The caller destroys the topology of what was made. */

@@ -29,12 +29,12 @@ static void newcomer_tell(const struct topology *before, const struct topology_n
 {
     const struct topology_node *gone = other_with_tokens(before, node);
     if (gone != NULL) {
-        say(text, node->name, " takes the place of ");
+        say(text, node->name, " replaces ");
         problem_add_quoted(text, gone->name);
     } else {
         say(text, node->name,
             topology_node_joins(node)       ? " joins"
-            : node->state == MEMBER_PARTING ? " does not stay"
+            : node->state == MEMBER_PARTING ? " is being removed"
                                             : " has joined");
     }
 }
@@ -43,22 +43,22 @@ static void state_tell(const struct topology_node *was, const struct topology_no
                        struct topology_problem *text)
 {
     if (is->goes_on) {
-        say(text, is->name, " goes on in the next version");
+        say(text, is->name, " continues in the next version");
     }
     if (was->state == is->state || is->goes_on) {
         return;
     }
     switch ((enum member_state)is->state) {
     case MEMBER_NORMAL:
-        say(text, is->name, topology_node_joins(was) ? " has joined" : " stays after all");
+        say(text, is->name, topology_node_joins(was) ? " has joined" : " stays (leave aborted)");
         break;
     case MEMBER_LEAVING:
         say(text, is->name, " leaves");
         break;
     case MEMBER_PARTING:
         say(text, is->name,
-            was->state == MEMBER_JOINING ? " does not join after all"
-                                         : " has handed over what it held");
+            was->state == MEMBER_JOINING ? " does not join (join aborted)"
+                                         : " has handed over its data");
         break;
     case MEMBER_JOINING:
         say(text, is->name, " joins");
@@ -75,8 +75,8 @@ static void tokens_tell(const struct topology_node *was, const struct topology_n
         return;
     }
     say(text, is->name,
-        is->is_moving                         ? " is to have "
-        : is->token_count == was->token_count ? " goes on having "
+        is->is_moving                         ? " will have "
+        : is->token_count == was->token_count ? " still has "
                                               : " has ");
     problem_add_number(text, is->is_moving ? is->other_count : is->token_count);
     problem_add(text, " tokens");
@@ -105,11 +105,11 @@ static void factors_tell(const struct topology *before, const struct topology *a
         const struct topology_datacenter *was =
             at == TOPOLOGY_DATACENTER_NONE ? &none : &before->datacenters[at];
         if (after->are_factors_changing && is->other_factor != is->factor) {
-            factor_tell(text, is->name, " is to keep ", is->other_factor, keyspace);
+            factor_tell(text, is->name, " will keep ", is->other_factor, keyspace);
         } else if (was->factor != is->factor) {
             factor_tell(text, is->name, " keeps ", is->factor, keyspace);
         } else if (before->are_factors_changing && was->other_factor != is->factor) {
-            factor_tell(text, is->name, " goes on keeping ", is->factor, keyspace);
+            factor_tell(text, is->name, " still keeps ", is->factor, keyspace);
         }
     }
 }
@@ -128,7 +128,7 @@ static void keyspaces_tell(const struct topology *before, const struct topology 
         const struct topology_keyspace *was = topology_keyspace_by_number(before, is->number);
         if (was == NULL || !is_alike(was, is)) {
             say(text, is->name,
-                was == NULL ? " is a new keyspace" : " has another consistency or retention");
+                was == NULL ? " is a new keyspace" : " has a new consistency or retention");
         }
         if (was != NULL && is->factor_count > 0) {
             factors_tell(topology_of_keyspace(before, is->number),
@@ -162,7 +162,7 @@ void ring_difference(const struct topology *before, const struct topology *after
         if (topology_node_by_host(after, &node->host_id) == TOPOLOGY_NODE_NONE &&
             other_with_tokens(after, node) == NULL) {
             say(out_text, node->name,
-                node->state == MEMBER_JOINING ? " does not join after all" : " has left");
+                node->state == MEMBER_JOINING ? " does not join (join aborted)" : " has left");
         }
     }
     factors_tell(before, after, slice_of(NULL, 0), out_text);

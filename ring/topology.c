@@ -310,7 +310,7 @@ static enum columba_error moving_note(struct build *build, const struct topology
         node->state == MEMBER_JOINING || node->state == MEMBER_LEAVING || node->is_moving;
     if (node->other_count > 0 && node->since != topology->version) {
         return problem_about(build->problem, "node", node->name,
-                             "has tokens from before an earlier version");
+                             "has tokens left over from an earlier topology version");
     }
     topology->is_parting = topology->is_parting || node->state == MEMBER_PARTING || node->goes_on;
     if (!is_changing && (node->since == 0 || node->since != topology->version)) {
@@ -318,7 +318,7 @@ static enum columba_error moving_note(struct build *build, const struct topology
     }
     if (topology->is_moving && topology->is_changing != is_changing) {
         return problem_about(build->problem, "node", node->name,
-                             "joins, leaves or moves while another change ends");
+                             "is joining, leaving or moving while another change is finishing");
     }
     topology->is_moving = true;
     topology->is_changing = is_changing;
@@ -489,8 +489,8 @@ static enum columba_error variant_make(struct build *build, struct topology_keys
     }
     if (index == TOPOLOGY_VARIANTS_MAX) {
         return problem_about(build->problem, "keyspace", keyspace->name,
-                             "would have a ninth set of replication factors: give it those that "
-                             "another one has");
+                             "would need a ninth distinct set of replication factors: use those of "
+                             "another keyspace");
     }
     made->topology.variant = index;
     variants->of[variants->count++] = &made->topology;

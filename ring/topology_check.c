@@ -54,7 +54,7 @@ static enum columba_error check_node(const struct topology_node_spec *node,
         return COLUMBA_OK;
     }
     if ((unsigned)node->state > MEMBER_LEFT) {
-        return problem_about(problem, "node", node->name, "is in a state that is not known here");
+        return problem_about(problem, "node", node->name, "is in an unknown state");
     }
     if (!address_is_valid(node->address)) {
         return problem_about(problem, "node", node->name,
@@ -73,12 +73,14 @@ static enum columba_error check_node(const struct topology_node_spec *node,
     }
     if (node->other_count > TOKENS_PER_NODE_MAX ||
         (node->is_moving && (node->other_count == 0 || node->state != MEMBER_NORMAL))) {
-        return problem_about(problem, "node", node->name,
-                             "moves to no tokens, or to more than 256, or joins or leaves besides");
+        return problem_about(
+            problem, "node", node->name,
+            "must move to 1 to 256 tokens, and cannot join or leave at the same time");
     }
     if (node->goes_on &&
         (node->is_moving || node->state == MEMBER_JOINING || node->state == MEMBER_LEAVING)) {
-        return problem_about(problem, "node", node->name, "is to go on with what it still does");
+        return problem_about(problem, "node", node->name,
+                             "is marked to resume a change that is still in progress");
     }
     return COLUMBA_OK;
 }
@@ -140,8 +142,9 @@ static enum columba_error check_keyspace(struct slice name, enum consistency rea
                              "needs a name of 1 to 64 bytes without control characters");
     }
     if (!level_is_default(read) || !level_is_default(write)) {
-        return problem_about(problem, "keyspace", name,
-                             "has a default consistency that is no level of reads and writes");
+        return problem_about(
+            problem, "keyspace", name,
+            "has a default consistency level that is not valid for reads and writes");
     }
     return COLUMBA_OK;
 }
@@ -160,11 +163,11 @@ static enum columba_error check_other(const struct topology_spec *spec, uint32_t
             has_tokens && token_stretch(keyspace->number) != token_stretch(spec->others[i].number);
     }
     if (is_double) {
-        return problem_about(problem, "keyspace", keyspace->name, "is there already");
+        return problem_about(problem, "keyspace", keyspace->name, "already exists");
     }
     if (!has_tokens || keyspace->number <= before || keyspace->number > spec->keyspace_last) {
         return problem_about(problem, "keyspace", keyspace->name,
-                             "has a number that is not its own");
+                             "has an invalid or duplicate number");
     }
     enum columba_error error = check_keyspace(keyspace->name, keyspace->read_consistency,
                                               keyspace->write_consistency, problem);

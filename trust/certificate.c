@@ -240,16 +240,15 @@ const char *certificate_flaw_text(enum certificate_flaw flaw)
     case CERTIFICATE_FLAWLESS:
         return "";
     case CERTIFICATE_MALFORMED:
-        return "the certificate has a form that is not known here: is it of a newer version?";
+        return "the certificate has an unknown format: is it from a newer version?";
     case CERTIFICATE_FOREIGN:
         return "the certificate was not signed for this cluster, or was altered";
     case CERTIFICATE_EXPIRED:
-        return "the certificate has expired: have a new one made";
+        return "the certificate has expired: have a new one issued";
     case CERTIFICATE_OUTLIVED:
-        return "the certificate was signed by a key that the cluster has given up: have a new one "
-               "made";
+        return "the certificate was signed by a retired cluster key: have a new one issued";
     case CERTIFICATE_EXCEEDED:
-        return "the certificate's issuer may not sign one like it";
+        return "the certificate's issuer may not sign this kind of certificate";
     }
     return "";
 }

@@ -31,9 +31,9 @@
 /* X(NAME, number, name, what it may) */
 #define CERTIFICATE_KINDS(X)                                                                       \
     X(NODE, 1, "node", "is a node of the cluster")                                                 \
-    X(OPERATOR, 2, "operator", "administers the nodes, and all that a service may")                \
-    X(SERVICE, 3, "service", "speaks for every user, and imports")                                 \
-    X(USER, 4, "user", "speaks for one user")                                                      \
+    X(OPERATOR, 2, "operator", "administers the nodes, and may do all that a service may")         \
+    X(SERVICE, 3, "service", "acts for every user, and imports")                                   \
+    X(USER, 4, "user", "acts for one user")                                                        \
     X(ISSUER, 5, "issuer", "signs certificates of users")
 
 enum certificate_kind {

@@ -383,15 +383,13 @@ const char *channel_result_text(enum channel_result result)
     case CHANNEL_FINE:
         return "";
     case CHANNEL_PLAIN:
-        return "it speaks plainly, though it should have an identity: was it started without one, "
-               "or "
-               "does somebody else listen there?";
+        return "it does not use encryption: it was started without an identity, or another program "
+               "listens there";
     case CHANNEL_UNKNOWN:
-        return "it does not greet as this version does: is it of another version, or not of "
-               "Columba?";
+        return "its handshake is not recognised: it runs another version, or is not Columba";
     case CHANNEL_NOT_GENUINE:
-        return "what it sent is not genuine: it belongs to a cluster with another key, or somebody "
-               "in between changed it";
+        return "authentication failed: it belongs to a cluster with another key, or the traffic "
+               "was altered";
     }
     return "";
 }
@@ -403,5 +401,5 @@ const char *channel_node_flaw(const struct channel *channel)
     }
     return channel->other.kind == CERTIFICATE_NODE
                ? NULL
-               : "what answers there is no node: it has no certificate as one";
+               : "the peer is not a node: it has no node certificate";
 }

@@ -73,7 +73,7 @@ static const char *bytes_read(struct slice bytes, struct identity *token)
     uint8_t certificates = reader_u8(&reader);
     bool has_signer = (certificates & HAS_SIGNER) != 0;
     if (!reader.failed && form != FORM) {
-        return "it is of a newer version";
+        return "it is from a newer version";
     }
     key_read(&reader, token->cluster.name);
     memcpy(token->cluster.key, token->cluster.name, sizeof token->cluster.key);
@@ -84,7 +84,7 @@ static const char *bytes_read(struct slice bytes, struct identity *token)
     struct slice credentials = reader_bytes(&reader, reader_left(&reader));
     if (reader.failed || credentials.size == 0 || credentials.size > CREDENTIALS_MAX_BYTES ||
         credentials.size != (certificates & ~HAS_SIGNER) * CERTIFICATE_BYTES) {
-        return "it is not whole";
+        return "it is incomplete";
     }
     memcpy(token->credentials, credentials.data, credentials.size);
     token->credentials_bytes = credentials.size;
@@ -94,7 +94,7 @@ static const char *bytes_read(struct slice bytes, struct identity *token)
                    memcmp(token->pair.public, token->credentials + CERTIFICATE_KEY_AT,
                           NOISE_KEY_BYTES) == 0
                ? NULL
-               : "its parts do not fit each other";
+               : "its parts do not match";
 }
 
 enum columba_error enrolment_parse(struct slice text, struct identity *out_token, char *out_problem)
@@ -109,7 +109,7 @@ enum columba_error enrolment_parse(struct slice text, struct identity *out_token
         bool is_read =
             sodium_base642bin(bytes, sizeof bytes, (const char *)text.data, text.size, spaces,
                               &size, NULL, sodium_base64_VARIANT_URLSAFE_NO_PADDING) == 0;
-        problem = is_read ? bytes_read(slice_of(bytes, size), &token) : "it is not whole";
+        problem = is_read ? bytes_read(slice_of(bytes, size), &token) : "it is incomplete";
     }
     if (problem == NULL) {
         *out_token = token;

@@ -94,11 +94,11 @@ static enum columba_error line_read(struct identity_text *read, struct slice tex
     size_t size, got = 0;
     if (!word_find(slice_of(text.data, word_size), &line)) {
         return fail(out_problem, number,
-                    "not a line of an identity: cluster, signer, before, certificate, issuer, "
+                    "unknown line; an identity has: cluster, signer, before, certificate, issuer, "
                     "authority, key, gossip, gossiped, signing");
     }
     if ((*seen & 1u << line) != 0) {
-        return fail(out_problem, number, "this was given before");
+        return fail(out_problem, number, "duplicate entry");
     }
     *seen |= 1u << line;
     uint8_t *place = line_place(read, line, &size);
@@ -120,13 +120,13 @@ static bool has(unsigned seen, enum line line)
 static const char *lines_problem(unsigned seen, bool needs_key)
 {
     if (!has(seen, LINE_CLUSTER)) {
-        return "the line `cluster` is missing: is it an identity of Columba?";
+        return "the line `cluster` is missing: is this a Columba identity file?";
     }
     if (has(seen, LINE_BEFORE) && !has(seen, LINE_SIGNER)) {
-        return "a key from before, but no signer";
+        return "a previous key (`before`), but no signer";
     }
     if (has(seen, LINE_BEFORE) && has(seen, LINE_GOSSIP) && !has(seen, LINE_GOSSIPED)) {
-        return "a key from before, but not what was gossiped under it";
+        return "a previous key (`before`), but no gossip key for it (`gossiped`)";
     }
     if (has(seen, LINE_ISSUER) && !has(seen, LINE_CERTIFICATE)) {
         return "an issuer, but no certificate";
@@ -139,7 +139,7 @@ static const char *lines_problem(unsigned seen, bool needs_key)
     }
     if (needs_key && has(seen, LINE_CERTIFICATE) && !has(seen, LINE_KEY) &&
         !has(seen, LINE_SIGNING)) {
-        return "a certificate, but no key to it";
+        return "a certificate, but no private key";
     }
     return NULL;
 }

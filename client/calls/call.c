@@ -67,7 +67,7 @@ const char *arguments_copy(const void *given, void *out, size_t size, size_t fir
     said = said == 0 ? first_bytes : said;
     bool is_known = said <= size || is_all_zero((const uint8_t *)given + size, said - size);
     if (!is_known) {
-        return "the call's arguments say something that version " COLUMBA_VERSION
+        return "the call's arguments set fields that version " COLUMBA_VERSION
                " of the library does not know";
     }
     memset(out, 0, size);
@@ -90,7 +90,7 @@ bool call_time(struct columba_future *future, uint64_t created_at_ms)
 {
     if (created_at_ms > (uint64_t)COLUMBA_TIME_MAX_MS) {
         future_refuse(future, ERR_INVALID,
-                      "created_at lies after the year 9999; it is in milliseconds since 1970");
+                      "created_at is after the year 9999; give milliseconds since 1970");
         return false;
     }
     return true;
@@ -146,8 +146,8 @@ bool call_may_be_plain(struct columba_future *future, struct slice user,
     future->plain = (struct plain_text){slice_of(name, user.size), *conversation};
     if (is_guarded(future)) {
         future_refuse(future, ERR_NOT_ALLOWED,
-                      "this client's device encrypts in that conversation, and this call "
-                      "would not: use those of columba_secure.h");
+                      "this conversation is end-to-end encrypted, and this call would send "
+                      "plaintext: use the calls in columba_secure.h");
         return false;
     }
     return true;
@@ -158,8 +158,8 @@ bool call_may_go_on(struct columba_future *future)
     static const struct client_error given_up = {
         .code = ERR_NOT_ALLOWED,
         .outcome_unknown = true,
-        .text = "this client's device encrypts in that conversation now, so the text is not "
-                "repeated in the clear; the nodes may have it"};
+        .text = "this conversation is now end-to-end encrypted, so the plaintext is not sent "
+                "again; the nodes may already have it"};
     if (future->plain.user.size == 0 || !is_guarded(future)) {
         return true;
     }
@@ -223,13 +223,12 @@ bool call_members(struct columba_future *future, const char *const *names, size_
 {
     if (count > COLUMBA_MEMBERS_MAX) {
         future_refuse(future, ERR_TOO_LARGE,
-                      "a conversation is given at most %u members at a time; repeat the call for "
-                      "more",
+                      "a call takes at most %u members; repeat the call for more",
                       COLUMBA_MEMBERS_MAX);
         return false;
     }
     if (names == NULL && count > 0) {
-        future_refuse(future, ERR_INVALID, "%zu members at NULL", count);
+        future_refuse(future, ERR_INVALID, "members is NULL, but its count is %zu", count);
         return false;
     }
     struct message_member *members = call_allocate(future, count, sizeof(members[0]));
@@ -277,7 +276,7 @@ static bool call_has_room(struct columba_future *future)
     size_t bytes = future->arena.used_bytes + CALL_OVERHEAD_BYTES;
     if (future->bytes == 0 && client->call_bytes + bytes > CALL_BYTES_MAX) {
         future_refuse(future, ERR_OVERLOADED,
-                      "%zu MiB of calls are under way; wait for some of them",
+                      "%zu MiB of calls are in flight; wait for some to finish",
                       client->call_bytes >> 20);
         return false;
     }
@@ -296,7 +295,7 @@ void call_submit(struct columba_future *future, struct part *part)
         return;
     }
     if (now_ms >= future->deadline_ms) {
-        future_refuse(future, ERR_TIMEOUT, "the time for the call was over before its last step");
+        future_refuse(future, ERR_TIMEOUT, "the call timed out before its last step");
         return;
     }
     part->future = future;
@@ -368,13 +367,14 @@ bool call_content_check(struct columba_future *future, const struct call_content
         return false;
     }
     if (content->body == NULL && content->body_bytes > 0) {
-        future_refuse(future, ERR_INVALID, "a body of %zu bytes at NULL", content->body_bytes);
+        future_refuse(future, ERR_INVALID, "the body is NULL, but its length is %zu",
+                      content->body_bytes);
         return false;
     }
     if (content->body_bytes > COLUMBA_BODY_MAX_BYTES) {
         future_refuse(future, ERR_TOO_LARGE,
-                      "a body of %zu bytes; at most %u fit: split it, or store it elsewhere and "
-                      "send its URL",
+                      "the body has %zu bytes, and the limit is %u: split it, or store it "
+                      "elsewhere and send its URL",
                       content->body_bytes, COLUMBA_BODY_MAX_BYTES);
         return false;
     }

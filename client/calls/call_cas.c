@@ -14,8 +14,8 @@ static void value_told(struct part *part, const struct message *answer)
     /* An earlier attempt may have done it, before all that followed. */
     if (state->is_unsure && part->request.may_be_applied) {
         future_refuse(future, ERR_OUTCOME_UNKNOWN,
-                      "an answer was lost, and the value has changed too often since to tell "
-                      "whether this call changed it: read it");
+                      "a response was lost, and the value has changed too often since to tell "
+                      "whether this call succeeded: read it");
         future->error.outcome_unknown = true;
         return;
     }
@@ -70,12 +70,13 @@ struct columba_future *columba_cas_read(struct columba_client *client, const cha
 static bool change_check(struct columba_future *future, const struct columba_cas_change *change)
 {
     if (change->value_bytes > COLUMBA_CAS_VALUE_MAX_BYTES) {
-        future_refuse(future, ERR_TOO_LARGE, "the value has %zu bytes, and may have %d",
+        future_refuse(future, ERR_TOO_LARGE, "the value has %zu bytes, and the limit is %d",
                       change->value_bytes, COLUMBA_CAS_VALUE_MAX_BYTES);
         return false;
     }
     if (change->value == NULL && change->value_bytes > 0) {
-        future_refuse(future, ERR_INVALID, "a value of %zu bytes is NULL", change->value_bytes);
+        future_refuse(future, ERR_INVALID, "the value is NULL, but its length is %zu",
+                      change->value_bytes);
         return false;
     }
     return true;

@@ -24,8 +24,7 @@ static bool change_ids(struct columba_future *future, const struct change_call *
 {
     out_request->message = id_in(&change->message);
     if (!message_id_is_valid(&out_request->message)) {
-        future_refuse(future, ERR_INVALID,
-                      "which message? its id is no UUID of version 7, as messages have");
+        future_refuse(future, ERR_INVALID, "the message id is not a version 7 UUID");
         return false;
     }
     struct id actor = id_of_name(ID_USER, from);
@@ -37,7 +36,7 @@ static bool change_ids(struct columba_future *future, const struct change_call *
         return true;
     }
     if (!message_id_is_valid(&out_request->change)) {
-        future_refuse(future, ERR_INVALID, "the change's id is no UUID of version 7");
+        future_refuse(future, ERR_INVALID, "the change id is not a version 7 UUID");
         return false;
     }
     future->message = id_out(&out_request->change);
@@ -80,12 +79,13 @@ static bool mark_check(struct columba_future *future, const struct change_call *
                   : change->is_sealed ? REACTION_MARK_MAX_BYTES - 1
                                       : COLUMBA_REACTION_MAX_BYTES;
     if (change->value.size > most) {
-        future_refuse(future, ERR_TOO_LARGE, "%s has %zu bytes, and may have %zu",
+        future_refuse(future, ERR_TOO_LARGE, "%s has %zu bytes, and the limit is %zu",
                       is_column ? "the column's value" : "the reaction", change->value.size, most);
         return false;
     }
     if (change->value.size > 0 && change->value.data == NULL) {
-        future_refuse(future, ERR_INVALID, "a value of %zu bytes at NULL", change->value.size);
+        future_refuse(future, ERR_INVALID, "the value is NULL, but its length is %zu",
+                      change->value.size);
         return false;
     }
     struct slice name;

@@ -135,12 +135,11 @@ static void create_submit(struct columba_future *future,
         return;
     }
     if ((int)create->kind < COLUMBA_KIND_BY_MEMBERS || create->kind > COLUMBA_KIND_BROADCAST) {
-        future_refuse(future, ERR_INVALID, "there is no kind %d of conversation",
-                      (int)create->kind);
+        future_refuse(future, ERR_INVALID, "unknown conversation kind %d", (int)create->kind);
         return;
     }
     const void *copy = call_copy(future, name);
-    if (copy == NULL || !call_user(future, "user who makes it", create->by, &state->by) ||
+    if (copy == NULL || !call_user(future, "creator", create->by, &state->by) ||
         !call_members(future, create->members, create->member_count, &state->members)) {
         return;
     }

@@ -16,13 +16,12 @@ static bool reply_check(struct columba_future *future, const struct columba_enve
 {
     struct id reply_to = id_in(&envelope->reply_to);
     if (use == SEAL_USE_EDIT && (!id_is_zero(&reply_to) || envelope->lifetime_s > 0)) {
-        future_refuse(future, ERR_INVALID,
-                      "an edit changes neither what its message replies to nor its lifetime");
+        future_refuse(future, ERR_INVALID, "an edit cannot change a message's reply target or TTL");
         return false;
     }
     if (!id_is_zero(&reply_to) && !message_id_is_valid(&reply_to)) {
         future_refuse(future, ERR_INVALID,
-                      "a reply to which message? its id is no UUID of version 7, as messages have");
+                      "the id of the message replied to is not a version 7 UUID");
         return false;
     }
     return true;
@@ -37,15 +36,16 @@ bool call_envelope_check(struct columba_future *future, const struct columba_env
     bool has_url = media_url != NULL && media_url[0] != '\0';
     if (envelope->mention_count > COLUMBA_MENTIONS_MAX) {
         future_refuse(future, ERR_TOO_LARGE,
-                      "a message mentions at most %u users by name; mention everybody",
+                      "a message can mention at most %u users by name; mention everybody instead",
                       COLUMBA_MENTIONS_MAX);
     } else if (envelope->mention_count > 0 && envelope->mentions == NULL) {
-        future_refuse(future, ERR_INVALID, "%zu mentions at NULL", envelope->mention_count);
+        future_refuse(future, ERR_INVALID, "mentions is NULL, but its count is %zu",
+                      envelope->mention_count);
     } else if (!has_url && (envelope->media_bytes > 0 || envelope->media_hash != NULL)) {
-        future_refuse(future, ERR_INVALID, "size or hash of a medium without its URL");
+        future_refuse(future, ERR_INVALID, "a media size or hash needs a media URL");
     } else if (envelope->lifetime_s > COLUMBA_LIFETIME_MAX_S) {
         future_refuse(future, ERR_INVALID,
-                      "a lifetime of %u s: at most %u (ten years); 0 is for ever",
+                      "a TTL of %u s is above the limit of %u (ten years); 0 means no expiry",
                       envelope->lifetime_s, COLUMBA_LIFETIME_MAX_S);
     } else if (memcmp(envelope->reserved, call_no_envelope.reserved, sizeof(envelope->reserved)) !=
                0) {

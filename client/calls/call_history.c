@@ -20,7 +20,7 @@ static bool body_open(struct columba_future *future, const struct id *conversati
 {
     const struct seal_key *key = future->client->key;
     if (key == NULL) {
-        message_problem(out, ERR_WRONG_KEY, "the message is sealed and no key was given");
+        message_problem(out, ERR_WRONG_KEY, "the message is encrypted and no key was given");
         return true;
     }
     if (content->body.size < SEAL_OVERHEAD_BYTES) {
@@ -73,7 +73,7 @@ static bool edit_fill(struct columba_future *future, const struct id *conversati
     out->edit_number = number < UINT32_MAX ? (uint32_t)number : UINT32_MAX;
     if (content_decode(row->edited, &content) != COLUMBA_OK ||
         !slice_equal(content.sender, sent->sender)) {
-        message_problem(out, ERR_MALFORMED, "what is stored is no edit by the message's sender");
+        message_problem(out, ERR_MALFORMED, "the stored edit is not from the message's sender");
         return true;
     }
     out->edited_at_ms = content.created_at_ms;
@@ -89,7 +89,7 @@ static bool is_of_sender(const struct message_history_row *row, struct slice nam
     if (message_id_is_of_sender(&row->message, &sender)) {
         return true;
     }
-    message_problem(out, ERR_MALFORMED, "the message's id was not made for its sender");
+    message_problem(out, ERR_MALFORMED, "the message id was not generated for its sender");
     return false;
 }
 
@@ -240,7 +240,7 @@ bool call_message_fill(struct columba_future *future, const struct id *conversat
         return true;
     }
     if (content_decode(row->content, &content) != COLUMBA_OK) {
-        message_problem(out, ERR_MALFORMED, "what is stored does not parse as a message");
+        message_problem(out, ERR_MALFORMED, "the stored message is malformed");
         return true;
     }
     out->from = call_copy(future, content.sender);
@@ -317,9 +317,10 @@ static bool bounds_check(struct columba_future *future, const struct columba_his
     } else if (has_middle && (read->before != NULL || read->after != NULL || read->only_pinned ||
                               (read->around != NULL && read->at_ms != 0))) {
         future_refuse(future, ERR_INVALID,
-                      "around a message or a time: then without before, after and only_pinned");
+                      "reading around a message or a time cannot be combined with before, after or "
+                      "only_pinned");
     } else if (read->only_pinned && read->oldest_first) {
-        future_refuse(future, ERR_INVALID, "pinned messages come newest first");
+        future_refuse(future, ERR_INVALID, "pinned messages can only be read newest first");
     } else {
         return call_time(future, read->at_ms);
     }
@@ -448,7 +449,7 @@ struct columba_future *columba_fetch_one(struct columba_client *client,
         return future;
     }
     if (conversation == NULL || message == NULL || columba_id_is_zero(message)) {
-        future_refuse(future, ERR_INVALID, "which message of which conversation? an id is missing");
+        future_refuse(future, ERR_INVALID, "the conversation id or the message id is missing");
         return call_end(future);
     }
     struct part *part = &future->first;

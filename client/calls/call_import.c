@@ -30,7 +30,7 @@ static bool import_fits(struct columba_future *future,
         return false;
     }
     if (messages == NULL) {
-        future_refuse(future, ERR_INVALID, "%zu messages at NULL", count);
+        future_refuse(future, ERR_INVALID, "messages is NULL, but its count is %zu", count);
         return false;
     }
     for (size_t i = 0; i < count; i++) {
@@ -70,7 +70,7 @@ static bool import_row(struct columba_future *future, struct slice conversation,
         return false;
     }
     if (!message_id_is_valid(&content.message)) {
-        future_refuse(future, ERR_INVALID, "a message id is no UUID of version 7");
+        future_refuse(future, ERR_INVALID, "a message id is not a version 7 UUID");
         return false;
     }
     *out_row = (struct message_history_row){.message = content.message};
@@ -152,7 +152,8 @@ static void inbox_import_submit(struct columba_future *future,
         return;
     }
     if (rows == NULL) {
-        future_refuse(future, ERR_INVALID, "%zu inbox rows at NULL", count);
+        future_refuse(future, ERR_INVALID, "the inbox rows are NULL, but their count is %zu",
+                      count);
         return;
     }
     struct message_inbox_import_row *out = call_allocate(future, count, sizeof(out[0]));

@@ -356,7 +356,7 @@ static void inbox_submit(struct columba_future *future, const struct columba_inb
         return;
     }
     if ((uint32_t)read->list > COLUMBA_INBOX_REQUESTS) {
-        future_refuse(future, ERR_INVALID, "no such list of an inbox");
+        future_refuse(future, ERR_INVALID, "unknown inbox list");
         return;
     }
     struct id conversation;
@@ -387,8 +387,7 @@ static void inbox_submit(struct columba_future *future, const struct columba_inb
     }
     if (read->cursor != NULL &&
         !cursor_in(state, read->cursor, &part->request.message.inbox_read)) {
-        future_refuse(future, ERR_INVALID,
-                      "the cursor is none that a page of this user's list gave");
+        future_refuse(future, ERR_INVALID, "the cursor is not from a page of this user's list");
         return;
     }
     if (!order_choose(future, read, &part->request.message.inbox_read)) {

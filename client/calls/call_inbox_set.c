@@ -34,7 +34,7 @@ static bool choice_is_valid(struct columba_future *future,
                             const struct columba_inbox_choice *choice)
 {
     if (choice->set == 0 || choice->set > INBOX_CHOICES_ALL) {
-        future_refuse(future, ERR_INVALID, "nothing is to be set, or what is not known here");
+        future_refuse(future, ERR_INVALID, "no setting was given, or an unknown one");
         return false;
     }
     if (choice->draft != NULL && strnlen(choice->draft, DRAFT_MAX_BYTES + 1) > DRAFT_MAX_BYTES) {

@@ -69,7 +69,7 @@ static void change_submit(struct columba_future *future,
         return;
     }
     if (!call_conversation(future, change->conversation, &conversation) ||
-        !call_user(future, "user who does it", change->by, &state->request.by) ||
+        !call_user(future, "acting user", change->by, &state->request.by) ||
         !call_members(future, change->members, change->member_count, &state->members)) {
         return;
     }
@@ -79,7 +79,7 @@ static void change_submit(struct columba_future *future,
         return;
     }
     if (change->member_count == 0) {
-        future_refuse(future, ERR_INVALID, "which members? none are given");
+        future_refuse(future, ERR_INVALID, "no members were given");
         return;
     }
     state->member_count = change->member_count;
@@ -137,15 +137,16 @@ static bool settings_check(struct columba_future *future,
                     (int)change->may_send >= 0 && change->may_send <= COLUMBA_WHO_ADMINS &&
                     (int)change->may_add >= 0 && change->may_add <= COLUMBA_WHO_ADMINS;
     if (!is_known) {
-        future_refuse(future, ERR_INVALID, "history, may_send or may_add has no such value");
+        future_refuse(future, ERR_INVALID, "history, may_send or may_add has an invalid value");
         return false;
     }
     bool is_kept = change->retention_s <= COLUMBA_LIFETIME_MAX_S ||
                    change->retention_s == COLUMBA_RETENTION_FOREVER;
     if (!is_kept) {
-        future_refuse(future, ERR_INVALID,
-                      "a retention of %u s: at most %u (ten years), or for ever",
-                      change->retention_s, COLUMBA_LIFETIME_MAX_S);
+        future_refuse(
+            future, ERR_INVALID,
+            "a retention of %u s is above the limit of %u (ten years); unlimited is allowed too",
+            change->retention_s, COLUMBA_LIFETIME_MAX_S);
     }
     return is_kept;
 }
@@ -163,7 +164,7 @@ static void set_submit(struct columba_future *future,
     const char *title = change->title != NULL && change->title[0] != '\0' ? change->title : NULL;
     if (!call_conversation(future, change->conversation, &conversation) ||
         !settings_check(future, change) ||
-        !call_user(future, "user who does it", change->by, &request.by) ||
+        !call_user(future, "acting user", change->by, &request.by) ||
         !call_user(future, "title", title, &request.title)) {
         return;
     }

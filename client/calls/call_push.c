@@ -16,8 +16,8 @@ struct columba_future *columba_device_set_push(struct columba_client *client, co
     }
     struct slice kept = slice_of_text(token == NULL ? "" : token);
     if (kept.size > PUSH_TOKEN_MAX_BYTES) {
-        future_refuse(future, ERR_TOO_LARGE, "the token has %zu bytes, and may have %u", kept.size,
-                      PUSH_TOKEN_MAX_BYTES);
+        future_refuse(future, ERR_TOO_LARGE, "the token has %zu bytes, and the limit is %u",
+                      kept.size, PUSH_TOKEN_MAX_BYTES);
         return call_end(future);
     }
     const char *copy = call_copy(future, kept);

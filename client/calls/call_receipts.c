@@ -4,7 +4,7 @@
 
 /* Only channels have more members. */
 #define RECIPIENTS_MAX FANOUT_MEMBERS_MAX
-#define CHANNEL_TEXT "a channel has no receipts: nobody counts who has read there"
+#define CHANNEL_TEXT "a large conversation (channel) has no receipts"
 
 /* --- delivered ------------------------------------------------------------------------------- */
 
@@ -24,7 +24,7 @@ struct columba_future *columba_mark_delivered(struct columba_client *client, con
         return call_end(future);
     }
     if (up_to == NULL) {
-        future_refuse(future, ERR_INVALID, "up to which message was it delivered?");
+        future_refuse(future, ERR_INVALID, "the id of the last delivered message is missing");
         return call_end(future);
     }
     const struct message_delivered_mark mark = {.conversation = id, .up_to = id_in(up_to)};

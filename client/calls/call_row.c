@@ -27,12 +27,12 @@ static bool bytes_check(struct columba_future *future, const char *what, const v
                         size_t size, size_t most)
 {
     if (data == NULL || size == 0) {
-        future_refuse(future, ERR_INVALID, "the %s has no bytes: it needs 1 at least", what);
+        future_refuse(future, ERR_INVALID, "the %s is empty: it needs at least 1 byte", what);
         return false;
     }
     if (size > most) {
-        future_refuse(future, ERR_TOO_LARGE, "the %s has %zu bytes, and may have %zu", what, size,
-                      most);
+        future_refuse(future, ERR_TOO_LARGE, "the %s has %zu bytes, and the limit is %zu", what,
+                      size, most);
         return false;
     }
     return true;
@@ -45,7 +45,7 @@ static bool partition_id(struct columba_future *future, const char *table, struc
 {
     struct slice name;
     if (!call_name(future, "table", table, &name) ||
-        !bytes_check(future, "partition's key", partition.data, partition.size,
+        !bytes_check(future, "partition key", partition.data, partition.size,
                      COLUMBA_ROW_PARTITION_MAX_BYTES)) {
         return false;
     }
@@ -103,7 +103,7 @@ static bool column_check(struct columba_future *future, const struct columba_row
     if (name.size > COLUMBA_ROW_COLUMN_NAME_MAX_BYTES || column->value_bytes > most) {
         bool is_name = name.size > COLUMBA_ROW_COLUMN_NAME_MAX_BYTES;
         future_refuse(future, ERR_TOO_LARGE,
-                      "column %.64s…: its %s has %zu bytes, and may have %zu", column->name,
+                      "column %.64s…: its %s has %zu bytes, and the limit is %zu", column->name,
                       is_name  ? "name"
                       : is_set ? "element"
                                : "value",
@@ -115,15 +115,15 @@ static bool column_check(struct columba_future *future, const struct columba_row
     if (column->reserved[0] != 0 || column->reserved[1] != 0) {
         problem = "has reserved fields that are not zero";
     } else if (column->lifetime_s > COLUMBA_LIFETIME_MAX_S) {
-        problem = "has a lifetime of more than ten years";
+        problem = "has a TTL of more than ten years";
     } else if (column->value == NULL && column->value_bytes > 0) {
-        problem = "has a value at NULL";
+        problem = "has a NULL value with a length";
     } else if ((int)column->rule < 0 || column->rule > COLUMBA_RULE_SET) {
-        problem = "has a rule that there is not";
+        problem = "has an unknown merge rule";
     } else if (!is_set && column->rule != COLUMBA_RULE_LAST && is_removed) {
-        problem = "stays by its rule: it goes only with the whole row, for good";
+        problem = "cannot be removed under its merge rule: remove the whole row permanently";
     } else if (!is_set && column->rule != COLUMBA_RULE_LAST && column->lifetime_s != 0) {
-        problem = "cannot expire: by its rule it stays";
+        problem = "cannot have a TTL under its merge rule";
     }
     if (problem != NULL) {
         future_refuse(future, ERR_INVALID, "column %s %s", column->name, problem);
@@ -158,8 +158,9 @@ static bool columns_encode(struct columba_future *future, const struct wide_colu
         size += wide_column_size(&columns[i]);
     }
     if (size > COLUMBA_ROW_MAX_BYTES) {
-        future_refuse(future, ERR_TOO_LARGE, "the columns have %zu bytes, and a row may have %d",
-                      size, COLUMBA_ROW_MAX_BYTES);
+        future_refuse(future, ERR_TOO_LARGE,
+                      "the columns have %zu bytes, and the limit for a row is %d", size,
+                      COLUMBA_ROW_MAX_BYTES);
         return false;
     }
     uint8_t *bytes = call_allocate(future, size + 1, 1);
@@ -182,7 +183,7 @@ static bool columns_take(struct columba_future *future, const struct columba_row
                          size_t count, enum columns_use use, struct slice *out_bytes)
 {
     if (given == NULL && count > 0) {
-        future_refuse(future, ERR_INVALID, "%zu columns at NULL", count);
+        future_refuse(future, ERR_INVALID, "columns is NULL, but its count is %zu", count);
         return false;
     }
     struct wide_column *columns = call_allocate(future, count + 1, sizeof(columns[0]));
@@ -227,24 +228,23 @@ static bool write_take(struct columba_future *future, const struct columba_row_w
     struct message_wide_write *request = &message->wide_write;
     if (!partition_id(future, write->table, slice_of(write->partition, write->partition_bytes),
                       &request->partition, &request->name) ||
-        !bytes_check(future, "row's key", write->row, write->row_bytes,
-                     COLUMBA_ROW_KEY_MAX_BYTES) ||
+        !bytes_check(future, "row key", write->row, write->row_bytes, COLUMBA_ROW_KEY_MAX_BYTES) ||
         !columns_take(future, write->columns, write->column_count,
                       is_removal ? COLUMNS_REMOVED : COLUMNS_PUT, &request->columns)) {
         return false;
     }
     bool is_whole = is_removal && write->column_count == 0;
     if (write->replaces && is_removal) {
-        future_refuse(future, ERR_INVALID, "`replaces` is for what is put");
+        future_refuse(future, ERR_INVALID, "`replaces` applies only to a put");
         return false;
     }
     if (write->for_good && !is_whole) {
-        future_refuse(future, ERR_INVALID, "a row is removed for good as a whole: without columns");
+        future_refuse(future, ERR_INVALID,
+                      "a permanent removal covers the whole row: give no columns");
         return false;
     }
     if (!is_removal && write->column_count == 0) {
-        future_refuse(future, ERR_INVALID,
-                      "there are no columns to put: a row is the columns it has");
+        future_refuse(future, ERR_INVALID, "there are no columns to put: a row needs at least one");
         return false;
     }
     request->removal = write->for_good               ? WIDE_REMOVES_FOR_GOOD
@@ -347,8 +347,9 @@ static bool names_take(struct columba_future *future, const char *const *names, 
                        struct slice *out_names)
 {
     if (count > COLUMBA_ROW_NAMES_MAX || (names == NULL && count > 0)) {
-        future_refuse(future, ERR_INVALID, "%zu names of columns%s", count,
-                      names == NULL ? " at NULL" : ": 64 can be asked for at once");
+        future_refuse(future, ERR_INVALID, "%zu column names%s", count,
+                      names == NULL ? ", but the array is NULL"
+                                    : ": at most 64 can be requested at once");
         return false;
     }
     size_t room = count * (1 + COLUMBA_ROW_COLUMN_NAME_MAX_BYTES);
@@ -391,7 +392,7 @@ static bool cursor_take(struct columba_future *future, const struct columba_row_
         slice_compare(cursor, request->from) < 0 ||
         (request->to.size > 0 && slice_compare(cursor, request->to) >= 0)) {
         future_refuse(future, ERR_INVALID,
-                      "the cursor lies outside of the range: it is of another scan");
+                      "the cursor is outside the range: it belongs to another scan");
         return false;
     }
     return range->backwards ? bound_take(future, cursor, false, &request->to)
@@ -415,8 +416,8 @@ static bool range_take(struct columba_future *future, const struct columba_row_r
     }
     if (to.size > 0 && slice_compare(from, to) > 0) {
         future_refuse(future, ERR_INVALID,
-                      "the range ends before it begins: `from` is the lesser key, `backwards` the "
-                      "direction");
+                      "the range ends before it begins: `from` must be the smaller key; set "
+                      "`backwards` to reverse the order");
         return false;
     }
     return bound_take(future, from, false, &request->from) &&
@@ -482,9 +483,8 @@ struct columba_future *columba_row_delete_range(struct columba_client *client,
         read_begin(future, range.table, slice_of(range.partition, range.partition_bytes));
     if (message != NULL &&
         (range.cursor != NULL || range.backwards || range.limit != 0 || range.column_count != 0)) {
-        future_refuse(
-            future, ERR_INVALID,
-            "a range is removed as a whole: without cursor, direction, limit and columns");
+        future_refuse(future, ERR_INVALID,
+                      "a range removal takes no cursor, direction, limit or columns");
     } else if (message != NULL && range_take(future, &range, &message->wide_read)) {
         const struct message_wide_read read = message->wide_read;
         *message = (struct message){.type = MESSAGE_WIDE_CLEAR,
@@ -511,7 +511,7 @@ struct columba_future *columba_row_get(struct columba_client *client,
     struct message *message =
         read_begin(future, read.table, slice_of(read.partition, read.partition_bytes));
     if (message != NULL &&
-        bytes_check(future, "row's key", key.data, key.size, COLUMBA_ROW_KEY_MAX_BYTES) &&
+        bytes_check(future, "row key", key.data, key.size, COLUMBA_ROW_KEY_MAX_BYTES) &&
         bound_take(future, key, false, &message->wide_read.from) &&
         bound_take(future, key, true, &message->wide_read.to) &&
         names_take(future, read.columns, read.column_count, &message->wide_read.names)) {
@@ -552,11 +552,11 @@ static bool condition_take(struct columba_future *future,
     const struct message_wide_write write = message->wide_write;
     if (write.stamp != 0) {
         future_refuse(future, ERR_INVALID,
-                      "a write on a condition has no stamp: it is given one above the row's");
+                      "a conditional write cannot set a timestamp: it gets one above the row's");
         return false;
     }
     if ((int)condition->presence < 0 || condition->presence > COLUMBA_ROW_ABSENT) {
-        future_refuse(future, ERR_INVALID, "the condition has a presence that there is not");
+        future_refuse(future, ERR_INVALID, "the condition has an invalid presence value");
         return false;
     }
     *message = (struct message){.type = MESSAGE_WIDE_CHANGE,

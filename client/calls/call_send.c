@@ -94,7 +94,7 @@ bool send_direct_name(struct columba_future *future, const struct columba_messag
 {
     struct slice from, to;
     if (send->to != NULL) {
-        future_refuse(future, ERR_INVALID, "to a conversation or to a user, not both");
+        future_refuse(future, ERR_INVALID, "send to a conversation or to a user, not both");
         return false;
     }
     if (!call_name(future, "sender", send->from, &from) ||
@@ -102,10 +102,9 @@ bool send_direct_name(struct columba_future *future, const struct columba_messag
         return false;
     }
     if (!columba_direct_name(send->from, send->to_user, out_name)) {
-        future_refuse(
-            future, ERR_INVALID,
-            "a direct conversation is one with somebody else; for notes to oneself make a "
-            "conversation with one member");
+        future_refuse(future, ERR_INVALID,
+                      "a direct conversation needs another user; for notes to self, create a "
+                      "conversation with one member");
         return false;
     }
     return true;
@@ -215,7 +214,7 @@ static void send_submit(struct columba_future *future, const struct columba_mess
     }
     content.message = message_id_of(future, send, from);
     if (!message_id_is_valid(&content.message)) {
-        future_refuse(future, ERR_INVALID, "the message id is no UUID of version 7");
+        future_refuse(future, ERR_INVALID, "the message id is not a version 7 UUID");
         return;
     }
     future->message = id_out(&content.message);
@@ -255,7 +254,7 @@ static bool timed_content(struct columba_future *future, const struct id *messag
                           struct slice plain, struct content *out)
 {
     if (content_decode(plain, out) != COLUMBA_OK) {
-        future_refuse(future, ERR_CORRUPT, "what was kept of the message does not parse");
+        future_refuse(future, ERR_CORRUPT, "the saved message is malformed");
         return false;
     }
     out->created_at_ms = message_id_unix_ms(message);

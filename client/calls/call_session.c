@@ -564,7 +564,7 @@ static struct columba_future *session_ask(struct columba_session *session,
         return future;
     }
     if (session->asking != NULL) {
-        future_refuse(future, ERR_INVALID, "the session is being asked already");
+        future_refuse(future, ERR_INVALID, "the session already has a request in flight");
         return call_end(future);
     }
     if (is_last && !session->has_cursor) {
@@ -628,7 +628,7 @@ static bool session_fill(struct columba_session *session, const struct columba_s
     if (session->has_cursor &&
         !places_decode(slice_of(open->cursor, open->cursor_bytes),
                        places_owner(&session->user, &session->device), &session->places)) {
-        error_fill(out_error, ERR_INVALID, "the cursor is none that a session of this device gave");
+        error_fill(out_error, ERR_INVALID, "the cursor is not from a session of this device");
         return false;
     }
     return true;

@@ -56,7 +56,8 @@ static void identity_lay(struct columba_future *future, const struct identity *t
                          const struct identity *identity, const char *user)
 {
     char comment[IDENTITY_PROBLEM_BYTES], text[IDENTITY_FILE_MAX_BYTES];
-    snprintf(comment, sizeof(comment), "The user %.400s. Whoever has this is taken for it.", user);
+    snprintf(comment, sizeof(comment),
+             "Identity of user %.400s. Anyone who has this file can act as that user.", user);
     identity_format(identity, comment, text);
     struct slice plain = slice_of_text(text);
     uint8_t sealed[IDENTITY_FILE_MAX_BYTES + ENROLMENT_SEAL_BYTES];
@@ -89,7 +90,7 @@ static void token_make(struct columba_future *future, const struct columba_token
     if (!somebody_make(issuer, &for_token, &token) ||
         !somebody_make(issuer, &for_user, &identity)) {
         future_refuse(future, ERR_INVALID,
-                      "the issuer is none: `columbactl keys issuer` makes one");
+                      "not an issuer identity: create one with `columbactl keys issuer`");
         return;
     }
     enrolment_format(&token, text);
@@ -111,7 +112,7 @@ struct columba_future *columba_token(struct columba_client *client,
     struct columba_future *future = call_begin(client, call, token_done);
     struct columba_token_wish wish;
     struct identity issuer;
-    char problem[IDENTITY_PROBLEM_BYTES] = "there is none";
+    char problem[IDENTITY_PROBLEM_BYTES] = "none was given";
     struct slice user;
     if (!call_is_begun(future) || !call_arguments(future, given, &wish, sizeof(wish)) ||
         !call_name(future, "user", wish.user, &user)) {
@@ -138,11 +139,11 @@ static void ready_told(struct part *part, const struct message *answer)
     const struct message_register_state *state = &answer->register_state;
     if (!state->was_changed && state->revision < ENROLMENT_REVISION) {
         future_refuse(future, ERR_NOT_FOUND,
-                      "nothing lies ready for this token: have a new one made");
+                      "the cluster has no enrolment for this token: request a new token");
         return;
     }
     if (!state->was_changed) {
-        future_refuse(future, ERR_NOT_FOUND, "the token was used before: have a new one made");
+        future_refuse(future, ERR_NOT_FOUND, "the token was already used: request a new token");
         return;
     }
     char *text = call_copy(future, state->value);
@@ -151,7 +152,7 @@ static void ready_told(struct part *part, const struct message *answer)
     }
     if (!enrolment_open(future->client->identity, state->value, (uint8_t *)text)) {
         future_refuse(future, ERR_WRONG_KEY,
-                      "what lay ready for the token was altered: have a new one made");
+                      "the enrolment for this token was altered: request a new token");
         return;
     }
     text[state->value.size - ENROLMENT_SEAL_BYTES] = '\0';
@@ -165,7 +166,7 @@ static const char *token_problem(const struct identity *token, const char *user)
 {
     struct certificate own;
     if (token == NULL || !identity_is_token(token) || !certificate_view(token->credentials, &own)) {
-        return "the client has no token: columba_options_set_identity takes one";
+        return "the client has no token: pass one to columba_options_set_identity";
     }
     const struct id asked =
         user == NULL ? own.subject : certificate_subject(own.kind, slice_of_text(user));

@@ -6,11 +6,11 @@
 #include "proto/request.h"
 #include "proto/wide.h"
 
-static const char *const too_many = "more rows than it was asked for";
-static const char *const no_way = "a page that claims to have a next one and leads nowhere";
-static const char *const out_of_order = "rows that are out of order or were not asked for";
-static const char *const not_asked_for = "a change that was not asked for";
-static const char *const wrong_name = "a name that does not belong to its id";
+static const char *const too_many = "more rows than were requested";
+static const char *const no_way = "a page that announces more rows but has no usable cursor";
+static const char *const out_of_order = "rows that are out of order or were not requested";
+static const char *const not_asked_for = "a change that was not requested";
+static const char *const wrong_name = "a name that does not match its id";
 
 static enum message_type answer_type(enum message_type question)
 {
@@ -126,12 +126,12 @@ static const char *previews_problem(const struct message_inbox_read *question,
                                     const struct message_inbox *answer)
 {
     if (answer->preview_count != (question->with_previews ? answer->row_count : 0)) {
-        return "newest messages that were not asked for, or not all of them";
+        return "newest messages that were not requested, or not all of them";
     }
     for (uint32_t i = 0; i < answer->preview_count; i++) {
         const struct id *message = &answer->previews[i].message;
         if (!id_is_zero(message) && !id_equal(message, &answer->rows[i].last)) {
-            return "another message than the newest one";
+            return "a message other than the newest one";
         }
     }
     return NULL;
@@ -167,7 +167,7 @@ static const char *sync_problem(const struct message_sync *question,
     }
     for (uint32_t i = 0; i < answer->event_count; i++) {
         if (answer->events[i].row > answer->row_count) {
-            return "an event about a message that is not there";
+            return "an event about a missing message";
         }
     }
     return answer->position_count == 0 && !question->is_last ? "no positions" : NULL;
@@ -179,7 +179,7 @@ static const char *register_problem(const struct message *question,
 {
     if (answer->value.size > REGISTER_VALUE_MAX_BYTES ||
         (!answer->is_set && answer->value.size > 0)) {
-        return "a value that is none";
+        return "an invalid value";
     }
     bool may_change = question->type == MESSAGE_REGISTER_CHANGE &&
                       answer->revision > question->register_change.revision;
@@ -221,7 +221,7 @@ static const char *wide_problem(const struct message_wide_read *question,
             return out_of_order;
         }
         if (!columns_are_valid(row->columns)) {
-            return "columns that are none";
+            return "invalid columns";
         }
         last = row->key;
     }
@@ -273,7 +273,7 @@ static const char *contacts_problem(const struct message_contacts_read *question
         const struct message_contact_row *row = &answer->rows[i];
         if (row->rule == CONTACT_UNSET || row->rule > CONTACT_BLOCKED ||
             (row->name.size > 0 && name_problem(row->name) != NULL)) {
-            return "a contact that is none";
+            return "an invalid contact";
         }
     }
     if (answer->row_count > limit_or(question->limit, PAGE_MAX_ROWS)) {
@@ -285,7 +285,7 @@ static const char *contacts_problem(const struct message_contacts_read *question
 const char *answer_problem(const struct message *question, const struct message *answer)
 {
     if (answer->type != answer_type(question->type)) {
-        return "a message that does not belong to the question";
+        return "a message that does not match the request";
     }
     switch (answer->type) {
     case MESSAGE_CONVERSATION:

@@ -167,7 +167,7 @@ static void connection_welcome(struct client *client, struct connection *connect
         return;
     }
     if (!nodes_clock_is_time(welcome->unix_ms)) {
-        connection_break(client, connection, ERR_MALFORMED, "the time it told is none");
+        connection_break(client, connection, ERR_MALFORMED, "it reported an invalid time");
         return;
     }
     enum columba_error error = node_welcomed(client, connection->node, welcome, &problem);
@@ -198,7 +198,7 @@ static void connection_greeted(struct client *client, struct connection *connect
         return;
     }
     if (message->type != MESSAGE_STATUS) {
-        connection_break(client, connection, ERR_MALFORMED, "it did not answer the greeting");
+        connection_break(client, connection, ERR_MALFORMED, "it did not answer the handshake");
         return;
     }
     char reason[CLIENT_TEXT_BYTES];
@@ -269,14 +269,14 @@ static void connection_due(struct client *client, struct connection *connection)
         }
         break;
     case CONNECTION_CONNECTING:
-        connection_break(client, connection, ERR_TIMEOUT, "no connection in time");
+        connection_break(client, connection, ERR_TIMEOUT, "connection timed out");
         break;
     case CONNECTION_HANDSHAKE:
-        connection_break(client, connection, ERR_TIMEOUT, "no answer to the greeting in time");
+        connection_break(client, connection, ERR_TIMEOUT, "the handshake timed out");
         break;
     case CONNECTION_READY:
         if (client->now_ms - connection->silent_since_ms >= SILENT_CLOSE_MS) {
-            connection_break(client, connection, ERR_TIMEOUT, "connected, but silent");
+            connection_break(client, connection, ERR_TIMEOUT, "connected, but not responding");
             break;
         }
         link_due(client, connection, client->now_ms + SILENT_PING_MS);

@@ -209,7 +209,7 @@ static enum columba_error topology_of(const struct message_welcome *welcome, str
     if (error == COLUMBA_OK &&
         (!consistency_from_number(welcome->read_consistency, &spec.keyspace.read_consistency) ||
          !consistency_from_number(welcome->write_consistency, &spec.keyspace.write_consistency))) {
-        text_add(problem, "it has default consistency levels that are not known here");
+        text_add(problem, "it has unknown default consistency levels");
         error = ERR_MALFORMED;
     }
     if (error == COLUMBA_OK) {

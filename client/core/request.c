@@ -277,7 +277,7 @@ void request_disconnected(struct client *client, struct client_request *request,
     struct text text = error_set(request, ERR_DISCONNECTED);
     text_add(&text, "the connection to ");
     text_add(&text, connection->node->text);
-    text_add(&text, " was lost before the answer: ");
+    text_add(&text, " was lost before the response: ");
     text_add(&text, reason);
     request->may_be_applied = request->may_be_applied || is_write(request);
     request_failed(client, request);
@@ -403,7 +403,7 @@ void client_submit(struct client *client, struct client_request *request)
     if (!slot_take(client, request)) {
         struct text text = error_set(request, ERR_OVERLOADED);
         text_add_number(&text, client->in_flight);
-        text_add(&text, " requests of this client are under way; wait for some of them");
+        text_add(&text, " requests of this client are in flight; wait for some to finish");
         request_finish(client, request);
         return;
     }

@@ -104,11 +104,11 @@ const char *seal_result_text(enum seal_result result)
     case SEAL_OPENED:
         return "";
     case SEAL_UNKNOWN_FORM:
-        return "the body is not sealed in a form this version knows";
+        return "the body is not encrypted in a format that this version knows";
     case SEAL_OTHER_KEY:
-        return "the message was sealed with another key";
+        return "the message was encrypted with another key";
     case SEAL_ALTERED:
-        return "the message was altered, or put in another's place, after it was sealed";
+        return "the message was altered, or swapped with another, after it was encrypted";
     }
     return "";
 }

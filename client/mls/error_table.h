@@ -9,40 +9,40 @@
     X(OK, "no error")                                                                              \
     /* The caller and its resources. */                                                            \
     X(NO_MEMORY, "an allocation failed")                                                           \
-    X(ARGUMENT, "an argument is not usable")                                                       \
-    X(IDENTITY, "another identity than the group or the key package was made with")                \
-    X(STORAGE, "the storage did not take the change")                                              \
-    X(LIMIT, "a named limit was reached")                                                          \
+    X(ARGUMENT, "an argument is invalid")                                                          \
+    X(IDENTITY, "the identity differs from the one the group or key package was created with")     \
+    X(STORAGE, "the storage failed to save the change")                                            \
+    X(LIMIT, "a limit was reached")                                                                \
     X(COMMIT_STAGED, "a commit of our own is staged: merge or discard it first")                   \
     X(NOTHING_STAGED, "no such commit is staged")                                                  \
     X(PROPOSALS_PENDING, "proposals are pending: commit before sending data (12.4)")               \
     X(GROUP_CLOSED, "we were removed, or the group was reinitialised")                             \
     /* Bytes and where they belong. */                                                             \
-    X(MALFORMED, "the bytes are no valid encoding")                                                \
-    X(VERSION, "another protocol version")                                                         \
-    X(SUITE, "a cipher suite that is not supported, or another than the group's")                  \
-    X(WIRE_FORMAT, "a message of a kind that does not belong here")                                \
-    X(WRONG_GROUP, "the message is of another group")                                              \
-    X(STALE_EPOCH, "the message is of an epoch that is over")                                      \
-    X(FUTURE_EPOCH, "the message is of an epoch that has not been reached")                        \
+    X(MALFORMED, "the encoding is malformed")                                                      \
+    X(VERSION, "unsupported protocol version")                                                     \
+    X(SUITE, "the cipher suite is unsupported, or differs from the group's")                       \
+    X(WIRE_FORMAT, "unexpected wire format")                                                       \
+    X(WRONG_GROUP, "the message belongs to another group")                                         \
+    X(STALE_EPOCH, "the message is from a past epoch")                                             \
+    X(FUTURE_EPOCH, "the message is from a future epoch")                                          \
     X(OWN_MESSAGE, "the message is our own")                                                       \
-    X(OWN_COMMIT, "a commit of our own, but not the one that is staged: join again from outside")  \
+    X(OWN_COMMIT, "our own commit, but not the staged one: rejoin with an external commit")        \
     /* Authenticity of a message. */                                                               \
     X(NOT_A_MEMBER, "the sender is not a member of the group")                                     \
     X(SENDER_REMOVED, "the sender of a message of an ended epoch is no longer a member")           \
-    X(OPEN_MESSAGE, "a message in the open that the group is set not to take or send")             \
+    X(OPEN_MESSAGE, "the group is configured not to accept or send this as a public message")      \
     X(BAD_SIGNATURE, "the signature on the message is not valid")                                  \
     X(BAD_MEMBERSHIP_TAG, "the membership tag is not valid")                                       \
     X(BAD_CONFIRMATION_TAG, "the confirmation tag is not valid")                                   \
-    X(BAD_CIPHERTEXT, "the ciphertext does not open")                                              \
+    X(BAD_CIPHERTEXT, "the ciphertext cannot be decrypted")                                        \
     X(BAD_PADDING, "the padding is not all zero")                                                  \
-    X(REPLAYED, "the message was taken before, or its key was given up")                           \
+    X(REPLAYED, "the message was already processed, or its key was deleted")                       \
     X(TOO_FAR_AHEAD, "the generation is further ahead than the forward limit")                     \
     X(EXTERNAL_SENDER_UNKNOWN, "no such external sender in the group")                             \
     X(SENDER_CONTENT, "this kind of sender may not send this kind of content")                     \
     /* Leaf nodes (7.3). */                                                                        \
     X(LEAF_SIGNATURE, "the signature on a leaf node is not valid")                                 \
-    X(LEAF_CREDENTIAL_REFUSED, "the application refuses a credential")                             \
+    X(LEAF_CREDENTIAL_REFUSED, "the application rejected a credential")                            \
     X(LEAF_SUITE_UNLISTED, "a leaf does not list the group's version or cipher suite")             \
     X(LEAF_CREDENTIAL_UNLISTED, "a leaf does not list the type of its own credential")             \
     X(LEAF_CREDENTIAL_UNSUPPORTED, "a credential type in use is not supported by every member")    \
@@ -79,8 +79,8 @@
     X(EXTERNAL_INIT_MISPLACED, "an external init in a member's commit")                            \
     /* Commits and paths (7.5, 7.9, 12.4). */                                                      \
     X(PATH_REQUIRED, "the commit needs a path and has none")                                       \
-    X(PATH_LENGTH, "the path has not as many nodes as the filtered direct path")                   \
-    X(PATH_CIPHERTEXTS, "a path node has not as many ciphertexts as the resolution has keys")      \
+    X(PATH_LENGTH, "the path's length differs from that of the filtered direct path")              \
+    X(PATH_CIPHERTEXTS, "a path node's ciphertext count differs from the size of its resolution")  \
     X(PATH_KEY_TAKEN, "a key of the path is already in the tree")                                  \
     X(PATH_KEY_MISMATCH, "a path secret does not lead to the public key that was sent")            \
     X(PARENT_HASH, "a parent hash is not valid")                                                   \
@@ -91,7 +91,7 @@
     X(EXTERNAL_REFERENCE, "an external commit may not refer to proposals")                         \
     /* Group info and welcome (12.4.3). */                                                         \
     X(NOT_FOR_US, "the welcome is for none of our key packages")                                   \
-    X(TREE_MISSING, "there is no ratchet tree in the message nor beside it")                       \
+    X(TREE_MISSING, "no ratchet tree is in the message or was supplied with it")                   \
     X(TREE_MALFORMED, "the ratchet tree is not well formed")                                       \
     X(TREE_HASH, "the ratchet tree is not the one that was hashed")                                \
     X(UNMERGED_LEAVES, "a list of unmerged leaves is not valid")                                   \
@@ -100,18 +100,18 @@
     X(LEAF_MISSING, "our leaf is not in the tree")                                                 \
     X(GROUP_KNOWN, "we are in a group of this id already")                                         \
     X(EXTERNAL_KEY_MISSING, "the group info has no external key")                                  \
-    X(PSK_COMBINATION, "a reinit or branch key stands beside another of its kind")                 \
+    X(PSK_COMBINATION, "more than one reinit or branch key is present")                            \
     X(SUCCESSOR_EPOCH, "a reinitialised or branched group must start at epoch 1")                  \
-    X(SUCCESSOR_PARAMETERS, "the new group has not the parameters that were announced")            \
-    X(SUCCESSOR_MEMBERS, "the new group has not the members it should have")                       \
+    X(SUCCESSOR_PARAMETERS, "the new group does not have the announced parameters")                \
+    X(SUCCESSOR_MEMBERS, "the new group does not have the expected members")                       \
     /* Our own stored state. */                                                                    \
     X(STATE_VERSION, "stored by another version of this library: join the group again (resync)")   \
-    X(STATE_MALFORMED, "the stored state is damaged")                                              \
+    X(STATE_MALFORMED, "the stored state is corrupt")                                              \
     /* Objects used wrongly. */                                                                    \
     X(REENTERED, "a callback of the group tries to change it: do it after the call")               \
     X(REPLACED, "the storage has another group object's records: destroy this one")                \
     /* Last, so that the others keep their numbers. */                                             \
-    X(PATH_SECRET, "the path secret that is sealed to us does not open")                           \
-    X(NOT_PLAIN, "the commit does more than change members, or lets a stranger in")
+    X(PATH_SECRET, "the path secret encrypted to us cannot be decrypted")                          \
+    X(NOT_PLAIN, "the commit does more than change members, or adds an unauthorised member")
 
 #endif

@@ -80,7 +80,7 @@ const char *contacts_parse(char *text, struct client_contact *out_contacts, uint
             return "more than 64 contacts";
         }
         if (!contact_parse(trimmed(one), &out_contacts[count])) {
-            return "a contact is HOST or HOST:PORT, contacts are separated by commas";
+            return "each contact must be HOST or HOST:PORT, separated by commas";
         }
         count++;
     }

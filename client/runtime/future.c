@@ -241,7 +241,7 @@ const struct columba_error_info *columba_future_error(const struct columba_futur
 {
     static const struct columba_error_info none = {
         .code = COLUMBA_ERROR_INVALID,
-        .text = "there is no future (NULL): memory had run out, or it was never made"};
+        .text = "the future is NULL: out of memory, or it was never created"};
     return future != NULL ? &future->error : &none;
 }
 

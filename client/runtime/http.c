@@ -128,18 +128,18 @@ static void status_judge(const struct http *http, struct columba_error_info *out
 {
     long status = status_of(http);
     enum columba_error code = ERR_BAD_ANSWER;
-    const char *text = "an endpoint answers PUT, HEAD and GET itself, without redirects";
+    const char *text = "the endpoint must answer PUT, HEAD and GET without redirects";
     if (status == 200 || (http->method == HTTP_PUT && (status == 201 || status == 204))) {
         code = COLUMBA_OK;
     } else if (status == 404 || status == 410) {
         code = ERR_NOT_FOUND;
-        text = "it is not there, or not at this endpoint";
+        text = "the file is not at this endpoint";
     } else if (status == 401 || status == 403) {
         code = ERR_FORBIDDEN;
-        text = "it takes another authorization";
+        text = "the endpoint rejected the authorization";
     } else if (status == 413) {
         code = ERR_TOO_LARGE;
-        text = "the server has to take bodies of 1 MiB";
+        text = "the server must accept bodies of 1 MiB";
     } else if (status == 429 || status >= 500) {
         code = ERR_UNAVAILABLE;
         text = "try again later";
@@ -154,8 +154,7 @@ static void request_end(struct http *http, CURLcode result)
     if (result == CURLE_OK) {
         status_judge(http, &error);
     } else if (result == CURLE_WRITE_ERROR) {
-        error_fill(&error, ERR_BAD_ANSWER, "%.160s: the answer is longer than it can be",
-                   http->url);
+        error_fill(&error, ERR_BAD_ANSWER, "%.160s: the response is too long", http->url);
     } else {
         error_fill(&error,
                    result == CURLE_OPERATION_TIMEDOUT         ? ERR_TIMEOUT
@@ -217,15 +216,15 @@ static const char *server_problem(const struct columba_endpoint *server)
                      : strncmp(url, "http://", 7) == 0  ? 7
                                                         : 0;
     if (host_at == 0 || url[host_at] == '\0' || url[host_at] == '/') {
-        return "an endpoint's URL begins with https:// or http:// and a host";
+        return "an endpoint URL must begin with https:// or http:// and a host";
     }
     if (strlen(url) > HTTP_URL_MAX_BYTES || strpbrk(url, "@?# \t\r\n") != NULL) {
-        return "an endpoint's URL is a host and a path, of 2,048 bytes at most: no password, query "
-               "or spaces";
+        return "an endpoint URL must be a host and a path of at most 2,048 bytes, with no "
+               "password, query or spaces";
     }
     if (authorization != NULL && (strlen(authorization) > AUTHORIZATION_MAX_BYTES ||
                                   strpbrk(authorization, "\r\n") != NULL)) {
-        return "an endpoint's authorization is one line of 8,192 bytes at most";
+        return "an endpoint's authorization must be one line of at most 8,192 bytes";
     }
     return NULL;
 }
@@ -275,10 +274,10 @@ struct http *http_create(struct columba_client *client, const struct columba_end
     alarm_init(&http->turn, turn_ring);
     http->sockets = epoll_create1(EPOLL_CLOEXEC);
     if (http->sockets < 0 || !alarm_watch(client, &http->turn, http->sockets)) {
-        error_fill(out_error, ERR_IO, "cannot make file descriptors: %s", strerror(errno));
+        error_fill(out_error, ERR_IO, "cannot create file descriptors: %s", strerror(errno));
     } else if (!curl_load(&http->curl) || !handles_make(http, server)) {
         error_fill(out_error, ERR_NOT_SUPPORTED,
-                   "an endpoint takes libcurl 7.87 or later (libcurl.so.4): install it");
+                   "endpoints need libcurl 7.87 or later (libcurl.so.4): install it");
     } else {
         return http;
     }

@@ -71,7 +71,7 @@ enum columba_error_code columba_identity_certify(const struct columba_identity_w
         return refuse(out_text, "the user's name " NAME_RULE);
     }
     if (sodium_init() < 0 || !key_read(wish.public_key, key)) {
-        return refuse(out_text, "the public key is not one of columba_identity_key");
+        return refuse(out_text, "the public key is not from columba_identity_key");
     }
     if (identity_parse(slice_of_text(wish.issuer), &issuer, problem) != COLUMBA_OK) {
         return refuse(out_text, problem);
@@ -86,10 +86,10 @@ enum columba_error_code columba_identity_certify(const struct columba_identity_w
     bool is_made = certify(&issuer, &certified, NULL, &made);
     identity_wipe(&issuer);
     if (!is_made) {
-        return refuse(out_text, "the issuer is none: `columbactl keys issuer` makes one");
+        return refuse(out_text, "not an issuer identity: create one with `columbactl keys issuer`");
     }
     snprintf(problem, sizeof(problem),
-             "The user %.400s. The line `key` of the device belongs to it.", wish.user);
+             "Identity of user %.400s. Add the device's `key` line to complete it.", wish.user);
     identity_format(&made, problem, out_text);
     return COLUMBA_ERROR_OK;
 }

@@ -105,7 +105,7 @@ bool library_is_own(const struct columba_client *client)
 const char *library_refusal(const struct columba_client *client)
 {
     return client == NULL
-               ? "there is no client (NULL): columba_client_create tells why in its second argument"
+               ? "the client is NULL: columba_client_create reports why in its second argument"
            : library_is_own(client) ? NULL
                                     : FORKED_TEXT;
 }
@@ -168,7 +168,7 @@ struct columba_client *columba_client_create(const struct columba_options *optio
     struct columba_error_info ignored;
     struct columba_error_info *error = out_error != NULL ? out_error : &ignored;
     if (options == NULL) {
-        error_fill(error, ERR_INVALID, "there are no options (NULL)");
+        error_fill(error, ERR_INVALID, "the options are NULL");
         return NULL;
     }
     struct columba_client *client = malloc(sizeof(*client));
@@ -181,11 +181,11 @@ struct columba_client *columba_client_create(const struct columba_options *optio
     enum columba_error wrong;
     bool made = false;
     if (sodium_init() < 0) {
-        error_fill(error, ERR_INTERNAL, "libsodium cannot be used here");
+        error_fill(error, ERR_INTERNAL, "cannot initialise libsodium");
     } else if ((wrong = identity_take(client, options, problem)) != COLUMBA_OK) {
         error_fill(error, wrong, "%s", problem);
     } else if (!descriptors_open(client)) {
-        error_fill(error, ERR_IO, "cannot make file descriptors: %s", strerror(errno));
+        error_fill(error, ERR_IO, "cannot create file descriptors: %s", strerror(errno));
     } else if (!owner_make(client) || !key_copy(client, options) || !core_make(client, options)) {
         error_fill(error, ERR_NO_MEMORY, "%s", error_text(ERR_NO_MEMORY));
     } else {

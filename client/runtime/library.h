@@ -70,8 +70,7 @@ struct columba_options {
 struct columba_future;
 struct content;
 
-#define FORKED_TEXT                                                                                \
-    "the client was made by this process's parent: after fork, make a client of its own"
+#define FORKED_TEXT "the client was created by the parent process: create a new client after fork"
 
 /* One request of a call. */
 struct part {

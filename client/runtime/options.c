@@ -46,7 +46,7 @@ void columba_options_destroy(struct columba_options *options)
 
 const char *columba_options_error(const struct columba_options *options)
 {
-    return options != NULL ? options->error : "there are no options (NULL)";
+    return options != NULL ? options->error : "the options are NULL";
 }
 
 enum columba_error_code columba_options_set_contacts(struct columba_options *options,
@@ -92,7 +92,7 @@ enum columba_error_code columba_options_set_timeout_ms(struct columba_options *o
                                                        uint32_t timeout_ms)
 {
     if (timeout_ms == 0 || options == NULL) {
-        return option_wrong(options, ERR_INVALID, "a timeout is at least 1 ms");
+        return option_wrong(options, ERR_INVALID, "a timeout must be at least 1 ms");
     }
     options->timeout_ms = timeout_ms;
     return COLUMBA_ERROR_OK;
@@ -122,7 +122,7 @@ enum columba_error_code columba_options_set_connections_per_node(struct columba_
                                                                  uint32_t count)
 {
     if (options == NULL || count == 0 || count > CLIENT_CONNECTIONS_PER_NODE_MAX) {
-        return option_wrong(options, ERR_INVALID, "connections to each node: 1 to 8");
+        return option_wrong(options, ERR_INVALID, "connections per node must be 1 to 8");
     }
     options->connections_per_node = count;
     return COLUMBA_ERROR_OK;
@@ -135,7 +135,7 @@ enum columba_error_code columba_options_set_requests_max(struct columba_options 
                                                          uint32_t count)
 {
     if (options == NULL || count == 0 || count > REQUESTS_LIMIT) {
-        return option_wrong(options, ERR_INVALID, "calls under way: 1 to 1,048,576");
+        return option_wrong(options, ERR_INVALID, "calls in flight must be 1 to 1,048,576");
     }
     options->requests_max = count;
     return COLUMBA_ERROR_OK;
@@ -156,14 +156,15 @@ enum columba_error_code columba_options_set_key(struct columba_options *options,
         return option_wrong(options, ERR_INVALID, "no key was given (NULL)");
     }
     if (sodium_init() < 0) {
-        return option_wrong(options, ERR_INTERNAL, "libsodium cannot be used here");
+        return option_wrong(options, ERR_INTERNAL, "cannot initialise libsodium");
     }
     struct seal_key *locked = options->key;
     if (locked == NULL) {
         locked = sodium_malloc(sizeof(*locked));
     }
     if (locked == NULL) {
-        return option_wrong(options, ERR_NO_MEMORY, "no locked memory for the key (see ulimit -l)");
+        return option_wrong(options, ERR_NO_MEMORY,
+                            "cannot allocate locked memory for the key (see ulimit -l)");
     }
     seal_key_init(locked, key);
     options->key = locked;
@@ -208,7 +209,8 @@ static enum columba_error_code identity_set(struct columba_options *options,
     struct identity *locked = identity_copy(identity);
     identity_wipe(identity);
     if (locked == NULL) {
-        return option_wrong(options, ERR_NO_MEMORY, "no locked memory for the identity");
+        return option_wrong(options, ERR_NO_MEMORY,
+                            "cannot allocate locked memory for the identity (see ulimit -l)");
     }
     sodium_free(options->identity);
     options->identity = locked;
@@ -224,7 +226,7 @@ enum columba_error_code columba_options_set_identity(struct columba_options *opt
         return option_wrong(options, ERR_INVALID, "no identity was given (NULL)");
     }
     if (sodium_init() < 0) {
-        return option_wrong(options, ERR_INTERNAL, "libsodium cannot be used here");
+        return option_wrong(options, ERR_INTERNAL, "cannot initialise libsodium");
     }
     struct slice given = slice_of_text(text);
     enum columba_error error = enrolment_is_meant(given)
@@ -243,7 +245,7 @@ enum columba_error_code columba_options_set_identity_file(struct columba_options
         return option_wrong(options, ERR_INVALID, "no identity was given (NULL)");
     }
     if (sodium_init() < 0) {
-        return option_wrong(options, ERR_INTERNAL, "libsodium cannot be used here");
+        return option_wrong(options, ERR_INTERNAL, "cannot initialise libsodium");
     }
     enum columba_error error = identity_load(path, &identity, problem);
     return error != COLUMBA_OK ? option_wrong(options, error, problem)

@@ -125,7 +125,7 @@ static void lookup_done(void *argument, int status, int timeouts, struct ares_ad
         socket_found(client, number, &addresses);
     } else if (is_wanted) {
         char why[256];
-        snprintf(why, sizeof(why), "its name cannot be looked up: %s",
+        snprintf(why, sizeof(why), "its name cannot be resolved: %s",
                  status == ARES_SUCCESS ? "it has no address" : ares_strerror(status));
         socket_not_found(client, number, why);
     }

@@ -336,16 +336,16 @@ void sockets_flush(struct columba_client *client)
 static bool frame_refuse(struct columba_client *client, struct socket *socket,
                          enum columba_error error)
 {
-    const char *reason = "it sent bytes that are no frame of ours; is something else listening "
-                         "on this port?";
+    const char *reason =
+        "it sent bytes that are not a Columba frame; is something else listening on this port?";
     if (error == ERR_PROTOCOL_VERSION) {
-        reason = "it speaks another frame format; use a client of its version";
+        reason = "it uses another frame format; use a client of its version";
     } else if (error == ERR_TOO_LARGE) {
         reason = "it sent a frame over the limit";
     } else if (error == ERR_NOT_SUPPORTED) {
-        reason = "it sent a message of a kind that is not known here";
+        reason = "it sent a message of an unknown type";
     } else if (error == ERR_NO_MEMORY) {
-        reason = "its frame takes more memory than there is";
+        reason = "its frame needs too much memory";
     }
     socket_fail(client, socket, error, reason);
     return false;

@@ -16,14 +16,14 @@ static const char *file_name_problem(const char *name)
 {
     size_t size = strlen(name);
     if (size == 0 || strcmp(name, ".") == 0 || strcmp(name, "..") == 0) {
-        return "it is no name of a file";
+        return "it is not a file name";
     }
     if (size > COLUMBA_ATTACHMENT_NAME_MAX_BYTES) {
-        return "it is longer than names of files are";
+        return "it is too long for a file name";
     }
     for (const char *at = name; *at != '\0'; at++) {
         if (*at == '/' || *at == '\\') {
-            return "it has a slash, and would lie in another folder";
+            return "it contains a slash";
         }
         if ((unsigned char)*at < ' ' || *at == 0x7f) {
             return "it has control characters";
@@ -37,7 +37,7 @@ static const char *given_name_problem(const char *name)
 {
     const char *problem = file_name_problem(name);
     return problem == NULL && (name[0] == '.' || name[0] == '-')
-               ? "it would be hidden, or taken for an option"
+               ? "it would be a hidden file, or be mistaken for an option"
                : problem;
 }
 
@@ -177,7 +177,7 @@ const char *attachment_read(const char *url, struct attachment *out)
     struct columba_attachment *about = &out->about;
     *out = (struct attachment){.owner = ""};
     if (!take(&rest, SCHEME)) {
-        return "it is no file that was sent encrypted (" SCHEME "…)";
+        return "it is not an encrypted attachment (" SCHEME "…)";
     }
     bool is_whole = take_place(&rest, &about->place) && take_hex(&rest, out->id.bytes, ID_BYTES) &&
                     take(&rest, "?key=") && take_hex(&rest, out->key, sizeof(out->key)) &&
@@ -188,10 +188,10 @@ const char *attachment_read(const char *url, struct attachment *out)
                     take(&rest, "&type=") && take_text(&rest, about->type, sizeof(about->type)) &&
                     *rest == '\0';
     if (!is_whole || out->owner[0] == '\0') {
-        return "what it says of the file is not whole";
+        return "its description of the file is incomplete";
     }
     if (about->place == COLUMBA_ATTACHMENT_NODES && about->bytes > COLUMBA_ATTACHMENT_MAX_BYTES) {
-        return "it is said to be larger than the nodes take";
+        return "its stated size is more than the nodes accept";
     }
     return NULL;
 }
@@ -214,13 +214,15 @@ static const char *place_problem(const struct attachment *attachment,
 {
     enum columba_attachment_place place = attachment->about.place;
     if (place == COLUMBA_ATTACHMENT_DIRECTORY) {
-        return save->directory == NULL ? "the file lies in a directory: say in which one" : NULL;
+        return save->directory == NULL ? "the file is stored in a directory: give that directory"
+                                       : NULL;
     }
     if (place == COLUMBA_ATTACHMENT_NODES) {
-        return save->directory != NULL ? "the file lies on the nodes, not in a directory" : NULL;
+        return save->directory != NULL ? "the file is stored on the nodes, not in a directory"
+                                       : NULL;
     }
     return save->endpoint.url == NULL || save->directory != NULL
-               ? "the file lies at an endpoint: say at which one, and name no directory"
+               ? "the file is stored at an endpoint: give that endpoint, and no directory"
                : NULL;
 }
 
@@ -238,7 +240,7 @@ bool attachment_to_send(struct columba_future *future, const struct columba_secu
         return false;
     }
     if (strlen(type) >= sizeof(out->about.type)) {
-        future_refuse(future, ERR_INVALID, "the type '%.80s…' is longer than types are", type);
+        future_refuse(future, ERR_INVALID, "the type '%.80s…' is too long", type);
         return false;
     }
     if (attach->directory != NULL && attach->endpoint.url != NULL) {
@@ -264,9 +266,8 @@ bool attachment_to_save(struct columba_future *future, const struct columba_secu
     }
     problem = save->path == NULL ? given_name_problem(out->about.name) : NULL;
     if (problem != NULL) {
-        future_refuse(future, ERR_INVALID,
-                      "the file's name '%.80s': %s. Say where it is to be saved", out->about.name,
-                      problem);
+        future_refuse(future, ERR_INVALID, "the file's name '%.80s': %s. Give a path to save it to",
+                      out->about.name, problem);
         return false;
     }
     problem = place_problem(out, save);

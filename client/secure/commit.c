@@ -140,7 +140,8 @@ static void catch_up(struct device *device)
 static bool race_lost(struct device *device)
 {
     if (++device->races > RACES_MAX) {
-        task_fail(device, ERR_OVERLOADED, "too many change the conversation's members at once");
+        task_fail(device, ERR_OVERLOADED,
+                  "too many concurrent changes to the conversation's members: try again");
     }
     return !device->is_over;
 }
@@ -323,7 +324,7 @@ static void commit_begin(struct device *device, struct mls_commit_options *optio
 {
     struct mls_commit_bundle bundle = {.commit = mls_buffer_of(NULL)};
     if (task_is_well(device, commit_without_broken(device, options, add, &bundle),
-                     "changing who can read")) {
+                     "changing the group's devices")) {
         commit_offer(device, mls_group_epoch(device->group->mls), &bundle, committed_told);
     }
     mls_commit_bundle_clear(&bundle);
@@ -384,7 +385,7 @@ static void commit_stage(struct device *device)
 {
     if (device->is_lost || !group_is_ours(device)) {
         task_fail(device, ERR_STALE_MEMBERS,
-                  "others have changed who can read the conversation meanwhile: try again");
+                  "the conversation's devices were changed concurrently: try again");
         return;
     }
     const struct mls_group *group = device->group->mls;
@@ -408,7 +409,7 @@ static void found_instead(struct device *device)
 {
     if (device->setback.is_astray) {
         task_fail(device, ERR_STALE_MEMBERS,
-                  "another device has made the conversation's group anew meanwhile: try again");
+                  "another device has re-created the conversation's group: try again");
     } else if (group_is_ours(device)) {
         catch_up(device);
     } else {
@@ -457,7 +458,8 @@ static void committed_told(struct device *device, const struct answer *answer)
         draft_drop(device);
         device->group = NULL;
         group_find(device, found_instead);
-    } else if (task_is_well(device, mls_group_discard(group, MLS_STAGED_OWN), "giving way")) {
+    } else if (task_is_well(device, mls_group_discard(group, MLS_STAGED_OWN),
+                            "discarding a commit that lost a race")) {
         catch_up(device);
     }
 }

@@ -120,10 +120,10 @@ static void deletion_unproven(struct device *device)
         refusal_count_message(device, REFUSED_FORGERY);
         task->problem = ERR_WRONG_KEY;
         task->problem_text = is_hiding(device)
-                                 ? "the nodes say that this user has deleted it, and "
-                                   "none of the user's devices has signed that"
-                                 : "the nodes say that it was deleted, and none of "
-                                   "the devices that its sender has now has signed that";
+                                 ? "the nodes report that this user deleted it, but none of the "
+                                   "user's devices signed the deletion"
+                                 : "the nodes report that it was deleted, but none of the sender's "
+                                   "current devices signed the deletion";
     }
     if (!device->is_over) {
         task_finish(device);

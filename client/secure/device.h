@@ -456,7 +456,8 @@ bool rollback_renewed(struct device *device);
 /* ---- people.c ---- */
 
 #define NOT_LISTED_TEXT                                                                            \
-    "this device is not linked to its user, or no more: one that is lets others in, by digits"
+    "this device is not linked to its user, or was unlinked: link it from a linked device by "     \
+    "comparing digits"
 
 /* Asks the nodes for these users' rosters. What they have to be is judged, and known from then on.
  */
@@ -605,14 +606,14 @@ void commit_offer(struct device *device, uint64_t epoch, struct mls_commit_bundl
                   answer_step told);
 
 #define READ_FIRST_TEXT                                                                            \
-    "who can read the conversation has changed so often since this device read it that it has "    \
-    "to read first: until a page of its session is_complete, and again if this is said again"
-#define TOO_MANY_FORMAT "an encrypted conversation has %u devices at most: remove some members"
-#define LET_IN_TEXT "a member's devices are let in with the next message that another member sends"
+    "this device is too far behind the conversation's membership changes: read its session until " \
+    "a page has is_complete set, then retry; repeat if this error recurs"
+#define TOO_MANY_FORMAT "an encrypted conversation can have at most %u devices: remove some members"
+#define LET_IN_TEXT "a member's devices are added when another member next sends a message"
 #define NOT_IN_TEXT                                                                                \
     "this device is not in the encrypted conversation yet: " LET_IN_TEXT                           \
     ". If one was sent since, a member has to remove the user and add it again"
-#define NOT_THEN_TEXT "it was sent before this device was let in: " LET_IN_TEXT
+#define NOT_THEN_TEXT "it was sent before this device was added: " LET_IN_TEXT
 
 /* ---- setback.c ---- */
 

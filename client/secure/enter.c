@@ -75,7 +75,7 @@ static void devices_claimed(struct device *device)
     device->group = device->draft;
     const struct mls_group_options options = {.group_id = slice_of(id, sizeof(id))};
     if (task_is_well(device, mls_group_create(device->identity, &options, &device->draft->mls),
-                     "making the group")) {
+                     "creating the group")) {
         commit_make(device, device->entered);
     }
 }
@@ -113,7 +113,8 @@ static void return_told(struct device *device, const struct answer *answer)
     }
     draft_drop(device);
     if (++device->races > RACES_MAX) {
-        task_fail(device, ERR_OVERLOADED, "too many change the conversation's members at once");
+        task_fail(device, ERR_OVERLOADED,
+                  "too many concurrent changes to the conversation's members: try again");
         return;
     }
     changes_look(device);
@@ -140,7 +141,7 @@ static void info_read(struct device *device, struct slice info)
     enum mls_error error = mls_group_join_external(device->identity, info, &options,
                                                    &device->draft->mls, &bundle.commit);
     if (error == MLS_ERR_NO_MEMORY) {
-        task_is_well(device, error, "coming back");
+        task_is_well(device, error, "rejoining the group");
         return;
     }
     if (error != MLS_OK || !group_is_of(device->draft->mls, &device->conversation)) {
@@ -161,7 +162,7 @@ static void info_read(struct device *device, struct slice info)
         return;
     }
     if (task_is_well(device, mls_group_info(device->draft->mls, true, &bundle.group_info),
-                     "coming back")) {
+                     "rejoining the group")) {
         device->newcomer_count = 0;
         commit_offer(device, change_epoch(device->places[device->place]) + 1, &bundle, return_told);
     }

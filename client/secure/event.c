@@ -24,7 +24,7 @@ static void event_close(struct columba_session_event *event)
     event->message.body = "";
     event->message.body_bytes = 0;
     event->message.problem = COLUMBA_ERROR_WRONG_KEY;
-    event->message.problem_text = "an encrypted text comes once, with its message";
+    event->message.problem_text = "an encrypted text is delivered only once, with its message";
 }
 
 static bool is_sealed(struct slice bytes)
@@ -95,13 +95,15 @@ static bool change_fits(struct columba_future *page, struct columba_session_even
                         const struct message_history_row *row, bool is_encrypted)
 {
     if (is_encrypted && is_plain(row->content)) {
-        event_refuse(page, event,
-                     "this change is encrypted, and its message is not: that may be anybody's");
+        event_refuse(
+            page, event,
+            "this change is encrypted but its message is not, so the message is unauthenticated");
         return false;
     }
     if (!is_encrypted && is_sealed(row->content)) {
-        event_refuse(page, event,
-                     "the message is encrypted, and this change is not: it may be anybody's");
+        event_refuse(
+            page, event,
+            "the message is encrypted but this change is not, so the change is unauthenticated");
     }
     return is_encrypted;
 }

@@ -124,7 +124,7 @@ static void owner_make(struct device *device)
     if (mls_identity_create(&device->environment, SUITE,
                             slice_of(device->credential, device->credential_size),
                             &device->identity) != MLS_OK) {
-        database_fail(database, ERR_NO_MEMORY, "no key pair could be made");
+        database_fail(database, ERR_NO_MEMORY, "cannot generate a key pair");
         return;
     }
     database_do(database, "INSERT INTO owner (only_one, user, device, seed) VALUES (1, ?1, ?2, ?3)",
@@ -138,7 +138,7 @@ static void owner_load(struct device *device)
     sqlite3_stmt *statement =
         database_ask(database, "SELECT user, device, seed FROM owner", NO_VALUES);
     if (!database_row(database, statement)) {
-        database_fail(database, ERR_CORRUPT, "it does not say whose it is");
+        database_fail(database, ERR_CORRUPT, "it does not record its owner");
         return;
     }
     if (!slice_equal(column_bytes(statement, 0), slice_of_text(device->user)) ||
@@ -150,7 +150,7 @@ static void owner_load(struct device *device)
     } else if (mls_identity_load(&device->environment, SUITE,
                                  slice_of(device->credential, device->credential_size),
                                  column_bytes(statement, 2), &device->identity) != MLS_OK) {
-        database_fail(database, ERR_NO_MEMORY, "no memory for its key pair");
+        database_fail(database, ERR_NO_MEMORY, "out of memory for its key pair");
     }
     database_enough(statement);
 }
@@ -187,10 +187,9 @@ static bool is_of_this_format(struct database *database)
     if (format > FORMAT) {
         database_fail(database, ERR_NEWER_FORMAT, "a newer version of this library wrote it");
     } else if (format < FORMAT) {
-        database_fail(
-            database, ERR_OLDER_FORMAT,
-            "an older version of this library wrote it, and this one does not read it: give "
-            "the device another file, and let one that is linked let it in anew");
+        database_fail(database, ERR_OLDER_FORMAT,
+                      "an older version of this library wrote it, and this version cannot read it: "
+                      "give the device a new file, and link it again from a linked device");
     }
     return format == FORMAT;
 }
@@ -274,7 +273,7 @@ static bool records_commit(struct mls_storage *storage)
 
 static void records_abandon(struct mls_storage *storage)
 {
-    database_fail(database_of(storage), ERR_CANCELLED, "taken back");
+    database_fail(database_of(storage), ERR_CANCELLED, "rolled back");
     database_end(database_of(storage));
 }
 
@@ -439,7 +438,7 @@ bool file_group_adopt(struct device *device, struct mls_group **mls)
     }
     if (error != MLS_OK) {
         member_group_close(group);
-        return task_is_well(device, error, "keeping the group");
+        return task_is_well(device, error, "saving the group");
     }
     device->group = group;
     return true;
@@ -593,7 +592,7 @@ bool file_text(struct device *device, struct task *task)
         is_there = true;
         if (arena_copy(&device->arena, column_bytes(statement, 0), &task->body) != 0 ||
             arena_copy(&device->arena, column_bytes(statement, 1), &device->sender) != 0) {
-            database_fail(database, ERR_NO_MEMORY, "no memory for a text");
+            database_fail(database, ERR_NO_MEMORY, "out of memory for a text");
         }
         task->was_taken = column_number(statement, 2) == 2;
         is_kept = column_number(statement, 2) == 0;
@@ -684,7 +683,7 @@ static struct mls_key_package *package_load(struct device *device, sqlite3_stmt 
     if (database_row(&device->database, statement) &&
         mls_key_package_load(&device->environment, column_bytes(statement, 0), &package) ==
             MLS_ERR_NO_MEMORY) {
-        database_fail(&device->database, ERR_NO_MEMORY, "no memory for a key package");
+        database_fail(&device->database, ERR_NO_MEMORY, "out of memory for a key package");
     }
     database_enough(statement);
     return package;

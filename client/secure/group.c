@@ -58,7 +58,7 @@ static bool welcome_take(struct device *device, struct slice welcome)
         is_bad = error == MLS_OK ? !group_is_of(joined, &device->conversation)
                                  : error != MLS_ERR_NO_MEMORY;
         if (error == MLS_ERR_NO_MEMORY) {
-            task_is_well(device, error, "taking a welcome");
+            task_is_well(device, error, "processing a welcome");
         }
     }
     if (is_bad) {
@@ -254,7 +254,7 @@ static void head_reached(struct device *device)
 {
     struct mls_group *group = device->group->mls;
     if (mls_group_has_staged(group, MLS_STAGED_OWN) &&
-        !task_is_well(device, mls_group_discard(group, MLS_STAGED_OWN), "giving up a commit")) {
+        !task_is_well(device, mls_group_discard(group, MLS_STAGED_OWN), "discarding a commit")) {
         return;
     }
     device->followed(device);
@@ -290,7 +290,7 @@ static void commit_read(struct device *device, struct slice commit)
     enum mls_event_type type = event.type;
     mls_event_clear(&event);
     if (error == MLS_ERR_NO_MEMORY || error == MLS_ERR_STORAGE) {
-        task_is_well(device, error, "taking a commit");
+        task_is_well(device, error, "processing a commit");
     } else if (is_lost(error, commit)) {
         if (error != MLS_ERR_OWN_COMMIT) { /* that is how an old copy of our file sees it */
             commit_count_refused(device);
@@ -309,7 +309,7 @@ static void commit_read(struct device *device, struct slice commit)
         commit_count_refused(device);
         if (mls_group_has_staged(group, MLS_STAGED_RECEIVED) &&
             !task_is_well(device, mls_group_discard(group, MLS_STAGED_RECEIVED),
-                          "refusing a commit")) {
+                          "rejecting a commit")) {
             return;
         }
         head_reached(device);

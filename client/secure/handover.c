@@ -159,13 +159,12 @@ static void box_told(struct device *device, const struct answer *answer)
     }
     if (box.size == 0) {
         task_fail(device, ERR_NOT_FOUND,
-                  "no device has shared the archive with this one in the last day: do that, or "
-                  "give the recovery key");
+                  "no device has shared the archive with this one in the last day: share it again, "
+                  "or give the recovery key");
     } else if (!box_open(device, &own.roster, box, parcel)) {
-        task_fail(
-            device, ERR_WRONG_KEY,
-            "what the nodes show as the archive's key is from no device of %s: share it again",
-            device->user);
+        task_fail(device, ERR_WRONG_KEY,
+                  "the archive key on the nodes is not from a device of %s: share it again",
+                  device->user);
     } else {
         if (future != NULL &&
             (future->secret = call_allocate(future, 1, sizeof(parcel->bytes))) != NULL) {

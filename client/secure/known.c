@@ -45,7 +45,7 @@ bool known_read(struct device *device, struct slice user, struct known *out)
     database_begin(&device->database, DATABASE_READ);
     bool is_there = known_open(device, user, out, &statement);
     if (arena_copy(&device->arena, out->roster.bytes, &bytes) != 0) {
-        database_fail(&device->database, ERR_NO_MEMORY, "no memory for a user's devices");
+        database_fail(&device->database, ERR_NO_MEMORY, "out of memory for a user's devices");
     }
     known_close(statement, is_there);
     if (!task_file_end(device)) {
@@ -205,7 +205,7 @@ static void acts_tell(struct device *device, struct slice user, struct slice act
                       bool was_verified)
 {
     static const char *const texts[] = {
-        [ROSTER_BEGIN] = "has begun anew with one device, %.*s: all others are out",
+        [ROSTER_BEGIN] = "has reset their devices to one, %.*s: all others are removed",
         [ROSTER_ADD] = "has a new device: %.*s",
         [ROSTER_REMOVE] = "has removed a device: %.*s",
     };
@@ -215,8 +215,9 @@ static void acts_tell(struct device *device, struct slice user, struct slice act
         int size = snprintf(text, sizeof(text), texts[act.kind], (int)act.name.size,
                             (const char *)act.name.data);
         snprintf(text + size, sizeof(text) - (size_t)size, "%s",
-                 was_verified && acts.size == 0 ? "; the digits that were compared hold no more"
-                                                : "");
+                 was_verified && acts.size == 0
+                     ? "; the earlier verification by digits is no longer valid"
+                     : "");
         known_notice_add(device, user, text, false);
     }
 }
@@ -262,10 +263,10 @@ enum columba_error known_doubt(struct device *device, struct slice user, const c
 {
     struct database *database = &device->database;
     char text[300];
-    snprintf(text, sizeof(text),
-             "what the nodes show as this user's devices is refused: %s. What was known before "
-             "holds",
-             problem);
+    snprintf(
+        text, sizeof(text),
+        "this user's device list from the nodes was rejected: %s. The previous list stays in use",
+        problem);
     database_begin(database, DATABASE_WRITE);
     database_do(database,
                 "INSERT INTO users (name, roster, looked_s) VALUES (?1, x'', 0)"

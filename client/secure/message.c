@@ -125,7 +125,7 @@ static void message_seal(struct device *device)
         mls_group_encrypt(device->group->mls, slice_of(text, TEXT_HEAD_BYTES + task->body.size),
                           slice_of(label, label_bytes), &sealed);
     device->storing = NULL;
-    if (!task_is_well(device, error, "sealing the message")) {
+    if (!task_is_well(device, error, "encrypting the message")) {
         return;
     }
     device->sealed = task_copy(device, mls_buffer_done(&sealed));
@@ -270,7 +270,7 @@ static void sender_looked(struct device *device)
     } else if (!device->is_over) {
         refusal_count_message(device, REFUSED_FORGERY);
         unreadable(device, ERR_WRONG_KEY,
-                   "a device has written it that is none of its sender's, as these say");
+                   "it was written by a device that is not in its sender's device list");
     }
 }
 
@@ -279,7 +279,7 @@ static void text_judge(struct device *device)
 {
     const struct task *task = device_task(device);
     if (task->was_taken) {
-        unreadable(device, ERR_WRONG_KEY, "the application has had it before");
+        unreadable(device, ERR_WRONG_KEY, "it was already delivered to the application");
     } else if (sender_fits(device)) {
         if (device->sender.size == 0) {
             withheld_note_sent(device, true);
@@ -313,11 +313,11 @@ static const char *unopened_text(enum mls_error error)
 {
     switch (error) {
     case MLS_ERR_BAD_CIPHERTEXT:
-        return "it was altered, or the nodes have shown its sender another change of the group "
-               "than this device: if that goes on, ask the sender some other way who is in it";
+        return "it was altered, or the nodes showed its sender a different group change: if this "
+               "continues, compare the member list with the sender outside Columba";
     case MLS_ERR_FUTURE_EPOCH:
-        return "it was made up, or the nodes have shown its sender a change of the group that they "
-               "keep from this device: if that goes on, ask the sender some other way who is in it";
+        return "it was forged, or the nodes are withholding a group change that its sender saw: if "
+               "this continues, compare the member list with the sender outside Columba";
     default:
         return mls_error_text(error);
     }
@@ -349,7 +349,7 @@ static void message_opened(struct device *device, enum mls_error error)
     } else if (!device->is_over) {
         refusal_count_message(device, REFUSED_FORGERY);
         unreadable(device, ERR_WRONG_KEY,
-                   "it is another member's message, or another one, than the nodes say");
+                   "its sender or message id differs from what the nodes report");
     }
 }
 
@@ -379,7 +379,7 @@ static void message_located(struct device *device)
 static void message_shut_out(struct device *device)
 {
     unreadable(device, ERR_WRONG_KEY,
-               "this device has no key for it, and its user is no member any more");
+               "this device has no key for it, and its user is no longer a member");
 }
 
 /* What does not open may be of a group that has gone on without the commits that we took. */

@@ -39,7 +39,8 @@ void secure_note_second_text(struct columba_secure *secure, const struct id *con
     char id[ID_TEXT_BYTES], text[200];
     id_to_text(message, id);
     snprintf(text, sizeof(text),
-             "has tried to replace message %s, which takes the nodes' help. The first text stays",
+             "tried to replace message %s, which needs the nodes' cooperation. The original text "
+             "is kept",
              id);
     refusal_tell(secure->device, REFUSED_FORGERY, conversation, message, sender, text);
 }

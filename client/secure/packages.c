@@ -49,7 +49,7 @@ static bool batch_make(struct device *device, struct mls_key_package **packages,
     char *names = task_allocate(device, BATCH * NAME_BYTES);
     for (unsigned i = 0; i < BATCH && names != NULL; i++) {
         if (!task_is_well(device, mls_key_package_create(device->identity, NULL, &packages[i]),
-                          "making a key package")) {
+                          "creating a key package")) {
             return false;
         }
         struct slice message = mls_key_package_message(packages[i]);
@@ -132,7 +132,7 @@ static struct mls_key_package *last_resort(struct device *device)
     mls_key_package_destroy(package);
     const struct mls_key_package_options options = {.last_resort = true};
     if (!task_is_well(device, mls_key_package_create(device->identity, &options, &package),
-                      "making a key package")) {
+                      "creating a key package")) {
         return NULL;
     }
     enum columba_error error = file_packages_keep(device, &package, 1);
@@ -289,7 +289,8 @@ static void claim_round(struct device *device)
     } else if (device->claim_rounds++ <= RACES_MAX) {
         device_ask_each(device, count, claim_ask, claim_told, claim_round);
     } else {
-        task_fail(device, ERR_OVERLOADED, "too many claim this device's key packages at once");
+        task_fail(device, ERR_OVERLOADED,
+                  "too many concurrent claims on this device's key packages");
     }
 }
 

@@ -114,8 +114,8 @@ void parts_write(struct device *device, enum parts_kind kind, uint64_t epoch, st
     }
     if (whole.size > PARTS_MAX_BYTES) {
         task_fail(device, ERR_TOO_LARGE,
-                  "the keys of the conversation's devices take %zu bytes, and may take %zu: remove "
-                  "some members",
+                  "the keys of the conversation's devices need %zu bytes, and the limit is %zu: "
+                  "remove some members",
                   whole.size, (size_t)PARTS_MAX_BYTES);
         return;
     }

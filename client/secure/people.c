@@ -95,7 +95,8 @@ static void offer_told(struct device *device, const struct answer *answer)
         if (device->races++ < RACES_MAX) {
             device_task(device)->begin(device);
         } else {
-            task_fail(device, ERR_OVERLOADED, "too many change this user's devices at once");
+            task_fail(device, ERR_OVERLOADED,
+                      "too many concurrent changes to this user's devices: try again");
         }
         return;
     }
@@ -158,11 +159,11 @@ static void act_offer(struct device *device, const struct roster *roster, enum r
         kind == ROSTER_BEGIN ? beginning_flaw(device, slice_of(grown, size)) : NULL;
     if (size > ROSTER_MAX_BYTES) {
         task_fail(device, ERR_TOO_LARGE,
-                  "this user's devices have changed too often: begin anew (reset)");
+                  "this user's devices have changed too often: reset the device list");
     } else if (problem != NULL) {
         task_fail(device, ERR_NOT_ALLOWED,
-                  "nobody would take this device for the user's first one: %s. Have a new identity "
-                  "issued for it, and try again",
+                  "other users would not trust this device as the user's first: %s. Have a new "
+                  "identity issued for it, and try again",
                   problem);
     } else if (!device->is_over) {
         offer(device, slice_of(grown, size), done);
@@ -272,8 +273,9 @@ static void candidate_told(struct device *device, const struct answer *answer)
         return;
     }
     if (mls_peek_key_package(column_of(first_row(answer), "package"), &details) != MLS_OK) {
-        task_fail(device, ERR_NOT_FOUND, "%s has no device %s that waits: open it there first",
-                  device->user, task->members[0]);
+        task_fail(device, ERR_NOT_FOUND,
+                  "%s has no device %s waiting to be linked: open that device first", device->user,
+                  task->members[0]);
         return;
     }
     struct slice key = task_copy(device, details.credential.signature_key);
@@ -284,13 +286,13 @@ static void candidate_told(struct device *device, const struct answer *answer)
     const struct roster_act *listed = roster_find(&known.roster, name);
     if (!roster_digits_equal(digits, task->digits)) {
         task_fail(device, ERR_WRONG_KEY,
-                  "the device %s that the nodes show has other digits: if yours are those that it "
-                  "shows itself, somebody is between you and it",
+                  "device %s has different digits on the nodes: if you entered the digits that it "
+                  "displays, someone is intercepting the link",
                   task->members[0]);
     } else if (listed != NULL && slice_equal(listed->key, key)) {
         task_finish(device);
     } else if (listed == NULL && known.roster.device_count == ROSTER_DEVICES_MAX) {
-        task_fail(device, ERR_TOO_LARGE, "a user has %u devices at most: unlink one first",
+        task_fail(device, ERR_TOO_LARGE, "a user can have at most %u devices: unlink one first",
                   ROSTER_DEVICES_MAX);
     } else {
         act_offer(device, &known.roster, ROSTER_ADD, name, key, task_finish);
@@ -438,8 +440,8 @@ static void person_verify(struct device *device, const struct person *person,
          (person->number[0] != '\0' && roster_digits_equal(person->number, task->digits)));
     if (!is_right) {
         task_fail(device, ERR_WRONG_KEY,
-                  "the digits are not those of %s and %s here: one of you sees devices that the "
-                  "other does not have",
+                  "the digits do not match those of %s and %s here: the two of you see different "
+                  "device lists",
                   device->user, user);
     } else if (known_verify(device, slice_of_text(user), task->digits != NULL) != COLUMBA_OK) {
         task_fail(device, device->database.error, "%s", device->database.text);

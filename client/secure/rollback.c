@@ -107,7 +107,7 @@ static bool key_skip(struct device *device)
         mls_group_encrypt(device->group->mls, slice_of(NULL, 0), slice_of(NULL, 0), &unused);
     device->can_wait = false;
     mls_buffer_clear(&unused);
-    return task_is_well(device, error, "sealing the message");
+    return task_is_well(device, error, "encrypting the message");
 }
 
 bool rollback_prepare(struct device *device, bool *out_is_covered)

@@ -98,10 +98,10 @@ static const char *voucher_check(struct slice user, const struct roster *roster,
     if (judge->cluster == NULL) {
         return judge->known_bytes == 0 || roster->bytes.size < judge->known_bytes
                    ? NULL
-                   : "a device has begun anew, and nobody certifies devices here";
+                   : "a device reset the list, and this cluster does not certify devices";
     }
     if (act->voucher.size < XEDDSA_BYTES) {
-        return "its first device has no certificate of the user's";
+        return "its first device has no certificate for the user";
     }
     size_t size = act->voucher.size - XEDDSA_BYTES;
     if (credentials_check(slice_of(act->voucher.data, size), &credentials_judge, &certificate) !=
@@ -111,7 +111,7 @@ static const char *voucher_check(struct slice user, const struct roster *roster,
                       signed_make(ROSTER_VOUCHER_CONTEXT, roster->hash,
                                   slice_of(act_bytes.data, name_end), room),
                       act->voucher.data + size)) {
-        return "its first device has a certificate that does not speak for the user";
+        return "its first device has a certificate that is not valid for the user";
     }
     *out_issued_ms = certificate.kind == CERTIFICATE_USER ? certificate.issued_ms : 0;
     return NULL;
@@ -132,7 +132,7 @@ static const char *beginning_check(struct slice user, struct roster *roster,
     const char *problem = voucher_check(user, roster, act, act_bytes, judge, &begun.issued_ms);
     if (problem == NULL && judge->cluster != NULL && roster->bytes.size > 0 &&
         !is_later(&begun, &roster->begun)) {
-        problem = "a device has begun anew with an older identity than the one before";
+        problem = "a device reset the list with an older identity than the previous one";
     }
     if (problem == NULL) {
         roster->begun = begun;
@@ -193,7 +193,7 @@ static const char *act_check(const struct roster *roster, const struct roster_ac
                              struct slice bytes, const struct roster_judge *judge)
 {
     if (act->kind != ROSTER_BEGIN && device_with(roster, act->by) == NULL) {
-        return "a device that is not the user's has changed it";
+        return "it was changed by a device that is not the user's";
     }
     if (roster->bytes.size < judge->known_bytes) {
         return NULL;
@@ -228,7 +228,7 @@ const char *roster_read(struct slice user, struct slice bytes, const struct rost
     while (rest.size > 0) {
         const uint8_t *begin = rest.data;
         if (!roster_next_act(&rest, &act)) {
-            return "it is cut short, or of a newer version";
+            return "it is truncated, or from a newer version";
         }
         struct slice one = slice_of(begin, (size_t)(rest.data - begin));
         const char *problem = act_check(out, &act, one, judge);
@@ -271,8 +271,8 @@ const char *roster_follow(struct slice user, struct slice known, struct slice sh
         is_later(&now.begun, &before.begun)) {
         return NULL;
     }
-    return shown.size < known.size ? "it is older than one that was shown before"
-                                   : "it is another one than was shown before";
+    return shown.size < known.size ? "it is older than a list seen before"
+                                   : "it conflicts with a list seen before";
 }
 
 bool roster_had(struct slice user, const struct roster *roster, const struct roster_judge *judge,

@@ -113,7 +113,7 @@ static void problem_log(const struct columba_secure *secure, const struct task *
     char id[COLUMBA_ID_TEXT_BYTES], text[COLUMBA_ERROR_TEXT_BYTES];
     if (task->problem != COLUMBA_OK && !task->was_taken) {
         columba_id_to_text(&task->message, id);
-        snprintf(text, sizeof(text), "message %s is not read: %s", id, task->problem_text);
+        snprintf(text, sizeof(text), "message %s cannot be read: %s", id, task->problem_text);
         library_log(secure->client, COLUMBA_LOG_INFO, text);
     }
 }
@@ -369,8 +369,8 @@ static void published(struct task *task, const struct columba_error_info *error)
     bool was_published = secure->is_published;
     secure->is_published = error->code == COLUMBA_ERROR_OK;
     if (!secure->is_published && (is_first || was_published)) {
-        snprintf(text, sizeof(text), "others cannot let this device into conversations yet: %s",
-                 error->text);
+        snprintf(text, sizeof(text),
+                 "other members cannot add this device to conversations yet: %s", error->text);
         library_log(secure->client, COLUMBA_LOG_WARNING, text);
     }
     alarm_set(secure->client, &secure->publishing,
@@ -594,12 +594,12 @@ static bool text_make(const struct columba_secure *secure, struct columba_future
 {
     struct call_content content = *given;
     if (content.body_bytes > COLUMBA_SECURE_BODY_MAX_BYTES) {
-        future_refuse(future, ERR_TOO_LARGE, "the text has %zu bytes, and may have %d",
+        future_refuse(future, ERR_TOO_LARGE, "the text has %zu bytes, and the limit is %d",
                       content.body_bytes, COLUMBA_SECURE_BODY_MAX_BYTES);
         return false;
     }
     if (content.created_at_ms != 0) {
-        future_refuse(future, ERR_INVALID, "an encrypted text has the time of its id");
+        future_refuse(future, ERR_INVALID, "an encrypted message takes its time from its id");
         return false;
     }
     content.from = secure->device->user;
@@ -619,7 +619,7 @@ struct columba_future *columba_secure_send(struct columba_secure *secure,
         return call_end(future);
     }
     if (send.to_user != NULL) {
-        future_refuse(future, ERR_INVALID, "an encrypted message goes to a conversation (to)");
+        future_refuse(future, ERR_INVALID, "an encrypted message needs a conversation (to)");
         return call_end(future);
     }
     const struct call_content content = {.body = send.body,
@@ -674,7 +674,7 @@ struct columba_future *columba_secure_react(struct columba_secure *secure,
                               .message = react.message,
                               .body = slice_of_text(react.reaction != NULL ? react.reaction : "")};
     if (text.body.size > COLUMBA_REACTION_MAX_BYTES) {
-        future_refuse(future, ERR_TOO_LARGE, "the reaction has %zu bytes, and may have %d",
+        future_refuse(future, ERR_TOO_LARGE, "the reaction has %zu bytes, and the limit is %d",
                       text.body.size, COLUMBA_REACTION_MAX_BYTES);
     } else {
         text_begin(secure, future, &text, react.change, react.from, react.conversation);
@@ -710,7 +710,7 @@ static struct columba_future *members_call(struct columba_secure *secure, task_s
         return call_end(future);
     }
     if (change.member_count == 0) {
-        future_refuse(future, ERR_INVALID, "which members? none are given");
+        future_refuse(future, ERR_INVALID, "no members were given");
         return call_end(future);
     }
     struct job *job = call_job(secure, future, step, change.by, change.conversation);

@@ -97,7 +97,7 @@ static void commit_give(struct device *device, uint64_t epoch)
         astray(device);
     } else if (epoch < device->setback.newest ||
                task_is_well(device, mls_group_info(device->group->mls, true, &bundle.group_info),
-                            "giving a commit back")) {
+                            "resubmitting a commit")) {
         device->newcomer_count = 0;
         commit_offer(device, epoch, &bundle, given);
     }
@@ -122,8 +122,9 @@ static void mark_put(struct device *device)
     setback->column =
         (struct columba_row_column){.name = MARK, .value = setback->mark, .value_bytes = ID_BYTES};
     if (++device->races > RACES_MAX) {
-        task_fail(device, ERR_OVERLOADED,
-                  "the nodes keep losing the conversation's changes: tell who runs them");
+        task_fail(
+            device, ERR_OVERLOADED,
+            "the nodes keep losing the conversation's changes: contact the cluster's operator");
     } else if (trail_is_missed(device)) {
         commit_look(device, setback->newest); /* who stays astray does not alarm all again */
     } else if (!device->is_over && trail_bar(device, slice_of(setback->mark, ID_BYTES))) {

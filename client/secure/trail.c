@@ -82,7 +82,7 @@ static bool proposals_note(struct device *device, enum mls_staged_kind kind)
 bool trail_merge(struct device *device, enum mls_staged_kind kind)
 {
     return proposals_note(device, kind) &&
-           task_is_well(device, mls_group_merge(device->group->mls, kind), "taking a commit");
+           task_is_well(device, mls_group_merge(device->group->mls, kind), "processing a commit");
 }
 
 bool trail_key(struct device *device, uint64_t epoch, uint8_t *out_key)
@@ -113,7 +113,7 @@ bool trail_commit(struct device *device, uint64_t epoch, struct mls_buffer *out)
     }
     database_enough(row);
     if (out->failed) {
-        database_fail(&device->database, ERR_NO_MEMORY, "no memory for a commit");
+        database_fail(&device->database, ERR_NO_MEMORY, "out of memory for a commit");
     }
     return task_file_end(device) && mls_buffer_done(out).size > 0;
 }
@@ -243,11 +243,11 @@ bool trail_guard(struct device *device)
         group_outdate(device);
     }
     if (task_file_end(device) && is_back) {
-        task_fail(
-            device, ERR_NOT_ALLOWED,
-            "the nodes were set back, and a removed device of %s would read this: have that member "
-            "removed or the device unlinked again, or agree by adding the member (secure add)",
-            user);
+        task_fail(device, ERR_NOT_ALLOWED,
+                  "the cluster was restored to an earlier state, and a removed device of %s could "
+                  "read this: remove that member or unlink the device again, or confirm by adding "
+                  "the member (secure add)",
+                  user);
     }
     return !device->is_over;
 }

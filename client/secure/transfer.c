@@ -413,7 +413,7 @@ static void attach_step(struct transfer *transfer)
         return;
     }
     if (!plain_read(transfer) || !chunk_is_as_hashed(transfer)) {
-        future_refuse(transfer->future, ERR_INVALID, "%s has changed while it was sent",
+        future_refuse(transfer->future, ERR_INVALID, "%s changed while it was being sent",
                       transfer->path);
         return;
     }
@@ -542,12 +542,12 @@ static bool plain_open(struct transfer *transfer)
     }
     transfer->attachment.about.bytes = (uint64_t)about.st_size;
     if (!S_ISREG(about.st_mode)) {
-        future_refuse(future, ERR_INVALID, "%s is no file", transfer->path);
+        future_refuse(future, ERR_INVALID, "%s is not a regular file", transfer->path);
     } else if (transfer->attachment.about.place == COLUMBA_ATTACHMENT_NODES &&
                about.st_size > COLUMBA_ATTACHMENT_MAX_BYTES) {
         future_refuse(future, ERR_TOO_LARGE,
                       "%s has %" PRIu64
-                      " bytes, and the nodes take %u: put it into a directory or to an endpoint",
+                      " bytes, and the nodes accept at most %u: use a directory or an endpoint",
                       transfer->path, (uint64_t)about.st_size, COLUMBA_ATTACHMENT_MAX_BYTES);
     } else if ((transfer->marks = calloc(chunk_count(transfer), MARK_BYTES)) == NULL) {
         future_refuse(future, ERR_NO_MEMORY, "%s", error_text(ERR_NO_MEMORY));
@@ -567,7 +567,7 @@ struct columba_future *columba_secure_attach(struct columba_secure *secure,
         return call_end(future);
     }
     if (attach.path == NULL) {
-        future_refuse(future, ERR_INVALID, "which file? there is no path");
+        future_refuse(future, ERR_INVALID, "no file path was given");
         return call_end(future);
     }
     struct transfer *transfer =
@@ -597,9 +597,8 @@ static void save_end(struct transfer *transfer)
 {
     if (!hash_is_right(transfer)) {
         unlink(transfer->part);
-        future_refuse(
-            transfer->future, ERR_WRONG_KEY,
-            "what has come is not the file that the message says: its hash is another one");
+        future_refuse(transfer->future, ERR_WRONG_KEY,
+                      "the received file does not match the hash in the message");
     } else if (ftruncate(transfer->plain, (off_t)transfer->attachment.about.bytes) != 0) {
         file_refuse(transfer, transfer->part);
     } else if (part_keep(transfer, transfer->plain, transfer->path)) {
@@ -632,7 +631,7 @@ static void chunk_take(struct transfer *transfer, struct slice sealed)
         unlink(transfer->part);
         future_refuse(transfer->future, ERR_WRONG_KEY,
                       "part %" PRIu32 " of %" PRIu32
-                      " was altered, cut or swapped, or the message lies about the file's size",
+                      " was altered, truncated or swapped, or the message gives a wrong file size",
                       transfer->chunk + 1, chunk_count(transfer));
         return;
     }
@@ -657,7 +656,7 @@ static void chunk_came(struct columba_future *asked, void *user)
         } else {
             future_refuse(transfer->future, ERR_NOT_FOUND,
                           "the nodes do not have part %" PRIu32 " of %" PRIu32
-                          " of the file: it is not all there yet, or its time is over",
+                          " of the file: the upload is incomplete, or the file has expired",
                           transfer->chunk + 1, chunk_count(transfer));
         }
     }
@@ -755,7 +754,7 @@ static bool save_begin(struct transfer *transfer, const struct columba_secure_do
         return false;
     }
     if (lstat(transfer->path, &about) == 0) {
-        future_refuse(transfer->future, ERR_INVALID, "%s is there already, and stays as it is",
+        future_refuse(transfer->future, ERR_INVALID, "%s already exists and was not overwritten",
                       transfer->path);
         return false;
     }

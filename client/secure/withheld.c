@@ -164,8 +164,8 @@ void withheld_judge(struct device *device)
             return;
         }
         snprintf(text, sizeof(text),
-                 "has written something in %s that has not reached this device, though what "
-                 "followed has: the nodes have lost it, or withhold it. Ask for it again",
+                 "sent a message in %s that has not reached this device, although later ones have: "
+                 "the nodes lost or withheld it. Ask for it again",
                  it.name[0] != '\0' ? it.name : "a conversation");
         refusal_tell(device, REFUSED_WITHHELD, &it.conversation, &it.message,
                      slice_of_text(it.user), text);

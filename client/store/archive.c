@@ -231,7 +231,7 @@ static void key_parse(struct archive *archive, const char *text)
     if (recovery_key_from_text(text, &archive->run.key)) {
         run_next(archive);
     } else {
-        run_fail(archive, ERR_INVALID, "that is no recovery key: one has 64 digits, 0-9 and a-f");
+        run_fail(archive, ERR_INVALID, "not a recovery key: expected 64 digits, 0-9 and a-f");
     }
 }
 
@@ -327,8 +327,8 @@ static void key_judged(struct archive *archive, const struct columba_future *ans
         run_next(archive);
     } else {
         run_fail(archive, ERR_NOT_ALLOWED,
-                 "nothing more is saved to this archive, as a device that was removed may have its "
-                 "key: create a new one");
+                 "saving to this archive has stopped, because a removed device may have its key: "
+                 "create a new archive");
     }
 }
 
@@ -363,7 +363,7 @@ static void head_told(struct archive *archive, const struct columba_future *answ
         run_fail(archive, ERR_NO_MEMORY, error_text(ERR_NO_MEMORY));
     } else if (!slice_equal(format, slice_of_text(FORMAT))) {
         run_fail(archive, ERR_NEWER_FORMAT,
-                 "a newer version of this library made the archive: use that one");
+                 "a newer version of this library created the archive: upgrade the library");
     } else {
         run_next(archive);
     }
@@ -473,8 +473,8 @@ static void load_done(struct archive *archive)
     }
     if (refused > 0) {
         run_fail(archive, ERR_CORRUPT,
-                 "some messages of the archive were altered, and are left out; the others are "
-                 "here. A device that has them can create a new archive");
+                 "some messages in the archive were altered and were skipped; the rest were "
+                 "loaded. A device that has them can create a new archive");
     } else {
         run_done(archive);
     }
@@ -531,8 +531,8 @@ static void save(struct archive *archive)
     run->saved = 0;
     if (run->too_large > 0) {
         run_fail(archive, ERR_TOO_LARGE,
-                 "a message with its edit and reactions is too large for the archive, and is left "
-                 "out; the others are saved");
+                 "a message with its edit and reactions is too large for the archive and was "
+                 "skipped; the rest were saved");
     } else {
         run_next(archive);
     }
@@ -613,9 +613,9 @@ static bool run_begin(struct columba_store *store, struct columba_future *future
     if (store->secure == NULL) {
         future_refuse(
             future, ERR_INVALID,
-            "an archive is of encrypted conversations: open the store with the device's keys");
+            "an archive holds encrypted conversations: open the store with the device's keys");
     } else if (archive->run.future != NULL) {
-        future_refuse(future, ERR_IN_USE, "another call on the archive is under way: wait for it");
+        future_refuse(future, ERR_IN_USE, "another archive call is in progress: wait for it");
     } else {
         run_drop(archive);
         archive->run.steps = steps;

@@ -18,7 +18,7 @@ struct archive_state archive_file_state(struct database *database)
                                        .refused = column_number(row, 3),
                                        .last_unsaved = column_number(row, 4)};
         if (cursor.size > sizeof(state.cursor)) {
-            database_fail(database, ERR_CORRUPT, "its place in the archive is too long");
+            database_fail(database, ERR_CORRUPT, "its key in the archive is too long");
         } else if (cursor.size > 0) {
             memcpy(state.cursor, cursor.data, cursor.size);
             state.cursor_bytes = cursor.size;

@@ -15,7 +15,7 @@
 #define BUSY_MS 2000
 #define SEALED_MIN_BYTES (FILE_HEADER_BYTES + FILE_PAGE_BYTES + FILE_SEAL_BYTES)
 #define OPEN_FLAGS (SQLITE_OPEN_READWRITE | SQLITE_OPEN_NOMUTEX)
-#define BAD_PAGE_TEXT "a page is not what was written"
+#define BAD_PAGE_TEXT "a page failed authentication"
 
 static enum columba_error error_of(int result)
 {
@@ -43,20 +43,20 @@ static enum columba_error error_of(int result)
 static const char *advice(const struct database *database, enum columba_error error)
 {
     if (error == ERR_CORRUPT && database->is_sealed) {
-        return ": the file was damaged or altered. Put back a copy of it, or begin with a new one";
+        return ": the file is corrupt or was altered. Restore a copy of it, or start with a new "
+               "file";
     }
     switch (error) {
     case ERR_DISK_FULL:
-        return ": make room; nothing was lost";
+        return ": free disk space; nothing was lost";
     case ERR_CORRUPT:
-        return ": the file is damaged. `sqlite3 FILE .recover` saves what can be read; without the "
-               "file, the messages come from the nodes again, but none that are encrypted for this "
-               "device";
+        return ": the file is corrupt. `sqlite3 FILE .recover` salvages what is readable; a new "
+               "file reloads messages from the nodes, except end-to-end encrypted ones";
     case ERR_WRONG_CLUSTER:
-        return ". Use an identity of its own cluster; or, if that is gone, move this device's "
-               "files (store and keys) away, and it begins anew";
+        return ". Use an identity from its own cluster or, if that is gone, move this device's "
+               "files (store and keys) away to start afresh";
     case ERR_WRONG_STORE:
-        return ". It was left as it is";
+        return ". The file was not changed";
     default:
         return "";
     }
@@ -87,7 +87,7 @@ static void damage_check(struct database *database)
 static const char *text_of(const struct database *database, int result)
 {
     if ((result & 0xff) == SQLITE_NOTADB) {
-        return "it is no store of Columba";
+        return "it is not a Columba store";
     }
     return database->handle != NULL ? sqlite3_errmsg(database->handle) : sqlite3_errstr(result);
 }
@@ -162,7 +162,7 @@ static void vault_begin(struct database *database, const struct file_secret *sec
     } else if (begin.size == 0) {
         sealed_make(database);
     } else if (begin.size < SEALED_MIN_BYTES) {
-        database_fail(database, ERR_CORRUPT, "it was cut short");
+        database_fail(database, ERR_CORRUPT, "it is truncated");
     }
 }
 
@@ -181,7 +181,7 @@ static struct slice begin_read(struct database *database, uint8_t *bytes)
         is_well(database,
                 sqlite3_file_control(database->handle, "main", SQLITE_FCNTL_FILE_POINTER, &file)) &&
         file->pMethods->xRead(file, bytes, size, 0) != SQLITE_OK) {
-        database_fail(database, ERR_IO, "its beginning cannot be read");
+        database_fail(database, ERR_IO, "its header cannot be read");
     }
     sqlite3_close(database->handle);
     database->handle = NULL;
@@ -197,7 +197,7 @@ static bool seal_check(struct database *database, bool is_read_only,
         return false;
     }
     if (begin.size == 0 && is_read_only) {
-        database_fail(database, ERR_NOT_FOUND, "there is nothing in it to be read yet");
+        database_fail(database, ERR_NOT_FOUND, "it is still empty");
     } else if (file_secret_is_given(secret) || file_is_sealed(begin)) {
         vault_begin(database, secret, begin);
     }
@@ -334,7 +334,7 @@ void database_bind(struct database *database, struct slice cluster)
     if (database_row(database, other)) {
         database_enough(other);
         database_fail(database, ERR_WRONG_CLUSTER,
-                      "it belongs to another cluster, or to one that was destroyed and made anew");
+                      "it belongs to another cluster, or to one that was destroyed and re-created");
     }
 }
 

@@ -83,21 +83,21 @@ static enum columba_error header_check(const struct file_secret *secret, struct 
                                        const char **out_text)
 {
     if (!file_is_sealed(begin)) {
-        *out_text = "it is not sealed. If it was, somebody has altered or replaced it; if it never "
-                    "was, seal it first (columba seal, columba_reseal)";
+        *out_text = "it is not encrypted. If it was before, it has been altered or replaced; "
+                    "otherwise encrypt it first (columba seal, columba_reseal)";
         return ERR_WRONG_KEY;
     }
     if (!header_is_whole(begin)) {
-        *out_text = "its header is not what was written";
+        *out_text = "its header is corrupt";
         return ERR_CORRUPT;
     }
     if (begin.data[AT_FORMAT] != FORMAT) {
-        *out_text = "a newer version of this library sealed it: use that one";
+        *out_text = "a newer version of this library encrypted it: upgrade the library";
         return ERR_NEWER_FORMAT;
     }
     if (!file_secret_is_given(secret) || kind_of(secret) != begin.data[AT_KIND]) {
-        *out_text = begin.data[AT_KIND] == KIND_KEY ? "it is sealed: give its store key"
-                                                    : "it is sealed: give its passphrase";
+        *out_text = begin.data[AT_KIND] == KIND_KEY ? "it is encrypted: give its store key"
+                                                    : "it is encrypted: give its passphrase";
         return ERR_WRONG_KEY;
     }
     return COLUMBA_OK;
@@ -116,8 +116,8 @@ enum columba_error file_key_derive(const struct file_secret *secret, struct slic
     }
     if (sodium_memcmp(key->header, begin.data, FILE_HEADER_BYTES) != 0) {
         sodium_free(key);
-        *out_text = secret->key != NULL ? "wrong store key: give the one it was sealed with"
-                                        : "wrong passphrase: give the one it was sealed with";
+        *out_text = secret->key != NULL ? "wrong store key: give the one it was encrypted with"
+                                        : "wrong passphrase: give the one it was encrypted with";
         return ERR_WRONG_KEY;
     }
     *out_key = key;

@@ -473,7 +473,7 @@ struct columba_list *columba_store_search(struct columba_store *store, const cha
     }
     list->words = words_of(text);
     const char *problem = !store->is_searchable
-                              ? "the store keeps no words: it was made unsearchable"
+                              ? "the store has no search index: it was created unsearchable"
                           : list->words == NULL    ? error_text(ERR_NO_MEMORY)
                           : list->words[0] == '\0' ? "there is no word to search for"
                                                    : NULL;

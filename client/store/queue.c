@@ -30,7 +30,7 @@ static bool is_writable(struct columba_store *store, enum columba_error_code *ou
         return false;
     }
     if (store->is_read_only) {
-        call_over(store, ERR_INVALID, "the store was opened to read only");
+        call_over(store, ERR_INVALID, "the store is open read-only");
         return false;
     }
     return true;
@@ -49,7 +49,7 @@ static bool has_room(struct columba_store *store)
     database_enough(count);
     if (is_full) {
         database_fail(&store->database, ERR_OVERLOADED,
-                      "too much waits to be sent: wait until some of it has left");
+                      "the send queue is full: wait until some messages have been sent");
     }
     return !is_full;
 }
@@ -95,7 +95,7 @@ enum columba_error_code columba_store_send(struct columba_store *store,
         bool is_other = own.from != NULL && strcmp(own.from, store->user) != 0;
         if (is_other || own.message != NULL || own.created_at_ms != 0) {
             future_refuse(desk, ERR_INVALID,
-                          "a store sends for its own user, and makes ids and times itself");
+                          "a store sends only as its own user, and assigns ids and times itself");
         }
         own.from = store->user;
         own.created_at_ms = client_unix_ms(store->client->core);
@@ -149,7 +149,7 @@ static void rewrite(struct columba_store *store, const struct post *post, struct
     struct id waiting = post_waiting_id(post->number);
     if (!post_row(store, post, &store->scratch, &row) ||
         content_decode(row.content, &content) != COLUMBA_OK) {
-        database_fail(&store->database, ERR_CORRUPT, "a queued message does not parse");
+        database_fail(&store->database, ERR_CORRUPT, "a queued message is malformed");
         return;
     }
     content.body = body;
@@ -319,7 +319,8 @@ static enum columba_error_code change_make(struct columba_store *store, uint64_t
     if (post_of_number(store, number, &post)) {
         change_accept(store, &post, kind, value);
     } else {
-        database_fail(&store->database, ERR_UNKNOWN_MESSAGE, "there is no message of this number");
+        database_fail(&store->database, ERR_UNKNOWN_MESSAGE,
+                      "there is no message with this number");
     }
     code = post_changed(store, &post);
     if (code == COLUMBA_ERROR_OK) {
@@ -409,8 +410,7 @@ static bool choice_check(struct columba_store *store, const struct columba_inbox
     bool is_valid = desk != NULL && call_arguments(desk, choice, out_own, sizeof(*out_own));
     bool is_own = is_valid && (out_own->user == NULL || strcmp(out_own->user, store->user) == 0);
     if (is_valid && (!is_own || out_own->set == 0 || out_own->set > INBOX_CHOICES_ALL)) {
-        future_refuse(desk, ERR_INVALID,
-                      "a store chooses for its own user, and something that is known here");
+        future_refuse(desk, ERR_INVALID, "a store can change only known settings of its own user");
     }
     if (desk == NULL) {
         *out_code = call_over(store, ERR_NO_MEMORY, error_text(ERR_NO_MEMORY));
@@ -476,7 +476,7 @@ enum columba_error_code columba_store_block(struct columba_store *store, const c
     size_t size = user == NULL ? 0 : strnlen(user, COLUMBA_NAME_MAX_BYTES + 1);
     if (size > COLUMBA_NAME_MAX_BYTES || name_problem(slice_of(user, size)) != NULL ||
         strcmp(user, store->user) == 0) {
-        return call_over(store, ERR_INVALID, "who is to be blocked? that is no other user's name");
+        return call_over(store, ERR_INVALID, "give the name of another user to block");
     }
     database_begin(&store->database, DATABASE_MAKE_SURE);
     blocked_choose(&store->database, user, is_blocked);

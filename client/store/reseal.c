@@ -31,11 +31,12 @@ static bool database_settle(struct database *database)
 {
     if (!number_is(database, "PRAGMA page_size", FILE_PAGE_BYTES) ||
         !number_is(database, "SELECT count(*) FROM sqlite_schema WHERE name = 'owner'", 1)) {
-        database_fail(database, ERR_WRONG_STORE, "it is no file of a device");
+        database_fail(database, ERR_WRONG_STORE, "it is not a device's store or key file");
     }
     database_do_once(database, "PRAGMA locking_mode = EXCLUSIVE; BEGIN EXCLUSIVE; COMMIT");
     if (!number_is(database, "PRAGMA wal_checkpoint(TRUNCATE)", 0)) {
-        database_fail(database, ERR_IN_USE, "another process reads it: end that first");
+        database_fail(database, ERR_IN_USE,
+                      "another process is reading it: stop that process first");
     }
     return database->error == COLUMBA_OK;
 }
@@ -145,9 +146,10 @@ enum columba_error_code columba_reseal(const struct columba_file_reseal *given,
         error_fill(error, ERR_INVALID, "%s", refusal);
     } else if (reseal.path == NULL ||
                (reseal.new_store_key == NULL && reseal.new_passphrase == NULL)) {
-        error_fill(error, ERR_INVALID, "sealing needs a path, and a new store key or passphrase");
+        error_fill(error, ERR_INVALID,
+                   "encrypting a file needs a path, and a new store key or passphrase");
     } else if (sodium_init() < 0) {
-        error_fill(error, ERR_INTERNAL, "libsodium cannot be started");
+        error_fill(error, ERR_INTERNAL, "cannot initialise libsodium");
     } else if (realpath(reseal.path, path) == NULL) {
         error_fill(error, errno == ENOENT ? ERR_NOT_FOUND : ERR_IO, "%s: %s", reseal.path,
                    strerror(errno));

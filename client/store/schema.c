@@ -122,14 +122,13 @@ static void format_check(struct database *database)
     } else if (format > FORMAT) {
         snprintf(text, sizeof(text),
                  "the store has format %llu, and this library (version " COLUMBA_VERSION
-                 ") knows up to " TEXT(FORMAT) ": use a newer one",
+                 ") reads up to " TEXT(FORMAT) ": upgrade the library",
                  (unsigned long long)format);
         database_fail(database, ERR_NEWER_FORMAT, text);
     } else if (format < FORMAT) {
-        database_fail(
-            database, ERR_OLDER_FORMAT,
-            "an older version of this library wrote it, and this one does not read it: take "
-            "another file, and the messages come from the nodes again");
+        database_fail(database, ERR_OLDER_FORMAT,
+                      "an older version of this library wrote it, and this version cannot read it: "
+                      "use a new file, which reloads messages from the nodes");
     }
 }
 
@@ -138,7 +137,7 @@ static void owner_check(struct database *database, bool is_read_only, struct sch
     sqlite3_stmt *statement = database_ask(
         database, "SELECT user, device, is_searchable, is_secure FROM owner", NO_VALUES);
     if (!database_row(database, statement)) {
-        database_fail(database, ERR_CORRUPT, "it does not say whose store it is");
+        database_fail(database, ERR_CORRUPT, "it does not record its owner");
         return;
     }
     struct slice user = column_bytes(statement, 0), device = column_bytes(statement, 1);
@@ -156,8 +155,9 @@ static void owner_check(struct database *database, bool is_read_only, struct sch
     bool was_secure = column_number(statement, 3) != 0;
     database_enough(statement);
     if (was_secure && !owner->is_secure && !is_read_only) {
-        database_fail(database, ERR_INVALID,
-                      "what it sends is encrypted, and it was opened without its device's keys");
+        database_fail(
+            database, ERR_INVALID,
+            "the store sends encrypted messages, but was opened without its device's keys");
     }
     owner->is_secure = owner->is_secure || was_secure;
 }
@@ -169,7 +169,7 @@ bool schema_open(struct database *database, bool is_read_only, struct schema_own
         tables_make(database, owner);
     }
     if (is_empty && is_read_only) {
-        database_fail(database, ERR_NOT_FOUND, "there is nothing in it to be read yet");
+        database_fail(database, ERR_NOT_FOUND, "it is still empty");
         return false;
     }
     format_check(database);

@@ -88,7 +88,7 @@ static bool message_take(struct sender *sender, struct leaving *out)
     database_begin(&store->database, DATABASE_MAKE_SURE);
     bool is_found = next_find(sender, post);
     if (is_found && !post_row(store, post, &sender->arena, &row)) {
-        database_fail(&store->database, ERR_CORRUPT, "a queued message does not parse");
+        database_fail(&store->database, ERR_CORRUPT, "a queued message is malformed");
     }
     if (is_found && store->database.error == COLUMBA_OK) {
         out->way = way_of(store, post, NULL);

@@ -50,10 +50,9 @@ static bool file_lock(struct columba_store *store, struct columba_error_info *ou
     store->lock = open(path, O_RDWR | O_CREAT | O_CLOEXEC | O_NOFOLLOW, 0600);
     bool is_locked = store->lock >= 0 && flock(store->lock, LOCK_EX | LOCK_NB) == 0;
     if (!is_locked && store->lock >= 0 && errno == EWOULDBLOCK) {
-        error_fill(
-            out_error, ERR_IN_USE,
-            "%s: another process has this store open; end it, or open the store to read only",
-            store->path);
+        error_fill(out_error, ERR_IN_USE,
+                   "%s: another process has this store open; stop it, or open the store read-only",
+                   store->path);
     } else if (!is_locked) {
         error_fill(out_error, error_of_errno(), "%s: %s", path, strerror(errno));
     }
@@ -156,13 +155,14 @@ static bool arguments_check(const struct columba_client *client,
     if (open->secure != NULL &&
         (open->is_read_only || !secure_is_of(open->secure, client, open->user, open->device))) {
         error_fill(out_error, ERR_INVALID,
-                   "the keys are another user's or device's, or the store is only to be read");
+                   "the keys belong to another user or device, or the store is read-only");
         return false;
     }
     if (open->secure != NULL && secure_is_sealed(open->secure) && open->store_key == NULL &&
         open->passphrase == NULL) {
-        error_fill(out_error, ERR_INVALID,
-                   "the device's keys are sealed: give its store a store key or a passphrase too");
+        error_fill(
+            out_error, ERR_INVALID,
+            "the device's key file is encrypted: give its store a store key or a passphrase too");
         return false;
     }
     bool is_any_device = open->is_read_only && open->device == NULL;
@@ -276,7 +276,7 @@ void columba_store_status_get(struct columba_store *store, struct columba_store_
 
 const char *columba_store_error(const struct columba_store *store)
 {
-    return store != NULL ? store->error : "there is no store (NULL)";
+    return store != NULL ? store->error : "the store is NULL";
 }
 
 void columba_store_set_callback(struct columba_store *store, columba_store_callback callback,

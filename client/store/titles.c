@@ -33,7 +33,7 @@ static void title_read(struct part *part, const struct message *answer)
     if (title_keep(part->future->state, &answer->conversation)) {
         future_done(part->future);
     } else { /* whatever is wrong with the file, it is no refusal for good */
-        future_refuse(part->future, ERR_UNAVAILABLE, "the file has not taken it");
+        future_refuse(part->future, ERR_UNAVAILABLE, "the store could not save it");
     }
 }
 

@@ -69,7 +69,7 @@ static void row_read(struct part *part, const struct message *answer)
     const struct message_history_row *row =
         answer->history.row_count > 0 ? answer->history.rows : NULL;
     if (row != NULL && row->is_undecided) {
-        future_refuse(future, ERR_UNAVAILABLE, "it is not decided yet");
+        future_refuse(future, ERR_UNAVAILABLE, "its message id conflict is not resolved yet");
     } else if (row != NULL && store->secure != NULL &&
                content_decode(row->content, &content) == COLUMBA_OK &&
                content.type == COLUMBA_TYPE_SECURE) {

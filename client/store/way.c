@@ -39,8 +39,8 @@ enum way way_of(struct columba_store *store, const struct post *post, const stru
 
 const char *way_refusal(const struct change *change)
 {
-    return change == NULL ? "this conversation is encrypted now, and the message was on its way in "
-                            "the clear: if it does not turn up, send it again"
-                          : "this conversation is encrypted, and a change of that message would "
-                            "not be: write a new one";
+    return change == NULL ? "this conversation became encrypted while the message was in flight as "
+                            "plaintext: if it does not appear, send it again"
+                          : "this conversation is encrypted, and a change to that message would "
+                            "not be: send a new message";
 }

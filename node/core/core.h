@@ -121,59 +121,60 @@ void core_config_defaults(struct core_config *out_config);
 /* Counters, all since start: X(name, text). Shown by `columbactl info`. */
 #define CORE_COUNTERS(X)                                                                           \
     X(sends, "messages accepted from clients")                                                     \
-    X(changes, "CHANGE requests taken")                                                            \
-    X(sends_acknowledged, "messages acknowledged at their level")                                  \
+    X(changes, "CHANGE requests accepted")                                                         \
+    X(sends_acknowledged, "messages acknowledged at their consistency level")                      \
     X(reads, "coordinated reads")                                                                  \
-    X(reads_shared, "requests that another one's coordinated read served")                         \
+    X(reads_shared, "requests served by sharing another request's coordinated read")               \
     X(writes, "coordinated writes, sends included")                                                \
-    X(unavailable, "requests refused: not enough replicas alive")                                  \
+    X(unavailable, "requests rejected: not enough replicas alive")                                 \
     X(timeouts, "requests that timed out")                                                         \
-    X(overloaded, "requests refused: a queue was full")                                            \
-    X(refused, "requests refused as not valid")                                                    \
-    X(rate_limited, "requests refused: more than the user or connection may send in this time")    \
+    X(overloaded, "requests rejected: a queue was full")                                           \
+    X(refused, "requests rejected as invalid")                                                     \
+    X(rate_limited, "requests rejected: rate limit exceeded")                                      \
     X(digest_mismatches, "reads whose replicas differed")                                          \
-    X(read_repairs, "rows written back to replicas that were behind")                              \
-    X(comparisons, "ranges of keys compared with another replica")                                 \
-    X(comparison_differences, "rows found to differ by that")                                      \
-    X(comparison_repairs, "rows written to replicas because of that")                              \
-    X(comparisons_refused, "comparisons refused: not valid, or of a range that is not both's")     \
-    X(comparisons_left, "pieces of the ring, 4096 for each node, to be compared (now)")            \
-    X(comparisons_held_up, "of them, with nodes that cannot be reached (now)")                     \
-    X(rows_streamed, "rows that this node lacked, and was given in chunks")                        \
-    X(bytes_streamed, "bytes of those chunks")                                                     \
-    X(garbage, "rows that nobody needs any more, removed for good")                                \
-    X(speculative_reads, "reads that asked one more replica")                                      \
+    X(read_repairs, "rows written by read repair")                                                 \
+    X(comparisons, "key ranges compared with another replica by anti-entropy repair")              \
+    X(comparison_differences, "rows found to differ by anti-entropy repair")                       \
+    X(comparison_repairs, "rows written by anti-entropy repair")                                   \
+    X(comparisons_refused,                                                                         \
+      "repair exchanges rejected: invalid, or for a range not owned by both nodes")                \
+    X(comparisons_left, "repair segments (4096 per peer) waiting for repair (now)")                \
+    X(comparisons_held_up, "repair segments waiting for unreachable nodes (now)")                  \
+    X(rows_streamed, "rows received by streaming")                                                 \
+    X(bytes_streamed, "bytes received by streaming")                                               \
+    X(garbage, "obsolete rows permanently removed")                                                \
+    X(speculative_reads, "reads retried speculatively on one more replica")                        \
     X(fanouts, "messages fanned out to their members")                                             \
-    X(signals, "signals (typing, receipts) that were sent to members who are there")               \
-    X(fanouts_failed, "fan-outs that did not reach a quorum of each member, to be taken over")     \
-    X(takeovers, "outbox entries taken over")                                                      \
+    X(signals, "ephemeral events (typing, receipts) sent to online members")                       \
+    X(fanouts_failed, "fan-outs that missed a quorum for some member and were left for failover")  \
+    X(takeovers, "outbox entries taken over by fan-out failover")                                  \
     X(outbox_entries, "outbox entries not yet done (now)")                                         \
-    X(operations, "coordinated requests under way (now)")                                          \
-    X(operation_bytes, "memory that they hold (now)")                                              \
-    X(replica_writes, "fragments applied as a replica")                                            \
+    X(operations, "coordinated requests in flight (now)")                                          \
+    X(operation_bytes, "memory held by coordinated requests (now)")                                \
+    X(replica_writes, "mutations applied as a replica")                                            \
     X(replica_reads, "reads served as a replica")                                                  \
-    X(hints, "messages kept for nodes that have missed them (now)")                                \
-    X(hint_bytes, "what they take on the disk (now)")                                              \
-    X(hints_kept, "messages that a node had missed")                                               \
-    X(hints_delivered, "of them, given to it later")                                               \
-    X(hints_refused, "of them, never to be taken: it has another, or no room for more")            \
-    X(hints_dropped, "messages that a node had missed and that were not kept: too late, too much") \
-    X(hints_unreadable, "kept messages that could not be read any more")                           \
+    X(hints, "hints stored for other nodes (now)")                                                 \
+    X(hint_bytes, "disk space used by hints (now)")                                                \
+    X(hints_kept, "hints created for writes that a node missed")                                   \
+    X(hints_delivered, "hints delivered")                                                          \
+    X(hints_refused, "hints permanently rejected: conflicting message, or row full")               \
+    X(hints_dropped, "hints dropped: hint window or size limit exceeded")                          \
+    X(hints_unreadable, "hints that were unreadable")                                              \
     X(log_events, "events appended to users' logs")                                                \
-    X(log_unfolded, "of them not folded into inboxes yet (now)")                                   \
-    X(folds, "logs folded into inboxes")                                                           \
-    X(log_rows_trimmed, "rows of users' logs that no device needs any more")                       \
-    X(sessions, "devices that listen here (now)")                                                  \
-    X(pushes, "devices that were to be woken for a message")                                       \
-    X(pushes_dropped, "messages for which none are woken: the push service does not keep up")      \
-    X(events_handed_out, "events handed to devices that listen")                                   \
-    X(late_answers, "answers that came after their request had ended")                             \
-    X(effects_dropped, "answers or requests given up for want of memory")                          \
-    X(id_conflicts, "messages refused: another body is stored under the id")                       \
-    X(looks, "messages whose id was looked up before they were taken")                             \
-    X(settled, "messages whose stored bodies differed, settled by a read")                         \
-    X(clocks_refused, "stamps too far ahead of the clock that were not followed")                  \
-    X(clock_wrong, "requests refused: this node's clock is wrong")
+    X(log_unfolded, "events not yet applied to inboxes (now)")                                     \
+    X(folds, "times a user's new events were applied to the inbox")                                \
+    X(log_rows_trimmed, "user log rows removed because no device needs them")                      \
+    X(sessions, "devices subscribed to events on this node (now)")                                 \
+    X(pushes, "push notifications requested for devices")                                          \
+    X(pushes_dropped, "messages without push notifications: the push service is too slow")         \
+    X(events_handed_out, "events delivered to subscribed devices")                                 \
+    X(late_answers, "responses that arrived after their request had finished")                     \
+    X(effects_dropped, "responses or requests abandoned: out of memory")                           \
+    X(id_conflicts, "messages rejected: a different body is stored under the id")                  \
+    X(looks, "messages whose id was looked up before they were accepted")                          \
+    X(settled, "message id conflicts resolved by a read")                                          \
+    X(clocks_refused, "timestamps ignored for being too far ahead of the clock")                   \
+    X(clock_wrong, "requests rejected: this node's clock is wrong")
 
 struct core_counters {
 #define X(name, text) uint64_t name;

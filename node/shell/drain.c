@@ -24,7 +24,7 @@ static void drain_begin(struct node *node)
     }
     sm_move(&node->mode, node_mode_moves, NODE_DRAINING);
     node->drain.begun_ms = node_now_ms(node);
-    log_info(node->log, "draining", "taking no more requests; %llu are under way",
+    log_info(node->log, "draining", "rejecting new requests; %llu are in flight",
              (unsigned long long)core_in_flight(node->core));
     gossiper_leave(node);
     hints_command(node, true, false); /* they are on the disk, for the next process */
@@ -38,7 +38,8 @@ void drain_stop(struct node *node)
         return;
     }
     if (node->drain.is_stop) {
-        log_warning(node->log, "stopping", "asked twice: not waiting any longer");
+        log_warning(node->log, "stopping",
+                    "second stop request: not waiting for requests in flight");
         node->drain.table->end(node);
         return;
     }
@@ -53,7 +54,7 @@ void drain_stop(struct node *node)
 void drain_request(struct node *node, struct request *request)
 {
     if (node->drain.requester != NULL || node->drain.is_stop) {
-        request_refuse(node, request, ERR_INVALID, "the node is being drained already");
+        request_refuse(node, request, ERR_INVALID, "the node is already draining");
         return;
     }
     if (node->mode == NODE_DRAINED) {
@@ -71,7 +72,7 @@ static void drain_done(struct node *node)
         return; /* the last fold has failed */
     }
     sm_move(&node->mode, node_mode_moves, NODE_DRAINED);
-    log_info(node->log, "drained", "drained in %llu ms, %llu requests were left",
+    log_info(node->log, "drained", "drained in %llu ms, %llu requests were unfinished",
              (unsigned long long)(node_now_ms(node) - node->drain.begun_ms),
              (unsigned long long)node->drain.requests_left);
     if (requester != NULL) {
@@ -89,7 +90,7 @@ static void flush_done(struct job *job)
     }
     if (job->error != COLUMBA_OK) {
         log_warning(node->log, "flush_failed",
-                    "flushing failed (%s); nothing is lost: the write-ahead log is read at the "
+                    "flushing failed (%s); nothing is lost: the write-ahead log is replayed at the "
                     "next start",
                     error_text(job->error));
     }

@@ -33,21 +33,18 @@ void hints_command(struct node *node, bool are_paused, bool gives_up)
 
 static void dropped_tell(struct node *node, uint64_t count)
 {
-    log_warning(
-        node->log, "hints_dropped",
-        "%llu messages that other nodes have missed are not kept for them: they were away for "
-        "too long (hints.window), it was too much (hints.node_max, hints.max), it could not be "
-        "sent for 30 days, or an administrator gave it up. Reads and comparisons bring them up "
-        "to date",
-        (unsigned long long)count);
+    log_warning(node->log, "hints_dropped",
+                "%llu hints were dropped: the target was down too long (hints.window), a size "
+                "limit was reached (hints.node_max, hints.max), they were undeliverable for 30 "
+                "days, or an operator truncated them. Repair will bring the replicas up to date",
+                (unsigned long long)count);
 }
 
 static void spoilt_tell(struct node *node, uint64_t count)
 {
     log_warning(node->log, "hints_spoilt",
-                "%llu messages that were kept for other nodes could not be read, or were refused "
-                "by them for good (hints_unreadable, hints_refused). Reads and comparisons bring "
-                "them up to date",
+                "%llu hints were unreadable or permanently rejected by their target "
+                "(hints_unreadable, hints_refused). Repair will bring the replicas up to date",
                 (unsigned long long)count);
 }
 

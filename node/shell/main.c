@@ -33,6 +33,9 @@
 #include "node/shell/os/sandbox.h"
 #include "node/shell/config/units.h"
 
+/* What poptGetNextOpt returns for the options that end the parsing. */
+enum { OPTION_HELP = 1, OPTION_USAGE };
+
 struct arguments {
     char *config_path;
     char *checked_path;
@@ -72,7 +75,7 @@ static int arguments_wrong(poptContext context, const char *what, const char *wh
 static int moment_read(poptContext context, struct arguments *arguments)
 {
     if (arguments->restored_path == NULL) {
-        return arguments_wrong(context, "--label and --until go with --restore DIRECTORY", "");
+        return arguments_wrong(context, "--label and --until need --restore DIRECTORY", "");
     }
     if (arguments->until == NULL) {
         return -1;
@@ -80,12 +83,12 @@ static int moment_read(poptContext context, struct arguments *arguments)
     if (arguments->label != NULL || arguments->rebuild) {
         return arguments_wrong(
             context, "--until",
-            "it sets a whole cluster back, so neither --label nor --rebuild goes with it");
+            "restores a whole cluster, so it cannot be combined with --label or --rebuild");
     }
     return units_parse_time(arguments->until, &arguments->until_ms)
                ? -1
                : arguments_wrong(context, arguments->until,
-                                 "not a time with its zone, such as 2026-12-24T17:30:00Z");
+                                 "expected a time with its zone, such as 2026-12-24T17:30:00Z");
 }
 
 /* Of what it does in the place of running a node. */
@@ -96,43 +99,76 @@ static int errands_count(const struct arguments *arguments)
            (arguments->restored_path != NULL);
 }
 
+static const char help_examples[] =
+    "\nExamples:\n"
+    "  columbad --print-config > node1.yaml     write a configuration to edit\n"
+    "  columbad -c node1.yaml --check-config    validate it\n"
+    "  columbad -c node1.yaml                   run the node\n"
+    "  columbad -c node1.yaml --rebuild         run it after replacing its disk\n"
+    "  columbad -c node1.yaml --restore /backups --until 2026-12-24T17:30:00Z\n"
+    "\nExit codes: 0 success, 1 usage or configuration error, 2 failure or corruption.\n"
+    "See columbad(8) for details.\n";
+
 static int arguments_read(int argc, const char **argv, struct arguments *out_arguments)
 {
-    struct poptOption table[] = {
+    struct poptOption run[] = {
         {"config", 'c', POPT_ARG_STRING, &out_arguments->config_path, 0,
          "the node's configuration (YAML)", "FILE"},
-        {"accept-data-loss", 0, POPT_ARG_NONE, &out_arguments->accept_data_loss, 0,
-         "let an empty data directory or an older copy take the place of this node's, which is "
-         "lost; or `replace` a node that alone had some data",
-         NULL},
         {"rebuild", 0, POPT_ARG_NONE, &out_arguments->rebuild, 0,
-         "make the data anew from the other nodes, and do not count as a replica before", NULL},
-        {"check-config", 0, POPT_ARG_NONE, &out_arguments->check_config, 0,
-         "check the configuration and exit", NULL},
-        {"dry-run", 0, POPT_ARG_NONE, &out_arguments->dry_run, 0,
-         "say what would move if this node joined, change nothing, and exit", NULL},
-        {"print-config", 0, POPT_ARG_NONE, &out_arguments->print_config, 0,
-         "print every option with its text and its value in effect, and exit", NULL},
-        {"check-data", 0, POPT_ARG_STRING, &out_arguments->checked_path, 0,
-         "read everything in a data directory that no node uses, compare checksums, and exit",
-         "DIRECTORY"},
-        {"check-audit", 0, POPT_ARG_STRING, &out_arguments->audit_path, 0,
-         "check that an audit log (-: standard input) is one chain, and exit", "FILE"},
-        {"restore", 0, POPT_ARG_STRING, &out_arguments->restored_path, 0,
-         "make the node's data out of the cluster's backup (columbactl backup), and exit",
-         "DIRECTORY"},
-        {"label", 0, POPT_ARG_STRING, &out_arguments->label, 0,
-         "of the backup to restore (default: the newest)", "LABEL"},
-        {"until", 0, POPT_ARG_STRING, &out_arguments->until, 0,
-         "restore the cluster as it was at this moment between two backups", "TIME"},
-        {"version", 0, POPT_ARG_NONE, &out_arguments->version, 0, "print the version and exit",
+         "rebuild this node's data from other replicas; it is excluded from quorums until finished",
          NULL},
-        POPT_AUTOHELP POPT_TABLEEND,
+        {"accept-data-loss", 0, POPT_ARG_NONE, &out_arguments->accept_data_loss, 0,
+         "start on an empty or outdated data directory without a rebuild, or `replace` a node that "
+         "held the only copy of some data",
+         NULL},
+        POPT_TABLEEND,
+    };
+    struct poptOption check[] = {
+        {"check-config", 0, POPT_ARG_NONE, &out_arguments->check_config, 0,
+         "validate the configuration", NULL},
+        {"print-config", 0, POPT_ARG_NONE, &out_arguments->print_config, 0,
+         "print every option with its description and effective value", NULL},
+        {"dry-run", 0, POPT_ARG_NONE, &out_arguments->dry_run, 0,
+         "show how much data would move if this node joined", NULL},
+        {"check-data", 0, POPT_ARG_STRING, &out_arguments->checked_path, 0,
+         "verify the checksums of a stopped node's data directory or of a snapshot", "DIRECTORY"},
+        {"check-audit", 0, POPT_ARG_STRING, &out_arguments->audit_path, 0,
+         "verify the hash chain of an audit log (- for standard input)", "FILE"},
+        POPT_TABLEEND,
+    };
+    struct poptOption restore[] = {
+        {"restore", 0, POPT_ARG_STRING, &out_arguments->restored_path, 0,
+         "restore this node's data from a backup made by `columbactl backup`", "DIRECTORY"},
+        {"label", 0, POPT_ARG_STRING, &out_arguments->label, 0,
+         "which backup to restore (default: the newest)", "LABEL"},
+        {"until", 0, POPT_ARG_STRING, &out_arguments->until, 0,
+         "restore to this point in time between two backups", "TIME"},
+        POPT_TABLEEND,
+    };
+    struct poptOption about[] = {
+        {"version", 0, POPT_ARG_NONE, &out_arguments->version, 0, "print the version", NULL},
+        {"help", '?', POPT_ARG_NONE, NULL, OPTION_HELP, "print this help", NULL},
+        {"usage", 0, POPT_ARG_NONE, NULL, OPTION_USAGE, "print a short list of the options", NULL},
+        POPT_TABLEEND,
+    };
+    struct poptOption table[] = {
+        {NULL, 0, POPT_ARG_INCLUDE_TABLE, run, 0, "Run a node:", NULL},
+        {NULL, 0, POPT_ARG_INCLUDE_TABLE, check, 0, "Check and exit, changing nothing:", NULL},
+        {NULL, 0, POPT_ARG_INCLUDE_TABLE, restore, 0, "Restore a backup and exit:", NULL},
+        {NULL, 0, POPT_ARG_INCLUDE_TABLE, about, 0, "About this program:", NULL},
+        POPT_TABLEEND,
     };
     poptContext context = poptGetContext("columbad", argc, argv, table, 0);
     int result = poptGetNextOpt(context);
     int code = -1;
-    if (result < -1) {
+    if (result == OPTION_HELP) {
+        poptPrintHelp(context, stdout, 0);
+        fputs(help_examples, stdout);
+        code = EXIT_DONE;
+    } else if (result == OPTION_USAGE) {
+        poptPrintUsage(context, stdout, 0);
+        code = EXIT_DONE;
+    } else if (result < -1) {
         code = arguments_wrong(context, poptBadOption(context, POPT_BADOPTION_NOALIAS),
                                poptStrerror(result));
     } else if (poptPeekArg(context) != NULL) {
@@ -191,7 +227,7 @@ static bool runner_make(const struct config *config, struct log *log, struct run
     if (*config->push_command == '\0' || runner_start(out_runner, config->push_command)) {
         return true;
     }
-    log_error(log, "start_failed", "push_command: no process could be made to run it: %s",
+    log_error(log, "start_failed", "push_command: cannot start its helper process: %s",
               strerror(errno));
     return false;
 }
@@ -295,7 +331,7 @@ static int config_check(const char *path, const struct config *config)
 
 static int join_plan(const char *path, const struct config *config, bool accepts_loss)
 {
-    char text[CONFIG_PROBLEM_BYTES] = "join names no node to ask";
+    char text[CONFIG_PROBLEM_BYTES] = "--dry-run needs `join` in the configuration";
     enum columba_error error = *config->join == '\0' ? ERR_CONFIGURATION : COLUMBA_OK;
     if (error == COLUMBA_OK) {
         error = ring_join_plan(config, accepts_loss, text);
@@ -310,10 +346,9 @@ static bool may_listen(const char *path, const struct config *config)
     if (*config->identity != '\0' || config->insecure_listen) {
         return true;
     }
-    say("columbad: %s: this node has no identity. `columbactl keys init`, once for the cluster, "
-        "and "
-        "`columbactl keys node %s` make one: name it in `identity`. Or, for plain connections on "
-        "loopback that let everybody do everything, set `insecure_listen: true`",
+    say("columbad: %s: this node has no identity. Run `columbactl keys init` once per cluster, "
+        "then `columbactl keys node %s`, and set `identity` to the file. For unencrypted, "
+        "unauthenticated connections on loopback, set `insecure_listen: true` instead",
         path, config->node_name);
     return false;
 }
@@ -362,7 +397,7 @@ int main(int argc, const char **argv)
 {
     struct arguments arguments = {0};
     if (sodium_init() < 0) {
-        fputs("columbad: libsodium cannot be used here\n", stderr);
+        fputs("columbad: cannot initialise libsodium\n", stderr);
         return EXIT_FAILED;
     }
     /* libuv's four could all be taken by tasks of hours, and wake-ups and a drain's flush wait. */

@@ -63,18 +63,17 @@ static void commit_failed(struct node *node, enum columba_error error)
     node->engine->table->failure(node->engine, said);
     if (error == ERR_CORRUPT && mending_is_possible(node)) {
         log_error(node->log, "commit_failed",
-                  "data in %s are damaged, and nothing can be written before they are mended: %s",
+                  "data corruption in %s: writes are impossible until it is recovered: %s",
                   node->directory.store_path, said);
         node->mending.is_due = true;
         node_close(node);
         return;
     }
-    log_error(
-        node->log, "commit_failed",
-        "writing to %s failed: %s. What was written last may not be on the disk, and a second "
-        "try could hide that, so the node stops; what was acknowledged is safe. Look at the "
-        "disk (space, errors in the kernel's log), then start the node again",
-        node->directory.store_path, *said != '\0' ? said : error_text(error));
+    log_error(node->log, "commit_failed",
+              "writing to %s failed: %s. The node stops, because a retry could hide a lost write; "
+              "acknowledged writes are safe. Check the disk (free space, kernel log), then start "
+              "the node again",
+              node->directory.store_path, *said != '\0' ? said : error_text(error));
     node->has_failed = true;
     node_close(node);
 }
@@ -166,7 +165,7 @@ static enum columba_error ids_bound_read(struct node *node, char *out_text)
     enum columba_error error = id_bound_get(node->engine, memory_system(), &node->ids_bound_ms);
     if (error != COLUMBA_OK) {
         snprintf(out_text, CONFIG_PROBLEM_BYTES,
-                 "%s: cannot read from the store which message ids it holds: %s. " DATA_LOSS_ADVICE,
+                 "%s: cannot read the stored message ids: %s. " DATA_LOSS_ADVICE,
                  node->directory.path, error_text(error));
     }
     return error;
@@ -179,17 +178,16 @@ static enum columba_error store_open(struct node *node, bool mends, char *out_te
     enum columba_error error = ERR_CORRUPT;
     (void)snapshot_of_task_remove(node->directory.path, DIRECTORY_VERIFIED);
     if (mends) {
-        snprintf(
-            out_text, CONFIG_PROBLEM_BYTES,
-            "%s is damaged. If it cannot be mended, empty the data directory and start the node "
-            "once with --rebuild",
-            path);
+        snprintf(out_text, CONFIG_PROBLEM_BYTES,
+                 "%s is corrupt. If it cannot be recovered, empty the data directory and start the "
+                 "node once with --rebuild",
+                 path);
     } else {
         error = storage_open(node->config, path, &node->engine, out_text);
     }
     if (error == COLUMBA_OK && mending_is_possible(node) &&
         mending_probe(node->engine) == ERR_CORRUPT) {
-        snprintf(out_text, CONFIG_PROBLEM_BYTES, "%s: what a start needs cannot be read", path);
+        snprintf(out_text, CONFIG_PROBLEM_BYTES, "%s: cannot read the data needed to start", path);
         node->engine->table->close(node->engine);
         node->engine = NULL;
         error = ERR_CORRUPT;
@@ -253,8 +251,8 @@ static enum columba_error state_open(struct node *node, const struct node_option
     if (error == COLUMBA_OK && node->directory.is_rebuilding &&
         node->config->repair_bytes_per_s == 0) {
         snprintf(out_text, CONFIG_PROBLEM_BYTES,
-                 "%s is to be rebuilt from the other nodes, but repair_rate is 0: nothing would be "
-                 "compared with them. Give a rate",
+                 "%s must be rebuilt from the other nodes, but repair_rate is 0, which disables "
+                 "repair. Set a rate above 0",
                  node->directory.path);
         error = ERR_CONFIGURATION;
     }
@@ -289,11 +287,10 @@ static void rebuild_end(struct node *node)
     if (!node->directory.is_rebuilding || core_is_rebuilding(node->core)) {
         return;
     }
-    log_info(node->log, "rebuilt",
-             "this node has everything again that the others have, and counts as a replica");
+    log_info(node->log, "rebuilt", "rebuild finished: this node counts toward quorums again");
     gossiper_status_set(node);
     if (directory_rebuilt(&node->directory, text) != COLUMBA_OK) {
-        log_warning(node->log, "rebuilt", "%s; the next start will compare everything again", text);
+        log_warning(node->log, "rebuilt", "%s; the next start will repeat the rebuild", text);
     }
 }
 
@@ -556,19 +553,18 @@ static void loss_tell(const struct node *node, bool accepts_loss)
     }
     if (accepts_loss && directory->is_admitted) {
         log_warning(node->log, "accept_data_loss",
-                    "--accept-data-loss: %s is a directory that was in use. If it is an older "
-                    "copy, it counts as a replica without what came after: run `columbactl repair`",
+                    "--accept-data-loss: %s is not empty. If it is an older copy, it now counts "
+                    "toward quorums without the later writes: run `columbactl repair`",
                     directory->path);
     } else if (directory->is_rebuilding) {
         log_warning(node->log, "rebuild",
-                    "%s is rebuilt from the other nodes; until that is done this node is written "
-                    "to, but does not count as a replica. `columbactl tasks list` shows how far it "
-                    "is",
+                    "rebuilding %s from the other nodes; until finished, this node receives writes "
+                    "but is excluded from quorums. `columbactl tasks list` shows the progress",
                     directory->path);
     } else if (directory->identity.accepts_loss && !directory->is_admitted) {
         log_warning(node->log, "accept_data_loss",
-                    "%s takes the place of a directory that is lost: what this node had "
-                    "acknowledged is only on the other nodes",
+                    "%s replaces a lost data directory: writes that this node had acknowledged now "
+                    "exist only on other nodes",
                     directory->path);
     }
 }
@@ -644,7 +640,7 @@ static void ready_tell(const struct node *node)
     char address[ADDRESS_TEXT_BYTES];
     address_format(&node->config->listen_address, address);
     log_info(node->log, "ready",
-             "%s: node %s of cluster %s answers on %s, %u nodes, start %llu of %s", NODE_SOFTWARE,
+             "%s: node %s of cluster %s listens on %s, %u nodes, start %llu of %s", NODE_SOFTWARE,
              node->config->node_name, node->config->cluster_name, address,
              node->topology->node_count, (unsigned long long)node->directory.start_count,
              node->config->data_directory);

@@ -74,7 +74,7 @@ static void effect_read(struct node *node, uint64_t read_id, const struct read_q
     node->counters.reads_refused++;
     struct turn_outcome outcome = {.type = OUTCOME_READ, .id = read_id, .scan = {.error = error}};
     if (!outcome_push(&node->turn, outcome)) {
-        log_error(node->log, "read_lost", "a read was given up: out of memory");
+        log_error(node->log, "read_lost", "a read was abandoned: out of memory");
     }
 }
 
@@ -156,7 +156,7 @@ static void step_read(struct node *node, const struct turn_outcome *outcome)
 static void step_unsent(struct node *node, const struct turn_outcome *outcome)
 {
     const char *text = outcome->error == ERR_OVERLOADED
-                           ? "too much waits to be sent to the node (limits.peer_output_max)"
+                           ? "too much data is queued for the node (limits.peer_output_max)"
                            : "the node is not connected";
     struct message status = {
         .type = MESSAGE_STATUS,

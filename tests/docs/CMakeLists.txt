@@ -21,3 +21,8 @@ foreach(page IN LISTS pages)
     cmake_path(GET page STEM name)
     columba_docs_test(page_${name} ${CMAKE_CURRENT_SOURCE_DIR}/run ${page})
 endforeach()
+
+columba_program(columba-reference-pages SOURCES reference_pages.c LIBS columba_shell)
+foreach(page configuration errors)
+    columba_docs_test(reference_${page} columba-reference-pages ${page} docs/reference/${page}.md)
+endforeach()

@@ -49,7 +49,7 @@ A linked one needs no key, once it is shared with it.
   $ quietly columba secure devices ann -d tablet --format json
   $ quietly columba secure link ann tablet $(gojq -r .digits out) -d "terminal of $(uname -n)"
   $ columba archive join ann -d tablet
-  ! columba: loading the archive: NOT_FOUND: no device has shared the archive with this one in the last day: do that, or give the recovery key
+  ! columba: loading the archive: NOT_FOUND: no device has shared the archive with this one in the last day: share it again, or give the recovery key
   [2]
   $ columba archive share ann tablet
   messages loaded: 0, still to be saved: 0
@@ -84,7 +84,7 @@ that are says so.
   ! columba: this device has no store for bob (nothing): 'columba chat bob' creates one
   [2]
   $ columba search bob tomatoes --store new
-  ! columba: opening the store: WRONG_STORE: ./new: the store belongs to device "new" of "ann": give each device a file of its own. It was left as it is
+  ! columba: opening the store: WRONG_STORE: ./new: the store belongs to device "new" of "ann": give each device a file of its own. The file was not changed
   [2]
   $ quietly columba search cid tomatoes >/dev/null; ls share/columba
   ann
@@ -129,7 +129,7 @@ It needs its files; and a node, except to show the key.
   columba: no folder for the device store: set HOME or pass --store FILE
   [2]
   $ columba archive key ann --store key
-  ! columba: opening the device store: WRONG_STORE: ./key: it is no store of Columba. It was left as it is
+  ! columba: opening the device store: WRONG_STORE: ./key: it is not a Columba store. The file was not changed
   [2]
   $ node_stop 1; columba archive sync ann --timeout 50
   ! columba: fetching new messages: * (glob)

@@ -14,7 +14,7 @@ Snapshots, backups and checks are of all nodes, or of the one that is named.
   node1: first
   node2: first
   $ briefly columbactl snapshot create first --node node2 | sed 's/task [0-9.]*/task/'
-  [2] columbactl: node2: task failed: there is a snapshot first already
+  [2] columbactl: node2: task failed: snapshot first already exists
   $ quietly columbactl snapshot create second --node node2; sized snapshot list
   node1: first  <size>
   node2: first  <size>

@@ -67,7 +67,7 @@ No second chat is the same device.
   columba: opening this device's keys: IN_USE: ~/share/columba/ann/<chat>.keys: another process has this device open
   columba: quit the program that is using this device (perhaps a chat), or give this one its own --device
   $ briefly 'columba chat ann --plain'
-  columba: opening the device store: IN_USE: ~/share/columba/ann/<chat>: another process has this store open; end it, or open the store to read only
+  columba: opening the device store: IN_USE: ~/share/columba/ann/<chat>: another process has this store open; stop it, or open the store read-only
   columba: to run a second chat at the same time, give it its own --device
 
 A new conversation is encrypted. What was typed last is sent before the chat ends.
@@ -96,7 +96,7 @@ It tells when the nodes show other devices of somebody.
 
   $ quietly columba secure devices bob; chat ann; shows shed; keys shed Enter; shows Spades; keys Rakes Enter; shows 'Rakes ✓'
   $ quietly columba secure reset bob -d other; keys Hoes Enter
-  $ is_told() { sleep 0.1; terminal send-keys End \; capture-pane -p | grep 'bob: what the nodes show'; }; eventually is_told
+  $ is_told() { sleep 0.1; terminal send-keys End \; capture-pane -p | grep "bob: this user's device list"; }; eventually is_told
 
 It follows the terminal's size, and ends with the terminal, also where the signals for that do not come.
 

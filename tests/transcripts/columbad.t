@@ -8,11 +8,59 @@ ends with 0 if that is done, 1 for wrong usage or configuration, and 2 if it has
   Protocol: \d+ to \d+ (re)
   $ columbad
   ! columbad: --config FILE must be given
-  ! Usage: columbad [-?] [-c|--config=FILE] [--accept-data-loss] [--rebuild]
-  !         [--check-config] [--dry-run] [--print-config]
+  ! Usage: columbad [-?] [-c|--config=FILE] [--rebuild] [--accept-data-loss]
+  !         [--check-config] [--print-config] [--dry-run]
   !         [--check-data=DIRECTORY] [--check-audit=FILE] [--restore=DIRECTORY]
   !         [--label=LABEL] [--until=TIME] [--version] [-?|--help] [--usage]
   [1]
+
+The help is grouped by task and fits in 80 columns.
+
+  $ columbad --help
+  Usage: columbad [OPTION...]
+  
+  Run a node:
+    -c, --config=FILE              the node's configuration (YAML)
+        --rebuild                  rebuild this node's data from other replicas;
+                                   it is excluded from quorums until finished
+        --accept-data-loss         start on an empty or outdated data directory
+                                   without a rebuild, or `replace` a node that
+                                   held the only copy of some data
+  
+  Check and exit, changing nothing:
+        --check-config             validate the configuration
+        --print-config             print every option with its description and
+                                   effective value
+        --dry-run                  show how much data would move if this node
+                                   joined
+        --check-data=DIRECTORY     verify the checksums of a stopped node's data
+                                   directory or of a snapshot
+        --check-audit=FILE         verify the hash chain of an audit log (- for
+                                   standard input)
+  
+  Restore a backup and exit:
+        --restore=DIRECTORY        restore this node's data from a backup made
+                                   by `columbactl backup`
+        --label=LABEL              which backup to restore (default: the newest)
+        --until=TIME               restore to this point in time between two
+                                   backups
+  
+  About this program:
+        --version                  print the version
+    -?, --help                     print this help
+        --usage                    print a short list of the options
+  
+  Examples:
+    columbad --print-config > node1.yaml     write a configuration to edit
+    columbad -c node1.yaml --check-config    validate it
+    columbad -c node1.yaml                   run the node
+    columbad -c node1.yaml --rebuild         run it after replacing its disk
+    columbad -c node1.yaml --restore /backups --until 2026-12-24T17:30:00Z
+  
+  Exit codes: 0 success, 1 usage or configuration error, 2 failure or corruption.
+  See columbad(8) for details.
+  $ columbad --usage | head -n 1
+  Usage: columbad [-?] [-c|--config=FILE] [--rebuild] [--accept-data-loss]
 
 What it does not understand it does not do, nor only one of two things that it is asked for.
 
@@ -23,19 +71,19 @@ What it does not understand it does not do, nor only one of two things that it i
   ! columbad: ?[2Jnow: not an option
   [1]
   $ briefly -c a.yaml --label monday
-  ! columbad: --label and --until go with --restore DIRECTORY
+  ! columbad: --label and --until need --restore DIRECTORY
   [1]
   $ briefly -c a.yaml --until 2026-12-24T17:30:00Z
-  ! columbad: --label and --until go with --restore DIRECTORY
+  ! columbad: --label and --until need --restore DIRECTORY
   [1]
   $ briefly -c a.yaml --restore backups --until 2026-12-24T17:30:00
-  ! columbad: 2026-12-24T17:30:00: not a time with its zone, such as 2026-12-24T17:30:00Z
+  ! columbad: 2026-12-24T17:30:00: expected a time with its zone, such as 2026-12-24T17:30:00Z
   [1]
   $ briefly -c a.yaml --restore backups --until 2026-12-24T17:30:00Z --label monday
-  ! columbad: --until: it sets a whole cluster back, so neither --label nor --rebuild goes with it
+  ! columbad: --until: restores a whole cluster, so it cannot be combined with --label or --rebuild
   [1]
   $ briefly -c a.yaml --restore backups --until 2026-12-24T17:30:00Z --rebuild
-  ! columbad: --until: it sets a whole cluster back, so neither --label nor --rebuild goes with it
+  ! columbad: --until: restores a whole cluster, so it cannot be combined with --label or --rebuild
   [1]
   $ briefly -c a.yaml --restore backups --dry-run
   ! columbad: give only one of --check-config, --dry-run, --print-config, --check-data, --check-audit and --restore
@@ -55,7 +103,7 @@ go without.
   [1]
   $ printf '%s\n' 'node_name: a' 'data_directory: data' 'num_tokens: 3' >a.yaml
   $ columbad -c a.yaml --check-config
-  ! columbad: a.yaml: this node has no identity. `columbactl keys init`, once for the cluster, and `columbactl keys node a` make one: name it in `identity`. Or, for plain connections on loopback that let everybody do everything, set `insecure_listen: true`
+  ! columbad: a.yaml: this node has no identity. Run `columbactl keys init` once per cluster, then `columbactl keys node a`, and set `identity` to the file. For unencrypted, unauthenticated connections on loopback, set `insecure_listen: true` instead
   [1]
   $ columbad -c a.yaml >said
   [1]
@@ -80,18 +128,18 @@ go without.
   ! columbad: b.yaml: cluster "columba" has more than 256 racks
   [1]
   $ columbad -c a.yaml --dry-run
-  ! a.yaml: join names no node to ask
+  ! a.yaml: --dry-run needs `join` in the configuration
   [1]
 
 Without its user or its keys it touches no data.
 
   $ with 'user: no-such-user'
   $ for how in '' '--check-data data' '--restore backups'; do briefly -c b.yaml $how; echo $?; done
-  ! columbad: user no-such-user: this machine has no such user: make it (systemd-sysusers, useradd --system)
+  ! columbad: user no-such-user: this machine has no such user: create it (systemd-sysusers, useradd --system)
   1
-  ! columbad: user no-such-user: this machine has no such user: make it (systemd-sysusers, useradd --system)
+  ! columbad: user no-such-user: this machine has no such user: create it (systemd-sysusers, useradd --system)
   1
-  ! columbad: user no-such-user: this machine has no such user: make it (systemd-sysusers, useradd --system)
+  ! columbad: user no-such-user: this machine has no such user: create it (systemd-sysusers, useradd --system)
   1
   $ with 'data_key_command: exit 3'
   $ for how in '' '--check-data data' '--restore backups'; do briefly -c b.yaml $how; echo $?; done
@@ -110,10 +158,10 @@ A node that cannot start says why in its log, which may be for programs.
   ! {"time":"<now>","level":"error","event":"start_failed","text":"audit_log none/audit: No such file or directory"}
   [1]
   $ with 'repair_rate: 0' 'log_level: error' 'memtable_size: 1MiB'; columbad -c b.yaml --rebuild
-  ! <now> ERROR start_failed: data is to be rebuilt from the other nodes, but repair_rate is 0: nothing would be compared with them. Give a rate
+  ! <now> ERROR start_failed: data must be rebuilt from the other nodes, but repair_rate is 0, which disables repair. Set a rate above 0
   [1]
   $ echo '{' >data/node.json; briefly -c a.yaml
-  ! <now> ERROR start_failed: data directory data: node.json is damaged (*); bring back a copy of it (glob)
+  ! <now> ERROR start_failed: data directory data: node.json is corrupt (*); restore a copy of it (glob)
   [2]
 
 It is in its sandbox before it reads its data, unless sanitizers have to look into it.

@@ -17,29 +17,29 @@ log, and two backups with a moment between them.
   $ printf '%s\n' 'cluster_name: local' 'node_name: node2' 'data_directory: data2' 'insecure_listen: true' \
   >   "listen: $net.2" "join: $net.1" >node2.yaml
   $ columbad -c node2.yaml --dry-run; test ! -e data2
-  ! node2.yaml: nothing was changed. node2 would be given *% of all data, 0.0 MiB, in about * s (glob)
+  ! node2.yaml: nothing was changed. node2 would receive *% of all data, 0.0 MiB, in about * s (glob)
 
 --check-data reads what no node uses, with the keys that the configuration names. SIGTERM ends a node
 in order.
 
   $ columbad --check-data data1
-  ! columbad: a node is running in data1: let it check itself (columbactl verify), or stop it first
+  ! columbad: a node is running in data1: use `columbactl verify`, or stop the node first
   [2]
   $ node_stop 1; tail -n 1 node1.log | steady
   <now> INFO  stopped: stopped
   $ columbad -c node1.yaml --check-data data1
-  [1-9]\d+ rows, \d{4} bytes, 0 damaged places (re)
+  [1-9]\d+ rows, \d{4} bytes, 0 corrupt ranges (re)
   $ columbad --check-data data1
-  ! columbad: data1/store/* is encrypted under the key *, and no key was given. Nothing is damaged, and nothing was changed: give that key (data_key_file or data_key_command in the configuration) (glob)
+  ! columbad: data1/store/* is encrypted under the key *, and no key was given. The data is intact and unchanged: give that key (data_key_file or data_key_command in the configuration) (glob)
   [2]
 
 --check-audit follows the chain of an audit log, or of several on standard input.
 
   $ columbad --check-audit audit
-  3 lines, one chain; the last one's hash is <key1>
+  3 lines, the chain is intact; the hash of the last line is <key1>
   $ sed s/monday/sunday/ audit | columbad --check-audit -
-  line 2: it does not follow the line before: that was changed, or lines are missing or added
-  3 lines, the chain is broken; the last one's hash is <key1>
+  line 2: hash mismatch: the previous line was changed, or lines were removed or added
+  3 lines, the chain is broken; the hash of the last line is <key1>
   [2]
   $ columbad --check-audit none
   ! columbad: none: No such file or directory
@@ -71,22 +71,22 @@ cannot write ends with 2.
 a moment. It needs no leave to listen.
 
   $ grep -v insecure_listen node1.yaml >closed.yaml; columbad -c closed.yaml --restore backups
-  ! <now> INFO  restoring: the backup tuesday of <now>
-  ! <now> ERROR restore_failed: data directory ~/data1: was in use; a backup is restored into an empty one: empty it, or give another data_directory
+  ! <now> INFO  restoring: backup tuesday of <now>
+  ! <now> ERROR restore_failed: data directory ~/data1: is not empty; to restore a backup, empty it or give another data_directory
   [2]
   $ sed 's/^engine: .*/engine: memory/; /^data_key_file/d; /^backup_journal/d' node1.yaml >memory.yaml
   $ columbad -c memory.yaml --restore backups
-  ! <now> INFO  restoring: the backup tuesday of <now>
-  ! <now> ERROR restore_failed: engine: memory keeps nothing that could be restored
+  ! <now> INFO  restoring: backup tuesday of <now>
+  ! <now> ERROR restore_failed: cannot restore with engine: memory, which keeps nothing on disk
   [1]
   $ rm -r data1; columbad -c node1.yaml --restore backups --until "$moment"
-  ! <now> INFO  restoring: the backup monday of <now>, rolled forward by journals
+  ! <now> INFO  restoring: backup monday of <now>, rolled forward from journals
   ! <now> INFO  restored: * rows, * bytes: start this node now (glob)
   $ node_start 1; eventually is_ready 1; command columba history chat | grep -owE 'one|two|three'
   one
   two
   $ node_stop 1 KILL; rm -r data1; columbad -c node1.yaml --restore backups --label monday --rebuild
-  ! <now> INFO  restoring: the backup monday of <now>
+  ! <now> INFO  restoring: backup monday of <now>
   ! <now> INFO  restored: * rows, * bytes: start this node now (glob)
   $ gojq .is_rebuilding data1/node.json
   true

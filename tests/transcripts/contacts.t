@@ -19,7 +19,7 @@
 Who is blocked is told so. What strangers write is a request, until it is accepted.
 
   $ columba send --from $'eve\U000e0041' --to-user ann Hello
-  ! columba: sending to direct:ann,eve\u{e0041}: NOT_ALLOWED: ann takes no conversations from this user
+  ! columba: sending to direct:ann,eve\u{e0041}: NOT_ALLOWED: ann does not accept conversations from this user
   [2]
   $ quietly columba send --from ben --to-user ann Hello; quietly columba send --from cid --to-user ann Hello
   $ for from in ben cid; do eventually says "$from: Hello" columba inbox ann; done

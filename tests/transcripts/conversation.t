@@ -70,16 +70,16 @@ What is set is shown, and what is not named stays. A time is shown in the larges
 `--by` says who does it, and whether they may.
 
   $ columba conversation title trip Mine --by ben
-  ! columba: changing the settings of trip: NOT_ALLOWED: only admins and owners set what holds for all
+  ! columba: changing the settings of trip: NOT_ALLOWED: only admins and owners may change the conversation's settings
   [2]
   $ for act in 'conversation set trip --may-send all' 'members remove trip cid' 'members role trip admin ben'
   > do columba $act --by ben; done
-  ! columba: changing the settings of trip: NOT_ALLOWED: only admins and owners set what holds for all
-  ! columba: removing members from trip: NOT_ALLOWED: cid can be removed by an owner only; plain members by admins, too
-  ! columba: setting a role in trip: NOT_ALLOWED: only an owner gives roles
+  ! columba: changing the settings of trip: NOT_ALLOWED: only admins and owners may change the conversation's settings
+  ! columba: removing members from trip: NOT_ALLOWED: cid can be removed only by an owner; admins may remove ordinary members only
+  ! columba: setting a role in trip: NOT_ALLOWED: only an owner may change roles
   [2]
   $ columba members add trip fay --by ben
-  ! columba: adding members to trip: NOT_ALLOWED: only admins and owners add members here
+  ! columba: adding members to trip: NOT_ALLOWED: only admins and owners may add members to this conversation
   [2]
   $ columba members role trip admin ben cid --by ann --format json
   {"conversation":"trip","done":"role","members":["ben","cid"]}

@@ -21,7 +21,7 @@ An edit that is repeated with its id does not take the place of a later one. Onl
   $ columba edit --from ann --to trip --message $one --change $early 'At nine'
   <id1>
   $ columba edit --from ben --to trip --message $one 'At noon'
-  ! columba: changing a message in trip: NOT_THE_SENDER: somebody else sent the message: only its sender may do this
+  ! columba: changing a message in trip: NOT_THE_SENDER: only the sender of the message may do this
   [2]
 
 A member has one reaction, and takes it back by an empty one.

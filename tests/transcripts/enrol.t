@@ -25,7 +25,7 @@ It is begun with a key, whose public half is certified, and finished with the ce
   ; name this user with --by, --from or --user
   $ who ada.user ada; who ada.user bob
   [0] 
-  [2] columba: reading the inbox of bob: FORBIDDEN: the identi
+  [2] columba: reading the inbox of bob: FORBIDDEN: this is a 
   $ for act in create leave; do quietly columba conversation $act notes --by ada --identity ada.user; done
 
 A newer certificate takes the place of the one before. It may come from standard input.
@@ -85,7 +85,7 @@ Who cannot send a key gets a token. It is good once, and is not used up by a mis
   600 dora.user: cluster certificate issuer key
   [0] 
   $ briefly columba enrol again.user --token $token; test ! -e again.user
-  [2] columba: redeeming the token: NOT_FOUND: the token was used before: have a new one made
+  [2] columba: redeeming the token: NOT_FOUND: the token was already used: request a new token
 
 For programs, with a time for the token and one for the identity, whose key is named beforehand.
 
@@ -123,7 +123,7 @@ What is refused:
   [1] columba: --issuer FILE is missing
   [2] columba: nothing: No such file or directory
   $ briefly columba token eve --issuer dora.user --format json | tail -1
-  {"program":"columba","message":"creating a token: INVALID: the issuer is none: `columbactl keys issuer` makes one"}
+  {"program":"columba","message":"creating a token: INVALID: not an issuer identity: create one with `columbactl keys issuer`"}
   $ briefly columba token eve --issuer keys/web.issuer --consistency SOME
   [1] columba: --consistency: there is no level 'SOME'; --help lists the levels
   $ for option in minutes={0,1441} days={0,36501}; do briefly columba token eve --issuer keys/web.issuer --$option; done
@@ -135,6 +135,6 @@ What is refused:
   [1] columba: pass CERTIFIED or --token, not both
   $ briefly columba enrol x --token abc; briefly columba enrol x --token ${token%????}
   [1] columba: --token: a token begins with columba-token-
-  [1] columba: --token: the token cannot be read: it is not whole
+  [1] columba: --token: the token cannot be read: it is incomplete
   $ padded 5000 | briefly columba enrol x --token -; test ! -e x
   [2] columba: -: not an identity file, or too long for one

@@ -104,9 +104,9 @@ What cannot be opened is left out, and then the export has failed: the one befor
   $ printf %032d 1 >key; chmod 600 key; cp all before
   $ for i in $(seq 21); do said hall ann 7 $i; done | quietly columba import - --key-file key
   $ fewer columba export hall -o all
-  ! columba: hall: skipped message <id7>: the message is sealed and no key was given
-  19:! columba: hall: skipped message <id25>: the message is sealed and no key was given
-  20:! columba: hall: skipped message <id26>: the message is sealed and no key was given
+  ! columba: hall: skipped message <id7>: the message is encrypted and no key was given
+  19:! columba: hall: skipped message <id25>: the message is encrypted and no key was given
+  20:! columba: hall: skipped message <id26>: the message is encrypted and no key was given
   21:! columba: skipped 21 messages that could not be decrypted: check --key-file
   22:! columba: all is unchanged
   [2]

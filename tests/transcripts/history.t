@@ -65,7 +65,7 @@ Around a message or a time it is one page, half of it behind that place.
   $ numbers --limit 1000 --at 1
   1 to 500, more: true
   $ columba history long --around ${id[700]} --before ${id[701]}
-  ! columba: reading long: INVALID: around a message or a time: then without before, after and only_pinned
+  ! columba: reading long: INVALID: reading around a message or a time cannot be combined with before, after or only_pinned
   [2]
   $ columba history nowhere
   ! columba: reading nowhere: UNKNOWN_CONVERSATION: there is no such conversation; create it with: columba conversation create NAME --member USER...

@@ -173,8 +173,8 @@ and what is not sealed is named when a key is given.
   2 messages, 0 missing, 0 extra, 0 different
   $ columba verify safe --key-file wrong
   2 messages, 0 missing, 0 extra, 2 different
-  ! columba: safe: message <id38>: the message was sealed with another key
-  ! columba: safe: message <id39>: the message was sealed with another key
+  ! columba: safe: message <id38>: the message was encrypted with another key
+  ! columba: safe: message <id39>: the message was encrypted with another key
   [2]
   $ columba import safe --key-file wrong
   2 messages in 1 conversations with 1 members; 0 bad lines, 0 conversations failed

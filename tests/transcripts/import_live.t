@@ -74,4 +74,4 @@ What is wrong is counted, and fails it.
   2 messages in 1 conversations, delivered to 1 devices in <time> s; 2 missing, 0 unexpected, 0 duplicated; 0 unread counts are wrong
   exit 2
   ! columba: 1 devices connected; sending
-  ! columba: cy: UNLINKED: the device was unlinked, for good; to use it again give it another name
+  ! columba: cy: UNLINKED: the device was permanently unlinked; link it again under another name

@@ -59,7 +59,7 @@ stays on a device. An issuer signs for users, and for nobody else.
   Kind     Name   ID                                   Valid until          Signed by
   user     Ada L. cdd8c70d-0000-d682-cce5-7edf4b22620d <in 2160 h> the cluster's key
   service  app    34c95fa3-0000-becf-1fd4-68f3e77c6ec4 <in 24 h> the cluster's key
-  user     bad    cc9fdbb1-0000-575d-3d85-5bc85563eb4d                      ./bad.user: line 1: not a line of an identity: cluster, signer, before, certificate, issuer, authority, key, gossip, gossiped, signing
+  user     bad    cc9fdbb1-0000-575d-3d85-5bc85563eb4d                      ./bad.user: line 1: unknown line; an identity has: cluster, signer, before, certificate, issuer, authority, key, gossip, gossiped, signing
   user     bob    b95dd7f3-0000-8325-27ee-c0c967b8cfed no expiry            an issuer
   operator copy   91b5afb4-0000-ba10-20d4-9ba2bcf18afc <in 876000 h> the cluster's key
   node     far    20fe7880-97e1-45a8-8160-3bfb7916f6d5                      the certificate was not signed for this cluster, or was altered
@@ -71,7 +71,7 @@ stays on a device. An issuer signs for users, and for nobody else.
   >   (select(.expires_ms) | (.expires_ms - .issued_ms) / 60000 | round), .problem] | tojson'
   ["user","Ada L.","cdd8c70d","cluster",true,true,129600,null]
   ["service","app","34c95fa3","cluster",true,true,1440,null]
-  ["user","bad","cc9fdbb1",null,null,false,"../k/bad.user: line 1: not a line of an identity: cluster, signer, before, certificate, issuer, authority, key, gossip, gossiped, signing"]
+  ["user","bad","cc9fdbb1",null,null,false,"../k/bad.user: line 1: unknown line; an identity has: cluster, signer, before, certificate, issuer, authority, key, gossip, gossiped, signing"]
   ["user","bob","b95dd7f3","issuer",true,true,null]
   ["operator","copy","91b5afb4","cluster",true,true,52560000,null]
   ["node","far","20fe7880",null,null,false,"the certificate was not signed for this cluster, or was altered"]

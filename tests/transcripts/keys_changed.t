@@ -52,7 +52,7 @@ keys. What is not of this cluster is left as it is, and then the command ends wi
   ./web.issuer
   ./zoe.user
   ./cluster.identity
-  columbactl: unchanged: ./bad.user: line 1: not a line of an identity: cluster, signer, before, certificate, issuer, authority, key, gossip, gossiped, signing
+  columbactl: unchanged: ./bad.user: line 1: unknown line; an identity has: cluster, signer, before, certificate, issuer, authority, key, gossip, gossiped, signing
   columbactl: unchanged: ./far.node: not signed by the cluster key
   columbactl: Give the nodes their new files, then everyone else. Identities signed by the previous key are valid until <in 720 h>
   columbactl: the key was rotated, but 2 files are unchanged: re-create each with 'keys rotate KIND NAME'
@@ -117,12 +117,12 @@ While the key before counts there is no next one, unless it was stolen: then non
   ./data.keys
   [2] columbactl: ./data.keys: File exists: the file may be in use; move it away first, or replace it with 'keys rotate'
   $ quietly columbactl keys rotate data --format json; id=$(gojq -r .key ../out)
-  $ sed "s/$id/<new>/" ../out data.keys | sed -E 's/key [0-9a-f]{16},/key <old>,/' | steady; stat -c %a data.keys
+  $ sed "s/$id/<new>/" ../out data.keys | sed -E 's/Key [0-9a-f]{16},/Key <old>,/' | steady; stat -c %a data.keys
   {"file":"./data.keys","key":"<new>"}
   # Data keys of Columba nodes (data_key_file). The last key encrypts new files; the others only
   # decrypt. Data and backups are unreadable without these keys: keep a copy somewhere else.
   
-  # Key a5a04ee960a0792f, created <now>
+  # Key <old>, created <now>
   <key2>
   
   # Key <new>, created <now>
@@ -132,8 +132,8 @@ While the key before counts there is no next one, unless it was stolen: then non
 A file that no node would take, or that cannot be read, is left as it is.
 
   $ echo 0123 >>data.keys; cp data.keys ../before; briefly columbactl keys rotate data --format json; cmp data.keys ../before/data.keys
-  [2] {"error":{"code":"FAILED","text":"./data.keys: line 9 is no key, which is 64 hexadecimal digits"}}
-  {"program":"columbactl","message":"./data.keys: line 9 is no key, which is 64 hexadecimal digits"}
+  [2] {"error":{"code":"FAILED","text":"./data.keys: line 9 is not a key: expected 64 hexadecimal digits"}}
+  {"program":"columbactl","message":"./data.keys: line 9 is not a key: expected 64 hexadecimal digits"}
   $ yes '#' | head -40000 >data.keys; briefly columbactl keys rotate data; wc -l <data.keys
   [2] columbactl: ./data.keys: it is too long for a list of keys
   40000

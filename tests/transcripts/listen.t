@@ -78,8 +78,8 @@ What is no text is shown by its bytes.
 What is sealed with a key that he does not have says so.
 
   $ printf %032d 1 >key; causes send --from ann --to garden secret --key-file key
-  <now>  garden  ann: [the message is sealed and no key was given]
-  {"event":"message","conversation":"garden","conversation_id":"<id1>","id":"<id9>","own":false,"sender":"ann","ts_ms":<now_ms>,"text":"","deleted":false,"encrypted":true,"problem":"the message is sealed and no key was given"}
+  <now>  garden  ann: [the message is encrypted and no key was given]
+  {"event":"message","conversation":"garden","conversation_id":"<id1>","id":"<id9>","own":false,"sender":"ann","ts_ms":<now_ms>,"text":"","deleted":false,"encrypted":true,"problem":"the message is encrypted and no key was given"}
   $ causes members remove garden bob
   garden  [left]
   {"event":"left","conversation":"garden","conversation_id":"<id1>","id":"<id10>","own":false}

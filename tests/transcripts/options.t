@@ -200,10 +200,10 @@ A wrong value is named by where it comes from. An option goes before its variabl
 variable is none.
 
   $ refusal columba --contact here:there ping
-  ! columba: --contact: contacts "here:there": a contact is HOST or HOST:PORT, contacts are separated by commas
+  ! columba: --contact: contacts "here:there": each contact must be HOST or HOST:PORT, separated by commas
   [1]
   $ COLUMBA_CONTACT=here:there refusal columba ping
-  ! columba: COLUMBA_CONTACT: contacts "here:there": a contact is HOST or HOST:PORT, contacts are separated by commas
+  ! columba: COLUMBA_CONTACT: contacts "here:there": each contact must be HOST or HOST:PORT, separated by commas
   [1]
   $ for words in 'archive key a' 'chat a' 'devices a' 'presence a' 'push-token a b' 'search a b' 'secure reset a' 'sync a'
   > do command columba $words --contact here:there 2>&1 | grep -c ^columba:; done | xargs
@@ -226,7 +226,7 @@ variable is none.
   $ COLUMBA_KEYSPACE= columba presence ann --timeout 09999
   never seen
   $ columba presence ann --keyspace other
-  ! columba: reading the presence of ann: UNKNOWN_KEYSPACE: 127.xxx.xxx.1:7411: the cluster has no such keyspace: there is no keyspace "other": there is only "chat"
+  ! columba: reading the presence of ann: UNKNOWN_KEYSPACE: 127.xxx.xxx.1:7411: the cluster has no such keyspace: there is no keyspace "other": the only keyspace is "chat"
   [2]
 
 A level, a time, an identity and a key are those of all that the command asks.

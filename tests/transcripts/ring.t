@@ -48,7 +48,7 @@ Whoever is named is asked, and of several contacts all are.
   Task Kind State
   1.1 repair done
   $ quietly columbactl tasks wait $id --node node2; briefly columbactl tasks wait $id
-  [2] columbactl: tasks: NOT_FOUND: this node has no such task; `tasks list` shows those it knows
+  [2] columbactl: tasks: NOT_FOUND: this node has no such task; see `columbactl tasks list`
 
 A keyspace is there when the command has ended.
 

@@ -37,7 +37,7 @@ All conditions have to hold. `--if-no` means a column by any rule.
   ann 18    2019  3
   $ columba row delete names all ann --for-good --if-present
   $ columba row put names all ann owner=19 --if-absent
-  ! columba: changing row ann in names all: NOT_FOUND: the row was removed for good
+  ! columba: changing row ann in names all: NOT_FOUND: the row was permanently removed
   [2]
 
 What is misspelt is said.

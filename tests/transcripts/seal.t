@@ -17,10 +17,10 @@
 From then on they need the key, as bytes or as digits, by an option or else by a variable.
 
   $ here search ann word </dev/null
-  ! columba: opening the store: WRONG_KEY: ~/share/columba/ann/<chat>: it is sealed: give its store key
+  ! columba: opening the store: WRONG_KEY: ~/share/columba/ann/<chat>: it is encrypted: give its store key
   [2]
   $ here secure devices ann --store-key-file other
-  ! columba: opening this device's keys: WRONG_KEY: ~/share/columba/ann/secure%20terminal.keys: wrong store key: give the one it was sealed with
+  ! columba: opening this device's keys: WRONG_KEY: ~/share/columba/ann/secure%20terminal.keys: wrong store key: give the one it was encrypted with
   [2]
   $ here secure devices ann --store-key-file hex
   secure terminal  since <now>
@@ -31,8 +31,8 @@ From then on they need the key, as bytes or as digits, by an option or else by a
 Only who has it can change it.
 
   $ here seal ann --new-store-key-file other --format json </dev/null
-  {"error":{"code":"WRONG_KEY","text":"~/share/columba/ann/<chat>: it is sealed: give its store key","doing":"sealing","retryable":false,"outcome_unknown":false,"needed":0,"received":0,"retry_after_ms":0}}
-  ! {"program":"columba","message":"sealing: WRONG_KEY: ~/share/columba/ann/<chat>: it is sealed: give its store key"}
+  {"error":{"code":"WRONG_KEY","text":"~/share/columba/ann/<chat>: it is encrypted: give its store key","doing":"sealing","retryable":false,"outcome_unknown":false,"needed":0,"received":0,"retry_after_ms":0}}
+  ! {"program":"columba","message":"sealing: WRONG_KEY: ~/share/columba/ann/<chat>: it is encrypted: give its store key"}
   [2]
   $ here seal ann --store-key-file raw --new-store-key-file other --device 'secure terminal' --format json
   {"sealed":["~/share/columba/ann/secure%20terminal.keys"]}
@@ -77,11 +77,11 @@ A passphrase is typed twice, unseen, and asked for where a file needs it.
   {"rosters":0,"packages":0,"commits":0,"replays":0,"splits":0,"forgeries":0,"welcomes":0,"withheld":0,"last_ms":null}
   $ typed 'columba archive recover ann --store-key-file raw' mistyped
   Recovery key:
-  columba: loading the archive: INVALID: that is no recovery key: one has 64 digits, 0-9 and a-f
+  columba: loading the archive: INVALID: not a recovery key: expected 64 digits, 0-9 and a-f
   $ echo -n "$long" >phrase; COLUMBA_PASSPHRASE_FILE=phrase here seal bob --store bob --new-store-key-file raw
   encrypted bob.keys
   $ typed 'columba secure refused bob --keys bob.keys --store-key-file other'
-  columba: opening this device's keys: WRONG_KEY: ./bob.keys: wrong store key: give the one it was sealed with
+  columba: opening this device's keys: WRONG_KEY: ./bob.keys: wrong store key: give the one it was encrypted with
 
 It is asked for once, and only where it could help.
 

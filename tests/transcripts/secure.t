@@ -51,7 +51,7 @@ Edits, reactions and deletions are encrypted too.
   <id7>
   garden  [deleted for oneself] <id2>
   $ columba secure edit bob garden $reply mine
-  ! columba: changing a message in garden: NOT_THE_SENDER: somebody else sent the message: only its sender may do this
+  ! columba: changing a message in garden: NOT_THE_SENDER: only the sender of the message may do this
   [2]
 
 What the nodes do in a member's name is refused, and counted.
@@ -61,11 +61,11 @@ What the nodes do in a member's name is refused, and counted.
   >   quietly columba delete --to garden --message $id --unsigned "$@"
   > }
   $ forged --from ann; comes
-  <now>  garden  ann: [the nodes say that it was deleted, and none of the devices that its sender has now has signed that]
+  <now>  garden  ann: [the nodes report that it was deleted, but none of the sender's current devices signed the deletion]
   $ forged --from bob --for-me; comes
-  garden  [deleted for oneself] <id8>: the nodes say that this user has deleted it, and none of the user's devices has signed that
+  garden  [deleted for oneself] <id8>: the nodes report that this user deleted it, but none of the user's devices signed the deletion
   $ forged --from bob --for-me; comes --format json
-  {"event":"deleted for oneself","conversation":"garden","conversation_id":"<id3>","id":"<id9>","own":true,"problem":"the nodes say that this user has deleted it, and none of the user's devices has signed that"}
+  {"event":"deleted for oneself","conversation":"garden","conversation_id":"<id3>","id":"<id9>","own":true,"problem":"the nodes report that this user deleted it, but none of the user's devices signed the deletion"}
   $ columba secure refused bob
        0 rosters    forged or outdated device lists
        0 packages   key packages that are invalid or belong to another device

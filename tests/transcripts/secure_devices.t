@@ -18,7 +18,7 @@ A second device reads nothing until the first one has let it in, by the digits t
   ! columba: this needs a linked device, and 'secure terminal' is not linked. Run the command on a linked device, with its name: --device 'phone'
   [2]
   $ secure link ann 'secure terminal' $(tr 0-9 1-90 <<<$digits) -d phone
-  ! columba: linking secure terminal: WRONG_KEY: the device secure terminal that the nodes show has other digits: if yours are those that it shows itself, somebody is between you and it
+  ! columba: linking secure terminal: WRONG_KEY: device secure terminal has different digits on the nodes: if you entered the digits that it displays, someone is intercepting the link
   [2]
   $ secure link ann 'secure terminal' $(printf %0200d 0) $(printf %0200d 0) -d phone
   ! columba: too many digits
@@ -45,7 +45,7 @@ Two people compare digits, which are the same for both.
       columba secure verify bob ann DIGITS
   ann
   $ secure verify ann bob $(tr 0-9 1-90 <<<$digits)
-  ! columba: verifying bob: WRONG_KEY: the digits are not those of ann and bob here: one of you sees devices that the other does not have
+  ! columba: verifying bob: WRONG_KEY: the digits do not match those of ann and bob here: the two of you see different device lists
   [2]
   $ secure verify ann bob --format json; [[ $(gojq -r .digits out) == "$digits" ]]
   {"user":"bob","devices":[{"device":"secure terminal","since_ms":<now_ms>}],"digits":"# # # # # # # # # # # #","linked":true,"verified":false,"problem":null}
@@ -90,9 +90,9 @@ Who has lost all devices begins anew on another one, and those who knew her are 
   [2]
   $ secure devices bob ann --keys bobs
   phone  since <now>
-  ! columba: rejected the device list that the nodes returned for ann: a device has begun anew, and nobody certifies devices here
+  ! columba: rejected the device list that the nodes returned for ann: a device reset the list, and this cluster does not certify devices
   $ columba sync bob --secure --keys bobs
-  [devices] ann: what the nodes show as this user's devices is refused: a device has begun anew, and nobody certifies devices here. What was known before holds
+  [devices] ann: this user's device list from the nodes was rejected: a device reset the list, and this cluster does not certify devices. The previous list stays in use
 
 A list of devices that the nodes have made up is refused, and counted.
 
@@ -101,10 +101,10 @@ A list of devices that the nodes have made up is refused, and counted.
   $ roster="mls roster $(gojq -r '.messages[0].mentions[0]' out)"; quietly columba cas "$roster" --format json
   $ quietly columba cas "$roster" forged --revision $(gojq .revision out)
   $ secure devices bob ann --keys bobs --format json
-  {"user":"ann","devices":[{"device":"phone","since_ms":<now_ms>}],"digits":"# # # # # # # # # # # #","linked":true,"verified":false,"problem":"it is older than one that was shown before"}
-  ! {"program":"columba","message":"rejected the device list that the nodes returned for ann: it is older than one that was shown before"}
+  {"user":"ann","devices":[{"device":"phone","since_ms":<now_ms>}],"digits":"# # # # # # # # # # # #","linked":true,"verified":false,"problem":"it is older than a list seen before"}
+  ! {"program":"columba","message":"rejected the device list that the nodes returned for ann: it is older than a list seen before"}
   $ columba sync bob --secure --keys bobs --format json
-  {"event":"devices","conversation":null,"conversation_id":null,"id":null,"own":false,"problem":"what the nodes show as this user's devices is refused: it is older than one that was shown before. What was known before holds","by":"ann"}
+  {"event":"devices","conversation":null,"conversation_id":null,"id":null,"own":false,"problem":"this user's device list from the nodes was rejected: it is older than a list seen before. The previous list stays in use","by":"ann"}
   $ secure refused bob --keys bobs --format json
   {"rosters":2,"packages":0,"commits":0,"replays":0,"splits":0,"forgeries":0,"welcomes":0,"withheld":0,"last_ms":<now_ms>}
 
@@ -131,5 +131,5 @@ A device that has never had a session is unlinked too. No name steers the termin
 Keys are one device's.
 
   $ secure devices cid --keys bobs
-  ! columba: opening this device's keys: WRONG_STORE: ./bobs: it belongs to another user or device: give each a file of its own. It was left as it is
+  ! columba: opening this device's keys: WRONG_STORE: ./bobs: it belongs to another user or device: give each a file of its own. The file was not changed
   [2]

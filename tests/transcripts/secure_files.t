@@ -17,7 +17,7 @@ A file goes with an encrypted message, and is saved by the URL that only its rea
   {"path":"copy","name":"heron.jpg","type":"image/jpeg","bytes":13}
   a grey heron
   $ columba secure save bob https://a.example/b
-  ! columba: saving the file: INVALID: the message's file: it is no file that was sent encrypted (columba-file:…)
+  ! columba: saving the file: INVALID: the message's file: it is not an encrypted attachment (columba-file:…)
   [2]
   $ columba secure send ann garden look --attach nothing
   ! columba: uploading nothing: NOT_FOUND: nothing: No such file or directory
@@ -38,7 +38,7 @@ It may lie in a directory, where it cannot be read either.
   {"event":"message","conversation":"garden","conversation_id":"<id3>","id":"<id4>","own":false,"sender":"ann","ts_ms":<now_ms>,"text":"far","deleted":false,"encrypted":true,"media_url":"columba-file:directory/<id5>?key=<key3>&hash=<key2>&bytes=13&owner=ann&name=heron.jpg&type=application%2Foctet-stream","media_bytes":13,"media_hash":"<key2>"}
   0
   $ columba secure save bob "$url" second
-  ! columba: saving the file: INVALID: the file lies in a directory: say in which one
+  ! columba: saving the file: INVALID: the file is stored in a directory: give that directory
   [2]
   $ columba secure save bob "$url" second --directory far; cat second
   second
@@ -53,7 +53,7 @@ Or at a server, which gets the authorization from the environment.
   >     print $asker "HTTP/1.1 401 No\r\nContent-Length: 0\r\n\r\n" }' >asked & node_pids[9]=$!
   $ eventually test -s asked; port=$(<asked); export no_proxy='*' COLUMBA_ENDPOINT_AUTHORIZATION='Bearer sesame'
   $ columba secure send ann garden x --attach copy --endpoint http://127.0.0.1:$port/files | sed "s/$port/PORT/"
-  ! columba: uploading copy: FORBIDDEN: HTTP 401 for http://127.0.0.1:PORT/files/<id6>.0: it takes another authorization
+  ! columba: uploading copy: FORBIDDEN: HTTP 401 for http://127.0.0.1:PORT/files/<id6>.0: the endpoint rejected the authorization
   $ tail -n +2 asked | steady
   Authorization: Bearer sesame
   $ columba secure save bob "${url/directory/endpoint}" third --endpoint http://127.0.0.1:$port/files | grep -o 'HTTP 401'

@@ -42,7 +42,7 @@ A device that was unlinked ends by itself.
 
   $ quietly columba devices bob unlink 'secure terminal'; talk; wait $!; echo $?; cat heard
   2
-  columba: listening: UNLINKED: the device was unlinked, for good; to use it again give it another name
+  columba: listening: UNLINKED: the device was permanently unlinked; link it again under another name
 
 What cannot be read is not the end of what was to be said.
 

@@ -16,7 +16,7 @@ Repeated with its id it is one message; the id serves no other text.
   $ columba send --from ben --to trip --id $first 'Who comes?'
   <id1>
   $ columba send --from ben --to trip --id $first 'Who goes?'
-  ! columba: sending to trip: ID_CONFLICT: this message id already carries another body
+  ! columba: sending to trip: ID_CONFLICT: this message id is already used for a different body
   [2]
 
 It may mention users, expire, and be of a medium. A dash is standard input without its last line break, but after `--`.
@@ -60,7 +60,7 @@ To a user it goes in the one conversation of the two, whoever writes first.
   <now>  <id15>  cid: Hello
   <now>  <id16>  ben: Hello too
   $ columba send --from ben --to-user ben 'Hello me'
-  ! columba: sending to ben: INVALID: a direct conversation is one with somebody else; for notes to oneself make a conversation with one member
+  ! columba: sending to ben: INVALID: a direct conversation needs another user; for notes to self, create a conversation with one member
   [2]
 
 A text has up to 65472 bytes.
@@ -106,9 +106,9 @@ With a key, texts are for those who have it; they see what was not sealed.
   $ columba history trip --limit 1 --key-file key --format json
   {"conversation":"trip","more":true,"messages":[{"id":"<id18>","sender":"ann","ts_ms":<now_ms>,"text":"Secret","mentions":["<id19>"],"type":"file","encrypted":true}]}
   $ columba history trip --limit 1 --key-file other
-  <now>  <id18>  ann: [the message was sealed with another key]
+  <now>  <id18>  ann: [the message was encrypted with another key]
   $ columba history trip --limit 1 --format json
-  {"conversation":"trip","more":true,"messages":[{"id":"<id18>","sender":"ann","ts_ms":<now_ms>,"text":"","mentions":["<id19>"],"type":"file","encrypted":true,"problem":"the message is sealed and no key was given"}]}
+  {"conversation":"trip","more":true,"messages":[{"id":"<id18>","sender":"ann","ts_ms":<now_ms>,"text":"","mentions":["<id19>"],"type":"file","encrypted":true,"problem":"the message is encrypted and no key was given"}]}
   $ eventually says Secret columba inbox cid --limit 1 --key-file key
   $ columba inbox cid --limit 1 | sed -n 's/.* ann:/ann:/p'
-  ann: [the message is sealed and no key was given]
+  ann: [the message is encrypted and no key was given]

@@ -56,7 +56,7 @@ A device is woken by its token, until it has none.
   0
   [1]
   $ columba push-token bob phone $(printf %01025d 0)
-  ! columba: setting the push token of phone: TOO_LARGE: the token has 1025 bytes, and may have 1024
+  ! columba: setting the push token of phone: TOO_LARGE: the token has 1025 bytes, and the limit is 1024
   [2]
 
 No name steers the terminal.
@@ -74,7 +74,7 @@ A device that is unlinked is gone for good.
   {"user":"bob","unlinked":"columba"}
   $ columba devices bob
   $ columba listen bob --device phone
-  ! columba: listening for bob: UNLINKED: the device was unlinked, for good; to use it again give it another name
+  ! columba: listening for bob: UNLINKED: the device was permanently unlinked; link it again under another name
   ! columba: to start over, pass a --device name that this user has not used before
   [2]
   $ columba devices bob unlink watch --format json

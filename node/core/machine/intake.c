@@ -72,16 +72,16 @@ static const char *refusal_of(const struct intake *intake, enum intake_side side
     const struct intake_side_limits *limits = &intake->limits.sides[side];
     const struct intake_totals *now = &intake->sides[side];
     if (!is_without_writes(type) && intake->batch_bytes > intake->limits.batch_bytes) {
-        return "too many writes wait for the disk of this node (limits.batch_max)";
+        return "too many writes are waiting for this node's disk (limits.batch_max)";
     }
     if (now->requests >= limits->requests) {
-        return "too many requests are under way on this node (limits.requests)";
+        return "too many requests are in flight on this node (limits.requests)";
     }
     if (now->request_bytes + bytes > limits->request_bytes) {
-        return "requests under way take too much memory of this node (limits.request_bytes)";
+        return "requests in flight use too much memory on this node (limits.request_bytes)";
     }
     if (has_large_answer(type) && now->unsent_bytes > limits->unsent_bytes) {
-        return "unsent answers take too much memory of this node (limits.output_max)";
+        return "unsent responses use too much memory on this node (limits.output_max)";
     }
     return NULL;
 }

@@ -213,7 +213,7 @@ static bool row_load(void *context, struct slice key, struct slice row)
     task_place(load->tasks, place, &task);
     if (task.state == TASK_RUNNING && !spec_of(task.kind)->resumes) {
         task_end(load->tasks, place, load->unix_ms, ERR_CANCELLED,
-                 "the node ended before it was done");
+                 "the node stopped before the task finished");
     }
     return true;
 }

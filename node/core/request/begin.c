@@ -72,9 +72,9 @@ bool request_within_quota(struct core *core, const struct event *event, const st
     uint32_t wait_ms = quota_take(&core->quota, QUOTA_USER, bytes_get_u64_be(user->bytes),
                                   (uint32_t)bytes, core->now_ms);
     if (wait_ms > 0) {
-        core_refuse_for(core, event->request.connection, event->request.request_id, wait_ms,
-                        "this user sends more than the node takes from one "
-                        "(limits.user_sends_per_s, limits.user_bytes_per_s)");
+        core_refuse_for(
+            core, event->request.connection, event->request.request_id, wait_ms,
+            "this user is sending too fast (limits.user_sends_per_s, limits.user_bytes_per_s)");
     }
     return wait_ms == 0;
 }

@@ -106,7 +106,7 @@ static void change_written(struct core *core, struct op *op)
             .error = error,
             .outcome_unknown = op->status.outcome_unknown,
             .text = slice_of_text(
-                "the message carries all the reactions and columns that it can: remove one first")};
+                "the message has reached its limit of reactions and columns: remove one first")};
     }
     op_reply_status(core, op);
     if (error != COLUMBA_OK) {
@@ -352,7 +352,7 @@ static void record_was_read(struct core *core, struct op *op)
     }
     if (row_of(op, &row) && row_find(row.row, COLUMN_CHANGE_RECORD, &cell)) {
         if (!record_is_ours(change, cell.value)) {
-            op_refuse(core, op, ERR_ID_CONFLICT, "this id names another change");
+            op_refuse(core, op, ERR_ID_CONFLICT, "this id is already used for another change");
             return;
         }
         change->stamp = cell.timestamp;

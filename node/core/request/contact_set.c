@@ -95,10 +95,11 @@ static const char *set_problem(const struct message_contact_set *request)
         return "a user's name " NAME_RULE;
     }
     if (slice_equal(request->user, request->other)) {
-        return "a user is not their own contact: name somebody else";
+        return "a user cannot be their own contact: name another user";
     }
-    return request->rule > CONTACT_BLOCKED ? "the rule is 0 unset, 1 allowed, 2 asks or 3 blocked"
-                                           : NULL;
+    return request->rule > CONTACT_BLOCKED
+               ? "the rule must be 0 (unset), 1 (allowed), 2 (asks) or 3 (blocked)"
+               : NULL;
 }
 
 /* False: no memory. */

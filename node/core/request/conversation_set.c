@@ -14,24 +14,24 @@
 static const char *set_problem(const struct message_conversation_set *request)
 {
     if (request->by.size > 0 && name_problem(request->by) != NULL) {
-        return "the name of who does it " NAME_RULE;
+        return "the acting user's name " NAME_RULE;
     }
     if (request->title.size > 0 && name_problem(request->title) != NULL) {
         return "a title " NAME_RULE;
     }
     if (request->history > HISTORY_FROM_JOINING) {
-        return "who is added reads 1 from the start or 2 from joining";
+        return "history must be 1 (from the start) or 2 (from joining)";
     }
     if (request->may_send > ADMINS_MAY || request->may_add > ADMINS_MAY) {
-        return "who may is 1 all members or 2 admins";
+        return "may_send and may_add must be 1 (all members) or 2 (admins)";
     }
     if (request->retention_s > CONTENT_LIFETIME_MAX_S &&
         request->retention_s != RETENTION_FOREVER) {
-        return "messages may be kept for ten years at most, or for ever";
+        return "retention must be at most ten years, or unlimited";
     }
     if (!request->sets_title && request->history == 0 && request->may_send == 0 &&
         request->may_add == 0 && request->retention_s == 0) {
-        return "nothing is set";
+        return "no setting was given";
     }
     return NULL;
 }

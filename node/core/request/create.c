@@ -48,20 +48,20 @@ static const char *create_problem(const struct message_conversation_create *requ
         return "more than 997 members in one request: create with the first, then add the others";
     }
     if (request->kind > KIND_BROADCAST) {
-        return "the kind is 1 direct, 2 group or 3 broadcast";
+        return "the kind must be 1 (direct), 2 (group) or 3 (broadcast)";
     }
     if (request->created_at_ms > TIME_MAX_MS) {
-        return "created_at lies after the year 9999; it is in milliseconds since 1970";
+        return "created_at is after the year 9999; give milliseconds since 1970";
     }
     if (request->by.size > 0 && name_problem(request->by) != NULL) {
-        return "the name of who makes it " NAME_RULE;
+        return "the creator's name " NAME_RULE;
     }
     if (!request_names_members(request->members, request->member_count)) {
         return "a member's name " NAME_RULE;
     }
     if (pair_is_named(request->name) && !pair_fits(request)) {
-        return "a name that begins with 'direct:' is that of a conversation of two users, made for "
-               "them and nobody else";
+        return "names that begin with 'direct:' are reserved for the direct conversation of those "
+               "two users";
     }
     return NULL;
 }

@@ -41,7 +41,7 @@ void request_device_set(struct core *core, const struct event *event)
     }
     if (!utf8_is_valid(request->push_token)) {
         request_reject(core, event, ERR_INVALID,
-                       "a push token is text: bytes are written in hexadecimal or base64");
+                       "a push token must be text: encode bytes in hexadecimal or base64");
         return;
     }
     struct op *op = request_begin(core, event, request->consistency, 0);

@@ -276,7 +276,7 @@ void request_history_read(struct core *core, const struct event *event)
 {
     const struct message_history_read *request = &event->request.message->history_read;
     if (request->only_pinned && request->oldest_first) {
-        request_reject(core, event, ERR_INVALID, "pinned messages come newest first");
+        request_reject(core, event, ERR_INVALID, "pinned messages can only be read newest first");
         return;
     }
     struct op *op = request_begin(core, event, request->consistency, sizeof(struct history));

@@ -133,14 +133,15 @@ static const char *import_problem(const struct core *core,
                                   const struct message_inbox_import *request)
 {
     if (request->row_count == 0 || request->row_count > WRITE_MAX_ROWS) {
-        return "1 to 1,000 inbox rows in one request";
+        return "a request must have 1 to 1,000 inbox rows";
     }
     for (uint32_t i = 0; i < request->row_count; i++) {
         const struct message_inbox_import_row *row = &request->rows[i];
         if (!message_id_is_valid(&row->last) || request_id_is_ahead(core, &row->last) ||
             (!id_is_zero(&row->marker) &&
              (!message_id_is_valid(&row->marker) || request_id_is_ahead(core, &row->marker)))) {
-            return "an inbox row's newest message or marker is not a message id of the past";
+            return "an inbox row's newest message or read position is not a message id from the "
+                   "past";
         }
     }
     return NULL;

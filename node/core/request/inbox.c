@@ -385,7 +385,7 @@ void request_inbox_read(struct core *core, const struct event *event)
 {
     const struct message_inbox_read *request = &event->request.message->inbox_read;
     if (request->list >= ACTIVITY_LISTS) {
-        request_reject(core, event, ERR_INVALID, "no such list of an inbox");
+        request_reject(core, event, ERR_INVALID, "unknown inbox list");
         return;
     }
     struct op *op = request_begin(core, event, request->consistency, sizeof(struct inbox));

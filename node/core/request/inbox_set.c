@@ -138,7 +138,7 @@ void request_inbox_set(struct core *core, const struct event *event)
 {
     const struct message_inbox_set *request = &event->request.message->inbox_set;
     if (request->choices == 0 || request->choices > INBOX_CHOICES_ALL) {
-        request_reject(core, event, ERR_INVALID, "nothing is chosen, or what is not known here");
+        request_reject(core, event, ERR_INVALID, "no setting was given, or an unknown one");
         return;
     }
     if (request->draft.size > DRAFT_MARK_MAX_BYTES) {

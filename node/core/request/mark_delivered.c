@@ -153,12 +153,12 @@ void request_mark_delivered(struct core *core, const struct event *event)
 {
     const struct message_mark_delivered *request = &event->request.message->mark_delivered;
     if (request->mark_count == 0) {
-        request_reject(core, event, ERR_INVALID, "nothing was delivered");
+        request_reject(core, event, ERR_INVALID, "no delivered message was given");
         return;
     }
     for (uint32_t i = 0; i < request->mark_count; i++) {
         if (!message_id_is_valid(&request->marks[i].up_to)) {
-            request_reject(core, event, ERR_INVALID, "up to which message? not an id");
+            request_reject(core, event, ERR_INVALID, "the position is not a message id");
             return;
         }
         if (request_id_is_ahead(core, &request->marks[i].up_to)) {
@@ -167,7 +167,7 @@ void request_mark_delivered(struct core *core, const struct event *event)
         }
     }
     if (!request_is_named(ID_USER, &request->user, request->name)) {
-        request_reject(core, event, ERR_INVALID, "the user's name does not belong to the id");
+        request_reject(core, event, ERR_INVALID, "the user's name does not match the id");
         return;
     }
     size_t marks_bytes = request->mark_count * sizeof(request->marks[0]);

@@ -96,7 +96,7 @@ void request_mark_read(struct core *core, const struct event *event)
 {
     const struct message_mark_read *request = &event->request.message->mark_read;
     if (!message_id_is_valid(&request->up_to)) {
-        request_reject(core, event, ERR_INVALID, "up to which message? not an id");
+        request_reject(core, event, ERR_INVALID, "the position is not a message id");
         return;
     }
     if (request_id_is_ahead(core, &request->up_to)) {
@@ -104,7 +104,7 @@ void request_mark_read(struct core *core, const struct event *event)
         return;
     }
     if (!request_is_named(ID_USER, &request->user, request->name)) {
-        request_reject(core, event, ERR_INVALID, "the user's name does not belong to the id");
+        request_reject(core, event, ERR_INVALID, "the user's name does not match the id");
         return;
     }
     struct op *op = request_begin(core, event, request->consistency, sizeof(struct mark));

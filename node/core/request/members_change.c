@@ -18,16 +18,16 @@ static bool role_fits(const struct message_members_change *request)
 static const char *change_problem(const struct message_members_change *request)
 {
     if (request->kind < ACT_ADD || request->kind > ACT_ROLE) {
-        return "members are 1 added, 2 removed or 3 given a role";
+        return "the change must be 1 (add), 2 (remove) or 3 (set role)";
     }
     if (!role_fits(request)) {
-        return "the role is 1 member, 2 admin or 3 owner";
+        return "the role must be 1 (member), 2 (admin) or 3 (owner)";
     }
     if (request->member_count == 0 || request->member_count > ACT_SUBJECTS_MAX) {
-        return "1 to 997 members in one request";
+        return "a request must have 1 to 997 members";
     }
     if (request->by.size > 0 && name_problem(request->by) != NULL) {
-        return "the name of who does it " NAME_RULE;
+        return "the acting user's name " NAME_RULE;
     }
     if (!request_names_members(request->members, request->member_count)) {
         return "a member's name " NAME_RULE;

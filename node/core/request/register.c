@@ -42,7 +42,8 @@ void request_register_read(struct core *core, const struct event *event)
 {
     const struct message_register_read *request = &event->request.message->register_read;
     if (is_for_nodes(event, &request->id)) {
-        request_reject(core, event, ERR_NOT_ALLOWED, "this register is the nodes' own");
+        request_reject(core, event, ERR_NOT_ALLOWED,
+                       "this compare-and-set value is reserved for the nodes");
         return;
     }
     struct op *op = request_begin(core, event, 0, sizeof(struct register_wish));
@@ -61,18 +62,20 @@ void request_register_change(struct core *core, const struct event *event)
 {
     const struct message_register_change *request = &event->request.message->register_change;
     if (is_for_nodes(event, &request->id)) {
-        request_reject(core, event, ERR_NOT_ALLOWED, "this register is the nodes' own");
+        request_reject(core, event, ERR_NOT_ALLOWED,
+                       "this compare-and-set value is reserved for the nodes");
         return;
     }
     if (request->value.size > value_max_bytes(&request->id)) {
-        request_reject(core, event, ERR_TOO_LARGE, "a register's value has at most 65,536 bytes");
+        request_reject(core, event, ERR_TOO_LARGE,
+                       "a compare-and-set value has at most 65,536 bytes");
         return;
     }
     if (id_is_zero(&request->operation) || request->revision == UINT64_MAX ||
         (request->is_removal && request->value.size > 0) ||
         (request->takes && (request->is_removal || request->value.size > 0))) {
         request_reject(core, event, ERR_INVALID,
-                       "a change of a register has an id, a revision, and a value or none");
+                       "a compare-and-set needs an id, a revision and an optional value");
         return;
     }
     struct op *op = request_begin(core, event, 0, sizeof(struct register_wish));

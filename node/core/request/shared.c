@@ -26,8 +26,8 @@ void shared_write_admit(struct core *core, struct op *op, const struct event *ev
         break;
     case WRITERS_NONE:
         op_refuse(core, op, ERR_FORBIDDEN,
-                  "what belongs to an encrypted conversation is written by its members, and this "
-                  "request does not show of which one it is");
+                  "only members may write an encrypted conversation's data, and this request does "
+                  "not identify the conversation");
         break;
     }
 }
@@ -48,8 +48,8 @@ void shared_read_admit(struct core *core, struct op *op, const struct event *eve
         break;
     case READERS_NOT_THIS_USER:
         op_refuse(core, op, ERR_FORBIDDEN,
-                  "what belongs to an encrypted conversation is read by its members, and a "
-                  "device's welcomes by its user");
+                  "only members may read an encrypted conversation's data, and only a device's "
+                  "user may read its welcomes");
         break;
     }
 }

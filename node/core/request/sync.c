@@ -26,19 +26,19 @@ static const char *sync_problem(const struct core *core, const struct message_sy
     }
     /* It is stored, and shown to the user, who unlinks the device by it. */
     if (!request_is_named(ID_DEVICE, &request->device, request->name)) {
-        return "the device's name does not belong to its id";
+        return "the device's name does not match its id";
     }
     if (request->limit > SYNC_EVENTS_MAX) {
-        return "more events at once than there may be";
+        return "too many events were requested at once";
     }
     if (request->is_last && !request->has_cursor) {
-        return "a session ends with the positions of its device";
+        return "closing a session needs the device's positions";
     }
     if (!partition_is_here(&core->cluster, &user)) {
         return "";
     }
     return is_ahead_of_log(core, request)
-               ? "the cursor is ahead of all that was told: open the session without one"
+               ? "the cursor is ahead of all delivered events: open the session without a cursor"
                : NULL;
 }
 

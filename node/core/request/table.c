@@ -38,8 +38,7 @@ void request_from_client(struct core *core, const struct event *event)
     const struct id *user = &event->request.user;
     if (!id_is_zero(user) && !request_may(event->request.message, user)) {
         core_refuse(core, event->request.connection, event->request.request_id, ERR_FORBIDDEN,
-                    "the identity that asks is one user's: it speaks for this user, and for nobody "
-                    "else");
+                    "this is a user identity: it speaks for this user only");
         return;
     }
     uint32_t wait_ms =
@@ -48,8 +47,7 @@ void request_from_client(struct core *core, const struct event *event)
             : quota_take(&core->quota, QUOTA_CONNECTION, asker_of(core, event), 0, core->now_ms);
     if (wait_ms > 0) {
         core_refuse_for(core, event->request.connection, event->request.request_id, wait_ms,
-                        "this connection asks more than the node takes from one "
-                        "(limits.connection_requests_per_s)");
+                        "too many requests on this connection (limits.connection_requests_per_s)");
         return;
     }
     handlers[type](core, event);

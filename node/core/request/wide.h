@@ -12,7 +12,7 @@ bool wide_stamp_refuse(struct core *core, const struct event *event, uint64_t st
 /* It lies that far back. */
 bool wide_stamp_is_outlived(const struct core *core, uint64_t stamp);
 
-#define WIDE_ROW_IS_FULL "the row is full: all its columns may have 128 KiB"
+#define WIDE_ROW_IS_FULL "the row is full: its columns may total at most 128 KiB"
 
 /* A WIDE_READ at SERIAL whose range and names are valid (wide_change.c). */
 void wide_read_serial(struct core *core, const struct event *event);

@@ -88,7 +88,8 @@ static bool change_gives_up(struct core *core, struct op *op)
     const struct change *change = op->request;
     if (core->now_ms - change->began_ms >
         PATIENCE_WRITES * (uint64_t)core->config.write_timeout_ms) {
-        change_refuse(core, op, ERR_TIMEOUT, "it has taken too long: nothing was done");
+        change_refuse(core, op, ERR_TIMEOUT,
+                      "the conditional write took too long: nothing was changed");
         return true;
     }
     return false;
@@ -284,7 +285,7 @@ static void change_propose(struct core *core, struct op *op)
     }
     if (hlc_unix_ms(newest) > core->unix_ms + CLOCK_AHEAD_MAX_MS) {
         change_refuse(core, op, ERR_CLOCK_AHEAD,
-                      "the row has a stamp from the future: nothing can be put over it until then");
+                      "the row has a timestamp in the future: it cannot be overwritten until then");
         return;
     }
     enum columba_error error = fragment_make(core, op, clock_stamp_above(core, newest));
@@ -328,7 +329,7 @@ static void row_heard(struct core *core, struct op *op)
         register_read(core, op, row_confirmed);
     } else if (change->asked.columns.size > 0 && row_find(change->row, COLUMN_WIDE_GONE, &gone)) {
         /* Else each who asks for a row that is not there would be told that it is his. */
-        change_refuse(core, op, ERR_NOT_FOUND, "the row was removed for good");
+        change_refuse(core, op, ERR_NOT_FOUND, "the row was permanently removed");
     } else {
         change_propose(core, op);
     }
@@ -343,7 +344,7 @@ static void register_heard(struct core *core, struct op *op)
         return;
     }
     if (++change->looks > LOOKS_MAX) {
-        change_refuse(core, op, ERR_TIMEOUT, "others kept changing the row: nothing was done");
+        change_refuse(core, op, ERR_TIMEOUT, "too much contention on the row: nothing was changed");
         return;
     }
     if (change_gives_up(core, op)) { /* others wait for the row behind it */
@@ -364,7 +365,8 @@ static void turn_has_come(struct core *core, struct op *op)
 {
     const struct change *change = op->request;
     if (core->now_ms >= change->began_ms + core->config.write_timeout_ms) {
-        change_refuse(core, op, ERR_TIMEOUT, "many wait for this row: nothing was done");
+        change_refuse(core, op, ERR_TIMEOUT,
+                      "many requests are waiting for this row: nothing was changed");
     } else {
         register_read(core, op, register_heard);
     }
@@ -391,7 +393,7 @@ static void change_begin(struct core *core, const struct event *event,
         op_refuse(core, op, ERR_NO_MEMORY, NULL);
     } else if (!latch_take(core, &change->latch, op, &latch, turn_has_come)) {
         core->counters.overloaded++;
-        op_refuse(core, op, ERR_OVERLOADED, "too many wait for this row");
+        op_refuse(core, op, ERR_OVERLOADED, "too many requests are waiting for this row");
     }
 }
 
@@ -423,9 +425,10 @@ void wide_read_serial(struct core *core, const struct event *event)
 {
     const struct message_wide_read *request = &event->request.message->wide_read;
     if (!id_is_zero(&event->request.user)) {
-        request_reject(core, event, ERR_FORBIDDEN, "services read at SERIAL, users do not");
+        request_reject(core, event, ERR_FORBIDDEN,
+                       "SERIAL reads need a service identity, not a user identity");
     } else if (!is_of_one_row(request)) {
-        request_reject(core, event, ERR_INVALID, "one row is read at SERIAL, not a range");
+        request_reject(core, event, ERR_INVALID, "a SERIAL read covers one row, not a range");
     } else {
         const struct message_wide_change nothing = {.partition = request->partition,
                                                     .key = request->from};

@@ -148,7 +148,7 @@ void request_wide_clear(struct core *core, const struct event *event)
     const char *problem = wide_range_problem(request->from, request->to);
     if (problem != NULL || request->stamp < 2) {
         request_reject(core, event, ERR_INVALID,
-                       problem != NULL ? problem : "removals have a stamp");
+                       problem != NULL ? problem : "a removal needs a timestamp");
         return;
     }
     if (wide_stamp_refuse(core, event, request->stamp)) {

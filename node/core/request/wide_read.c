@@ -132,7 +132,7 @@ static const char *reading_problem(const struct message_wide_read *request)
     const char *problem = wide_range_problem(request->from, request->to);
     return problem != NULL || wide_names_are_valid(request->names)
                ? problem
-               : "columns are wanted by at most 64 names of 1 to 64 bytes";
+               : "a read may select at most 64 column names of 1 to 64 bytes";
 }
 
 void request_wide_read(struct core *core, const struct event *event)

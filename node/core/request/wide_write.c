@@ -57,15 +57,15 @@ bool wide_stamp_is_outlived(const struct core *core, uint64_t stamp)
 bool wide_stamp_refuse(struct core *core, const struct event *event, uint64_t stamp)
 {
     if (hlc_unix_ms(stamp) > core->unix_ms + CLOCK_AHEAD_MAX_MS) {
-        request_reject(core, event, ERR_CLOCK_AHEAD,
-                       "a row's stamp lies in the future: nothing could be written over it until "
-                       "then");
+        request_reject(
+            core, event, ERR_CLOCK_AHEAD,
+            "a row's timestamp is in the future: it could not be overwritten until then");
         return true;
     }
     if (wide_stamp_is_outlived(core, stamp)) {
-        request_reject(core, event, ERR_INVALID,
-                       "a row's stamp is older than 30 days: what was removed since may have been "
-                       "forgotten, and would come back");
+        request_reject(
+            core, event, ERR_INVALID,
+            "a row's timestamp is older than 30 days: the write could resurrect deleted data");
         return true;
     }
     return false;

@@ -116,13 +116,14 @@ static void forgetdirectory_run(const struct call *call)
         directory_forget(&node->directory, &node->topology->nodes[index].host_id);
     if (error != COLUMBA_OK) {
         request_refuse(node, call->request, error,
-                       error == ERR_NOT_FOUND ? "no data directory of that node is remembered here"
-                                              : "node.json could not be written");
+                       error == ERR_NOT_FOUND
+                           ? "this node has no record of that node's data directory"
+                           : "node.json could not be written");
         return;
     }
     log_warning(node->log, "directory_forgotten",
-                "an administrator had it forgotten which data directory %s had: the next one is "
-                "taken",
+                "an operator cleared the record of the data directory of %s: its next directory "
+                "will be accepted",
                 (const char *)node->topology->nodes[index].name.data);
     answer_json(node, call->request, json_pack("{s:b}", "done", 1));
 }
@@ -186,7 +187,8 @@ static bool tables_read(const struct call *call, struct slice names, uint64_t *o
         if (table == 0) {
 #define X(name, number, clustering_bytes) " " #name
             request_refuse(call->node, call->request, ERR_INVALID,
-                           "tables are" SCHEMA_TABLES(X) "; all of applications are in WIDE");
+                           "unknown table; the tables are" SCHEMA_TABLES(
+                               X) "; all application tables are stored in WIDE");
 #undef X
             return false;
         }
@@ -237,7 +239,7 @@ static void repair_run(const struct call *call)
     }
     if (node->config->repair_bytes_per_s == 0) {
         request_refuse(node, call->request, ERR_NOT_SUPPORTED,
-                       "repair_rate is 0 in this node's configuration: nothing is compared");
+                       "repair is disabled: repair_rate is 0 in this node's configuration");
         return;
     }
     if (!only_tells) {
@@ -274,7 +276,7 @@ static void tasks_run(const struct call *call)
     struct task *task = task_find(tasks, task_id_read(call->arguments[1]));
     if (task == NULL) {
         request_refuse(node, call->request, ERR_NOT_FOUND,
-                       "this node has no such task; `tasks list` shows those it knows");
+                       "this node has no such task; see `columbactl tasks list`");
         return;
     }
     task->is_aborted |= aborts && task->state == TASK_RUNNING;
@@ -286,7 +288,8 @@ static void tasks_run(const struct call *call)
 static void flush_answer(struct job *job)
 {
     if (job->error != COLUMBA_OK) {
-        request_refuse(job->node, job->request, job->error, "the storage engine could not do it");
+        request_refuse(job->node, job->request, job->error,
+                       "the storage engine failed; see the node's log");
         return;
     }
     answer_json(job->node, job->request,
@@ -328,7 +331,7 @@ static const struct {
 
 static void answer_unknown(struct node *node, struct request *request)
 {
-    static const char text[] = "unknown command; there are:"
+    static const char text[] = "unknown command; the commands are:"
 #define X(name, usage, asks) " " #name
         ADMIN_COMMANDS(X)
 #undef X

@@ -12,7 +12,7 @@ static void answer_task(const struct call *call, const struct task *task)
 {
     if (task == NULL) {
         request_refuse(call->node, call->request, ERR_OVERLOADED,
-                       "too many tasks are under way on this node (tasks list)");
+                       "too many tasks are running on this node; see `columbactl tasks list`");
         return;
     }
     answer_json(call->node, call->request, json_pack("{s:o}", "task", task_id_report(task)));
@@ -28,7 +28,7 @@ void verify_run(const struct call *call)
         answer_task(call, verify_start(node));
     } else if (node->verified == NULL) {
         request_refuse(node, call->request, ERR_NOT_FOUND,
-                       "this node has checked nothing since its start");
+                       "this node has not run verify since it started");
     } else {
         answer_json(node, call->request, verify_report(node));
     }
@@ -55,7 +55,7 @@ static void datakeys_done(struct job *job)
 {
     if (job->context == NULL) {
         request_refuse(job->node, job->request, job->error,
-                       "not all files of the store and its snapshots can be read");
+                       "some files of the store or its snapshots cannot be read");
     } else {
         answer_json(job->node, job->request, job->context);
     }
@@ -76,8 +76,9 @@ static bool name_take(const struct call *call, uint32_t place, struct copying *c
 {
     struct slice name = call->arguments[place];
     if (!snapshot_name_is_valid(name)) {
-        request_refuse(call->node, call->request, ERR_INVALID,
-                       "a name has up to 64 letters, digits and - _ . and begins with no dot");
+        request_refuse(
+            call->node, call->request, ERR_INVALID,
+            "a name has up to 64 letters, digits and - _ . and must not begin with a dot");
         return false;
     }
     snprintf(copying->name, sizeof copying->name, "%.*s", (int)name.size, (const char *)name.data);
@@ -91,7 +92,7 @@ static bool refused_beside(const struct call *call, enum task_kind kind)
     char why[128];
     if (task != NULL) {
         snprintf(why, sizeof why,
-                 "a %s is under way on this node: wait for it, or abort it (tasks list)",
+                 "a %s is running on this node: wait for it, or abort it (tasks list)",
                  task_kind_name(task));
         request_refuse(call->node, call->request, ERR_IN_USE, why);
     }
@@ -102,7 +103,7 @@ static void snapshots_answer(const struct call *call)
 {
     json_t *snapshots = snapshots_report(call->node->directory.path);
     if (snapshots == NULL) {
-        request_refuse(call->node, call->request, ERR_IO, "the snapshots' folder cannot be read");
+        request_refuse(call->node, call->request, ERR_IO, "cannot read the snapshot directory");
     } else {
         answer_json(call->node, call->request, json_pack("{s:o}", "snapshots", snapshots));
     }
@@ -142,7 +143,7 @@ static void backup_result_answer(const struct call *call)
     struct node *node = call->node;
     if (node->backups_checked == NULL) {
         request_refuse(node, call->request, ERR_NOT_FOUND,
-                       "this node has checked no backups since its start");
+                       "this node has not verified a backup since it started");
     } else {
         answer_json(node, call->request, json_incref(node->backups_checked));
     }

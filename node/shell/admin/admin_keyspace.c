@@ -31,24 +31,22 @@ static const char *setting_read(const struct call *call, uint32_t place,
 {
     const struct slice value = call->arguments[place + 1];
     if (call_says(call, place, "consistency")) {
-        return levels_read(value, change)
-                   ? NULL
-                   : "a keyspace's consistency is read=LEVEL,write=LEVEL, or "
-                     "one of them, without SERIAL";
+        return levels_read(value, change) ? NULL
+                                          : "consistency must be read=LEVEL, write=LEVEL or both, "
+                                            "separated by a comma; SERIAL is not allowed";
     }
     if (call_says(call, place, "retention")) {
-        return retention_read(value, change)
-                   ? NULL
-                   : "a retention is a time in whole seconds, at most ten "
-                     "years: 30d, say; 0 keeps messages for ever";
+        return retention_read(value, change) ? NULL
+                                             : "retention must be whole seconds, at most ten "
+                                               "years, such as 30d; 0 keeps messages forever";
     }
     if (call_says(call, place, "replication")) {
         return factors_read(value, factors, &change->factor_count)
                    ? NULL
-                   : "a keyspace's replication is how many replicas each data centre keeps: "
+                   : "replication must give the number of replicas per data centre, such as "
                      "dc1=3,dc2=2";
     }
-    return "a keyspace has consistency, retention and replication";
+    return "unknown setting; a keyspace has consistency, retention and replication";
 }
 
 static void change_run(const struct call *call, struct ring_change *change)
@@ -58,7 +56,7 @@ static void change_run(const struct call *call, struct ring_change *change)
     change->factors = factors;
     if (change->kind == RING_KEYSPACE_CREATE && name_problem(change->name) != NULL) {
         request_refuse(call->node, call->request, ERR_INVALID,
-                       "a keyspace's name is text of 1 to 64 bytes, without control characters");
+                       "a keyspace name must be 1 to 64 bytes of text without control characters");
         return;
     }
     for (uint32_t i = 2; i < call_given_count(call); i += 2) {

@@ -26,7 +26,7 @@ static bool must_be_gone(const struct call *call, uint16_t index, const char *ad
     }
     if (view == VIEW_UP || view == VIEW_SUSPECT || (view == VIEW_UNKNOWN && is_new)) {
         request_refuse(node, call->request, ERR_UNAVAILABLE,
-                       "whether the node is gone is not known yet: try again in some seconds");
+                       "it is not known yet whether the node is down: try again in a few seconds");
         return false;
     }
     return true;
@@ -163,14 +163,13 @@ static void come_back(const struct call *call, const struct topology_node *known
     struct node *node = call->node;
     if (!is_at(known, joining)) {
         char text[CONFIG_PROBLEM_BYTES];
-        snprintf(text, sizeof text,
-                 "node %s is at %s, port %u, in the ring: it has to listen there",
+        snprintf(text, sizeof text, "the ring lists node %s at %s, port %u: it must listen there",
                  (const char *)known->name.data, (const char *)known->address.data, known->port);
         request_refuse(node, call->request, ERR_INVALID, text);
     } else if (node->ring.record.document.size == 0) {
         request_refuse(node, call->request, ERR_INVALID,
-                       "the ring is still the one of the configuration: give this node the list of "
-                       "nodes that the others have, in the place of `join`");
+                       "the ring still comes from the configuration: replace `join` with the list "
+                       "of nodes that the other nodes have");
     } else {
         ring_tell(call);
     }
@@ -179,10 +178,9 @@ static void come_back(const struct call *call, const struct topology_node *known
 static void replace(const struct call *call, const struct topology_node_spec *joining,
                     struct slice gone, bool accepts_loss)
 {
-    static const char gone_is_alive[] =
-        "the node whose place is to be taken is alive: let the new one join, and then "
-        "`columbactl decommission` the old one";
-    static const char is_alive[] = "a node of this name is alive";
+    static const char gone_is_alive[] = "the node to be replaced is alive: let the new node join, "
+                                        "then `columbactl decommission` the old one";
+    static const char is_alive[] = "a node with this name is alive: choose another node_name";
     struct ring_change change = {
         .kind = RING_REPLACE, .name = gone, .node = joining, .accepts_loss = accepts_loss};
     const struct topology *topology = call->node->topology;
@@ -238,7 +236,7 @@ static void join_run(const struct call *call)
     if (!can_be_called(joining.address)) {
         request_refuse(
             call->node, call->request, ERR_INVALID,
-            "a node joins at an IP address that the others can reach: give it one in `listen`");
+            "a joining node needs an IP address that other nodes can reach: set `listen`");
     } else if (count > 7) {
         replace(call, &joining, given[7], accepts_loss);
     } else {
@@ -263,8 +261,8 @@ void decommission_run(const struct call *call)
 
 void removenode_run(const struct call *call)
 {
-    static const char is_alive[] = "the node is alive: `columbactl decommission --node` it, so "
-                                   "that it hands over what only it has";
+    static const char is_alive[] = "the node is alive: use `columbactl decommission --node`, which "
+                                   "streams its data to the other nodes first";
     const struct node *node = call->node;
     uint32_t count = call_given_count(call);
     const bool accepts_loss = count > 0 && call_says(call, count - 1, "--accept-data-loss");
@@ -319,7 +317,7 @@ static void abort_run(const struct call *call)
     if (call->node->topology->nodes[call->node->self].state == MEMBER_JOINING) {
         /* The others hear of a version from who has proposed it, and may not know this one yet. */
         request_refuse(call->node, call->request, ERR_INVALID,
-                       "this node is still joining: ask another one (--node)");
+                       "this node is still joining: use another node (--node)");
     } else if (count > 1 && take_back.name.size == 0) {
         answer_usage(call); /* it would mean all */
     } else if (is_dry(call)) {

@@ -63,7 +63,7 @@ static void failure_tell(struct node *node)
     uint64_t left_out;
     int failed = errno;
     if (log_limit_allows(&node->audit.failures, node_now_ms(node), &left_out)) {
-        log_error(node->log, "audit", "%s cannot be written: %s; what should stand in it is lost",
+        log_error(node->log, "audit", "%s cannot be written: %s; audit records are being lost",
                   node->config->audit_log, strerror(failed));
     }
 }

@@ -53,12 +53,11 @@ static const char *line_problem(const struct audit_chain *chain, struct slice li
     const bool is_first = *chain->last == '\0';
     const char *problem = NULL;
     if (!json_is_null(previous) && !json_is_string(previous)) {
-        problem = "it is cut off, or no line of a chain";
+        problem = "truncated, or not an audit record";
     } else if (!is_first && json_is_null(previous)) {
-        problem = "the node began with an empty file here, and knew nothing of what was before";
+        problem = "the node started a new chain here, with no record of earlier lines";
     } else if (!is_first && strcmp(json_string_value(previous), chain->last) != 0) {
-        problem =
-            "it does not follow the line before: that was changed, or lines are missing or added";
+        problem = "hash mismatch: the previous line was changed, or lines were removed or added";
     }
     json_decref(object);
     return problem;
@@ -81,12 +80,12 @@ bool audit_chain_check(FILE *log, FILE *out)
     }
     const bool is_read = feof(log) != 0;
     if (!is_read) {
-        fprintf(out, "line %" PRIu64 ": it cannot be read: %s\n", lines + 1, strerror(errno));
+        fprintf(out, "line %" PRIu64 ": cannot be read: %s\n", lines + 1, strerror(errno));
     } else if (lines == 0) {
-        fprintf(out, "there is no line\n");
+        fprintf(out, "the audit log is empty\n");
     } else {
-        fprintf(out, "%" PRIu64 " lines, %s; the last one's hash is %s\n", lines,
-                breaks == 0 ? "one chain" : "the chain is broken", chain.last);
+        fprintf(out, "%" PRIu64 " lines, %s; the hash of the last line is %s\n", lines,
+                breaks == 0 ? "the chain is intact" : "the chain is broken", chain.last);
     }
     free(line);
     return is_read && lines > 0 && breaks == 0;

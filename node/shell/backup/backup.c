@@ -65,7 +65,7 @@ static enum columba_error folder_make(struct backup *backup, const char *path)
 {
     char above[PATH_MAX];
     if (mkdir(path, 0750) != 0) {
-        return errno == EEXIST ? COLUMBA_OK : io_fail(backup, "make", path);
+        return errno == EEXIST ? COLUMBA_OK : io_fail(backup, "create", path);
     }
     path_print(above, "%s/..", path);
     return folder_sync(above) ? COLUMBA_OK : io_fail(backup, "sync", above);
@@ -82,7 +82,7 @@ static enum columba_error folders_make(struct backup *backup)
     error = error == COLUMBA_OK ? folder_make(backup, backup->files) : error;
     /* Whatever lies there and is in no manifest gets deleted. */
     if (error == COLUMBA_OK && lstat(backup->files, &status) == 0 && S_ISLNK(status.st_mode)) {
-        return backup_fail(backup, ERR_IO, "%.350s is a link: it has to be a folder",
+        return backup_fail(backup, ERR_IO, "%.350s is a symbolic link: it must be a directory",
                            backup->files);
     }
     return error;
@@ -97,8 +97,8 @@ static int folder_lock(struct backup *backup, enum columba_error *out_error)
     if (lock < 0) {
         *out_error = io_fail(backup, "open", path);
     } else if (flock(lock, LOCK_EX | LOCK_NB) != 0) {
-        *out_error = backup_fail(backup, ERR_IN_USE, "another backup is being made in %.350s",
-                                 backup->folder);
+        *out_error =
+            backup_fail(backup, ERR_IN_USE, "another backup is running in %.350s", backup->folder);
         close(lock);
         lock = -1;
     }
@@ -223,7 +223,7 @@ static enum columba_error copy_keep(struct backup *backup, const char *name, uin
     path_print(beside, "%s/" COPY_NAME, backup->files);
     path_print(path, "%s/%s", backup->files, hash);
     if (rename(beside, path) != 0) {
-        return io_fail(backup, "make", path);
+        return io_fail(backup, "create", path);
     }
     backup->result.copied_files++;
     backup->result.copied_bytes += bytes;
@@ -282,7 +282,7 @@ static enum columba_error journal_write(struct backup *backup, const char *path,
     struct engine *engine = backup->order->engine;
     int file = file_make(path);
     if (file < 0) {
-        return io_fail(backup, "make", path);
+        return io_fail(backup, "create", path);
     }
     backup->journal.file = fdopen(file, "w");
     if (backup->journal.file == NULL) {
@@ -373,8 +373,8 @@ static enum columba_error room_check(struct backup *backup, uint64_t bytes)
         return COLUMBA_OK;
     }
     return backup_fail(backup, ERR_DISK_FULL,
-                       "the disk of %.300s has no room for %llu bytes more: free some, or delete "
-                       "old backups (--keep)",
+                       "not enough space on the disk of %.300s for %llu more bytes: free space, or "
+                       "delete old backups (--keep)",
                        backup->files, (unsigned long long)bytes);
 }
 
@@ -550,8 +550,9 @@ static json_t *present_take_again(struct backup *backup, enum columba_error *out
 {
     json_t *draft = backup->order->draft;
     if (file_bytes(backup->store, "CURRENT") == 0 || !is_of_same_store(backup, draft)) {
-        *out_error = backup_fail(backup, ERR_NOT_FOUND,
-                                 "the store was written anew since it was begun: make another one");
+        *out_error = backup_fail(
+            backup, ERR_NOT_FOUND,
+            "corruption recovery rewrote the store during the backup: run the backup again");
         return NULL;
     }
     json_t *manifest = json_copy(draft);
@@ -615,7 +616,7 @@ static enum columba_error snapshot_copy(struct backup *backup, const char *snaps
 
 static enum columba_error record_read(struct backup *backup, const char *directory)
 {
-    char why[NODE_FILE_TEXT_BYTES] = "there is no node.json";
+    char why[NODE_FILE_TEXT_BYTES] = "node.json is missing";
     enum columba_error error = node_file_read(directory, &backup->record, why);
     if (error == COLUMBA_OK && backup->record == NULL) {
         error = ERR_IO;
@@ -632,7 +633,7 @@ static enum columba_error new_copy(struct backup *backup, const char *snapshot)
         /* With a draft it is this one: the node ended just after it was made. */
         return order->draft != NULL
                    ? COLUMBA_OK
-                   : backup_fail(backup, ERR_INVALID, "there is a backup %s in %.300s already",
+                   : backup_fail(backup, ERR_INVALID, "backup %s already exists in %.300s",
                                  order->label, backup->folder);
     }
     enum columba_error error =

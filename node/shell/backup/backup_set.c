@@ -263,12 +263,12 @@ static void nothing_say(const char *root, const char *label, bool is_there, char
 {
     if (is_there) {
         snprintf(out_text, MANIFEST_TEXT_BYTES,
-                 "the backup %.64s in %.300s lacks too many nodes: what a quorum had acknowledged "
-                 "may not be in it",
+                 "backup %.64s in %.300s is missing too many nodes: writes acknowledged by a "
+                 "quorum may be absent",
                  label, root);
     } else {
         snprintf(out_text, MANIFEST_TEXT_BYTES,
-                 "there is no backup%s%.64s in %.300s that enough nodes have",
+                 "there is no backup%s%.64s in %.300s that covers enough nodes",
                  label == NULL ? "" : " ", label == NULL ? "" : label, root);
     }
 }
@@ -360,10 +360,10 @@ static const char *moment_problem(const json_t *members, uint64_t until_ms)
     if (!has_earlier) {
         return "no backup is that old";
     }
-    return has_later ? "too few nodes have a journal of that time (backup_journal); restore a "
+    return has_later ? "too few nodes have a journal for that time (backup_journal); restore a "
                        "backup by its --label"
-                     : "no backup was made after it; make one if the cluster still runs, else "
-                       "restore the newest, without --until";
+                     : "no backup was made after that time; make one if the cluster is still "
+                       "running, or restore the newest without --until";
 }
 
 enum columba_error backup_set_until(const char *root, uint64_t until_ms, struct backup_set *out_set,
@@ -382,8 +382,8 @@ enum columba_error backup_set_until(const char *root, uint64_t until_ms, struct 
         return set_give(set, out_set, out_text);
     }
     if (!said.is_wrong) {
-        snprintf(out_text, MANIFEST_TEXT_BYTES, "that moment cannot be restored from %.300s: %s",
-                 root, problem);
+        snprintf(out_text, MANIFEST_TEXT_BYTES, "cannot restore to that time from %.300s: %s", root,
+                 problem);
     }
     backup_set_clear(&set);
     return said.is_wrong ? ERR_CORRUPT : ERR_NOT_FOUND;

@@ -104,7 +104,7 @@ static enum columba_error manifest_check(const json_t *manifest, const char *pat
     if (format > 0 && format != (json_int_t)MANIFEST_FORMAT) {
         bool is_newer = format > (json_int_t)MANIFEST_FORMAT;
         snprintf(out_text, MANIFEST_TEXT_BYTES,
-                 "%.300s was written by %s version (format %lld, this one knows %u)", path,
+                 "%.300s was written by %s version (format %lld; this version reads %u)", path,
                  is_newer ? "a newer" : "an older", (long long)format, MANIFEST_FORMAT);
         return is_newer ? ERR_NEWER_FORMAT : ERR_OLDER_FORMAT;
     }
@@ -114,7 +114,7 @@ static enum columba_error manifest_check(const json_t *manifest, const char *pat
     }
     if (said == NULL || strcmp(said, hash) != 0 || !manifest_is_complete(manifest)) {
         snprintf(out_text, MANIFEST_TEXT_BYTES,
-                 "%.300s was altered after it was written, or is no manifest", path);
+                 "%.300s was altered after it was written, or is not a manifest", path);
         return ERR_CORRUPT;
     }
     return COLUMBA_OK;

@@ -89,14 +89,14 @@ static enum columba_error cluster_check(struct restore *restore, const json_t *m
     const char *keyspace = json_string_value(json_object_get(record, "keyspace"));
     const struct config *config = restore->options->config;
     if (cluster == NULL || strcmp(cluster, config->cluster_name) != 0) {
-        return restore_fail(restore, ERR_WRONG_CLUSTER,
-                            "%.300s is a backup of the cluster %.100s, this node is of %.100s "
-                            "(cluster_name)",
-                            restore->root, cluster == NULL ? "?" : cluster, config->cluster_name);
+        return restore_fail(
+            restore, ERR_WRONG_CLUSTER,
+            "%.300s is a backup of cluster %.100s, but this node belongs to %.100s (cluster_name)",
+            restore->root, cluster == NULL ? "?" : cluster, config->cluster_name);
     }
     if (keyspace == NULL || strcmp(keyspace, config->keyspace_name) != 0) {
         return restore_fail(restore, ERR_CONFIGURATION,
-                            "%.300s is a backup of the keyspace %.100s, the configuration says "
+                            "%.300s is a backup of keyspace %.100s, but the configuration says "
                             "%.100s (keyspace.name)",
                             restore->root, keyspace == NULL ? "?" : keyspace,
                             config->keyspace_name);
@@ -150,11 +150,11 @@ static enum columba_error file_place(struct restore *restore, const json_t *memb
     path_print(to, "%s/%s", store, name);
     if (store_file_is_table(name)) {
         return symlink(from, to) == 0 ? file_compare(restore, from, hash, -1)
-                                      : io_fail(restore, "make", to);
+                                      : io_fail(restore, "create", to);
     }
     int copy = open(to, O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, 0640);
     if (copy < 0) {
-        return io_fail(restore, "make", to);
+        return io_fail(restore, "create", to);
     }
     enum columba_error error = file_compare(restore, from, hash, copy);
     close(copy);
@@ -168,7 +168,7 @@ static enum columba_error member_place(struct restore *restore, const json_t *me
     const json_t *manifest = json_object_get(member, "manifest");
     const json_t *journal = manifest_file(manifest, JOURNAL_NAME);
     enum columba_error error =
-        mkdir(store, 0750) == 0 ? COLUMBA_OK : io_fail(restore, "make", store);
+        mkdir(store, 0750) == 0 ? COLUMBA_OK : io_fail(restore, "create", store);
     size_t i;
     const json_t *file;
     json_array_foreach(json_object_get(manifest, "files"), i, file)
@@ -465,8 +465,8 @@ static struct topology_keyspace *keyspaces_fit(const struct restore *restore,
         if (factors_check_new(restore->cluster.topology, others[i].factors, others[i].factor_count,
                               &problem) != COLUMBA_OK) {
             log_warning(restore->options->log, "replication",
-                        "the keyspace %.*s gets the cluster's replicas in place of its own (%s); "
-                        "`columbactl keyspace alter` gives it others",
+                        "keyspace %.*s gets the cluster's replication instead of its own (%s); "
+                        "change it with `columbactl keyspace alter`",
                         (int)others[i].name.size, (const char *)others[i].name.data, problem.text);
             others[i].factor_count = 0;
         }
@@ -555,8 +555,7 @@ static enum columba_error keyspaces_restore(struct restore *restore)
     ring_record_clear(&newest.record);
     return error == COLUMBA_OK
                ? error
-               : restore_fail(restore, error,
-                              "the keyspaces of the backup cannot be taken over: %s",
+               : restore_fail(restore, error, "cannot restore the backup's keyspaces: %s",
                               error_text(error));
 }
 
@@ -570,14 +569,14 @@ static enum columba_error directory_begin(struct restore *restore)
         return restore_fail(
             restore, ERR_CONFIGURATION, "%s",
             restore->options->rebuilds
-                ? "a node that has joined its cluster would begin alone "
-                  "with a backup, and take that for all: start it with --rebuild alone"
-                : "the nodes of a cluster that is restored do not join one: give each "
-                  "the same list of them (nodes) in place of `join`");
+                ? "this node joined its cluster with `join`, and a restore would start it as a "
+                  "cluster of its own: start it with --rebuild and without --restore"
+                : "nodes cannot join while a cluster is restored: replace `join` with the same "
+                  "`nodes` list on each");
     }
     if (config->engine == ENGINE_MEMORY) {
         return restore_fail(restore, ERR_CONFIGURATION,
-                            "engine: memory keeps nothing that could be restored");
+                            "cannot restore with engine: memory, which keeps nothing on disk");
     }
     const struct directory_options options = {.config = config,
                                               .cluster = &restore->cluster,
@@ -610,8 +609,8 @@ static enum columba_error target_make(struct restore *restore)
     if (error != COLUMBA_OK) {
         char said[ENGINE_TEXT_MAX_BYTES];
         restore->target->table->failure(restore->target, said);
-        restore_fail(restore, error, "the data could not be made: %s%s%.400s", error_text(error),
-                     *said != '\0' ? ": " : "", said);
+        restore_fail(restore, error, "cannot write the restored data: %s%s%.400s",
+                     error_text(error), *said != '\0' ? ": " : "", said);
     }
     if (error == COLUMBA_OK) {
         error = directory_end(restore);
@@ -672,8 +671,8 @@ static enum columba_error age_check(struct restore *restore)
         return COLUMBA_OK;
     }
     return restore_fail(restore, ERR_INVALID,
-                        "this backup is more than %u days old, and could bring rows back to the "
-                        "others that were removed since: start the node with --rebuild alone",
+                        "this backup is more than %u days old and could resurrect deleted rows on "
+                        "other nodes: start the node with --rebuild and without --restore",
                         (unsigned)(most_ms / CONFIG_DAY_MS));
 }
 
@@ -687,29 +686,30 @@ static void choice_tell(const struct restore *restore)
     size_t i;
     const json_t *name;
     strftime(when, sizeof when, "%Y-%m-%d %H:%M:%SZ", gmtime_r(&taken, &utc));
-    log_info(restore->options->log, "restoring", "the backup %s of %s%s",
+    log_info(restore->options->log, "restoring", "backup %s of %s%s",
              json_string_value(json_object_get(manifest, "label")), when,
-             restore->options->until_ms != 0 ? ", rolled forward by journals" : "");
+             restore->options->until_ms != 0 ? ", rolled forward from journals" : "");
     if (*restore->text != '\0') {
         log_warning(restore->options->log, "restoring", "%s", restore->text);
     }
     if (restore->set.newer != NULL) {
         log_warning(restore->options->log, "restoring",
-                    "there is a newer one, %s, that lacks too many nodes",
+                    "skipping the newer backup %s: it is missing too many nodes",
                     json_string_value(restore->set.newer));
     }
     const char *keyspace = json_string_value(restore->set.short_keyspace);
     json_array_foreach(restore->set.lacks, i, name)
     {
-        log_warning(restore->options->log, "restoring", "this backup lacks %s%s",
+        log_warning(restore->options->log, "restoring", "this backup is missing node %s%s",
                     json_string_value(name),
-                    keyspace == NULL ? "; the others have what a quorum had acknowledged" : "");
+                    keyspace == NULL ? "; the other nodes hold every write acknowledged by a quorum"
+                                     : "");
     }
     if (keyspace != NULL) {
-        log_warning(
-            restore->options->log, "restoring",
-            "the keyspace %s has too few replicas for that: some of its rows may be missing",
-            keyspace);
+        log_warning(restore->options->log, "restoring",
+                    "keyspace %s has too few replicas to cover the missing nodes: some of its rows "
+                    "may be missing",
+                    keyspace);
     }
 }
 

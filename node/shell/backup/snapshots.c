@@ -37,7 +37,7 @@ static enum columba_error io_fail(const char *what, const char *path, char *out_
 static enum columba_error node_file_copy(const char *directory, const char *path, char *out_text)
 {
     json_t *record = NULL;
-    char why[NODE_FILE_TEXT_BYTES] = "there is no node.json";
+    char why[NODE_FILE_TEXT_BYTES] = "node.json is missing";
     enum columba_error error = node_file_read(directory, &record, why);
     if (error == COLUMBA_OK) {
         error = record == NULL ? ERR_IO : node_file_write(path, record, why);
@@ -58,7 +58,7 @@ static enum columba_error unfinished_fill(struct engine *engine, const char *dir
         return io_fail("remove", path, out_text);
     }
     if (mkdir(path, 0750) != 0) {
-        return io_fail("make", path, out_text);
+        return io_fail("create", path, out_text);
     }
     enum columba_error error = engine->table->snapshot(engine, store, out_text);
     return error == COLUMBA_OK ? node_file_copy(directory, path, out_text) : error;
@@ -74,15 +74,15 @@ enum columba_error snapshot_make(struct engine *engine, const char *directory, c
     path_print(path, "%s/%s", folder, name);
     path_print(unfinished, "%s/" UNFINISHED, folder);
     if (mkdir(folder, 0750) != 0 && errno != EEXIST) {
-        return io_fail("make", folder, out_text);
+        return io_fail("create", folder, out_text);
     }
     if (access(path, F_OK) == 0) {
-        snprintf(out_text, ENGINE_TEXT_MAX_BYTES, "there is a snapshot %s already", name);
+        snprintf(out_text, ENGINE_TEXT_MAX_BYTES, "snapshot %s already exists", name);
         return ERR_INVALID;
     }
     enum columba_error error = unfinished_fill(engine, directory, unfinished, out_text);
     if (error == COLUMBA_OK && rename(unfinished, path) != 0) {
-        error = io_fail("make", path, out_text);
+        error = io_fail("create", path, out_text);
     }
     if (error == COLUMBA_OK) {
         return folder_sync(folder) ? COLUMBA_OK : io_fail("sync", folder, out_text);

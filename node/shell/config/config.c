@@ -189,11 +189,11 @@ static enum columba_error quorum_check(struct config_load *load, uint32_t line, 
     if (possible >= quorum) {
         return COLUMBA_OK;
     }
-    return config_fail(load, line,
-                       "replication: a quorum of %u replicas is %u, and the nodes can keep %u: "
-                       "every call would be UNAVAILABLE. Lower keyspace.replication_factor to %u, "
-                       "or list more nodes",
-                       total, quorum, possible, possible);
+    return config_fail(
+        load, line,
+        "replication: a quorum of %u replicas is %u, but the nodes can hold only %u: every call "
+        "would be UNAVAILABLE. Lower keyspace.replication_factor to %u, or list more nodes",
+        total, quorum, possible, possible);
 }
 
 static enum columba_error factors_check(struct config_load *load)
@@ -224,8 +224,8 @@ static enum columba_error factors_resolve(struct config_load *load)
     uint32_t factor_line = config->lines[CONFIG_replication_factor];
     if (load->replication_line != 0 && factor_line != 0) {
         return config_fail(load, factor_line,
-                           "keyspace.replication_factor: replication in line %u says it already; "
-                           "give one of the two",
+                           "keyspace.replication_factor: conflicts with replication in line %u; "
+                           "give only one of them",
                            load->replication_line);
     }
     load->config->has_replication = load->replication_line != 0 || factor_line != 0;
@@ -238,8 +238,8 @@ static enum columba_error listen_check(struct config_load *load)
     const struct config *config = load->config;
     if (*config->identity != '\0' && config->insecure_listen) {
         return config_fail(load, config->lines[CONFIG_insecure_listen],
-                           "insecure_listen: a node with an identity takes no plain connections. "
-                           "Give one of the two");
+                           "insecure_listen: conflicts with identity, which allows encrypted "
+                           "connections only; give only one of them");
     }
     if (*config->identity != '\0' || address_is_loopback(&config->listen_address)) {
         return COLUMBA_OK;
@@ -247,9 +247,9 @@ static enum columba_error listen_check(struct config_load *load)
     uint32_t line = config->lines[CONFIG_listen];
     return config_fail(
         load, line != 0 ? line : load->nodes_line,
-        "listen: %s is not a loopback address, and without an identity whoever "
-        "reaches the port can read and write everything. `columbactl keys node` makes "
-        "one: name it in `identity`, or use 127.0.0.1 with `insecure_listen: true`",
+        "listen: %s is not a loopback address, and without an identity anyone who reaches the port "
+        "can read and write everything. Create one with `columbactl keys node` and set `identity`, "
+        "or use 127.0.0.1 with `insecure_listen: true`",
         config->listen_address.host);
 }
 
@@ -259,7 +259,7 @@ static enum columba_error audit_check(struct config_load *load)
     return !config->audit_members || *config->audit_log != '\0'
                ? COLUMBA_OK
                : config_fail(load, config->lines[CONFIG_audit_members],
-                             "audit_members: there is no audit_log to write them to");
+                             "audit_members: needs audit_log to be set");
 }
 
 static enum columba_error limits_check(struct config_load *load)
@@ -281,14 +281,13 @@ static enum columba_error replace_check(struct config_load *load)
         return COLUMBA_OK;
     }
     if (*config->join == '\0') {
-        return config_fail(load, line,
-                           "replace: needs `join`, the addresses of nodes that are there");
+        return config_fail(load, line, "replace: needs `join`, the addresses of running nodes");
     }
     return strcmp(config->replace, config->node_name) != 0
                ? COLUMBA_OK
                : config_fail(load, line,
-                             "replace: %s is this node's own name. One that has lost its data is "
-                             "started with --rebuild; one in the place of another has a new name",
+                             "replace: %s is this node's own name. Start a node that lost its data "
+                             "with --rebuild; give a replacement node a new name",
                              config->replace);
 }
 
@@ -297,8 +296,9 @@ static enum columba_error data_key_check(struct config_load *load)
     const struct config *config = load->config;
     return *config->data_key_file == '\0' || *config->data_key_command == '\0'
                ? COLUMBA_OK
-               : config_fail(load, config->lines[CONFIG_data_key_command],
-                             "data_key_command: give it or data_key_file, not both");
+               : config_fail(
+                     load, config->lines[CONFIG_data_key_command],
+                     "data_key_command: conflicts with data_key_file; give only one of them");
 }
 
 static enum columba_error config_resolve(struct config_load *load)
@@ -390,9 +390,9 @@ static void member_print(const char *key, const char *value, FILE *out)
 static void nodes_print(const struct config *config, FILE *out)
 {
     fprintf(out,
-            "# The nodes that a new cluster begins with, the same list on each. Later the nodes "
-            "themselves keep\n# who is in it. Without a list: this node alone, or with `join` "
-            "those that are there.\n");
+            "# The initial nodes of a new cluster: the same list on every node. After the first\n"
+            "# start the cluster tracks its own membership. Without a list the node runs\n"
+            "# alone, or joins a running cluster if `join` is set.\n");
     if (!config->has_nodes) {
         fprintf(out, "# nodes:\n");
         for (unsigned i = 1; i <= 3; i++) {
@@ -418,7 +418,7 @@ static void nodes_print(const struct config *config, FILE *out)
 /* What follows from there being no list must not stay when one is added. */
 static void replication_print(const struct config *config, FILE *out)
 {
-    fprintf(out, "  # Replicas in each data centre; default 3, without a list of nodes 1.\n");
+    fprintf(out, "  # Replicas per data centre; default 3, or 1 without a list of nodes.\n");
     if (!config->has_nodes && !config->has_replication) {
         fprintf(out, "  # replication: {dc1: 3}\n\n");
         return;

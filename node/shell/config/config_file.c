@@ -60,7 +60,7 @@ static const char *kind_name(const yaml_node_t *node)
     case YAML_MAPPING_NODE:
         return "a map";
     case YAML_SCALAR_NODE:
-        return scalar_text(node) ? "a single value" : "text with a NUL inside";
+        return scalar_text(node) ? "a single value" : "text containing a NUL byte";
     case YAML_NO_NODE:
         break;
     }
@@ -134,7 +134,7 @@ static enum columba_error unknown_key(const struct file *file, const struct entr
     } else if (used >= 2) {
         allowed[used - 2] = '\0';
     }
-    return config_fail(file->load, entry->line, "%s: unknown key%s%s; allowed are: %s", entry->key,
+    return config_fail(file->load, entry->line, "%s: unknown key%s%s; allowed keys: %s", entry->key,
                        *section == '\0' ? "" : " in ", section, allowed);
 }
 
@@ -227,7 +227,7 @@ static enum columba_error node_entry_read(struct file *file, const struct entry 
         return name_read(file, entry, &node->rack);
     }
     return config_fail(file->load, entry->line,
-                       "%s: unknown key of a node; allowed are: name, address, datacenter, rack",
+                       "%s: unknown key of a node; allowed keys: name, address, datacenter, rack",
                        entry->key);
 }
 
@@ -431,8 +431,9 @@ static enum columba_error end_check(const struct config_load *load, yaml_parser_
         const yaml_node_t *root = yaml_document_get_root_node(&document);
         has_more = root != NULL;
         if (has_more && (root->type != YAML_SCALAR_NODE || root->data.scalar.length > 0)) {
-            error = config_fail(load, node_line(root),
-                                "a configuration is one document: take out the --- before this");
+            error = config_fail(
+                load, node_line(root),
+                "a configuration is one YAML document: remove the --- before this line");
         }
         yaml_document_delete(&document);
     }

@@ -18,7 +18,7 @@ static void damage_print(void *context, const char *text)
     (void)context;
     snprintf(line, sizeof line, "%s", text);
     utf8_hide(line);
-    printf("damaged: %s\n", line);
+    printf("corrupt: %s\n", line);
 }
 
 static bool progress_print(void *context, uint32_t permille, const struct check_result *so_far)
@@ -45,7 +45,7 @@ static enum columba_error store_read(const char *directory, const struct data_ke
         fprintf(stderr, "columbad: %s\n", text);
         return error;
     }
-    printf("%" PRIu64 " rows, %" PRIu64 " bytes, %" PRIu64 " damaged places\n", result.rows,
+    printf("%" PRIu64 " rows, %" PRIu64 " bytes, %" PRIu64 " corrupt ranges\n", result.rows,
            result.bytes, result.damaged);
     return result.damaged == 0 ? COLUMBA_OK : ERR_CORRUPT;
 }
@@ -56,10 +56,10 @@ enum columba_error check_data(const char *directory, const struct data_keys *key
     snprintf(path, sizeof path, "%s/lock", directory);
     int lock = open(path, O_RDONLY | O_CLOEXEC);
     if (lock >= 0 && flock(lock, LOCK_SH | LOCK_NB) != 0) {
-        fprintf(stderr,
-                "columbad: a node is running in %s: let it check itself (columbactl verify), or "
-                "stop it first\n",
-                directory);
+        fprintf(
+            stderr,
+            "columbad: a node is running in %s: use `columbactl verify`, or stop the node first\n",
+            directory);
         close(lock);
         return ERR_IN_USE;
     }

@@ -38,7 +38,7 @@ bool copying_root(const struct config *config, struct slice asked, char out_root
     bool is_absolute = asked.size > 0 && asked.data[0] == '/';
     if (*folder == '\0') {
         snprintf(out_text, CONFIG_PROBLEM_BYTES,
-                 "this node makes no backups: backup_directory is not in its configuration");
+                 "backups are disabled on this node: set backup_directory in its configuration");
         return false;
     }
     int size = is_absolute
@@ -49,7 +49,7 @@ bool copying_root(const struct config *config, struct slice asked, char out_root
     if (size > PATH_MAX / 2 || memchr(asked.data, '\0', asked.size) != NULL ||
         has_way_up(out_root) || !is_below(out_root, folder)) {
         snprintf(out_text, CONFIG_PROBLEM_BYTES,
-                 "this node keeps backups in %.400s and below only (backup_directory)", folder);
+                 "this node keeps backups only under %.400s (backup_directory)", folder);
         return false;
     }
     return true;
@@ -193,15 +193,15 @@ static enum columba_error backup_work(struct job *job)
                  copying->name, result.files, result.bytes, result.copied_files,
                  result.copied_bytes, result.has_gap ? "; no journal" : "");
     } else {
-        log_error(node->log, "backup_failed", "the backup %s was not made: %s", copying->name,
+        log_error(node->log, "backup_failed", "backup %s failed: %s", copying->name,
                   *said != '\0' ? said : error_text(error));
     }
     if (error == COLUMBA_OK && result.has_gap) {
-        log_warning(node->log, "backup_gap",
-                    "no moment between the backup %s and the one before can be restored: not all "
-                    "commits were kept, or some have rotted. Make backups more often, or raise "
-                    "backup_journal",
-                    copying->name);
+        log_warning(
+            node->log, "backup_gap",
+            "point-in-time restore is not possible between backup %s and the previous one: commit "
+            "logs have expired or are corrupt. Back up more often, or raise backup_journal",
+            copying->name);
     }
     job_say(job, *said != '\0' ? said : error_text(error));
     return error;

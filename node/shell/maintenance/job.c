@@ -50,8 +50,8 @@ static void jobs_leave(uv_timer_t *timer)
     struct node *node = timer->data;
     bool is_well = !node->has_failed && !node->mending.is_due;
     log_warning(node->log, "job_left",
-                "a task on another thread does not end, for a disk that does not answer, say: the "
-                "node ends without it, and what was acknowledged is on its own disk");
+                "a background task is stuck, possibly on an unresponsive disk: the node exits "
+                "without waiting for it; acknowledged writes are in its data directory");
     _exit(is_well ? EXIT_DONE : EXIT_FAILED);
 }
 
@@ -209,7 +209,7 @@ enum columba_error job_compact(struct job *job)
     job_remember(job, json_object()); /* RocksDB keeps nothing of half a compaction */
     const enum columba_error error = engine->table->compact(engine, &watch);
     if (error != COLUMBA_OK) {
-        job_say(job, error == ERR_DISK_FULL ? "the disk has no room to write the tables anew"
+        job_say(job, error == ERR_DISK_FULL ? "not enough disk space to rewrite the tables"
                                             : error_text(error));
     }
     return error;

@@ -47,9 +47,9 @@ static bool has_room(struct node *node)
     int64_t needed = (int64_t)(store + logs), room = disk_space_room(&disk, true);
     if (room < needed && !node->mending.lacks_room) {
         log_error(node->log, "mending_waits",
-                  "%s is damaged, and its disk lacks %" PRIu64
-                  " MiB to write it anew: the node waits. "
-                  "Make room, or empty the data directory and start the node once with --rebuild",
+                  "%s is corrupt, and recovery needs %" PRIu64
+                  " MiB more disk space: the node is waiting. Free space, or empty the data "
+                  "directory and start the node once with --rebuild",
                   node->directory.store_path, (uint64_t)(needed - room) / MIB + 1);
     }
     node->mending.lacks_room = room < needed;
@@ -89,8 +89,8 @@ void mending_look(struct node *node)
         return;
     }
     log_warning(node->log, "mending",
-                "data in %s are damaged: the node stops, writes its store anew from what can be "
-                "read, and starts again",
+                "data corruption in %s: stopping to salvage readable rows; the node will restart "
+                "and rebuild from other replicas",
                 node->directory.store_path);
     mending->is_due = true;
     drain_stop(node);
@@ -115,7 +115,7 @@ static void loss_tell(void *context, const char *text)
 {
     struct losses *losses = context;
     if (losses->told++ < PLACES_TOLD_MAX) {
-        log_error(losses->log, "damaged_data", "not brought over to the new store: %s", text);
+        log_error(losses->log, "damaged_data", "could not be salvaged: %s", text);
     }
 }
 
@@ -173,14 +173,14 @@ static enum columba_error store_salvage(struct node *node, struct engine *damage
     fresh->table->close(fresh);
     if (error != COLUMBA_OK) {
         snprintf(out_text, CONFIG_PROBLEM_BYTES,
-                 "%.300s is damaged, and writing it anew failed: %s. Make room, or empty the data "
+                 "%.300s is corrupt, and recovery failed: %s. Free disk space, or empty the data "
                  "directory and start the node once with --rebuild",
                  node->directory.store_path, error_text(error));
         return error;
     }
     log_info(node->log, "mended",
-             "%" PRIu64 " rows were brought over to a new store, %" PRIu64
-             " damaged places were not: the others are asked for them",
+             "%" PRIu64 " rows were salvaged into a new store; %" PRIu64
+             " corrupt ranges will be rebuilt from other replicas",
              salvaged.rows, salvaged.places);
     return COLUMBA_OK;
 }
@@ -191,8 +191,8 @@ static enum columba_error stores_exchange(const struct node *node, const char *p
     const char *store = node->directory.store_path;
     if (renameat2(AT_FDCWD, path, AT_FDCWD, store, RENAME_EXCHANGE) != 0 ||
         !folder_sync(node->directory.path)) {
-        snprintf(out_text, CONFIG_PROBLEM_BYTES, "cannot put %.300s in the place of %.300s: %s",
-                 path, store, strerror(errno));
+        snprintf(out_text, CONFIG_PROBLEM_BYTES, "cannot rename %.300s to %.300s: %s", path, store,
+                 strerror(errno));
         return ERR_IO;
     }
     return COLUMBA_OK;

@@ -19,9 +19,9 @@ void repair_look(struct node *node)
         return;
     }
     log_warning(node->log, "comparison_refused",
-                "%llu comparisons with other replicas were refused: they asked for a range of keys "
-                "that is not both nodes', or an answer did not fit its question. Do all nodes have "
-                "the same list of nodes and the same version?",
+                "%llu repair exchanges were rejected: the key range is not owned by both nodes, or "
+                "a response did not match its request. Check that all nodes have the same list of "
+                "nodes and the same version",
                 (unsigned long long)refused);
     watch->told = counters.comparisons_refused;
     watch->due_ms = node_now_ms(node) + REFUSALS_TOLD_MS;

@@ -33,7 +33,8 @@ void resuming_start(struct node *node)
         struct job_note note = job_note_of(node, task);
         if (!job_note_read(&note) || !kinds[i].resume(node, note.state)) {
             task_end(tasks, task, node->turn.unix_ms, ERR_CANCELLED,
-                     "the node ended before it was done, and it cannot go on: give it again");
+                     "the node stopped before the task finished, and it cannot be resumed: run it "
+                     "again");
             job_note_close(&note, false);
         }
         json_decref(note.state);

@@ -41,7 +41,7 @@ static void damage_take(void *context, const char *said)
     atomic_fetch_add(&verifying->job->found, 1);
     if (verified->place_count < VERIFY_PLACES_MAX) {
         snprintf(verified->places[verified->place_count++], DAMAGE_TEXT_MAX_BYTES, "%s", text);
-        log_error(verifying->job->node->log, "damaged_data", "found by a check: %s", text);
+        log_error(verifying->job->node->log, "damaged_data", "found by verify: %s", text);
     }
 }
 
@@ -106,7 +106,7 @@ static enum columba_error verify_work(struct job *job)
     enum columba_error error = is_clear ? snapshot_check(job, path, said) : ERR_IO;
     (void)snapshot_of_task_remove(job->node->directory.path, SNAPSHOT);
     if (error == COLUMBA_OK) {
-        snprintf(said, sizeof said, "%" PRIu64 " rows, %" PRIu64 " damaged places",
+        snprintf(said, sizeof said, "%" PRIu64 " rows, %" PRIu64 " corrupt ranges",
                  verified->result.rows, verified->result.damaged);
     }
     job_say(job, *said != '\0' ? said : error_text(error));

@@ -44,10 +44,10 @@ void connection_refuse(struct connection *connection, uint64_t asked_id, enum co
 static enum columba_error answer_replace(struct connection *connection, uint64_t asked_id,
                                          enum columba_error error)
 {
-    const char *text = "the answer could not be sent; ask for less";
+    const char *text = "the response could not be sent; request less data";
     if (error == ERR_OVERLOADED) {
         connection->node->counters.answers_refused++;
-        text = "unsent answers take too much memory of this node (limits.output_max)";
+        text = "unsent responses use too much memory on this node (limits.output_max)";
     }
     struct message status = status_of(error, text);
     return stream_send(&connection->stream, &status, asked_id);
@@ -288,7 +288,7 @@ static void request_handle(struct connection *connection, const struct frame *fr
         }
         if (!passport_may(&connection->stream, message)) {
             wrong_refuse(connection, frame, ERR_FORBIDDEN,
-                         "a token gives an identity, and nothing else: `columba enrol` takes it");
+                         "a token can only be exchanged for an identity: use `columba enrol`");
             return;
         }
         request = request_take(connection, frame);
@@ -310,7 +310,7 @@ static void request_handle(struct connection *connection, const struct frame *fr
     }
     node->counters.frames_unexpected++;
     wrong_refuse(connection, frame, ERR_NOT_SUPPORTED,
-                 "this is not a request that can be made on this connection");
+                 "this request is not allowed on this connection");
 }
 
 /* ---- frames ---- */
@@ -322,13 +322,13 @@ static void decode_refuse(struct connection *connection, const struct frame *fra
     if (error == ERR_NOT_SUPPORTED && connection->state != CONNECTION_HANDSHAKE) {
         /* A newer asker may know more requests than we do: the stream is still in order. */
         counters->frames_unexpected++;
-        frame_refuse(connection, frame, error, "this node does not know the request");
+        frame_refuse(connection, frame, error, "this node does not support the request");
         return;
     }
     if (error == ERR_TOO_LARGE || error == ERR_NO_MEMORY) {
         counters->frames_too_large++;
         connection_refuse(connection, frame->request_id, ERR_TOO_LARGE,
-                          "the message has too many elements or takes too much memory");
+                          "the message has too many elements or needs too much memory");
         return;
     }
     counters->frames_malformed++;
@@ -510,8 +510,8 @@ static void user_connection_add(struct connection *added, const struct id *user)
         }
         node->counters.connections_refused++;
         connection_refuse(oldest, 0, ERR_OVERLOADED,
-                          "this user has made more connections than one may have, and this was the "
-                          "oldest (limits.user_connections)");
+                          "this user has too many connections, so the oldest was closed "
+                          "(limits.user_connections)");
     }
 }
 
@@ -637,6 +637,6 @@ void connections_sweep(struct node *node)
     while ((request = requests_stale(&node->requests, &cursor, node->turn.now_ns - patience_ns)) !=
            NULL) {
         node->counters.requests_abandoned++;
-        request_refuse(node, request, ERR_OUTCOME_UNKNOWN, "the node gave the request up");
+        request_refuse(node, request, ERR_OUTCOME_UNKNOWN, "the node abandoned the request");
     }
 }

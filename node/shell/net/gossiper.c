@@ -91,7 +91,7 @@ static void tokens_compare(struct node *node, uint16_t index, const struct id *h
         !slice_equal(theirs, slice_of(node->cluster.tokens_id.bytes, theirs.size))) {
         node->peers[index].is_told_tokens = true;
         log_error(node->log, "other_tokens",
-                  "%s computes other tokens than this node: their lists of nodes, num_tokens, "
+                  "%s computes different tokens than this node: their lists of nodes, num_tokens, "
                   "replication or versions differ. Give all nodes the same configuration",
                   (const char *)node->topology->nodes[index].name.data);
     }
@@ -107,15 +107,14 @@ static void member_log(struct node *node, uint16_t index)
         return;
     }
     if (left_out > 0) {
-        log_warning(node->log, "member", "%" PRIu64 " changes like the next were not logged",
-                    left_out);
+        log_warning(node->log, "member", "%" PRIu64 " similar changes were not logged", left_out);
     }
     if (view == VIEW_DOWN) {
-        log_warning(node->log, "member", "%s is down: it does not answer", name);
+        log_warning(node->log, "member", "%s is down: it does not respond", name);
     } else {
         log_info(node->log, "member", "%s %s", name,
-                 view == VIEW_LEFT      ? "has stopped in order"
-                 : view == VIEW_SUSPECT ? "does not answer yet"
+                 view == VIEW_LEFT      ? "has shut down gracefully"
+                 : view == VIEW_SUSPECT ? "is not responding yet"
                                         : "is up");
     }
 }

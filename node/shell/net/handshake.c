@@ -32,16 +32,15 @@ static const char *stranger_text(enum handshake_stranger stranger)
 {
     switch (stranger) {
     case STRANGER_UNLISTED:
-        return "this node is not in the receiver's list of nodes: give all nodes the same";
+        return "this node is not in the receiver's list of nodes: give all nodes the same list";
     case STRANGER_NAMESAKE:
         return "the receiver has this node's own name: two nodes share a node_name, or one "
                "listens on another's address";
     case STRANGER_ELSEWHERE:
-        return "a node's greeting comes from another address than the list of nodes has for it";
+        return "the node connected from an address other than the one in the list of nodes";
     case STRANGER_UNPROVEN:
-        return "a node's greeting comes without that node's certificate: have `columbactl keys "
-               "node` "
-               "make one for the name it has in the list of nodes";
+        return "the node did not present its own certificate: run `columbactl keys node` with its "
+               "name from the list of nodes";
     case STRANGER_KINDS:
         break;
     }
@@ -66,7 +65,7 @@ static void stranger_tell(struct connection *connection, enum handshake_stranger
     }
     id_to_text(host, name);
     log_warning(node->log, "greeting_refused",
-                "%s greeted as the node with host id %s and was refused: %s (%llu more like it "
+                "rejected a handshake from %s as the node with host id %s: %s (%llu more like it "
                 "were not logged)",
                 address, name, stranger_text(stranger), (unsigned long long)left_out);
 }
@@ -97,7 +96,7 @@ static uint16_t hello_node(struct connection *connection, uint64_t asked_id,
     uint16_t index = topology_node_by_host(node->topology, &hello->host_id);
     if (index == TOPOLOGY_NODE_NONE && hello->topology_version > node->topology->version) {
         connection_refuse(connection, asked_id, ERR_STALE_TOPOLOGY,
-                          "this node does not know yet that the other one joins");
+                          "this node does not know yet that the other node is joining");
     } else if (index == TOPOLOGY_NODE_NONE) {
         stranger_refuse(connection, asked_id, STRANGER_UNLISTED, hello);
     } else if (index == node->self) {
@@ -144,7 +143,7 @@ static bool hello_check(struct connection *connection, uint64_t asked_id,
     char text[NAME_MAX_BYTES + 128u];
     if (!hello_version_is_known(hello)) {
         snprintf(text, sizeof text,
-                 "this node speaks protocol versions %u to %u, the greeting offers %u to %u",
+                 "this node supports protocol versions %u to %u, the handshake offers %u to %u",
                  PROTOCOL_VERSION_MIN, PROTOCOL_VERSION_MAX, hello->protocol_min,
                  hello->protocol_max);
         hello_refuse(connection, asked_id, ERR_PROTOCOL_VERSION, text);
@@ -159,7 +158,7 @@ static bool hello_check(struct connection *connection, uint64_t asked_id,
         return false;
     }
     if (!hello_cluster_is_right(connection->node, hello)) {
-        snprintf(text, sizeof text, "the node that was asked belongs to the cluster %s",
+        snprintf(text, sizeof text, "the contacted node belongs to the cluster %s",
                  (const char *)connection->node->topology->cluster_name.data);
         hello_refuse(connection, asked_id, ERR_WRONG_CLUSTER, text);
         return false;
@@ -179,7 +178,7 @@ static void settle(struct connection *connection, uint64_t asked_id, enum connec
     if (!connection_settle(connection, state, peer)) {
         node->counters.connections_refused++;
         connection_refuse(connection, asked_id, ERR_OVERLOADED,
-                          "the node has as many connections as it takes (limits.connections_max)");
+                          "the node has reached its connection limit (limits.connections_max)");
         return;
     }
     if (!connection->is_welcomed) {
@@ -230,8 +229,8 @@ static void settle_newcomer(struct connection *connection, uint64_t asked_id,
         !passport_shows(connection->node, &connection->stream, &hello->host_id)) {
         connection->node->counters.channels_refused++;
         connection_refuse(connection, asked_id, ERR_UNTRUSTED,
-                          "a node that joins has to show an identity of its name: `columbactl keys "
-                          "node` makes it");
+                          "a joining node must present an identity in its own name: create one "
+                          "with `columbactl keys node`");
         return;
     }
     connection->newcomer = hello->host_id;

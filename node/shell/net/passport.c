@@ -18,13 +18,13 @@ static const char *identity_problem(const struct node *node, const struct identi
     struct certificate shown;
     enum certificate_flaw flaw = credentials_check(identity_credentials(identity), &judge, &shown);
     if (!identity->has_key || !identity->has_gossip) {
-        return "it is not a node's: have `columbactl keys node` make one";
+        return "not a node identity: create one with `columbactl keys node`";
     }
     if (flaw != CERTIFICATE_FLAWLESS) {
         return certificate_flaw_text(flaw);
     }
     if (shown.kind != CERTIFICATE_NODE || !id_equal(&shown.subject, &self->host_id)) {
-        return "it was made for another name than this node's node_name";
+        return "issued for a name other than this node's node_name";
     }
     return NULL;
 }
@@ -101,12 +101,12 @@ static bool identity_look(struct node *node)
         return false;
     }
     if (identity_read(node, problem) != COLUMBA_OK) {
-        log_error(node->log, "identity", "%s; the node goes on with the one it had", problem);
+        log_error(node->log, "identity", "%s; the node keeps its current identity", problem);
         return false;
     }
     node->streams.options.identity = passport_of(node);
     memo_wipe(&node->streams.memo);
-    log_info(node->log, "identity", "%s: read anew", node->config->identity);
+    log_info(node->log, "identity", "%s: reloaded", node->config->identity);
     return true;
 }
 
@@ -121,8 +121,8 @@ static bool authority_look(struct node *node)
         return false;
     }
     log_info(node->log, "identity",
-             "what the cluster's key from before has signed counts no more: from now on everybody "
-             "needs a certificate by the new one");
+             "the previous cluster key is no longer trusted: every identity now needs a "
+             "certificate signed by the new key");
     return true;
 }
 
@@ -174,11 +174,11 @@ static bool revoked_look(struct node *node)
         return false;
     }
     if (revoked_read(node, problem) != COLUMBA_OK) {
-        log_error(node->log, "revoked", "%s: %s; those whom it named before stay revoked",
+        log_error(node->log, "revoked", "%s: %s; identities revoked earlier stay revoked",
                   node->config->revoked, problem);
         return false;
     }
-    log_info(node->log, "revoked", "%s: read anew, %u lines", node->config->revoked,
+    log_info(node->log, "revoked", "%s: reloaded, %u lines", node->config->revoked,
              node->passport.revoked->count);
     return true;
 }
@@ -205,7 +205,7 @@ enum columba_error passport_open(struct node *node, char *out_text)
         return COLUMBA_OK;
     }
     if (sodium_init() < 0) {
-        snprintf(out_text, CONFIG_PROBLEM_BYTES, "libsodium cannot be used here");
+        snprintf(out_text, CONFIG_PROBLEM_BYTES, "cannot initialise libsodium");
         return ERR_INTERNAL;
     }
     enum columba_error error = identity_read(node, out_text);
@@ -256,16 +256,15 @@ static const char *role_flaw(enum peer_role role, enum certificate_kind kind)
     case ROLE_NEWCOMER:
         return kind == CERTIFICATE_NODE
                    ? NULL
-                   : "who greets as a node needs an identity that `columbactl keys node` has made";
+                   : "connecting as a node needs an identity from `columbactl keys node`";
     case ROLE_ADMINISTRATOR:
         return kind == CERTIFICATE_OPERATOR ? NULL
-                                            : "only operators administer nodes: give an identity "
-                                              "that `columbactl keys operator` has made";
+                                            : "only operators administer nodes: use an identity "
+                                              "from `columbactl keys operator`";
     default:
-        return is_client(kind)
-                   ? NULL
-                   : "this node answers users, services and operators: give an identity "
-                     "that `columbactl keys user` or the like has made";
+        return is_client(kind) ? NULL
+                               : "this node serves users, services and operators: use an identity "
+                                 "from `columbactl keys user`, `service` or `operator`";
     }
 }
 
@@ -279,7 +278,7 @@ const char *passport_flaw(const struct node *node, const struct stream *stream, 
         return certificate_flaw_text(channel->flaw);
     }
     if (is_revoked(node, &channel->other)) {
-        return "the certificate was revoked: have a new one made";
+        return "the certificate was revoked: have a new one issued";
     }
     if (is_outlived(node, &channel->other)) {
         return certificate_flaw_text(CERTIFICATE_OUTLIVED);

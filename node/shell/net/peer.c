@@ -86,7 +86,7 @@ static void peer_lost(struct peer *peer, const char *reason)
     if (was_ready) {
         peer->node->counters.peer_disconnects++;
         log_write(peer->node->log, has_stopped ? LOG_DEBUG : LOG_WARNING, "peer_lost",
-                  "the connection to %s is lost: %s", peer_name(peer), reason);
+                  "lost the connection to %s: %s", peer_name(peer), reason);
         connection_tell(peer);
         gossiper_unreachable(peer->node, peer->index);
     } else if (peer->failures++ == 0) {
@@ -203,12 +203,12 @@ static void welcome_handle(struct peer *peer, const struct message *message)
     char text[NAME_MAX_BYTES];
     /* Before a word is believed: a refusal can make this node stop. */
     if (!passport_shows(node, &peer->stream, host)) {
-        peer_lost(peer, "who answers at its address has no certificate as that node, or one that "
-                        "has expired or was revoked");
+        peer_lost(peer, "the peer at its address has no certificate for that node, or one that has "
+                        "expired or was revoked");
         return;
     }
     if (message->type == MESSAGE_STATUS) {
-        snprintf(text, sizeof text, "it refused the greeting: %.*s",
+        snprintf(text, sizeof text, "it rejected the handshake: %.*s",
                  (int)(message->status.text.size < 400 ? message->status.text.size : 400),
                  (const char *)message->status.text.data);
         peer_lost(peer, text);
@@ -223,7 +223,7 @@ static void welcome_handle(struct peer *peer, const struct message *message)
                                        .accepts_loss = message->welcome.accepts_loss};
     const char *why;
     if (!node->welcomed(node, &message->welcome)) {
-        peer_lost(peer, "it works without this node now");
+        peer_lost(peer, "this node is no longer in its ring");
         return;
     }
     if (admission_check(node, peer->index, &told, &why) != COLUMBA_OK ||

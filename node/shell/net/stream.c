@@ -75,10 +75,11 @@ static void deadline_passed(struct stream *stream)
     stream_handshake_deadline(stream, 0);
     if (is_handshake) {
         stream_counters(stream)->handshakes_timed_out++;
-        stream->table->broken(stream, ERR_TIMEOUT, "no HELLO in time");
+        stream->table->broken(stream, ERR_TIMEOUT, "handshake timeout: no HELLO in time");
     } else {
         stream_counters(stream)->frames_timed_out++;
-        stream->table->broken(stream, ERR_TIMEOUT, "the frame did not arrive whole in time");
+        stream->table->broken(stream, ERR_TIMEOUT,
+                              "frame timeout: the frame did not arrive completely in time");
     }
 }
 

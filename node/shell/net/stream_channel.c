@@ -50,8 +50,8 @@ static void channel_refuse(struct stream *stream, enum channel_result result)
     stream_counters(stream)->channels_refused++;
     if (!stream->channel->is_open) {
         if (result == CHANNEL_PLAIN && !stream->channel->is_initiator) {
-            text = "this node takes encrypted connections only: name the cluster's identity in "
-                   "COLUMBA_IDENTITY, or with --identity";
+            text = "this node accepts encrypted connections only: give an identity file in "
+                   "COLUMBA_IDENTITY or with --identity";
         }
         stream_channel_end(stream);
     }

@@ -10,7 +10,7 @@ static void input_refuse(struct stream *stream)
 {
     stream_counters(stream)->input_refused++;
     stream->table->broken(stream, ERR_OVERLOADED,
-                          "too many frames have arrived in part (limits.input_max)");
+                          "too many partly received frames (limits.input_max)");
 }
 
 /* Keeps what is left after the last whole frame. */
@@ -37,7 +37,7 @@ static void input_keep(struct stream *stream, struct slice rest)
 static void header_refuse(struct stream *stream, enum columba_error error)
 {
     static const char *const texts[] = {
-        "a frame's header is not valid: is this a client of Columba?",
+        "invalid frame header: is this a Columba client?",
         "the frame is longer than the limit",
         "the frame has a format this node does not know",
     };

@@ -23,7 +23,7 @@ static const char *account_become(const char *name)
 {
     const struct passwd *account = getpwnam(name);
     if (account == NULL) {
-        return "this machine has no such user: make it (systemd-sysusers, useradd --system)";
+        return "this machine has no such user: create it (systemd-sysusers, useradd --system)";
     }
     if (getuid() == account->pw_uid && geteuid() == account->pw_uid) {
         return NULL;
@@ -35,7 +35,8 @@ static const char *account_become(const char *name)
         return strerror(errno);
     }
     /* Whoever started it may have had the kernel keep root's capabilities across the change. */
-    return geteuid() != 0 && setuid(0) == 0 ? "the node could become root again" : NULL;
+    return geteuid() != 0 && setuid(0) == 0 ? "root privileges could not be dropped permanently"
+                                            : NULL;
 }
 
 bool account_enter(const struct config *config, char *out_text)
@@ -51,7 +52,7 @@ void account_warn(const struct config *config, struct log *log)
 {
     if (geteuid() == 0 && *config->user == '\0') {
         log_warning(log, "root",
-                    "the node runs as root, and needs none of that: name a `user` in its "
-                    "configuration, or start it as one");
+                    "the node runs as root, which it does not need: set `user` in its "
+                    "configuration, or start it as another user");
     }
 }

@@ -22,12 +22,12 @@ uint64_t open_files_raise(void)
 
 void open_files_warn(struct log *log, uint64_t limit, uint64_t wanted, uint64_t other)
 {
-    log_warning(log, "open_files",
-                "the limit of open files is %llu: too low for %llu connections "
-                "(limits.connections_max); %llu are taken. Raise it (ulimit -Hn, LimitNOFILE=) to "
-                "%llu",
-                (unsigned long long)limit, (unsigned long long)wanted,
-                (unsigned long long)(limit - other), (unsigned long long)(wanted + other));
+    log_warning(
+        log, "open_files",
+        "the limit of open files is %llu: too low for %llu connections (limits.connections_max); "
+        "only %llu will be accepted. Raise it (ulimit -Hn, LimitNOFILE=) to %llu",
+        (unsigned long long)limit, (unsigned long long)wanted, (unsigned long long)(limit - other),
+        (unsigned long long)(wanted + other));
 }
 
 void open_files_refuse(char *out_text, uint64_t limit, uint64_t wanted, uint64_t other)

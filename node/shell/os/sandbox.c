@@ -129,7 +129,7 @@ static const char *files_close(const struct config *config, const char *config_p
         return strerror(errno);
     }
     if (version < LANDLOCK_VERSION_MIN) {
-        return "the kernel's Landlock is too old (Linux 5.19 has what is needed)";
+        return "the kernel's Landlock is too old (Linux 5.19 or later is needed)";
     }
     const uint64_t cuts = version >= LANDLOCK_VERSION_TRUNCATE ? LANDLOCK_ACCESS_FS_TRUNCATE : 0;
     const struct ruleset handled = {
@@ -318,7 +318,7 @@ static const char *calls_close(void)
 {
     struct filter filter;
     if (NATIVE == 0) {
-        return "not known on this kind of machine";
+        return "not supported on this architecture";
     }
     filter_make(&filter);
     const struct sock_fprog program = {.len = filter.count, .filter = filter.steps};
@@ -337,16 +337,19 @@ void sandbox_enter(const struct config *config, const char *config_path, struct 
         return;
     }
     if (prctl(PR_SET_NO_NEW_PRIVS, 1, 0, 0, 0) != 0) {
-        log_warning(log, "sandbox", "the node runs without: %s", strerror(errno));
+        log_warning(log, "sandbox", "running without a sandbox: %s", strerror(errno));
         return;
     }
     const char *files = files_close(config, config_path);
     const char *calls = calls_close();
     if (files == NULL && calls == NULL) {
-        log_info(log, "sandbox", "no programs, and no files but this node's own and the system's");
+        log_info(
+            log, "sandbox",
+            "enabled: the node cannot start programs, and can open only its own and system files");
         return;
     }
-    log_warning(log, "sandbox",
-                "this system does not have all of it. Files (Landlock): %s. Calls (seccomp): %s",
-                files == NULL ? "closed" : files, calls == NULL ? "closed" : calls);
+    log_warning(
+        log, "sandbox",
+        "only partly available on this system. Files (Landlock): %s. System calls (seccomp): %s",
+        files == NULL ? "closed" : files, calls == NULL ? "closed" : calls);
 }

@@ -36,10 +36,11 @@ static void handle_close(uv_handle_t *handle)
 static void ending_tell(struct push_call *call, int status)
 {
     if (WIFSIGNALED(status)) {
-        snprintf(call->problem, sizeof call->problem, "it was ended by signal %d",
+        snprintf(call->problem, sizeof call->problem, "it was killed by signal %d",
                  WTERMSIG(status));
     } else if (WEXITSTATUS(status) != 0) {
-        snprintf(call->problem, sizeof call->problem, "it ended with %d", WEXITSTATUS(status));
+        snprintf(call->problem, sizeof call->problem, "it exited with code %d",
+                 WEXITSTATUS(status));
     }
 }
 
@@ -56,7 +57,7 @@ static void runner_spoke(uv_poll_t *ended, int failed, int events)
     }
     if (call->problem[0] == '\0' && state == RUNNER_GONE) {
         snprintf(call->problem, sizeof call->problem,
-                 "the process that runs it has ended: start the node again");
+                 "its helper process has exited: restart the node");
     } else if (call->problem[0] == '\0') {
         ending_tell(call, status);
     }
@@ -76,7 +77,7 @@ static void patience_over(uv_timer_t *timer)
 {
     struct node *node = timer->data;
     struct push_call *call = &node->pusher.call;
-    snprintf(call->problem, sizeof call->problem, "it did not end within %u s",
+    snprintf(call->problem, sizeof call->problem, "it did not finish within %u s",
              PUSHER_TIMEOUT_MS / 1000u);
     runner_end(node->runner);
 }

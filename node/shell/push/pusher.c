@@ -59,7 +59,8 @@ static void call_done(struct node *node, const char *problem)
         node->counters.pushes_failed++;
         if (pusher->failures++ == 0) {
             log_warning(node->log, "push",
-                        "%u lines were not taken by %s: %s. They are tried again", pusher->handing,
+                        "%u notifications were not accepted by %s: %s. They will be retried",
+                        pusher->handing,
                         *node->config->push_command != '\0' ? "push_command" : "push_url", problem);
         }
         pusher->handing = 0;

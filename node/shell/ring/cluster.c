@@ -229,7 +229,7 @@ static enum columba_error agreed_fill(struct cluster *cluster, const struct conf
         snprintf(address, sizeof address, strchr(host, ':') == NULL ? "%s:%u" : "[%s]:%u", host,
                  node->port);
         if (!address_parse(address, &cluster->addresses[i])) {
-            snprintf(out_text, CONFIG_PROBLEM_BYTES, "node %s has no address that can be used: %s",
+            snprintf(out_text, CONFIG_PROBLEM_BYTES, "node %s has no usable address: %s",
                      (const char *)node->name.data, address);
             return ERR_CONFIGURATION;
         }
@@ -238,8 +238,8 @@ static enum columba_error agreed_fill(struct cluster *cluster, const struct conf
     if (cluster->self == TOPOLOGY_NODE_NONE) {
         snprintf(out_text, CONFIG_PROBLEM_BYTES,
                  topology_has_left(topology, &self)
-                     ? "node %s has left the cluster. To take part again give it another node_name "
-                       "and an empty data_directory, and let it `join`"
+                     ? "node %s has left the cluster. To add it again, give it a new node_name and "
+                       "an empty data_directory, and set `join`"
                      : "node %s is not part of the cluster",
                  config->node_name);
         return ERR_CONFIGURATION;
@@ -273,8 +273,7 @@ enum columba_error cluster_topology(struct slice document, struct topology **out
         error = topology_create(memory_system(), &spec, out_topology, &problem);
     }
     if (error != COLUMBA_OK) {
-        snprintf(out_text, CONFIG_PROBLEM_BYTES,
-                 "what the nodes have agreed on about the ring cannot be used: %s",
+        snprintf(out_text, CONFIG_PROBLEM_BYTES, "the agreed topology cannot be used: %s",
                  problem.text[0] != '\0' ? problem.text : error_text(error));
     }
     arena_clear(&arena);
@@ -326,11 +325,12 @@ bool cluster_keeps_one_copy(const struct cluster *cluster, char *out_text)
     if (topology->factor_total > 1 || topology->node_count < 2) {
         return false;
     }
-    snprintf(out_text, CONFIG_PROBLEM_BYTES,
-             "each message is kept by one of the %u nodes only: when that one is down it cannot be "
-             "read, and is lost with its disk. `columbactl alter replication %s=%u` keeps more",
-             topology->node_count, (const char *)topology->datacenters[0].name.data,
-             topology->node_count < 3 ? topology->node_count : 3u);
+    snprintf(
+        out_text, CONFIG_PROBLEM_BYTES,
+        "each message is stored on only one of the %u nodes: it is unreadable while that node is "
+        "down, and lost with its disk. Add replicas with `columbactl alter replication %s=%u`",
+        topology->node_count, (const char *)topology->datacenters[0].name.data,
+        topology->node_count < 3 ? topology->node_count : 3u);
     return true;
 }
 
@@ -344,9 +344,8 @@ bool cluster_overrules(const struct cluster *cluster, const struct config *confi
             index == TOPOLOGY_DATACENTER_NONE ? 0 : topology->datacenters[index].factor;
         if (factor != said->factor) {
             snprintf(out_text, CONFIG_PROBLEM_BYTES,
-                     "data centre %s keeps %u replicas, as the nodes have agreed; the "
-                     "configuration's %u do not count any more. `columbactl alter replication` "
-                     "changes it",
+                     "data centre %s keeps %u replicas in the agreed topology; the configured %u "
+                     "is ignored. Change it with `columbactl alter replication`",
                      said->datacenter, factor, said->factor);
             return true;
         }

@@ -61,11 +61,12 @@ static const struct {
     {"cluster", "belongs to another cluster (cluster_name)", false},
     {"node", "belongs to another node (node_name)", false},
     {"host_id", "belongs to another node (host id)", false},
-    {"keyspace", "was made with another keyspace name", false},
-    {"replication", "was filled under another replication", true},
-    {"num_tokens", "was filled under another num_tokens", true},
-    {"nodes", "was filled under another list of nodes (names, data centres or racks)", true},
-    {"tokens", "was filled under other tokens than this version computes from the same list", true},
+    {"keyspace", "was created with a different keyspace name", false},
+    {"replication", "was created with different replication", true},
+    {"num_tokens", "was created with a different num_tokens", true},
+    {"nodes", "was created with a different list of nodes (names, data centres or racks)", true},
+    {"tokens", "was created with different tokens than this version computes from the same list",
+     true},
 };
 
 static void difference_tell(const char *what, bool changes, const json_t *was, const json_t *is,
@@ -74,13 +75,12 @@ static void difference_tell(const char *what, bool changes, const json_t *was, c
     char *was_text = json_dumps(was, JSON_ENCODE_ANY | JSON_COMPACT);
     char *is_text = json_dumps(is, JSON_ENCODE_ANY | JSON_COMPACT);
     snprintf(out_text, OWNERSHIP_TEXT_BYTES,
-             "%s: there it is %.400s, the configuration says %.400s. Use the configuration it was "
-             "made with, or another data_directory%s",
+             "%s: the stored value is %.400s, the configuration says %.400s. Use the original "
+             "configuration, or another data_directory%s",
              what, was_text == NULL ? "missing" : was_text, is_text == NULL ? "?" : is_text,
-             changes
-                 ? ". A cluster is changed while it runs: `columbactl alter replication`, nodes "
-                   "that join or are decommissioned"
-                 : "");
+             changes ? ". To change a running cluster, use `columbactl alter replication`, or join "
+                       "and decommission nodes"
+                     : "");
     free(was_text);
     free(is_text);
 }

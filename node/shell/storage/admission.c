@@ -7,25 +7,24 @@
 
 /* One that the others had taken before: it has what it acknowledged, or some of it. */
 static const char taken_advice[] =
-    "Do not empty it: see with `columbactl --contact %s directories` what is remembered. If "
-    "another "
-    "directory has taken its place on purpose, start the node with that one. If nobody did that, "
-    "`columbactl forgetdirectory %s` at each node that refuses makes it take this one again";
+    "Do not empty it. `columbactl --contact %s directories` shows which directory is on record. If "
+    "it was replaced on purpose, start the node with the replacement. Otherwise run `columbactl "
+    "forgetdirectory %s` on each node that rejects it";
 
 static const char lost_advice[] =
-    "Bring back the directory it had. If that is lost for good, empty this one and start the node "
-    "once with --rebuild: it is made anew from the other nodes, and not counted before";
+    "Restore the original directory. If that is permanently lost, empty this one and start the "
+    "node once with --rebuild, which streams the data from other replicas";
 
 static const char late_advice[] =
-    "It was made before the one the others know: is this machine's clock right? Empty it and start "
-    "the node with --rebuild again";
+    "It is dated earlier than the directory on record: check this machine's clock, then empty the "
+    "directory and start the node with --rebuild again";
 
 static void old_tell(const struct node *node, const char *who, char *out_text)
 {
     snprintf(out_text, CONFIG_PROBLEM_BYTES,
-             "%s refuses this node: data directory %s is an older copy of the one that node %s "
-             "had, so it lacks what it had acknowledged since. %s. If the other nodes were put "
-             "back too, start each once with --accept-data-loss instead",
+             "%s rejects this node: data directory %s is an older copy of the one that node %s "
+             "had, so later acknowledged writes are missing. %s. If the other nodes were restored "
+             "from old copies too, start each once with --accept-data-loss instead",
              who, node->directory.path, node->config->node_name, lost_advice);
 }
 
@@ -57,8 +56,8 @@ static void wiped_tell(const struct node *node, char *out_text)
                  directory->identity.accepts_loss ? late_advice : lost_advice);
     }
     snprintf(out_text, CONFIG_PROBLEM_BYTES,
-             "%s refuses this node: data directory %s is not the one that node %s had, so it lacks "
-             "what it had acknowledged, and counted as a replica it would make reads miss it. %s",
+             "%s rejects this node: data directory %s is not the one that node %s had, so "
+             "acknowledged writes are missing and reads could miss them. %s",
              (const char *)peer->name.data, directory->path, node->config->node_name, advice);
 }
 
@@ -124,7 +123,7 @@ static void date_correct(struct node *node)
         return;
     }
     log_info(node->log, "directory_dated",
-             "%s was made while this node's clock was ahead: it counts as made now",
+             "%s was created while this node's clock was ahead: its creation time is reset to now",
              directory->path);
 }
 
@@ -146,7 +145,7 @@ static void refusal_warn(struct node *node, const char *name, const char *why)
     uint64_t left_out;
     if (log_limit_allows(&node->wiped_told, node_now_ms(node), &left_out)) {
         log_warning(node->log, "peer_wiped",
-                    "%s is not counted as a replica: %s (%llu more like it were not logged)", name,
+                    "%s is excluded from quorums: %s (%llu more like it were not logged)", name,
                     why, (unsigned long long)left_out);
     }
 }
@@ -155,15 +154,15 @@ static enum columba_error verdict_error(enum identity_verdict verdict, const cha
 {
     switch (verdict) {
     case IDENTITY_WIPED:
-        *out_why = "its data directory is not the one it had, so it lacks what it had acknowledged";
+        *out_why = "its data directory is not the one it had, so acknowledged writes are missing";
         return ERR_WIPED;
     case IDENTITY_AHEAD:
-        *out_why = "its data directory was made by a clock that is ahead of this node's: it is "
-                   "taken when the clocks are right, or that time has come. See to the clocks";
+        *out_why = "its data directory is dated in the future: it is accepted once the clocks "
+                   "agree or that time has passed. Check both clocks";
         return ERR_CLOCK_AHEAD;
     case IDENTITY_TAKEN:
-        *out_why = "somebody greets with a new data directory while the node is connected with the "
-                   "one it had";
+        *out_why = "a peer presents a new data directory while the node is still connected with "
+                   "its old one";
         return ERR_IN_USE;
     case IDENTITY_KNOWN:
     case IDENTITY_FIRST:
@@ -185,16 +184,16 @@ enum columba_error admission_check(struct node *node, uint16_t index,
     enum identity_verdict verdict;
     if (directory_meet(&node->directory, &peer->host_id, told, &witness, &verdict) != COLUMBA_OK) {
         log_error(node->log, "peer_not_remembered",
-                  "cannot write down in %s which data directory %s has, so it is not counted as a "
-                  "replica: look at the disk",
+                  "cannot record in %s which data directory %s has, so that node is excluded from "
+                  "quorums: check the disk",
                   node->directory.path, name);
-        *out_why = "this node cannot write down which data directory the other one has";
+        *out_why = "this node cannot record the other node's data directory";
         return ERR_IO;
     }
     if (verdict == IDENTITY_REPLACED) {
         log_warning(node->log, "peer_replaced",
-                    "%s has lost its data directory and has a new one, on purpose: it lacks what "
-                    "it had acknowledged",
+                    "%s has replaced its lost data directory: writes that it had acknowledged are "
+                    "missing there",
                     name);
     }
     enum columba_error error = verdict_error(verdict, out_why);
@@ -214,7 +213,7 @@ enum columba_error admission_check_progress(struct node *node, uint16_t index, u
         return COLUMBA_OK;
     }
     node->counters.peers_wiped++;
-    *out_why = "its data directory is an older copy, so it lacks what it had acknowledged";
+    *out_why = "its data directory is an older copy, so acknowledged writes are missing";
     refusal_warn(node, (const char *)node->topology->nodes[index].name.data, *out_why);
     return ERR_OLDER_COPY;
 }

@@ -21,7 +21,7 @@
 #include "node/shell/os/tree.h"
 
 #define WIPED_ADVICE                                                                               \
-    "If the data are lost for good, empty the directory and start the node once with --rebuild"
+    "If the data is permanently lost, empty the directory and start the node once with --rebuild"
 
 __attribute__((format(printf, 4, 5))) static enum columba_error directory_fail(
     const struct directory *directory, enum columba_error error, char *out_text, const char *format,
@@ -43,9 +43,10 @@ static enum columba_error folder_make(const struct directory *directory, const c
                                       char *out_text)
 {
     char failed[PATH_MAX];
-    return path_make(path, failed) ? COLUMBA_OK
-                                   : directory_fail(directory, ERR_IO, out_text,
-                                                    "cannot make %s: %s", failed, strerror(errno));
+    return path_make(path, failed)
+               ? COLUMBA_OK
+               : directory_fail(directory, ERR_IO, out_text, "cannot create %s: %s", failed,
+                                strerror(errno));
 }
 
 static enum columba_error lock_refused(const struct directory *directory, int lock, char *out_text)
@@ -55,8 +56,8 @@ static enum columba_error lock_refused(const struct directory *directory, int lo
     holder[size > 0 ? size : 0] = '\0';
     holder[strcspn(holder, "\n")] = '\0';
     return directory_fail(directory, ERR_IN_USE, out_text,
-                          "in use by another node (process %s); stop that one, or give this node a "
-                          "data_directory of its own",
+                          "in use by another node (process %s); stop that node, or give this node "
+                          "a data_directory of its own",
                           *holder != '\0' ? holder : "unknown");
 }
 
@@ -116,11 +117,11 @@ static bool count_read(const json_t *record, const char *key, uint64_t least, ui
 static enum columba_error part_damaged(const struct directory *directory, const char *key,
                                        char *out_text)
 {
-    return directory_fail(directory, ERR_CORRUPT, out_text,
-                          "%s in node.json is missing or cannot be right: without it, numbers "
-                          "would be used twice or another's data taken for one's own. Bring back a "
-                          "copy of node.json. " WIPED_ADVICE,
-                          key);
+    return directory_fail(
+        directory, ERR_CORRUPT, out_text,
+        "%s in node.json is missing or invalid: starting could reuse sequence numbers or another "
+        "node's data. Restore a copy of node.json. " WIPED_ADVICE,
+        key);
 }
 
 static enum columba_error format_check(const struct directory *directory, const json_t *was,
@@ -129,14 +130,14 @@ static enum columba_error format_check(const struct directory *directory, const 
     json_int_t format = json_integer_value(json_object_get(was, "format"));
     if (format > (json_int_t)DIRECTORY_FORMAT_RING) {
         return directory_fail(directory, ERR_NEWER_FORMAT, out_text,
-                              "written by a newer version (format %lld, this one knows %u); start "
-                              "it with that version",
+                              "written by a newer version (format %lld; this version reads %u); "
+                              "start it with that version",
                               (long long)format, DIRECTORY_FORMAT_RING);
     }
     if (format < (json_int_t)DIRECTORY_FORMAT) {
         return directory_fail(directory, ERR_OLDER_FORMAT, out_text,
-                              "written by an older version (format %lld, this one reads %u only); "
-                              "start it with that version, or give another data_directory",
+                              "written by an older version (format %lld; this version reads only "
+                              "%u); start it with that version, or give another data_directory",
                               (long long)format, DIRECTORY_FORMAT);
     }
     return COLUMBA_OK;
@@ -184,8 +185,8 @@ static enum columba_error record_take(struct directory *directory, const json_t 
     }
     if (directory->is_volatile && store_start > 0) {
         return directory_fail(directory, ERR_CONFIGURATION, out_text,
-                              "holds a store on the disk, which engine: memory would leave aside; "
-                              "give another data_directory");
+                              "holds an on-disk store, which engine: memory would ignore; give "
+                              "another data_directory");
     }
     directory->identity.accepts_loss = json_is_true(json_object_get(was, "accepts_loss"));
     directory->is_admitted = json_is_true(json_object_get(was, "is_admitted"));
@@ -199,7 +200,7 @@ static enum columba_error identity_make(struct directory *directory, const struc
 {
     uint64_t random;
     if (getrandom(&random, sizeof random, 0) != (ssize_t)sizeof random) {
-        return directory_fail(directory, ERR_IO, out_text, "no random numbers: %s",
+        return directory_fail(directory, ERR_IO, out_text, "cannot get random numbers: %s",
                               strerror(errno));
     }
     directory->identity.id = message_id_make(wall_clock_ms(), random, host);
@@ -310,8 +311,8 @@ static enum columba_error record_open(struct directory *directory,
     if (was == NULL && access(directory->store_path, F_OK) == 0) {
         return directory_fail(
             directory, ERR_CORRUPT, out_text,
-            "node.json is missing although there is a store: without the start counter in it, "
-            "numbers would be used twice. Bring back a copy of it");
+            "node.json is missing although there is a store: without its start counter, sequence "
+            "numbers would be reused. Restore a copy of node.json");
     }
     error = start_count(directory, options, was, out_text);
     json_decref(was);
@@ -329,14 +330,14 @@ static enum columba_error restoring_begin(const struct directory *directory, con
     bool was_interrupted = access(marker, F_OK) == 0;
     bool is_used = access(record, F_OK) == 0 || access(directory->store_path, F_OK) == 0;
     if (is_used && !was_interrupted) {
-        return directory_fail(directory, ERR_INVALID, out_text,
-                              "was in use; a backup is restored into an empty one: empty it, or "
-                              "give another data_directory");
+        return directory_fail(
+            directory, ERR_INVALID, out_text,
+            "is not empty; to restore a backup, empty it or give another data_directory");
     }
     bool is_clear = tree_remove(directory->store_path) && tree_remove(record) &&
                     tree_remove(marker) && mkdir(marker, 0750) == 0;
     return is_clear ? COLUMBA_OK
-                    : directory_fail(directory, ERR_IO, out_text, "cannot make %s: %s", marker,
+                    : directory_fail(directory, ERR_IO, out_text, "cannot create %s: %s", marker,
                                      strerror(errno));
 }
 
@@ -351,8 +352,8 @@ static enum columba_error restoring_check(const struct directory *directory, boo
     return access(marker, F_OK) != 0
                ? COLUMBA_OK
                : directory_fail(directory, ERR_CORRUPT, out_text,
-                                "was being restored from a backup when that was interrupted, and "
-                                "has only a part of its data: run --restore again");
+                                "a restore from a backup was interrupted, so the data is "
+                                "incomplete: run --restore again");
 }
 
 enum columba_error directory_age(struct directory *directory, uint64_t start_count, char *out_text)
@@ -415,27 +416,28 @@ static enum columba_error mark_judge(const struct directory *directory,
         return store_start == 0
                    ? COLUMBA_OK
                    : directory_fail(directory, ERR_CORRUPT, out_text,
-                                    "its store has been emptied: what it had "
-                                    "acknowledged is not there. Bring it back. " WIPED_ADVICE);
+                                    "its store has been emptied, so acknowledged writes are "
+                                    "missing. Restore the store. " WIPED_ADVICE);
     }
     if (!data_identity_is_same(&mark->directory_id, &directory->identity.id)) {
-        return directory_fail(
-            directory, ERR_CORRUPT, out_text,
-            "its store is another data directory's. Bring back its own. " WIPED_ADVICE);
+        return directory_fail(directory, ERR_CORRUPT, out_text,
+                              "its store belongs to another data directory. Restore the original "
+                              "store. " WIPED_ADVICE);
     }
     if (mark->start_count >= directory->start_count) {
-        return directory_fail(directory, ERR_CORRUPT, out_text,
-                              "node.json is older than the store (start %" PRIu64 " after start "
-                              "%" PRIu64 "): numbers would be used twice. Bring back the newest "
-                              "copy of node.json",
-                              directory->start_count, mark->start_count);
+        return directory_fail(
+            directory, ERR_CORRUPT, out_text,
+            "node.json is older than the store (start %" PRIu64 " after start %" PRIu64
+            "): sequence numbers would be reused. Restore the newest copy of node.json",
+            directory->start_count, mark->start_count);
     }
     if (mark->start_count < store_start) {
-        return directory_fail(directory, ERR_CORRUPT, out_text,
-                              "its store is older than node.json (of start %" PRIu64 ", it was "
-                              "opened in start %" PRIu64 "): what came after is not there. Bring "
-                              "back the newest store. " WIPED_ADVICE,
-                              mark->start_count, store_start);
+        return directory_fail(
+            directory, ERR_CORRUPT, out_text,
+            "its store is older than node.json (from start %" PRIu64
+            ", but last opened in start %" PRIu64
+            "): later writes are missing. Restore the newest store. " WIPED_ADVICE,
+            mark->start_count, store_start);
     }
     return COLUMBA_OK;
 }

@@ -7,16 +7,14 @@ static void change_tell(struct node *node)
     if (node->disk.is_full) {
         struct engine_stats stats = {0};
         node->engine->table->stats(node->engine, &stats);
-        log_error(
-            node->log, "disk_full",
-            "the disk of %s has %llu MiB left, and needs more for the reserve (disk_reserve), what "
-            "is in memory yet, and compaction: the node takes no more writes, and goes on reading, "
-            "until "
-            "there is room",
-            node->directory.path, (unsigned long long)(stats.disk_free_bytes / MIB));
+        log_error(node->log, "disk_full",
+                  "disk full: %s has %llu MiB free, too little for disk_reserve, memtables and "
+                  "compaction. The node rejects writes but still serves reads; free space to "
+                  "resume writes",
+                  node->directory.path, (unsigned long long)(stats.disk_free_bytes / MIB));
     } else {
-        log_info(node->log, "disk_has_room", "the disk of %s has room again: writes are taken",
-                 node->directory.path);
+        log_info(node->log, "disk_has_room",
+                 "the disk of %s has free space again: writes are accepted", node->directory.path);
     }
 }
 
@@ -45,12 +43,12 @@ static void room_look(struct node *node)
 static void kept_logs_look(struct node *node, uint64_t lost)
 {
     if (lost > node->disk.kept_logs_lost) {
-        log_error(
-            node->log, "damaged_journal",
-            "a log that was kept for backups in %s has rotted. It was removed, and all before "
-            "it (%llu files): no rows are lost, but the next backup may have no journal. Look "
-            "at the disk",
-            node->directory.store_path, (unsigned long long)(lost - node->disk.kept_logs_lost));
+        log_error(node->log, "damaged_journal",
+                  "a commit log kept for backups in %s is corrupt. It was removed with all older "
+                  "ones (%llu files): no rows are lost, but the next backup may have no journal. "
+                  "Check the disk",
+                  node->directory.store_path,
+                  (unsigned long long)(lost - node->disk.kept_logs_lost));
         node->disk.kept_logs_lost = lost;
     }
 }
@@ -65,13 +63,12 @@ static void damage_look(struct node *node)
     if (damage.count == disk->damage_told || node_now_ms(node) < disk->damage_due_ms) {
         return;
     }
-    log_error(
-        node->log, "damaged_data",
-        "data in %s fail their check (%llu times since the start, %llu of them new): %s. They "
-        "are never served: reads take them from the other replicas, and bookkeeping of this "
-        "node that cannot be read is passed over. Look at the disk",
-        node->directory.store_path, (unsigned long long)damage.count,
-        (unsigned long long)(damage.count - disk->damage_told), damage.text);
+    log_error(node->log, "damaged_data",
+              "data corruption in %s (detected %llu times since the start, %llu of them new): %s. "
+              "Corrupt data is never served: reads use other replicas, and unreadable local "
+              "bookkeeping is skipped. Check the disk",
+              node->directory.store_path, (unsigned long long)damage.count,
+              (unsigned long long)(damage.count - disk->damage_told), damage.text);
     disk->damage_told = damage.count;
     disk->damage_due_ms = node_now_ms(node) + DISK_DAMAGE_TOLD_MS;
 }

@@ -33,8 +33,8 @@ enum columba_error json_file_read(const char *directory, const char *name, json_
     }
     if (!json_is_object(json)) {
         json_decref(json);
-        snprintf(out_text, NODE_FILE_TEXT_BYTES,
-                 "%.50s is damaged (%.150s); bring back a copy of it", name, problem.text);
+        snprintf(out_text, NODE_FILE_TEXT_BYTES, "%.50s is corrupt (%.150s); restore a copy of it",
+                 name, problem.text);
         return ERR_CORRUPT;
     }
     *out_json = json;

@@ -147,8 +147,8 @@ enum columba_error progress_open(struct node *node, bool accepts_loss, char *out
     progress->is_old &= !accepts_loss;
     if (error == ERR_CORRUPT) {
         log_warning(node->log, "progress",
-                    "%s/" PROGRESS_FILE " is damaged and is made anew: if this data directory is "
-                    "an older copy, nobody will notice",
+                    "%s/" PROGRESS_FILE " is corrupt and will be re-created: the node cannot "
+                    "detect whether this data directory is an older copy",
                     node->directory.path);
         json_decref(progress->record);
         progress->record = NULL;
@@ -167,7 +167,7 @@ static void failure_warn(struct node *node)
 {
     log_warning(node->log, "progress",
                 "data directory %s: %s. Until it can be written, an older copy of a data directory "
-                "may go unnoticed: look at the disk",
+                "may go unnoticed: check the disk",
                 node->directory.path, node->progress.why);
 }
 

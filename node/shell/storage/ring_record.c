@@ -101,7 +101,7 @@ enum columba_error ring_record_read(const char *directory, struct ring_record *o
     if (error != COLUMBA_OK) {
         snprintf(out_text, NODE_FILE_TEXT_BYTES, "%s",
                  error == ERR_NO_MEMORY ? "out of memory"
-                                        : "node.json is damaged (ring); bring back a copy of it");
+                                        : "node.json is corrupt (ring); restore a copy of it");
     }
     json_decref(file);
     return error;

@@ -66,7 +66,7 @@ static enum columba_error rocksdb_open(const struct config *config, const char *
     (void)directory;
     (void)out_engine;
     snprintf(out_text, CONFIG_PROBLEM_BYTES,
-             "this program was built without RocksDB: only engine: memory is there");
+             "this program was built without RocksDB: only engine: memory is available");
     return ERR_NOT_SUPPORTED;
 }
 
@@ -120,7 +120,7 @@ enum columba_error storage_check(const char *directory, const struct data_keys *
     out_result->damaged += is_damaged ? 1 : 0;
     engine->table->close(engine);
     if (error != COLUMBA_OK) {
-        snprintf(out_text, ENGINE_TEXT_MAX_BYTES, "%.300s could not be read to its end: %s",
+        snprintf(out_text, ENGINE_TEXT_MAX_BYTES, "%.300s could not be read completely: %s",
                  directory, error_text(error));
     }
     return error;

@@ -55,8 +55,8 @@ static void core_tell(struct node *node, const struct gossip_clock *clock, const
     char text[160];
     struct event event = {.type = EVENT_CLOCK};
     snprintf(text, sizeof text,
-             "this node's clock is %s those of the other nodes: it takes no requests until that is "
-             "mended; ask another node",
+             "this node's clock is %s those of the other nodes: it rejects requests until the "
+             "clock is corrected; use another node",
              away);
     event.clock_judged.is_trusted = !clock->is_wrong;
     event.clock_judged.is_disputed = !clock->agrees;
@@ -72,12 +72,12 @@ static void wrong_changed(struct node *node, const struct gossip_clock *clock, c
     if (clock->is_wrong) {
         log_error(node->log, "clock_wrong",
                   "this node's clock is %s those of the other nodes (%" PRIu32
-                  " compared): it takes no requests from clients until that is mended. See to its "
+                  " compared): it rejects client requests until the clock is corrected. Check its "
                   "time service (chrony, systemd-timesyncd, ntpd)",
                   away, clock->compared);
     } else {
         log_info(node->log, "clock_right",
-                 "this node's clock agrees with the other nodes' again: it takes requests");
+                 "this node's clock agrees with the other nodes' again: it accepts requests");
     }
 }
 
@@ -89,16 +89,16 @@ static void away_changed(struct node *node, const struct gossip_clock *clock, co
         return; /* told already */
     }
     if (!node->clock_watch.is_away) {
-        log_info(node->log, "clock_near", "this node's clock is near the other nodes' again");
+        log_info(node->log, "clock_near", "this node's clock skew is back to normal");
     } else if (clock->compared < 2) {
         log_warning(node->log, "clock_away",
-                    "this node's clock is %s that of the other node: two do not tell whose is "
-                    "wrong. See to the time service of both",
+                    "this node's clock is %s that of the other node; with two nodes, either may be "
+                    "wrong. Check the time service on both",
                     away);
     } else {
         log_warning(node->log, "clock_away",
                     "this node's clock is %s most of the other nodes' (%" PRIu32
-                    " compared): at %u s it would take no more requests. See to its time service",
+                    " compared): at %u s it will reject requests. Check its time service",
                     away, clock->compared, CLOCK_WRONG_MS / 1000);
     }
 }

@@ -77,7 +77,7 @@ static bool socket_receive(struct talk *talk, uint8_t *bytes, size_t size)
 static enum columba_error record_receive(struct talk *talk, uint8_t *record, size_t *out_size)
 {
     if (!socket_receive(talk, record, CHANNEL_HEADER_BYTES)) {
-        return fail(talk, ERR_DISCONNECTED, "the connection ended before it was open");
+        return fail(talk, ERR_DISCONNECTED, "the connection closed during the handshake");
     }
     size_t size = channel_record_bytes(slice_of(record, CHANNEL_HEADER_BYTES));
     *out_size = size;
@@ -85,7 +85,7 @@ static enum columba_error record_receive(struct talk *talk, uint8_t *record, siz
                    socket_receive(talk, record + CHANNEL_HEADER_BYTES, size - CHANNEL_HEADER_BYTES)
                ? COLUMBA_OK
                : fail(talk, ERR_UNTRUSTED,
-                      "it has no encrypted connections, or is of another cluster");
+                      "it does not use encrypted connections, or belongs to another cluster");
 }
 
 static bool bytes_send(struct talk *talk, const uint8_t *bytes, size_t size)
@@ -182,13 +182,13 @@ static enum columba_error answer_receive(struct talk *talk)
     if (error != COLUMBA_OK || frame.payload_bytes > FRAME_PAYLOAD_MAX_BYTES ||
         !bytes_receive(talk, payload, frame.payload_bytes) ||
         !frame_is_intact(talk->bytes, slice_of(payload, frame.payload_bytes))) {
-        return fail(talk, ERR_MALFORMED, "what answers there is no node of Columba");
+        return fail(talk, ERR_MALFORMED, "the peer is not a Columba node");
     }
     arena_reset(&talk->arena);
     error = codec_decode(frame.type, slice_of(payload, frame.payload_bytes), &talk->arena,
                          &talk->answer);
     if (error != COLUMBA_OK) {
-        return fail(talk, ERR_MALFORMED, "its answer cannot be read");
+        return fail(talk, ERR_MALFORMED, "its response is malformed");
     }
     if (talk->answer.type == MESSAGE_STATUS && talk->answer.status.error != COLUMBA_OK) {
         const struct message_status *status = &talk->answer.status;
@@ -207,7 +207,7 @@ static enum columba_error ask(struct talk *talk, const struct message *message)
 {
     struct codec_encoding encoding;
     if (codec_prepare(message, &encoding) != COLUMBA_OK) {
-        return fail(talk, ERR_TOO_LARGE, "the question is too large");
+        return fail(talk, ERR_TOO_LARGE, "the request is too large");
     }
     codec_encode(&encoding, 1, 0, talk->bytes);
     if (!bytes_send(talk, talk->bytes, FRAME_HEADER_BYTES + encoding.payload_bytes)) {
@@ -230,7 +230,7 @@ static enum columba_error greet(struct talk *talk)
                   .software = slice_of_text("columba " COLUMBA_VERSION)}};
     enum columba_error error = ask(talk, &hello);
     return error == COLUMBA_OK && talk->answer.type != MESSAGE_WELCOME
-               ? fail(talk, ERR_MALFORMED, "it does not greet as a node does")
+               ? fail(talk, ERR_MALFORMED, "its handshake is not that of a node")
                : error;
 }
 
@@ -245,7 +245,7 @@ static enum columba_error document_take(struct talk *talk, struct ring_record *o
     uint64_t version = (uint64_t)json_integer_value(json_object_get(json, "version"));
     json_decref(json);
     if (!is_read) {
-        return fail(talk, ERR_BAD_ANSWER, "it does not say what the ring is");
+        return fail(talk, ERR_BAD_ANSWER, "its response contains no topology");
     }
     out_record->refuses = version; /* nobody has asked this node anything before */
     return COLUMBA_OK;
@@ -264,7 +264,7 @@ static enum columba_error plan_take(struct talk *talk)
         return fail(talk, ERR_BAD_ANSWER, "it is part of the cluster already: nothing would move");
     }
     snprintf(talk->text, CONFIG_PROBLEM_BYTES,
-             "nothing was changed. %s would be given %.1f%% of all data, %.1f MiB, in about "
+             "nothing was changed. %s would receive %.1f%% of all data, %.1f MiB, in about "
              "%" JSON_INTEGER_FORMAT " s",
              talk->config->node_name, 100 * json_number_value(json_object_get(move, "share")),
              (double)json_integer_value(json_object_get(move, "bytes")) / MIB,
@@ -433,7 +433,7 @@ static enum columba_error join(const struct config *config, const char *gone, bo
         }
         if (strcmp(told, out_text) != 0) {
             log_info(log, "join", "%s; trying again%s", out_text,
-                     talk.has_said ? " until it may" : " for a minute");
+                     talk.has_said ? " until the cluster accepts it" : " for a minute");
             snprintf(told, sizeof told, "%s", out_text);
         }
         nanosleep(&pause, NULL);

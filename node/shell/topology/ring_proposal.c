@@ -101,8 +101,9 @@ static void proposal_end(struct node *node, enum columba_error error, const char
 static void outcome_unknown(struct node *node)
 {
     node->proposal.must_read = node->proposal.may_be_first = true;
-    proposal_end(node, ERR_OUTCOME_UNKNOWN,
-                 "whether the ring was changed is not known yet: see `columbactl topology show`");
+    proposal_end(
+        node, ERR_OUTCOME_UNKNOWN,
+        "it is not known yet whether the ring was changed: see `columbactl topology show`");
 }
 
 /* Of the register's replicas: ". Missing: node2, node3"; empty: all are there. */
@@ -127,9 +128,9 @@ static void quorum_missed(struct node *node)
     char text[CONFIG_PROBLEM_BYTES];
     missing_name(node, missing);
     snprintf(text, sizeof text,
-             "what the nodes have agreed on about the ring cannot be read now: a quorum of "
-             "its replicas is needed%s. If they are gone for good, start one again under its "
-             "name and at its address, on an empty data directory, with --accept-data-loss",
+             "the agreed topology cannot be read now: a quorum of its replicas is needed%s. If "
+             "they are permanently lost, start one with its old name and address on an empty data "
+             "directory, with --accept-data-loss",
              missing);
     proposal_end(node, node->proposal.status.error, text);
 }
@@ -149,7 +150,8 @@ static bool document_make(struct node *node)
     }
     struct writer writer = writer_of(bytes, DOCUMENT_MAX_BYTES);
     if (!document_encode(&spec, &writer)) {
-        proposal_end(node, ERR_TOO_LARGE, "what says who has which tokens has no room for it");
+        proposal_end(node, ERR_TOO_LARGE,
+                     "the new topology exceeds the size limit of the token map");
         return false;
     }
     proposal->document = writer_done(&writer);
@@ -193,8 +195,8 @@ static void just_changed(struct node *node)
                  node->proposal.wishes[0].change.kind == RING_ABORT
                      ? "the ring has just been changed, and this node does not work by that yet: "
                        "try again in a second, or ask the first one of `columbactl topology show`"
-                     : "the ring has just been changed: wait until `columbactl topology show` says "
-                       "that it waits for nothing");
+                     : "the ring has just been changed: wait until `columbactl topology show` "
+                       "reports nothing pending");
 }
 
 /* What is refused anyway waits for nobody. */
@@ -240,12 +242,12 @@ static void register_read(struct node *node)
         just_changed(node);
     } else if (document_version(proposal->found.value) > node->topology->version) {
         /* What is made of the version here would undo that one. */
-        proposal_end(node, ERR_UNAVAILABLE,
-                     "the nodes have agreed on a newer version of the ring, which this one cannot "
-                     "use (its log says why): ask another node");
+        proposal_end(
+            node, ERR_UNAVAILABLE,
+            "this node cannot use the newer agreed topology (its log says why): use another node");
     } else if (proposal->found.value.size == 0 &&
                node->topology->version != CLUSTER_TOPOLOGY_VERSION) {
-        proposal_end(node, ERR_CORRUPT, "the nodes' agreement about the ring is lost");
+        proposal_end(node, ERR_CORRUPT, "the agreed topology is lost");
     } else if (ring_change_goes_along(&proposal->wishes[0].change)) {
         gathering_begin(node);
     } else {
@@ -266,7 +268,7 @@ static void register_changed(struct node *node)
         proposal_end(node, COLUMBA_OK, NULL);
     } else {
         ring_learn(node, proposal->found.value, false);
-        proposal_end(node, ERR_UNAVAILABLE, "another change of the ring came first");
+        proposal_end(node, ERR_UNAVAILABLE, "another topology change came first");
     }
 }
 
@@ -360,8 +362,7 @@ void ring_propose(struct node *node, const struct ring_change *change, struct re
     struct ring_wish wish;
     const bool is_idle = proposal->state == PROPOSAL_IDLE;
     if (ring_is_proposing(proposal) && !goes_along(proposal, change)) {
-        refuse(node, request, ERR_UNAVAILABLE,
-               "a change of the ring is being proposed just now: try again");
+        refuse(node, request, ERR_UNAVAILABLE, "a topology change is being proposed: try again");
         return;
     }
     if (is_idle) {
@@ -376,7 +377,7 @@ void ring_propose(struct node *node, const struct ring_change *change, struct re
     }
     if (!is_idle && proposal->is_read_only) {
         refuse(node, proposal->requests[0], ERR_UNAVAILABLE,
-               "a change of the ring has just been asked for: try again");
+               "a topology change has just been requested: try again");
         proposal->wish_count = 0;
     }
     proposal->is_read_only = false;
@@ -403,8 +404,7 @@ void ring_confirm(struct node *node, struct request *request)
     if (node->proposal.state == PROPOSAL_IDLE) {
         reading_begin(node, request);
     } else { /* what is being read may have been so before it was asked for */
-        refuse(node, request, ERR_UNAVAILABLE,
-               "what the nodes have agreed on about the ring is being read just now: try again");
+        refuse(node, request, ERR_UNAVAILABLE, "the agreed topology is being read: try again");
     }
 }
 

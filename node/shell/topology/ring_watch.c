@@ -47,26 +47,25 @@ static const char *away_advice(const struct node *node, const struct member_view
                                const struct topology_node *away)
 {
     if (away->state == MEMBER_JOINING) {
-        return "start it again. That it joins is taken back after ten minutes, or by `columbactl "
-               "topology abort` with its name";
+        return "start it again. Its join is aborted after ten minutes, or by `columbactl topology "
+               "abort` with its name";
     }
     if (member_is_going(away->state)) {
         return node->topology->is_changing
-                   ? "start it again: of those that leave only one may be away. If they are gone "
-                     "for good: `columbactl topology abort`, then `removenode`"
-                   : "start it again, so that it ends what it had begun. After a minute the others "
-                     "go on without it";
+                   ? "start it again: only one leaving node may be down. If they are permanently "
+                     "lost: `columbactl topology abort`, then `removenode`"
+                   : "start it again so that it can finish. After a minute the other nodes "
+                     "continue without it";
     }
     if (!can_agree(node, views, true)) {
-        return "start it again: the ring cannot be changed until others are rebuilt. If it is gone "
-               "for good and a rebuild waits for it (`columbactl tasks list`), on an empty "
-               "directory, with `columbad --accept-data-loss`";
+        return "start it again: the ring cannot change until other nodes are rebuilt. If it is "
+               "lost and a rebuild waits for it (`columbactl tasks list`), start it on an empty "
+               "directory with `columbad --accept-data-loss`";
     }
-    return node->topology->is_changing
-               ? "start it again. If it is gone for good: `columbactl topology abort`, and have "
-                 "another node take its place"
-               : "start it again. If it is gone for good, have another node take its place, or "
-                 "take out all that are (`removenode`)";
+    return node->topology->is_changing ? "start it again. If it is permanently lost: `columbactl "
+                                         "topology abort`, then replace it with a new node"
+                                       : "start it again. If it is permanently lost, replace it "
+                                         "with a new node, or remove all lost nodes (`removenode`)";
 }
 
 /* One that is away holds up no step, but the keeper gives it a minute before the last one. */
@@ -90,7 +89,7 @@ bool ring_awaits(const struct node *node, const struct member_view *views, char 
     uint64_t newer = node->ring.keeper.newer;
     uint16_t index = steps_awaited(node->topology, views, &step);
     if (newer != 0) {
-        snprintf(out_text, size, "%s starts again with version %" PRIu64 " when it is its turn",
+        snprintf(out_text, size, "%s is waiting for its turn to reload with version %" PRIu64,
                  (const char *)node->topology->nodes[node->self].name.data, newer);
         return true;
     }
@@ -102,30 +101,29 @@ bool ring_awaits(const struct node *node, const struct member_view *views, char 
     const char *name = (const char *)awaited->name.data;
     if (!views[index].is_there && !can_agree(node, views, false)) {
         snprintf(out_text, size,
-                 "%s cannot be reached, nor most of those who keep who is in the ring: start them "
-                 "again. "
-                 "If they are gone for good, one of them on an empty directory, with `columbad "
-                 "--accept-data-loss`",
+                 "%s cannot be reached, nor can a quorum of the topology's replicas: start them "
+                 "again. If they are permanently lost, start one on an empty directory with "
+                 "`columbad --accept-data-loss`",
                  name);
     } else if (!views[index].is_there) {
         snprintf(out_text, size, "%s cannot be reached: %s", name,
                  away_advice(node, views, awaited));
     } else if (step == STEP_NONE) {
-        snprintf(out_text, size, "%s does not work by version %" PRIu64 " yet", name, version);
+        snprintf(out_text, size, "%s has not applied version %" PRIu64 " yet", name, version);
     } else if (step == STEP_REFUSE) {
-        snprintf(out_text, size, "%s still takes what knows only older versions", name);
+        snprintf(out_text, size, "%s still accepts requests for older versions", name);
     } else if (node->topology->is_changing && gossiper_disk_is_full(node, index)) {
-        snprintf(out_text, size, "%s has a full disk, and can be given nothing: make room there",
+        snprintf(out_text, size, "%s has a full disk and cannot receive data: free space there",
                  name);
     } else if (gossiper_is_rebuilding(node, index)) {
-        snprintf(out_text, size, "%s is given what its place had, or it had lost", name);
+        snprintf(out_text, size, "%s is rebuilding its data from other replicas", name);
     } else if (node->topology->is_changing) {
-        snprintf(out_text, size, "%s has not got everything yet, or others lack what it knows of",
-                 name);
+        snprintf(out_text, size,
+                 "%s has not finished streaming, or other nodes still need data from it", name);
     } else if (awaited->state == MEMBER_PARTING && !awaited->goes_on) {
-        snprintf(out_text, size, "%s holds nothing any more, and ends what it had begun", name);
+        snprintf(out_text, size, "%s has handed over its data and is finishing its requests", name);
     } else {
-        snprintf(out_text, size, "%s is removing what is not its own any more", name);
+        snprintf(out_text, size, "%s is cleaning up ranges that it no longer owns", name);
     }
     return true;
 }
@@ -197,7 +195,7 @@ static void take_up(struct node *node)
     ring->newer.refuses = ring->keeper.refuses;
     ring->newer.settled = ring->keeper.settled;
     if (directory_ring_set(&node->directory, &ring->newer, text) != COLUMBA_OK) {
-        log_error(node->log, "ring", "%s; the newer version of the ring waits", text);
+        log_error(node->log, "ring", "%s; the newer version of the ring is not applied yet", text);
         return;
     }
     if (!ring_history_add(node->directory.path, ring->keeper.newer, node->turn.unix_ms,
@@ -207,8 +205,9 @@ static void take_up(struct node *node)
     }
     ring->is_due = !ring->keeper.is_out;
     log_info(node->log, "ring",
-             ring->is_due ? "the node starts again with version %" PRIu64 " of the ring"
-                          : "this node has left the cluster (version %" PRIu64 "), and ends",
+             ring->is_due ? "the node reloads with version %" PRIu64 " of the ring"
+                          : "this node has left the cluster (version %" PRIu64
+                            ") and is shutting down",
              ring->keeper.newer);
     drain_stop(node);
 }
@@ -225,7 +224,7 @@ static void progress_keep(struct node *node)
     if (ring->record.document.size > 0 &&
         directory_ring_set(&node->directory, &ring->record, text) != COLUMBA_OK) {
         if (!ring->is_unkept) {
-            log_error(node->log, "ring", "%s; the other nodes wait for that", text);
+            log_error(node->log, "ring", "%s; the other nodes are waiting for this write", text);
         }
         ring->is_unkept = true;
         return;

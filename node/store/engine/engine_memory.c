@@ -286,7 +286,7 @@ static enum columba_error memory_get(struct engine *engine, enum engine_space sp
                                                                         : ERR_NO_MEMORY;
 }
 
-static const char damage_text[] = "a row was damaged";
+static const char damage_text[] = "a row is corrupt";
 
 struct walk {
     struct memory_engine *memory_engine;
@@ -441,7 +441,7 @@ static void memory_damage(struct engine *engine, struct engine_damage *out_damag
 static enum columba_error memory_snapshot(struct engine *engine, const char *directory,
                                           char *out_text)
 {
-    static const char text[] = "an engine in memory has nothing on the disk";
+    static const char text[] = "the memory engine has nothing on disk";
     (void)engine;
     (void)directory;
     memcpy(out_text, text, sizeof(text));

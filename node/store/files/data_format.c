@@ -55,8 +55,9 @@ static enum columba_error format_judge(const char *directory, const char *text, 
     struct format_file file;
     if (!format_parse(text, &file)) {
         snprintf(out_text, ENGINE_TEXT_MAX_BYTES,
-                 "%.300s/" DATA_FORMAT_FILE " is damaged: this is no data directory of Columba, or"
-                 " its disk has lost data; restore it from a backup or give another directory",
+                 "%.300s/" DATA_FORMAT_FILE
+                 " is corrupt: this is not a Columba data directory, or its disk has lost data; "
+                 "restore it from a backup or give another directory",
                  directory);
         return ERR_CORRUPT;
     }

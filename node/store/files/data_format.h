@@ -18,8 +18,8 @@
 #define DATA_FORMAT_FILE "FORMAT"
 /* The end of every sentence about a store that lacks what it had acknowledged. */
 #define DATA_LOSS_ADVICE                                                                           \
-    "What is missing had been acknowledged: bring it back; or, if it is lost for good, empty the " \
-    "node's data directory and start the node once with --rebuild"
+    "Acknowledged writes are missing: restore the files or, if they are permanently lost, empty "  \
+    "the data directory and start the node once with --rebuild"
 
 /*
  * Checks the directory's format, or claims an empty directory for ours, durably. out_text

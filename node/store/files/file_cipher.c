@@ -54,8 +54,8 @@ static enum columba_error key_miss(const struct file_header *header, const struc
     char id[DATA_KEY_ID_TEXT_BYTES];
     data_key_id_text(header->key_id, id);
     snprintf(out_text, FILE_CIPHER_TEXT_BYTES,
-             "%.250s is encrypted under the key %s, %s. Nothing is damaged, and nothing was "
-             "changed: give that key (data_key_file or data_key_command in the configuration)",
+             "%.250s is encrypted under the key %s, %s. The data is intact and unchanged: give "
+             "that key (data_key_file or data_key_command in the configuration)",
              path, id, keys == NULL ? "and no key was given" : "which is not among those given");
     return ERR_WRONG_KEY;
 }
@@ -71,11 +71,11 @@ enum columba_error file_cipher_open(struct file_cipher *cipher, const struct dat
     }
     switch (cipher->header.kind) {
     case FILE_DAMAGED:
-        snprintf(out_text, FILE_CIPHER_TEXT_BYTES, "the header of %.300s fails its check", path);
+        snprintf(out_text, FILE_CIPHER_TEXT_BYTES, "the header of %.300s is corrupt", path);
         return ERR_CORRUPT;
     case FILE_NEWER:
         snprintf(out_text, FILE_CIPHER_TEXT_BYTES,
-                 "%.300s was encrypted by a newer version: start that one", path);
+                 "%.300s was encrypted by a newer version: start that version", path);
         return ERR_NEWER_FORMAT;
     case FILE_ENCRYPTED:
         cipher->key = data_keys_find(keys, cipher->header.key_id);

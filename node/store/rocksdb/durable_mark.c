@@ -98,14 +98,14 @@ static enum columba_error mark_read(struct durable_mark *mark, const char *direc
             return mark_make(mark, directory, path, out_text);
         }
         snprintf(out_text, ENGINE_TEXT_MAX_BYTES,
-                 "%.250s is damaged: without it nobody can tell whether the write-ahead log is "
-                 "whole. " DATA_LOSS_ADVICE,
+                 "%.250s is corrupt, so the write-ahead log cannot be checked for "
+                 "completeness. " DATA_LOSS_ADVICE,
                  path);
         return ERR_CORRUPT;
     }
     if (mark->sequence > 0 && !has_database) {
         snprintf(out_text, ENGINE_TEXT_MAX_BYTES,
-                 "the database beside %.250s is gone. " DATA_LOSS_ADVICE, path);
+                 "the database next to %.250s is missing. " DATA_LOSS_ADVICE, path);
         return ERR_CORRUPT;
     }
     return COLUMBA_OK;
@@ -128,8 +128,8 @@ static enum columba_error mark_open(struct durable_mark *mark, const char *direc
     }
     int why = errno;
     snprintf(out_text, ENGINE_TEXT_MAX_BYTES,
-             "cannot open %.200s (%s): without it nobody can tell whether the write-ahead log is "
-             "whole. " DATA_LOSS_ADVICE,
+             "cannot open %.200s (%s), so the write-ahead log cannot be checked for "
+             "completeness. " DATA_LOSS_ADVICE,
              path, strerror(why));
     return why == ENOENT ? ERR_CORRUPT : ERR_IO;
 }

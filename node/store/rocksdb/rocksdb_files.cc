@@ -207,10 +207,10 @@ class Writer : public FSWritableFileOwnerWrapper
             room_.reset(static_cast<char *>(aligned_alloc(FILE_HEADER_BYTES, room_bytes_)));
         }
         if (room_ == nullptr) {
-            return IOStatus::IOError("no memory to encrypt in");
+            return IOStatus::IOError("out of memory while encrypting");
         }
         if (!file_cipher_encrypt(&cipher_, offset, slice_from(plain), bytes_from(room_.get()))) {
-            return IOStatus::IOError("a place in an encrypted file cannot be written twice");
+            return IOStatus::IOError("an offset in an encrypted file cannot be written twice");
         }
         encrypted_ = Slice(room_.get(), plain.size());
         return IOStatus::OK();

@@ -53,7 +53,7 @@ enum columba_error rocksdb_replay_check(rocksdb_t *database, const char *directo
     }
     snprintf(out_text, ENGINE_TEXT_MAX_BYTES,
              "the write-ahead log in %.130s ends at write %" PRIu64 ", but write %" PRIu64
-             " had been synced: it was deleted, cut or damaged. " DATA_LOSS_ADVICE,
+             " had been synced: it was deleted, truncated or corrupted. " DATA_LOSS_ADVICE,
              directory, sequence, synced);
     return ERR_CORRUPT;
 }

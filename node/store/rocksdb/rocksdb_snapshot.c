@@ -30,7 +30,7 @@ static enum columba_error checkpoint_make(rocksdb_t *database, const char *direc
     rocksdb_checkpoint_object_destroy(checkpoint);
     enum columba_error error = rocksdb_status_take(errptr, said);
     if (error != COLUMBA_OK) {
-        snprintf(out_text, ENGINE_TEXT_MAX_BYTES, "cannot make the snapshot %.200s: %.250s",
+        snprintf(out_text, ENGINE_TEXT_MAX_BYTES, "cannot create the snapshot %.200s: %.250s",
                  directory, said);
     }
     return error;
@@ -88,8 +88,8 @@ enum columba_error rocksdb_snapshot_make(rocksdb_t *database, const char *direct
         error = marks_write(unfinished, out_text);
     }
     if (error == COLUMBA_OK && rename(unfinished, directory) != 0) {
-        snprintf(out_text, ENGINE_TEXT_MAX_BYTES, "cannot make the snapshot %.300s: %s", directory,
-                 strerror(errno));
+        snprintf(out_text, ENGINE_TEXT_MAX_BYTES, "cannot create the snapshot %.300s: %s",
+                 directory, strerror(errno));
         error = ERR_IO;
     }
     return error;

@@ -74,7 +74,7 @@ void rocksdb_open_failure_tell(enum columba_error error, const char *directory, 
                  directory);
     } else if (error == ERR_CORRUPT) {
         snprintf(out_text, ENGINE_TEXT_MAX_BYTES,
-                 "the database in %.130s is damaged (%.150s). " DATA_LOSS_ADVICE, directory, said);
+                 "the database in %.130s is corrupt (%.150s). " DATA_LOSS_ADVICE, directory, said);
     } else {
         snprintf(out_text, ENGINE_TEXT_MAX_BYTES, "cannot open the database in %.200s: %.250s",
                  directory, said);

@@ -80,7 +80,7 @@ static bool table_check(void *context, const struct table_sum *table)
     close(fd);
     if (error == ERR_CORRUPT ||
         (error == COLUMBA_OK && XXH3_64bits_digest(summing->sum) != table->sum)) {
-        damage_tell(summing, path, "is not as it was written");
+        damage_tell(summing, path, "has a wrong checksum");
         return true;
     }
     summing->error = error;
@@ -91,7 +91,7 @@ static bool header_check(void *context, const char *path)
 {
     struct file_header header;
     if (file_header_read(path, &header) && header.has_bad_padding) {
-        damage_tell(context, path, "has a header that is not as it was written");
+        damage_tell(context, path, "has a corrupt header");
     }
     return true;
 }

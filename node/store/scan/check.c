@@ -55,7 +55,7 @@ static bool row_visit(void *context, struct slice key, struct slice value)
     struct row_key decoded;
     if (!row_key_decode(key, &decoded) || row_check(decoded.table, value) != COLUMBA_OK) {
         char text[DAMAGE_TEXT_MAX_BYTES];
-        damage_say("a row is not what its table's rows are", key, key, check->is_encrypted, text);
+        damage_say("a row does not match its table's format", key, key, check->is_encrypted, text);
         damage_take(check, text);
     } else {
         place_reach(check, (uint32_t)(decoded.token / TOKENS_A_PERMILLE));

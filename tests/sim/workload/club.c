@@ -63,7 +63,7 @@ static void change_done(void *context, const struct message *answer)
     struct person *person = &club->people[errand->person];
     if (answer != NULL && answer->type == MESSAGE_STATUS &&
         slice_equal(answer->status.text,
-                    slice_of_text("no version is left for the conversation's members"))) {
+                    slice_of_text("the conversation has run out of membership versions"))) {
         findings_add(&club->world->findings, "nobody can come to the club any more, nor leave it");
     }
     if (actor_outcome(answer) == OUTCOME_DONE) {

@@ -51,11 +51,11 @@ static void what_is_no_list_of_keys_is_refused_by_its_line(void **state)
     const char *wrong[] = {ONE "\n" ONE "00", ONE "\n" ONE "0", ONE "\n0001", "\nsesame"};
     for (size_t i = 0; i < sizeof wrong / sizeof *wrong; i++) {
         assert_false(parses(wrong[i]));
-        assert_string_equal(problem, "line 2 is no key, which is 64 hexadecimal digits");
+        assert_string_equal(problem, "line 2 is not a key: expected 64 hexadecimal digits");
     }
     assert_false(parses(""));
     assert_false(parses("# " ONE "\n"));
-    assert_non_null(strstr(problem, "no key in it"));
+    assert_non_null(strstr(problem, "contains no key"));
 }
 
 static void keys_are_bounded(void **state)
@@ -67,7 +67,7 @@ static void keys_are_bounded(void **state)
     }
     assert_true(parses(text));
     assert_false(parses(strcat(text, OTHER)));
-    assert_non_null(strstr(problem, "a key too many"));
+    assert_non_null(strstr(problem, "exceeds the number of keys"));
     memset(text + sizeof ONE, '#', sizeof text - sizeof ONE - 1);
     assert_false(parses(text));
     assert_non_null(strstr(problem, "too long"));

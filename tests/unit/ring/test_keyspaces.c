@@ -106,7 +106,7 @@ static void what_is_so_there_is_the_default_ones_or_its_own(void **state)
     topology = changed(topology, &alter);
     assert_int_equal(topology->keyspaces[0].retention_s, 5);
     assert_int_equal(topology_keyspace_by_number(topology, 1)->retention_s, 60);
-    ring_cluster_refused(topology, &alter, &arena, "keyspace \"chat\" is so already");
+    ring_cluster_refused(topology, &alter, &arena, "keyspace \"chat\" already has these settings");
     topology_destroy(topology);
 }
 
@@ -119,15 +119,14 @@ static void what_cannot_be_is_refused(void **state)
     const struct ring_change no_chat = change_of(RING_KEYSPACE_DROP, "chat");
     const struct ring_change no_two = change_of(RING_KEYSPACE_DROP, "two");
     struct topology *topology = changed(three_nodes(), &create);
-    ring_cluster_refused(topology, &create, &arena, "keyspace \"one\" is there already");
-    ring_cluster_refused(topology, &chat, &arena, "keyspace \"chat\" is there already");
+    ring_cluster_refused(topology, &create, &arena, "keyspace \"one\" already exists");
+    ring_cluster_refused(topology, &chat, &arena, "keyspace \"chat\" already exists");
     ring_cluster_refused(topology, &nameless, &arena,
                          "keyspace \"\" needs a name of 1 to 64 bytes without control characters");
     ring_cluster_refused(topology, &no_chat, &arena,
-                         "keyspace \"chat\" is the default one: clients that name none are in it, "
-                         "and it stays");
+                         "keyspace \"chat\" is the default keyspace and cannot be dropped");
     ring_cluster_refused(topology, &no_two, &arena,
-                         "keyspace \"two\" is not there: see `columbactl keyspace list`");
+                         "keyspace \"two\" does not exist: see `columbactl keyspace list`");
     struct topology_problem text;
     keyspaces_name_all(topology, slice_of_text("two"), &text);
     assert_string_equal(text.text, "there is no keyspace \"two\": there are \"chat\", \"one\"");
@@ -296,18 +295,18 @@ static void its_own_change_as_the_clusters_do(void **state)
     struct topology *topology = ring_cluster_next(before, &again, &arena);
     ring_difference(before, topology, &said);
     topology_destroy(before);
-    assert_string_equal(said.text, "\"dc2\" is to keep 3 replicas of \"there\"");
+    assert_string_equal(said.text, "\"dc2\" will keep 3 replicas of \"there\"");
     keeps(topology, "there", 0, 3, 3); /* a quorum of before, and one of afterwards */
     keeps(topology, "both", 2, 3, 3);
     keeps(topology, "chat", 3, 0, 2);
     ring_cluster_refused(
         topology, &again, &arena,
-        "keyspace \"there\" is getting other replication factors: one change at a time");
+        "keyspace \"there\" is changing its replication factors: one change at a time");
     topology = changed(topology, &take_back);
     keeps(topology, "there", 0, 1, 1);
     topology = changed(changed(topology, &again), &finish);
     keeps(topology, "there", 0, 3, 2);
-    ring_cluster_refused(topology, &again, &arena, "keyspace \"there\" is so already");
+    ring_cluster_refused(topology, &again, &arena, "keyspace \"there\" already has these settings");
     topology = changed(with(topology, RING_KEYSPACE_ALTER, "follows", -1, 2), &finish);
     keeps(topology, "follows", 3, 2, 3);
     keeps(topology, "there", 0, 3, 2); /* what it had before its change is forgotten */
@@ -323,7 +322,7 @@ static void no_node_goes_that_one_of_them_needs(void **state)
     struct topology *topology = three_kinds();
     ring_cluster_refused(topology, &leave, &arena,
                          "keyspace \"both\" keeps more replicas in \"dc2\" than there would be "
-                         "nodes: add one, or `columbactl keyspace alter` it");
+                         "nodes: add a node, or use `columbactl keyspace alter`");
     topology = changed(with(topology, RING_KEYSPACE_ALTER, "both", -1, 2), &finish);
     const uint8_t away[NODES_MAX / 8] = {1u << 1};
     assert_true(absence_losses(topology, away).all > 0); /* of the one with a single replica */
@@ -353,7 +352,7 @@ static void factors_that_cannot_be_are_refused(void **state)
     struct topology *topology = two_centres();
     struct ring_change create = with_factors(RING_KEYSPACE_CREATE, "one", 4, 1);
     ring_cluster_refused(topology, &create, &arena,
-                         "data centre \"dc1\" has fewer nodes than that: add some first");
+                         "data centre \"dc1\" has fewer nodes than that: add nodes first");
     create = with_factors(RING_KEYSPACE_CREATE, "one", 0, 0);
     ring_cluster_refused(
         topology, &create, &arena,
@@ -364,8 +363,8 @@ static void factors_that_cannot_be_are_refused(void **state)
     }
     create = with_factors(RING_KEYSPACE_CREATE, "one", 3, 3);
     ring_cluster_refused(topology, &create, &arena,
-                         "keyspace \"one\" would have a ninth set of replication factors: give it "
-                         "those that another one has");
+                         "keyspace \"one\" would need a ninth distinct set of replication factors: "
+                         "use those of another keyspace");
     topology = with(topology, RING_KEYSPACE_CREATE, "one", 1, 1);
     keeps(topology, "one", 1, 1, 2);
     topology_destroy(topology);

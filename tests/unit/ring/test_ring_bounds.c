@@ -32,7 +32,7 @@ static void a_node_may_reach_each_limit_and_pass_none(void **state)
     node->since = cluster->spec.version;
     spec_judged(NULL);
     node->other_count++;
-    spec_judged("or to more than 256");
+    spec_judged("must move to 1 to 256 tokens");
     node->address.size = 46;
     spec_judged("needs an IPv4 or IPv6 address");
     node->address.size = 0;
@@ -47,7 +47,7 @@ static void no_keyspace_but_the_default_one_has_its_number(void **state)
                                             .write_consistency = CONSISTENCY_ONE};
     cluster->spec.others = &other;
     cluster->spec.other_count = 1;
-    spec_judged("has a number that is not its own");
+    spec_judged("has an invalid or duplicate number");
 }
 
 static void no_factor_is_to_be_where_no_node_is(void **state)
@@ -204,7 +204,7 @@ static void the_parts_of_all_that_are_named_are_taken_back(void **state)
     both.other_count = 1;
     step(both);
     both.kind = RING_ABORT;
-    assert_string_equal(step(both), "\"n0\" stays after all; \"n3\" stays after all");
+    assert_string_equal(step(both), "\"n0\" stays (leave aborted); \"n3\" stays (leave aborted)");
 }
 
 static void a_wish_alone_is_told_what_came_of_it_and_nothing_older(void **state)
@@ -223,7 +223,7 @@ static void a_wish_alone_is_told_what_came_of_it_and_nothing_older(void **state)
     spec_take();
     assert_int_equal(ring_change_make(now, &lossy, memory_system(), &arena, &spec, &wish.problem),
                      ERR_INVALID);
-    assert_ptr_equal(strstr(wish.problem.text, "what is to be taken out"), wish.problem.text);
+    assert_ptr_equal(strstr(wish.problem.text, "the nodes to be removed"), wish.problem.text);
 }
 
 static void nothing_begins_that_would_fill_the_document(void **state)
@@ -243,8 +243,8 @@ static void nothing_begins_that_would_fill_the_document(void **state)
     spec_take();
     const struct ring_change create = change_of(RING_KEYSPACE_CREATE, "a");
     ring_cluster_refused(now, &create, &arena,
-                         "cluster \"test\" would have too many tokens for the 384 KiB that say who "
-                         "has which: give new nodes fewer (num_tokens)");
+                         "cluster \"test\" would have too many tokens for the 384 KiB token map: "
+                         "give new nodes fewer (num_tokens)");
 
     /* What brings no token more is possible still. */
     struct ring_change replace = change_of(RING_REPLACE, "n1");
@@ -283,7 +283,7 @@ static void keyspaces_come_change_and_go_each_by_itself(void **state)
 
     struct ring_change alter = change_of(RING_KEYSPACE_ALTER, "a");
     alter.read = CONSISTENCY_ONE;
-    assert_string_equal(step(alter), "\"a\" has another consistency or retention");
+    assert_string_equal(step(alter), "\"a\" has a new consistency or retention");
     assert_int_equal(now->keyspaces[1].factor_count, 0); /* it still has the cluster's */
     assert_string_equal(step(change_of(RING_KEYSPACE_DROP, "a")), "\"a\" is dropped");
     assert_true(slice_equal(now->keyspaces[1].name, slice_of_text("b")));
@@ -297,13 +297,12 @@ static void who_may_not_leave_is_told_whose_factor_keeps_it(void **state)
     step(keyspace_with(RING_KEYSPACE_CREATE, "b", 3));
     ring_cluster_refused(now, &leave, &arena,
                          "keyspace \"b\" keeps more replicas in \"dc1\" than there would be nodes: "
-                         "add one, or `columbactl keyspace alter` it");
+                         "add a node, or use `columbactl keyspace alter`");
     leave.others = &also;
     leave.other_count = 1;
     ring_cluster_refused(now, &leave, &arena,
-                         "data centre \"dc1\" would have fewer nodes than it keeps replicas: add "
-                         "one first. The place of one that is gone for good another one can take "
-                         "(`replace`)");
+                         "data centre \"dc1\" would have fewer nodes than replicas: add a node "
+                         "first, or replace a permanently lost node (`replace`)");
 }
 
 static void whichever_allocation_fails_a_change_says_so(void **state)
@@ -332,21 +331,24 @@ static void whichever_allocation_fails_a_change_says_so(void **state)
 static void a_node_is_in_one_state_and_says_so_of_this_version(void **state)
 {
     (void)state;
-    static const char moves[] = "node \"n0\" moves to no tokens, or to more than 256, or joins";
-    static const char goes_on[] = "node \"n0\" is to go on with what it still does";
+    static const char moves[] = "node \"n0\" must move to 1 to 256 tokens, and cannot join";
+    static const char goes_on[] =
+        "node \"n0\" is marked to resume a change that is still in progress";
     static const struct {
         struct topology_node_spec is;
         const char *problem;
     } cases[] = {
-        {{.state = MEMBER_LEFT + 1}, "node \"n0\" is in a state that is not known here"},
+        {{.state = MEMBER_LEFT + 1}, "node \"n0\" is in an unknown state"},
         {{.is_moving = true}, moves},
         {{.is_moving = true, .other_count = 1, .state = MEMBER_LEAVING}, moves},
         {{.goes_on = true, .is_moving = true, .other_count = 1}, goes_on},
         {{.goes_on = true, .state = MEMBER_JOINING}, goes_on},
         {{.goes_on = true, .state = MEMBER_LEAVING}, goes_on},
         {{.goes_on = true, .is_gone = true, .since = 2}, NULL},
-        {{.other_count = 1, .since = 1}, "node \"n0\" has tokens from before an earlier version"},
-        {{.state = MEMBER_JOINING}, "node \"n1\" joins, leaves or moves while another change ends"},
+        {{.other_count = 1, .since = 1},
+         "node \"n0\" has tokens left over from an earlier topology version"},
+        {{.state = MEMBER_JOINING},
+         "node \"n1\" is joining, leaving or moving while another change is finishing"},
     };
     const struct topology_node_spec was = cluster->nodes[0];
     cluster->spec.version = cluster->nodes[1].since = 2;
@@ -366,7 +368,7 @@ static void a_node_is_in_one_state_and_says_so_of_this_version(void **state)
     cluster->nodes[0].since = 2; /* the other way round */
     cluster->nodes[1].since = 0;
     cluster->nodes[1].state = MEMBER_JOINING;
-    spec_judged("node \"n1\" joins, leaves or moves while another change ends");
+    spec_judged("node \"n1\" is joining, leaving or moving while another change is finishing");
 }
 
 static void each_byte_may_stand_in_an_address_or_a_name_or_not(void **state)
@@ -387,8 +389,8 @@ static void each_byte_may_stand_in_an_address_or_a_name_or_not(void **state)
 static void each_keyspace_has_its_own_number_levels_and_factors_judged(void **state)
 {
     (void)state;
-    static const char number[] = "keyspace \"c\" has a number that is not its own";
-    static const char level[] = "keyspace \"c\" has a default consistency that is no level";
+    static const char number[] = "keyspace \"c\" has an invalid or duplicate number";
+    static const char level[] = "keyspace \"c\" has a default consistency level that is not valid";
     static const struct {
         uint16_t number;
         enum consistency read, write;
@@ -494,13 +496,13 @@ static void a_new_keyspace_has_the_levels_it_is_given_or_the_default_ones(void *
     }
     change.kind = RING_KEYSPACE_ALTER;
     change.write = CONSISTENCY_ONE;
-    assert_string_equal(step(change), "\"b\" has another consistency or retention");
+    assert_string_equal(step(change), "\"b\" has a new consistency or retention");
     change.sets_retention = true;
     change.retention_s = 60;
-    assert_string_equal(step(change), "\"b\" has another consistency or retention");
+    assert_string_equal(step(change), "\"b\" has a new consistency or retention");
     change.name = slice_of_text("c");
     ring_cluster_refused(now, &change, &arena,
-                         "keyspace \"c\" is not there: see `columbactl keyspace list`");
+                         "keyspace \"c\" does not exist: see `columbactl keyspace list`");
 }
 
 static void who_comes_has_its_own_host_id_tokens_and_the_place_that_it_takes(void **state)
@@ -511,15 +513,15 @@ static void who_comes_has_its_own_host_id_tokens_and_the_place_that_it_takes(voi
     change.node = &coming;
     for (uint32_t count = 0; count <= TOKENS_PER_NODE_MAX + 1; count += TOKENS_PER_NODE_MAX + 1) {
         coming.token_count = count;
-        ring_cluster_refused(
-            now, &change, &arena,
-            "node \"new\" cannot join: more data centres, nodes or tokens than there may be");
+        ring_cluster_refused(now, &change, &arena,
+                             "node \"new\" cannot join: the cluster would have too many data "
+                             "centres, nodes or tokens");
     }
     change.kind = RING_REPLACE;
     coming.datacenter = slice_of_text("dc2");
     ring_cluster_refused(now, &change, &arena,
-                         "node \"new\" has to stand where the one did that it replaces: datacenter "
-                         "\"dc1\", rack \"r1\"");
+                         "node \"new\" must be in the same location as the node it replaces: "
+                         "datacenter \"dc1\", rack \"r1\"");
     coming.host_id = cluster->nodes[2].host_id;
     ring_cluster_refused(now, &change, &arena,
                          "node \"n2\" is part of the cluster already: give another node_name");
@@ -536,11 +538,13 @@ static void in_a_full_list_the_oldest_that_left_makes_room_and_no_member_does(vo
     }
     crowd_take(NODES_MAX, 0);
     struct ring_change change = change_of(RING_REPLACE, "n1");
-    ring_cluster_refused(now, &change, &arena, "node \"new\" is one more than there may ever be");
+    ring_cluster_refused(
+        now, &change, &arena,
+        "node \"new\" would exceed the maximum number of nodes, counting those that have left");
     change.kind = RING_JOIN;
     ring_cluster_refused(
         now, &change, &arena,
-        "node \"new\" cannot join: more data centres, nodes or tokens than there may be");
+        "node \"new\" cannot join: the cluster would have too many data centres, nodes or tokens");
 }
 
 static void who_is_gone_for_good_stays_so_until_its_own_part_is_taken_back(void **state)
@@ -555,12 +559,13 @@ static void who_is_gone_for_good_stays_so_until_its_own_part_is_taken_back(void 
     leave.other_count = 1;
     step(leave);
     assert_string_equal(step(change_of(RING_ABORT, "n3")),
-                        "\"n0\" goes on in the next version; \"n3\" stays after all");
+                        "\"n0\" continues in the next version; \"n3\" stays (leave aborted)");
     assert_true(now->is_parting && node_named("n0")->is_gone && !node_named("n3")->is_gone);
     assert_string_equal(step(change_of(RING_FINISH, "")), "\"n0\" leaves");
     const struct ring_change stranger = change_of(RING_ABORT, "nobody");
-    ring_cluster_refused(now, &stranger, &arena, "node \"nobody\" does not join, leave or move");
-    assert_string_equal(step(change_of(RING_FINISH, "")), "\"n0\" has handed over what it held");
+    ring_cluster_refused(now, &stranger, &arena,
+                         "node \"nobody\" is not joining, leaving or moving");
+    assert_string_equal(step(change_of(RING_FINISH, "")), "\"n0\" has handed over its data");
     assert_true(node_named("n0")->is_gone);
 }
 

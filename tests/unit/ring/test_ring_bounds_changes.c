@@ -30,7 +30,7 @@ static void a_keyspace_gets_the_next_number_whose_tokens_are_free_while_there_is
                 now->keyspace_last == TOKEN_STRETCHES + 4);
     now->keyspace_last = UINT16_MAX;
     refused(change_of(RING_KEYSPACE_CREATE, "e"), ERR_INVALID,
-            "\"e\" cannot be made: there were 65,535");
+            "\"e\" cannot be created: all 65,535");
 }
 
 static void nothing_begins_while_anything_else_is_under_way(void **state)
@@ -45,14 +45,15 @@ static void nothing_begins_while_anything_else_is_under_way(void **state)
                                           change_of(RING_REPLACE, "nobody"),
                                           change_of(RING_KEYSPACE_DROP, "a"),
                                           change_of(RING_KEYSPACE_CREATE, "b")};
-    const char *const why[] = {"\"n1\" is getting other tokens", "\"n3\" is leaving",
-                               "\"a\" is getting other replication factors"};
+    const char *const why[] = {"\"n1\" is changing its tokens", "\"n3\" is leaving",
+                               "\"a\" is changing its replication factors"};
     for (size_t i = 0; i < sizeof why / sizeof why[0]; i++) {
         step(changes[i]);
         for (size_t k = 0; k < sizeof changes / sizeof changes[0]; k++) {
             refused(changes[k], ERR_UNAVAILABLE, why[i]);
         }
-        refused(change_of(RING_ABORT, "n0"), ERR_INVALID, "\"n0\" does not join, leave or move");
+        refused(change_of(RING_ABORT, "n0"), ERR_INVALID,
+                "\"n0\" is not joining, leaving or moving");
         step(change_of(RING_ABORT, ""));
     }
 }
@@ -95,7 +96,8 @@ static void nobody_joins_in_a_ninth_data_centre_or_takes_the_place_of_any_that_h
         refused(change_of(RING_REPLACE, cluster->texts[i][0]), ERR_INVALID, "has left the cluster");
     }
     cluster->nodes[0].datacenter = slice_of_text("ninth");
-    refused(change_of(RING_JOIN, ""), ERR_INVALID, "cannot join: more data centres");
+    refused(change_of(RING_JOIN, ""), ERR_INVALID,
+            "cannot join: the cluster would have too many data centres");
     step(change_of(RING_LEAVE, "n7")); /* though another data centre lacks nodes */
 }
 
@@ -115,7 +117,7 @@ static void the_smallest_loss_is_not_told_as_none_and_the_last_node_cannot_go(vo
     for (enum member_state its = MEMBER_JOINING; its <= MEMBER_LEAVING; its++) {
         cluster->nodes[0].state = its;
         cluster->nodes[0].since = cluster->spec.version;
-        spec_judged("cluster \"test\" would have no node before or afterwards");
+        spec_judged("cluster \"test\" would have no node before or after the change");
     }
 }
 
@@ -151,12 +153,12 @@ static void assert_skipped(struct ring_change first, enum ring_change_kind secon
 static void who_has_missed_a_version_is_told_what_came_of_both(void **state)
 {
     (void)state;
-    assert_skipped(change_of(RING_JOIN, ""), RING_ABORT, "\"new\" does not stay");
+    assert_skipped(change_of(RING_JOIN, ""), RING_ABORT, "\"new\" is being removed");
     assert_skipped(change_of(RING_JOIN, ""), RING_FINISH, "\"new\" has joined");
     assert_skipped(move_of("n1", 3), RING_FINISH, "\"n1\" has 3 tokens");
     assert_skipped(move_of("n1", 3), RING_ABORT, "the same nodes");
     step(change_of(RING_JOIN, ""));
-    assert_skipped(change_of(RING_ABORT, ""), RING_FINISH, "\"new\" does not join after all");
+    assert_skipped(change_of(RING_ABORT, ""), RING_FINISH, "\"new\" does not join (join aborted)");
 }
 
 static void the_first_that_stays_ends_a_parting_and_nobody_waits_for_who_is_gone_for_good(
@@ -392,8 +394,8 @@ static void replicas_move_while_those_of_both_sides_are_not_too_many(void **stat
     assert_int_equal(now->factors_since, now->version);
     step(change_of(RING_FINISH, ""));
     refused(change_of(RING_JOIN, ""), ERR_INVALID,
-            "keyspace \"chat\" keeps so many replicas that they cannot move: 16 are the most, "
-            "those from before and from afterwards together");
+            "keyspace \"chat\" has too many replicas to move data: old and new replicas together "
+            "may be at most 16");
 }
 
 static void a_sentence_takes_the_place_of_the_one_before(void **state)
@@ -401,7 +403,7 @@ static void a_sentence_takes_the_place_of_the_one_before(void **state)
     (void)state;
     struct topology_problem problem = {"older"};
     keyspaces_name_all(now, slice_of_text("x"), &problem);
-    assert_string_equal(problem.text, "there is no keyspace \"x\": there is only \"chat\"");
+    assert_string_equal(problem.text, "there is no keyspace \"x\": the only keyspace is \"chat\"");
     problem_about_both(&problem, "nodes", slice_of_text("a"), slice_of_text("b"), "differ");
     assert_string_equal(problem.text, "nodes \"a\" and \"b\" differ");
 }
@@ -597,10 +599,10 @@ static void any_node_keeps_its_name_leaves_and_is_replaced_alike(void **state)
         step(change_of(RING_FINISH, ""));
         assert_told(change_of(RING_FINISH, ""), "", name, " has left");
         spec_take();
-        assert_told(change_of(RING_REPLACE, name), "\"new\" takes the place of ", name, "");
+        assert_told(change_of(RING_REPLACE, name), "\"new\" replaces ", name, "");
     }
     assert_told((struct ring_change){RING_ALTER, .read = CONSISTENCY_ONE}, "", "chat",
-                " has another consistency or retention");
+                " has a new consistency or retention");
 }
 
 static void any_node_is_missed_by_the_last_keyspace_for_just_the_range_that_it_owns(void **state)

@@ -231,7 +231,7 @@ static void after_the_next_change_nothing_is_left_of_the_one_before(void **state
     struct topology *parting = next(three, &finish);
     struct topology *four = next(parting, &finish);
     refused(parting, &take_back,
-            "node \"new\" holds nothing any more: that it goes cannot be taken back");
+            "node \"new\" has already handed over its data: its departure cannot be aborted");
     topology_destroy(parting);
     for (uint32_t i = 0; i < placement_range_count(before); i++) {
         uint64_t token = placement_range(before, i).up_to;
@@ -244,7 +244,8 @@ static void after_the_next_change_nothing_is_left_of_the_one_before(void **state
     assert_int_equal(four->left_count, 1);
     assert_true(topology_has_left(four, &node.host_id));
     refused(four, &joins,
-            "node \"new\" was part of the cluster before: a name is used once, give another");
+            "node \"new\" was part of the cluster before: names cannot be reused, give another "
+            "node_name");
     topology_destroy(before);
     topology_destroy(one);
     topology_destroy(two);
@@ -285,8 +286,8 @@ static void who_gets_more_tokens_gets_more_data(void **state)
     assert_true(share > 0.5 && share < 0.7); /* two of ten parts, three times */
     share = placement_ownership_effective(less, index);
     assert_true(share > 0.28 && share < 0.39);
-    refused(before, &shrinks, "node \"n2\" has so many tokens already");
-    refused(moving, &shrinks, "node \"n2\" is getting other tokens: one change at a time");
+    refused(before, &shrinks, "node \"n2\" already has that many tokens");
+    refused(moving, &shrinks, "node \"n2\" is changing its tokens: one change at a time");
     const struct ring_change too_many = move_of("n2", TOKENS_PER_NODE_MAX + 1);
     refused(before, &too_many, "node \"n2\" can have 1 to 256 tokens");
     struct topology *const all[] = {before, moving, more, moving_back, less};
@@ -316,8 +317,8 @@ static void no_place_is_taken_with_a_loss_unless_somebody_says_so(void **state)
     topology_destroy(next(triple, &replaces));
     replaces.lacking[0] = (uint8_t)(1u << topology_node_by_name(triple, slice_of_text("n1")));
     refused(triple, &replaces,
-            "node \"n2\" may be alone with the newest of 100.0% of all data of a keyspace: bring "
-            "it back, or start the new one with `columbad --accept-data-loss`");
+            "node \"n2\" may hold the only current copy of 100.0% of all data of a keyspace: bring "
+            "it back, or start the new node with `columbad --accept-data-loss`");
     replaces.accepts_loss = true;
     topology_destroy(next(triple, &replaces));
     topology_destroy(next(single, &replaces));
@@ -387,7 +388,7 @@ static void who_takes_a_place_has_the_same_ranges(void **state)
         }
         if (racks == 4) {
             refused(before, &wrong,
-                    "node \"new\" has to stand where the one did that it replaces: datacenter "
+                    "node \"new\" must be in the same location as the node it replaces: datacenter "
                     "\"dc1\", rack \"r2\"");
         }
         topology_destroy(before);
@@ -407,7 +408,7 @@ static void a_place_is_taken_of_a_member_only(void **state)
     struct topology *after = next(before, &replaces);
     refused(before, &strange, "node \"who\" is not part of the cluster");
     refused(after, &replaces,
-            "node \"n1\" has left the cluster: another one may have taken its place already");
+            "node \"n1\" has left the cluster: it may have been replaced already");
     node.address = before->nodes[0].address;
     node.port = before->nodes[0].port;
     refused(before, &replaces, "node \"n0\" has this address and port already");
@@ -438,18 +439,18 @@ static void what_a_version_changed_is_told_in_words(void **state)
     differs(before, joining, "\"new\" joins");
     differs(joining, joined, "\"new\" has joined");
     differs(before, joined, "\"new\" has joined");
-    differs(joining, back, "\"new\" does not join after all");
+    differs(joining, back, "\"new\" does not join (join aborted)");
     differs(before, leaving, "\"n1\" leaves");
-    differs(leaving, parting, "\"n1\" has handed over what it held");
+    differs(leaving, parting, "\"n1\" has handed over its data");
     differs(parting, left, "\"n1\" has left");
-    differs(leaving, stays, "\"n1\" stays after all");
-    differs(before, replaced, "\"new\" takes the place of \"n2\"");
+    differs(leaving, stays, "\"n1\" stays (leave aborted)");
+    differs(before, replaced, "\"new\" replaces \"n2\"");
     const struct ring_change grows = move_of("n1", 2 * TOKENS);
     struct topology *moving = next(before, &grows);
     struct topology *moved = next(moving, &finish), *not_moved = next(moving, &take_back);
-    differs(before, moving, "\"n1\" is to have 16 tokens");
+    differs(before, moving, "\"n1\" will have 16 tokens");
     differs(moving, moved, "\"n1\" has 16 tokens");
-    differs(moving, not_moved, "\"n1\" goes on having 8 tokens");
+    differs(moving, not_moved, "\"n1\" still has 8 tokens");
     topology_destroy(moving);
     topology_destroy(moved);
     topology_destroy(not_moved);
@@ -510,13 +511,13 @@ static void several_leave_at_once(void **state)
     leaves.other_count = 2;
     refused(
         before, &leaves,
-        "what is to be taken out has all copies of 13.5% of all data: bring one back, or start it "
-        "anew under its name, on an empty data directory, with `columbad --accept-data-loss`");
+        "the nodes to be removed hold all copies of 13.5% of all data: bring one back, or start it "
+        "with its old name on an empty data directory, with `columbad --accept-data-loss`");
     leaves.other_count = 1;
     leaves.accepts_loss = false;
     refused(before, &leaves,
-            "what is to be taken out has most copies of 27.4% of all data, and what only those had "
-            "acknowledged would be lost: bring one back, or say --accept-data-loss");
+            "the nodes to be removed hold most copies of 27.4% of all data, so writes that only "
+            "they acknowledged would be lost: bring one back, or add --accept-data-loss");
     leaves.other_count = 0; /* two of three are left, and know everything */
     topology_destroy(next(before, &leaves));
     topology_destroy(before);
@@ -564,12 +565,10 @@ static void what_is_not_safe_is_refused(void **state)
     const struct ring_change stranger = leave_of("who");
     struct topology *topology = cluster_of(3, 1, 3, 1);
     refused(topology, &leaves,
-            "data centre \"dc1\" would have fewer nodes than it keeps replicas: add one first. The "
-            "place of one that is gone for good another one can take (`replace`)");
+            "data centre \"dc1\" would have fewer nodes than replicas: add a node first, or "
+            "replace a permanently lost node (`replace`)");
     refused(topology, &stranger, "node \"who\" is not part of the cluster");
-    refused(topology, &finish,
-            "cluster \"test\" has no node that joins, leaves or moves, and "
-            "no factor that changes");
+    refused(topology, &finish, "cluster \"test\" has no topology change in progress");
     node.address = topology->nodes[1].address;
     refused(topology, &joins, "node \"n1\" has this address and port already");
     node.name = topology->nodes[2].name;

@@ -320,17 +320,17 @@ static void what_cannot_be_is_refused(void **state)
                          "keyspace \"chat\" needs a replication factor of at least 1 in one data "
                          "centre");
     ring_cluster_refused(topology, &to_nowhere, &arena,
-                         "data centre \"moon\" has no node: one has to join there first");
+                         "data centre \"moon\" has no node: add a node there first");
     const struct ring_change many = alter_to((struct counts){{4, 0}}, 2);
     ring_cluster_refused(topology, &many, &arena,
-                         "data centre \"d1\" has fewer nodes than that: add some first");
+                         "data centre \"d1\" has fewer nodes than that: add nodes first");
     const struct ring_change same = alter_to((struct counts){{3, 0}}, 2);
-    ring_cluster_refused(topology, &same, &arena, "keyspace \"chat\" is so already");
+    ring_cluster_refused(topology, &same, &arena, "keyspace \"chat\" already has these settings");
     const struct ring_change fine = alter_to((struct counts){{3, 1}}, 2);
     struct topology *changing = ring_cluster_next(topology, &fine, &arena);
-    ring_cluster_refused(changing, &same, &arena,
-                         "keyspace \"chat\" is getting other replication factors: one change at a "
-                         "time");
+    ring_cluster_refused(
+        changing, &same, &arena,
+        "keyspace \"chat\" is changing its replication factors: one change at a time");
     topology_destroy(topology);
     topology_destroy(changing);
 }
@@ -345,7 +345,7 @@ static void a_factor_that_lacks_nodes_may_stay_or_fall_but_not_rise(void **state
     }
     const struct ring_change more = alter_to((struct counts){{2, 4}}, 2);
     ring_cluster_refused(topology, &more, &arena,
-                         "data centre \"d2\" has fewer nodes than that: add some first");
+                         "data centre \"d2\" has fewer nodes than that: add nodes first");
     topology_destroy(topology);
 }
 
@@ -360,7 +360,7 @@ static void other_levels_move_nothing(void **state)
     assert_int_equal(after->keyspaces[0].read_consistency, CONSISTENCY_LOCAL_QUORUM);
     assert_int_equal(after->keyspaces[0].write_consistency, CONSISTENCY_QUORUM);
     assert_false(after->is_moving);
-    ring_cluster_refused(after, &change, &arena, "keyspace \"chat\" is so already");
+    ring_cluster_refused(after, &change, &arena, "keyspace \"chat\" already has these settings");
     topology_destroy(before);
     topology_destroy(after);
 }
@@ -413,9 +413,9 @@ static void each_version_says_what_became_of_the_factors(void **state)
     struct topology *meanwhile = ring_cluster_next(before, &change, &arena);
     struct topology *after = ring_cluster_next(meanwhile, &finish, &arena);
     struct topology *back = ring_cluster_next(meanwhile, &take_back, &arena);
-    tells(before, meanwhile, "\"d1\" is to keep 3 replicas");
+    tells(before, meanwhile, "\"d1\" will keep 3 replicas");
     tells(meanwhile, after, "\"d1\" keeps 3 replicas");
-    tells(meanwhile, back, "\"d1\" goes on keeping 1 replica");
+    tells(meanwhile, back, "\"d1\" still keeps 1 replica");
     tells(before, after, "\"d1\" keeps 3 replicas");
     topology_destroy(before);
     topology_destroy(meanwhile);

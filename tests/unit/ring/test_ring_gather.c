@@ -506,19 +506,21 @@ static void one_part_is_taken_back_and_the_others_go_on(void **state)
     const struct topology *back = without(changing, slice_of_text("new0"));
     const struct topology *again = next(back, &finish);
     const struct topology *end = next(next(again, &finish), &finish);
-    ring_cluster_refused(changing, &of_nobody, &arena, "node \"n0\" does not join, leave or move");
+    ring_cluster_refused(changing, &of_nobody, &arena,
+                         "node \"n0\" is not joining, leaving or moving");
     const struct slice names[] = {slice_of_text("new0"), of_nobody.name, slice_of_text("n1")};
     const struct ring_change of_three = {
         .kind = RING_ABORT, .name = names[0], .others = names + 1, .other_count = 2};
-    ring_cluster_refused(changing, &of_three, &arena, "node \"n0\" does not join, leave or move");
+    ring_cluster_refused(changing, &of_three, &arena,
+                         "node \"n0\" is not joining, leaving or moving");
     ring_cluster_refused(
         back, &take_back, &arena,
-        "node \"n1\" goes on when another one's part is taken back: one change at a time");
+        "node \"n1\" is continuing after another node's change was aborted: one change at a time");
     differs(changing, back,
-            "\"n1\" goes on in the next version; \"n2\" goes on in the next version; \"new0\" does "
-            "not join after all; \"new1\" goes on in the next version");
+            "\"n1\" continues in the next version; \"n2\" continues in the next version; \"new0\" "
+            "does not join (join aborted); \"new1\" continues in the next version");
     differs(back, again,
-            "\"n1\" leaves; \"n2\" is to have 4 tokens; \"new1\" joins; \"new0\" has left");
+            "\"n1\" leaves; \"n2\" will have 4 tokens; \"new1\" joins; \"new0\" has left");
     assert_false(end->is_changing || end->is_parting);
     assert_null(node_of(end, "n1"));
     assert_null(node_of(end, "new0"));

@@ -300,9 +300,9 @@ static const struct {
     {factors_large, "keyspace \"chat\" has more than 16 replicas over all data centres"},
     {factors_many, "keyspace \"chat\" has replication factors for more than 8 data centres"},
     {level_unknown,
-     "keyspace \"chat\" has a default consistency that is no level of reads and writes"},
+     "keyspace \"chat\" has a default consistency level that is not valid for reads and writes"},
     {level_serial,
-     "keyspace \"chat\" has a default consistency that is no level of reads and writes"},
+     "keyspace \"chat\" has a default consistency level that is not valid for reads and writes"},
 };
 
 static void a_wrong_spec_is_refused_in_words(void **state)

@@ -414,7 +414,7 @@ static void each_flaw_and_kind_has_its_words(void **state)
     static const char *const flaws[] = {[CERTIFICATE_MALFORMED] = "newer version",
                                         [CERTIFICATE_FOREIGN] = "not signed for this",
                                         [CERTIFICATE_EXPIRED] = "has expired",
-                                        [CERTIFICATE_OUTLIVED] = "given up",
+                                        [CERTIFICATE_OUTLIVED] = "retired",
                                         [CERTIFICATE_EXCEEDED] = "may not sign"};
     static const char *const kinds[] = {
         [CERTIFICATE_NONE] = "nobody",         [CERTIFICATE_NODE] = "node",

@@ -425,7 +425,7 @@ static void the_prologue_is_the_one_described(void **state)
             noise_write(&responder, slice_of("\0", 2), line.bytes + 3)); /* no credentials */
         line.passed = 1;
         assert_int_equal(line_pass(&line), CHANNEL_FINE);
-        assert_non_null(strstr(channel_node_flaw(&line.client.channel), "is no node"));
+        assert_non_null(strstr(channel_node_flaw(&line.client.channel), "is not a node"));
     }
 }
 
@@ -643,9 +643,9 @@ static void each_result_has_its_words_and_only_a_node_is_one(void **state)
 {
     (void)state;
     assert_string_equal(channel_result_text(CHANNEL_FINE), "");
-    assert_non_null(strstr(channel_result_text(CHANNEL_PLAIN), "speaks plainly"));
+    assert_non_null(strstr(channel_result_text(CHANNEL_PLAIN), "does not use encryption"));
     assert_non_null(strstr(channel_result_text(CHANNEL_UNKNOWN), "another version"));
-    assert_non_null(strstr(channel_result_text(CHANNEL_NOT_GENUINE), "not genuine"));
+    assert_non_null(strstr(channel_result_text(CHANNEL_NOT_GENUINE), "authentication failed"));
     for (enum certificate_kind kind = 0; kind <= CERTIFICATE_TOKEN; kind++) {
         assert_int_equal(channel_node_flaw(&(struct channel){.other.kind = kind}) == NULL,
                          kind == CERTIFICATE_NODE);

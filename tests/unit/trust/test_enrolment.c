@@ -64,14 +64,14 @@ static void a_damaged_one_is_none(void **state)
     problem_is("", "begins with");
     problem_is("columba-token-AwE", "newer version");
     text[strlen(ENROLMENT_BEGIN) + 50]++; /* the secret key */
-    problem_is(text, "do not fit");
+    problem_is(text, "do not match");
     enrolment_format(&token, text);
     text[strlen(ENROLMENT_BEGIN) + 2] -= 'I' - 'E'; /* of its two certificates it says one */
-    problem_is(text, "it is not whole");
+    problem_is(text, "it is incomplete");
     struct identity alike = token;
     alike.credentials[CERTIFICATE_KEY_AT + NOISE_KEY_BYTES - 1] ^= 1;
     enrolment_format(&alike, text);
-    problem_is(text, "do not fit");
+    problem_is(text, "do not match");
 }
 
 /* An identity that lasts is no token, though it has the same parts. */
@@ -85,7 +85,7 @@ static void nobody_else_is_one(void **state)
     char text[ENROLMENT_TEXT_BYTES];
     enrolment_format(&token, text);
     text[strlen(text) - 1] = '!';
-    problem_is(text, "it is not whole");
+    problem_is(text, "it is incomplete");
 }
 
 static void what_lies_ready_is_for_one(void **state)
@@ -134,9 +134,9 @@ static void one_has_one_to_three_certificates_of_which_the_first_is_a_tokens(voi
         sodium_bin2base64(text + strlen(text), sizeof text - strlen(text), bytes,
                           66u + count * CERTIFICATE_BYTES,
                           sodium_base64_VARIANT_URLSAFE_NO_PADDING);
-        problem_is(text, count % 4 == 0 ? "it is not whole" : "do not fit");
+        problem_is(text, count % 4 == 0 ? "it is incomplete" : "do not match");
     }
-    problem_is(ENROLMENT_BEGIN, "it is not whole");
+    problem_is(ENROLMENT_BEGIN, "it is incomplete");
     assert_false(enrolment_is_meant(slice_of(" " ENROLMENT_BEGIN, strlen(ENROLMENT_BEGIN))));
 }
 

@@ -79,13 +79,13 @@ static void what_is_wrong_is_said(void **state)
     (void)state;
     problem_is("", "`cluster` is missing");
     problem_is("cluster 00", "line 1: too few");
-    problem_is("cluster " KEY "\nx", "line 2: not a line");
-    problem_is("clusters " KEY, "line 1: not a line");
+    problem_is("cluster " KEY "\nx", "line 2: unknown line");
+    problem_is("clusters " KEY, "line 1: unknown line");
     problem_is("signer " KEY, "`cluster` is missing");
     problem_is("cluster\n", "line 1: too few");
     problem_is("# for people\n\ncluster " KEY "00\n", "line 3: too few or too many");
-    problem_is("cluster " KEY "\ncluster " KEY, "line 2: this was given before");
-    problem_is("-----BEGIN PRIVATE KEY-----", "line 1: not a line of an identity");
+    problem_is("cluster " KEY "\ncluster " KEY, "line 2: duplicate entry");
+    problem_is("-----BEGIN PRIVATE KEY-----", "line 1: unknown line");
     problem_is("cluster " KEY "\nkey " KEY, "no certificate");
     char text[IDENTITY_FILE_MAX_BYTES];
     struct identity ada = trust_somebody(&cluster, CERTIFICATE_USER, "ada", 0);
@@ -107,7 +107,7 @@ static void a_file_that_is_no_identity_is_named(void **state)
     } cases[] = {
         {"/dev/null/x", "/dev/null/x: Not a directory", ERR_IO},
         {"/", "/: Is a directory", ERR_IO},
-        {"/dev/null", "/dev/null: the line `cluster` is missing: is it an identity of Columba?",
+        {"/dev/null", "/dev/null: the line `cluster` is missing: is this a Columba identity file?",
          ERR_INVALID},
     };
     const int input = dup(STDIN_FILENO);
@@ -148,11 +148,11 @@ static void a_line_that_is_missing_is_missed(void **state)
     const struct {
         const struct identity *of;
         const char *line, *problem;
-    } cases[] = {{&node, "\nsigner ", "a key from before, but no signer"},
-                 {&node, "\ngossiped ", "but not what was gossiped under it"},
+    } cases[] = {{&node, "\nsigner ", "a previous key (`before`), but no signer"},
+                 {&node, "\ngossiped ", "but no gossip key for it"},
                  {&ada, "\ncertificate ", "an issuer, but no certificate"},
                  {&ada, "\nissuer ", "an authority, but no issuer"},
-                 {&ada, "\nkey ", "a certificate, but no key to it"}};
+                 {&ada, "\nkey ", "a certificate, but no private key"}};
     for (size_t i = 0; i < sizeof cases / sizeof *cases; i++) {
         char text[IDENTITY_FILE_MAX_BYTES];
         identity_format(cases[i].of, "", text);
@@ -234,7 +234,7 @@ static void a_long_path_leaves_room_for_what_is_wrong(void **state)
     assert_int_equal(identity_load(strcat(memset(path, '/', 900), "dev/null"), &read, problem),
                      ERR_INVALID);
     assert_string_equal(problem + 199,
-                        "/: the line `cluster` is missing: is it an identity of Columba?");
+                        "/: the line `cluster` is missing: is this a Columba identity file?");
 }
 
 static void a_file_is_read_to_the_last_byte_that_it_may_have(void **state)

@@ -187,7 +187,7 @@ static void act_write(struct core *core, struct op *op, const struct act_outcome
 {
     struct act *act = op->act;
     if (act->version == 0) {
-        op_refuse(core, op, ERR_CORRUPT, "no version is left for the conversation's members");
+        op_refuse(core, op, ERR_CORRUPT, "the conversation has run out of membership versions");
         return;
     }
     struct message_write write = {.packed = act_pack(core, op, outcome),
@@ -417,7 +417,7 @@ static void heir_known(struct core *core, struct op *op)
     } else if (act->kind == ACT_ROLE && !act->has_owner) {
         const struct act_verdict last = {
             .error = ERR_NOT_ALLOWED,
-            .text = "the last owner stays one: make somebody else an owner first"};
+            .text = "the last owner cannot step down: make another member an owner first"};
         act_refuse(core, op, &last);
     } else {
         if (act->has_owner) {
@@ -630,7 +630,7 @@ static void conversation_loaded(struct core *core, struct op *op)
         act_confirm(core, op);
     } else if (is_overtaken(core, op)) {
         op_refuse(core, op, ERR_TIMEOUT,
-                  "it was held up on its way, and the conversation has changed since: ask again");
+                  "the request was delayed and the conversation has changed since: try again");
     } else if (op->load->found) {
         act->is_pair = pair_is_named(op->load->name);
         act->may_add = op->load->may_add;

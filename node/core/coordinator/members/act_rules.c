@@ -84,29 +84,32 @@ static struct act_verdict actor_judge(const struct act *act)
     switch ((enum act_kind)act->kind) {
     case ACT_ADD:
         if (act->role != MEMBER_PLAIN && !is_owner) {
-            return verdict(ERR_NOT_ALLOWED, "only an owner gives roles", NULL);
+            return verdict(ERR_NOT_ALLOWED, "only an owner may change roles", NULL);
         }
         if (act->may_add == ADMINS_MAY && !is_admin) {
-            return verdict(ERR_NOT_ALLOWED, "only admins and owners add members here", NULL);
+            return verdict(ERR_NOT_ALLOWED,
+                           "only admins and owners may add members to this conversation", NULL);
         }
         break;
     case ACT_REMOVE:
         for (uint32_t i = 0; i < act->subject_count; i++) {
             if (act->subjects[i].was.is_in && !may_remove(act, &act->subjects[i])) {
-                return verdict(ERR_NOT_ALLOWED,
-                               "can be removed by an owner only; plain members by admins, too",
-                               &act->subjects[i]);
+                return verdict(
+                    ERR_NOT_ALLOWED,
+                    "can be removed only by an owner; admins may remove ordinary members only",
+                    &act->subjects[i]);
             }
         }
         break;
     case ACT_ROLE:
         if (!is_owner) {
-            return verdict(ERR_NOT_ALLOWED, "only an owner gives roles", NULL);
+            return verdict(ERR_NOT_ALLOWED, "only an owner may change roles", NULL);
         }
         break;
     case ACT_SET:
         if (!is_admin && !act->is_pair) {
-            return verdict(ERR_NOT_ALLOWED, "only admins and owners set what holds for all", NULL);
+            return verdict(ERR_NOT_ALLOWED,
+                           "only admins and owners may change the conversation's settings", NULL);
         }
         break;
     }
@@ -130,14 +133,14 @@ struct act_verdict act_judge(const struct act *act)
     if (act->by.size > 0 && !act->actor_was.is_in && !repeats_leaving(act)) {
         return act->is_pair /* as in admission.h */
                    ? verdict(ERR_UNKNOWN_CONVERSATION, NULL, NULL)
-                   : verdict(ERR_NOT_A_MEMBER, "who does it is not in the conversation", NULL);
+                   : verdict(ERR_NOT_A_MEMBER, "the acting user is not in the conversation", NULL);
     }
     struct act_verdict found = subjects_judge(act);
     if (found.error != COLUMBA_OK || !found.changes) {
         return found;
     }
     if (act->is_pair && act->kind != ACT_SET) {
-        return verdict(ERR_INVALID, "a direct conversation keeps its two members", NULL);
+        return verdict(ERR_INVALID, "the members of a direct conversation cannot be changed", NULL);
     }
     if (act->by.size == 0) {
         return found;

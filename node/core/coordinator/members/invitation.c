@@ -143,7 +143,7 @@ static void invitations_next(struct core *core, struct op *op)
     struct invitations *all = op->act->invitations;
     if (all->blocker != NULL) {
         const struct act_verdict blocked = {.error = ERR_NOT_ALLOWED,
-                                            .text = "takes no conversations from this user",
+                                            .text = "does not accept conversations from this user",
                                             .about = all->blocker};
         act_refuse(core, op, &blocked);
     } else if (all->failure.error != COLUMBA_OK) {

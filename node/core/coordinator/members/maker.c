@@ -21,7 +21,8 @@ static void claim_decided(struct core *core, struct op *op)
         !slice_equal(claim->wish.told.value, claim->wish.change.value)) {
         op->status = (struct message_status){
             .error = ERR_STALE_MEMBERS,
-            .text = slice_of_text("another user has begun to make a conversation of this name")};
+            .text =
+                slice_of_text("another user is already creating a conversation with this name")};
     }
     claim->next(core, op);
 }

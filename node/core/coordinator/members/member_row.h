@@ -8,7 +8,7 @@
 
 #include "node/store/row/row.h"
 
-#define MEMBER_BLOCKED_TEXT "the other user takes no messages from this one"
+#define MEMBER_BLOCKED_TEXT "the other user does not accept messages from this user"
 
 struct member_row {
     bool is_known; /* there is a row: it is in, or was */

@@ -7,16 +7,16 @@
 #include "node/core/state.h"
 
 static const char *const refusals[QUOTA_KINDS] = {
-    [QUOTA_CONVERSATION] = "more is sent to this conversation than the node takes for one "
-                           "(limits.conversation_sends_per_s)",
-    [QUOTA_MEMBER] = "this user sends more to one conversation than the node takes "
-                     "(limits.member_sends_per_min)",
-    [QUOTA_CREATED] = "this user makes more conversations than one may in an hour "
-                      "(limits.user_conversations_per_h)",
+    [QUOTA_CONVERSATION] =
+        "too many messages to this conversation (limits.conversation_sends_per_s)",
+    [QUOTA_MEMBER] =
+        "too many messages from this user to one conversation (limits.member_sends_per_min)",
+    [QUOTA_CREATED] =
+        "this user has created too many conversations in an hour (limits.user_conversations_per_h)",
     [QUOTA_INVITED] =
-        "this user adds more members than one may in an hour (limits.user_invitations_per_h)",
+        "this user has added too many members in an hour (limits.user_invitations_per_h)",
     [QUOTA_CLAIMED] =
-        "this user claims more key packages than one may in an hour (limits.user_claims_per_h)",
+        "this user has claimed too many key packages in an hour (limits.user_claims_per_h)",
 };
 
 static bool costs_take(struct core *core, struct op *op, const struct quota_cost *costs,

@@ -40,9 +40,9 @@ static void newest_read(struct core *core, struct op *op)
         return;
     }
     if (is_ahead) {
-        op->status =
-            (struct message_status){.error = ERR_UNKNOWN_MESSAGE,
-                                    .text = slice_of_text("it is ahead of the newest message")};
+        op->status = (struct message_status){
+            .error = ERR_UNKNOWN_MESSAGE,
+            .text = slice_of_text("the position is ahead of the newest message")};
     }
     mark->next(core, op);
 }

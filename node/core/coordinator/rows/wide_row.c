@@ -34,36 +34,36 @@ static const char *columns_problem(struct slice columns)
     struct wide_column column, before;
     for (bool is_first = true; wide_column_next(&reader, &column); is_first = false) {
         if (name_problem(column.name) != NULL) {
-            return "a column's name is text without control characters";
+            return "a column name must be text without control characters";
         }
         if (column.expires_ms > LIFETIME_MAX_MS) {
-            return "a column expires within 136 years, or never";
+            return "a column must expire within 136 years, or never";
         }
         if (column.stamp != 0) {
-            return "a column that is written has no stamp of its own";
+            return "a written column must not carry its own timestamp";
         }
         if (!is_first && wide_column_compare(&before, &column) >= 0) {
-            return "columns come in their order, each once";
+            return "columns must be sorted and unique";
         }
         before = column;
     }
-    return reader.failed ? "that is no list of columns" : NULL;
+    return reader.failed ? "the list of columns is malformed" : NULL;
 }
 
 const char *wide_write_problem(const struct message_wide_write *write)
 {
     if (write->key.size == 0 || write->key.size > WIDE_KEY_MAX_BYTES) {
-        return "a row's key has 1 to 200 bytes";
+        return "a row key must have 1 to 200 bytes";
     }
     if (write->removal > WIDE_REMOVES_FOR_GOOD) {
-        return "a row is removed, or removed for good";
+        return "a row removal must be either ordinary or permanent";
     }
     bool needs_columns = write->removal == WIDE_REMOVES_NOTHING;
     if (write->columns.size == 0 && needs_columns) {
-        return "there is nothing to be written: a row is the columns it has";
+        return "nothing to write: a row needs at least one column";
     }
     if (write->columns.size > 0 && write->removal == WIDE_REMOVES_FOR_GOOD) {
-        return "a row that is removed for good has no columns";
+        return "a permanently removed row cannot have columns";
     }
     return columns_problem(write->columns);
 }
@@ -179,7 +179,7 @@ struct slice wide_row_pack(struct slice key, struct slice row, struct arena *are
 const char *wide_range_problem(struct slice from, struct slice to)
 {
     if (from.size > WIDE_KEY_MAX_BYTES + 1 || to.size > WIDE_KEY_MAX_BYTES + 1) {
-        return "a row's key has 1 to 200 bytes"; /* and what is behind it one more */
+        return "a row key must have 1 to 200 bytes"; /* and what is behind it one more */
     }
     return to.size > 0 && slice_compare(from, to) > 0 ? "the range of rows ends before it begins"
                                                       : NULL;
@@ -282,7 +282,7 @@ static const char *conditions_problem(struct slice columns)
     struct wide_column column;
     while (wide_column_next(&reader, &column)) {
         if (column.is_removed || column.expires_ms != 0) {
-            return "a condition is a column's rule, name and value, and nothing else";
+            return "a condition may contain only a column's rule, name and value";
         }
     }
     return columns_problem(columns);
@@ -292,7 +292,7 @@ const char *wide_change_problem(const struct message_wide_change *change)
 {
     const struct message_wide_write write = wide_change_write(change);
     if (change->presence > WIDE_IS_ABSENT) {
-        return "a row is asked to be there, or not to be";
+        return "a condition must require the row to be either present or absent";
     }
     const char *problem = wide_write_problem(&write);
     problem = problem != NULL ? problem : conditions_problem(change->has);

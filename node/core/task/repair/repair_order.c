@@ -85,7 +85,7 @@ void repair_order_rest(struct core *core)
     if (task != NULL && task->is_aborted) {
         order_end(core, task, ERR_CANCELLED, NULL);
     } else if (task != NULL && core->config.repair_bytes_per_s == 0) {
-        order_end(core, task, ERR_CONFIGURATION, "repair_rate is 0 now: nothing is compared");
+        order_end(core, task, ERR_CONFIGURATION, "repair is disabled: repair_rate is now 0");
     }
 }
 

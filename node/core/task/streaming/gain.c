@@ -19,7 +19,8 @@ void gain_begin(struct core *core)
 static void task_close(struct core *core, struct task *task)
 {
     if (task != NULL && !core->cluster.topology->is_changing) {
-        task_end(&core->tasks, task, core->unix_ms, ERR_CANCELLED, "the change was taken back");
+        task_end(&core->tasks, task, core->unix_ms, ERR_CANCELLED,
+                 "the topology change was aborted");
     }
 }
 

@@ -75,7 +75,7 @@ static void options_say_what_is_wrong(void **state)
         assert_non_null(strstr(columba_options_error(options), quoted));
     }
     assert_int_equal(columba_options_set_timeout_ms(options, 0), COLUMBA_ERROR_INVALID);
-    assert_string_equal(columba_options_error(options), "a timeout is at least 1 ms");
+    assert_string_equal(columba_options_error(options), "a timeout must be at least 1 ms");
     for (unsigned number = 0; number < 100; number++) {
         bool is_level =
             number <= COLUMBA_CONSISTENCY_EACH_QUORUM || number == COLUMBA_CONSISTENCY_LOCAL_ONE;
@@ -647,15 +647,16 @@ static void an_option_that_is_refused_says_why_and_leaves_what_was_set(void **st
 #define REFUSES(name, value, words)                                                                \
     assert_true(columba_options_set_##name(options, value) == COLUMBA_ERROR_INVALID &&             \
                 strstr(columba_options_error(options), words) != NULL)
-    REFUSES(contacts, "c,[::1]:1:", "contacts \"c,[::1]:1:\": a contact is HOST or HOST:PORT");
-    REFUSES(contacts, "c:65537", "a contact is");
-    REFUSES(contacts, "c:4294967297", "a contact is");
-    REFUSES(contacts, "c, ", "a contact is");
+    REFUSES(contacts,
+            "c,[::1]:1:", "contacts \"c,[::1]:1:\": each contact must be HOST or HOST:PORT");
+    REFUSES(contacts, "c:65537", "each contact must be");
+    REFUSES(contacts, "c:4294967297", "each contact must be");
+    REFUSES(contacts, "c, ", "each contact must be");
     REFUSES(contacts, NULL, "no contacts were given");
     REFUSES(cluster_name, letters(513), "a cluster's name has at most 512 bytes");
     REFUSES(keyspace, letters(65), "a keyspace's name has at most 64 bytes");
-    REFUSES(connections_per_node, 257, "connections to each node: 1 to 8");
-    REFUSES(requests_max, 0, "calls under way: 1 to 1,048,576");
+    REFUSES(connections_per_node, 257, "connections per node must be 1 to 8");
+    REFUSES(requests_max, 0, "calls in flight must be 1 to 1,048,576");
     REFUSES(timeout_ms, 0, "at least 1 ms");
     REFUSES(consistency, 257, "no such consistency level");
     REFUSES(key, NULL, "no key was given");
@@ -703,7 +704,7 @@ static void ids_and_errors_are_those_of_the_nodes(void **state)
     assert_memory_equal(&id, &made, ID_BYTES);
     assert_false(columba_id_is_zero(&(struct columba_id){{[15] = 1}}));
     assert_string_equal(columba_error_text(COLUMBA_ERROR_IO), error_text(ERR_IO));
-    assert_non_null(strstr(columba_future_error(NULL)->text, "there is no future"));
+    assert_non_null(strstr(columba_future_error(NULL)->text, "the future is NULL"));
 }
 
 int main(void)

@@ -375,7 +375,7 @@ static void calls_under_way_hold_so_much_memory_and_no_more(void **state)
         futures[count] = columba_send(client, &send, NULL);
     } while (!columba_future_is_done(futures[count++]) && count <= MOST);
     assert_in_range(count, MOST - MOST / 50, MOST);
-    ends(futures[--count], COLUMBA_ERROR_OVERLOADED, "MiB of calls are under way");
+    ends(futures[--count], COLUMBA_ERROR_OVERLOADED, "MiB of calls are in flight");
     columba_future_destroy(futures[0]);
     futures[0] = columba_send(client, &send, NULL);
     assert_false(columba_future_is_done(futures[0]));
@@ -449,7 +449,7 @@ static void each_token_is_new_and_opens_what_lies_ready_for_it(void **state)
             enrolment_parse(slice_of_text(columba_future_identity(future)), &token, problem),
             COLUMBA_OK);
         assert_true(enrolment_open(&token, laid.value, (uint8_t *)text));
-        assert_ptr_equal(strstr(text, "# The user ada."), text);
+        assert_ptr_equal(strstr(text, "# Identity of user ada."), text);
         assert_non_null(strstr(text, columba_future_public_key(future)));
         operations[i] = laid.operation;
         places[i] = laid.id;
@@ -527,7 +527,8 @@ static void a_page_waits_for_ever_unless_its_call_says_otherwise(void **state)
     session_anew();
     struct columba_future *future = columba_session_next(session, GIVEN(call, .timeout_ms = 50000));
     assert_in_range(submitted.timeout_ms, 1, 50000);
-    ends(columba_session_next(session, NULL), COLUMBA_ERROR_INVALID, "being asked already");
+    ends(columba_session_next(session, NULL), COLUMBA_ERROR_INVALID,
+         "already has a request in flight");
     columba_future_destroy(done(future));
     future = columba_session_next(session, GIVEN(call, .timeout_ms = 0));
     assert_true(submitted.attempt_timeout_ms > 15000 && submitted.waits);

@@ -36,7 +36,7 @@ static void texts_are_kept_back_and_what_has_none_is_not(void **state)
     }
 #define CALL(name, type, ...) columba_##name(client, &(struct columba_##type){__VA_ARGS__}, NULL)
 #define KEPT(...)                                                                                  \
-    ends(CALL(__VA_ARGS__), COLUMBA_ERROR_NOT_ALLOWED, "use those of columba_secure.h")
+    ends(CALL(__VA_ARGS__), COLUMBA_ERROR_NOT_ALLOWED, "use the calls in columba_secure.h")
 #define LEAVES(...) ends(CALL(__VA_ARGS__), COLUMBA_ERROR_OK, "")
 #define THERE .from = "alice", .conversation = "garden", .message = id
 #define DRAFT .user = "alice", .conversation = "garden", .set = COLUMBA_INBOX_SET_DRAFT

@@ -148,7 +148,8 @@ static void what_cannot_be_shown_of_a_message_is_said_beside_the_rest(void **sta
     stored.pinned_by = id_from(columba_user_id("bob"));
     const struct columba_message *message = shown(&future);
     assert_int_equal(message->problem, COLUMBA_ERROR_WRONG_KEY);
-    assert_non_null(strstr(message->problem_text, "not sealed in a form this version knows"));
+    assert_non_null(
+        strstr(message->problem_text, "not encrypted in a format that this version knows"));
     assert_int_equal(message->expires_at_ms, 14000);
     assert_memory_equal(&message->pinned_by, &stored.pinned_by, ID_BYTES);
     columba_future_destroy(future);
@@ -163,7 +164,7 @@ static void what_cannot_be_shown_of_a_message_is_said_beside_the_rest(void **sta
     store((struct content){.body = slice_of_text("hello"), .lifetime_s = 9});
     stored.edited = slice_of_text("no content");
     message = shown(&future);
-    assert_non_null(strstr(message->problem_text, "no edit by the message's sender"));
+    assert_non_null(strstr(message->problem_text, "edit is not from the message's sender"));
     assert_int_equal(message->body_bytes, 0);
     columba_future_destroy(future);
     end();
@@ -545,9 +546,8 @@ static void marks_and_edits_are_opened_by_their_key_alone_and_say_whether_they_w
 static void what_is_no_message_any_more_has_empty_texts_and_says_why(void **state)
 {
     (void)state;
-    const char *const problems[] = {"", "the message's id was not made for its sender",
-                                    error_text(ERR_UNDECIDED),
-                                    "what is stored does not parse as a message"};
+    const char *const problems[] = {"", "the message id was not generated for its sender",
+                                    error_text(ERR_UNDECIDED), "the stored message is malformed"};
     const char *const senders[] = {"alice", "eve", "", ""};
     struct columba_future *future;
     begin(FAKE_WELL, NULL);

@@ -124,8 +124,7 @@ static void no_client_is_made_that_could_not_tell_a_child_from_its_parent(void *
     client = columba_client_create(options, NULL);
     columba_options_destroy(options);
     *client->owner = 0; /* as in a child */
-    ends(columba_connect(client, NULL), COLUMBA_ERROR_INVALID,
-         "after fork, make a client of its own");
+    ends(columba_connect(client, NULL), COLUMBA_ERROR_INVALID, "create a new client after fork");
     columba_client_destroy(client);
 }
 
@@ -184,7 +183,7 @@ static void what_devices_have_sealed_leaves_as_it_is_under_the_id_that_was_given
     const struct slice fitting = slice_of(sealed.data, sealed.size - 1);
     begin(FAKE_WELL, key_one);
     answer_with(MESSAGE_CHANGE, (struct message){.type = MESSAGE_STATUS});
-    ends(react_sealed(NULL, &react, fitting, NULL), COLUMBA_ERROR_INVALID, "no client");
+    ends(react_sealed(NULL, &react, fitting, NULL), COLUMBA_ERROR_INVALID, "client is NULL");
     ends(react_sealed(client, &react, sealed, NULL), COLUMBA_ERROR_TOO_LARGE, "the reaction has");
     ends(react_sealed(client, &react, fitting,
                       &OF(columba_call, .consistency = COLUMBA_CONSISTENCY_ALL)),
@@ -197,7 +196,7 @@ static void what_devices_have_sealed_leaves_as_it_is_under_the_id_that_was_given
     struct columba_future *future = call_begin(client, NULL, call_done_plain);
     assert_false(send_seal(future, &asked.conversation, &asked.message, slice_of_text("?"),
                            &(struct slice){0}));
-    ends(future, COLUMBA_ERROR_CORRUPT, "what was kept of the message does not parse");
+    ends(future, COLUMBA_ERROR_CORRUPT, "the saved message is malformed");
     future = call_begin(client, NULL, call_done_plain);
     assert_false(
         send_plain(future, &OF(columba_message_send, .from = "alice"), &(struct slice){0}));

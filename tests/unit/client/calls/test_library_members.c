@@ -260,7 +260,8 @@ static void members_come_in_as_many_requests_as_their_number_and_names_take(void
     create.member_count = COLUMBA_MEMBERS_MAX;
     ends(columba_conversation_create(client, &create, NULL), COLUMBA_ERROR_INVALID, "is missing");
     create.member_count++;
-    ends(columba_conversation_create(client, &create, NULL), COLUMBA_ERROR_TOO_LARGE, "at a time");
+    ends(columba_conversation_create(client, &create, NULL), COLUMBA_ERROR_TOO_LARGE,
+         "repeat the call for more");
     end();
 }
 
@@ -352,11 +353,11 @@ static void a_channel_has_no_receipts_whatever_its_row_says(void **state)
     memset(pages, 'n', FANOUT_MEMBERS_MAX - 1);
     strcat(pages, "N");
     assert_int_equal(finish(receipts_of(pages, FANOUT_MEMBERS_MAX + 1, NULL)), COLUMBA_ERROR_OK);
-    ends(receipts_of(pages, FANOUT_MEMBERS_MAX + 2, NULL), COLUMBA_ERROR_TOO_LARGE, "a channel");
+    ends(receipts_of(pages, FANOUT_MEMBERS_MAX + 2, NULL), COLUMBA_ERROR_TOO_LARGE, "(channel)");
     answer_with(MESSAGE_CONVERSATION_GET,
                 (struct message){.type = MESSAGE_CONVERSATION,
                                  .conversation = {.conversation = garden, .is_channel = true}});
-    ends(columba_receipts(client, "garden", NULL, NULL), COLUMBA_ERROR_TOO_LARGE, "a channel");
+    ends(columba_receipts(client, "garden", NULL, NULL), COLUMBA_ERROR_TOO_LARGE, "(channel)");
     end();
 }
 

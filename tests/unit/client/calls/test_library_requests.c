@@ -467,40 +467,41 @@ static void the_first_mistake_in_a_message_is_told(void **state)
                                         .created_at_ms = UINT64_MAX,
                                         .envelope = &envelope};
 #define ATTEMPT CALL(send, &send)
-    REFUSED(ATTEMPT, INVALID, "to a conversation or to a user, not both");
+    REFUSED(ATTEMPT, INVALID, "send to a conversation or to a user, not both");
     THEN_NO(send.to = NULL, "sender");
     THEN_NO(send.from = "alice", "user");
-    THEN(send.to_user = "alice", INVALID, "is one with somebody else");
+    THEN(send.to_user = "alice", INVALID, "needs another user");
     THEN_NO(send.to_user = NULL, "conversation");
-    THEN(send.to = "garden", INVALID, "created_at lies after the year 9999");
-    THEN(send.created_at_ms = 0, INVALID, "a body of 65473 bytes at NULL");
-    THEN(send.body = "", TOO_LARGE, "a body of 65473 bytes; at most 65472 fit");
+    THEN(send.to = "garden", INVALID, "created_at is after the year 9999");
+    THEN(send.created_at_ms = 0, INVALID, "the body is NULL, but its length is 65473");
+    THEN(send.body = "", TOO_LARGE, "the body has 65473 bytes, and the limit is 65472");
     THEN(send.body_bytes = 0, TOO_LARGE, "a media URL has at most 2048 bytes");
     THEN(send.media_url = "", TOO_LARGE, "at most 64 users");
-    THEN(envelope.mention_count = 2, INVALID, "2 mentions at NULL");
-    THEN(envelope.mention_count = 0, INVALID, "of a medium without its URL");
-    THEN(envelope.media_hash = NULL, INVALID, "a lifetime of 4294967295 s: at most 316224000");
+    THEN(envelope.mention_count = 2, INVALID, "mentions is NULL, but its count is 2");
+    THEN(envelope.mention_count = 0, INVALID, "size or hash needs a media URL");
+    THEN(envelope.media_hash = NULL, INVALID,
+         "a TTL of 4294967295 s is above the limit of 316224000");
     THEN(envelope.lifetime_s = 0, INVALID, "an envelope's reserved fields are not zero");
-    THEN(envelope.reserved[3] = 0, INVALID, "a reply to which message?");
-    THEN(envelope.reply_to = OLD, INVALID, "the message id is no UUID");
+    THEN(envelope.reserved[3] = 0, INVALID, "the id of the message replied to");
+    THEN(envelope.reply_to = OLD, INVALID, "the message id is not a version 7 UUID");
 #undef ATTEMPT
     struct columba_message_edit edit = {.change = GIVEN(id, {1}), .envelope = &envelope};
 #define ATTEMPT CALL(edit, &edit)
     NO("conversation", ATTEMPT);
     THEN_NO(edit.conversation = "garden", "sender");
-    THEN(edit.from = "alice", INVALID, "which message?");
-    THEN(edit.message = OLD, INVALID, "the change's id is no UUID");
-    THEN(edit.change = NULL, INVALID, "neither what its message replies to");
+    THEN(edit.from = "alice", INVALID, "the message id is not");
+    THEN(edit.message = OLD, INVALID, "the change id is not a version 7 UUID");
+    THEN(edit.change = NULL, INVALID, "cannot change a message's reply target");
 #undef ATTEMPT
     struct columba_message_column column = {THERE, .value_bytes = 4097};
 #define ATTEMPT CALL(set_column, &column)
-    REFUSED(ATTEMPT, TOO_LARGE, "the column's value has 4097 bytes, and may have 4096");
-    THEN(column.value_bytes = 2, INVALID, "a value of 2 bytes at NULL");
+    REFUSED(ATTEMPT, TOO_LARGE, "the column's value has 4097 bytes, and the limit is 4096");
+    THEN(column.value_bytes = 2, INVALID, "the value is NULL, but its length is 2");
     THEN_NO(column.value = "by", "column");
     THEN(column.name = letters(65), TOO_LARGE, "a column's name has at most 64 bytes");
 #undef ATTEMPT
     REFUSED(CALL(react, GIVEN(message_react, THERE, .reaction = letters(65))), TOO_LARGE,
-            "the reaction has 65 bytes, and may have 64");
+            "the reaction has 65 bytes, and the limit is 64");
 }
 
 static void the_first_mistake_about_a_conversation_or_user_is_told(void **state)
@@ -512,26 +513,26 @@ static void the_first_mistake_about_a_conversation_or_user_is_told(void **state)
 #define ATTEMPT CALL(conversation_create, &create)
     NO("conversation", ATTEMPT);
     THEN(create.name = "garden", INVALID, "after the year 9999");
-    THEN(create.created_at_ms = 0, INVALID, "there is no kind -1 of conversation");
-    THEN_NO(create.kind = 0, "user who makes it");
-    THEN(create.by = NULL, INVALID, "2 members at NULL");
+    THEN(create.created_at_ms = 0, INVALID, "unknown conversation kind -1");
+    THEN_NO(create.kind = 0, "creator");
+    THEN(create.by = NULL, INVALID, "members is NULL, but its count is 2");
     THEN_NO(create.members = LIST(char *const, NULL, NULL), "member");
 #undef ATTEMPT
     struct columba_conversation_change set = {
         .by = "", .title = "a\nb", .may_add = 3, .retention_s = UINT32_MAX - 1};
 #define ATTEMPT CALL(conversation_set, &set)
     NO("conversation", ATTEMPT);
-    THEN(set.conversation = "garden", INVALID, "has no such value");
-    THEN(set.may_add = 0, INVALID, "a retention of 4294967294 s: at most 316224000");
-    THEN_NO(set.retention_s = 0, "user who does it");
+    THEN(set.conversation = "garden", INVALID, "has an invalid value");
+    THEN(set.may_add = 0, INVALID, "a retention of 4294967294 s is above the limit of 316224000");
+    THEN_NO(set.retention_s = 0, "acting user");
     THEN(set.by = NULL, INVALID, "the name of the title");
 #undef ATTEMPT
     struct columba_members_change change = {.by = "", .role = 4};
 #define ATTEMPT CALL(members_add, &change)
     NO("conversation", ATTEMPT);
-    THEN_NO(change.conversation = "garden", "user who does it");
+    THEN_NO(change.conversation = "garden", "acting user");
     THEN(change.by = NULL, INVALID, "there is no role 4");
-    THEN(change.role = 0, INVALID, "which members?");
+    THEN(change.role = 0, INVALID, "no members were given");
 #undef ATTEMPT
     struct columba_history_read read = {
         .limit = 1001, .from = "", .reader = "", .after = &id, .at_ms = 1, .only_pinned = true};
@@ -547,20 +548,20 @@ static void the_first_mistake_about_a_conversation_or_user_is_told(void **state)
 #define ATTEMPT CALL(inbox_set, &choice)
     NO("user", ATTEMPT);
     THEN_NO(choice.user = "bob", "conversation");
-    THEN(choice.conversation = "garden", INVALID, "nothing is to be set");
+    THEN(choice.conversation = "garden", INVALID, "no setting was given");
     THEN(choice.set = 16, TOO_LARGE, "a draft has at most 4096 bytes");
 #undef ATTEMPT
     NO("reader", CALL(members, GIVEN(members_read, IN_GARDEN, .reader = "")));
     NO("conversation", CALL(members, GIVEN(members_read, .limit = 1001)));
     REFUSED(CALL(conversation_set,
                  GIVEN(conversation_change, IN_GARDEN, .history = (enum columba_history_from) - 1)),
-            INVALID, "no such value");
+            INVALID, "an invalid value");
     REFUSED(CALL(conversation_set,
                  GIVEN(conversation_change, IN_GARDEN, .may_send = (enum columba_who) - 1)),
-            INVALID, "no such value");
+            INVALID, "an invalid value");
     REFUSED(CALL(conversation_set,
                  GIVEN(conversation_change, IN_GARDEN, .may_add = (enum columba_who) - 1)),
-            INVALID, "no such value");
+            INVALID, "an invalid value");
     NO("user", CALL(inbox, GIVEN(inbox_read, .conversation = "")));
     NO("conversation", CALL(inbox, GIVEN(inbox_read, .user = "bob", .conversation = "")));
     NO("conversation", CALL(mark_read, "bob", NULL, &id));
@@ -575,15 +576,15 @@ static void the_first_mistake_about_a_conversation_or_user_is_told(void **state)
     REFUSED(CALL(token, GIVEN(token_wish, .issuer = "x", .user = "ada")), INVALID,
             "issuer: line 1");
     REFUSED(CALL(token_use, "ada"), INVALID, "the client has no token");
-    REFUSED(CALL(fetch_one, NULL, &id), INVALID, "an id is missing");
-    REFUSED(CALL(fetch_one, &id, NULL), INVALID, "an id is missing");
-    REFUSED(CALL(fetch_one, &id, &none), INVALID, "an id is missing");
+    REFUSED(CALL(fetch_one, NULL, &id), INVALID, "message id is missing");
+    REFUSED(CALL(fetch_one, &id, NULL), INVALID, "message id is missing");
+    REFUSED(CALL(fetch_one, &id, &none), INVALID, "message id is missing");
     REFUSED(CALL(admin, NULL, "say", LIST(char *const, "a", NULL), 2), INVALID, "argument 2 of");
     REFUSED(CALL(admin, "node2", "say", NULL, 0), NOT_FOUND, "the cluster has no node node2");
     REFUSED(columba_connect(client, GIVEN(call, .size = 1)), INVALID, "does not know");
     REFUSED(columba_connect(client, GIVEN(call, .consistency = (int)CONSISTENCY_SERIAL)), INVALID,
             "there is no consistency level 8");
-    ends(columba_connect(NULL, NULL), COLUMBA_ERROR_INVALID, "there is no client");
+    ends(columba_connect(NULL, NULL), COLUMBA_ERROR_INVALID, "the client is NULL");
 }
 
 static void an_import_is_counted_as_the_header_says(void **state)
@@ -602,21 +603,22 @@ static void an_import_is_counted_as_the_header_says(void **state)
 #define ATTEMPT CALL(history_import, "garden", messages, 13)
     REFUSED(ATTEMPT, TOO_LARGE, "13 messages of 786433 bytes together");
     THEN(messages[0].body_bytes--, INVALID, "reserved field is not zero");
-    THEN(messages[0].reserved[0] = 0, INVALID, "a message id is no UUID");
+    THEN(messages[0].reserved[0] = 0, INVALID, "a message id is not a version 7 UUID");
     THEN_NO(messages[0].id = OLD, "sender");
 #undef ATTEMPT
     NO("conversation", CALL(history_import, NULL, messages, 0));
     REFUSED(CALL(history_import, "garden",
                  GIVEN(import_message, .id = OLD, .from = "alice", .body = "", .body_bytes = MIB),
                  1),
-            TOO_LARGE, "a body of");
-    REFUSED(CALL(history_import, "garden", NULL, 1000), INVALID, "1000 messages at NULL");
-    REFUSED(CALL(inbox_import, NULL, 1000), INVALID, "1000 inbox rows at NULL");
+            TOO_LARGE, "the body ");
+    REFUSED(CALL(history_import, "garden", NULL, 1000), INVALID,
+            "messages is NULL, but its count is 1000");
+    REFUSED(CALL(inbox_import, NULL, 1000), INVALID, "1000");
     REFUSED(
         CALL(history_import, "garden",
              LIST(struct columba_import_message, {.id = OLD, .from = "alice"}, {.from = "alice"}),
              2),
-        INVALID, "no UUID");
+        INVALID, "not a version 7 UUID");
     REFUSED(CALL(history_import, "garden", messages, 0), INVALID, "1 to 1000 messages");
     REFUSED(CALL(inbox_import, &row, 0), INVALID, "1 to 1000 inbox rows");
     REFUSED(CALL(inbox_import, &row, 1001), TOO_LARGE, "1 to 1000 inbox rows");
@@ -637,23 +639,25 @@ static void the_first_mistake_about_a_row_is_told(void **state)
     struct columba_row_condition condition = {.presence = 3, .has_count = 3, .lacks_count = 4};
 #define ATTEMPT CALL(row_delete_if, &write, &condition)
     NO("table", ATTEMPT);
-    THEN(write.table = "t", INVALID, "the partition's key has no bytes");
-    THEN((write.partition = "p", write.partition_bytes = 1), INVALID, "the row's key has no bytes");
-    THEN((write.row = "r", write.row_bytes = 201), TOO_LARGE, "has 201 bytes, and may have 200");
-    THEN(write.row_bytes = 1, INVALID, "2 columns at NULL");
+    THEN(write.table = "t", INVALID, "the partition key is empty");
+    THEN((write.partition = "p", write.partition_bytes = 1), INVALID, "the row key is empty");
+    THEN((write.row = "r", write.row_bytes = 201), TOO_LARGE,
+         "has 201 bytes, and the limit is 200");
+    THEN(write.row_bytes = 1, INVALID, "columns is NULL, but its count is 2");
     THEN_NO(write.columns = two, "column");
-    THEN(two[1].name = letters(65), TOO_LARGE, "its name has 65 bytes, and may have 64");
-    THEN(two[1].name = letters(64), TOO_LARGE, "its element has 65537 bytes, and may have 128");
-    THEN(two[1].rule = COLUMBA_RULE_FIRST, TOO_LARGE, "value has 65537 bytes, and may have 65536");
+    THEN(two[1].name = letters(65), TOO_LARGE, "its name has 65 bytes, and the limit is 64");
+    THEN(two[1].name = letters(64), TOO_LARGE, "its element has 65537 bytes, and the limit is 128");
+    THEN(two[1].rule = COLUMBA_RULE_FIRST, TOO_LARGE,
+         "value has 65537 bytes, and the limit is 65536");
     THEN(two[1].value_bytes = 0, INVALID, "has reserved fields");
-    THEN(two[1].reserved[1] = 0, INVALID, "it goes only with the whole row");
+    THEN(two[1].reserved[1] = 0, INVALID, "remove the whole row permanently");
     THEN(two[1] = two[0], INVALID, "column b is given twice");
-    THEN(write.column_count = 1, INVALID, "`replaces` is for what is put");
-    THEN(write.replaces = false, INVALID, "for good as a whole");
-    THEN(write.for_good = false, INVALID, "a write on a condition has no stamp");
-    THEN(write.stamp = 0, INVALID, "a presence that there is not");
-    THEN(condition.presence = 0, INVALID, "3 columns at NULL");
-    THEN(condition.has_count = 0, INVALID, "4 columns at NULL");
+    THEN(write.column_count = 1, INVALID, "`replaces` applies only to a put");
+    THEN(write.replaces = false, INVALID, "a permanent removal covers the whole row");
+    THEN(write.for_good = false, INVALID, "a conditional write cannot set a timestamp");
+    THEN(write.stamp = 0, INVALID, "an invalid presence value");
+    THEN(condition.presence = 0, INVALID, "columns is NULL, but its count is 3");
+    THEN(condition.has_count = 0, INVALID, "columns is NULL, but its count is 4");
 #undef ATTEMPT
     const char *names[65] = {"a"};
     struct columba_row_range range = {
@@ -665,13 +669,13 @@ static void the_first_mistake_about_a_row_is_told(void **state)
     range.table = range.partition = "t";
     THEN(range.partition_bytes = 1, TOO_LARGE, "a row's key has at most 200 bytes");
     THEN(range.to_bytes = 200, TOO_LARGE, "a page has at most 1000 rows");
-    THEN(range.limit = 0, INVALID, "the cursor lies outside of the range");
-    THEN(range.cursor = NULL, INVALID, "65 names of columns at NULL");
-    THEN(range.columns = names, INVALID, "65 names of columns: 64 can be asked for at once");
+    THEN(range.limit = 0, INVALID, "the cursor is outside the range");
+    THEN(range.cursor = NULL, INVALID, "65 column names, but the array is NULL");
+    THEN(range.columns = names, INVALID, "65 column names: at most 64 can be requested at once");
     THEN_NO(range.column_count = 64, "column");
 #undef ATTEMPT
     REFUSED(CALL(row_get, GIVEN(row_read, .table = "t", "p", 1, .column_count = 1)), INVALID,
-            "the row's key has no bytes");
+            "the row key is empty");
     REFUSED(CALL(row_delete_range, GIVEN(row_range, 0, "t", "p", 1, .from = "b", 1, "a", 1)),
             INVALID, "ends before it begins");
     NO("value", CALL(cas_read, NULL));
@@ -689,41 +693,42 @@ static void a_limit_is_told_with_its_numbers(void **state)
     REFUSED(CALL(admin, NULL, NULL, many, 0), INVALID,
             "the command, or its arguments, are missing");
     REFUSED(CALL(device_set_push, "bob", "pad", letters(1025)), TOO_LARGE,
-            "the token has 1025 bytes, and may have 1024");
+            "the token has 1025 bytes, and the limit is 1024");
     REFUSED(CALL(cas, GIVEN(cas_change, .name = "n", .value_bytes = 99999)), TOO_LARGE,
-            "the value has 99999 bytes, and may have 65536");
+            "the value has 99999 bytes, and the limit is 65536");
     REFUSED(CALL(cas, GIVEN(cas_change, .name = "n", .value_bytes = 3)), INVALID,
-            "a value of 3 bytes is NULL");
+            "the value is NULL, but its length is 3");
     REFUSED(CALL(members, GIVEN(members_read, IN_GARDEN, .limit = 1001)), TOO_LARGE,
             "a page has at most 1000 members");
     REFUSED(CALL(members_add, GIVEN(members_change, IN_GARDEN, .member_count = SIZE_MAX)),
-            TOO_LARGE, "at most 100000 members at a time");
+            TOO_LARGE, "at most 100000 members; repeat");
     REFUSED(CALL(members_remove, GIVEN(members_change, IN_GARDEN, .role = (enum columba_role) - 1)),
             INVALID, "there is no role -1");
     REFUSED(CALL(inbox, GIVEN(inbox_read, .user = "bob", .limit = 1001)), TOO_LARGE,
             "has at most 1000 conversations");
     REFUSED(CALL(inbox, GIVEN(inbox_read, .user = "bob", .list = (enum columba_inbox_list) - 1)),
-            INVALID, "no such list");
+            INVALID, "unknown inbox list");
     REFUSED(CALL(inbox, GIVEN(inbox_read, .user = "bob", .cursor = GIVEN(inbox_cursor, {1}))),
-            INVALID, "the cursor is none that a page of this user's list gave");
+            INVALID, "the cursor is not from a page of this user's list");
     REFUSED(
         CALL(history, GIVEN(history_read, IN_GARDEN, .only_pinned = true, .oldest_first = true)),
-        INVALID, "pinned messages come newest first");
-    REFUSED(CALL(mark_delivered, "bob", "garden", NULL), INVALID, "up to which message");
+        INVALID, "pinned messages can only be read newest first");
+    REFUSED(CALL(mark_delivered, "bob", "garden", NULL), INVALID,
+            "the id of the last delivered message");
     REFUSED(CALL(edit, GIVEN(message_edit, THERE, .envelope = GIVEN(envelope, .lifetime_s = 1))),
-            INVALID, "nor its lifetime");
+            INVALID, "reply target or TTL");
     REFUSED(CALL(edit, GIVEN(message_edit, THERE, .envelope = GIVEN(envelope, .media_bytes = 1))),
-            INVALID, "without its URL");
+            INVALID, "needs a media URL");
     REFUSED(CALL(edit, GIVEN(message_edit, THERE, .body_bytes = 1)), INVALID,
-            "a body of 1 bytes at NULL");
+            "the body is NULL, but its length is 1");
     REFUSED(CALL(pin, GIVEN(message_pin, .from = "bob", IN_GARDEN, .message = {{1}})), INVALID,
-            "which message?");
+            "the message id is not");
     REFUSED(CALL(pin, GIVEN(message_pin, THERE, .change = GIVEN(id, {0}))), INVALID,
-            "the change's id");
+            "the change id");
     REFUSED(CALL(history_import, "garden", GIVEN(import_message, .id = {{1}}, .from = "bob"), 1),
-            INVALID, "no UUID");
+            INVALID, "not a version 7 UUID");
     REFUSED(CALL(members_add, GIVEN(members_change, IN_GARDEN, .member_count = 1)), INVALID,
-            "1 members at NULL");
+            "members is NULL, but its count is 1");
     NO("member",
        CALL(members_add, GIVEN(members_change, IN_GARDEN, .members = LIST(char *const, "bob", NULL),
                                .member_count = 2)));
@@ -743,44 +748,42 @@ static void what_is_wrong_with_a_column_or_a_range_is_named(void **state)
     CALL(row_put,                                                                                  \
          GIVEN(row_write, .table = "t", "p", 1, "r", 1, GIVEN(row_column, "c", __VA_ARGS__), 1))
 #define SOME_ROWS(...) GIVEN(row_range, 0, "t", "p", 1, __VA_ARGS__)
-    REFUSED(PUTS(.lifetime_s = UINT32_MAX), INVALID,
-            "column c has a lifetime of more than ten years");
-    REFUSED(PUTS(.value_bytes = 1), INVALID, "column c has a value at NULL");
-    REFUSED(PUTS(.rule = (enum columba_rule) - 1), INVALID,
-            "column c has a rule that there is not");
-    REFUSED(PUTS(.rule = COLUMBA_RULE_SET + 1), INVALID, "column c has a rule that there is not");
+    REFUSED(PUTS(.lifetime_s = UINT32_MAX), INVALID, "column c has a TTL of more than ten years");
+    REFUSED(PUTS(.value_bytes = 1), INVALID, "column c has a NULL value with a length");
+    REFUSED(PUTS(.rule = (enum columba_rule) - 1), INVALID, "column c has an unknown merge rule");
+    REFUSED(PUTS(.rule = COLUMBA_RULE_SET + 1), INVALID, "column c has an unknown merge rule");
     REFUSED(PUTS(.rule = COLUMBA_RULE_GREATEST, .lifetime_s = 1), INVALID,
-            "column c cannot expire");
+            "column c cannot have a TTL");
     REFUSED(CALL(row_delete, GIVEN(row_write, .table = "t", "p", 1, "r", 1,
                                    GIVEN(row_column, "c", .rule = COLUMBA_RULE_GREATEST), 1)),
-            INVALID, "column c stays by its rule");
+            INVALID, "column c cannot be removed under its merge rule");
     struct columba_row_column three[] = {{.name = "a"}, {.name = "b"}, {.name = "b"}};
     struct columba_row_write write = {0, "t", "p", 1, "r", 1, .for_good = true};
 #define ATTEMPT CALL(row_put, &write)
-    REFUSED(ATTEMPT, INVALID, "for good as a whole");
+    REFUSED(ATTEMPT, INVALID, "a permanent removal covers the whole row");
     THEN(write.for_good = false, INVALID, "there are no columns to put");
-    THEN(write.column_count = 1, INVALID, "1 columns at NULL");
+    THEN(write.column_count = 1, INVALID, "columns is NULL, but its count is 1");
     THEN((write.columns = three, write.column_count = 3), INVALID, "column b is given twice");
     three[0].value = three[1].value = letters(three[0].value_bytes = three[1].value_bytes = 65536);
-    THEN(write.column_count = 2, TOO_LARGE, " bytes, and a row may have 131072");
+    THEN(write.column_count = 2, TOO_LARGE, " bytes, and the limit for a row is 131072");
 #undef ATTEMPT
     write.column_count = 1;
     REFUSED(
         CALL(row_put_if, &write, GIVEN(row_condition, .presence = (enum columba_row_presence) - 1)),
-        INVALID, "a presence that there is not");
+        INVALID, "an invalid presence value");
     REFUSED(CALL(row_get, GIVEN(row_read, .table = "t", "p", 1, letters(201), 201)), TOO_LARGE,
-            "the row's key has 201 bytes, and may have 200");
+            "the row key has 201 bytes, and the limit is 200");
     REFUSED(CALL(row_scan,
                  SOME_ROWS(.columns = LIST(char *const, "a", letters(65)), .column_count = 2)),
             TOO_LARGE, "the name of a column has at most 64 bytes");
     REFUSED(CALL(row_scan, SOME_ROWS(.to = "b", 1, .cursor = "c", 1, .backwards = true)), INVALID,
-            "outside of the range");
+            "outside the range");
     REFUSED(CALL(row_delete_range, SOME_ROWS(.from_bytes = 1)), INVALID,
             "a bound is NULL, but has a length");
     REFUSED(CALL(row_delete_range, SOME_ROWS(.to_bytes = 1)), INVALID,
             "a bound is NULL, but has a length");
     REFUSED(CALL(row_delete_range, SOME_ROWS(.column_count = 1)), INVALID,
-            "a range is removed as a whole");
+            "a range removal takes no cursor");
 }
 
 int test_library_requests(void)

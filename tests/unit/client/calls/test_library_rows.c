@@ -399,7 +399,7 @@ static void reads_and_writes_say_what_was_given(void **state)
     assert_true(asked.limit == 1 && asked.consistency == CONSISTENCY_SERIAL &&
                 slice_equal(asked.names, slice_of_text("\4city")));
     read.columns = NULL;
-    ends(columba_row_get(client, &read, NULL), COLUMBA_ERROR_INVALID, "at NULL");
+    ends(columba_row_get(client, &read, NULL), COLUMBA_ERROR_INVALID, "is NULL");
 
     const struct columba_row_range range = {
         .table = "t", .partition = "p", .partition_bytes = 1, .limit = COLUMBA_PAGE_MAX_ROWS};
@@ -461,7 +461,7 @@ static void a_value_is_unsure_only_where_an_answer_was_lost(void **state)
     struct columba_future *lost = columba_cas(client, &change, NULL);
     columba_future_wait(lost);
     assert_true(columba_future_error(lost)->outcome_unknown);
-    ends(lost, COLUMBA_ERROR_OUTCOME_UNKNOWN, "whether this call changed it: read it");
+    ends(lost, COLUMBA_ERROR_OUTCOME_UNKNOWN, "whether this call succeeded: read it");
     answer_with(MESSAGE_REGISTER_CHANGE, (struct message){.type = MESSAGE_REGISTER_STATE});
     node->fault = FAKE_CLOSES_ONCE;
     assert_int_equal(finish(columba_cas(client, &change, NULL)), COLUMBA_ERROR_OK);

@@ -140,7 +140,7 @@ static void a_token_gives_its_users_identity_once(void **state)
     assert_null(columba_future_public_key(used));
     identity_take(used, identity);
     assert_int_equal(valid_minutes(identity), 400 * 24 * 60);
-    ends(columba_token_use(device, NULL, &patient), COLUMBA_ERROR_NOT_FOUND, "used before");
+    ends(columba_token_use(device, NULL, &patient), COLUMBA_ERROR_NOT_FOUND, "already used");
     columba_client_destroy(device);
     device = client_with(identity);
     ends(columba_inbox(device, &(struct columba_inbox_read){.user = "ada"}, &patient),
@@ -152,16 +152,17 @@ static void a_token_gives_its_users_identity_once(void **state)
                           bare = trust_somebody(&signer, CERTIFICATE_TOKEN, "ada", 0);
     enrolment_format(&bare, token);
     device = client_with(token);
-    ends(columba_token_use(device, "ada", &patient), COLUMBA_ERROR_NOT_FOUND, "nothing lies ready");
+    ends(columba_token_use(device, "ada", &patient), COLUMBA_ERROR_NOT_FOUND,
+         "no enrolment for this token");
     columba_client_destroy(device);
     wish.minutes = 100000;
     identity_take(columba_token(service, &wish, &patient), token);
     assert_int_equal(valid_minutes(token), 100000);
 
     wish.issuer = identity;
-    ends(columba_token(service, &wish, &patient), COLUMBA_ERROR_INVALID, "the issuer is none");
+    ends(columba_token(service, &wish, &patient), COLUMBA_ERROR_INVALID, "not an issuer identity");
     wish.issuer = NULL;
-    ends(columba_token(service, &wish, &patient), COLUMBA_ERROR_INVALID, "there is none");
+    ends(columba_token(service, &wish, &patient), COLUMBA_ERROR_INVALID, "none was given");
 }
 
 /* The node starts anew with the key of this number, and has answered the service. */

@@ -623,7 +623,7 @@ static void why_a_session_is_not_opened_or_has_ended_is_said(void **state)
                  {{.user = letters(513), .device = "phone"}, "the name of the user is too long"},
                  {{.user = "bob", .device = ""}, "the name of the device is missing"},
                  {{.user = "bob", .device = "phone", .cursor = "?", .cursor_bytes = 1},
-                  "the cursor is none that a session of this device gave"}};
+                  "the cursor is not from a session of this device"}};
     struct columba_error_info error;
     open_with(NULL, 0);
     for (size_t i = 0; i < sizeof(cases) / sizeof(cases[0]); i++) {
@@ -638,7 +638,8 @@ static void why_a_session_is_not_opened_or_has_ended_is_said(void **state)
     while (list_is_empty(&client->alarms) && !columba_future_is_done(future)) {
         columba_dispatch(client, -1);
     }
-    ends(columba_session_close(session, NULL), COLUMBA_ERROR_INVALID, "being asked already");
+    ends(columba_session_close(session, NULL), COLUMBA_ERROR_INVALID,
+         "already has a request in flight");
     columba_session_destroy(session);
     session = NULL;
     refused_up_to = 0;

@@ -85,11 +85,11 @@ static void a_page_lies_within_its_bounds(void **state)
     history(10, 3);
     struct id first = messages[0].message, last = messages[2].message;
     question.history_read.before = first;
-    assert_wrong("not asked for");
+    assert_wrong("not requested");
     question.history_read.before = number(200);
     assert_believed();
     question.history_read.after = last;
-    assert_wrong("not asked for");
+    assert_wrong("not requested");
 }
 
 static void a_page_that_is_not_the_last_says_where_the_next_begins(void **state)
@@ -98,21 +98,21 @@ static void a_page_that_is_not_the_last_says_where_the_next_begins(void **state)
     history(10, 0);
     assert_believed();
     answer.history.more = true;
-    assert_wrong("next one");
+    assert_wrong("no usable cursor");
     answer.history.next = number(9); /* nothing was left of what it went through */
     assert_believed();
     question.history_read.before = number(9); /* no step at all */
-    assert_wrong("next one");
+    assert_wrong("no usable cursor");
 
     history(10, 3); /* large bodies: fewer rows than asked for, and more */
     answer.history.more = true;
     answer.history.next = messages[2].message;
     assert_believed();
     answer.history.next = messages[1].message; /* a row would come twice */
-    assert_wrong("next one");
+    assert_wrong("no usable cursor");
     question.history_read.oldest_first = true;
     answer.history.row_count = 1;
-    assert_wrong("next one");
+    assert_wrong("no usable cursor");
     answer.history.next = number(9);
     assert_believed();
 }
@@ -153,7 +153,7 @@ static void an_inbox_goes_on_where_it_was_left(void **state)
     answer.inbox.row_count = 2;
     assert_wrong("out of order");
     answer.inbox.row_count = 0;
-    assert_wrong("next one");
+    assert_wrong("no usable cursor");
     question.inbox_read.limit = 1;
     rows[1].last = number(7);
     answer.inbox.row_count = 2;
@@ -208,10 +208,10 @@ static void an_answer_is_of_the_kind_of_its_question(void **state)
     answer = (struct message){.type = MESSAGE_STATUS};
     assert_believed();
     answer.type = MESSAGE_HISTORY;
-    assert_wrong("does not belong");
+    assert_wrong("does not match");
     question.type = MESSAGE_HISTORY_READ;
     answer.type = MESSAGE_STATUS; /* "done", and no page */
-    assert_wrong("does not belong");
+    assert_wrong("does not match");
     question.type = MESSAGE_ADMIN;
     answer = (struct message){.type = MESSAGE_ADMIN_REPLY,
                               .admin_reply = {.json = slice_of_text("{\"a\":\"\xff\"}")}};
@@ -230,11 +230,11 @@ static void contacts_have_known_rules_and_lead_on(void **state)
     question.contacts_read.after = number(1);
     assert_non_null(answer_problem(&question, &answer));
     row.rule++;
-    assert_wrong("a contact that is none");
+    assert_wrong("an invalid contact");
     row.rule = CONTACT_UNSET;
-    assert_wrong("a contact that is none");
+    assert_wrong("an invalid contact");
     row = (struct message_contact_row){slice_of_text("\x1b"), CONTACT_ASKS};
-    assert_wrong("a contact that is none");
+    assert_wrong("an invalid contact");
     const struct message_contact_row two[] = {{.rule = CONTACT_ASKS}, {.rule = CONTACT_ASKS}};
     answer.contacts = (struct message_contacts){.rows = two, .row_count = 2};
     question.contacts_read.limit = 1;
@@ -254,9 +254,9 @@ static void a_preview_is_the_newest_message_or_none(void **state)
     preview.message = row.last;
     assert_believed();
     preview.message = number(8);
-    assert_wrong("another message");
+    assert_wrong("other than the newest");
     question.inbox_read.with_previews = false;
-    assert_wrong("not asked for");
+    assert_wrong("not requested");
     question.inbox_read.with_previews = true;
     answer.inbox.preview_count = 0;
     assert_wrong("not all of them");
@@ -275,16 +275,16 @@ static void events_and_values_have_their_limits(void **state)
     assert_wrong("more rows");
     answer.sync_events.events = &(struct message_sync_event){.row = 1};
     answer.sync_events.event_count = 1;
-    assert_wrong("a message that is not there");
+    assert_wrong("a missing message");
     question = (struct message){.type = MESSAGE_REGISTER_READ};
     answer = (struct message){
         .type = MESSAGE_REGISTER_STATE,
         .register_state = {.is_set = true, .value = slice_of(value, sizeof(value))}};
-    assert_wrong("a value that is none");
+    assert_wrong("an invalid value");
     answer.register_state.value.size--;
     assert_believed();
     answer.register_state.is_set = false;
-    assert_wrong("a value that is none");
+    assert_wrong("an invalid value");
 }
 
 static void a_value_was_changed_only_by_a_change_and_to_a_later_revision(void **state)
@@ -296,12 +296,12 @@ static void a_value_was_changed_only_by_a_change_and_to_a_later_revision(void **
         answer.register_state = (struct message_register_state){.revision = revision};
         assert_believed();
         answer.register_state.was_changed = true;
-        assert_wrong("not asked for");
+        assert_wrong("not requested");
     }
     answer.register_state.revision = 8;
     assert_believed();
     question = (struct message){.type = MESSAGE_REGISTER_READ};
-    assert_wrong("not asked for");
+    assert_wrong("not requested");
 }
 
 static struct message_wide_row wide_rows[2];
@@ -343,8 +343,8 @@ static void rows_and_their_columns_come_in_order_and_lead_on(void **state)
         {"aa", "x", "", true, "out of order"},
         {"ba", "x", "", false, "out of order"},
         {"ab", "x", "", true, "out of order"},
-        {"ab", "x", "a", false, "next one"},
-        {"ba", "x", "b", true, "next one"},
+        {"ab", "x", "a", false, "no usable cursor"},
+        {"ba", "x", "b", true, "no usable cursor"},
         {"a", "xx", "", false, "columns"},
         {"a", "yx", "", false, "columns"},
         {"a", "-", "", false, "columns"},
@@ -366,11 +366,11 @@ static void a_rows_key_is_neither_empty_nor_too_long(void **state)
     static const uint8_t key[WIDE_KEY_MAX_BYTES + 1];
     wide_page("a", "x", "", false);
     wide_rows[0].key = slice_of(key, sizeof(key));
-    assert_wrong("not asked for");
+    assert_wrong("not requested");
     wide_rows[0].key.size--;
     assert_believed();
     wide_rows[0].key.size = 0;
-    assert_wrong("not asked for");
+    assert_wrong("not requested");
 }
 
 static void rows_stay_within_what_was_read_removed_or_changed(void **state)
@@ -381,17 +381,17 @@ static void rows_stay_within_what_was_read_removed_or_changed(void **state)
         const char *keys, *next, *problem;
     } cases[] = {
         {MESSAGE_WIDE_READ, "b", "c", NULL},
-        {MESSAGE_WIDE_READ, "a", "", "not asked for"},
-        {MESSAGE_WIDE_READ, "d", "", "not asked for"},
+        {MESSAGE_WIDE_READ, "a", "", "not requested"},
+        {MESSAGE_WIDE_READ, "d", "", "not requested"},
         {MESSAGE_WIDE_READ, "bc", "", "more rows"},
         {MESSAGE_WIDE_CLEAR, "", "c", NULL},
         {MESSAGE_WIDE_CLEAR, "b", "", "more rows"},
-        {MESSAGE_WIDE_CLEAR, "", "a", "next one"},
-        {MESSAGE_WIDE_CLEAR, "", "d", "next one"},
+        {MESSAGE_WIDE_CLEAR, "", "a", "no usable cursor"},
+        {MESSAGE_WIDE_CLEAR, "", "d", "no usable cursor"},
         {MESSAGE_WIDE_CHANGE, "b", "", NULL},
-        {MESSAGE_WIDE_CHANGE, "c", "", "not asked for"},
+        {MESSAGE_WIDE_CHANGE, "c", "", "not requested"},
         {MESSAGE_WIDE_CHANGE, "bc", "", "more rows"},
-        {MESSAGE_WIDE_CHANGE, "b", "b", "not asked for"},
+        {MESSAGE_WIDE_CHANGE, "b", "b", "not requested"},
     };
     const struct slice b = slice_of_text("b"), d = slice_of_text("d");
     for (size_t i = 0; i < sizeof(cases) / sizeof(cases[0]); i++) {
@@ -408,7 +408,7 @@ static void rows_stay_within_what_was_read_removed_or_changed(void **state)
     }
     wide_page("a", "xy", "", false);
     answer.wide_page.was_changed = true;
-    assert_wrong("a change that was not asked for");
+    assert_wrong("a change that was not requested");
     answer.wide_page.was_changed = false;
     wide_rows[0].columns.size--;
     assert_wrong("columns");
@@ -423,19 +423,19 @@ static void a_flaw_is_found_behind_a_row_that_has_none(void **state)
     answer = (struct message){.type = MESSAGE_INBOX, .inbox = {rows, 2, false, previews, 2}};
     assert_believed();
     previews[1] = previews[0];
-    assert_wrong("another message");
+    assert_wrong("other than the newest");
 
     const struct message_contact_row contacts[] = {{.rule = CONTACT_ASKS}, {.rule = CONTACT_UNSET}};
     question = (struct message){.type = MESSAGE_CONTACTS_READ};
     answer =
         (struct message){.type = MESSAGE_CONTACTS, .contacts = {.rows = contacts, .row_count = 2}};
-    assert_wrong("a contact that is none");
+    assert_wrong("an invalid contact");
 
     const struct message_sync_event events[] = {{.row = 1}, {.row = 2}};
     question = (struct message){.type = MESSAGE_SYNC};
     answer = (struct message){.type = MESSAGE_SYNC_EVENTS,
                               .sync_events = {.events = events, .event_count = 2, .row_count = 1}};
-    assert_wrong("not there");
+    assert_wrong("missing message");
     answer.sync_events.row_count = 2;
     assert_wrong("no positions");
 
@@ -446,7 +446,7 @@ static void a_flaw_is_found_behind_a_row_that_has_none(void **state)
     assert_wrong("columns");
     wide_page("ab", "x", "", false);
     question.wide_read.to = slice_of_text("b");
-    assert_wrong("not asked for");
+    assert_wrong("not requested");
 }
 
 static void a_page_of_members_has_its_limit_and_leads_on(void **state)
@@ -459,7 +459,7 @@ static void a_page_of_members_has_its_limit_and_leads_on(void **state)
     answer.members.row_count = 1;
     assert_believed();
     answer.members.row_count = 0;
-    assert_wrong("next one");
+    assert_wrong("no usable cursor");
 }
 
 enum page_kind { OF_MEMBERS, OF_INBOX, OF_ROWS, OF_CONTACTS, OF_EVENTS, PAGE_KINDS };
@@ -520,24 +520,24 @@ static void no_page_leads_back_or_out_of_what_was_asked_for(void **state)
     answer.history.next = messages[0].message;
     assert_believed();
     answer.history.next = question.history_read.before = number(9);
-    assert_wrong("next one");
+    assert_wrong("no usable cursor");
     page_of(OF_CONTACTS, 0, 0);
     question.contacts_read.after = number(2);
     answer.contacts.next = number(1);
     assert_believed();
     answer.contacts.more = true;
-    assert_wrong("next one");
+    assert_wrong("no usable cursor");
     wide_page("c", "x", "b", true);
     assert_believed();
     question.wide_read.from = slice_of_text("c");
-    assert_wrong("next one");
+    assert_wrong("no usable cursor");
     wide_page("b", "yx", "", false);
     question = (struct message){.type = MESSAGE_WIDE_CHANGE, .wide_change.key = slice_of_text("b")};
     assert_wrong("columns");
     wide_page("", "", "", false);
     question = (struct message){.type = MESSAGE_WIDE_CLEAR, .wide_clear.stamp = 1};
     answer.wide_page.was_changed = true;
-    assert_wrong("a change that was not asked for");
+    assert_wrong("a change that was not requested");
 }
 
 int main(void)

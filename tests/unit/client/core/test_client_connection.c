@@ -336,13 +336,13 @@ static void what_is_wrong_with_a_greeting_is_told(void **state)
     greeting_anew()->welcome.protocol = 0;
     is_refused_for("it chose protocol version 0, which was not offered");
     greeting_anew()->welcome.read_consistency = 99;
-    is_refused_for("it has default consistency levels that are not known here");
+    is_refused_for("it has unknown default consistency levels");
     greeting_anew()->welcome.unix_ms = 0;
-    is_refused_for("the time it told is none");
+    is_refused_for("it reported an invalid time");
     greeting_anew()->welcome.write_consistency = 99;
-    is_refused_for("it has default consistency levels that are not known here");
+    is_refused_for("it has unknown default consistency levels");
     *greeting_anew() = (struct message){.type = MESSAGE_PING};
-    is_refused_for("it did not answer the greeting");
+    is_refused_for("it did not answer the handshake");
     struct message refusal = {.type = MESSAGE_STATUS, .status = {.error = ERR_FORBIDDEN}};
     *greeting_anew() = refusal;
     is_refused_for(error_text(ERR_FORBIDDEN));
@@ -373,9 +373,9 @@ static void contacts_that_hang_are_asked_one_by_one_and_given_up_in_time(void **
     assert_int_equal(world.connect_at_ms[1], BOOTSTRAP_STEP_MS);
     assert_int_equal(world.connect_at_ms[2], 2 * BOOTSTRAP_STEP_MS);
     client_connected(world.client, 2);
-    is_told_at(CONNECT_TIMEOUT_MS, "10.0.0.1:7411: no connection in time");
-    is_told_at(BOOTSTRAP_STEP_MS + CONNECT_TIMEOUT_MS, "10.0.0.2:7411: no connection in time");
-    is_told_at(1000 + CONNECT_TIMEOUT_MS, "10.0.0.3:7411: no answer to the greeting in time");
+    is_told_at(CONNECT_TIMEOUT_MS, "10.0.0.1:7411: connection timed out");
+    is_told_at(BOOTSTRAP_STEP_MS + CONNECT_TIMEOUT_MS, "10.0.0.2:7411: connection timed out");
+    is_told_at(1000 + CONNECT_TIMEOUT_MS, "10.0.0.3:7411: the handshake timed out");
     world_end(&world);
 }
 
@@ -392,7 +392,7 @@ static void silence_is_counted_from_when_it_was_noticed(void **state)
     world_run(&world, SILENT_CLOSE_MS);
     assert_true(client_is_connected(world.client));
     world_run(&world, 100 + SILENT_PING_MS);
-    assert_non_null(strstr(world.news, "down 10.0.0.1:7411: connected, but silent"));
+    assert_non_null(strstr(world.news, "down 10.0.0.1:7411: connected, but not responding"));
     world_end(&world);
 }
 

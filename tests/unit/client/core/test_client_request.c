@@ -571,7 +571,7 @@ static void a_connection_that_stays_silent_is_closed_and_made_anew(void **state)
     assert_int_equal(world.node_of_connection[connection], 0);
     world_run(&world, 5000);
     assert_true(world.nodes[0].connects > 1);
-    assert_non_null(strstr(world.news, "silent"));
+    assert_non_null(strstr(world.news, "not responding"));
     world.nodes[0].is_mute = false;
     world_run(&world, 10000);
     client_submit(world.client, &first);
@@ -603,7 +603,7 @@ static void a_page_without_end_is_an_error_and_asked_of_another_node(void **stat
     assert_int_equal(world.asked_count, 3);
     world_run_until(&world, 1);
     assert_int_not_equal(request.error.code, COLUMBA_OK);
-    assert_non_null(strstr(request.error.text, "claims to have a next one"));
+    assert_non_null(strstr(request.error.text, "announces more rows"));
     world_end(&world);
 }
 

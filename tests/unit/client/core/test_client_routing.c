@@ -341,7 +341,8 @@ static void a_write_without_an_answer_tells_what_became_of_it(void **state)
         {100, 0, false, "10.0.0.1:7411 did not answer in time"},
         {0, 0, false, "10.0.0.1:7411 did not answer within 2500 ms"},
         {0, 0, true,
-         "the connection to 10.0.0.1:7411 was lost before the answer: connection reset by peer"},
+         "the connection to 10.0.0.1:7411 was lost before the response: connection reset by "
+         "peer"},
         {500, 1, false, "slow down"},
     };
     for (size_t i = 0; i < sizeof(cases) / sizeof(cases[0]); i++) {
@@ -375,7 +376,7 @@ static void a_request_too_many_is_told_so_unless_it_is_cancelled(void **state)
     client_submit(world.client, &first);
     client_submit(world.client, &second);
     assert_string_equal(second.error.text,
-                        "1 requests of this client are under way; wait for some of them");
+                        "1 requests of this client are in flight; wait for some to finish");
     client_cancel(world.client, &second);
     world_drain(&world);
     assert_int_equal(world.completed, 1);

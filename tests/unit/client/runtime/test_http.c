@@ -140,7 +140,7 @@ static void what_is_put_asked_for_and_got_lies_below_the_url(void **state)
         assert_memory_equal(body, "12345678", 8);
     }
     assert_int_equal(answered(HTTP_GET, 200, "123456789"), COLUMBA_ERROR_BAD_ANSWER);
-    assert_non_null(strstr(told.text, "longer than it can be"));
+    assert_non_null(strstr(told.text, "response is too long"));
     assert_true(told_bytes <= sizeof(body));
     assert_int_equal(answered(HTTP_GET, 0, ""), COLUMBA_ERROR_UNAVAILABLE);
     assert_true(strstr(told.text, url) == told.text &&
@@ -160,7 +160,7 @@ static void each_status_has_its_error_and_advice(void **state)
         {HTTP_PUT, 200, COLUMBA_ERROR_OK, ""},
         {HTTP_GET, 499, COLUMBA_ERROR_BAD_ANSWER, "HTTP 499"},
         {HTTP_PUT, 204, COLUMBA_ERROR_OK, ""},
-        {HTTP_HEAD, 204, COLUMBA_ERROR_BAD_ANSWER, "/files/piece.0: an endpoint answers"},
+        {HTTP_HEAD, 204, COLUMBA_ERROR_BAD_ANSWER, "/files/piece.0: the endpoint must answer"},
         {HTTP_PUT, 202, COLUMBA_ERROR_BAD_ANSWER, "HTTP 202"},
         {HTTP_GET, 206, COLUMBA_ERROR_BAD_ANSWER, "HTTP 206"},
         {HTTP_GET, 400, COLUMBA_ERROR_BAD_ANSWER, "HTTP 400"},
@@ -168,10 +168,10 @@ static void each_status_has_its_error_and_advice(void **state)
         {HTTP_PUT, 503, COLUMBA_ERROR_UNAVAILABLE, "again later"},
         {HTTP_GET, 201, COLUMBA_ERROR_BAD_ANSWER, "HTTP 201 for http://127.0.0.1:"},
         {HTTP_PUT, 302, COLUMBA_ERROR_BAD_ANSWER, "without redirects"},
-        {HTTP_GET, 401, COLUMBA_ERROR_FORBIDDEN, "another authorization"},
-        {HTTP_GET, 403, COLUMBA_ERROR_FORBIDDEN, "another authorization"},
-        {HTTP_GET, 404, COLUMBA_ERROR_NOT_FOUND, "not there"},
-        {HTTP_HEAD, 410, COLUMBA_ERROR_NOT_FOUND, "not there"},
+        {HTTP_GET, 401, COLUMBA_ERROR_FORBIDDEN, "rejected the authorization"},
+        {HTTP_GET, 403, COLUMBA_ERROR_FORBIDDEN, "rejected the authorization"},
+        {HTTP_GET, 404, COLUMBA_ERROR_NOT_FOUND, "not at this endpoint"},
+        {HTTP_HEAD, 410, COLUMBA_ERROR_NOT_FOUND, "not at this endpoint"},
         {HTTP_PUT, 413, COLUMBA_ERROR_TOO_LARGE, "bodies of 1 MiB"},
         {HTTP_PUT, 429, COLUMBA_ERROR_UNAVAILABLE, "again later"},
         {HTTP_GET, 500, COLUMBA_ERROR_UNAVAILABLE, "again later"},
@@ -210,7 +210,7 @@ static void an_endpoint_is_a_host_a_path_and_a_line(void **state)
                                  "https:///a"};
     for (size_t i = 0; i < sizeof(wrong) / sizeof(wrong[0]); i++) {
         assert_int_equal(made_for(wrong[i], NULL), COLUMBA_ERROR_INVALID);
-        assert_non_null(strstr(told.text, "an endpoint's URL"));
+        assert_non_null(strstr(told.text, "an endpoint URL"));
     }
     assert_int_equal(made_for("https://a", "me\nHost: b"), COLUMBA_ERROR_INVALID);
     assert_int_equal(made_for("https://a", "me\r"), COLUMBA_ERROR_INVALID);

@@ -42,7 +42,7 @@ static void a_device_and_its_server_make_an_identity(void **state)
     struct columba_options *options = columba_options_create();
     assert_int_equal(columba_options_set_identity(options, text), COLUMBA_ERROR_OK);
     assert_int_equal(columba_options_set_identity(options, certified), COLUMBA_ERROR_INVALID);
-    assert_non_null(strstr(columba_options_error(options), "no key to it"));
+    assert_non_null(strstr(columba_options_error(options), "no private key"));
     columba_options_destroy(options);
     assert_int_equal(identity_parse(slice_of_text(text), &ada, problem), COLUMBA_OK);
     assert_int_equal(credentials_check(identity_credentials(&ada),
@@ -51,7 +51,8 @@ static void a_device_and_its_server_make_an_identity(void **state)
                      CERTIFICATE_FLAWLESS);
     assert_int_equal(shown.kind, CERTIFICATE_USER);
     assert_in_range(shown.issued_ms / 1000, (uint64_t)time(NULL) - 600, (uint64_t)time(NULL) + 1);
-    assert_ptr_equal(strstr(certified, "# The user ada. The line `key` of the device"), certified);
+    assert_ptr_equal(strstr(certified, "# Identity of user ada. Add the device's `key` line"),
+                     certified);
     assert_int_equal(secret[strlen(secret) - 1], '\n');
     assert_true(id_equal(&shown.subject, &user));
 }
@@ -91,7 +92,7 @@ static void what_cannot_be_certified_is_said(void **state)
     refused(&(struct columba_identity_wish){.issuer = "x", .user = "ada", .public_key = public},
             "line 1");
     refused(&(struct columba_identity_wish){.issuer = nobody, .user = "ada", .public_key = public},
-            "the issuer is none");
+            "not an issuer identity");
 }
 
 static void each_key_is_new_and_is_certified_for_its_days(void **state)

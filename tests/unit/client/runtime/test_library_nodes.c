@@ -22,8 +22,8 @@ static void hostile_servers_are_left_with_a_reason(void **state)
     (void)state;
     expect_failure(FAKE_GARBAGE, COLUMBA_ERROR_PROTOCOL_VERSION, "another frame format");
     expect_failure(FAKE_OLD_FRAMES, COLUMBA_ERROR_PROTOCOL_VERSION, "another frame format");
-    expect_failure(FAKE_BAD_CHECKSUM, COLUMBA_ERROR_NO_NODE, "no frame of ours");
-    expect_failure(FAKE_BAD_MESSAGE, COLUMBA_ERROR_NO_NODE, "no frame of ours");
+    expect_failure(FAKE_BAD_CHECKSUM, COLUMBA_ERROR_NO_NODE, "not a Columba frame");
+    expect_failure(FAKE_BAD_MESSAGE, COLUMBA_ERROR_NO_NODE, "not a Columba frame");
     expect_failure(FAKE_OTHER_VERSION, COLUMBA_ERROR_PROTOCOL_VERSION, "versions 5 to 6");
 }
 
@@ -273,7 +273,7 @@ static void a_name_that_is_none_is_said_and_looked_up_afresh(void **state)
 
     client = client_to_name(node->port);
     ends(columba_connect(client, NULL), COLUMBA_ERROR_NO_NODE, ares_strerror(ARES_ENOTFOUND));
-    assert_ptr_equal(strstr(warnings, "its name cannot be looked up: "), warnings);
+    assert_ptr_equal(strstr(warnings, "its name cannot be resolved: "), warnings);
     assert_non_null(strstr(warnings, "\nnodes.example.org:"));
     /* The device may be in another network by now, with other name servers. */
     server.refuses = false;

@@ -359,8 +359,8 @@ static void a_frame_that_cannot_be_taken_ends_the_connection_with_a_reason(void 
         uint8_t type;
         const char *reason;
     } cases[] = {{MESSAGE_PING, "it sent a frame over the limit"},
-                 {255, "it sent a message of a kind that is not known here"},
-                 {MESSAGE_HISTORY, "its frame takes more memory than there is"}};
+                 {255, "it sent a message of an unknown type"},
+                 {MESSAGE_HISTORY, "its frame needs too much memory"}};
     for (unsigned i = 0; i < 3; i++) {
         uint8_t bytes[FRAME_HEADER_BYTES + sizeof(page)];
         begin(FAKE_WELL, NULL);

@@ -376,7 +376,7 @@ static void a_roster_as_long_as_the_known_one_is_not_called_older(void **state)
     const struct slice other =
         grown(slice_of(NULL, 0), ROSTER_BEGIN, &stranger, "phone", &stranger, NULL);
     assert_string_equal(roster_follow(NAME("ada"), slice_of(known, size), other, &anybody),
-                        "it is another one than was shown before");
+                        "it conflicts with a list seen before");
 }
 
 static void the_first_act_behind_what_is_known_is_checked(void **state)
@@ -405,9 +405,9 @@ static void a_certificate_of_another_cluster_vouches_for_nobody(void **state)
     const struct identity elsewhere = trust_cluster(2), keyless = {.has_key = false};
     const struct identity other = trust_somebody(&elsewhere, CERTIFICATE_USER, "ada", 0);
     assert_string_equal(follow(slice_of(NULL, 0), begun(&other)),
-                        "its first device has a certificate that does not speak for the user");
+                        "its first device has a certificate that is not valid for the user");
     assert_string_equal(follow(slice_of(NULL, 0), begun(&keyless)),
-                        "its first device has no certificate of the user's");
+                        "its first device has no certificate for the user");
 }
 
 /* It is longer than the known one, begins later, and is checked from its first byte. */
@@ -420,7 +420,7 @@ static void what_does_not_go_on_from_the_known_roster_is_checked_whole(void **st
     struct slice shown = grown(begun(&ada), ROSTER_ADD, &stranger, "ghost", &phone, NULL);
     room[shown.size - 1] ^= 1;
     shown = grown(shown, ROSTER_BEGIN, &phone, "phone", &phone, &ada);
-    assert_string_equal(follow(known, shown), "it is another one than was shown before");
+    assert_string_equal(follow(known, shown), "it conflicts with a list seen before");
     assert_false(roster_goes_on(known, slice_of(of_known, known.size - 1)));
     kept(known, room);
     room[known.size - 1] ^= 1;
@@ -436,7 +436,7 @@ static void an_operators_word_does_not_outweigh_the_users(void **state)
     assert_string_equal(
         judge(grown(begun(&ada), ROSTER_BEGIN, &laptop, "laptop", &laptop, &operator_), &taking,
               &roster),
-        "a device has begun anew with an older identity than the one before");
+        "a device reset the list with an older identity than the previous one");
     struct slice bytes = grown(begun(&operator_), ROSTER_BEGIN, &laptop, "laptop", &laptop, &ada);
     bytes = grown(bytes, ROSTER_BEGIN, &stranger, "tablet", &stranger, &ada);
     assert_null(judge(bytes, &taking, &roster));
@@ -452,7 +452,7 @@ static void a_device_has_a_name_that_may_be_one_and_a_key_has_one_name(void **st
     struct roster roster;
     assert_string_equal(
         judge(grown(begun(NULL), ROSTER_ADD, &laptop, "", &phone, NULL), &anybody, &roster),
-        "it is cut short, or of a newer version");
+        "it is truncated, or from a newer version");
     struct slice bytes = grown(begun(NULL), ROSTER_ADD, &laptop, "laptop", &phone, NULL);
     assert_null(
         judge(grown(bytes, ROSTER_ADD, &phone, "renamed", &laptop, NULL), &anybody, &roster));
@@ -474,7 +474,7 @@ static void a_voucher_is_no_longer_than_what_can_be_signed(void **state)
         writer_sized(&writer, slice_of(zeros, size));
         writer_bytes(&writer, slice_of(zeros, crypto_sign_BYTES));
         assert_non_null(strstr(judge(writer_done(&writer), &anybody, &roster),
-                               size < sizeof(zeros) ? "altered" : "cut short"));
+                               size < sizeof(zeros) ? "altered" : "truncated"));
     }
 }
 

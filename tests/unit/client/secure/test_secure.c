@@ -328,7 +328,7 @@ static void a_text_comes_again_until_it_was_taken(void **state)
     bob = reopened(bob);
     assert_string_equal(hear(bob, message), "once");
     assert_int_equal(file_texts_given(bob), COLUMBA_OK);
-    assert_string_equal(hear(bob, message), "[the application has had it before]");
+    assert_string_equal(hear(bob, message), "[it was already delivered to the application]");
 }
 
 static void refusals_are_counted_once_and_kept(void **state)
@@ -365,7 +365,7 @@ static void a_file_of_an_older_version_says_so(void **state)
     bob = NULL;
     assert_null(device_open(path, "bob", "phone", NULL, &error));
     assert_int_equal(error.code, COLUMBA_ERROR_OLDER_FORMAT);
-    assert_non_null(strstr(error.text, "give the device another file"));
+    assert_non_null(strstr(error.text, "give the device a new file"));
 }
 
 static void who_may_claim_no_more_adds_by_the_last_resort(void **state)
@@ -695,10 +695,10 @@ static void a_group_that_is_split_is_told_on_both_sides(void **state)
     entry->revision = 0;
     size_t of_bob = say(bob, "in the other");
     assert_false(digits_are_alike(ann, bob)); /* before anything has passed between them */
-    assert_non_null(strstr(hear(bob, of_ann), "another change of the group"));
+    assert_non_null(strstr(hear(bob, of_ann), "a different group change"));
     free(entry->value);
     *entry = anns;
-    assert_non_null(strstr(hear(ann, of_bob), "another change of the group"));
+    assert_non_null(strstr(hear(ann, of_bob), "a different group change"));
     assert_string_equal(refusals_of(ann), "00001000");
 }
 
@@ -711,7 +711,7 @@ static void a_withheld_commit_is_told_and_taken_later(void **state)
     struct entry *entry = epoch_of(1, false), kept = *entry;
     entry->value = NULL;
     entry->revision = 0;
-    assert_non_null(strstr(hear(bob, behind), "that they keep from this device"));
+    assert_non_null(strstr(hear(bob, behind), "are withholding a group change"));
     assert_false(digits_are_alike(ann, bob));
     *entry = kept;
     assert_true(digits_are_alike(ann, bob));

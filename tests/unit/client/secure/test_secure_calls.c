@@ -59,7 +59,7 @@ static void node_repeats(size_t number)
     person_close(&bob);
     bob = person_of("bob");
     bob.session = columba_secure_session(bob.secure);
-    log_watch(bob.client, "is not read");
+    log_watch(bob.client, "cannot be read");
     pthread_mutex_lock(&node->lock);
     group_events[group_event_count++] = group_events[number];
     pthread_mutex_unlock(&node->lock);
@@ -209,7 +209,7 @@ static void each_event_brings_what_is_new_and_nothing_else(void **state)
     event = bob_gets(COLUMBA_SESSION_COLUMN);
     assert_true(event->message.problem == COLUMBA_ERROR_WRONG_KEY &&
                 event->message.body_bytes == 0);
-    assert_non_null(strstr(event->message.problem_text, "comes once"));
+    assert_non_null(strstr(event->message.problem_text, "delivered only once"));
 }
 
 static void a_text_that_does_not_open_says_why_and_is_logged(void **state)
@@ -220,7 +220,7 @@ static void a_text_that_does_not_open_says_why_and_is_logged(void **state)
     assert_string_equal(bob_gets(COLUMBA_SESSION_MESSAGE)->message.body, "first");
     node_repeats(0);
     assert_non_null(
-        strstr(bob_gets(COLUMBA_SESSION_MESSAGE)->message.problem_text, "had it before"));
+        strstr(bob_gets(COLUMBA_SESSION_MESSAGE)->message.problem_text, "already delivered"));
     assert_int_equal(log_count, 0);
     const struct columba_id message = alice_sends("second");
     const struct content noise = {
@@ -337,7 +337,7 @@ static void a_device_that_cannot_publish_says_so_once_and_tries_again(void **sta
     (void)state;
     char path[96];
     snprintf(path, sizeof(path), "%s/carl.keys", folder);
-    log_watch(bob.client, "others cannot let this device");
+    log_watch(bob.client, "other members cannot add this device");
     script_set(rows_refused);
     struct columba_secure *carl = columba_secure_open(
         bob.client, &(struct columba_secure_new){.path = path, .user = "carl", .device = "pc"},
@@ -404,7 +404,7 @@ static void a_message_that_no_page_has_brought_is_opened_by_itself(void **state)
     const struct columba_id message = alice_sends("by itself");
     struct message_history_row row = row_of(&message);
     struct slice content = slice_of(NULL, 0);
-    log_watch(bob.client, "is not read");
+    log_watch(bob.client, "cannot be read");
     script_set(rows_refused);
     ENDS(secure_open_content(bob.secure, &garden, &row, &content), FORBIDDEN);
     script_set(group_answer);

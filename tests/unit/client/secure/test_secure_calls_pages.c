@@ -135,7 +135,7 @@ static void a_store_hears_of_a_change_each_time_that_the_nodes_tell_it(void **st
     bob.session = secure_session_begin(bob.secure, slice_of(NULL, 0), &error);
     bob_gets(COLUMBA_SESSION_MESSAGE);
     assert_non_null(
-        strstr(bob_gets(COLUMBA_SESSION_EDITED)->message.problem_text, "had it before"));
+        strstr(bob_gets(COLUMBA_SESSION_EDITED)->message.problem_text, "already delivered"));
 }
 
 /* ---- questions ---- */
@@ -322,7 +322,7 @@ static void the_row_of_a_change_that_was_opened_has_that_change_and_no_other(voi
 
 static void info_count(enum columba_log_level level, const char *text, void *count)
 {
-    *(unsigned *)count += level == COLUMBA_LOG_INFO && strstr(text, "is not read") != NULL;
+    *(unsigned *)count += level == COLUMBA_LOG_INFO && strstr(text, "cannot be read") != NULL;
 }
 
 /* The message is noise, and a plain edit and a column follow. */

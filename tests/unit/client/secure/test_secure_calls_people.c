@@ -99,7 +99,7 @@ static void a_user_is_told_with_devices_digits_and_what_is_refused(void **state)
          OK);
     user = seen_by(&bob, "alice");
     assert_int_equal(user->device_count, 2);
-    assert_string_equal(user->problem, "it is older than one that was shown before");
+    assert_string_equal(user->problem, "it is older than a list seen before");
     assert_string_equal(seen_by(&bob, NULL)->problem, "");
     seen_by(NULL, NULL);
 }
@@ -265,7 +265,7 @@ static void any_number_of_notices_comes_each_once_and_in_order(void **state)
         assert_int_equal(atoi(bob_gets(COLUMBA_SESSION_DEVICES)->message.body), i);
         assert_in_range(columba_future_session(page)->count, 1, 1024);
     }
-    bob_says("no more");
+    bob_says("no longer valid");
     bob_gets(COLUMBA_SESSION_MESSAGE);
 }
 
@@ -430,13 +430,13 @@ static void a_call_that_is_refused_says_what_is_wrong_with_it(void **state)
     char due[100];
     struct columba_error_info error;
     struct columba_message_send send = {.to = "garden", .body = text, .body_bytes = sizeof(text)};
-    snprintf(due, sizeof(due), "the text has %zu bytes, and may have %zu", sizeof(text),
+    snprintf(due, sizeof(due), "the text has %zu bytes, and the limit is %zu", sizeof(text),
              sizeof(text) - 5);
     assert_says(columba_secure_send(bob.secure, &send, NULL), due);
     send.to_user = "alice";
-    assert_names(columba_secure_send(bob.secure, &send, NULL), "goes to a conversation");
+    assert_names(columba_secure_send(bob.secure, &send, NULL), "needs a conversation");
     const struct columba_message_react react = {.reaction = memset(text, 'a', 999)};
-    snprintf(due, sizeof(due), "the reaction has 999 bytes, and may have %d",
+    snprintf(due, sizeof(due), "the reaction has 999 bytes, and the limit is %d",
              COLUMBA_REACTION_MAX_BYTES);
     assert_says(columba_secure_react(bob.secure, &react, NULL), due);
     assert_names(columba_secure_person(bob.secure, "", NULL), "user");
@@ -446,7 +446,7 @@ static void a_call_that_is_refused_says_what_is_wrong_with_it(void **state)
     assert_names(columba_secure_compare(bob.secure, "", NULL), "conversation");
     struct columba_members_change change = {.conversation = "garden",
                                             .members = (const char *[]){"carl", ""}};
-    assert_names(columba_secure_add(bob.secure, &change, NULL), "none are given");
+    assert_names(columba_secure_add(bob.secure, &change, NULL), "no members were given");
     change.member_count = 2;
     assert_names(columba_secure_add(bob.secure, &change, NULL), "member");
     assert_says(columba_secure_unlink(bob.secure, "pc", NULL), "bob has no device pc");
@@ -482,7 +482,7 @@ static void a_stores_application_gets_the_longest_notice_whole(void **state)
                                 slice_of_text("bob"));
         notice = columba_secure_next_notice(alice.secure);
         assert_string_equal(notice->user, "bob");
-        assert_string_equal(strrchr(notice->text, '.'), ". The first text stays");
+        assert_string_equal(strrchr(notice->text, '.'), ". The original text is kept");
     }
     assert_true(columba_secure_refused(alice.secure, &refusals) == COLUMBA_ERROR_OK &&
                 refusals.forgeries == 4);

@@ -550,13 +550,13 @@ static void a_text_is_taken_in_its_form_alone(void **state)
                          MLS_OK);
         text_store(cases[i].told_kind, &id, "carl", mls_buffer_done(&sealed));
         mls_buffer_clear(&sealed);
-        assert_int_equal(strstr(hear(bob, sent_count - 1), "than the nodes say") == NULL,
+        assert_int_equal(strstr(hear(bob, sent_count - 1), "from what the nodes report") == NULL,
                          cases[i].is_taken);
         assert_int_equal(refusals_read(bob, &refusals), COLUMBA_OK);
         assert_int_equal(refusals.counts[REFUSED_FORGERY], forgeries += !cases[i].is_taken);
     }
-    assert_non_null(
-        strstr(hear_as(bob, amend(carl, TEXT_REACTION, 0, "+1"), "ann"), "than the nodes say"));
+    assert_non_null(strstr(hear_as(bob, amend(carl, TEXT_REACTION, 0, "+1"), "ann"),
+                           "from what the nodes report"));
 }
 
 /* Bob's own key has signed them, for a name that his roster does not give it. */
@@ -639,7 +639,8 @@ static void a_deletion_holds_for_its_message_and_with_its_whole_signature(void *
             doing_end(reader, &doing);
             assert_int_equal(doing.task.is_proven, lie == 3);
             assert_true(lie == 3 || strstr(doing.task.problem_text,
-                                           is_hiding ? "this user has" : "its sender has") != NULL);
+                                           is_hiding ? "this user deleted it"
+                                                     : "the sender's current devices") != NULL);
         }
         assert_string_equal(refusals_of(reader), "00000100");
     }

@@ -120,7 +120,7 @@ static void a_saved_file_is_its_owners_alone_and_takes_the_place_of_none(void **
     assert_int_equal(symlink("nowhere", saved), 0);
     assert_int_equal(finish(late), COLUMBA_ERROR_IO);
     assert_int_equal(ended(columba_secure_save(ann, &file, NULL)), COLUMBA_ERROR_INVALID);
-    assert_non_null(strstr(said, "heron.jpg is there already"));
+    assert_non_null(strstr(said, "heron.jpg already exists"));
     assert_int_equal(unlink(saved), 0);
     const char *part = part_path();
     assert_true(unlink(part) == 0 && symlink(plain, part) == 0);
@@ -402,15 +402,15 @@ static void what_is_not_sent_is_named_with_the_reason(void **state)
     (void)state;
     char type[300] = "";
     assert_says(ATTACHING(.path = plain), plain, ": No such file");
-    assert_says(ATTACHING(.path = folder), folder, " is no file");
-    assert_says(ATTACHING(.path = plain, .name = "/b"), "the name '/b'", ": it has a slash");
+    assert_says(ATTACHING(.path = folder), folder, " is not a regular file");
+    assert_says(ATTACHING(.path = plain, .name = "/b"), "the name '/b'", ": it contains a slash");
     assert_says(ATTACHING(.path = "a/b\\"), "the name 'b", "");
-    assert_says(ATTACHING(.path = ".."), "the name '..'", ": it is no name");
+    assert_says(ATTACHING(.path = ".."), "the name '..'", ": it is not a file name");
     assert_says(ATTACHING(.path = plain, .type = memset(type, 't', 299)), "the type 'ttt", "");
     file_make(0);
     assert_int_equal(truncate(plain, 20000000), 0);
     assert_says(ATTACHING(.path = plain), plain,
-                " has 20000000 bytes, and the nodes take 16777216: ");
+                " has 20000000 bytes, and the nodes accept at most 16777216: ");
     struct columba_future *put = ATTACHING(.path = plain, .endpoint.url = "http://127.0.0.1:1");
     assert_int_equal(truncate(plain, 10), 0);
     assert_says(put, plain, " cannot be read");
@@ -423,17 +423,19 @@ static void what_is_not_saved_is_named_with_the_reason(void **state)
                               .about = {.name = "-a/b", .place = COLUMBA_ATTACHMENT_DIRECTORY}};
     char url[COLUMBA_MEDIA_URL_MAX_BYTES + 1];
     assert_says(SAVING(.path = saved), "the message's file", ": there is none");
-    assert_says(SAVING(.url = "https://a"), "the message's file", ": it is no file that was sent");
+    assert_says(SAVING(.url = "https://a"), "the message's file",
+                ": it is not an encrypted attachment");
     assert_says(SAVING(.url = "columba-file:"), "the message's file",
-                ": what it says of the file is not");
+                ": its description of the file is incomplete");
     assert_true(attachment_write(&file, url));
-    assert_says(SAVING(.url = url, .folder = folder), "the file's name '-a/b'", ": it has a slash");
-    assert_says(SAVING(.url = url, .path = saved), "the file lies in a directory", "");
+    assert_says(SAVING(.url = url, .folder = folder), "the file's name '-a/b'",
+                ": it contains a slash");
+    assert_says(SAVING(.url = url, .path = saved), "the file is stored in a directory", "");
     assert_says(SAVING(.url = url, .path = saved, .directory = folder), folder,
                 "/00000000000000000000000000000000: No such");
     file.about.place = COLUMBA_ATTACHMENT_ENDPOINT;
     assert_true(attachment_write(&file, url));
-    assert_says(SAVING(.url = url, .path = saved), "the file lies at an endpoint", "");
+    assert_says(SAVING(.url = url, .path = saved), "the file is stored at an endpoint", "");
     assert_null(part_path());
 
     file_make(10);
@@ -443,7 +445,7 @@ static void what_is_not_saved_is_named_with_the_reason(void **state)
     struct columba_future *second = SAVING(.url = own, .path = saved);
     assert_int_equal(link(plain, saved), 0);
     assert_says(second, saved, " is being saved already");
-    assert_says(SAVING(.url = own, .folder = folder), plain, " is there already");
+    assert_says(SAVING(.url = own, .folder = folder), plain, " already exists");
     assert_says(first, saved, ": File exists");
 }
 

@@ -40,7 +40,7 @@ static void a_file_that_cannot_be_used_says_why(void **state)
         {"PRAGMA user_version = 11", COLUMBA_ERROR_OLDER_FORMAT, "an older version"},
         {"UPDATE owner SET user = 'davy'", COLUMBA_ERROR_WRONG_STORE, "another user or device"},
         {"UPDATE owner SET device = 'phones'", COLUMBA_ERROR_WRONG_STORE, "another user or device"},
-        {"DELETE FROM owner", COLUMBA_ERROR_CORRUPT, "whose it is"},
+        {"DELETE FROM owner", COLUMBA_ERROR_CORRUPT, "record its owner"},
         {"UPDATE owner SET seed = x'00'", COLUMBA_ERROR_CORRUPT, "key pair"},
     };
     char path[160];
@@ -719,7 +719,7 @@ static void a_newer_identity_begins_anew_and_an_older_one_is_told_that_it_cannot
     assert_string_equal(change(ann, people_tell, "dave"), "");
     told[0] = '\0';
     assert_int_equal(known_notices(ann, first_note, told), COLUMBA_OK);
-    assert_non_null(strstr(told, "has begun anew with one device, laptop"));
+    assert_non_null(strstr(told, "has reset their devices to one, laptop"));
     assert_int_equal(person_do(phone, people_reset, "", NULL).code, COLUMBA_ERROR_NOT_ALLOWED);
     device_close(phone);
     device_close(laptop);

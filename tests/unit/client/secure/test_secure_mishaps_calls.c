@@ -156,7 +156,7 @@ static void pages_fail(enum mishap kind, enum columba_error_code code)
     alice_sends("altered");
     fake_alter(node, 1,
                &(struct content){.type = COLUMBA_TYPE_SECURE, .sender = slice_of_text("alice")});
-    assert_string_equal(page_after(kind, code), "the nodes|*|the bytes|");
+    assert_string_equal(page_after(kind, code), "the nodes|*|the encod|");
 }
 
 static void a_page_that_finds_no_memory_comes_again(void **state)

@@ -117,8 +117,8 @@ static void a_device_that_the_nodes_invent_is_refused_and_told(void **state)
     size_t message = say(ann, "not for ghosts");
     assert_int_equal(hear(ghost, message)[0], '[');
     assert_string_equal(hear(bob, message), "not for ghosts");
-    assert_non_null(strstr(notices(ann), "! bob: what the nodes show as this user's devices is "
-                                         "refused: a device that is not the user's"));
+    assert_non_null(strstr(notices(ann), "! bob: this user's device list from the nodes was "
+                                         "rejected: a device that is not the user's"));
     minutes_pass(ann);
     say(ann, "still not");
     assert_string_equal(refusals_of(ann), "10000000");
@@ -147,7 +147,7 @@ static void an_older_roster_is_refused_and_told(void **state)
     minutes_pass(ann);
     assert_string_equal(change(ann, members_add, "bob"), "");
     assert_int_equal(hear(laptop, say(ann, "still without"))[0], '[');
-    assert_non_null(strstr(notices(ann), "older than one that was shown before"));
+    assert_non_null(strstr(notices(ann), "older than a list seen before"));
     free(older);
     device_close(laptop);
 }
@@ -187,7 +187,7 @@ static void nobody_writes_as_another_users_device(void **state)
     assert_string_equal(change(carl, members_add, "ann"), "");
     size_t lie = say(ghost, "I am ann");
     register_set(roster, kept, size);
-    assert_non_null(strstr(hear(bob, lie), "none of its sender's"));
+    assert_non_null(strstr(hear(bob, lie), "not in its sender's device list"));
     assert_string_equal(refusals_of(bob), "00000100");
     minutes_pass(bob);
     assert_int_equal(hear(ghost, say(bob, "who was that?"))[0], '[');
@@ -240,7 +240,7 @@ static void whoever_runs_the_nodes_is_nobodys_first_device(void **state)
     (void)state;
     struct device *dave, *ghost = dave_invented(&dave);
     assert_int_equal(hear(ghost, say(ann, "for dave alone"))[0], '[');
-    assert_non_null(strstr(notices(ann), "does not speak for the user"));
+    assert_non_null(strstr(notices(ann), "is not valid for the user"));
     publish(dave);
     minutes_pass(ann);
     size_t message = say(ann, "for dave alone");
@@ -257,7 +257,7 @@ static void whoever_runs_the_nodes_writes_as_nobody(void **state)
     struct device *dave, *ghost = dave_invented(&dave);
     size_t lie = say(ghost, "I am dave");
     publish(dave);
-    assert_non_null(strstr(hear(ann, lie), "none of its sender's"));
+    assert_non_null(strstr(hear(ann, lie), "not in its sender's device list"));
     device_close(ghost);
     device_close(dave);
 }
@@ -325,8 +325,8 @@ static void a_stolen_device_does_not_outlive_a_new_beginning(void **state)
     size_t message = say(bob, "ann alone");
     assert_int_equal(hear(laptop, message)[0], '[');
     assert_string_equal(hear(ann, message), "ann alone");
-    assert_string_equal(notices(bob), "ann: has begun anew with one device, phone: all others are "
-                                      "out");
+    assert_string_equal(notices(bob),
+                        "ann: has reset their devices to one, phone: all others are removed");
     register_set(roster, before, size);
     minutes_pass(bob);
     assert_int_equal(hear(laptop, say(bob, "no way back"))[0], '[');
@@ -541,7 +541,7 @@ static void nodes_that_name_members_without_end_keep_no_device_in(void **state)
     size_t sent = sent_count;
     doing_begin(ann, &doing, message_send);
     doing_end(ann, &doing);
-    assert_non_null(strstr(doing.said, "devices at most"));
+    assert_non_null(strstr(doing.said, "can have at most"));
     assert_int_equal(sent_count, sent);
     has_more_members = false;
     assert_int_equal(hear(laptop, say(ann, "without the laptop"))[0], '[');
@@ -580,8 +580,9 @@ static void numbers_are_compared_and_hold_until_a_device_changes(void **state)
     person_do(ann, people_tell, "bob", NULL);
     assert_true(known_read(ann, slice_of_text("bob"), &known) && !known.is_verified);
     arena_clear(&ann->arena);
-    assert_string_equal(notices(ann), "bob: has a new device: laptop; the digits that were "
-                                      "compared hold no more");
+    assert_string_equal(
+        notices(ann),
+        "bob: has a new device: laptop; the earlier verification by digits is no longer valid");
     device_close(laptop);
 }
 
@@ -622,8 +623,8 @@ static void a_new_device_that_is_shown_no_roster_begins_anew(void **state)
     assert_string_equal(hear(tablet, message), "who is there?");
     assert_int_equal(sents[message].reader_count, 2);
     publish(ann);
-    assert_non_null(strstr(notices(bob), "ann: has begun anew with one device, tablet"));
-    assert_non_null(strstr(notices(ann), "ann: has begun anew with one device, tablet"));
+    assert_non_null(strstr(notices(bob), "ann: has reset their devices to one, tablet"));
+    assert_non_null(strstr(notices(ann), "ann: has reset their devices to one, tablet"));
     device_close(tablet);
     device_close(laptop);
 }
@@ -676,7 +677,7 @@ static void a_user_links_32_devices_and_then_only_in_anothers_place(void **state
     const size_t size = roster->size;
     const struct doing refused = person_do(ann, people_link, "tablet", digits_of(tablet));
     assert_int_equal(refused.code, COLUMBA_ERROR_TOO_LARGE);
-    assert_string_equal(refused.said, "a user has 32 devices at most: unlink one first");
+    assert_string_equal(refused.said, "a user has 32 devices: unlink one first");
     assert_int_equal(roster->size, size);
     device_close(linked(ann, "xC"));
     assert_string_equal(change(ann, people_unlink, "laptop"), "");

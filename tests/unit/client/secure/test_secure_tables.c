@@ -495,10 +495,9 @@ static void each_refusal_about_people_names_them(void **state)
     static const struct {
         task_step step;
         const char *name, *begins;
-    } cases[] = {
-        {people_link, "pad", "ann has no device pad that waits: "},
-        {people_link, "laptop", "the device laptop that the nodes show has other digits: "},
-        {people_verify, "bob", "the digits are not those of ann and bob here: "}};
+    } cases[] = {{people_link, "pad", "ann has no device pad that waits: "},
+                 {people_link, "laptop", "device laptop has different digits on the nodes: "},
+                 {people_verify, "bob", "the digits do not match those of ann and bob here: "}};
     device_close(published("ann", "laptop"));
     for (size_t i = 0; i < sizeof(cases) / sizeof(cases[0]); i++) {
         const struct doing doing = person_do(ann, cases[i].step, cases[i].name, "1");
@@ -536,8 +535,8 @@ static void each_act_is_told_with_its_whole_name_and_the_last_with_what_it_means
     assert_string_equal(change(bob, people_unlink, name), "");
     assert_string_equal(change(ann, people_tell, "bob"), "");
     snprintf(due, sizeof(due),
-             "bob: has a new device: %s|bob: has removed a device: %s; the digits that were "
-             "compared hold no more|",
+             "bob: has a new device: %s|bob: has removed a device: %s; the earlier verification by "
+             "digits is no longer valid|",
              name, name);
     assert_string_equal(ann_is_shown(), due);
     device_close(other);
@@ -573,8 +572,8 @@ static void what_is_missed_is_told_with_whole_names_or_as_of_a_conversation(void
         assert_int_equal(database_end(&ann->database), COLUMBA_OK);
         assert_int_equal(missed_after(WITHHELD_AFTER_S), i + 1);
         snprintf(due, sizeof(due),
-                 "%s! has written something in %s that has not reached this device, though what "
-                 "followed has: the nodes have lost it, or withhold it. Ask for it again|",
+                 "%s! sent a message in %s that has not reached this device, although later ones "
+                 "have: the nodes lost or withheld it. Ask for it again|",
                  task.from, i ? task.told_name : "a conversation");
         assert_string_equal(ann_is_shown(), due);
         known_notices_taken(ann);
@@ -586,15 +585,15 @@ static void a_lie_about_a_stranger_is_told_whole_and_not_asked_for_again_at_once
 {
     (void)state;
     static const char *const lies[] = {
-        "its first device has a certificate that does not speak for the user", "it was altered"};
+        "its first device has a certificate that is not valid for the user", "it was altered"};
     char due[sizeof(told)];
     for (size_t i = 0; i < 4; i++) {
         const char *user = i % 2 ? "dave" : "erin";
         assert_int_equal(known_doubt(ann, slice_of_text(user), lies[i / 2]), COLUMBA_OK);
         assert_true(known_is_fresh(ann, slice_of_text(user)) && !is_verified(user));
         snprintf(due, sizeof(due),
-                 "%s! what the nodes show as this user's devices is refused: %s. What was known "
-                 "before holds|",
+                 "%s! this user's device list from the nodes was rejected: %s. The previous list "
+                 "stays in use|",
                  user, lies[i / 2]);
         assert_string_equal(ann_is_shown(), due);
         known_notices_taken(ann);

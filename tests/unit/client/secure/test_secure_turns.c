@@ -287,7 +287,7 @@ static void a_user_who_is_no_member_any_more_is_done_with_the_group(void **state
     doing_begin(carl, &doing, message_read);
     world_refuse(carl, ERR_NOT_A_MEMBER);
     assert_string_equal(doing.said, "");
-    assert_non_null(strstr(doing.text, "no member any more"));
+    assert_non_null(strstr(doing.text, "no longer a member"));
 }
 
 static void a_group_that_has_put_a_device_out_is_not_brought_up_to_its_roster(void **state)

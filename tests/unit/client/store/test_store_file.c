@@ -219,7 +219,7 @@ static void a_file_that_is_no_store_is_left_alone(void **state)
         fputs("dear diary, ", text);
     }
     fclose(text);
-    refused(&open, COLUMBA_ERROR_WRONG_STORE, "no store");
+    refused(&open, COLUMBA_ERROR_WRONG_STORE, "not a Columba store");
     struct stat about;
     assert_int_equal(stat(path, &about), 0);
     assert_int_equal(about.st_size, 12000);

@@ -16,7 +16,7 @@ static void nothing_is_shown_of_a_text_that_the_device_cannot_open(void **state)
     assert_int_equal(message_at(0)->message.body_bytes, 0);
     assert_int_equal(columba_store_react(store, message_at(1)->number, "x"),
                      COLUMBA_ERROR_NOT_ALLOWED);
-    assert_non_null(strstr(columba_store_error(store), "write a new one"));
+    assert_non_null(strstr(columba_store_error(store), "send a new message"));
 }
 
 static void who_reads_along_sees_what_was_encrypted(void **state)

@@ -208,7 +208,7 @@ static void a_queued_message_that_is_damaged_is_said_to_be(void **state)
     pass(2 * SECOND);
     assert_int_equal(status_now().error.code, COLUMBA_ERROR_CORRUPT);
     assert_int_equal(asked(MESSAGE_SEND), 0);
-    REFUSED(columba_store_edit(store, number, "new", 3), CORRUPT, "does not parse");
+    REFUSED(columba_store_edit(store, number, "new", 3), CORRUPT, "is malformed");
 }
 
 static void a_message_that_is_sent_again_is_shown_on_its_way(void **state)
@@ -587,24 +587,24 @@ static void a_call_that_is_refused_says_why(void **state)
     REFUSED(columba_store_edit(store, own, NULL, 1), INVALID, "is NULL");
     memset(name, 'a', COLUMBA_NAME_MAX_BYTES + 1);
     REFUSED(columba_store_react(store, own, name), TOO_LARGE, "too long");
-    REFUSED(columba_store_block(store, name, true), INVALID, "no other user's name");
-    REFUSED(columba_store_block(store, "", true), INVALID, "no other user's name");
+    REFUSED(columba_store_block(store, name, true), INVALID, "name of another user");
+    REFUSED(columba_store_block(store, "", true), INVALID, "name of another user");
     OK(columba_store_block(store, name + 1, true));
     struct columba_inbox_choice all = {.conversation = "garden",
                                        .set = 2 * COLUMBA_INBOX_SET_ACCEPTED};
-    REFUSED(columba_store_choose(store, &all), INVALID, "something that is known");
+    REFUSED(columba_store_choose(store, &all), INVALID, "only known settings");
     all.set = 0;
-    REFUSED(columba_store_choose(store, &all), INVALID, "something that is known");
+    REFUSED(columba_store_choose(store, &all), INVALID, "only known settings");
     all.set = 2 * COLUMBA_INBOX_SET_ACCEPTED - 1;
     all.user = "alice2";
     REFUSED(columba_store_choose(store, &all), INVALID, "its own user");
     all.user = "alice";
     OK(columba_store_choose(store, &all));
     assert_string_equal(columba_store_error(store), "");
-    REFUSED(columba_store_block(store, NULL, true), INVALID, "no other user's name");
+    REFUSED(columba_store_block(store, NULL, true), INVALID, "name of another user");
     OK(columba_store_block(store, "alice2", true) | columba_store_block(store, "alic", true));
     REFUSED(columba_store_set_draft(store, "", "x"), INVALID, "conversation");
-    REFUSED(columba_store_react(store, 7, "x"), UNKNOWN_MESSAGE, "no message of this number");
+    REFUSED(columba_store_react(store, 7, "x"), UNKNOWN_MESSAGE, "no message with this number");
     REFUSED(columba_store_mark_read(store, "", NULL), INVALID, "conversation");
     const struct columba_message_send sends[] = {{.to = "garden", .message = &garden()->id},
                                                  {.to = "garden", .from = "alice2"},
@@ -625,7 +625,7 @@ static void a_call_that_is_refused_says_why(void **state)
     assert_null(columba_store_search(store, " \t\r", NULL, 0));
     assert_string_equal(columba_store_error(store), "there is no word to search for");
     assert_int_equal(columba_store_block(world.reader, "eve", true), COLUMBA_ERROR_INVALID);
-    assert_string_equal(columba_store_error(world.reader), "the store was opened to read only");
+    assert_string_equal(columba_store_error(world.reader), "the store is open read-only");
     assert_false(columba_list_conversation(world.messages.in_file, 0)->is_encrypted);
 }
 
@@ -664,15 +664,15 @@ static void a_store_that_does_not_open_says_why(void **state)
     assert_int_equal(unlink(lock), 0);
     struct columba_store_new with_key = along;
     with_key.store_key = key_one;
-    open_fails(with_key, COLUMBA_ERROR_NOT_FOUND, "nothing in it");
+    open_fails(with_key, COLUMBA_ERROR_NOT_FOUND, "still empty");
     file_do("PRAGMA journal_mode = WAL");
-    open_fails(along, COLUMBA_ERROR_NOT_FOUND, "nothing in it");
+    open_fails(along, COLUMBA_ERROR_NOT_FOUND, "still empty");
     device_opens_unseen();
     device_closes();
     struct stat about;
     assert_true(stat(lock, &about) == 0 && (about.st_mode & 0777) == 0600);
     file_do("DELETE FROM owner");
-    open_fails(world.open, COLUMBA_ERROR_CORRUPT, "whose store it is");
+    open_fails(world.open, COLUMBA_ERROR_CORRUPT, "record its owner");
 }
 
 /* A daemon has closed its input, and the next file that is opened gets that number. */

@@ -385,7 +385,7 @@ static void the_chat_blocks_nobody_unless_it_knows_whom(void **state)
         notice_is(true, "whom? choose a message of theirs, then d and b");
     }
     chat_block(&chat, talk_named("offer"), "");
-    notice_is(true, "who is to be blocked? that is no other user's name");
+    notice_is(true, "give the name of another user to block");
     assert_string_equal(node->contact_name, "");
 }
 

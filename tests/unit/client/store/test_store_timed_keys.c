@@ -163,7 +163,7 @@ static void a_conversation_that_is_not_here_yet_is_shown_as_encrypted(void **sta
     struct columba_error_info error = {.code = COLUMBA_ERROR_OK};
     assert_null(columba_store_open(client, &along, &error)); /* who reads along has no keys */
     assert_true(error.code == COLUMBA_ERROR_INVALID &&
-                strstr(error.text, "only to be read") != NULL);
+                strstr(error.text, "the store is read-only") != NULL);
 }
 
 static void an_encrypted_message_leaves_whichever_transaction_fails_once(void **state)

@@ -205,7 +205,7 @@ static void a_file_says_whose_it_is_and_of_which_format(void **state)
     file_do("PRAGMA application_id = 0x436f6c75; PRAGMA user_version = 8");
     open_says(COLUMBA_ERROR_NEWER_FORMAT, "has format 8, ");
     file_do("PRAGMA user_version = 263");
-    open_says(COLUMBA_ERROR_NEWER_FORMAT, "knows up to 7: use a newer one");
+    open_says(COLUMBA_ERROR_NEWER_FORMAT, "reads up to 7: upgrade the library");
     file_do("PRAGMA user_version = 6");
     open_says(COLUMBA_ERROR_OLDER_FORMAT, "an older version");
     file_do("PRAGMA application_id = 0x436f6c76");

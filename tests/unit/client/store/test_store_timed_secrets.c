@@ -511,7 +511,7 @@ static void sealed_keys_want_a_sealed_store_by_either_kind_of_secret(void **stat
     struct columba_store_new open = {.path = folder, .user = "bob", .device = "pc", .secure = bob};
     assert_null(columba_store_open(client, &open, &error));
     assert_true(error.code == COLUMBA_ERROR_INVALID &&
-                strstr(error.text, "keys are sealed") != NULL);
+                strstr(error.text, "key file is encrypted") != NULL);
     open.passphrase = "gets as far as the path";
     assert_null(columba_store_open(client, &open, &error));
     assert_non_null(strstr(error.text, strerror(EISDIR)));

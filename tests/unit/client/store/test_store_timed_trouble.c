@@ -36,13 +36,13 @@ static void each_failure_of_the_file_has_its_error_and_advice(void **state)
         const char *words;
         bool passes;
     } cases[] = {
-        {SQLITE_FULL, COLUMBA_ERROR_DISK_FULL, "make room", true},
+        {SQLITE_FULL, COLUMBA_ERROR_DISK_FULL, "free disk space", true},
         {SQLITE_BUSY_SNAPSHOT, COLUMBA_ERROR_IN_USE, "", true},
         {SQLITE_LOCKED, COLUMBA_ERROR_IN_USE, "", true},
         {SQLITE_NOMEM, COLUMBA_ERROR_NO_MEMORY, "", true},
         {SQLITE_READONLY, COLUMBA_ERROR_IO, "", true},
         {SQLITE_CORRUPT, COLUMBA_ERROR_CORRUPT, ".recover", false},
-        {SQLITE_NOTADB, COLUMBA_ERROR_WRONG_STORE, "left as it is", false},
+        {SQLITE_NOTADB, COLUMBA_ERROR_WRONG_STORE, "was not changed", false},
         {SQLITE_ERROR, COLUMBA_ERROR_INTERNAL, "", false},
         {SQLITE_MISUSE, COLUMBA_ERROR_INTERNAL, "", false},
         {SQLITE_RANGE, COLUMBA_ERROR_INTERNAL, "", false},
@@ -265,7 +265,7 @@ static void a_sealed_file_takes_whole_pages_only_and_has_no_plain_file_beside_it
     store->database.vault->is_damaged = true;
     assert_int_equal(database_make_sure(&store->database), ERR_CORRUPT);
     assert_int_equal(queue("no", NULL), COLUMBA_ERROR_CORRUPT);
-    assert_non_null(strstr(columba_store_error(store), "Put back a copy"));
+    assert_non_null(strstr(columba_store_error(store), "Restore a copy"));
     device_closes();
     assert_null(sqlite3_vfs_find(vault.name));
 }

@@ -228,7 +228,7 @@ static void a_file_is_sealed_later_and_gets_another_key(void **state)
     }
     wait(NULL);
     assert_int_equal(on_folder("grep -rqa canary"), 0);
-    refused(&key, ERR_WRONG_KEY, "it is not sealed");
+    refused(&key, ERR_WRONG_KEY, "it is not encrypted");
     assert_int_equal(reseal(NULL, one), COLUMBA_ERROR_OK);
     assert_int_not_equal(on_folder("grep -rqa canary"), 0);
     assert_int_equal(reseal(two, two), COLUMBA_ERROR_WRONG_KEY);
@@ -299,7 +299,7 @@ static void no_two_files_share_a_key_and_no_two_blocks_a_nonce(void **state)
     const struct slice header = slice_of(keys[0]->header, FILE_HEADER_BYTES);
     assert_true(file_is_sealed(slice_of_text("Columba sealed")));
     assert_int_equal(file_key_derive(&phrase, header, &keys[1], &text), ERR_WRONG_KEY);
-    assert_string_equal(text, "it is sealed: give its store key");
+    assert_string_equal(text, "it is encrypted: give its store key");
     assert_int_equal(file_key_derive(&key, header, &keys[1], &text), COLUMBA_OK);
     sodium_free(keys[0]);
     sodium_free(keys[1]);
@@ -373,7 +373,7 @@ static void a_file_that_is_not_sealed_anew_says_why(void **state)
     given.new_store_key = two;
     reopen(&key);
     database_close(&database);
-    reseal_fails(given, COLUMBA_ERROR_WRONG_STORE, "no file of a device");
+    reseal_fails(given, COLUMBA_ERROR_WRONG_STORE, "not a device's store or key file");
     file_make(&key);
     given.new_passphrase = "both";
     reseal_fails(given, COLUMBA_ERROR_INVALID, "either a store key or a passphrase");
@@ -584,7 +584,7 @@ static void a_new_file_that_was_left_half_done_is_in_nobodys_way(void **state)
     assert_int_equal(reopen(&key), COLUMBA_OK);
     database_close(&database);
     assert_int_equal(truncate(path, FILE_HEADER_BYTES + BLOCK_BYTES - 1), 0);
-    refused(&key, ERR_CORRUPT, "cut short");
+    refused(&key, ERR_CORRUPT, "truncated");
     assert_false(file_is_sealed(slice_of_text("Columba sealeD")) ||
                  file_is_sealed(slice_of("Columba sealed", 13)));
 }
@@ -633,7 +633,7 @@ static void a_file_stays_its_first_clusters_by_the_whole_key(void **state)
         database_bind(&database, slice_of_text(clusters[i]));
         assert_int_equal(database_end(&database), i < 4 ? COLUMBA_OK : ERR_WRONG_CLUSTER);
     }
-    assert_non_null(strstr(database.text, "away, and it begins anew"));
+    assert_non_null(strstr(database.text, "away to start afresh"));
 }
 
 int main(void)

@@ -283,8 +283,8 @@ static void a_chat_that_cannot_begin_says_why_and_reads_its_key_once(void **stat
     snprintf(options, sizeof(options), "--store sealed --store-key-file /dev/fd/%d", ends[0]);
     ended(chat_with(NULL, options), 1, "chat needs a terminal");
     close(ends[0]);
-    ended(command("search alice x --store sealed"), 2, "it is sealed");
-    ended(command("secure refused alice --keys sealed.keys"), 2, "it is sealed");
+    ended(command("search alice x --store sealed"), 2, "it is encrypted");
+    ended(command("secure refused alice --keys sealed.keys"), 2, "it is encrypted");
 }
 
 static char changes[200];

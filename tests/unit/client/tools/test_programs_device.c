@@ -203,7 +203,7 @@ static void nothing_is_sealed_with_a_passphrase_that_was_not_typed_twice(void **
     ended(command("seal alice --store old -d phone --new-store-key-file key"), 2, "WRONG_STORE");
     assert_string_equal(inside.out, "encrypted old\n");
     inside.is_terminal = false;
-    ended(command("secure refused alice --keys old"), 2, "it is sealed");
+    ended(command("secure refused alice --keys old"), 2, "it is encrypted");
     assert_null(strstr(inside.err, "Passphrase"));
 }
 

@@ -578,7 +578,7 @@ static void an_empty_keyspace_in_the_environment_is_none(void **state)
     setenv("COLUMBA_KEYSPACE", "", 1);
     const int code = command("secure refused alice");
     unsetenv("COLUMBA_KEYSPACE");
-    ended(code, 2, "it is sealed"); /* the same device, and no new one */
+    ended(code, 2, "it is encrypted"); /* the same device, and no new one */
 }
 
 int commands_parts_tests(void)

@@ -43,7 +43,7 @@ static void who_has_a_key_is_told_what_was_not_sealed_wherever_it_is_shown(void 
         ended(command("%s --key-file key", commands[i]), 0, " bob: [not encrypted] open\n");
         ended(0, 0, " bob: secret\n");
         ended(0, 0, " bob: [deleted]\n");
-        ended(0, 0, " : [what is stored does not parse as a message]\n");
+        ended(0, 0, " : [the stored message is malformed]\n");
         ended(command("%s", commands[i]), 0, " bob: open\n");
     }
 }

@@ -28,7 +28,7 @@ static void a_start_is_told_and_goes_on_from_the_one_before(void **state)
     (void)state;
     configure(1, ENGINE_ROCKSDB, "log_retention: 2s");
     const struct core_config first = *core_config_of(start(0)->core);
-    assert_int_equal(logged(printed("ready: columba *: node node0 of cluster test answers on "
+    assert_int_equal(logged(printed("ready: columba *: node node0 of cluster test listens on "
                                     "127.0.0.1:%u, 1 nodes, start 1 of */node0",
                                     cluster.nodes[0].port)),
                      1);
@@ -99,18 +99,17 @@ static void a_start_that_fails_anywhere_says_why_and_leaves_nothing_open(void **
     start_sweep("open pwrite ftruncate rename get", EIO);
     start_sweep("mkdir", EROFS);
     start_sweep("pthread_create batch_create", ENOMEM);
-    assert_like(
-        failures,
-        "CONFIGURATION: audit_log /node0.audit: Input/output error\n"
-        "IO: data directory /node0: cannot open /node0/lock: Input/output error\n"
-        "IO: data directory /node0: cannot write /node0/lock: Input/output error\n"
-        "IO: data directory /node0: cannot write node.json: Input/output error\n"
-        "IO: /node0: cannot read from the store which message ids it holds: an input or output "
-        "operation failed. What is missing*\n"
-        "*" /* the folders above */
-        "IO: data directory /node0: cannot make /node0: Read-only file system\n"
-        "IO: data directory /node0: cannot make /node0/store: Read-only file system\n"
-        "NO_MEMORY: out of memory\n");
+    assert_like(failures,
+                "CONFIGURATION: audit_log /node0.audit: Input/output error\n"
+                "IO: data directory /node0: cannot open /node0/lock: Input/output error\n"
+                "IO: data directory /node0: cannot write /node0/lock: Input/output error\n"
+                "IO: data directory /node0: cannot write node.json: Input/output error\n"
+                "IO: /node0: cannot read the stored message ids: an input or output "
+                "operation failed. Acknowledged writes are missing*\n"
+                "*" /* the folders above */
+                "IO: data directory /node0: cannot create /node0: Read-only file system\n"
+                "IO: data directory /node0: cannot create /node0/store: Read-only file system\n"
+                "NO_MEMORY: out of memory\n");
     for (unsigned k = 1; k <= 2; k++) { /* the audit log, and the lock */
         fault_set("open", k, FAULT_DESCRIPTOR_0);
         start(0);
@@ -192,9 +191,9 @@ static void open_files_that_are_too_few_are_told_with_what_would_do(void **state
     assert_int_equal(start(0)->intake.limits.sides[INTAKE_CLIENTS].connections,
                      OPEN_FILES_CONNECTIONS_MIN);
     assert_int_equal(number_at(command("info"), "open_files_max"), limit);
-    assert_int_equal(
-        logged(printed("too low for 100 connections *; %u are taken*", OPEN_FILES_CONNECTIONS_MIN)),
-        1);
+    assert_int_equal(logged(printed("too low for 100 connections *; only %u will be accepted*",
+                                    OPEN_FILES_CONNECTIONS_MIN)),
+                     1);
     stop(0);
     *of_engine = limit - others - 100;
     start(0);
@@ -224,8 +223,7 @@ static void a_configuration_that_the_ring_overrules_is_told(void **state)
     config_of(0)->has_replication = true;
     config_of(0)->factors[0].factor = 2;
     start(0);
-    assert_int_equal(logged("keeps 1 replicas, as the nodes have agreed; the configuration's 2 *"),
-                     1);
+    assert_int_equal(logged("keeps 1 replicas in the agreed topology; the configured 2 *"), 1);
 }
 
 static void want_of_memory_is_named(void **state)
@@ -268,13 +266,11 @@ static void another_nodes_new_directory_is_told_whether_it_is_taken_or_not(void 
     assert_int_equal(admission_check(node, other, &told, &why), COLUMBA_OK);
     told.id = shell_directory_id("node1", 1);
     assert_int_equal(admission_check(node, other, &told, &why), ERR_WIPED);
-    assert_int_equal(logged("peer_wiped: node1 is not counted as a replica: its data directory *"),
-                     1);
+    assert_int_equal(logged("peer_wiped: node1 is excluded from quorums: its data directory *"), 1);
     assert_int_equal(logged("peer_replaced*"), 0);
     told.accepts_loss = true;
     assert_int_equal(admission_check(node, other, &told, &why), COLUMBA_OK);
-    assert_int_equal(logged("peer_replaced: node1 has lost its data directory and has a new one*"),
-                     1);
+    assert_int_equal(logged("peer_replaced: node1 has replaced its lost data directory*"), 1);
     id_to_text(&told.id, id);
     assert_string_equal(shown_at(command("directories"), "directories/0/directory_id"), id);
     assert_int_equal(json_array_size(member_at(report, "directories")), 1);
@@ -296,11 +292,11 @@ static void a_directory_that_is_not_the_one_it_had_is_refused_until_that_is_acce
     stop(0);
     assert_int_equal(rename(at("node0"), at("first")), 0);
     assert_int_equal(created(0, plainly), ERR_WIPED);
-    assert_like(text, "node1 refuses this node: data directory */node0 is not the one that node "
-                      "node0 had, *. Bring back the directory it had*");
+    assert_like(text, "node1 rejects this node: data directory */node0 is not the one that node "
+                      "node0 had, *. Restore the original directory*");
     assert_int_equal(logged("WARN*data_loss*"), 0);
     start_with(0, accepting);
-    assert_int_equal(logged("/node0 takes the place of a directory that is lost*"), 1);
+    assert_int_equal(logged("/node0 replaces a lost data directory*"), 1);
     stop(0);
     start(0);
     stop(0);
@@ -309,13 +305,13 @@ static void a_directory_that_is_not_the_one_it_had_is_refused_until_that_is_acce
     assert_true(tree_remove(at("node0")));
     assert_int_equal(rename(at("first"), at("node0")), 0);
     assert_int_equal(created(0, accepting), COLUMBA_OK);
-    assert_int_equal(logged("--accept-data-loss: */node0 is a directory that *"), 1);
+    assert_int_equal(logged("--accept-data-loss: */node0 is not empty. *"), 1);
     assert_int_equal(node_run(held.nodes[0]), ERR_IO);
-    assert_int_equal(logged(printed("ERROR*wiped: node1 refuses this node: *Do not empty it: see "
-                                    "with `columbactl --contact 127.0.0.1:%u directories` *"
-                                    "`columbactl forgetdirectory node0`*",
-                                    witness->port)),
-                     1);
+    assert_int_equal(
+        logged(printed("ERROR*wiped: node1 rejects this node: *Do not empty it. `columbactl "
+                       "--contact 127.0.0.1:%u directories` *`columbactl forgetdirectory node0`*",
+                       witness->port)),
+        1);
 }
 
 static void a_node_that_is_stopped_while_it_asks_the_others_does_not_start(void **state)
@@ -355,14 +351,14 @@ static void a_rebuild_outlasts_a_start_and_ends_when_all_is_there(void **state)
     const uint64_t rate = config_of(0)->repair_bytes_per_s;
     config_of(0)->repair_bytes_per_s = 0;
     assert_int_equal(created(0, plainly), ERR_CONFIGURATION);
-    assert_like(text, "*/node0 is to be rebuilt from the other nodes, but repair_rate is 0*");
+    assert_like(text, "*/node0 must be rebuilt from the other nodes, but repair_rate is 0*");
     config_of(0)->repair_bytes_per_s = rate;
     assert_true(core_is_rebuilding(start(0)->core));
-    assert_int_equal(logged("/node0 is rebuilt from the other nodes; *"), 2);
+    assert_int_equal(logged("/node0 from the other nodes; *"), 2);
     config_of(1)->repair_bytes_per_s = 0; /* of one that is whole, that is its own matter */
     start(1);
     rebuilt_wait();
-    assert_int_equal(logged("rebuilt: this node has everything again*"), 1);
+    assert_int_equal(logged("rebuilt: rebuild finished*"), 1);
     assert_int_equal(logged("WARN*rebuilt: *"), 0);
     assert_string_equal(noted(0, "is_rebuilding"), "false");
     UNTIL(is_seen(1, 0) && !gossiper_is_rebuilding(held.nodes[1], held.nodes[0]->self));
@@ -371,7 +367,7 @@ static void a_rebuild_outlasts_a_start_and_ends_when_all_is_there(void **state)
     start_with(0, (struct node_options){.rebuilds = true});
     folder_put("node0/node.json.new");
     rebuilt_wait();
-    assert_int_equal(logged("cannot write node.json: *; the next start will compare everything *"),
+    assert_int_equal(logged("cannot write node.json: *; the next start will repeat the rebuild"),
                      1);
 }
 
@@ -386,8 +382,8 @@ static void a_full_disk_is_told_once_and_so_is_room(void **state)
     for (unsigned round = 0; round < 2; round++) {
         held.is_full = round == 0;
         held_pass(3 * DISK_LOOK_MS);
-        assert_int_equal(logged("ERROR*disk_full: the disk of */node0 has * MiB left*"), 1);
-        assert_int_equal(logged("the disk of */node0 has room again*"), round);
+        assert_int_equal(logged("ERROR*disk_full: disk full: */node0 has * MiB free*"), 1);
+        assert_int_equal(logged("the disk of */node0 has free space again*"), round);
         assert_int_equal(number_at(command("info"), "shell/disk_full"), held.is_full);
         command("status");
         for (unsigned i = 0; i < 2; i++) {
@@ -439,25 +435,24 @@ static void damage_is_told_at_once_and_then_once_a_minute(void **state)
     start(0);
     held.damage = (struct engine_damage){.count = 2, .text = "block 7"};
     held_leap(DISK_LOOK_MS);
-    assert_int_equal(logged("fail their check (2 times since the start, 2 of them new): block 7*"),
-                     1);
+    assert_int_equal(logged("(detected 2 times since the start, 2 of them new): block 7*"), 1);
     held.damage.count = 5;
     held.damage.kept_logs_lost = 3;
     held_leap(DISK_DAMAGE_TOLD_MS - DISK_LOOK_MS);
     assert_int_equal(logged("damaged_data: *"), 1);
     held.damage.kept_logs_lost = 4;
     held_leap(DISK_LOOK_MS);
-    assert_int_equal(logged("fail their check (5 times since the start, 3 of them new)*"), 1);
+    assert_int_equal(logged("(detected 5 times since the start, 3 of them new)*"), 1);
     held_leap(2 * DISK_DAMAGE_TOLD_MS);
     assert_int_equal(logged("damaged_data: *"), 2);
     assert_int_equal(logged("damaged_journal: *"), 2);
-    assert_int_equal(logged("all before it (3 files)*"), 1);
-    assert_int_equal(logged("all before it (1 files)*"), 1);
+    assert_int_equal(logged("with all older ones (3 files)*"), 1);
+    assert_int_equal(logged("with all older ones (1 files)*"), 1);
     assert_int_equal(number_at(command("info"), "shell/damage"), 5); /* nobody else has its data */
     fault_free_bytes = 7000LL * MIB;
     held.is_full = true;
     held_leap(DISK_LOOK_MS);
-    assert_int_equal(logged("disk_full: the disk of */node0 has 7000 MiB left*"), 1);
+    assert_int_equal(logged("disk_full: disk full: */node0 has 7000 MiB free*"), 1);
 }
 
 static void only_a_commit_that_fails_for_damage_is_mended_and_only_beside_others(void **state)
@@ -482,8 +477,9 @@ static void only_a_commit_that_fails_for_damage_is_mended_and_only_beside_others
             1);
         UNTIL(has_ended(0));
         assert_int_equal(node_needs_mending(node), cases[i].mends);
-        assert_int_equal(logged("nothing can be written before they are mended*"), cases[i].mends);
-        assert_int_equal(logged("so the node stops; what was acknowledged is safe*"),
+        assert_int_equal(logged("writes are impossible until it is recovered*"), cases[i].mends);
+        assert_int_equal(logged("The node stops, because a retry could hide a lost write; "
+                                "acknowledged writes are safe*"),
                          !cases[i].mends);
         assert_int_equal(
             logged(printed("writing to */node0/store failed: %s. *", error_text(cases[i].error))),
@@ -507,7 +503,7 @@ static void a_damaged_node_stops_in_its_turn_when_there_is_room_and_the_others_a
     held_pass((node->self + 1u) * MENDING_TURN_MS - 100);
     assert_int_equal(logged("mending*"), 0);
     held_pass(4 * NODE_SWEEP_MAX_MS);
-    assert_int_equal(logged("mending_waits: */store is damaged, and its disk lacks * MiB*"), 1);
+    assert_int_equal(logged("mending_waits: */store is corrupt, and recovery needs * MiB*"), 1);
     stop(1);
     fault_free_bytes = -1;
     held_pass(2 * NODE_SWEEP_MAX_MS);
@@ -517,7 +513,7 @@ static void a_damaged_node_stops_in_its_turn_when_there_is_room_and_the_others_a
     held_pass(NODE_SWEEP_MAX_MS);
     assert_true(node_needs_mending(node));
     UNTIL(has_ended(0));
-    assert_int_equal(logged("mending: data in */node0/store are damaged: the node stops*"), 1);
+    assert_int_equal(logged("mending: data corruption in */node0/store: stopping to salvage*"), 1);
     assert_int_equal(logged("mending_waits: *"), 1);
 }
 
@@ -543,8 +539,7 @@ static void a_store_is_written_anew_with_all_that_can_be_read(void **state)
     file_put("node0/" DIRECTORY_VERIFIED "/CURRENT", "");
     fault_set("renameat2", 1, EIO);
     assert_int_equal(created(0, (struct node_options){.mends = true}), ERR_IO);
-    assert_like(text,
-                "cannot put */node0/mended in the place of */node0/store: Input/output error");
+    assert_like(text, "cannot rename */node0/mended to */node0/store: Input/output error");
     assert_string_equal(file_text("node0/store/IDENTITY"), identity);
     assert_string_equal(names_in("node0"), "lock node.json progress.json store ");
 
@@ -555,9 +550,8 @@ static void a_store_is_written_anew_with_all_that_can_be_read(void **state)
     assert_string_not_equal(file_text("node0/store/IDENTITY"), identity);
     free((char *)(uintptr_t)identity);
     assert_false(is_there("node0/mended"));
-    assert_int_equal(logged("ERROR*damaged_data: */node0/store is damaged*"), 1);
-    assert_int_equal(logged("mended: [1-9]* rows were brought over to a new store, 0 damaged *"),
-                     1);
+    assert_int_equal(logged("ERROR*damaged_data: */node0/store is corrupt*"), 1);
+    assert_int_equal(logged("mended: [1-9]* rows were salvaged into a new store; 0 damaged *"), 1);
     assert_int_equal(core_config_of(node->core)->ids_bound_ms, bound_ms);
     assert_string_equal(noted(0, "is_rebuilding"), "true");
 }
@@ -574,8 +568,8 @@ static void what_a_start_needs_is_made_anew_if_it_has_rotted(void **state)
     assert_int_equal(logged("mended: *"), 0);
     config_of(0)->repair_bytes_per_s = MIB;
     const struct core_config *config = core_config_of(start(0)->core);
-    assert_int_equal(logged("/node0/store: what a start needs cannot be read"), 1);
-    assert_true(logged("not brought over to the new store: *") > 0);
+    assert_int_equal(logged("/node0/store: cannot read the data needed to start"), 1);
+    assert_true(logged("could not be salvaged: *") > 0);
     assert_true(config->is_rebuilding);
     assert_in_range(config->ids_bound_ms - wall_clock_ms(), CLOCK_AHEAD_MAX_MS, 60000);
     stop(0);

@@ -51,13 +51,17 @@ static void a_chain_breaks_at_every_line_that_does_not_follow(void **state)
     snprintf(two, sizeof two, "{\"previous\":\"%s\"}", hash_of(one));
     assert_string_equal(
         chain_checked(printed("%s\n%s", one, two)),
-        printed("yes 2 lines, one chain; the last one's hash is %s\n", hash_of(two)));
-    assert_like(chain_checked("{\"previous\":null}\n"), "yes 1 lines, one chain*");
-    assert_like(chain_checked("{\"previous\":7}\n"), "no line 1: it is cut off, or no line *");
-    assert_string_equal(chain_checked(""), "no there is no line\n");
+        printed("yes 2 lines, the chain is intact; the hash of the last line is %s\n",
+                hash_of(two)));
+    assert_like(chain_checked("{\"previous\":null}\n"), "yes 1 lines, the chain is intact*");
+    assert_like(chain_checked("{\"previous\":7}\n"),
+                "no line 1: truncated, or not an audit record*");
+    assert_string_equal(chain_checked(""), "no the audit log is empty\n");
     assert_like(chain_checked(printed("%s\n%s\n%s\n{\"previous\":null}\n{\"prev", one, two, two)),
-                "no line 3: it does not follow the line before*\nline 4: the node began with an "
-                "empty file here*\nline 5: it is cut off*\n5 lines, the chain is broken; *");
+                "no line 3: hash mismatch*\n"
+                "line 4: the node started a new chain here*\n"
+                "line 5: truncated*\n"
+                "5 lines, the chain is broken; *");
     assert_like(chain_checked(printed("%s\n{\"previous\":\"%.63s\"}", one, hash_of(one))),
                 "no line 2: *");
     assert_like(chain_checked(printed("%s\n{\"previous\":null,%s", one, two + 1)), "no line 2: *");
@@ -68,7 +72,7 @@ static void a_chain_breaks_at_every_line_that_does_not_follow(void **state)
     assert_false(audit_chain_check(folder, out));
     fclose(folder);
     fclose(out);
-    assert_string_equal(text, "line 1: it cannot be read: Is a directory\n");
+    assert_string_equal(text, "line 1: cannot be read: Is a directory\n");
 
     struct audit_chain chain = {.last = ""};
     assert_int_equal(mkfifo(at("pipe"), 0600), 0);
@@ -106,7 +110,8 @@ static void commands_and_refusals_say_from_where_and_what(void **state)
     for (unsigned i = 0; i < LOG_LIMIT_LINES + 1; i++) {
         refusal_cause();
     }
-    assert_like(last_line(), "{act:STATUS,error:NOT_SUPPORTED,from:*[0-9],text:this is not a *}");
+    assert_like(last_line(),
+                "{act:STATUS,error:NOT_SUPPORTED,from:*[0-9],text:this request is not allowed *}");
     assert_null(strstr(file_text("audit"), "left_out"));
     held_leap(LOG_LIMIT_WINDOW_MS);
     refusal_cause();
@@ -171,7 +176,7 @@ static void a_long_log_goes_on_behind_its_last_line_also_if_that_was_cut_off(voi
     command("hints pause");
     command("hints resume");
     assert_like(chain_checked(file_text("audit")),
-                "no line 1: it is cut off*\nline 2: it is cut off*chain\n3 lines, *");
+                "no line 1: truncated*\nline 2: truncated*audit record\n3 lines, *");
     assert_int_equal(logged("/audit cannot be written: No space left on device; *"), 2);
 }
 
@@ -263,7 +268,7 @@ static void the_chain_goes_on_over_starts_rotations_and_a_full_disk(void **state
     command("hints pause");
     assert_int_equal(logged("/audit cannot be written: No space left on device; *"), 1);
     command("hints resume");
-    assert_like(chain_checked(file_text("audit")), "no line 3: it is cut off*chain\n4 lines, *");
+    assert_like(chain_checked(file_text("audit")), "no line 3: truncated*audit record\n4 lines, *");
 }
 
 static void a_log_that_cannot_be_written_does_not_fill_the_other_one(void **state)

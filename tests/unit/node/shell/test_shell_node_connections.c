@@ -264,8 +264,8 @@ static void an_answer_that_cannot_leave_becomes_one_that_says_why(void **state)
     turn_begin(node);
     struct message_status status = answer_take().status;
     assert_int_equal(status.error, ERR_TOO_LARGE);
-    assert_true(
-        slice_equal(status.text, slice_of_text("the answer could not be sent; ask for less")));
+    assert_true(slice_equal(status.text,
+                            slice_of_text("the response could not be sent; request less data")));
 
     limits->unsent_bytes = 2 * INTAKE_SMALL_ANSWER_BYTES;
     answer_make(2 * INTAKE_SMALL_ANSWER_BYTES);

@@ -180,7 +180,7 @@ static void a_node_far_back_in_a_crowd_is_taken_for_no_other(void **state)
     greet(&client, ROLE_ADMINISTRATOR, 0);
     assert_string_equal(shown_at(command("directories"), "directories/1/name"), name);
     command(printed("forgetdirectory %s", name));
-    assert_int_equal(logged(printed("which data directory %s had: *", name)), 1);
+    assert_int_equal(logged(printed("the data directory of %s: *", name)), 1);
     assert_string_not_equal(shown_at(command("directories"), "directories/0/name"), name);
     client_leave();
     const struct message stranger = shell_hello(ROLE_CLIENT, 0);
@@ -188,7 +188,8 @@ static void a_node_far_back_in_a_crowd_is_taken_for_no_other(void **state)
     const struct slice why = shell_client_ask(&client, &stranger).status.text;
     assert_non_null(memmem(why.data, why.size, node->config->cluster_name, 64));
     admission_refused(node, far);
-    assert_int_equal(logged(printed("wiped: %s refuses this node: *this one again", name)), 1);
+    assert_int_equal(
+        logged(printed("wiped: %s rejects this node: *on each node that rejects it", name)), 1);
 }
 
 int test_shell_node_crowd(void);

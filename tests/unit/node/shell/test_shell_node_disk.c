@@ -258,7 +258,7 @@ static void mending_waits_for_room_for_a_second_store_and_its_logs_beside_the_re
         assert_int_equal(mending_run(&bare, text), COLUMBA_OK);
         assert_int_equal(fault_free_bytes, room_needed);
         assert_int_equal(logged("mending_waits: *"), 1);
-        assert_int_equal(logged(more == 0 ? " lacks 41 MiB *" : " lacks 4151 MiB *"), 1);
+        assert_int_equal(logged(more == 0 ? " needs 41 MiB *" : " needs 4151 MiB *"), 1);
     }
     assert_int_equal(mode_of("node0/store"), 0750);
     fault_free_bytes = -1;
@@ -367,7 +367,7 @@ static void a_new_store_that_could_not_be_finished_takes_no_place(void **state)
     held.is_full = false;
     for (unsigned k = 1; fault_is_due("batch_create commit get", k, EIO); k++) {
         assert_string_equal(file_text("node0/store/IDENTITY"), identity);
-        assert_like(text, "*/node0/store is damaged, and writing it anew failed: *");
+        assert_like(text, "*/node0/store is corrupt, and recovery failed: *");
         assert_true(logged("mended: *") == 0 && !bare.directory.is_rebuilding);
         text[0] = '\0';
         const enum columba_error error = mending_run(&bare, text);
@@ -377,14 +377,13 @@ static void a_new_store_that_could_not_be_finished_takes_no_place(void **state)
                                                                     : ERR_IO);
         failure_keep(error);
     }
-    assert_int_equal(logged("mended: * new store, [1-9]* damaged places *"), 1);
+    assert_int_equal(logged("mended: * new store; [1-9]* corrupt ranges *"), 1);
     bare_close();
     assert_like(
         failures,
-        "NO_MEMORY: /node0/store is damaged, and writing it anew failed: out of memory. Make "
-        "room*\n"
-        "IO: /node0/store is damaged, and writing it anew failed: an input or output operation "
-        "failed. Make room*\n");
+        "NO_MEMORY: /node0/store is corrupt, and recovery failed: out of memory. Free disk space*\n"
+        "IO: /node0/store is corrupt, and recovery failed: an input or output operation failed. "
+        "Free disk space*\n");
 }
 
 static void a_store_whose_rows_nobody_else_has_is_left_as_it_is(void **state)
@@ -394,7 +393,7 @@ static void a_store_whose_rows_nobody_else_has_is_left_as_it_is(void **state)
     start(0);
     stop(0);
     assert_int_equal(created(0, (struct node_options){.mends = true}), ERR_CORRUPT);
-    assert_like(text, "*/node0/store is damaged. If it cannot be mended, *");
+    assert_like(text, "*/node0/store is corrupt. If it cannot be recovered, *");
     held.commit_error = ERR_CORRUPT;
     assert_int_equal(created(0, (struct node_options){0}), ERR_CORRUPT);
     assert_like(text, "*: cannot write to the store: *");

@@ -44,8 +44,8 @@ static void node_begin(const char *options)
 static void a_node_needs_every_part_of_a_nodes_identity(void **state)
 {
     (void)state;
-    static const char *const problems[] = {"it is not a node's: *", "it is not a node's: *",
-                                           "it was made for another name than this node's *"};
+    static const char *const problems[] = {"not a node identity: *", "not a node identity: *",
+                                           "issued for a name other than this node's *"};
     node_configure("");
     struct identity flawed[] = {sealed_node("node0"), sealed_node("node0"), sealed_node("node0")};
     struct certificate certificate;
@@ -86,11 +86,11 @@ static void a_file_is_read_once_after_each_kind_of_change(void **state)
     assert_true(list_is_read("revoked", "user cid 1001\n", 2, 500000000));
     assert_true(list_is_read("another", "user dan 1001\n", 2, 500000000));
     assert_true(list_is_read("revoked", "user dan 1001\nuser eve 1001\n", 2, 500000000));
-    assert_int_equal(logged(printed("INFO  revoked: %s: read anew, 2 lines", at("revoked"))), 1);
+    assert_int_equal(logged(printed("INFO  revoked: %s: reloaded, 2 lines", at("revoked"))), 1);
     assert_true(list_is_read("revoked", "user dan 1001\n", 2, 500000000));
     assert_false(list_is_read("revoked", "nonsense\n", 3, 0));
     assert_int_equal(
-        logged("ERROR revoked: */revoked: ?*; those whom it named before stay revoked"), 1);
+        logged("ERROR revoked: */revoked: ?*; identities revoked earlier stay revoked"), 1);
     file_put("revoked", "");
     fault_set("fopen", 1, EMFILE);
     assert_false(passport_look(node));
@@ -165,7 +165,7 @@ static void the_key_from_before_counts_to_the_millisecond_and_for_packets_longer
     assert_true(passport_look(node));
     assert_false(passport_look(node));
     assert_false(passport_shows(node, stream, host));
-    assert_like(passport_flaw(node, stream, ROLE_NODE), "* that the cluster has given up: *");
+    assert_like(passport_flaw(node, stream, ROLE_NODE), "* a retired cluster key: *");
     assert_gossip_keys(own.gossip, other.gossip);
     held_leap(PASSPORT_GOSSIPED_MS - 1);
     assert_gossip_keys(own.gossip, other.gossip);
@@ -450,8 +450,8 @@ static void strangers_do_not_crowd_the_refusals_of_users_out_of_the_audit_log(vo
                     printed("*\"who\":\"%s\",*\"act\":\"INBOX_READ\",\"error\":\"FORBIDDEN\"*",
                             is_token ? "token" : "user"));
         assert_int_equal(node->counters.requests_forbidden, is_token + 1);
-        assert_non_null(
-            strstr(file_text("audit"), is_token ? "a token gives" : error_text(ERR_FORBIDDEN)));
+        assert_non_null(strstr(file_text("audit"), is_token ? "a token can only be exchanged"
+                                                            : error_text(ERR_FORBIDDEN)));
         assert_int_equal(ping_error(&client), COLUMBA_OK);
         assert_int_equal(node->requests.count + node->latencies.of[LATENCY_READ].count,
                          1); /* the user's */
@@ -603,8 +603,7 @@ static void a_certificate_that_has_ended_is_said_to_have_whoever_shows_it_and_wh
     come_as(&client, &ada, ROLE_CLIENT);
     identity_put(&own);
     held_leap(NODE_SWEEP_MAX_MS);
-    assert_int_equal(logged(printed("/identity: %s; the node goes on with the one it had", why)),
-                     1);
+    assert_int_equal(logged(printed("/identity: %s; the node keeps its current identity", why)), 1);
     assert_is_told(shell_client_ask(&client, &hello), why);
     client_leave();
     UNTIL(list_is_empty(&node->connections.all));

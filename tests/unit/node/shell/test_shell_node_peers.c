@@ -140,7 +140,7 @@ static void pauses_between_calls_grow_and_differ_until_there_is_a_sign_of_life(v
     hang_up();
     pause_is_up_to(PEER_BACKOFF_FIRST_MS);
     assert_int_equal(logged("INFO  peer_unreachable: node1 cannot be reached yet: *"), 1);
-    assert_int_equal(logged("WARN  peer_lost: the connection to node1 is lost: end of file"), 1);
+    assert_int_equal(logged("WARN  peer_lost: lost the connection to node1: end of file"), 1);
 }
 
 static void assert_is_unreachable(const char *why)
@@ -163,10 +163,10 @@ static void a_call_that_is_not_welcomed_ends_and_the_log_says_why(void **state)
     } cases[] = {
         {{.type = MESSAGE_STATUS,
           .status = {.error = ERR_IN_USE, .text = slice_of("not now or ever", 7)}},
-         "it refused the greeting: not now"},
+         "it rejected the handshake: not now"},
         {{.type = MESSAGE_STATUS,
           .status = {.error = ERR_UNTRUSTED, .text = slice_of(words, sizeof words)}},
-         strdupa(printed("it refused the greeting: %.400s", words))},
+         strdupa(printed("it rejected the handshake: %.400s", words))},
         {{.type = MESSAGE_PING}, "another node answers at its address: check the list of nodes"},
         {welcome_of("node2", 0, false), "another node answers at its address: *"},
         {welcome_of("node1", 1, false), "its data directory is not the one it had, *"}};
@@ -183,7 +183,7 @@ static void a_call_that_is_not_welcomed_ends_and_the_log_says_why(void **state)
     assert_int_equal(peer->stream.deadline_ms, uv_hrtime() / 1000000 + 2000);
     held_leap(2000);
     held_leap(NODE_SWEEP_MAX_MS);
-    assert_is_unreachable("no HELLO in time");
+    assert_is_unreachable("handshake timeout: no HELLO in time");
 
     hang_up();
     threads_wait();
@@ -298,8 +298,9 @@ static void a_request_is_answered_by_its_node_or_at_once_in_its_place(void **sta
 
     node->intake.limits.sides[INTAKE_NODES].asker_unsent_max_bytes = 0;
     assert_int_equal(peer_send(node, peer->index, 0, &message), COLUMBA_OK);
-    assert_string_equal(told_of_sending(id), "at 0 OVERLOADED: too much waits to be sent to the "
-                                             "node (limits.peer_output_max). ");
+    assert_string_equal(
+        told_of_sending(id),
+        "at 0 OVERLOADED: too much data is queued for the node (limits.peer_output_max). ");
 }
 
 /* ---- its data directory ---- */
@@ -321,25 +322,26 @@ static void a_new_directory_is_refused_with_its_reason_and_the_log_does_not_fill
     call_welcome();
     assert_like(verdict_on(1, true), "OK: "); /* gossip does not say that it lives */
     peer_alive_set(node, peer->index, true);
-    assert_like(verdict_on(2, true), "IN_USE: somebody greets with a new data directory while *");
+    assert_like(verdict_on(2, true), "IN_USE: a peer presents a new data directory while *");
     hang_up();
     fault_set("open", 1, EIO);
-    assert_like(verdict_on(2, true), "IO: this node cannot write down which data directory *");
+    assert_like(verdict_on(2, true),
+                "IO: this node cannot record the other node's data directory*");
     assert_int_equal(logged("ERROR peer_not_remembered: * in */node0 which * node1 has, *"), 1);
     const uint64_t now_ms = node->turn.unix_ms - message_id_unix_ms(&first);
     assert_like(verdict_on(now_ms + CLOCK_AHEAD_MAX_MS + 1, true),
-                "CLOCK_AHEAD: its data directory was made by a clock that is ahead *");
+                "CLOCK_AHEAD: its data directory is dated in the future: *");
     assert_like(verdict_on(now_ms + CLOCK_AHEAD_MAX_MS, true), "OK: ");
     assert_int_equal(logged("WARN  peer_replaced: *"), 2);
     for (unsigned i = 0; i < LOG_LIMIT_LINES; i++) {
         assert_like(verdict_on(0, false), "WIPED: its data directory is not the one it had, *");
     }
     assert_int_equal(node->counters.peers_wiped, LOG_LIMIT_LINES);
-    assert_int_equal(logged("WARN  peer_wiped: node1 is not counted as a replica: *"),
+    assert_int_equal(logged("WARN  peer_wiped: node1 is excluded from quorums: *"),
                      LOG_LIMIT_LINES);
     held_leap(LOG_LIMIT_WINDOW_MS);
     verdict_on(0, false);
-    assert_int_equal(logged("acknowledged (2 more like it were not logged)"), 1);
+    assert_int_equal(logged("acknowledged writes are missing (2 more like it were not logged)"), 1);
 }
 
 static int begin(void **state)
@@ -371,7 +373,7 @@ static void a_write_that_fails_is_news_to_the_core_within_its_turn(void **state)
     assert_string_equal(told_of_sending(OWN_ID), "alive ");
     assert_false(node->turn.has_work || peer_is_ready(node, peer->index));
     assert_int_equal(node->counters.peer_dropped, dropped);
-    assert_int_equal(logged("the connection to node1 is lost: broken pipe"), 1);
+    assert_int_equal(logged("lost the connection to node1: broken pipe"), 1);
     node->end(node); /* while that connection is being closed */
 }
 

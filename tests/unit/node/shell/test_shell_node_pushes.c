@@ -208,9 +208,9 @@ static void what_is_not_taken_comes_again_ever_later_and_is_told_once(void **sta
         }
         assert_int_equal(serve(200), 3);
         UNTIL(!is_handing());
-        assert_int_equal(
-            logged(" 4 lines were not taken by push_url: it answered with HTTP status 503. *"),
-            round + 1);
+        assert_int_equal(logged(" 4 notifications were not accepted by push_url: it answered with "
+                                "HTTP status 503. *"),
+                         round + 1);
         assert_int_equal(logged("push: *"), round + 1);
     }
     assert_string_equal(ends, "a+a+");
@@ -268,14 +268,14 @@ static void only_http_is_spoken(void **state)
     node_begin(printed("push_url: file://%s", at("file")));
     lines_add('a', 1);
     held_leap(PUSHER_GATHER_MS);
-    UNTIL(logged("not taken by push_url: Unsupported protocol*") == 1);
+    UNTIL(logged("not accepted by push_url: Unsupported protocol*") == 1);
     assert_int_equal(curl_timeout_ms, PUSHER_TIMEOUT_MS);
     assert_true(curl_is_without_signals && curl_others == 0);
     stop(0);
     config_of(0)->push_url = "https://127.0.0.1:0/"; /* nobody can be there */
     node = start(0);
     lines_add('a', 1);
-    UNTIL(logged("not taken by push_url: *") == 2);
+    UNTIL(logged("not accepted by push_url: *") == 2);
     assert_int_equal(logged("Unsupported protocol*"), 1);
 }
 
@@ -321,9 +321,9 @@ static void a_program_that_fails_is_told_by_how_it_ended(void **state)
     command_begin("cat >given; . ./ending");
     held.is_still = true;
     static const char *const endings[][2] = {
-        {"exit 3", "it ended with 3"},
-        {"kill -9 $$", "it was ended by signal 9"},
-        {"touch waits; exec sleep 600", "it did not end within 30 s"}};
+        {"exit 3", "it exited with code 3"},
+        {"kill -9 $$", "it was killed by signal 9"},
+        {"touch waits; exec sleep 600", "it did not finish within 30 s"}};
     for (size_t i = 0; i < LENGTH_OF(endings); i++) {
         file_put("ending", endings[i][0]);
         lines_add('a', 1);
@@ -336,7 +336,7 @@ static void a_program_that_fails_is_told_by_how_it_ended(void **state)
             held_leap(1);
             UNTIL(!is_handing());
         }
-        assert_int_equal(logged(printed("not taken by push_command: %s. *", endings[i][1])), 1);
+        assert_int_equal(logged(printed("not accepted by push_command: %s. *", endings[i][1])), 1);
         file_put("ending", "exit 0");
         unlink(at("given"));
         assert_hands_after(1000);
@@ -373,7 +373,7 @@ static void a_runner_that_has_gone_is_told(void **state)
     command_begin("kill -9 $PPID");
     lines_add('a', 1);
     held_leap(PUSHER_GATHER_MS);
-    UNTIL(logged("push_command: the process that runs it has ended: start the node again*") == 1);
+    UNTIL(logged("push_command: its helper process has exited: restart the node*") == 1);
     const size_t open_before = files_open();
     held_leap(1000);
     UNTIL(node->counters.pushes_failed == 2);

@@ -366,7 +366,7 @@ static void frames_do_not_move_the_deadline_of_a_handshake(void **state)
     stream_handshake_deadline(stream, now_ns / 1000000 + 10 * FRAME_MS);
     give(0, frame_put(frame_put(0, 40), 40) - 1);
     assert_is_told_after(10 * FRAME_MS, "TIMEOUT ");
-    assert_string_equal(text, "no HELLO in time");
+    assert_string_equal(text, "handshake timeout: no HELLO in time");
 }
 
 /* ---- out ---- */
@@ -596,7 +596,7 @@ static void no_two_handshakes_begin_alike_and_only_a_plain_caller_is_advised(voi
         memcpy(first, wire, size);
     }
     give(0, frame_put(0, 40));
-    assert_like(text, "this node takes encrypted connections only*");
+    assert_like(text, "this node accepts encrypted connections only*");
     assert_null(stream->channel); /* so that it can be told in the plain */
     give_to(&ends[1], 0, frame_put(0, 40));
     assert_string_equal(text, channel_result_text(CHANNEL_PLAIN));

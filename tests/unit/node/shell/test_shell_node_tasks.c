@@ -73,8 +73,7 @@ static void a_snapshots_task_says_what_came_of_it(void **state)
     node_begin("");
     assert_string_equal(outcome_of("snapshot create one"), "done: one");
     assert_string_equal(shown_at(report, "kind"), "snapshot");
-    assert_string_equal(outcome_of("snapshot create one"),
-                        "failed: there is a snapshot one already");
+    assert_string_equal(outcome_of("snapshot create one"), "failed: snapshot one already exists");
     assert_like(outcome_of(printed("backup snapshot %s one", at("backups/own"))),
                 "failed: cannot *");
     assert_like(outcome_of(printed("backup snapshot %s one", at("backups"))), "done: one: *");
@@ -115,13 +114,15 @@ static void a_backups_task_says_what_was_new_and_whether_a_journal_is_missing(vo
         task_find(core_tasks(held.nodes[0]->core), task_id_read(slice_of_text(task)));
     assert_in_range(second->passed, 1, second->done - 1); /* what was there is no work */
     assert_int_equal(held.job_pause_ms, second->done - second->passed); /* a byte a millisecond */
-    assert_like(outcome_of(backup("b")), "failed: there is a backup b in * already");
-    assert_int_equal(logged("backup_failed: the backup b was not made: there is a backup b *"), 1);
+    assert_like(outcome_of(backup("b")), "failed: backup b already exists in *");
+    assert_int_equal(logged("backup_failed: backup b failed: backup b *"), 1);
     assert_int_equal(logged("backup_*"), 1);
 
     file_put("node0/store/IDENTITY", "0123-abcd"); /* as if it was written anew */
     assert_like(outcome_of(backup("c")), "done: c: * were new; no journal");
-    assert_int_equal(logged("backup_gap: no moment between the backup c and the one before *"), 1);
+    assert_int_equal(logged("backup_gap: point-in-time restore is not possible between backup c "
+                            "and the previous one: *"),
+                     1);
 }
 
 static void a_backup_goes_on_after_the_nodes_end_but_not_after_an_abort(void **state)
@@ -174,7 +175,7 @@ static void a_backup_goes_on_with_all_that_was_ordered(void **state)
     assert_like(file_text(printed("backups/node0/files/%s", shown_at(manifest, "files/0/hash"))),
                 "?*"); /* a plain one begins with 0 */
     json_decref(manifest);
-    assert_like(outcome_of("verify"), "done: * rows, 0 damaged places");
+    assert_like(outcome_of("verify"), "done: * rows, 0 corrupt ranges");
 }
 
 static void a_note_that_does_not_fit_the_configuration_starts_nothing(void **state)
@@ -230,7 +231,7 @@ static void a_check_of_the_store_goes_on_after_the_nodes_end(void **state)
     assert_ptr_equal(held.nodes[0]->jobs.next, held.nodes[0]->jobs.previous);
     stop(0);
     start(0);
-    assert_like(task_end_wait(), "done: [1-9]* rows, 0 damaged places");
+    assert_like(task_end_wait(), "done: [1-9]* rows, 0 corrupt ranges");
     assert_false(is_there("node0/" DIRECTORY_VERIFIED));
     assert_like(shown_at(command("verify result"), ""), "{*damaged:0,*places:(),rows:[1-9]*");
     assert_in_range(number_at(report, "ended_ms"), before_ms, wall_clock_ms());
@@ -283,7 +284,7 @@ static void a_check_goes_on_from_its_note_if_that_can_be_right(void **state)
     json_t *note = check_interrupted();
     json_object_del(note, "state");
     start_by(note);
-    assert_like(task_end_wait(), "failed: the node ended before it was done*");
+    assert_like(task_end_wait(), "failed: the node stopped before the task finished*");
     assert_false(is_there("node0/verify.task"));
 
     file_put("node0/" DIRECTORY_VERIFIED "/somebody's", "");
@@ -313,7 +314,7 @@ static void a_check_counts_all_damage_keeps_a_hundred_and_never_goes_on_behind_a
     json_t *note = check_interrupted();
     assert_string_equal(shown_at(note, "state"), "{bytes:0,permille:0,rows:0}");
     start_by(note);
-    assert_like(task_end_wait(), "done: * rows, 101 damaged places");
+    assert_like(task_end_wait(), "done: * rows, 101 corrupt ranges");
     assert_int_equal(number_at(report, "found"), 101);
     assert_int_equal(json_array_size(member_at(command("verify result"), "places")), 100);
 }
@@ -345,16 +346,16 @@ static void rot_is_named_by_the_stores_own_files(void **state)
     (void)state;
     node_begin("");
     rot("node0/store/*.sst", 10);
-    assert_like(outcome_of("verify"), "done: * rows, [1-9]* damaged places");
+    assert_like(outcome_of("verify"), "done: * rows, [1-9]* corrupt ranges");
     const uint64_t found = number_at(report, "found");
     assert_int_equal(number_at(command("verify result"), "damaged"), found);
     assert_int_equal(json_array_size(member_at(report, "places")), found);
     assert_like(shown_at(report, "places/0"), "*/node0/store/0*.sst*");
     const char *first = strdupa(shown_at(report, "places/0"));
-    assert_int_equal(logged("damaged_data: found by a check: */node0/store/0*.sst*"), found);
+    assert_int_equal(logged("damaged_data: found by verify: */node0/store/0*.sst*"), found);
     stop(0);
     assert_int_equal(checked("node0", -1), ERR_CORRUPT);
-    assert_non_null(strstr(file_text("out"), printed("damaged: %s\n", first)));
+    assert_non_null(strstr(file_text("out"), printed("corrupt: %s\n", first)));
 }
 
 static void data_that_no_node_uses_are_checked_from_outside(void **state)
@@ -370,7 +371,7 @@ static void data_that_no_node_uses_are_checked_from_outside(void **state)
     fault_set("open", 2, FAULT_DESCRIPTOR_0);
     assert_int_equal(checked("node0", -1), COLUMBA_OK);
     fault_end();
-    assert_like(file_text("out"), "[1-9]* rows, [1-9]* bytes, 0 damaged places\n");
+    assert_like(file_text("out"), "[1-9]* rows, [1-9]* bytes, 0 corrupt ranges\n");
     assert_int_equal(checked("node0/store", -1), COLUMBA_OK);
     assert_false(is_there("node0/store/lock")); /* nothing is written */
     assert_int_not_equal(checked("no\033ne", -1), COLUMBA_OK);
@@ -382,7 +383,7 @@ static void data_that_no_node_uses_are_checked_from_outside(void **state)
     assert_int_equal(rename(at("node0"), at("a\033b")), 0);
     assert_int_equal(checked("a\033b", -1), ERR_CORRUPT);
     close(lock);
-    assert_like(file_text("out"), "damaged: */a[?]b/store/0*.sst* bytes, [1-9]* damaged places\n");
+    assert_like(file_text("out"), "corrupt: */a[?]b/store/0*.sst* bytes, [1-9]* corrupt ranges\n");
 }
 
 static void what_keeps_a_store_from_opening_is_damage_like_any_other(void **state)
@@ -397,10 +398,10 @@ static void what_keeps_a_store_from_opening_is_damage_like_any_other(void **stat
     assert_int_equal(checked("node0", -1), ERR_CORRUPT);
     unsigned told = 0;
     const char *said = file_text("out");
-    for (const char *line = said; (line = strstr(line, "damaged: ")) != NULL; line++) {
+    for (const char *line = said; (line = strstr(line, "corrupt: ")) != NULL; line++) {
         told++;
     }
-    assert_like(said, printed("damaged: * bytes, %u damaged places\n", told));
+    assert_like(said, printed("corrupt: * bytes, %u corrupt ranges\n", told));
 }
 
 static void a_terminal_is_shown_how_far_the_check_is_and_is_left_clean(void **state)
@@ -556,7 +557,7 @@ static void a_backup_to_where_none_may_lie_any_more_fails_and_leaves_nothing(voi
     stop(0);
     config_of(0)->backup_directory = "";
     start(0);
-    assert_like(task_end_wait(), "failed: the node ended before it was done*");
+    assert_like(task_end_wait(), "failed: the node stopped before the task finished*");
     assert_string_equal(names_in("node0"), "lock node.json store ");
 }
 
@@ -594,7 +595,7 @@ static void a_check_of_the_store_that_is_aborted_has_no_result(void **state)
     held_leap(NODE_SWEEP_MAX_MS);
     held.stops_jobs = false;
     assert_like(task_end_wait(),
-                printed("aborted: */node0/verified could not be read to its end: %s",
+                printed("aborted: */node0/verified could not be read completely: %s",
                         error_text(ERR_CANCELLED)));
     assert_int_equal(shell_client_command(connected(), "verify result").type, MESSAGE_STATUS);
     assert_string_equal(names_in("node0"), "lock node.json store ");
@@ -632,7 +633,7 @@ static void a_check_of_backups_that_cannot_keep_what_is_wrong_fails(void **state
     node_begin("");
     file_put(name, "{}");
     lacking_bytes =
-        strlen(at(name)) + sizeof " was altered after it was written, or is no manifest";
+        strlen(at(name)) + sizeof " was altered after it was written, or is not a manifest";
     json_get_alloc_funcs(&allocate, &release);
     json_set_alloc_funcs(allocate_but_one_size, release);
     task_give(printed("backup verify %s", at("backups")));
@@ -676,7 +677,7 @@ static void every_task_works_at_the_longest_paths_and_with_the_longest_name(void
     assert_like(shown_at(command("datakeys"), "keys/plain"),
                 printed("{backups:(first,%s),*snapshots:(%s),*", name, name));
     const char *said = strdupa(outcome_of("verify"));
-    assert_string_equal(said, printed("done: %" PRIu64 " rows, 0 damaged places",
+    assert_string_equal(said, printed("done: %" PRIu64 " rows, 0 corrupt ranges",
                                       number_at(command("verify result"), "rows")));
     assert_string_equal(outcome_of(printed("snapshot delete %s", name)), "done: null");
     assert_true(ring_history_add(at("node0"), 2, 3, "so"));
@@ -689,7 +690,7 @@ static void every_task_works_at_the_longest_paths_and_with_the_longest_name(void
                      COLUMBA_OK);
     assert_int_equal(checked("node0", -1), COLUMBA_OK);
     assert_string_equal(file_text("out"),
-                        printed("%" PRIu64 " rows, %" PRIu64 " bytes, 0 damaged places\n",
+                        printed("%" PRIu64 " rows, %" PRIu64 " bytes, 0 corrupt ranges\n",
                                 result.rows, result.bytes));
 }
 

@@ -203,7 +203,10 @@ static void an_address_that_only_begins_like_a_nodes_is_a_strangers(void **state
     assert_int_equal(connect(caller, &to.any, sizeof to.ipv4), 0);
     shell_client_adopt(&client, caller);
     shell_client_ask(&client, &hello);
-    assert_int_equal(logged("127.0.0.11:* was refused: * comes from another address *"), 1);
+    assert_int_equal(
+        logged(
+            "127.0.0.11:* as the node with host id *: the node connected from an address other *"),
+        1);
 }
 
 static void each_message_reaches_the_core_from_those_who_may_send_it_and_no_others(void **state)

@@ -223,10 +223,10 @@ static void ownership_has_to_agree_but_for_what_a_running_cluster_changes(void *
         json_object_set_new(was, parts[i], json_integer(2));
         assert_int_equal(ownership_agrees(was, is, true, text), i >= 4);
         assert_false(ownership_agrees(was, is, false, text));
-        assert_non_null(strstr(text, ": there it is 2, the configuration says 1. Use the"));
+        assert_non_null(strstr(text, ": the stored value is 2, the configuration says 1. Use the"));
         json_object_del(was, parts[i]);
         assert_false(ownership_agrees(was, is, false, text));
-        assert_non_null(strstr(text, ": there it is missing, the configuration says 1."));
+        assert_non_null(strstr(text, ": the stored value is missing, the configuration says 1."));
         json_decref(was);
     }
     json_decref(is);
@@ -246,7 +246,7 @@ static void a_snapshot_that_cannot_be_made_says_where_and_why(void **state)
     (void)state;
     char text[ENGINE_TEXT_MAX_BYTES] = "";
     assert_int_equal(snapshot_make(NULL, "/dev/null", "first", text), ERR_IO);
-    assert_string_equal(text, "cannot make /dev/null/snapshots: Not a directory");
+    assert_string_equal(text, "cannot create /dev/null/snapshots: Not a directory");
 }
 
 static char said[CONFIG_PROBLEM_BYTES];
@@ -269,8 +269,9 @@ static void open_files_are_raised_to_the_most_and_it_is_told_what_would_do(void 
     assert_int_equal(limit.rlim_cur, limit.rlim_max);
     log.write = line_keep;
     open_files_warn(&log, 1024, 12000, 600);
-    assert_non_null(strstr(said, "is 1024: too low for 12000 connections (limits.connections_max); "
-                                 "424 are taken. Raise it (ulimit -Hn, LimitNOFILE=) to 12600"));
+    assert_non_null(
+        strstr(said, "is 1024: too low for 12000 connections (limits.connections_max); only 424 "
+                     "will be accepted. Raise it (ulimit -Hn, LimitNOFILE=) to 12600"));
     open_files_refuse(said, 512, 12000, 600);
     assert_non_null(strstr(said, "is 512, and 600 are needed"));
     assert_non_null(

@@ -155,8 +155,9 @@ static void what_cannot_be_done_is_refused_for_its_reason(void **state)
         {"repair keyspace other", "UNKNOWN_KEYSPACE: "},
         {"getendpoints user a other", "UNKNOWN_KEYSPACE: "},
         {"keyspace describe other", "UNKNOWN_KEYSPACE: "},
-        {"keyspace create a consistency read=SOME", "INVALID: a keyspace's consistency is"},
-        {"keyspace create a retention 1s colour red", "INVALID: a keyspace has consistency"},
+        {"keyspace create a consistency read=SOME", "INVALID: consistency must be"},
+        {"keyspace create a retention 1s colour red",
+         "INVALID: unknown setting; a keyspace has consistency"},
         {"repair --table nothing", "INVALID: tables are ~ MESSAGE"},
         {"repair --table MESSAGE,", "INVALID: tables are"},
         {"repair --table ,MESSAGE", "INVALID: tables are"},
@@ -164,12 +165,15 @@ static void what_cannot_be_done_is_refused_for_its_reason(void **state)
         {"repair 1:18446744073709551615", "NOT_SUPPORTED: repair_rate is 0"},
         {"verify result", "NOT_FOUND: "},
         {"backup result", "NOT_FOUND: "},
-        {"forgetdirectory node0", "NOT_FOUND: no data directory of that node is remembered"},
-        {"keyspace create \t", "INVALID: a keyspace's name is"},
-        {"keyspace drop \t", "INVALID: ~is not there"},
-        {"keyspace create a retention 3661d", "INVALID: a retention is"},
-        {"keyspace create a retention 000000000000000000000000000001ms", "INVALID: a retention is"},
-        {"keyspace create a retention 00000000000000000000000000000000", "INVALID: a retention is"},
+        {"forgetdirectory node0",
+         "NOT_FOUND: this node has no record of that node's data directory"},
+        {"keyspace create \t", "INVALID: a keyspace name must be"},
+        {"keyspace drop \t", "INVALID: ~does not exist"},
+        {"keyspace create a retention 3661d", "INVALID: retention must be"},
+        {"keyspace create a retention 000000000000000000000000000001ms",
+         "INVALID: retention must be"},
+        {"keyspace create a retention 00000000000000000000000000000000",
+         "INVALID: retention must be"},
         {"alter replication dc1=90 --dry-run", "INVALID: "},
         {"tasks show 1.1x", "NOT_FOUND: "},
         {"backup verify /", "INVALID: ~backup_directory"},
@@ -177,14 +181,15 @@ static void what_cannot_be_done_is_refused_for_its_reason(void **state)
         {"backup snapshot / a", "INVALID: ~backup_directory"},
         {"backup snapshot / .a", "INVALID: a name has"},
         {"snapshot create .a", "INVALID: a name has"},
-        {"snapshot delete ..", "INVALID: a name has up to 64 letters, digits and - _ . and begins"},
-        {"keyspace create a retention soon", "INVALID: a retention is a time in whole seconds"},
-        {"keyspace create a retention 316224001s", "INVALID: a retention is"},
-        {"keyspace create a retention 1100ms", "INVALID: a retention is"},
-        {"keyspace create a replication 3", "INVALID: a keyspace's replication is how many"},
+        {"snapshot delete ..",
+         "INVALID: a name has up to 64 letters, digits and - _ . and must not begin"},
+        {"keyspace create a retention soon", "INVALID: retention must be whole seconds"},
+        {"keyspace create a retention 316224001s", "INVALID: retention must be"},
+        {"keyspace create a retention 1100ms", "INVALID: retention must be"},
+        {"keyspace create a replication 3", "INVALID: replication must give the number"},
         {"move node0 65541", "INVALID: node \"node0\" can have 1 to 256 tokens"},
         {"topology join a 127.0.0.1 65545 dc1 r1 4", "INVALID: ~port"},
-        {"versio", "INVALID: unknown command; there are: status ring ~ version"},
+        {"versio", "INVALID: unknown command; the commands are: status ring ~ version"},
         {"move node0 999999999", "INVALID: node \"node0\" can have 1 to 256 tokens"},
         {"decommission node8 node9", "INVALID: node \"node8\" is not part of the cluster"},
         {"repair progress", "NOT_SUPPORTED: repair_rate is 0 in this node's configuration"},
@@ -288,10 +293,10 @@ static void hints_that_are_given_up_are_told_once_a_minute(void **state)
         expect(0, "hints pause", "{'nodes': [{'name': 'node2'}]}");
         expect(0, "hints truncate", "{'paused': true}");
         stepped_pass(3000);
-        assert_int_equal(logged(0, "are not kept for them"), 1);
+        assert_int_equal(logged(0, "hints were dropped"), 1);
     }
     stepped_pass(HINTS_TOLD_MS);
-    assert_int_equal(logged(0, "are not kept for them"), 2);
+    assert_int_equal(logged(0, "hints were dropped"), 2);
     assert_int_equal(logged(0, "hints_spoilt"), 0);
 }
 
@@ -307,7 +312,7 @@ static void a_drain_keeps_the_hints_for_the_next_process(void **state)
     expect(0, "drain", "{'done': true}");
     stepped_pass(3000);
     expect(0, "status", "{'nodes': [{'hints': 0}, {'hints': 0}, {'hints': '+'}]}");
-    assert_int_equal(logged(0, "are not kept for them"), 0);
+    assert_int_equal(logged(0, "hints were dropped"), 0);
 }
 
 static int64_t repair_finds(const char *command)
@@ -407,7 +412,7 @@ static void comparisons_that_are_refused_are_told_every_ten_minutes(void **state
     stepped_pass(590000);
     assert_int_equal(logged(0, "comparison_refused"), 1);
     stepped_pass(10000);
-    assert_int_equal(logged(0, "comparison_refused: 1 comparisons"), 1);
+    assert_int_equal(logged(0, "comparison_refused: 1 repair exchanges"), 1);
     assert_int_equal(logged(0, "comparison_refused: 2 comparisons"), 1);
 }
 
@@ -491,11 +496,11 @@ static void data_keys_are_told_if_the_files_can_be_read(void **state)
     (void)mkdir(store, 0700);
     assert_int_equal(symlink("nowhere", text_of("%s/000001.sst", store)), 0);
     assert_int_equal(mkdir(text_of("%s/000002.sst", store), 0700), 0);
-    expect(0, "datakeys", "IO: not all files of the store");
+    expect(0, "datakeys", "IO: some files of the store");
     char path[STEPPED_PATH_BYTES];
     expect(0, "snapshot list", "{'snapshots': []}");
     stepped_file_write(stepped_path(0, "snapshots", path), "");
-    expect(0, "snapshot list", "IO: the snapshots' folder cannot be read");
+    expect(0, "snapshot list", "IO: cannot read the snapshot directory");
 }
 
 /* Each allocation fails in turn. */
@@ -523,8 +528,9 @@ static void without_memory_a_command_is_refused_and_not_forgotten(void **state)
             stepped_command_send(&client, commands[i]);
             struct message answer = {0};
             shell_client_receive(&client, &answer, NULL);
-            assert_int_equal(answer_fits(&answer, "~the report could not be made"),
-                             answer_fits(&answer, "NO_MEMORY: the report")); /* or it is closed */
+            assert_int_equal(
+                answer_fits(&answer, "~cannot build the report"),
+                answer_fits(&answer, "NO_MEMORY: cannot build the report")); /* or it is closed */
             shell_client_close(&client);
         }
     }

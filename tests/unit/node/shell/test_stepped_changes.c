@@ -5,7 +5,7 @@
 #include "ring/placement.h"
 #include "tests/unit/node/shell/stepped_cluster.h"
 
-#define NO_QUORUM "what the nodes have agreed on about the ring cannot be read now"
+#define NO_QUORUM "the agreed topology cannot be read now"
 #define AS_DONE                                                                                    \
     {                                                                                              \
         .is_there = true, .version = 9, .refuses = 9, .settled = 9                                 \
@@ -42,18 +42,21 @@ static void a_node_leaves_step_by_step_and_for_good(void **state)
     struct shell_client client;
     struct message answer;
     stepped_cluster(4, 3, "");
-    waits_for("node1", away, "cannot be reached: start it again. If it is gone for good, have");
+    waits_for("node1", away,
+              "cannot be reached: start it again. If it is permanently lost, replace");
     stepped_order(&client, 3, "decommission");
     await(3, "topology", "{'version': 1, 'waits_for': 'node3 is about to propose a change'}");
     stepped_answer_is(&client, "{'version': 2, 'document': '+'}");
-    expect(3, "topology", "{'waits_for': 'node3 starts again with version 2 when it is its turn'}");
+    expect(3, "topology",
+           "{'waits_for': 'node3 is waiting for its turn to reload with version 2'}");
     const uint64_t begun_ms = stepped_now_ms();
 
     await_version(0, 2);
-    waits_for("node1", (struct member_view){.is_there = true}, "does not work by version 2 yet");
-    waits_for("node1", (struct member_view){.is_there = true, .version = 2}, "still takes what");
-    waits_for("node1", unsettled, "has not got everything yet");
-    waits_for("node1", away, "`columbactl topology abort`, and have another node take its place");
+    waits_for("node1", (struct member_view){.is_there = true}, "has not applied version 2 yet");
+    waits_for("node1", (struct member_view){.is_there = true, .version = 2},
+              "still accepts requests for older");
+    waits_for("node1", unsettled, "has not finished streaming");
+    waits_for("node1", away, "`columbactl topology abort`, then replace it with a new node");
     expect(0, "topology",
            "{'changing': true, 'becomes': null,"
            " 'nodes': ['among', {'name': 'node3', 'state': 'leaving'},"
@@ -62,9 +65,9 @@ static void a_node_leaves_step_by_step_and_for_good(void **state)
     expect(0, "move node1 5", "UNAVAILABLE: ~is leaving: one change at a time");
 
     await_version(0, 3);
-    waits_for("node1", unsettled, "is removing what is not its own any more");
-    waits_for("node3", unsettled, "holds nothing any more, and ends what it had begun");
-    waits_for("node3", away, "After a minute the others go on without it");
+    waits_for("node1", unsettled, "is cleaning up ranges that it no longer owns");
+    waits_for("node3", unsettled, "has handed over its data and is finishing its requests");
+    waits_for("node3", away, "After a minute the other nodes continue without it");
     expect(0, "topology", "{'changing': true, 'becomes': null}");
     expect(0, "move node1 5", "UNAVAILABLE: ~one change at a time");
 
@@ -75,7 +78,8 @@ static void a_node_leaves_step_by_step_and_for_good(void **state)
            "{'history': [{'version': 2, 'unix_ms': '+', 'text': '~leaves'},"
            " {'version': 3, 'text': '~has handed over'}, {'version': 4, 'text': '~has left'}]}");
     STEPPED_UNTIL(stepped.nodes[3].node == NULL)
-    assert_int_equal(logged(3, "this node has left the cluster (version 4), and ends"), 1);
+    assert_int_equal(logged(3, "this node has left the cluster (version 4) and is shutting down"),
+                     1);
     assert_int_equal(stepped_start(3), ERR_CONFIGURATION);
     assert_non_null(strstr(stepped.nodes[3].problem, "node node3 has left the cluster"));
     assert_int_equal(logged(0, "cannot be written"), 0);
@@ -99,7 +103,7 @@ static void a_node_that_was_taken_out_hears_of_it_and_ends(void **state)
     expect(0, "removenode node0", "INVALID: the node is alive");
     expect(0, "removenode node9", "INVALID: node \"node9\" is not part");
     stepped_kill(3);
-    expect(0, "removenode node3", "UNAVAILABLE: whether the node is gone is not known yet");
+    expect(0, "removenode node3", "UNAVAILABLE: it is not known yet whether the node is down");
     await_down(0, 3);
     expect(0, "decommission node3", "UNAVAILABLE: the ring cannot be changed now: node3 cannot be");
     expect(0, "removenode node3 --accept-data-loss --dry-run", "{'moves': [{}, '...']}");
@@ -116,7 +120,7 @@ static void a_node_that_was_taken_out_hears_of_it_and_ends(void **state)
 
     assert_int_equal(stepped_start(3), COLUMBA_OK);
     STEPPED_UNTIL(stepped.nodes[3].node == NULL)
-    assert_true(logged(3, "it works without this node now") > 0);
+    assert_true(logged(3, "this node is no longer in its ring") > 0);
     assert_int_equal(logged(3, "this node has left the cluster"), 1);
 }
 
@@ -128,7 +132,8 @@ static void a_node_that_has_just_started_takes_nobody_for_gone(void **state)
     stepped_kill(1);
     stepped_kill(2);
     assert_int_equal(stepped_start(0), COLUMBA_OK);
-    expect(0, "removenode node2 --dry-run", "UNAVAILABLE: whether the node is gone");
+    expect(0, "removenode node2 --dry-run",
+           "UNAVAILABLE: it is not known yet whether the node is down");
     expect(0, "describecluster", "{'live': 1, 'versions': {'" COLUMBA_VERSION "': ['node0']}}");
     expect(0, "status", "{'nodes': [{}, {'state': 'unknown', 'version': null}, {}]}");
     stepped_pass(KEEPER_GONE_MS);
@@ -148,7 +153,7 @@ static void factors_and_levels_are_altered(void **state)
         await_version(i, 2);
         await(i, "topology abort node9", "INVALID: ");
     }
-    await(0, "topology", "{'version': 3, 'waits_for': '~is removing'}");
+    await(0, "topology", "{'version': 3, 'waits_for': '~is cleaning up'}");
     expect(0, "keyspace create other --dry-run", "{}"); /* no range would move */
     await_rest(0, 3);
     expect(0, "topology", "{'replication': {'dc1': 3}, 'becomes': null}");
@@ -211,8 +216,8 @@ static void what_is_asked_for_within_a_second_begins_together(void **state)
     stepped_order(&leaves, 0, "decommission node2");
     stepped_order(&cannot, 0, "move node2 5");
     stepped_order(&reads, 0, "topology agreed");
-    expect(0, "alter consistency read=ONE", "UNAVAILABLE: ~being proposed just now");
-    stepped_answer_is(&reads, "UNAVAILABLE: ~being read just now");
+    expect(0, "alter consistency read=ONE", "UNAVAILABLE: ~is being proposed");
+    stepped_answer_is(&reads, "UNAVAILABLE: ~is being read");
     stepped_answer_is(&cannot, "UNAVAILABLE: ~one change at a time");
     stepped_answer_is(&moves, "{'version': 2}");
     stepped_answer_is(&leaves, "{'version': 2}");
@@ -249,7 +254,7 @@ static void one_that_goes_on_leaving_is_shown_so(void **state)
     expect(0, "getendpoints user somebody-else-meanwhile", "{}");
     stepped_answer_is(&client, "{'version': 2}");
     await_version(0, 2);
-    waits_for("node2", unsettled, "has not got everything yet");
+    waits_for("node2", unsettled, "has not finished streaming");
     stepped.nodes[2].is_frozen = true;
     expect(0, "topology abort node2", "{'version': 3}");
     stepped.nodes[2].is_frozen = false;
@@ -257,7 +262,7 @@ static void one_that_goes_on_leaving_is_shown_so(void **state)
     expect(0, "topology",
            "{'nodes': ['among', {'name': 'node3', 'state': 'leaving'},"
            " {'name': 'node2', 'state': 'normal'}]}");
-    waits_for("node3", unsettled, "is removing what is not its own");
+    waits_for("node3", unsettled, "is cleaning up ranges");
 }
 
 static void one_that_goes_on_joining_is_shown_so_and_not_waited_for_as_one_that_parts(void **state)
@@ -277,7 +282,7 @@ static void one_that_goes_on_joining_is_shown_so_and_not_waited_for_as_one_that_
            "{'nodes': [{}, {'joining': false, 'leaving': true}, {'joining': true, 'leaving': "
            "false}]}");
     expect(0, "topology", "{'nodes': ['among', {'name': 'node2', 'state': 'joining'}]}");
-    waits_for("node2", unsettled, "is removing what is not its own");
+    waits_for("node2", unsettled, "is cleaning up ranges");
     const struct node *node = stepped.nodes[0].node;
     const uint16_t joins = topology_node_by_name(node->topology, slice_of_text("node2"));
     views[joins] = away;
@@ -300,7 +305,8 @@ static void of_those_that_leave_no_two_may_be_away(void **state)
     await_version(stays, 2);
     views[(keeper + 1) % 3] = views[(keeper + 2) % 3] = away;
     assert_true(ring_awaits(stepped.nodes[stays].node, views, text, sizeof text));
-    assert_non_null(strstr(text, "of those that leave only one may be away. If they are gone"));
+    assert_non_null(
+        strstr(text, "only one leaving node may be down. If they are permanently lost"));
 }
 
 static void no_more_are_gathered_than_there_is_room_for(void **state)
@@ -315,7 +321,7 @@ static void no_more_are_gathered_than_there_is_room_for(void **state)
                      &(struct ring_change){.kind = RING_LEAVE, .name = slice_of_text("node9")},
                      NULL);
     }
-    expect(0, "move node0 6", "UNAVAILABLE: ~being proposed just now");
+    expect(0, "move node0 6", "UNAVAILABLE: ~is being proposed");
     stepped_answer_is(&clients[0], "{'version': 2}");
 }
 
@@ -331,8 +337,9 @@ static void of_two_changes_at_once_one_is_made(void **state)
     stepped_order(&third, 2, "move node2 5");
     stepped_pass(0);
     stepped_answer_is(&first, "{'version': 2}");
-    stepped_answer_is(&second, "UNAVAILABLE: another change of the ring came first");
-    expect(1, "topology", "{'waits_for': '~node1 starts again with version 2'}");
+    stepped_answer_is(&second, "UNAVAILABLE: another topology change came first");
+    expect(1, "topology",
+           "{'waits_for': '~node1 is waiting for its turn to reload with version 2'}");
     assert_true(
         ring_learn(stepped.nodes[2].node, stepped.nodes[0].node->ring.newer.document, false));
     stepped_answer_is(&third, "UNAVAILABLE: the ring has just been changed: wait until");
@@ -369,12 +376,12 @@ static void without_a_quorum_nothing_is_changed_and_the_missing_are_named(void *
     stepped_order(&client, 0, "move node0 5");
     stepped_pass(RING_GATHER_MS / 2);
     stepped.nodes[1].is_frozen = stepped.nodes[2].is_frozen = true;
-    stepped_answer_is(&client, "OUTCOME_UNKNOWN: whether the ring was changed is not known yet");
+    stepped_answer_is(&client, "OUTCOME_UNKNOWN: it is not known yet whether the ring was changed");
     await_down(0, 1);
     await_down(0, 2);
     await(0, "topology agreed", "UNAVAILABLE: " NO_QUORUM "~needed. Missing: node");
     expect(0, "topology abort", "UNAVAILABLE: " NO_QUORUM "~, node");
-    expect(0, "topology", "{'waits_for': '~cannot be reached, nor most of those who keep who is'}");
+    expect(0, "topology", "{'waits_for': '~cannot be reached, nor can a quorum of the topology'}");
     stepped.nodes[1].is_frozen = stepped.nodes[2].is_frozen = false;
     await(0, "topology agreed", "{}");
 }
@@ -384,7 +391,7 @@ static void half_of_the_replicas_are_no_quorum(void **state)
     (void)state;
     stepped_cluster(2, 2, "");
     stepped_stop(1);
-    expect(0, "topology", "{'waits_for': '~node1 cannot be reached, nor most of those'}");
+    expect(0, "topology", "{'waits_for': '~node1 cannot be reached, nor can a quorum'}");
     expect(0, "topology agreed", "UNAVAILABLE: " NO_QUORUM "~needed. Missing: node1. If");
 }
 
@@ -419,7 +426,7 @@ static void a_version_that_cannot_be_written_down_waits(void **state)
                      0);
     assert_int_equal(mkdir(path, 0700), 0);
     expect(0, "keyspace create other", "{'version': 2}");
-    STEPPED_UNTIL(logged(0, "the newer version of the ring waits") > 0)
+    STEPPED_UNTIL(logged(0, "the newer version of the ring is not applied yet") > 0)
     expect(0, "topology", "{'version': 1}");
     assert_true(rmdir(path) == 0 && rename(aside, path) == 0);
     assert_int_equal(mkdir(stepped_path(0, RING_HISTORY_FILE, path), 0700), 0);
@@ -445,7 +452,7 @@ static void a_step_that_cannot_be_written_down_is_told_when_it_can(void **state)
     assert_true(rmdir(path) == 0 && rename(aside, path) == 0);
     await_rest(1, 2);
     expect(0, "forgetdirectory node1", "{'done': true}");
-    assert_int_equal(logged(0, "had it forgotten which data directory node1 had"), 1);
+    assert_int_equal(logged(0, "cleared the record of the data directory of node1"), 1);
     assert_int_equal(logged(0, "ERROR ring: "), 1);
     assert_int_equal(unlink(path), 0);
     stepped_pass(2000);
@@ -492,7 +499,7 @@ static void how_far_a_node_is_outlives_it(void **state)
     assert_int_equal(json_dump_file(file, path, 0), 0);
     json_decref(file);
     assert_int_equal(stepped_start(1), ERR_CORRUPT);
-    assert_non_null(strstr(stepped.nodes[1].problem, "node.json is damaged (ring)"));
+    assert_non_null(strstr(stepped.nodes[1].problem, "node.json is corrupt (ring)"));
 }
 
 static void a_document_is_as_long_as_it_may_be_and_not_empty(void **state)
@@ -556,7 +563,7 @@ static void a_node_that_is_rebuilt_is_what_the_ring_waits_for(void **state)
     stepped.nodes[1].is_frozen = true;
     assert_int_equal(stepped_start(2), COLUMBA_OK);
     await(0, "status", "{'nodes': [{}, {}, {'rebuilding': true}]}");
-    waits_for("node2", unsettled, "is given what its place had, or it had lost");
+    waits_for("node2", unsettled, "is rebuilding its data from other replicas");
     expect(0, "topology",
            "{'nodes': ['among', {'name': 'node2', 'rebuilding': true},"
            " {'name': 'node1', 'rebuilding': false}]}");
@@ -564,7 +571,7 @@ static void a_node_that_is_rebuilt_is_what_the_ring_waits_for(void **state)
     /* It has no copy that could stand in for another node's. */
     await_down(0, 1);
     expect(0, "topology join node3 127.0.0.1 9 dc1 r1 4 node1 --dry-run",
-           "INVALID: node \"node1\" may be alone with the newest of 100.0% of all data");
+           "INVALID: node \"node1\" may hold the only current copy of 100.0% of all data");
     expect(0, "topology join node3 127.0.0.1 9 dc1 r1 4 node1 --accept-data-loss --dry-run",
            "{'moves': [{'node': 'node3', 'share': 1.0}]}");
 }
@@ -577,7 +584,7 @@ static void nothing_is_built_on_an_agreement_that_is_lost(void **state)
     expect(0, "keyspace create other", "{'version': 2}");
     stepped.nodes[0].loses_commits = false;
     await_rest(0, 2);
-    await(0, "keyspace drop other", "CORRUPT: the nodes' agreement about the ring is lost");
+    await(0, "keyspace drop other", "CORRUPT: the agreed topology is lost");
 }
 
 static void a_store_in_memory_lasts_as_long_as_the_process(void **state)
@@ -617,12 +624,13 @@ static void several_that_are_gone_are_taken_out_at_once_and_data_given_up_on_pur
     stepped_cluster(5, 3, "");
     stepped.nodes[3].is_frozen = stepped.nodes[4].is_frozen = true;
     await(0, "status", "{'nodes': ['among', {'name': 'node4', 'state': 'suspect'}]}");
-    expect(0, "removenode node4", "UNAVAILABLE: whether the node is gone is not known yet");
+    expect(0, "removenode node4", "UNAVAILABLE: it is not known yet whether the node is down");
     await_down(0, 3);
     await_down(0, 4);
-    expect(0, "removenode node3 node4 node1", "INVALID: the node is alive: `columbactl decommis");
+    expect(0, "removenode node3 node4 node1",
+           "INVALID: the node is alive: use `columbactl decommis");
     expect(0, "removenode node3", "UNAVAILABLE: the ring cannot be changed now: node4 cannot be");
-    expect(0, "removenode node3 node4", "INVALID: what is to be taken out has most copies of");
+    expect(0, "removenode node3 node4", "INVALID: the nodes to be removed hold most copies of");
     expect(0, "removenode node3 node4 --accept-data-loss --dry-run", "{'seconds': 7}");
     expect(0, "topology", "{'version': 1}");
     expect(0, "removenode node3 node4 --accept-data-loss", "{'version': 2}");
@@ -702,7 +710,7 @@ static void whichever_node_parts_it_is_given_its_minute(void **state)
         views[stepped.nodes[stays].node->self] = (struct member_view)AS_DONE;
         assert_true(ring_awaits(stepped.nodes[stays].node, views, text, sizeof text));
         assert_ptr_equal(
-            strstr(text, text_of("node%u cannot be reached: start it again, so", !stays)), text);
+            strstr(text, text_of("node%u cannot be reached: start it again so", !stays)), text);
         for (unsigned i = 0; i < 2; i++) {
             stepped_kill(i);
             stepped_wipe(i);

@@ -155,7 +155,7 @@ static void a_damaged_file_locks_nobody_out_and_a_newer_one_is_not_read(void **s
         restart(0);
         restart(0);
         assert_true(is_counted_by(1));
-        assert_int_equal(logged(0, "progress.json is damaged"), i + 1);
+        assert_int_equal(logged(0, "progress.json is corrupt"), i + 1);
     }
     stepped_kill(0);
     stepped_file_write(path_of(PROGRESS_FILE), "{\"format\": 2}");
@@ -189,8 +189,8 @@ static void a_number_that_has_rotted_accuses_nobody(void **state)
     }
     copy_put_back();
     restart(0);
-    assert_int_equal(logged(0, "older copy, so it lacks"), 0);
-    assert_int_equal(logged(0, "progress.json is damaged"), 1);
+    assert_int_equal(logged(0, "older copy, so acknowledged writes are missing"), 0);
+    assert_int_equal(logged(0, "progress.json is corrupt"), 1);
     assert_true(is_counted_by(1) && is_counted_by(2));
 }
 
@@ -248,7 +248,7 @@ static void clocks_that_are_behind_do_not_date_a_directory_that_was_taken(void *
     stepped.has_errors = true; /* each is alone with its step for a moment */
     stepped_pass(5 * STEPPED_PROBE_MS);
     restart(0);
-    assert_int_not_equal(logged(0, "made by a clock that is ahead"), 0);
+    assert_int_not_equal(logged(0, "dated in the future"), 0);
     assert_int_equal(logged(0, "directory_dated"), 0);
 }
 

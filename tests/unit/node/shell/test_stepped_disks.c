@@ -84,7 +84,7 @@ static void message_rot(struct engine *store, uint8_t conversation)
 
 static bool is_mended(void)
 {
-    return logged(0, "writes its store anew") > 0;
+    return logged(0, "stopping to salvage readable rows") > 0;
 }
 
 static void a_rebuild_that_needs_the_damaged_place_is_not_waited_for(void **state)

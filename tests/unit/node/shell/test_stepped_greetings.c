@@ -116,7 +116,7 @@ static void a_greeting_is_taken_if_it_offers_this_protocol_and_names_what_is_her
         {{low, high, ROLE_CLIENT, .cluster_name = slice_of_text("tes")}, "WRONG_CLUSTER: "},
         {{low, high, ROLE_ADMINISTRATOR, .cluster_name = slice_of_text("tests")},
          "WRONG_CLUSTER: "},
-        {{low, high, ROLE_NEWCOMER, .host_id = {{0}}}, "UNTRUSTED: a node that joins has to show"},
+        {{low, high, ROLE_NEWCOMER, .host_id = {{0}}}, "UNTRUSTED: a joining node must present"},
         {{low, high, ROLE_CLIENT, .keyspace = slice_of_text("cha")}, "UNKNOWN_KEYSPACE: ~\"cha\""}};
     stepped_cluster(1, 1, "");
     for (size_t i = 0; i < sizeof cases / sizeof *cases; i++) {
@@ -144,11 +144,10 @@ static void strangers_of_one_kind_fill_neither_the_log_nor_the_lines_of_another(
     for (unsigned i = 0; i < LOG_LIMIT_LINES + 2; i++) {
         answer_to(0, shell_hello(ROLE_NODE, 7));
     }
-    assert_int_equal(logged(0, "refused: this node is not in the receiver's list"),
-                     LOG_LIMIT_LINES);
+    assert_int_equal(logged(0, ": this node is not in the receiver's list"), LOG_LIMIT_LINES);
     const struct message said = answer_to(0, shell_hello(ROLE_NODE, 1));
-    assert_true(answer_fits(&said, "WRONG_CLUSTER: a node's greeting comes from another address"));
-    assert_int_equal(logged(0, "refused: a node's greeting comes from another address"), 1);
+    assert_true(answer_fits(&said, "WRONG_CLUSTER: the node connected from an address other"));
+    assert_int_equal(logged(0, ": the node connected from an address other"), 1);
     expect(0, "info", "{'connections': {'nodes': 0}}");
     expect(0, "directories", "{'directories': []}");
     stepped_pass(LOG_LIMIT_WINDOW_MS);
@@ -182,8 +181,9 @@ static void only_a_new_directory_waits_for_a_silent_node_and_not_when_it_is_refu
     stepped.nodes[2].accepts_loss = true;
     stepped.nodes[2].ahead_ms = -60000;
     assert_int_equal(start_takes_ms(2, ERR_WIPED), 0);
-    assert_ptr_equal(strstr(stepped.nodes[2].problem, "node0 refuses"), stepped.nodes[2].problem);
-    assert_non_null(strstr(stepped.nodes[2].problem, "is this machine's clock right? Empty it"));
+    assert_ptr_equal(strstr(stepped.nodes[2].problem, "node0 rejects"), stepped.nodes[2].problem);
+    assert_non_null(
+        strstr(stepped.nodes[2].problem, "check this machine's clock, then empty the directory"));
 }
 
 /* ---- gossip ---- */
@@ -328,7 +328,7 @@ static void a_clock_is_away_beyond_half_a_second_and_near_again_at_a_quarter(voi
         assert_int_equal(told_ms, steps_ms[i][1]);
     }
     assert_int_equal(logged(2, "WARN  clock_away: this node's clock is 0.5 s ahead of most of the "
-                               "other nodes' (2 compared): at 5 s it would take no more"),
+                               "other nodes' (2 compared): at 5 s it will reject requests"),
                      1);
     assert_int_equal(logged(2, "INFO  clock_near"), 1);
     stepped.nodes[2].ahead_ms = -600; /* what was told last is 0, whatever it was then */
@@ -412,8 +412,9 @@ static void a_greeting_that_is_refused_is_told_what_it_had_said(void **state)
     hello.hello.protocol_min = 70000;
     hello.hello.protocol_max = 80000;
     said = answer_to(0, hello);
-    assert_true(answer_fits(&said, text_of("~versions %u to %u, the greeting offers 70000 to 80000",
-                                           PROTOCOL_VERSION_MIN, PROTOCOL_VERSION_MAX)));
+    assert_true(
+        answer_fits(&said, text_of("~versions %u to %u, the handshake offers 70000 to 80000",
+                                   PROTOCOL_VERSION_MIN, PROTOCOL_VERSION_MAX)));
 }
 
 static void while_the_factors_change_those_from_before_are_the_ones_that_count(void **state)
@@ -426,8 +427,8 @@ static void while_the_factors_change_those_from_before_are_the_ones_that_count(v
     assert_true(said.factor_count == 1 && said.factors[0].factor == 1);
     const json_t *noted = json_object_get(stepped.nodes[0].node->directory.record, "replication");
     assert_int_equal(json_integer_value(json_object_get(noted, "dc1")), 1);
-    assert_int_equal(logged(0, "each message is kept by one of the 2 nodes only"), 2);
-    assert_int_equal(logged(0, "do not count any more"), 0);
+    assert_int_equal(logged(0, "each message is stored on only one of the 2 nodes:"), 2);
+    assert_int_equal(logged(0, "is ignored"), 0);
 }
 
 static void a_node_with_its_certificate_may_call_from_any_address(void **state)

@@ -86,8 +86,9 @@ static void a_task_shows_how_far_it_is_and_how_it_ended(void **state)
     expect(0, "compact", "{'task': '1.3'}");
     stepped_release();
     expect(0, "tasks show 1.3",
-           "{'state': 'failed', 'error': 'DISK_FULL', 'text': '~no room to write the tables'}");
-    expect(0, "flush", "DISK_FULL: the storage engine could not do it");
+           "{'state': 'failed', 'error': 'DISK_FULL', 'text': '~not enough disk space to rewrite "
+           "the tables'}");
+    expect(0, "flush", "DISK_FULL: the storage engine failed; see the node's log");
     expect(0, "tasks list", "{'tasks': [{'id': '1.4', 'total': null}, {'id': '1.3'}, {}, {}]}");
     outcome = ERR_IO;
     expect(0, "compact", "{'task': '1.5'}");
@@ -123,10 +124,10 @@ static void work_is_paced_and_counted_and_one_of_a_kind_at_a_time(void **state)
     stepped_pass(2000);
     expect(0, "tasks show 1.1", "{'found': 3, 'mended': 2, 'done': 1000, 'per_s': 200.0}");
     expect(0, "tasks show 1.3", "{'found': 3, 'done': 1000}");
-    expect(0, "snapshot create a", "IN_USE: a snapshot is under way");
-    expect(0, text_of("backup make %s a 0", stepped.directory), "IN_USE: a backup is under way");
-    expect(0, text_of("backup snapshot %s a", stepped.directory), "IN_USE: a backup is under way");
-    expect(0, text_of("backup verify %s", stepped.directory), "IN_USE: a backup-verify is under");
+    expect(0, "snapshot create a", "IN_USE: a snapshot is running");
+    expect(0, text_of("backup make %s a 0", stepped.directory), "IN_USE: a backup is running");
+    expect(0, text_of("backup snapshot %s a", stepped.directory), "IN_USE: a backup is running");
+    expect(0, text_of("backup verify %s", stepped.directory), "IN_USE: a backup-verify is running");
 }
 
 static void a_snapshot_is_not_deleted_beside_a_backup_that_may_be_of_it(void **state)
@@ -139,9 +140,9 @@ static void a_snapshot_is_not_deleted_beside_a_backup_that_may_be_of_it(void **s
     assert_non_null(
         job_start(stepped.nodes[0].node, TASK_BACKUP, counting_work, &found, NULL, NULL));
     expect(0, "snapshot delete a",
-           "IN_USE: a backup is under way on this node: wait for it, or abort it (tasks list)");
-    expect(0, text_of("backup make %s a 0", stepped.directory), "IN_USE: a backup is under way");
-    expect(0, text_of("backup snapshot %s a", stepped.directory), "IN_USE: a backup is under way");
+           "IN_USE: a backup is running on this node: wait for it, or abort it (tasks list)");
+    expect(0, text_of("backup make %s a 0", stepped.directory), "IN_USE: a backup is running");
+    expect(0, text_of("backup snapshot %s a", stepped.directory), "IN_USE: a backup is running");
     expect(0, "snapshot create a", "{'task': '1.2'}");
     expect(0, text_of("backup verify %s", stepped.directory), "{'task': '1.3'}");
     expect(0, "tasks abort 1.1", "{'state': 'aborting'}");
@@ -210,7 +211,7 @@ static void a_task_goes_on_after_the_nodes_end_unless_it_was_aborted(void **stat
     stepped_file_write(stepped_path(0, DIRECTORY_BACKUP "/CURRENT", path), "");
     assert_int_equal(stepped_start(0), COLUMBA_OK);
     expect(0, "tasks show 1.1",
-           "{'error': 'CANCELLED', 'text': '~it cannot go on: give it again'}");
+           "{'error': 'CANCELLED', 'text': '~it cannot be resumed: run it again'}");
     assert_false(has_file(DIRECTORY_BACKUP));
     assert_int_equal(number_in(0, "tasks show 1.1", "ended_ms"),
                      wall_clock_ms()); /* of a backup that is not under way */
@@ -343,7 +344,7 @@ static void a_node_is_drained_once_and_says_how_long_that_took(void **state)
 
     stepped_order(&client, 0, "drain");
     stepped_pass(300);
-    expect(0, "drain", "INVALID: the node is being drained already");
+    expect(0, "drain", "INVALID: the node is already draining");
     expect(0, "hints list", "{'paused': true}");
     expect(1, "status", "{'nodes': [{'state': 'left'}, {}]}");
     gossiper_status_set(stepped.nodes[0].node); /* as when its disk is full just then */
@@ -388,11 +389,11 @@ static void a_stopping_node_takes_no_order_to_drain_and_waits_a_while_for_caller
     stepped_release();
     expect(0, "info", "{'shell': {'replies_dropped': 1}}");
     node_stop(stepped.nodes[0].node);
-    expect(0, "drain", "INVALID: the node is being drained already");
+    expect(0, "drain", "INVALID: the node is already draining");
     assert_false(stepped.nodes[0].node->listener.is_open);
     stepped_pass(70);
     stepped_release();
-    assert_int_equal(logged(0, "drained in 70 ms, 0 requests were left"), 1);
+    assert_int_equal(logged(0, "drained in 70 ms, 0 requests were unfinished"), 1);
     stepped_pass(DRAIN_OUTPUT_MS - 1);
     assert_non_null(stepped.nodes[0].node);
     stepped_pass(4 * DRAIN_POLL_MS);
@@ -414,7 +415,7 @@ static void who_stops_a_node_twice_does_not_wait(void **state)
     node_stop(stepped.nodes[0].node);
     stepped_pass(0);
     assert_null(stepped.nodes[0].node);
-    assert_int_equal(logged(0, "asked twice"), 1);
+    assert_int_equal(logged(0, "second stop request"), 1);
     assert_int_equal(flushes, 1);
     shell_client_close(&client);
 }
@@ -458,7 +459,7 @@ static void a_node_that_is_stopped_as_it_starts_again_ends_in_order_and_for_good
     }
     shell_client_close(&client);
     stepped_stop(0);
-    assert_int_equal(logged(0, "asked twice"), 0);
+    assert_int_equal(logged(0, "second stop request"), 0);
     assert_int_equal(flushes, 1);
 }
 

@@ -41,7 +41,7 @@ static void joins(void)
     stepped_cluster(2, 2, "");
     stepped_configure(2, text_of("join: \"127.0.0.1:%u, 127.0.0.1:%u\"\nnum_tokens: 3",
                                  stepped.nodes[4].port, stepped.nodes[0].port));
-    plan_is(2, COLUMBA_OK, "nothing was changed. node2 would be given ");
+    plan_is(2, COLUMBA_OK, "nothing was changed. node2 would receive ");
     expect(0, "topology", "{'version': 1, 'waits_for': null}");
     stepped.piece_bytes = 7;
     assert_int_equal(stepped_start(2), COLUMBA_OK);
@@ -98,7 +98,9 @@ static void a_node_waits_for_its_turn_however_long_that_takes(void **state)
     const uint64_t begun_ms = stepped_now_ms();
     assert_int_equal(stepped_start(2), COLUMBA_OK);
     assert_true(stepped_now_ms() - begun_ms > RING_JOIN_WAIT_MS);
-    assert_int_equal(logged(2, "is joining: one change at a time; trying again until it may"), 1);
+    assert_int_equal(
+        logged(2, "is joining: one change at a time; trying again until the cluster accepts it"),
+        1);
 }
 
 static void a_join_is_taken_back_without_the_node_that_was_to_join(void **state)
@@ -107,9 +109,9 @@ static void a_join_is_taken_back_without_the_node_that_was_to_join(void **state)
     stepped_cluster(2, 3, "");
     expect(0, "topology join node2 127.0.0.1 9 dc1 r2 4", "{'version': 2}");
     await(1, "topology", "{'version': 2}");
-    await(0, "topology", "{'waits_for': '~That it joins is taken back after ten minutes'}");
+    await(0, "topology", "{'waits_for': '~Its join is aborted after ten minutes'}");
     stepped_stop(1);
-    await(0, "topology abort", "UNAVAILABLE: what the nodes have agreed on~Missing: node");
+    await(0, "topology abort", "UNAVAILABLE: the agreed topology~Missing: node");
     assert_int_equal(stepped_start(1), COLUMBA_OK);
     await(0, "topology abort", "{'version': 3}");
 }
@@ -136,16 +138,18 @@ static void a_node_takes_the_place_of_one_that_is_gone(void **state)
     stepped_cluster(3, 3, "");
     stepped.nodes[3].rack = 2;
     stepped_configure_joining(3, 0, "replace: node2");
-    start_fails(3, ERR_CONFIGURATION, "the node whose place is to be taken is alive");
+    start_fails(3, ERR_CONFIGURATION, "the node to be replaced is alive");
     expect(0, "topology join node3 127.0.0.1 9 dc1 r2 4 node9", "INVALID: ~is not part of the");
-    expect(0, "topology join node0 127.0.0.1 9 dc1 r0 4 node0", "UNAVAILABLE: a node of this name");
-    expect(0, "topology join node1 127.0.0.1 9 dc1 r1 4 node1", "UNAVAILABLE: a node of this name");
+    expect(0, "topology join node0 127.0.0.1 9 dc1 r0 4 node0",
+           "UNAVAILABLE: a node with this name");
+    expect(0, "topology join node1 127.0.0.1 9 dc1 r1 4 node1",
+           "UNAVAILABLE: a node with this name");
     stepped_kill(2);
     await_down(2);
     expect(0, text_of("topology join node2 127.0.0.1 %u dc1 r2 4 node2", stepped.nodes[2].port),
-           "INVALID: the ring is still the one of the configuration");
+           "INVALID: the ring still comes from the configuration");
     expect(0, "topology join node2 127.0.0.1 9 dc1 r2 4 node2",
-           text_of("INVALID: node node2 is at 127.0.0.1, port %u, in the ring: it has to listen",
+           text_of("INVALID: the ring lists node node2 at 127.0.0.1, port %u: it must listen",
                    stepped.nodes[2].port));
     expect(0, "topology join node3 127.0.0.1 9 dc1 r2 4 node2 --dry-run",
            "{'moves': [{'node': 'node3', 'share': 1.0}]}");
@@ -312,12 +316,12 @@ static void what_is_no_node_is_not_joined(void **state)
     other_makes(ERR_DISCONNECTED, "it did not answer");
     other.size =
         (size_t)sprintf((char *)other.says, "HTTP/1.1 400 Bad Request\r\nServer: some\r\n");
-    other_makes(ERR_MALFORMED, "what answers there is no node of Columba");
+    other_makes(ERR_MALFORMED, "the peer is not a Columba node");
     other_says((struct message){.type = MESSAGE_PING, .ping = {.token = 1}});
     other.says[other.size - 1] ^= 1;
-    other_makes(ERR_MALFORMED, "what answers there is no node of Columba");
+    other_makes(ERR_MALFORMED, "the peer is not a Columba node");
     other_says((struct message){.type = MESSAGE_STATUS});
-    other_makes(ERR_MALFORMED, "it does not greet as a node does");
+    other_makes(ERR_MALFORMED, "its handshake is not that of a node");
     other_says((struct message){.type = MESSAGE_STATUS, .status = {.error = ERR_OVERLOADED}});
     other_makes(ERR_OVERLOADED, error_text(ERR_OVERLOADED));
     other_says(welcome);
@@ -327,17 +331,17 @@ static void what_is_no_node_is_not_joined(void **state)
     other_says(plan);
     other_makes(
         COLUMBA_OK,
-        "nothing was changed. node0 would be given 12.5% of all data, 3.0 MiB, in about 7 s");
+        "nothing was changed. node0 would receive 12.5% of all data, 3.0 MiB, in about 7 s");
     other_says(welcome);
     other_says(plan);
     other.size--;
-    other_makes(ERR_MALFORMED, "what answers there is no node of Columba");
+    other_makes(ERR_MALFORMED, "the peer is not a Columba node");
 
     /* The longest frame there may be is read, and found to mean nothing. */
     static const uint8_t zeros[FRAME_PAYLOAD_MAX_BYTES];
     shell_frame_header(other.says, MESSAGE_WELCOME, slice_of(zeros, sizeof zeros));
     other.size = FRAME_HEADER_BYTES + sizeof zeros;
-    other_makes(ERR_MALFORMED, "its answer cannot be read");
+    other_makes(ERR_MALFORMED, "its response is malformed");
 }
 
 static void a_node_with_an_identity_joins_nobody_without(void **state)
@@ -347,20 +351,20 @@ static void a_node_with_an_identity_joins_nobody_without(void **state)
     stepped_cluster(1, 1, "");
     setenv("COLUMBA_TEST_SEALED", "1", 1);
     stepped_configure_joining(2, 0, "");
-    start_fails(2, ERR_CONFIGURATION, "it has no encrypted connections");
+    start_fails(2, ERR_CONFIGURATION, "it does not use encrypted connections");
 
     stepped.listed = 0;
     stepped_kill(0);
     stepped_configure_joining(0, 1, "");
-    other_makes(ERR_DISCONNECTED, "the connection ended before it was open");
+    other_makes(ERR_DISCONNECTED, "the connection closed during the handshake");
     memcpy(first, other.heard, sizeof first);
     other.size = CHANNEL_HEADER_BYTES;
     memset(other.says, 0, other.size);
-    other_makes(ERR_UNTRUSTED, "it has no encrypted connections");
+    other_makes(ERR_UNTRUSTED, "it does not use encrypted connections");
     assert_memory_not_equal(first, other.heard, sizeof first);        /* no key is used twice */
     other.size = 4 * CHANNEL_RECORD_MAX_BYTES + CHANNEL_HEADER_BYTES; /* a record that long */
     memset(other.says, 0xff, other.size);
-    other_makes(ERR_UNTRUSTED, "it has no encrypted connections");
+    other_makes(ERR_UNTRUSTED, "it does not use encrypted connections");
 }
 
 static void a_node_believes_only_a_node_of_its_cluster_and_only_what_that_has_said(void **state)
@@ -375,16 +379,16 @@ static void a_node_believes_only_a_node_of_its_cluster_and_only_what_that_has_sa
         enum columba_error error;
         const char *words;
     } cases[] = {
-        {node, HARM_NONE, COLUMBA_OK, "would be given 12.5%"},
+        {node, HARM_NONE, COLUMBA_OK, "would receive 12.5%"},
         {trust_somebody(&cluster, CERTIFICATE_USER, "node1", 0), HARM_NONE, ERR_UNTRUSTED,
-         "what answers there is no node: it has no certificate as one"},
-        {sealed_tester(), HARM_NONE, ERR_UNTRUSTED, "it has no certificate as one"},
-        {trust_anybody(&cluster), HARM_NONE, ERR_UNTRUSTED, "it has no certificate as one"},
+         "the peer is not a node: it has no node certificate"},
+        {sealed_tester(), HARM_NONE, ERR_UNTRUSTED, "it has no node certificate"},
+        {trust_anybody(&cluster), HARM_NONE, ERR_UNTRUSTED, "it has no node certificate"},
         {trust_somebody(&cluster, CERTIFICATE_NODE, "node1", UINT64_C(1600000000000)), HARM_NONE,
          ERR_UNTRUSTED, certificate_flaw_text(CERTIFICATE_EXPIRED)},
         {trust_somebody(&another, CERTIFICATE_NODE, "node1", 0), HARM_NONE, ERR_UNTRUSTED,
-         "what it sent is not genuine"},
-        {node, HARM_GREETING_CUT, ERR_UNTRUSTED, "it has no encrypted connections"},
+         "authentication failed"},
+        {node, HARM_GREETING_CUT, ERR_UNTRUSTED, "it does not use encrypted connections"},
         {node, HARM_RECORD_CUT, ERR_DISCONNECTED, "it did not answer"},
         {node, HARM_RECORD_ALTERED, ERR_DISCONNECTED, "it did not answer"},
     };
@@ -426,7 +430,7 @@ static void a_node_does_not_start_by_an_answer_without_a_ring(void **state)
     start_fails(0, ERR_NO_NODE, "Connection refused");
     close(other.connected);
     other.size = other.said = 0;
-    assert_int_equal(logged(0, "it does not say what the ring is; trying again for a minute"), 1);
+    assert_int_equal(logged(0, "its response contains no topology; trying again for a minute"), 1);
     assert_int_equal(logged(0, "Connection refused; trying again"), 1);
 }
 
@@ -440,7 +444,7 @@ static void a_refusal_for_good_is_not_taken_to_the_next_contact(void **state)
     const uint64_t begun_ms = stepped_now_ms();
     start_fails(
         1, ERR_CONFIGURATION,
-        text_of("cannot join the cluster of 127.0.0.1:%u: the node that was asked belongs", there));
+        text_of("cannot join the cluster of 127.0.0.1:%u: the contacted node belongs", there));
     assert_int_equal(stepped_now_ms(), begun_ms);
     stepped.nodes[1].config.join = ", ";
     plan_is(1, ERR_CONFIGURATION, "join names no address");
@@ -461,7 +465,7 @@ static void a_refusal_for_good_is_not_taken_to_the_next_contact(void **state)
 
 static void contact_dies(void)
 {
-    if (logged(2, "until it may") > 0) {
+    if (logged(2, "until the cluster accepts it") > 0) {
         stepped.meanwhile = NULL;
         stepped_kill(0);
     }
@@ -526,9 +530,8 @@ static void a_refusal_for_good_is_told_though_an_earlier_contact_said_to_wait(vo
     assert_int_equal(stepped_start(1), COLUMBA_OK);
     stepped_configure(2, text_of("join: \"127.0.0.1:%u,127.0.0.1:%u\"", stepped.nodes[0].port,
                                  stepped.nodes[1].port));
-    plan_is(
-        2, ERR_WRONG_CLUSTER,
-        text_of(":%u: the node that was asked belongs to the cluster best", stepped.nodes[1].port));
+    plan_is(2, ERR_WRONG_CLUSTER,
+            text_of(":%u: the contacted node belongs to the cluster best", stepped.nodes[1].port));
 }
 
 static void no_place_is_taken_of_a_node_that_is_only_suspected(void **state)
@@ -541,7 +544,7 @@ static void no_place_is_taken_of_a_node_that_is_only_suspected(void **state)
         expect(
             0,
             text_of("topology join node%u 127.0.0.1 %u dc1 r2 4 node2", i, stepped.nodes[i].port),
-            "UNAVAILABLE: whether the node is gone is not known yet");
+            "UNAVAILABLE: it is not known yet whether the node is down");
     }
     await_down(2); /* its connection is still there */
     expect(0, "topology", "{'nodes': ['among', {'name': 'node2', 'there': false}]}");
@@ -594,7 +597,7 @@ static void no_node_is_taken_in_at_an_address_at_which_nobody_can_call_it(void *
     stepped_cluster(1, 1, "");
     for (size_t i = 0; i < sizeof hosts / sizeof *hosts; i++) {
         expect(0, text_of("topology join node1 %s 9 dc1 r1 4", hosts[i]),
-               "INVALID: a node joins at an IP address that the others can reach");
+               "INVALID: a joining node needs an IP address that other nodes can reach");
     }
     expect(0, "topology", "{'version': 1, 'waits_for': null}");
 }

@@ -60,7 +60,9 @@ static void of_two_clocks_that_differ_neither_is_wrong_and_neither_is_relied_on(
     stepped.nodes[0].ahead_ms = 1800000;
     stepped.nodes[1].ahead_ms = -1800000;
     stepped_pass(10 * STEPPED_PROBE_MS);
-    assert_int_equal(logged(1, "3600.0 s behind that of the other node: two do not tell"), 1);
+    assert_int_equal(
+        logged(1, "3600.0 s behind that of the other node; with two nodes, either may be wrong"),
+        1);
     expect(0, "info", "{'clock': {'offset_ms': 3600000, 'wrong': false}}");
     assert_int_equal(clock_known_ms(core), 0);
 }
@@ -114,12 +116,12 @@ static void who_comes_and_goes_is_in_the_log(void **state)
     stepped_pass(6000); /* longer than a greeting may take */
     expect(0, "info", "{'shell': {'peer_connects': 2, 'peer_disconnects': 0}}");
     stepped_kill(1);
-    assert_int_equal(logged(0, "the connection to node1 is lost"), 1);
+    assert_int_equal(logged(0, "lost the connection to node1"), 1);
     assert_int_equal(logged(1, "peer_lost"), 0); /* who ends does not miss the others */
     expect(0, "status", "{'nodes': [{}, {'connected': false}, {'connected': true}]}");
     await(0, "status", "{'nodes': [{}, {'state': 'down'}, {}]}");
-    assert_int_equal(logged(0, "node1 does not answer yet"), 1);
-    assert_int_equal(logged(0, "WARN  member: node1 is down: it does not answer"), 1);
+    assert_int_equal(logged(0, "node1 is not responding yet"), 1);
+    assert_int_equal(logged(0, "WARN  member: node1 is down: it does not respond"), 1);
     assert_int_equal(logged(0, "node1 cannot be reached yet"), 2);
     stepped_pass(5000);
     assert_int_equal(stepped_start(1), COLUMBA_OK); /* it is called back without a pause */
@@ -225,7 +227,7 @@ static void other_tokens_from_the_same_list_are_told_once(void **state)
     }
     stepped_pass(2000);
     stepped_stop(1);
-    assert_int_equal(logged(0, "node1 computes other tokens than this node"), 1);
+    assert_int_equal(logged(0, "node1 computes different tokens than this node"), 1);
 }
 
 static void gossip_of_another_cluster_is_not_heard(void **state)
@@ -238,7 +240,7 @@ static void gossip_of_another_cluster_is_not_heard(void **state)
         assert_int_equal(stepped_start(i), COLUMBA_OK);
     }
     await(0, "gossipinfo", "{'nodes': [{}], 'counters': {'packets_other_cluster': '+'}}");
-    assert_int_equal(logged(1, "it refused the greeting: the node that was asked belongs to"), 1);
+    assert_int_equal(logged(1, "it rejected the handshake: the contacted node belongs to"), 1);
 }
 
 static void a_node_is_called_as_soon_as_it_greets_or_gossips(void **state)
@@ -298,7 +300,7 @@ static void impostor_says(int listening, const void *bytes, size_t size, const c
     shell_client_send(&impostor, &message, 0);
     shell_client_write(&impostor, bytes, size);
     stepped_pass(0);
-    assert_int_equal(logged(0, text_of("the connection to node1 is lost: %s", told)), 1);
+    assert_int_equal(logged(0, text_of("lost the connection to node1: %s", told)), 1);
     shell_client_close(&impostor);
 }
 
@@ -339,10 +341,10 @@ static void a_stranger_is_named_unless_it_knows_a_newer_ring(void **state)
     hello_is_refused(&hello, "STALE_TOPOLOGY: this node does not know yet");
     hello.hello.topology_version = 1;
     hello_is_refused(&hello, "WRONG_CLUSTER: this node is not in the receiver's list");
-    assert_int_equal(logged(0, "greeting_refused: 127.0.0.1:"), 1);
-    assert_int_equal(logged(0, text_of("greeted as the node with host id %s and", host)), 1);
+    assert_int_equal(logged(0, "greeting_refused: rejected a handshake from 127.0.0.1:"), 1);
+    assert_int_equal(logged(0, text_of("as the node with host id %s:", host)), 1);
     hello.hello.cluster_name.size = 0; /* only others than nodes may take any */
-    hello_is_refused(&hello, "WRONG_CLUSTER: the node that was asked belongs to");
+    hello_is_refused(&hello, "WRONG_CLUSTER: the contacted node belongs to");
     hello.hello.protocol_min = hello.hello.protocol_max = PROTOCOL_VERSION_MAX + 1;
     hello_is_refused(&hello, "PROTOCOL_VERSION: ");
     expect(0, "info", "{'shell': {'frames_wrong_version': 1, 'frames_wrong_cluster': 2}}");
@@ -360,7 +362,7 @@ static void a_node_that_has_lost_its_data_is_not_counted_and_ends(void **state)
     assert_int_equal(stepped_start(1), COLUMBA_OK);
     assert_int_equal(stepped_start(0), COLUMBA_OK);
     STEPPED_UNTIL(stepped.nodes[1].node == NULL)
-    assert_int_equal(logged(1, "node0 refuses this node"), 1);
+    assert_int_equal(logged(1, "node0 rejects this node"), 1);
     assert_int_equal(logged(0, "node1 cannot be reached yet: its data directory is not the one"),
                      1);
     assert_int_equal(logged(0, "connected to node1"), 1);
@@ -422,11 +424,11 @@ static void a_node_that_is_revoked_is_left_at_once(void **state)
     assert_int_equal(logged(0, " revoked: "), 0);
     stepped_file_write(path, "node node1 1001\n");
     stepped_pass(1000);
-    assert_int_equal(logged(0, "node1 is lost: its certificate was revoked"), 1);
+    assert_int_equal(logged(0, "to node1: its certificate was revoked"), 1);
 
     stepped_file_write(stepped.nodes[0].config.identity, "nonsense");
     stepped_pass(3000);
-    assert_int_equal(logged(0, "the node goes on with the one it had"), 1);
+    assert_int_equal(logged(0, "the node keeps its current identity"), 1);
     expect(0, "version", "{}");
 }
 
@@ -448,11 +450,11 @@ static void the_clusters_key_is_changed_without_a_lost_packet(void **state)
     stepped_kill(1); /* one that starts meanwhile speaks as the others do */
     assert_int_equal(stepped_start(1), COLUMBA_OK);
     stepped_pass(4000);
-    assert_int_equal(logged(0, "read anew"), 1);
-    assert_int_equal(logged(0, "counts no more"), 0);
+    assert_int_equal(logged(0, "reloaded"), 1);
+    assert_int_equal(logged(0, "no longer trusted"), 0);
     assert_int_equal(refused_packets(0) + refused_packets(1) + refused_packets(2), 0);
     stepped_pass(5000);
-    assert_int_equal(logged(0, "has signed counts no more"), 1);
+    assert_int_equal(logged(0, "key is no longer trusted"), 1);
     assert_int_equal(refused_packets(0) + refused_packets(1), 0);
     assert_true(refused_packets(2) > 0); /* it was not told of the new one */
 
@@ -531,7 +533,7 @@ static void a_new_directory_is_refused_by_whichever_node_knew_the_old_one(void *
     for (unsigned i = 1; i < 3; i++) {
         assert_int_equal(stepped_start(i), COLUMBA_OK);
         assert_int_equal(stepped_start(0), ERR_WIPED);
-        assert_non_null(strstr(stepped.nodes[0].problem, text_of("node%u refuses", i)));
+        assert_non_null(strstr(stepped.nodes[0].problem, text_of("node%u rejects", i)));
         stepped_kill(i);
     }
 }
@@ -547,7 +549,7 @@ static void all_nodes_that_are_revoked_are_left_and_no_others(void **state)
     stepped_file_write(path, "node node2 1001\nnode node3 1001\n");
     stepped_pass(NODE_SWEEP_MAX_MS);
     for (unsigned i = 0; i < 2; i++) {
-        assert_int_equal(logged(i, "is lost: its certificate was revoked"), 2);
+        assert_int_equal(logged(i, ": its certificate was revoked"), 2);
         assert_int_equal(logged(i, "peer_lost"), 2);
     }
 }
@@ -576,11 +578,11 @@ static void comings_and_goings_that_were_not_logged_are_counted_there(void **sta
     limit->lines = LOG_LIMIT_LINES;
     limit->window_began_ms = stepped_now_ms();
     stepped_stop(1);
-    assert_int_equal(logged(0, "has stopped in order"), 0);
+    assert_int_equal(logged(0, "has shut down gracefully"), 0);
     limit->window_began_ms -= LOG_LIMIT_WINDOW_MS;
     assert_int_equal(stepped_start(1), COLUMBA_OK);
     STEPPED_UNTIL(logged(0, "node1 is up") == 2)
-    assert_int_equal(logged(0, "WARN  member: 1 changes like the next were not logged"), 1);
+    assert_int_equal(logged(0, "WARN  member: 1 similar changes were not logged"), 1);
 }
 
 static void whichever_node_is_damaged_it_waits_for_the_other(void **state)

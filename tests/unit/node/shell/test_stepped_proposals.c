@@ -7,8 +7,8 @@
 #include "tests/unit/node/shell/stepped_cluster.h"
 #include "tests/unit/support/wrap.h"
 
-#define NO_QUORUM "what the nodes have agreed on about the ring cannot be read now: a quorum of its"
-#define UNKNOWN "OUTCOME_UNKNOWN: whether the ring was changed is not known yet"
+#define NO_QUORUM "the agreed topology cannot be read now: a quorum of its"
+#define UNKNOWN "OUTCOME_UNKNOWN: it is not known yet whether the ring was changed"
 
 static struct {
     bool lets_read; /* the core answers those */
@@ -133,7 +133,7 @@ static void a_change_of_unknown_outcome_is_said_to_be_so_and_looked_after(void *
     assert_memory_not_equal(operation.bytes + 8, asked.change.operation.bytes + 8, 8);
     answer(MESSAGE_REGISTER_CHANGE,
            holding((struct message_register_state){.value = version_of(2), .is_set = true}));
-    stepped_answer_is(&client, "UNAVAILABLE: another change of the ring came first");
+    stepped_answer_is(&client, "UNAVAILABLE: another topology change came first");
     assert_false(stepped.nodes[0].node->ring.keeper.is_first);
     await(0, "topology history", "{'history': [{'version': 2, 'text': 'the same nodes'}]}");
 }
@@ -141,8 +141,7 @@ static void a_change_of_unknown_outcome_is_said_to_be_so_and_looked_after(void *
 static void nothing_is_proposed_over_what_is_not_read_or_not_understood(void **state)
 {
     (void)state;
-    static const char unusable[] =
-        "UNAVAILABLE: the nodes have agreed on a newer version of the ring, which this one cannot";
+    static const char unusable[] = "UNAVAILABLE: this node cannot use the newer agreed topology";
     struct shell_client client;
     uint8_t future[9] = {DOCUMENT_FORMAT + 1};
     bytes_put_u64_be(future + 1, 2);
@@ -153,7 +152,8 @@ static void nothing_is_proposed_over_what_is_not_read_or_not_understood(void **s
         struct message found;
         const char *refusal;
     } reads[] = {
-        {failure(ERR_TIMEOUT), "TIMEOUT: " NO_QUORUM " replicas is needed. If they are gone"},
+        {failure(ERR_TIMEOUT),
+         "TIMEOUT: " NO_QUORUM " replicas is needed. If they are permanently lost"},
         {{.type = MESSAGE_PING}, "BAD_ANSWER: " NO_QUORUM},
         {holding((struct message_register_state){.value = slice_of(future, sizeof future)}),
          unusable},
@@ -165,8 +165,7 @@ static void nothing_is_proposed_over_what_is_not_read_or_not_understood(void **s
         stepped_answer_is(&client, reads[i / 2].refusal);
         nothing_is_asked();
     }
-    assert_int_equal(logged(0, text_of("ERROR ring: what the nodes have agreed on about the ring "
-                                       "cannot be used: %s",
+    assert_int_equal(logged(0, text_of("ERROR ring: the agreed topology cannot be used: %s",
                                        error_text(ERR_NEWER_FORMAT))),
                      2);
     expect(0, "topology", "{'version': 1, 'waits_for': null}");
@@ -175,14 +174,14 @@ static void nothing_is_proposed_over_what_is_not_read_or_not_understood(void **s
 static void only_what_goes_along_joins_a_proposal_and_only_until_that_is_written(void **state)
 {
     (void)state;
-    static const char busy[] = "UNAVAILABLE: a change of the ring is being proposed just now";
+    static const char busy[] = "UNAVAILABLE: a topology change is being proposed";
     struct shell_client reads, alters, moves, joins;
     stepped_cluster(1, 1, "");
     questions_take();
     stepped_order(&reads, 0, "topology agreed");
     expect(0, "topology", "{'waits_for': null}");
     stepped_order(&alters, 0, "keyspace create nowhere replication dc9=1");
-    stepped_answer_is(&reads, "UNAVAILABLE: a change of the ring has just been asked for");
+    stepped_answer_is(&reads, "UNAVAILABLE: a topology change has just been requested");
     expect(0, "move node0 5", busy);
     expect(0, "getendpoints user whose-name-takes-the-place-of-what-was-said-before", "{}");
     answer(MESSAGE_REGISTER_READ, nothing);
@@ -203,13 +202,14 @@ static void only_what_goes_along_joins_a_proposal_and_only_until_that_is_written
     assert_true(stepped.nodes[0].node->ring.keeper.is_first);
     stepped_answer_is(&joins, "{'version': 2}");
     stepped_answer_is(&moves, "{'version': 2}");
-    expect(0, "topology", "{'waits_for': 'node0 starts again with version 2 when it is its turn'}");
+    expect(0, "topology",
+           "{'waits_for': 'node0 is waiting for its turn to reload with version 2'}");
     await_version(0, 2);
     expect(0, "status",
            "{'nodes': [{'name': 'node0', 'tokens': 4}, {'name': 'node1', 'address': '127.0.0.7:9',"
            " 'datacenter': 'far', 'rack': 'r7', 'tokens': 3, 'load_bytes': null}]}");
     const uint64_t now_ms = wall_clock_ms();
-    expect(0, "topology history", "{'history': [{'version': 2, 'text': '~is to have 5 tokens'}]}");
+    expect(0, "topology history", "{'history': [{'version': 2, 'text': '~will have 5 tokens'}]}");
     assert_in_range(number_in(0, "topology history", "history.0.unix_ms"), now_ms - 100, now_ms);
 }
 
@@ -346,7 +346,7 @@ static void only_a_newer_version_of_its_own_cluster_is_news_to_a_node(void **sta
     await_rest(0, 4);
     assert_int_equal(logged(0, "the ring has a newer version"), 2);
     assert_int_equal(logged(0, "the ring has a newer version, 4: the same nodes"), 1);
-    assert_int_equal(logged(0, "the node starts again with version 4 of the ring"), 1);
+    assert_int_equal(logged(0, "the node reloads with version 4 of the ring"), 1);
 }
 
 static void a_node_that_is_out_stays_with_those_who_do_not_know_it_yet(void **state)
@@ -377,7 +377,7 @@ static void a_change_waits_until_all_who_are_there_work_by_the_version_before(vo
     (void)gossip_state_set(gossip, GOSSIP_TOPOLOGY_SETTLED, slice_of(three, 8));
     await(0, "topology show",
           "{'nodes': ['among', {'name': 'node1', 'version': 1, 'refuses': 0, 'settled': 3}]}");
-    static const char waits[] = "UNAVAILABLE: the ring cannot be changed now: node1 still takes";
+    static const char waits[] = "UNAVAILABLE: the ring cannot be changed now: node1 still accepts";
     expect(0, "keyspace create a", waits);
     expect(0, "topology join node3 127.0.0.1 9 dc1 r2 4 node2", waits);
     expect(0, "topology join node3 127.0.0.1 9 dc1 r2 4",
@@ -398,7 +398,7 @@ static void a_node_that_is_there_is_waited_for_though_the_change_names_it(void *
                            slice_of(zero, 8));
     await(0, "topology show", "{'nodes': ['among', {'name': 'node1', 'refuses': 0}]}");
     expect(0, "topology join node1 127.0.0.1 9 dc1 r1 4",
-           "UNAVAILABLE: the ring cannot be changed now: node1 still takes");
+           "UNAVAILABLE: the ring cannot be changed now: node1 still accepts");
 }
 
 static void a_change_of_unknown_outcome_that_was_made_is_taken_up_first_by_who_proposed_it(
@@ -428,7 +428,7 @@ static void what_the_core_has_said_outlasts_its_message(void **state)
     const struct message found = holding((struct message_register_state){.value = version_of(2)});
     ring_answered(node, &found);
     (void)version_of(3); /* in the same place */
-    stepped_answer_is(&client, "{'waits_for': '~starts again with version 2'}");
+    stepped_answer_is(&client, "{'waits_for': '~its turn to reload with version 2'}");
 }
 
 static void a_node_may_end_while_it_proposes(void **state)
@@ -527,7 +527,7 @@ static void a_version_beyond_32_bits_is_taken_up_kept_and_told(void **state)
     (void)state;
     stepped_cluster(1, 1, "");
     assert_true(learns(0, version_of(UINT64_C(1) << 32)));
-    expect(0, "topology", "{'waits_for': '~starts again with version 4294967296 '}");
+    expect(0, "topology", "{'waits_for': '~its turn to reload with version 4294967296 '}");
     await(0, "topology",
           "{'version': 4294967296, 'waits_for': null,"
           " 'nodes': [{'version': 4294967296, 'refuses': 4294967296, 'settled': 4294967296}]}");

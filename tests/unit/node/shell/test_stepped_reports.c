@@ -319,7 +319,8 @@ static void tasks_that_move_data_are_shown_and_no_more_begun_than_there_is_room_
 
     while (task_begin(tasks, TASK_FLUSH, 3) != NULL) {
     }
-    expect(0, "compact", "OVERLOADED: too many tasks are under way on this node (tasks list)");
+    expect(0, "compact",
+           "OVERLOADED: too many tasks are running on this node; see `columbactl tasks list`");
     expect(0, "snapshot create a", "OVERLOADED: too many tasks");
     expect(0, "verify", "OVERLOADED: too many tasks");
     expect(0, "datakeys", "{}"); /* it is none */
@@ -377,8 +378,8 @@ static void hints_that_are_lost_are_in_the_log_once_each(void **state)
     for (size_t i = 0; i < sizeof minutes / sizeof *minutes; i++) {
         stepped.counters = &minutes[i].counters;
         stepped_pass(HINTS_TOLD_MS);
-        lines += logged(0, text_of("WARN  hints_dropped: %u messages", minutes[i].dropped));
-        lines += logged(0, text_of("WARN  hints_spoilt: %u messages", minutes[i].spoilt));
+        lines += logged(0, text_of("WARN  hints_dropped: %u hints", minutes[i].dropped));
+        lines += logged(0, text_of("WARN  hints_spoilt: %u hints", minutes[i].spoilt));
     }
     assert_int_equal(lines, 5);
     assert_int_equal(logged(0, "WARN  hints_"), 5);
@@ -553,7 +554,7 @@ static void whichever_node_is_rebuilt_it_is_no_copy_of_one_that_is_replaced(void
             strdupa(text_of("topology join a 127.0.0.1 9 dc1 r%u 4 node%u --dry-run", gone, gone));
         stepped_stop(gone);
         says(rebuilt, GOSSIP_STATUS, "REBUILDING");
-        await(asked, replace, "INVALID: ~may be alone with the newest");
+        await(asked, replace, "INVALID: ~may hold the only current copy");
         says(rebuilt, GOSSIP_STATUS, "NORMAL");
         await(asked, replace, "{}");
         assert_int_equal(stepped_start(gone), COLUMBA_OK);

@@ -20,7 +20,7 @@ static const struct message_history *history_for(const char *reader, const char 
 static void an_act_that_is_refused_says_why_and_writes_nothing(void **state)
 {
     (void)state;
-    static const char outside[] = "who does it is not in the conversation";
+    static const char outside[] = "the acting user is not in the conversation";
     static const struct {
         const char *name, *by;
         enum act_kind kind;
@@ -39,20 +39,22 @@ static void an_act_that_is_refused_says_why_and_writes_nothing(void **state)
         {"club", "gus", ACT_REMOVE, "eve", ERR_NOT_A_MEMBER, outside},
         {"club", "ann", ACT_REMOVE, "cid eve", ERR_NOT_A_MEMBER, "eve is not in the conversation"},
         {"club", "ann", ACT_ROLE, "dan", ERR_NOT_A_MEMBER, "dan is not in the conversation"},
-        {"club", "ben", ACT_ROLE, "cid", ERR_NOT_ALLOWED, "only an owner gives roles"},
+        {"club", "ben", ACT_ROLE, "cid", ERR_NOT_ALLOWED, "only an owner may change roles"},
         {"club", "ben", ACT_REMOVE, "ann cid", ERR_NOT_ALLOWED,
-         "ann can be removed by an owner only; plain members by admins, too"},
-        {"club", "cid", ACT_ADD, "eve", ERR_NOT_ALLOWED, "only admins and owners add members here"},
+         "ann can be removed only by an owner; admins may remove ordinary members only"},
+        {"club", "cid", ACT_ADD, "eve", ERR_NOT_ALLOWED,
+         "only admins and owners may add members to this conversation"},
         {"club", "cid", ACT_SET, "", ERR_NOT_ALLOWED,
-         "only admins and owners set what holds for all"},
+         "only admins and owners may change the conversation's settings"},
         {"club", "ann", ACT_ROLE, "ann", ERR_NOT_ALLOWED,
-         "the last owner stays one: make somebody else an owner first"},
+         "the last owner cannot step down: make another member an owner first"},
         {"club", "ann", ACT_ADD, "eve hal", ERR_NOT_ALLOWED,
-         "hal takes no conversations from this user"},
+         "hal does not accept conversations from this user"},
         {PAIR, "eve", ACT_ADD, "eve", ERR_UNKNOWN_CONVERSATION, ""},
-        {PAIR, "", ACT_REMOVE, "ben", ERR_INVALID, "a direct conversation keeps its two members"},
+        {PAIR, "", ACT_REMOVE, "ben", ERR_INVALID,
+         "the members of a direct conversation cannot be changed"},
         {PAIR, "ann", ACT_SET, "", ERR_NOT_ALLOWED,
-         "the other user takes no messages from this one"},
+         "the other user does not accept messages from this user"},
     };
     const struct message_conversation_set strict = {.may_add = ADMINS_MAY};
     world_begin();
@@ -209,7 +211,7 @@ static void who_is_blocked_still_reads_and_the_other_one_still_sends(void **stat
         struct message rule = done(N1, ruling(CONTACT_BLOCKED, other, blocked));
         const struct message word = done(N2, sending(PAIR, other, "the last word"));
         assert_text(ask(N2, sending(PAIR, blocked, "but"))->status.text,
-                    "the other user takes no messages from this one");
+                    "the other user does not accept messages from this user");
         assert_answered(ERR_NOT_ALLOWED, N3, changing(CHANGE_REACTION, &word, blocked));
         assert_done(N2, marking(blocked, &word));
         assert_done(N2, changing(CHANGE_HIDING, &word, blocked));
@@ -252,7 +254,7 @@ static void a_keyspace_that_is_read_at_one_needs_no_other_replica_to_judge(void 
         const struct message unsent = sending("club", "ann", "never");
         done(N3, marking("ben", &hello));
         assert_text(ask(N3, marking("ben", &unsent))->status.text,
-                    "it is ahead of the newest message");
+                    "the position is ahead of the newest message");
         assert_answered(ERR_NOT_A_MEMBER, N3, sending("club", "gus", "no"));
         assert_int_equal(history_for("ben", "club")->row_count, i + 1);
     }
@@ -280,7 +282,7 @@ static void a_name_stays_with_the_user_who_has_begun_to_make_its_conversation(vo
     stage_user(world.stage, &ben);
     const struct message_status *refusal = &ask(N2, creating("club", "ben", "ben"))->status;
     assert_int_equal(refusal->error, ERR_STALE_MEMBERS);
-    assert_text(refusal->text, "another user has begun to make a conversation of this name");
+    assert_text(refusal->text, "another user is already creating a conversation with this name");
     assert_false(refusal->outcome_unknown);
     assert_done(N2, creating("another", "ben", "ben"));
     stage_user(world.stage, &ann);

@@ -42,19 +42,20 @@ static void an_act_that_makes_no_sense_is_told_why(void **state)
          "more than 997 members in one request: create with the first, then add the others"},
         {creating("club", "", "\n ann"), ERR_INVALID, "a member's name " NAME_RULE},
         {creating("direct:ann,ben", "", "ann"), ERR_INVALID,
-         "a name that begins with 'direct:' is that of a conversation of two users, made for them "
-         "and nobody else"},
+         "names that begin with 'direct:' are reserved for the direct conversation of those two "
+         "users"},
         {REQUEST(CONVERSATION_CREATE, .conversation_create = {KEY, .created_at_ms = UINT64_MAX}),
-         ERR_INVALID, "created_at lies after the year 9999; it is in milliseconds since 1970"},
-        {acting(ACT_ADD, "club", "", ""), ERR_INVALID, "1 to 997 members in one request"},
-        {SET(.may_add = ADMINS_MAY + 1), ERR_INVALID, "who may is 1 all members or 2 admins"},
+         ERR_INVALID, "created_at is after the year 9999; give milliseconds since 1970"},
+        {acting(ACT_ADD, "club", "", ""), ERR_INVALID, "a request must have 1 to 997 members"},
+        {SET(.may_add = ADMINS_MAY + 1), ERR_INVALID,
+         "may_send and may_add must be 1 (all members) or 2 (admins)"},
         {SET(.retention_s = CONTENT_LIFETIME_MAX_S + 1), ERR_INVALID,
-         "messages may be kept for ten years at most, or for ever"},
+         "retention must be at most ten years, or unlimited"},
         {at_level(CONSISTENCY_SERIAL, SET(.retention_s = 1)), ERR_INVALID,
          "the consistency level is not one of ONE, TWO, THREE, QUORUM, ALL, LOCAL_ONE, "
          "LOCAL_QUORUM, EACH_QUORUM"},
         {SET(.retention_s = 1), ERR_TIMEOUT,
-         "it was held up on its way, and the conversation has changed since: ask again"}};
+         "the request was delayed and the conversation has changed since: try again"}};
     world_begin();
     done(N1, creating("club", "", "ann"));
     world.clock = hlc_of_unix_ms(stage_unix_ms(world.stage) - CALM_MS);
@@ -64,7 +65,7 @@ static void an_act_that_makes_no_sense_is_told_why(void **state)
 static void what_makes_no_sense_of_an_inbox_a_mark_or_a_device_is_told_why(void **state)
 {
     (void)state;
-    static const char no_id[] = "up to which message? not an id";
+    static const char no_id[] = "the position is not a message id";
     world_begin();
     done(N1, creating("club", "", "ann"));
     const struct message hello = done(N1, sending("club", "ann", "hello"));
@@ -73,25 +74,26 @@ static void what_makes_no_sense_of_an_inbox_a_mark_or_a_device_is_told_why(void 
     struct message unpin = done(N1, changing(CHANGE_PIN, &hello, "ann"));
     unpin.change.kind = CHANGE_UNPIN;
     const struct refusal cases[] = {
-        {unpin, ERR_ID_CONFLICT, "this id names another change"},
+        {unpin, ERR_ID_CONFLICT, "this id is already used for another change"},
         {REQUEST(HISTORY_READ, .history_read = {.oldest_first = true, .only_pinned = true}),
-         ERR_INVALID, "pinned messages come newest first"},
-        {REQUEST(INBOX_READ, .inbox_read.list = 6), ERR_INVALID, "no such list of an inbox"},
+         ERR_INVALID, "pinned messages can only be read newest first"},
+        {REQUEST(INBOX_READ, .inbox_read.list = 6), ERR_INVALID, "unknown inbox list"},
         {REQUEST(INBOX_SET, .inbox_set.choices = 0), ERR_INVALID,
-         "nothing is chosen, or what is not known here"},
+         "no setting was given, or an unknown one"},
         {REQUEST(INBOX_SET, .inbox_set = {.choices = INBOX_CHOICE_DRAFT,
                                           .draft = filler(DRAFT_MARK_MAX_BYTES + 1)}),
          ERR_TOO_LARGE, "a draft has at most 4 KiB"},
         {REQUEST(INBOX_IMPORT, .inbox_import.row_count = 0), ERR_INVALID,
-         "1 to 1,000 inbox rows in one request"},
+         "a request must have 1 to 1,000 inbox rows"},
         {REQUEST(INBOX_IMPORT, .inbox_import = {&row, .row_count = 1}), ERR_INVALID,
-         "an inbox row's newest message or marker is not a message id of the past"},
+         "an inbox row's newest message or read position is not a message id from the past"},
         {REQUEST(MARK_READ, .mark_read.user = ANN), ERR_INVALID, no_id},
-        {REQUEST(MARK_DELIVERED, .mark_delivered.user = ANN), ERR_INVALID, "nothing was delivered"},
+        {REQUEST(MARK_DELIVERED, .mark_delivered.user = ANN), ERR_INVALID,
+         "no delivered message was given"},
         {REQUEST(MARK_DELIVERED, .mark_delivered = {ANN, marks, .mark_count = 2}), ERR_INVALID,
          no_id},
         {REQUEST(MARK_DELIVERED, .mark_delivered = {ANN, marks, 1, .name = KEY}), ERR_INVALID,
-         "the user's name does not belong to the id"},
+         "the user's name does not match the id"},
         {REQUEST(TYPING, .typing.conversation = CLUB), ERR_INVALID, name_problem(filler(0))},
         {REQUEST(DEVICE_SET, .device_set.user = KEY), ERR_INVALID,
          "a user and a device need names"},
@@ -124,8 +126,8 @@ static struct slice columns_of(enum wide_kind kind, const char *names, uint64_t 
 static void what_makes_no_sense_of_a_row_or_a_register_is_told_why(void **state)
 {
     (void)state;
-    static const char no_key[] = "a row's key has 1 to 200 bytes",
-                      own[] = "this register is the nodes' own";
+    static const char no_key[] = "a row key must have 1 to 200 bytes",
+                      own[] = "this compare-and-set value is reserved for the nodes";
     const struct slice one = columns_of(WIDE_LAST, "a", 0), longer = filler(WIDE_KEY_MAX_BYTES + 2);
     world_begin();
     const struct refusal cases[] = {
@@ -133,29 +135,28 @@ static void what_makes_no_sense_of_a_row_or_a_register_is_told_why(void **state)
         {CHANGE(.columns = one), ERR_INVALID, no_key},
         {ROWS(.from = longer), ERR_INVALID, no_key},
         {CLEAR(.to = longer), ERR_INVALID, no_key},
-        {CLEAR(.stamp = 1), ERR_INVALID, "removals have a stamp"},
+        {CLEAR(.stamp = 1), ERR_INVALID, "a removal needs a timestamp"},
         {PUT(KEY, .columns = columns_of(WIDE_LAST, "acb", 0)), ERR_INVALID,
-         "columns come in their order, each once"},
+         "columns must be sorted and unique"},
         {PUT(KEY, .removal = WIDE_REMOVES_FOR_GOOD + 1), ERR_INVALID,
-         "a row is removed, or removed for good"},
+         "a row removal must be either ordinary or permanent"},
         {PUT(KEY, one, .removal = WIDE_REMOVES_FOR_GOOD), ERR_INVALID,
-         "a row that is removed for good has no columns"},
+         "a permanently removed row cannot have columns"},
         {PUT(KEY, one, .stamp = UINT64_MAX), ERR_CLOCK_AHEAD,
-         "a row's stamp lies in the future: nothing could be written over it until then"},
+         "a row's timestamp is in the future: it could not be overwritten until then"},
         {PUT(KEY, one,
              .stamp = hlc_of_unix_ms(stage_unix_ms(world.stage) - 30 * 24 * 3600 * SECOND)),
          ERR_INVALID,
-         "a row's stamp is older than 30 days: what was removed since may have been forgotten, and "
-         "would come back"},
+         "a row's timestamp is older than 30 days: the write could resurrect deleted data"},
         {ROWS(.names = KEY), ERR_INVALID,
-         "columns are wanted by at most 64 names of 1 to 64 bytes"},
+         "a read may select at most 64 column names of 1 to 64 bytes"},
         {ROWS(.consistency = CONSISTENCY_SERIAL), ERR_INVALID,
-         "one row is read at SERIAL, not a range"},
+         "a SERIAL read covers one row, not a range"},
         {REQUEST(REGISTER_READ, .register_read.id = DOCUMENT_REGISTER), ERR_NOT_ALLOWED, own},
         {REQUEST(REGISTER_CHANGE, .register_change.id = DOCUMENT_REGISTER), ERR_NOT_ALLOWED, own},
         {REQUEST(REGISTER_CHANGE,
                  .register_change = {CLUB, .value = filler(REGISTER_VALUE_MAX_BYTES + 1)}),
-         ERR_TOO_LARGE, "a register's value has at most 65,536 bytes"}};
+         ERR_TOO_LARGE, "a compare-and-set value has at most 65,536 bytes"}};
     assert_refused(cases, COUNT_OF(cases));
     assert_done(
         N1, PUT(KEY, one,
@@ -168,12 +169,11 @@ static void a_user_is_told_what_is_not_his_and_that_he_asks_too_much(void **stat
     (void)state;
     const struct id ann = ANN;
     const struct refusal cases[] = {
-        {inbox_of("ben"), ERR_FORBIDDEN,
-         "the identity that asks is one user's: it speaks for this user, and for nobody else"},
+        {inbox_of("ben"), ERR_FORBIDDEN, "this is a user identity: it speaks for this user only"},
         {REQUEST(WIDE_READ, .wide_read.partition = sharing_id(ID_WIDE, TEXT("mls changes"))),
          ERR_FORBIDDEN,
-         "what belongs to an encrypted conversation is read by its members, and a device's "
-         "welcomes by its user"}};
+         "only members may read an encrypted conversation's data, and only a device's user may "
+         "read its welcomes"}};
     settings.quotas.rate[QUOTA_CONNECTION][QUOTA_REQUESTS] = 1;
     world_begin();
     stage_user(world.stage, &ann);
@@ -182,8 +182,7 @@ static void a_user_is_told_what_is_not_his_and_that_he_asks_too_much(void **stat
         post(N1, inbox_of("ann"));
     }
     assert_text(ask(N1, inbox_of("ann"))->status.text,
-                "this connection asks more than the node takes from one "
-                "(limits.connection_requests_per_s)");
+                "too many requests on this connection (limits.connection_requests_per_s)");
 }
 
 static void rows_with_the_longest_keys_and_many_small_columns_are_written_and_cleared(void **state)

@@ -368,8 +368,7 @@ static void what_is_wrong_with_a_change_of_a_row_is_said(void **state)
     (void)state;
     const uint64_t longest_ms = UINT32_MAX * SECOND;
     const struct slice name = filler(1);
-    static const char condition[] =
-        "a condition is a column's rule, name and value, and nothing else";
+    static const char condition[] = "a condition may contain only a column's rule, name and value";
     const struct wide_column columns[] = {
         {.kind = WIDE_LAST, .name = name},
         {.kind = WIDE_LAST, .name = name, .expires_ms = longest_ms},
@@ -386,14 +385,14 @@ static void what_is_wrong_with_a_change_of_a_row_is_said(void **state)
         const char *problem;
     } cases[] = {
         {{.columns = of[1], .presence = WIDE_IS_ABSENT, .has = of[0], .lacks = of[0]}, ""},
-        {{.columns = of[2]}, "a column expires within 136 years, or never"},
-        {{.columns = of[3]}, "a column that is written has no stamp of its own"},
-        {{.columns = of[0], .has = of[3]}, "a column that is written has no stamp of its own"},
-        {{.columns = of[5]}, "a column's name is text without control characters"},
-        {{.columns = slice_of(of[0].data, of[0].size - 1)}, "that is no list of columns"},
-        {{.has = of[0]}, "there is nothing to be written: a row is the columns it has"},
+        {{.columns = of[2]}, "a column must expire within 136 years, or never"},
+        {{.columns = of[3]}, "a written column must not carry its own timestamp"},
+        {{.columns = of[0], .has = of[3]}, "a written column must not carry its own timestamp"},
+        {{.columns = of[5]}, "a column name must be text without control characters"},
+        {{.columns = slice_of(of[0].data, of[0].size - 1)}, "the list of columns is malformed"},
+        {{.has = of[0]}, "nothing to write: a row needs at least one column"},
         {{.columns = of[0], .presence = WIDE_IS_ABSENT + 1},
-         "a row is asked to be there, or not to be"},
+         "a condition must require the row to be either present or absent"},
         {{.columns = of[4], .has = of[4]}, condition},
         {{.columns = of[4], .lacks = of[1]}, condition}};
     for (size_t i = 0; i < COUNT_OF(cases); i++) {

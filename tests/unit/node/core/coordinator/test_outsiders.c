@@ -47,7 +47,7 @@ static void create_ask(uint16_t node, const char *by, enum consistency level)
 static void is_refused_and_nothing_written(void)
 {
     assert_int_equal(times_said("client: STATUS NOT_A_MEMBER"), 1);
-    assert_int_equal(times_said("who does it is not in"), 1);
+    assert_int_equal(times_said("the acting user is not in"), 1);
     assert_int_equal(times_said("outbox"), 0);
 }
 

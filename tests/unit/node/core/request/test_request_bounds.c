@@ -411,17 +411,17 @@ static void what_would_mean_nothing_is_refused_with_a_reason(void **state)
     struct message change = {.type = MESSAGE_MEMBERS_CHANGE};
     change.members_change = (struct message_members_change){
         .conversation = club, .kind = ACT_ROLE, .members = &ben, .member_count = 1};
-    expect_invalid(&change, "the role is 1 member, 2 admin or 3 owner");
+    expect_invalid(&change, "the role must be 1 (member), 2 (admin) or 3 (owner)");
     struct message sync = {.type = MESSAGE_SYNC};
     sync.sync = (struct message_sync){
         .user = ann, .device = id_of_number(1), .session = 1, .is_last = true};
-    expect_invalid(&sync, "a session ends with the positions of its device");
+    expect_invalid(&sync, "closing a session needs the device's positions");
     struct message read = {.type = MESSAGE_WIDE_READ};
     read.wide_read = (struct message_wide_read){
         .partition = ann, .from = slice_of_text("b"), .to = slice_of_text("a")};
     expect_invalid(&read, "the range of rows ends before it begins");
     expect_invalid(&(struct message){.type = MESSAGE_MARK_READ, .mark_read.user = ann},
-                   "up to which message?");
+                   "the position");
 }
 
 /* Else its replicas together could make a row that nobody can read. */

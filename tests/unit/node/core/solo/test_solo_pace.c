@@ -148,7 +148,7 @@ static void an_order_that_fails_says_why_and_has_waited_from_when_it_came(void *
         solo_wait(SECOND_MS);
         assert_int_equal(task->error, has_rate ? ERR_UNAVAILABLE : ERR_CONFIGURATION);
         assert_string_equal(task->text, has_rate ? "some nodes cannot be reached"
-                                                 : "repair_rate is 0 now: nothing is compared");
+                                                 : "repair is disabled: repair_rate is now 0");
     }
 }
 
@@ -310,7 +310,7 @@ static void nobody_who_is_gone_is_waited_for_and_a_gain_that_is_taken_back_says_
     const struct task *task = task_running(core_tasks(solo.core), TASK_GAIN);
     solo_wait(SECOND_MS);
     assert_int_equal(task->error, ERR_CANCELLED);
-    assert_string_equal(task->text, "the change was taken back");
+    assert_string_equal(task->text, "the topology change was aborted");
 }
 
 static void who_parts_waits_with_its_hints_for_one_that_lives_and_is_not_connected(void **state)

@@ -415,36 +415,36 @@ static void what_makes_no_sense_is_told_why(void **state)
         const char *begins;
     } cases[] = {
         {CREATE(.name = NO_NAME), "the conversation's name " NAME_RULE},
-        {CREATE(ann, .by = NO_NAME), "the name of who makes it " NAME_RULE},
+        {CREATE(ann, .by = NO_NAME), "the creator's name " NAME_RULE},
         {CREATE(ann, .members = two, .member_count = 2), "a member's name " NAME_RULE},
-        {CREATE(ann, .kind = 256 + KIND_GROUP), "the kind is"},
-        {MEMBERS(.member_count = 1), "members are 1 added"},
-        {MEMBERS(.member_count = 1, .kind = ACT_SET), "members are 1 added"},
-        {MEMBERS(.member_count = 1, .kind = ACT_ROLE), "the role is"},
-        {MEMBERS(.member_count = 1, .kind = ACT_ADD, .role = MEMBER_OWNER + 1), "the role is"},
-        {MEMBERS(.member_count = 1, .kind = ACT_ADD, .by = NO_NAME), "the name of who does it"},
+        {CREATE(ann, .kind = 256 + KIND_GROUP), "the kind must be"},
+        {MEMBERS(.member_count = 1), "the change must be 1 (add)"},
+        {MEMBERS(.member_count = 1, .kind = ACT_SET), "the change must be 1 (add)"},
+        {MEMBERS(.member_count = 1, .kind = ACT_ROLE), "the role must be"},
+        {MEMBERS(.member_count = 1, .kind = ACT_ADD, .role = MEMBER_OWNER + 1), "the role must be"},
+        {MEMBERS(.member_count = 1, .kind = ACT_ADD, .by = NO_NAME), "the acting user's name"},
         {MEMBERS(.member_count = 2, .kind = ACT_ADD), "a member's name " NAME_RULE},
-        {SET(.by = NO_NAME, .sets_title = true), "the name of who does it"},
+        {SET(.by = NO_NAME, .sets_title = true), "the acting user's name"},
         {SET(.title = NO_NAME, .sets_title = true), "a title " NAME_RULE},
-        {SET(.history = HISTORY_FROM_JOINING + 1), "who is added reads"},
-        {SET(.title = ann), "nothing is set"},
+        {SET(.history = HISTORY_FROM_JOINING + 1), "history must be"},
+        {SET(.title = ann), "no setting was given"},
         {CONTACT(NO_NAME, .other = ann), "a user's name " NAME_RULE},
         {CONTACT(ann, .other = NO_NAME), "a user's name " NAME_RULE},
-        {CONTACT(ann, .other = ann), "a user is not their own contact"},
-        {CONTACT(ann, .rule = CONTACT_BLOCKED + 1), "the rule is"},
+        {CONTACT(ann, .other = ann), "a user cannot be their own contact"},
+        {CONTACT(ann, .rule = CONTACT_BLOCKED + 1), "the rule must be"},
         {MESSAGE(DEVICE_SET, .device_set = {ann, ann, .push_token = TEXT("\xff")}),
-         "a push token is text"},
+         "a push token must be text"},
         {MESSAGE(TYPING, .typing = {CLUB, .from = letters(NAME_MAX_BYTES + 1)}),
          "the user's name is too"},
         {MESSAGE(MARK_READ, .mark_read = {id_of_name(ID_USER, NO_NAME), CLUB,
                                           .up_to = id_at(1, "ann"), .name = NO_NAME}),
-         "the user's name does not belong"},
-        {REGISTER(.is_removal = true, .value = ann), "a change of a register has"},
-        {REGISTER(.takes = true, .value = ann), "a change of a register has"},
-        {REGISTER(.takes = true, .is_removal = true), "a change of a register has"},
-        {SYNC(.name = ann), "the device's name does not belong"},
-        {SYNC(.limit = SYNC_EVENTS_MAX + 1), "more events at once"},
-        {SYNC(.is_last = true), "a session ends with"},
+         "the user's name does not match"},
+        {REGISTER(.is_removal = true, .value = ann), "a compare-and-set needs"},
+        {REGISTER(.takes = true, .value = ann), "a compare-and-set needs"},
+        {REGISTER(.takes = true, .is_removal = true), "a compare-and-set needs"},
+        {SYNC(.name = ann), "the device's name does not match"},
+        {SYNC(.limit = SYNC_EVENTS_MAX + 1), "too many events"},
+        {SYNC(.is_last = true), "closing a session needs"},
         {SYNC(.has_cursor = true, .positions = &ahead, .position_count = 1), "the cursor is ahead"},
     };
     for (size_t i = 0; i < COUNT_OF(cases); i++) {
@@ -573,7 +573,7 @@ static void a_change_carries_what_its_kind_takes(void **state)
     assert_int_equal(error_of(answer), ERR_TOO_LARGE);
     assert_false(answer->status.outcome_unknown);
     assert_text(answer->status.text,
-                "the message carries all the reactions and columns that it can: remove one first");
+                "the message has reached its limit of reactions and columns: remove one first");
 }
 
 static void a_session_is_opened_at_a_replica_and_is_the_devices_newest(void **state)

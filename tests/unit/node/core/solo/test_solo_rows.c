@@ -63,8 +63,9 @@ static void what_is_no_row_or_range_is_refused(void **state)
         assert_asked(requests[i], ERR_INVALID);
     }
     assert_int_equal(solo_counters().reads, 0);
-    assert_text(ask(CLEAR(.stamp = 1))->status.text, "removals have a stamp");
-    assert_false(slice_equal(ask(CLEAR(.stamp = 2))->status.text, TEXT("removals have a stamp")));
+    assert_text(ask(CLEAR(.stamp = 1))->status.text, "a removal needs a timestamp");
+    assert_false(
+        slice_equal(ask(CLEAR(.stamp = 2))->status.text, TEXT("a removal needs a timestamp")));
 }
 
 static void a_user_reads_what_is_shared_but_not_at_serial(void **state)
@@ -86,7 +87,7 @@ static void a_user_reads_what_is_shared_but_not_at_serial(void **state)
                                              .to = BEHIND("home"),
                                              .consistency = CONSISTENCY_SERIAL}));
     assert_int_equal(error_of(refusal), ERR_FORBIDDEN);
-    assert_text(refusal->status.text, "services read at SERIAL, users do not");
+    assert_text(refusal->status.text, "SERIAL reads need a service identity, not a user identity");
 }
 
 static void a_page_goes_on_behind_rows_that_were_removed(void **state)
@@ -218,8 +219,10 @@ static void a_change_whose_client_has_gone_is_not_made(void **state)
     solo.read_takes_ms = 2 * solo.config.write_timeout_ms + 1;
     const uint64_t first = solo_post(NODE_NONE, change), second = solo_post(NODE_NONE, change);
     solo_play();
-    assert_nothing_was_done(solo_answer(first), "it has taken too long: nothing was done");
-    assert_nothing_was_done(solo_answer(second), "many wait for this row: nothing was done");
+    assert_nothing_was_done(solo_answer(first),
+                            "the conditional write took too long: nothing was changed");
+    assert_nothing_was_done(solo_answer(second),
+                            "many requests are waiting for this row: nothing was changed");
     assert_int_equal(page_of(READ(.limit = 0))->row_count, 0);
 }
 
@@ -270,7 +273,7 @@ static void who_is_outdone_again_and_again_gives_up(void **state)
     assert_asked(read, COLUMBA_OK);
     assert_int_equal(rivals, 0);
     rivals = LOOKS;
-    assert_nothing_was_done(ask(read), "others kept changing the row: nothing was done");
+    assert_nothing_was_done(ask(read), "too much contention on the row: nothing was changed");
 }
 
 /* Others wait for the row behind it. */
@@ -283,7 +286,7 @@ static void who_is_outdone_slowly_gives_up_when_the_client_has(void **state)
     solo.read_takes_ms = solo.config.write_timeout_ms / 2;
     revision = 0;
     rivals = LOOKS - 1;
-    assert_nothing_was_done(ask(read), "it has taken too long: nothing was done");
+    assert_nothing_was_done(ask(read), "the conditional write took too long: nothing was changed");
     assert_true(rivals > 0);
 }
 

@@ -542,7 +542,7 @@ static void a_gain_that_is_taken_back_says_so(void **state)
     struct race_world *world = world_joined();
     race_ring_set(world, ring_left());
     seconds_pass(world, 1);
-    assert_string_equal(task_of(world, JOINER, TASK_GAIN)->text, "the change was taken back");
+    assert_string_equal(task_of(world, JOINER, TASK_GAIN)->text, "the topology change was aborted");
     race_world_destroy(world);
 }
 

@@ -107,7 +107,7 @@ static void of_a_cluster_that_is_well(void **state)
                        " 'values': {'status': 'NORMAL', 'rack': '+', 'release_version': '+'}},"
                        " {}, {}]}"},
         {"topology history", "{'history': []}"},
-        {"topology abort", "INVALID: cluster \"test\" has no node that joins"},
+        {"topology abort", "INVALID: cluster \"test\" has no topology change in progress"},
         {"topology join node3 127.0.0.1 9 dc1 r3 16 --dry-run",
          "{'moves': [{'node': 'node3', 'share': '+'}], 'seconds': '+'}"},
         {"alter replication dc1=2 --dry-run", "{'moves': [], 'bytes': 0, 'seconds': '+'}"},
@@ -117,8 +117,9 @@ static void of_a_cluster_that_is_well(void **state)
         {"removenode node1", "INVALID: the node is alive"},
         {"removenode node9 node0 --accept-data-loss", "INVALID: the node is alive"},
         {"removenode --accept-data-loss", "INVALID: usage: removenode"},
-        {"topology join node3 127.0.0.1 9 dc1 r3 16 node1", "INVALID: the node whose place is"},
-        {"topology join node1 127.0.0.1 9 dc1 r1 16 node1", "UNAVAILABLE: a node of this name is"},
+        {"topology join node3 127.0.0.1 9 dc1 r3 16 node1", "INVALID: the node to be replaced is"},
+        {"topology join node1 127.0.0.1 9 dc1 r1 16 node1",
+         "UNAVAILABLE: a node with this name is"},
         {"alter replication dc1=2,dc1=1", "INVALID: usage: alter"},
         {"topology join node3", "INVALID: usage: topology"},
         {"topology agreed", "{'version': 1}"},
@@ -133,8 +134,8 @@ static void of_a_cluster_that_is_well(void **state)
                                    " 'retention_s': 0}"},
         {"keyspace describe other", "UNKNOWN_KEYSPACE: "},
         {"getendpoints user alice other", "UNKNOWN_KEYSPACE: "},
-        {"keyspace create other retention 1500ms", "INVALID: a retention is"},
-        {"keyspace create other retention 4000d", "INVALID: a retention is"},
+        {"keyspace create other retention 1500ms", "INVALID: retention must be"},
+        {"keyspace create other retention 4000d", "INVALID: retention must be"},
         {"keyspace create other retention 1d consistency read=SERIAL", "INVALID: a keyspace's con"},
         {"keyspace create other replication dc1=3 colour red", "INVALID: a keyspace has"},
         {"keyspace create other retention", "INVALID: usage: keyspace"},
@@ -158,7 +159,7 @@ static void of_a_cluster_that_is_well(void **state)
         {"backup result", "NOT_FOUND: "},
         {"snapshot list", "{'snapshots': []}"},
         {"version x", "INVALID: usage: version"},
-        {"versions", "INVALID: unknown command; there are: status ring"},
+        {"versions", "INVALID: unknown command; the commands are: status ring"},
     };
     ASSERT_ANSWERS(expected);
     char command[NAME_MAX_BYTES + 32], answer[NAME_MAX_BYTES + 32];
@@ -186,7 +187,8 @@ static void of_one_that_a_node_has_left_for_a_while(void **state)
         {"netstats", "{'peers': [{'name': 'node2', 'connected': false}, {'name': 'node1'}]}"},
         {"describecluster", "{'live': 2, 'down': 1}"},
         {"topology join node3 127.0.0.1 9 dc1 r2 16 node2 --dry-run", "{'seconds': '+'}"},
-        {"topology join node2 127.0.0.1 9 dc1 r2 16 node2", "INVALID: node node2 is at 127.0.0.1"},
+        {"topology join node2 127.0.0.1 9 dc1 r2 16 node2",
+         "INVALID: the ring lists node node2 at 127.0.0.1"},
         {"removenode node2 --dry-run", "INVALID: data centre"},
         {"alter consistency read=ONE", "UNAVAILABLE: the ring cannot be changed now: node2"},
     };

@@ -72,18 +72,18 @@ static void what_cannot_be_made_is_refused_with_its_reason(void **state)
     (void)state;
     make("a");
     assert_int_equal(made("a"), ERR_INVALID);
-    assert_like(text, "there is a backup a in */root/n1 already");
+    assert_like(text, "backup a already exists in */root/n1");
 
     const int lock = open(at("root/n1/lock"), O_RDONLY);
     assert_int_equal(flock(lock, LOCK_SH), 0);
     assert_int_equal(made("b"), ERR_IN_USE);
-    assert_like(text, "another backup is being made in */root/n1");
+    assert_like(text, "another backup is running in */root/n1");
     close(lock);
 
     file_put("data/store/000003.sst", "third");
     fault_free_bytes = strlen("third") + strlen("now");
     assert_int_equal(made("b"), ERR_DISK_FULL);
-    assert_like(text, "the disk of */root/n1/files has no room for 8 bytes more*");
+    assert_like(text, "not enough space on the disk of */root/n1/files for 8 more bytes*");
     assert_int_equal(seen.bytes, 0);
     fault_free_bytes++;
     make("b");
@@ -94,7 +94,7 @@ static void what_cannot_be_made_is_refused_with_its_reason(void **state)
     assert_int_equal(truncate(at("data/store/000003.sst"), 5000000000), 0);
     fault_free_bytes = 5000000000;
     assert_int_equal(made("d"), ERR_DISK_FULL);
-    assert_like(text, "* no room for 5000000003 bytes more*");
+    assert_like(text, "not enough space on * for 5000000003 more bytes*");
     fault_free_bytes = INT64_C(1) << 33;
     seen.stop_at = 1;
     assert_int_equal(made("d"), ERR_CANCELLED);
@@ -104,10 +104,10 @@ static void what_cannot_be_made_is_refused_with_its_reason(void **state)
     assert_string_equal(text, "cannot read node.json: Permission denied");
     file_put("data/node.json", "{");
     assert_int_equal(made("d"), ERR_CORRUPT);
-    assert_like(text, "node.json is damaged (* end of file); bring back a copy of it");
+    assert_like(text, "node.json is corrupt (* end of file); restore a copy of it");
     unlink(at("data/node.json"));
     assert_int_equal(made("d"), ERR_IO);
-    assert_string_equal(text, "there is no node.json");
+    assert_string_equal(text, "node.json is missing");
     assert_string_equal(names_in("root/n1"), "a.json b.json c.json files lock ");
 }
 
@@ -303,7 +303,8 @@ static void no_link_in_the_folder_is_written_through(void **state)
     assert_true(tree_remove(at("root/n1/files")));
     assert_int_equal(symlink(at("own"), at("root/n1/files")), 0);
     assert_int_equal(made("c"), ERR_IO);
-    assert_string_equal(text, printed("%s is a link: it has to be a folder", at("root/n1/files")));
+    assert_string_equal(
+        text, printed("%s is a symbolic link: it must be a directory", at("root/n1/files")));
     assert_string_equal(names_in("own"), "file ");
 }
 
@@ -360,7 +361,7 @@ static void one_goes_on_only_with_what_is_still_there(void **state)
     assert_int_equal(made("c"), ERR_CANCELLED);
     file_put("data/store/IDENTITY", "4567-abcd\n");
     assert_int_equal(gone_on("c"), ERR_NOT_FOUND);
-    assert_like(text, "the store was written anew since it was begun*");
+    assert_like(text, "corruption recovery rewrote the store during the backup*");
     file_put("data/store/IDENTITY", "0123-abcd\n");
     assert_true(snapshot_of_task_remove(at("data"), DIRECTORY_BACKUP));
     assert_int_equal(gone_on("c"), ERR_NOT_FOUND);
@@ -393,14 +394,14 @@ static void whichever_call_fails_it_is_told_and_no_half_backup_has_a_name(void *
 {
     (void)state;
     second_sweep(DISK_CALLS " snapshot", EIO, true);
-    assert_like(failures, "IO: cannot make /root: Input/output error\n"
-                          "IO: cannot make /root/n1: Input/output error\n"
-                          "IO: cannot make /root/n1/files: Input/output error\n"
+    assert_like(failures, "IO: cannot create /root: Input/output error\n"
+                          "IO: cannot create /root/n1: Input/output error\n"
+                          "IO: cannot create /root/n1/files: Input/output error\n"
                           "IO: cannot open /root/n1/lock: Input/output error\n"
                           "IO: cannot link: Input/output error\n"
-                          "IO: cannot make /root/n1/files/.copy: Input/output error\n"
+                          "IO: cannot create /root/n1/files/.copy: Input/output error\n"
                           "IO: cannot write /root/n1/files/.copy: Input/output error\n"
-                          "IO: cannot make /root/n1/files/#: Input/output error\n"
+                          "IO: cannot create /root/n1/files/#: Input/output error\n"
                           "IO: cannot copy /data/backup/#.sst: Input/output error\n"
                           "IO: cannot copy /data/backup/CURRENT: Input/output error\n"
                           "IO: cannot sync /root/n1/files: Input/output error\n"

@@ -175,12 +175,12 @@ static void journals_bring_it_to_a_moment_between_two_backups(void **state)
     assert_string_equal(message_read(1), "in time");
     assert_string_equal(message_read(LAST), "just in time");
     assert_string_equal(message_read(2), "");
-    assert_int_equal(logged("the backup 1 of *, rolled forward by journals"), 1);
+    assert_int_equal(logged("backup 1 of *, rolled forward from journals"), 1);
     data_close();
     assert_true(tree_remove(at("new")));
 
     asked.until_ms = 1;
-    assert_refused(ONE, ERR_NOT_FOUND, "that moment cannot be restored from */root: no backup *");
+    assert_refused(ONE, ERR_NOT_FOUND, "cannot restore to that time from */root: no backup *");
     asked.until_ms = until_ms;
     fault_set("store", 1, EIO);
     assert_refused(ONE, ERR_IO, "the store in */new/restoring/0 cannot be opened: no");
@@ -276,7 +276,7 @@ static void the_ring_is_the_configurations_with_the_newest_keyspaces_of_the_back
     asked.label = "noted";
     restore("a", ONE);
     assert_string_equal(keyspaces_shown(), "0, thin 2 60 1, thick 3 0 0, plain 5 0 0; 6; 1");
-    assert_int_equal(logged("the keyspace thick gets the cluster's replicas in place of its *"), 1);
+    assert_int_equal(logged("keyspace thick gets the cluster's replication instead of its *"), 1);
     assert_int_equal(logged("WARN*"), 1);
     assert_string_equal(message_read(OF_THIN), "thin");
     assert_int_equal(cell_read(ring_key(), COLUMN_REGISTER_STATE).size, 0);
@@ -301,7 +301,7 @@ static void a_ring_that_says_nothing_of_keyspaces_is_left_and_a_damaged_one_refu
     document.size--;
     ring_note(document);
     back_up("2");
-    assert_refused(ONE, ERR_MALFORMED, "the keyspaces of the backup cannot be taken over: *");
+    assert_refused(ONE, ERR_MALFORMED, "cannot restore the backup's keyspaces: *");
     asked.label = "1";
     restore("a", ONE);
     assert_null(member_at(data.directory.record, "ring"));
@@ -317,23 +317,24 @@ static void what_does_not_fit_is_refused_and_leaves_nothing(void **state)
     message_write(0, 1, "hello");
     back_up("1");
     assert_refused(ONE "cluster_name: columba2\n", ERR_WRONG_CLUSTER,
-                   "*/root is a backup of the cluster columba, this node is of columba2 *");
+                   "*/root is a backup of cluster columba, but this node belongs to columba2 *");
     assert_refused(TWO "keyspace: {name: cha}\n", ERR_CONFIGURATION,
-                   "*/root is a backup of the keyspace chat, the configuration says cha *");
+                   "*/root is a backup of keyspace chat, but the configuration says cha *");
     assert_refused(ONE "cluster_name: columb\n", ERR_WRONG_CLUSTER, "*");
     assert_refused(TWO "keyspace: {name: chats}\n", ERR_CONFIGURATION, "* says chats *");
-    assert_refused(ONE "engine: memory\n", ERR_CONFIGURATION, "engine: memory keeps nothing *");
+    assert_refused(ONE "engine: memory\n", ERR_CONFIGURATION,
+                   "cannot restore with engine: memory, *");
     assert_refused("join: 127.0.0.2:7411\nlisten: 127.0.0.1:7411\n", ERR_CONFIGURATION,
-                   "the nodes of a cluster that is restored do not join one*");
+                   "nodes cannot join while a cluster is restored*");
     fault_set("is_full", 1, ENOSPC);
-    assert_refused(ONE, ERR_DISK_FULL, "the data could not be made: *");
+    assert_refused(ONE, ERR_DISK_FULL, "cannot write the restored data: *");
 
     asked.rebuilds = true;
     manifest_change("a", "1", "taken_ms", wall_clock_ms() - 30 * CONFIG_DAY_MS - 60000);
     assert_refused(ONE, ERR_INVALID, "this backup is more than 30 days old*");
     manifest_change("a", "1", "taken_ms", wall_clock_ms() - 30 * CONFIG_DAY_MS + 600000);
     assert_refused("join: 127.0.0.2\n" ONE_COPY, ERR_CONFIGURATION,
-                   "* has joined * --rebuild alone");
+                   "* joined its cluster * --rebuild and without --restore");
     assert_int_equal(restored("a", ONE), COLUMBA_OK);
     assert_int_equal(restored("a", ONE), ERR_INVALID);
     assert_like(text, "data directory */new: was in use; *");
@@ -343,7 +344,7 @@ static void what_does_not_fit_is_refused_and_leaves_nothing(void **state)
     json_t *manifest = json_load_file(at("root/a/1.json"), 0, NULL);
     json_array_append(member_at(manifest, "files"), manifest_file(manifest, "CURRENT"));
     assert_int_equal(manifest_write(at("root/a"), manifest, text), COLUMBA_OK);
-    assert_refused(ONE, ERR_IO, "cannot make */CURRENT: File exists");
+    assert_refused(ONE, ERR_IO, "cannot create */CURRENT: File exists");
     hash_spoil("root/a", member_at(manifest, "files/0"));
     assert_int_equal(manifest_write(at("root/a"), manifest, text), COLUMBA_OK);
     json_decref(manifest);
@@ -361,11 +362,11 @@ static void what_one_node_has_wrong_is_not_made_up_for_by_the_next(void **state)
         back_up("without the bound of ids");
     }
     data_close();
-    assert_refused(ONE, ERR_CORRUPT, "the data could not be made: *");
+    assert_refused(ONE, ERR_CORRUPT, "cannot write the restored data: *");
     asked.label = "1";
     first_file_rot("1", 10);
     asked.rebuilds = true;
-    assert_refused(ONE, ERR_CORRUPT, "the data could not be made: *");
+    assert_refused(ONE, ERR_CORRUPT, "cannot write the restored data: *");
     struct stat table;
     assert_int_equal(stat(at(first_file_of("1")), &table), 0);
     first_file_rot("1", table.st_size - 6); /* it is no table any more, and not passed over */
@@ -373,7 +374,7 @@ static void what_one_node_has_wrong_is_not_made_up_for_by_the_next(void **state)
     json_t *manifest = json_load_file(at("root/a/1.json"), 0, NULL);
     json_object_del(member_at(manifest, "record"), "keyspace");
     assert_int_equal(manifest_write(at("root/a"), manifest, text), COLUMBA_OK);
-    assert_refused(ONE, ERR_CONFIGURATION, "* is a backup of the keyspace \\?, *");
+    assert_refused(ONE, ERR_CONFIGURATION, "* is a backup of keyspace \\?, *");
     json_decref(manifest);
 }
 
@@ -392,14 +393,15 @@ static void it_is_told_which_backup_it_is_and_what_that_lacks(void **state)
     setenv("TZ", "FAR-5:30", 1); /* times are told in UTC wherever it runs */
     tzset();
     restore("a", ONE);
-    assert_int_equal(logged("INFO*the backup 1 of 2026-01-02 03:04:05Z"), 1);
+    assert_int_equal(logged("INFO*backup 1 of 2026-01-02 03:04:05Z"), 1);
     assert_int_equal(logged("WARN*/root/c/1.json was altered *"), 1);
-    assert_int_equal(logged("there is a newer one, 2, that lacks too many nodes"), 1);
-    assert_int_equal(logged("lacks c; the others have what a quorum had acknowledged"), 1);
+    assert_int_equal(logged("skipping the newer backup 2: it is missing too many nodes"), 1);
+    assert_int_equal(logged("lacks c; the other nodes hold every write acknowledged by a quorum"),
+                     1);
     asked.label = "2";
     restore("a", ONE);
-    assert_int_equal(logged("this backup lacks c"), 1);
-    assert_int_equal(logged("the keyspace thin has too few replicas for that*"), 1);
+    assert_int_equal(logged("this backup is missing node c"), 1);
+    assert_int_equal(logged("keyspace thin has too few replicas to cover the missing nodes*"), 1);
 }
 
 static void no_node_starts_with_what_an_interrupted_restore_left(void **state)
@@ -418,7 +420,7 @@ static void no_node_starts_with_what_an_interrupted_restore_left(void **state)
     assert_int_equal(
         directory_open(&directory, &(struct directory_options){.config = &data.config}, text),
         ERR_CORRUPT);
-    assert_like(text, "*has only a part of its data: run --restore again");
+    assert_like(text, "*the data is incomplete: run --restore again");
     config_clear(&data.config);
     assert_int_equal(restored("a", "join: 127.0.0.2\n" ONE), COLUMBA_OK); /* the list counts */
     data_open("new", "a", ONE);
@@ -457,28 +459,27 @@ static void whichever_write_fails_all_is_there_or_no_node_starts(void **state)
 {
     (void)state;
     restore_sweep("symlink mkdir rename commit flush store scan batch calloc");
-    assert_like(
-        failures,
-        "NO_MEMORY: out of memory\n"
-        "*" /* the folders above */
-        "IO: data directory /new: cannot make /new: Input/output error\n"
-        "IO: data directory /new: cannot make /new/restoring: Input/output error\n"
-        "IO: data directory /new: cannot write node.json: Input/output error\n"
-        "IO: data directory /new: cannot make /new/store: Input/output error\n"
-        "IO: cannot make /new/restoring/0: Input/output error\n"
-        "IO: cannot make /new/restoring/0/#.sst: Input/output error\n"
-        "NO_MEMORY: the backup in /root/a cannot be opened: out of memory\n"
-        "IO: the keyspaces of the backup cannot be taken over: an input or output operation "
-        "failed\n"
-        "IO: the store in /new/store cannot be opened: no\n"
-        "*" /* the engine's own */
-        "NO_MEMORY: the data could not be made: out of memory\n"
-        "IO: the data could not be made: an input or output operation failed\n"
-        "NO_MEMORY: data directory /new: cannot write to the store: out of memory\n"
-        "IO: data directory /new: cannot write to the store: an input or output operation "
-        "failed\n");
+    assert_like(failures,
+                "NO_MEMORY: out of memory\n"
+                "*" /* the folders above */
+                "IO: data directory /new: cannot create /new: Input/output error\n"
+                "IO: data directory /new: cannot create /new/restoring: Input/output error\n"
+                "IO: data directory /new: cannot write node.json: Input/output error\n"
+                "IO: data directory /new: cannot create /new/store: Input/output error\n"
+                "IO: cannot create /new/restoring/0: Input/output error\n"
+                "IO: cannot create /new/restoring/0/#.sst: Input/output error\n"
+                "NO_MEMORY: the backup in /root/a cannot be opened: out of memory\n"
+                "IO: cannot restore the backup's keyspaces: an input or output operation "
+                "failed\n"
+                "IO: the store in /new/store cannot be opened: no\n"
+                "*" /* the engine's own */
+                "NO_MEMORY: cannot write the restored data: out of memory\n"
+                "IO: cannot write the restored data: an input or output operation failed\n"
+                "NO_MEMORY: data directory /new: cannot write to the store: out of memory\n"
+                "IO: data directory /new: cannot write to the store: an input or output operation "
+                "failed\n");
     fault_set("ring_record_make", 1, ENOMEM);
-    assert_refused(ONE, ERR_NO_MEMORY, "the keyspaces of the backup cannot be taken over: *");
+    assert_refused(ONE, ERR_NO_MEMORY, "cannot restore the backup's keyspaces: *");
     fault_set("remove", 1, EIO);
     assert_int_equal(restored("a", ONE), ERR_IO);
     assert_like(text, "cannot remove */new/restoring: Input/output error");
@@ -517,7 +518,7 @@ static void much_is_written_in_parts_and_a_part_that_fails_ends_it(void **state)
     back_up("1");
     data_close();
     fault_set("commit", 1, EIO);
-    assert_refused(ONE, ERR_IO, "the data could not be made: *");
+    assert_refused(ONE, ERR_IO, "cannot write the restored data: *");
     fault_set("commit flush", 0, 0);
     room_asked = 0;
     assert_int_equal(restored("a", ONE), COLUMBA_OK);
@@ -540,7 +541,7 @@ static void the_newest_ring_counts_whichever_node_knew_it_and_each_that_lacks_is
     }
     restore("a", ONE);
     assert_string_equal(keyspaces_shown(), "60; 0; 1");
-    assert_int_equal(logged("this backup lacks [de]; *"), 2);
+    assert_int_equal(logged("this backup is missing node [de]; *"), 2);
 }
 
 static void a_row_goes_to_the_replicas_of_its_own_keyspace(void **state)
@@ -577,7 +578,7 @@ static void a_ring_that_only_a_manifest_knows_is_not_passed_over(void **state)
     }
     config_clear(&data.config);
     manifest_change("a", "1", "record/ring/settled", UINT64_MAX);
-    assert_refused(ONE, ERR_CORRUPT, "the keyspaces of the backup cannot be taken over: *");
+    assert_refused(ONE, ERR_CORRUPT, "cannot restore the backup's keyspaces: *");
 }
 
 static void the_longest_paths_and_names_are_restored_from_and_only_what_is_needed_is_read(

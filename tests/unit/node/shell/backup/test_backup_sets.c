@@ -141,7 +141,7 @@ static void a_backup_may_lack_as_many_nodes_as_a_quorum_can_do_without(void **st
         put(cases[i].nodes, label, 100, 0);
         assert_like(found(label), cases[i].lacks != NULL
                                       ? printed("?:%s * lacks(%s)", label, cases[i].lacks)
-                                      : "NOT_FOUND: the backup ? in /* lacks too many nodes: *");
+                                      : "NOT_FOUND: backup ? in /* is missing too many nodes: *");
     }
     far_factor = 2; /* every data centre counts */
     put("abcd", "far", 100, 0);
@@ -151,18 +151,18 @@ static void a_backup_may_lack_as_many_nodes_as_a_quorum_can_do_without(void **st
 static void without_a_label_it_is_the_newest_that_enough_nodes_have(void **state)
 {
     (void)state;
-    assert_like(found(NULL), "NOT_FOUND: there is no backup in /* that enough nodes have");
+    assert_like(found(NULL), "NOT_FOUND: there is no backup in /* that covers enough nodes");
     put("abc", "old", 100, 0);
     put("bc", "mid", 200, 0);
     assert_string_equal(found(NULL), "b:mid c:mid lacks(a)");
     put("b", "new", 300, 0);
     assert_string_equal(found(NULL), "b:mid c:mid lacks(a) newer new");
     assert_string_equal(found("old"), "a:old b:old c:old lacks()");
-    assert_like(found("x"), "NOT_FOUND: there is no backup x in /* that enough nodes have");
+    assert_like(found("x"), "NOT_FOUND: there is no backup x in /* that covers enough nodes");
 
     file_put("c/mid.json", "{}");
     assert_string_equal(found(NULL), "a:old b:old c:old lacks() newer new");
-    assert_like(text, "*/c/mid.json was altered after it was written, or is no manifest");
+    assert_like(text, "*/c/mid.json was altered after it was written, or is not a manifest");
     assert_like(found("mid"), "CORRUPT: */c/mid.json was altered*");
     assert_like(found_until(150), "CORRUPT: */c/mid.json was altered*");
     assert_int_equal(backup_set_find(at("none"), NULL, &set, text), ERR_IO);
@@ -195,7 +195,7 @@ static void a_moment_is_reached_from_the_last_backup_that_has_nothing_later(void
     put("ab", "3", 300, 200);
     put("c", "3", 300, 250);
     put("a", "4", 400, 300);
-    assert_like(found_until(104), "NOT_FOUND: that moment cannot be * no backup is that old");
+    assert_like(found_until(104), "NOT_FOUND: cannot restore to that time * no backup is that old");
     assert_string_equal(found_until(105), "a:1 b:1 c:1 lacks()");
     assert_string_equal(text, ""); /* it would be shown as a warning */
     assert_like(shown_at(set.members, "0/journals"), printed("({*%s,name:JOURNAL})", hash_of("2")));
@@ -205,8 +205,8 @@ static void a_moment_is_reached_from_the_last_backup_that_has_nothing_later(void
     assert_string_equal(found_until(199), "a:1 b:1 c:1 lacks()");
     assert_string_equal(found_until(200), "a:1 b:1 lacks(c)");
     assert_string_equal(found_until(205), "a:2 b:2 lacks(c)");
-    assert_like(found_until(399), "NOT_FOUND: *: too few nodes have a journal of that time*");
-    assert_like(found_until(400), "NOT_FOUND: *: no backup was made after it*");
+    assert_like(found_until(399), "NOT_FOUND: *: too few nodes have a journal for that time*");
+    assert_like(found_until(400), "NOT_FOUND: *: no backup was made after that time*");
 }
 
 static void the_newest_is_the_same_whichever_node_lacks_it(void **state)
@@ -231,10 +231,10 @@ static void a_journal_leads_on_from_the_same_store_of_the_same_node_only(void **
     ring = "a";
     put("a", "1", 100, 0);
     put("b", "2", 200, 100);
-    assert_like(found_until(150), "NOT_FOUND: *: too few nodes have a journal of that time*");
+    assert_like(found_until(150), "NOT_FOUND: *: too few nodes have a journal for that time*");
     store = "4567";
     put("a", "2", 200, 100);
-    assert_like(found_until(150), "NOT_FOUND: *: too few nodes have a journal of that time*");
+    assert_like(found_until(150), "NOT_FOUND: *: too few nodes have a journal for that time*");
     put("a", "1", 100, 0);
     assert_string_equal(found_until(150), "a:1 lacks()");
 }
@@ -292,7 +292,7 @@ static void a_label_that_was_used_twice_names_two_backups(void **state)
     const int later_ms = 1000 + 24 * 3600000;
     put("a", "x", 1000, 0);
     put("b", "x", later_ms, 0);
-    assert_like(found("x"), "NOT_FOUND: the backup x in /* lacks too many nodes: *");
+    assert_like(found("x"), "NOT_FOUND: backup x in /* is missing too many nodes: *");
     assert_like(found(NULL), "NOT_FOUND: *");
     put("c", "x", 1000 + BACKUP_SPREAD_MAX_MS, 0);
     assert_string_equal(found("x"), "a:x c:x lacks(b) newer x");
@@ -398,12 +398,14 @@ static void backups_lie_in_the_configured_folder_or_below_it(void **state)
     char root[PATH_MAX];
     struct config config = {.backup_directory = ""};
     assert_false(copying_root(&config, slice_of_text("/b"), root, text));
-    assert_like(text, "this node makes no backups*");
+    assert_like(text, "backups are disabled on this node*");
     for (size_t i = 0; i < LENGTH_OF(cases); i++) {
         config.backup_directory = cases[i].folder;
         const bool is_taken = copying_root(&config, slice_of_text(cases[i].asked), root, text);
         assert_like(is_taken ? root : text,
-                    cases[i].root != NULL ? cases[i].root : "this node keeps backups in /* only*");
+                    cases[i].root != NULL
+                        ? cases[i].root
+                        : "this node keeps backups only under /* (backup_directory)");
     }
     assert_false(copying_root(&config, slice_of("/x\0y", 4), root, text));
     assert_true(copying_root(&config, slice_of_text(printed("/%0*d", 2047, 1)), root, text));
@@ -491,21 +493,21 @@ static void what_is_not_there_is_told_by_its_label_and_folder(void **state)
     (void)state;
     put("a", "monday", 5000000000, 0);
     assert_string_equal(found("monday"),
-                        printed("NOT_FOUND: the backup monday in %s lacks too many nodes: what a "
-                                "quorum had acknowledged may not be in it",
+                        printed("NOT_FOUND: backup monday in %s is missing too many nodes: "
+                                "writes acknowledged by a quorum may be absent",
                                 place));
     assert_string_equal(
         found("mon"),
-        printed("NOT_FOUND: there is no backup mon in %s that enough nodes have", place));
+        printed("NOT_FOUND: there is no backup mon in %s that covers enough nodes", place));
     assert_like(found_until(5000000004), printed("* from %s: no backup is that old", place));
-    assert_like(found_until(5000000005), "*: no backup was made after it; *");
+    assert_like(found_until(5000000005), "*: no backup was made after that time; *");
     file_put("a/monday.json", "{");
     assert_like(found(NULL), "CORRUPT: */a/monday.json cannot be read: * end of file");
     for (unsigned format = 2; format <= 4; format += 2) {
         file_put("a/monday.json", printed("{\"format\": %u}", format));
         assert_string_equal(
             found(NULL),
-            printed("CORRUPT: %s was written by %s version (format %u, this one knows 3)",
+            printed("CORRUPT: %s was written by %s version (format %u; this version reads 3)",
                     at("a/monday.json"), format == 2 ? "an older" : "a newer", format));
     }
 }

@@ -20,7 +20,7 @@ static void a_snapshot_is_like_a_data_directory_until_it_is_deleted(void **state
     file_put("data/snapshots/.unfinished/store/CURRENT", "of a process that died");
     assert_int_equal(snapshot("one"), COLUMBA_OK);
     assert_int_equal(snapshot("one"), ERR_INVALID);
-    assert_string_equal(text, "there is a snapshot one already");
+    assert_string_equal(text, "snapshot one already exists");
     assert_string_equal(names_in("data/snapshots/one"), "node.json store ");
     assert_int_equal(mode_of("data/snapshots") | mode_of("data/snapshots/one"), 0750);
     json_t *report = snapshots_report(at("data"));
@@ -71,13 +71,13 @@ static void a_snapshot_that_has_a_name_is_whole_whichever_call_fails(void **stat
     assert_int_equal(snapshot("one"), ERR_DISK_FULL);
     unlink(at("data/node.json"));
     assert_int_equal(snapshot("one"), ERR_IO);
-    assert_string_equal(text, "there is no node.json");
-    assert_like(failures, "IO: cannot make /data/snapshots: Input/output error\n"
-                          "IO: cannot make /data/snapshots/.unfinished: Input/output error\n"
+    assert_string_equal(text, "node.json is missing");
+    assert_like(failures, "IO: cannot create /data/snapshots: Input/output error\n"
+                          "IO: cannot create /data/snapshots/.unfinished: Input/output error\n"
                           "IO: cannot link: Input/output error\n"
                           "IO: cannot read node.json: Input/output error\n"
                           "IO: cannot write node.json: Input/output error\n"
-                          "IO: cannot make /data/snapshots/one: Input/output error\n"
+                          "IO: cannot create /data/snapshots/one: Input/output error\n"
                           "IO: cannot sync /data/snapshots: Input/output error\n");
 }
 

@@ -192,7 +192,8 @@ static const struct mistake {
 } mistakes[] = {
     {"data_directory: d\n", "c.yaml: node_name", "must be given"},
     {SMALLEST FIRST_NODE "keyspace:\n  replication: {dc1: 1}\n  replication_factor: 1\n",
-     "c.yaml:7: keyspace.replication_factor: replication in line 6 says it already", ""},
+     "c.yaml:7: keyspace.replication_factor: conflicts with replication in line 6; give only one",
+     ""},
     {"", "c.yaml: node_name", "must be given"},
     {SMALLEST "listne: 127.0.0.1\n", "c.yaml:3: listne: unknown key", "listen, "},
     {SMALLEST "limits:\n  conections_max: 3\n", "c.yaml:4: conections_max: unknown key in limits",
@@ -213,7 +214,7 @@ static const struct mistake {
     {SMALLEST "commit_sync: never\n", "c.yaml:3: commit_sync", "one of batch, periodic"},
     {SMALLEST "keyspace: chat\n", "c.yaml:3: keyspace", "must be a map, not a single value"},
     {SMALLEST "nodes: 3\n", "c.yaml:3: nodes", "must be a list of nodes, not a single value"},
-    {SMALLEST "rack: \"a\\0b\"\n", "c.yaml:3: rack", "not text with a NUL inside"},
+    {SMALLEST "rack: \"a\\0b\"\n", "c.yaml:3: rack", "not text containing a NUL byte"},
     {SMALLEST "keyspace: {read_consistency: SERIAL}\n", "c.yaml:3: keyspace.read_consistency",
      "QUORUM"},
     {SMALLEST "rack: \"a\\0b\"\n", "c.yaml:3: rack", "NUL"},
@@ -224,8 +225,8 @@ static const struct mistake {
     {SMALLEST "listen: 0.0.0.0:7411\ninsecure_listen: true\n", "c.yaml:3: listen",
      "not a loopback"},
     {SMALLEST "identity: id\ninsecure_listen: true\n", "c.yaml:4: insecure_listen",
-     "one of the two"},
-    {SMALLEST "audit_members: true\n", "c.yaml:3: audit_members", "no audit_log"},
+     "only one of them"},
+    {SMALLEST "audit_members: true\n", "c.yaml:3: audit_members", "needs audit_log"},
     {SMALLEST "nodes: []\n", "c.yaml:3: nodes", "1 to 1024"},
     {SMALLEST "nodes: {}\n", "c.yaml:3: nodes", "must be a list of nodes, not a map"},
     {SMALLEST "nodes: [a]\n", "c.yaml:3: a node must be a map", "not a single value"},
@@ -248,12 +249,12 @@ static const struct mistake {
     {SMALLEST "keyspace: {replication: {dc1: 0}}\n", "c.yaml:3: replication: 0 replicas",
      "1 to 16"},
     {SMALLEST "keyspace: {replication_factor: 3}\n", "c.yaml:3: replication",
-     "a quorum of 3 replicas is 2, and the nodes can keep 1"},
+     "a quorum of 3 replicas is 2, but the nodes can hold only 1"},
     {SMALLEST "keyspace: {replication_factor: 2}\n", "c.yaml:3: replication",
-     "a quorum of 2 replicas is 2, and the nodes can keep 1"},
+     "a quorum of 2 replicas is 2, but the nodes can hold only 1"},
     {SMALLEST "nodes:\n  - {name: node1, address: 127.0.0.1}\n", "c.yaml", "UNAVAILABLE"},
     {SMALLEST "keyspace: {replication: {dc1: 1}, replication_factor: 1}\n",
-     "c.yaml:3: keyspace.replication_factor", "one of the two"},
+     "c.yaml:3: keyspace.replication_factor", "only one of them"},
     {SMALLEST "a: [b\n", "c.yaml:4: not valid YAML", "flow sequence"},
     {SMALLEST "\track: a\n", "c.yaml:3: not valid YAML", "tab"},
     {"- a\n", "c.yaml:1: a configuration is a map of options", "not a list"},
@@ -275,7 +276,7 @@ static const struct mistake {
     {SMALLEST "commit_sync: batches\n", "c.yaml:3: commit_sync", "one of"},
     {SMALLEST "limits: {user_sends_per_s: ''}\n", "c.yaml:3: limits.user_sends_per_s", "whole"},
     {SMALLEST "disk_reserve: MiB\n", "c.yaml:3: disk_reserve", "a size from 0B"},
-    {SMALLEST "hints.max: 1GiB\n", "c.yaml:3: hints.max: unknown key; allowed are: cluster_", ""},
+    {SMALLEST "hints.max: 1GiB\n", "c.yaml:3: hints.max: unknown key; allowed keys: cluster_", ""},
     {SMALLEST "replication: {dc1: 1}\n", "c.yaml:3: replication: unknown key;", ""},
     {SMALLEST "limits: {name: a}\n", "c.yaml:3: name: unknown key in limits", "are: connections_"},
     {SMALLEST "nodes: [{name: node1, address: 127.0.0.1}]\nnodes: []\n",
@@ -302,7 +303,7 @@ static const struct mistake {
     {SMALLEST "nodes: [{datacenters: a}]\n", "c.yaml:3: datacenters: unknown key", ""},
     {SMALLEST "nodes: [{racks: a}]\n", "c.yaml:3: racks: unknown key", ""},
     {SMALLEST "rack: rack10\n" FIRST_NODE, "c.yaml:3: rack: \"rack10\"", "says rack1 "},
-    {SMALLEST "---\na\n---\nbb\n", "c.yaml:4: a configuration is one document", ""},
+    {SMALLEST "---\na\n---\nbb\n", "c.yaml:4: a configuration is one YAML document", ""},
     {SMALLEST "nodes: [{address: [a]}]\n", "c.yaml:3: address: must be an IP address", ""},
     {SMALLEST "nodes: [{address: here}]\n", "c.yaml:3: address: must be an IP address",
      "127.0.0.1:7411"},
@@ -320,12 +321,13 @@ static const struct mistake {
     {SMALLEST FIRST_NODE EAST "keyspace: {replication: {dc1: 9, east: 8}}\n",
      "c.yaml:7: replication: 17 replicas over all data centres", "1 to 16"},
     {SMALLEST FIRST_NODE EAST "keyspace: {replication: {dc1: 3, east: 1}}\n",
-     "c.yaml:7: replication: a quorum of 4 replicas is 3, and the nodes can keep 2",
+     "c.yaml:7: replication: a quorum of 4 replicas is 3, but the nodes can hold only 2",
      "factor to 2,"},
     {SMALLEST "rack: \xff\n", "c.yaml: not valid YAML: invalid leading UTF-8 octet", ""},
     {SMALLEST "a: [b\n", "c.yaml:4: not valid YAML: did not find", "']', while parsing"},
-    {SMALLEST "---\ndata_key_file: keys\n", "c.yaml:4: a configuration is one document", "---"},
-    {SMALLEST "---\n---\nmore\n", "c.yaml:5: a configuration is one document", "---"},
+    {SMALLEST "---\ndata_key_file: keys\n", "c.yaml:4: a configuration is one YAML document",
+     "---"},
+    {SMALLEST "---\n---\nmore\n", "c.yaml:5: a configuration is one YAML document", "---"},
     {SMALLEST "...\ndata_key_file: keys\n", "c.yaml:4: not valid YAML", "document start"},
 };
 
@@ -527,7 +529,8 @@ static void options_that_need_or_exclude_each_other_say_so(void **state)
     taken(SMALLEST "data_key_command: cat keys\n");
     taken(SMALLEST "audit_log: audit\naudit_members: true\n");
     taken(SMALLEST "identity: id\nlisten: 0.0.0.0\nrack: a ~ ä\nnum_tokens: 256\n");
-    refused(SMALLEST "data_key_file: keys\ndata_key_command: cat keys\n", "c.yaml:4", "not both");
+    refused(SMALLEST "data_key_file: keys\ndata_key_command: cat keys\n", "c.yaml:4",
+            "only one of them");
     refused(SMALLEST "replace: node2\n", "c.yaml:3", "needs `join`");
     taken(SMALLEST "replace: node2\njoin: 127.0.0.2\nlisten: 127.0.0.1\n");
     refused(SMALLEST "nodes: [{name: ''}]\n", "c.yaml:3", "must be text of 1 to");
@@ -544,8 +547,8 @@ static void an_unknown_key_is_told_those_of_its_own_section(void **state)
     static const char *const cases[][2] = {
         {SMALLEST "x: 1\n", "log_level, log_format, keyspace, limits, hints, nodes"},
         {SMALLEST "limits: {x: 1}\n", "conversations_cached, engine_open_files"},
-        {SMALLEST "hints: {x: 1}\n", "allowed are: window, node_max, max, rate"},
-        {SMALLEST "keyspace: {x: 1}\n", "allowed are: name, replication_factor, read_consistency, "
+        {SMALLEST "hints: {x: 1}\n", "allowed keys: window, node_max, max, rate"},
+        {SMALLEST "keyspace: {x: 1}\n", "allowed keys: name, replication_factor, read_consistency, "
                                         "write_consistency, replication"}};
     for (size_t i = 0; i < sizeof cases / sizeof *cases; i++) {
         refused(cases[i][0], "c.yaml:3", cases[i][1]);
@@ -593,7 +596,7 @@ static void what_is_printed_has_defaults_places_and_replicas(void **state)
     (void)state;
     static const char *const cases[][2] = {
         {SMALLEST, "; default 16\nnum_tokens: 16\n"},
-        {SMALLEST, "without a list of nodes 1.\n  # replication: {dc1: 3}\n\n  # "},
+        {SMALLEST, "or 1 without a list of nodes.\n  # replication: {dc1: 3}\n\n  # "},
         {SMALLEST "keyspace: {replication: {dc1: 1}}\n", "  replication:\n    \"dc1\": 1\n\n  # "},
         {SMALLEST "keyspace: {replication_factor: 1}\n", "  replication:\n    \"dc1\": 1\n"},
         {SMALLEST, "\ndatacenter: \"\"\n"},
@@ -603,7 +606,7 @@ static void what_is_printed_has_defaults_places_and_replicas(void **state)
         {SMALLEST "rack: rack10\n", "\nrack: \"rack10\"\n"},
         {SMALLEST "datacenter: dc10\n", "\ndatacenter: \"dc10\"\n"},
         {SMALLEST "rack: a b!\n", "\nrack: \"a b!\"\n"},
-        {SMALLEST, "\n# The nodes that a new cluster begins with"},
+        {SMALLEST, "\n# The initial nodes of a new cluster"},
         {SMALLEST "rack: 'a\\b'\n", "\nrack: \"a\\\\b\"\n"},
         {SMALLEST "keyspace: {replication_factor: 2}\nnodes:\n" EAST
                   "  - {name: node1, address: 127.0.0.1}\n",
@@ -677,7 +680,7 @@ static void names_that_begin_alike_are_not_the_same(void **state)
     assert_true(config.self == 1 && config.factor_count == 3);
     config_clear(&config);
     refused(ALIKE "keyspace: {replication: {dc10: 2, dc1: 2, dc100: 2}}\n", "c.yaml:7",
-            "the nodes can keep 3:");
+            "the nodes can hold only 3:");
     taken(SMALLEST "join: 127.0.0.2\nreplace: node10\n");
     taken(SMALLEST "join: 127.0.0.2\nreplace: node\n");
 }

@@ -36,7 +36,7 @@ static void line_judge(struct log *log, const char *line, size_t size)
     (void)log;
     (void)size;
     atomic_fetch_add(&alarms, strstr(line, " WARN ") != NULL || strstr(line, " ERROR ") != NULL);
-    atomic_fetch_add(&stops_told, strstr(line, "node1 has stopped in order") != NULL);
+    atomic_fetch_add(&stops_told, strstr(line, "node1 has shut down gracefully") != NULL);
 }
 
 static uint64_t wall_ms(void)

@@ -214,7 +214,7 @@ static void a_greeting_that_does_not_fit_says_what_would(void **state)
     const uint32_t next = PROTOCOL_VERSION_MAX + 1u;
     struct message newer = hello_of(next, next + 2, "");
     char said[96];
-    snprintf(said, sizeof said, "versions %u to %u, the greeting offers %u to %u",
+    snprintf(said, sizeof said, "versions %u to %u, the handshake offers %u to %u",
              PROTOCOL_VERSION_MIN, PROTOCOL_VERSION_MAX, next, next + 2);
     greeting_refused(&newer, ERR_PROTOCOL_VERSION, said);
     struct message elsewhere = hello_of(PROTOCOL_VERSION_MIN, PROTOCOL_VERSION_MAX, "production");
@@ -254,7 +254,7 @@ static void a_frame_that_trickles_in_ends_in_time(void **state)
         shell_client_write(&client, frame + i, 1);
         usleep(50000);
     }
-    ends_with(&client, ERR_TIMEOUT, "did not arrive whole in time");
+    ends_with(&client, ERR_TIMEOUT, "did not arrive completely in time");
     shell_client_close(&client);
 }
 

@@ -141,14 +141,14 @@ static void a_node_has_to_show_its_own_certificate(void **state)
     for (unsigned index = 0; index < 3; index++) {
         assert_true(connect_as(&client, &node7));
         struct message answer = greet(&client, ROLE_NODE, index);
-        answer_is(&answer, ERR_WRONG_CLUSTER, "without that node's certificate");
+        answer_is(&answer, ERR_WRONG_CLUSTER, "did not present its own certificate");
         shell_client_close(&client);
     }
     struct message joining = shell_hello(ROLE_NODE, 1);
     joining.hello.role = ROLE_NEWCOMER;
     assert_true(connect_as(&client, &node7));
     struct message refusal = shell_client_ask(&client, &joining);
-    answer_is(&refusal, ERR_UNTRUSTED, "an identity of its name");
+    answer_is(&refusal, ERR_UNTRUSTED, "an identity in its own name");
     shell_client_close(&client);
     assert_true(connect_as(&client, &node1));
     assert_int_equal(greet(&client, ROLE_NODE, 1).type, MESSAGE_WELCOME);
@@ -219,14 +219,14 @@ static void key_change(uint64_t overlap_ms)
     identity_format(&node, "the next", text);
     file_write(path, text);
     assert_true(shell_client_receive(&client, &answer, NULL));
-    answer_is(&answer, ERR_UNTRUSTED, "has given up");
+    answer_is(&answer, ERR_UNTRUSTED, "retired cluster key");
     assert_true(wall_clock_ms() >= until_ms);
     assert_false(shell_client_receive(&client, &answer, NULL));
     shell_client_close(&client);
     assert_true(connect_as(&client, &old));
     answer = greet(&client, ROLE_CLIENT, 0);
     answer_is(&answer, ERR_UNTRUSTED,
-              overlap_ms > 0 ? "has given up" : "not signed for this cluster");
+              overlap_ms > 0 ? "retired cluster key" : "not signed for this cluster");
     shell_client_close(&client);
     struct identity new = trust_somebody(&next, CERTIFICATE_SERVICE, "app", 0);
     assert_true(connect_as(&client, &new));
@@ -388,7 +388,7 @@ static void what_is_altered_ends_the_connection(void **state)
     assert_int_equal(greet(&client, ROLE_CLIENT, 0).type, MESSAGE_WELCOME);
     assert_int_equal(send(client.socket, record, sizeof record, MSG_NOSIGNAL), sizeof record);
     assert_true(shell_client_receive(&client, &answer, NULL));
-    answer_is(&answer, ERR_UNTRUSTED, "not genuine");
+    answer_is(&answer, ERR_UNTRUSTED, "authentication failed");
     assert_false(shell_client_receive(&client, &answer, NULL));
     shell_client_close(&client);
 }
@@ -430,9 +430,9 @@ static void a_node_does_not_start_as_another(void **state)
     struct identity late =
         trust_somebody(&signer, CERTIFICATE_NODE, "node1", wall_clock_ms() - 60000);
     struct identity tester = sealed_tester();
-    identity_refused(&other, "made for another name");
+    identity_refused(&other, "issued for a name other");
     identity_refused(&late, "has expired");
-    identity_refused(&tester, "it is not a node's");
+    identity_refused(&tester, "not a node identity");
 }
 
 static void *one_is_hung_up_on(void *listening)

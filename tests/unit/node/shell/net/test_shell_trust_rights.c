@@ -185,7 +185,7 @@ static void a_token_is_good_for_one_thing(void **state)
     assert_int_equal(greet(&client, ROLE_CLIENT, 0).type, MESSAGE_WELCOME);
     for (unsigned i = 0; i < sizeof others / sizeof *others; i++) {
         answer = shell_client_ask(&client, &others[i]);
-        answer_is(&answer, ERR_FORBIDDEN, "a token gives an identity");
+        answer_is(&answer, ERR_FORBIDDEN, "a token can only be exchanged for an identity");
     }
     for (uint8_t i = 0; i < 3; i++) {
         take.register_change.operation.bytes[1] = i / 2; /* the first asks twice */
@@ -196,7 +196,7 @@ static void a_token_is_good_for_one_thing(void **state)
     }
     take.register_change.revision = 2; /* as it is now that it was taken */
     answer = shell_client_ask(&client, &take);
-    answer_is(&answer, ERR_FORBIDDEN, "a token gives an identity");
+    answer_is(&answer, ERR_FORBIDDEN, "a token can only be exchanged for an identity");
     shell_client_close(&client);
 }
 

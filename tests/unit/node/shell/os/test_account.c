@@ -104,7 +104,9 @@ static void who_cannot_become_the_user_for_good_is_told_why(void **state)
         {"dove", {.refuses_group = true}, "user dove: Operation not permitted"},
         {"dove", {.refuses_user = true}, "user dove: Operation not permitted"},
         {"dove", {.real = 0, .effective = DOVE}, "user dove: only root can become another user"},
-        {"dove", {.keeps_capabilities = true}, "user dove: the node could become root again"},
+        {"dove",
+         {.keeps_capabilities = true},
+         "user dove: root privileges could not be dropped permanently"},
     };
     for (size_t i = 0; i < sizeof cases / sizeof *cases; i++) {
         char text[CONFIG_PROBLEM_BYTES] = "";

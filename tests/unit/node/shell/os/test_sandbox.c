@@ -100,8 +100,10 @@ static void line_keep(struct log *log, const char *line, size_t size)
 {
     (void)log;
     snprintf(said, sizeof said, "%.*s", (int)size, line);
-    has_files = strstr(line, "no files") != NULL || strstr(line, "(Landlock): closed") != NULL;
-    has_calls = strstr(line, "no programs") != NULL || strstr(line, "(seccomp): closed") != NULL;
+    has_files = strstr(line, "only its own and system files") != NULL ||
+                strstr(line, "(Landlock): closed") != NULL;
+    has_calls =
+        strstr(line, "cannot start programs") != NULL || strstr(line, "(seccomp): closed") != NULL;
 }
 
 static uint64_t now(struct log *log)
@@ -424,17 +426,20 @@ static void what_the_kernel_refuses_is_told_and_the_rest_is_closed(void **state)
 {
     (void)state;
     char unknown[128];
-    snprintf(unknown, sizeof unknown, "(Landlock): %s. Calls (seccomp): closed", strerror(ENOSYS));
+    snprintf(unknown, sizeof unknown, "(Landlock): %s. System calls (seccomp): closed",
+             strerror(ENOSYS));
     const struct {
         long version, refuses;
         const char *said;
     } cases[] = {
-        {6, 0, "sandbox: no programs, and no files but"},
+        {6, 0, "sandbox: enabled: the node cannot start programs, and can open only"},
         {-1, 0, unknown},
-        {1, 0, "is too old (Linux 5.19 has what is needed). Calls (seccomp): closed"},
-        {6, SYS_landlock_create_ruleset, "(Landlock): Invalid argument. Calls (seccomp): closed"},
-        {6, SYS_landlock_restrict_self, "(Landlock): Invalid argument. Calls (seccomp): closed"},
-        {6, SYS_seccomp, "(Landlock): closed. Calls (seccomp): Invalid argument"}};
+        {1, 0, "is too old (Linux 5.19 or later is needed). System calls (seccomp): closed"},
+        {6, SYS_landlock_create_ruleset,
+         "(Landlock): Invalid argument. System calls (seccomp): closed"},
+        {6, SYS_landlock_restrict_self,
+         "(Landlock): Invalid argument. System calls (seccomp): closed"},
+        {6, SYS_seccomp, "(Landlock): closed. System calls (seccomp): Invalid argument"}};
     for (size_t i = 0; i < 2 * sizeof cases / sizeof *cases; i++) {
         pretended_enter(&config, cases[i / 2].version, cases[i / 2].refuses, i % 2 == 1);
         assert_non_null(strstr(said, cases[i / 2].said));

@@ -47,9 +47,9 @@ static void several_nodes_and_one_copy_are_told(void **state)
     assert_true(keeps_one_copy(TWO "  - {name: c, address: 127.0.0.3}\n"
                                    "  - {name: d, address: 127.0.0.4}\n"
                                    "keyspace: {replication: {dc1: 1}}\n"));
-    assert_string_equal(text, "each message is kept by one of the 4 nodes only: when that one is "
-                              "down it cannot be read, and is lost with its disk. `columbactl "
-                              "alter replication dc1=3` keeps more");
+    assert_string_equal(text, "each message is stored on only one of the 4 nodes: it is unreadable "
+                              "while that node is down, and lost with its disk. Add replicas with "
+                              "`columbactl alter replication dc1=3`");
 }
 
 static void the_first_ring_has_the_keyspace_that_is_configured(void **state)
@@ -81,8 +81,8 @@ static void a_number_of_replicas_that_counts_no_more_is_told(void **state)
     assert_false(cluster_overrules(&other, &config, text));
     config.has_replication = true;
     assert_true(cluster_overrules(&other, &config, text));
-    assert_non_null(strstr(text, "dc1 keeps 1 replicas, as the nodes have agreed; the "
-                                 "configuration's 2 do not count any more"));
+    assert_non_null(
+        strstr(text, "dc1 keeps 1 replicas in the agreed topology; the configured 2 is ignored"));
     silent.has_replication = true; /* fewer than they keep */
     assert_true(cluster_overrules(&cluster, &silent, text));
     struct config more = config;
@@ -218,10 +218,10 @@ static void an_agreed_ring_is_the_cluster_or_is_refused_for_its_reason(void **st
     config.node_name = "a";
     nodes[listed.self].address = slice_of_text("1.2.3");
     assert_int_equal(agreed_on(&spec, &config, &agreed), ERR_CONFIGURATION);
-    assert_non_null(strstr(text, "node a has no address that can be used: 1.2.3:"));
+    assert_non_null(strstr(text, "node a has no usable address: 1.2.3:"));
     nodes[listed.self].port = 0;
     assert_int_not_equal(agreed_on(&spec, &config, &agreed), COLUMBA_OK);
-    assert_non_null(strstr(text, "about the ring cannot be used: node \"a\""));
+    assert_non_null(strstr(text, "agreed topology cannot be used: node \"a\""));
     assert_int_equal(cluster_init(&agreed, &config, slice_of("\5", 1), text), ERR_MALFORMED);
     assert_non_null(strstr(text, error_text(ERR_MALFORMED)));
     arena_clear(&arena);

@@ -171,13 +171,13 @@ static const struct change {
 } changes[] = {
     {"cluster_name: other\nnode_name: a\n" NODES, "belongs to another cluster"},
     {"node_name: b\n" NODES, "belongs to another node"},
-    {"node_name: a\nkeyspace: {name: mail}\n" NODES, "another keyspace"},
-    {"node_name: a\nkeyspace: {replication_factor: 2}\n" NODES, "another replication"},
-    {"node_name: a\nnum_tokens: 8\n" NODES, "another num_tokens"},
-    {"node_name: a\n" NODES "  - {name: c, address: 127.0.0.3}\n", "another list of nodes"},
+    {"node_name: a\nkeyspace: {name: mail}\n" NODES, "different keyspace"},
+    {"node_name: a\nkeyspace: {replication_factor: 2}\n" NODES, "different replication"},
+    {"node_name: a\nnum_tokens: 8\n" NODES, "different num_tokens"},
+    {"node_name: a\n" NODES "  - {name: c, address: 127.0.0.3}\n", "different list of nodes"},
     {"node_name: a\nnodes:\n  - {name: a, address: 127.0.0.1, rack: r1}\n"
      "  - {name: b, address: 127.0.0.2, rack: r1}\n",
-     "another list of nodes"},
+     "different list of nodes"},
 };
 
 static void another_ownership_is_refused_and_changes_nothing(void **state)
@@ -210,7 +210,7 @@ static void a_newer_format_is_left_alone(void **state)
     open_as("node_name: a\n" NODES, COLUMBA_OK, NULL);
     identity_write("{\"format\": 4}");
     open_as("node_name: a\n" NODES, ERR_NEWER_FORMAT, NULL);
-    assert_non_null(strstr(text, "a newer version (format 4, this one knows 3)"));
+    assert_non_null(strstr(text, "a newer version (format 4; this version reads 3)"));
 }
 
 static void a_damaged_identity_is_told(void **state)
@@ -222,7 +222,7 @@ static void a_damaged_identity_is_told(void **state)
     for (size_t i = 0; i < sizeof damaged / sizeof *damaged; i++) {
         identity_write(damaged[i]);
         open_as("node_name: a\n" NODES, ERR_CORRUPT, NULL);
-        assert_non_null(strstr(text, "node.json is damaged"));
+        assert_non_null(strstr(text, "node.json is corrupt"));
     }
     assert_int_equal(remove(inside("node.json")), 0);
     assert_int_equal(symlink("node.json", inside("node.json")), 0);
@@ -279,7 +279,7 @@ static void an_older_format_is_left_alone(void **state)
     open_as(A, COLUMBA_OK, NULL);
     identity_write("{\"format\": 1}");
     open_as(A, ERR_OLDER_FORMAT, NULL);
-    assert_non_null(strstr(text, "an older version (format 1, this one reads 2 only)"));
+    assert_non_null(strstr(text, "an older version (format 1; this version reads only 2)"));
 }
 
 /* A counter that cannot be right would give numbers out twice. */
@@ -334,7 +334,7 @@ static void what_cannot_be_right_in_node_json_is_refused(void **state)
         }
         record_save(damaged);
         refused(wrong[i].key);
-        assert_non_null(strstr(text, "Bring back a copy of node.json"));
+        assert_non_null(strstr(text, "Restore a copy of node.json"));
         record_save(whole);
     }
 }
@@ -370,7 +370,7 @@ static void another_directorys_store_is_noticed(void **state)
     json_object_set_new(record, "directory_id",
                         json_string("01234567-89ab-7def-8123-456789abcdef"));
     record_save(record);
-    refused("another data directory's");
+    refused("belongs to another data directory");
 }
 
 static void an_older_node_json_is_noticed(void **state)
@@ -410,7 +410,7 @@ static void a_mark_that_is_none_is_damage(void **state)
         store->table->batch_put(batch, key_slice(&key), values[i]);
         assert_int_equal(store->table->commit(store, batch, true), COLUMBA_OK);
         store->table->batch_destroy(batch);
-        refused(i < 3 ? "cannot read its store" : "another data directory's");
+        refused(i < 3 ? "cannot read its store" : "belongs to another data directory");
     }
     assert_int_equal(store_mark_get(store, &mark), COLUMBA_OK);
     assert_memory_equal(&mark.directory_id, marks[0] + 1, ID_BYTES);
@@ -429,7 +429,7 @@ static void an_older_store_is_noticed(void **state)
     assert_int_equal(mark.start_count, 2);
     mark.start_count = older.start_count;
     assert_int_equal(store_mark_set(store, &mark), COLUMBA_OK);
-    refused("its store is older than node.json (of start 1, it was opened in start 2)");
+    refused("its store is older than node.json (from start 1, but last opened in start 2)");
 }
 
 /* The directory that is remembered is there. */
@@ -626,7 +626,7 @@ static void the_store_has_its_mark_for_good_before_node_json_says_so(void **stat
     assert_int_equal(noted("store_start"), 2);
     assert_int_equal(engine_memory_unsynced(store), 0);
     open_as(A "engine: memory\n", ERR_CONFIGURATION, NULL);
-    assert_non_null(strstr(text, "holds a store on the disk"));
+    assert_non_null(strstr(text, "holds an on-disk store"));
 
     json_t *record = record_load();
     json_object_set_new(record, "start_count", json_integer(16777214));
@@ -749,7 +749,7 @@ static void a_directory_that_cannot_be_made_is_told(void **state)
     const size_t open_before = files_open();
     open_as("node_name: a\n" NODES, ERR_IO, NULL);
     assert_int_equal(files_open(), open_before);
-    assert_non_null(strstr(text, "/deep/er: cannot make "));
+    assert_non_null(strstr(text, "/deep/er: cannot create "));
     assert_non_null(strstr(text, "/deep/er: Not a directory"));
 }
 

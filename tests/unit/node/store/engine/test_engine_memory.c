@@ -502,7 +502,7 @@ static void behind_a_lock_what_changes_it_is_alone_and_what_reads_it_is_not(void
     struct engine *inner = *state;
     char text[ENGINE_TEXT_MAX_BYTES] = "what was said before, which is longer than any of its own";
     inner->table->snapshot(inner, "", text);
-    assert_string_equal(text, "an engine in memory has nothing on the disk");
+    assert_string_equal(text, "the memory engine has nothing on disk");
     noting = *inner->table;
     noting.snapshot = snapshot_note;
     noting.log = &(struct engine_log_table){0};

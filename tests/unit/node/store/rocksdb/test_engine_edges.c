@@ -133,7 +133,7 @@ static void a_directory_of_others_is_refused_with_what_to_do(void **state)
     for (size_t i = 0; i < COUNT_OF(damaged); i++) {
         file_write("@/FORMAT", damaged[i]);
         BEGINS(looked_at(READING_TO_SALVAGE), ERR_CORRUPT,
-               "@/FORMAT is damaged: this is no data directory");
+               "@/FORMAT is corrupt: this is not a Columba data directory");
     }
     const unsigned long formats[] = {1, DATA_FORMAT + (1ul << 32)};
     for (size_t i = 0; i < 2; i++) {
@@ -149,7 +149,7 @@ static void a_directory_of_others_is_refused_with_what_to_do(void **state)
 }
 
 #define WITHOUT_MARK                                                                               \
-    ": without it nobody can tell whether the write-ahead log is whole. " DATA_LOSS_ADVICE
+    ", so the write-ahead log cannot be checked for completeness. " DATA_LOSS_ADVICE
 
 static void each_loss_is_told_with_its_place_and_does_not_prevent_a_copy(void **state)
 {
@@ -161,9 +161,9 @@ static void each_loss_is_told_with_its_place_and_does_not_prevent_a_copy(void **
          "another node uses the data directory @: stop it, or give this node a directory of its "
          "own");
     BEGINS(engine->table->snapshot(engine, spelt("@/no/where"), text), ERR_IO,
-           "cannot make the snapshot @/no/where.unfinished: IO error");
+           "cannot create the snapshot @/no/where.unfinished: IO error");
     SAYS(engine->table->snapshot(engine, spelt("@/FORMAT"), text), ERR_IO,
-         "cannot make the snapshot @/FORMAT: Not a directory");
+         "cannot create the snapshot @/FORMAT: Not a directory");
     local_write();
     WELL(engine->table->sync(engine));
     engine->table->close(engine);
@@ -171,19 +171,19 @@ static void each_loss_is_told_with_its_place_and_does_not_prevent_a_copy(void **
         assert_int_equal(truncate(path_of("*.log"), size), 0);
         SAYS(looked_at(READING_TO_CHECK), ERR_CORRUPT,
              "the write-ahead log in @ ends at write 0, but write 1 had been synced: it was "
-             "deleted, cut or damaged. " DATA_LOSS_ADVICE);
+             "deleted, truncated or corrupted. " DATA_LOSS_ADVICE);
         assert_int_equal(rename(spelt("@/CURRENT"), spelt("@/kept")), 0);
         SAYS(open_engine(&engine), ERR_CORRUPT,
-             "the database beside @/DURABLE is gone. " DATA_LOSS_ADVICE);
+             "the database next to @/DURABLE is missing. " DATA_LOSS_ADVICE);
         BEGINS(looked_at(READING_TO_CHECK), ERR_IO, "cannot open the database in @: IO error");
         file_write("@/CURRENT", "no end");
         SAYS(open_engine(&engine), ERR_CORRUPT,
-             "the database in @ is damaged (Corruption: CURRENT file does not end with "
+             "the database in @ is corrupt (Corruption: CURRENT file does not end with "
              "newline). " DATA_LOSS_ADVICE);
         assert_int_equal(rename(spelt("@/kept"), spelt("@/CURRENT")), 0);
     }
     file_write("@/DURABLE", "");
-    SAYS(looked_at(READING_TO_CHECK), ERR_CORRUPT, "@/DURABLE is damaged" WITHOUT_MARK);
+    SAYS(looked_at(READING_TO_CHECK), ERR_CORRUPT, "@/DURABLE is corrupt" WITHOUT_MARK);
     assert_int_equal(unlink(spelt("@/DURABLE")), 0);
     SAYS(durable_mark_read(directory, &sequence, text), ERR_CORRUPT,
          "cannot open @/DURABLE (No such file or directory)" WITHOUT_MARK);
@@ -258,8 +258,7 @@ static void a_store_with_a_long_path_works_and_its_sentences_keep_their_ends(voi
     engine->table->close(engine);
     struct stat table;
     assert_int_equal(stat(path_of("*.sst"), &table), 0);
-    ENDS(flip_is_noticed(path_of("*.sst"), table.st_size - 13, 1), true,
-         "d is not as it was written");
+    ENDS(flip_is_noticed(path_of("*.sst"), table.st_size - 13, 1), true, "d has a wrong checksum");
     ENDS(flip_is_noticed(path_of("*.log"), FILE_HEADER_BYTES + 6, 4), true, DATA_LOSS_ADVICE);
     ENDS(store_files_check(directory, NULL, text), ERR_WRONG_KEY, "in the configuration)");
     ENDS(durable_mark_open(&(struct durable_mark){0}, directory, false, text), ERR_CORRUPT,

@@ -214,7 +214,7 @@ static void a_file_of_a_newer_version_has_the_store_refused_and_left_alone(void 
     const char *log = path_of("*.log");
     bits_flip(log, FORMAT_AT, 3);
     assert_int_equal(file_cipher_open(&cipher, &old_key, log, text), ERR_CORRUPT);
-    assert_non_null(strstr(text, ".log fails its check"));
+    assert_non_null(strstr(text, ".log is corrupt"));
     const int fd = open(log, O_RDWR);
     assert_int_equal(pread(fd, header, sizeof header, 0), sizeof header);
     bytes_put_u64_be(header + CHECKSUM_AT,
@@ -288,7 +288,7 @@ static void a_check_notices_rot_in_bytes_that_no_read_needs(void **state)
     }
     assert_true(flip_is_noticed(path_of("*.sst"), FILE_HEADER_BYTES - 1, 1));
     assert_true(flip_is_noticed(path_of("*.log"), FILE_HEADER_BYTES - 1, 1));
-    assert_non_null(strstr(text, ".log has a header that is not as it was written"));
+    assert_non_null(strstr(text, ".log has a corrupt header"));
 }
 
 static void told_without_keys(void *context, const char *said)

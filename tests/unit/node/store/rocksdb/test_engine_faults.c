@@ -281,13 +281,13 @@ static void what_rocksdb_says_is_told_apart_by_its_beginning_and_its_cause(void 
         {"IO error: While lock file: x", ERR_IN_USE,
          "another node uses the data directory /d: stop"},
         {"IO error: While reading: Input/output error", ERR_CORRUPT,
-         "in /d is damaged (IO error: While reading"},
+         "in /d is corrupt (IO error: While reading"},
         {"IO error: While reading: Is a directory", ERR_IO,
          "cannot open the database in /d: IO error"},
         {"IO error: While appending: Input/output error", ERR_IO, "cannot open"},
         {"Corruption: Can't access x: Permission denied", ERR_IO, "cannot open"},
         {"Corruption: Can't access x: Cannot allocate memory", ERR_IO, "cannot open"},
-        {"Corruption: Can't access x: No such file or directory", ERR_CORRUPT, "is damaged"},
+        {"Corruption: Can't access x: No such file or directory", ERR_CORRUPT, "is corrupt"},
         {"Invalid argument: Corruption", ERR_IO, "cannot open"}};
     for (size_t i = 0; i < COUNT_OF(cases); i++) {
         assert_int_equal(rocksdb_status_take(strdup(cases[i].said), text), cases[i].error);

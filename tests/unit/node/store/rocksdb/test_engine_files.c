@@ -473,7 +473,7 @@ static void a_snapshot_does_not_take_the_place_of_what_is_there(void **state)
     /* Nor does what an earlier attempt has left pass for one. */
     assert_int_equal(mkdir(path_in("next" SNAPSHOT_UNFINISHED), 0700), 0);
     assert_int_equal(engine->table->snapshot(engine, path_in("next"), text), ERR_IO);
-    assert_said("cannot make the snapshot");
+    assert_said("cannot create the snapshot");
     assert_int_equal(access(path_in("next"), F_OK), -1);
     engine->table->close(engine);
 }
@@ -537,7 +537,7 @@ static void every_table_is_read_to_its_end_and_what_stops_that_is_told(void **st
     read_errno = EIO;
     assert_int_equal(files_checked(engine), COLUMBA_OK);
     assert_int_equal(seen.damages, 3);
-    assert_said(".sst is not as it was written");
+    assert_said(".sst has a wrong checksum");
     read_errno = ENOMEM;
     assert_int_equal(files_checked(engine), ERR_IO);
     read_errno = 0;

@@ -228,7 +228,7 @@ static void an_older_log_that_breaks_off_is_noticed(void **state)
     } places[] = {{TYPE_AT, TYPE_BIT}, {last_record_at(older) + SIZE_HIGH_AT, SIZE_BIT}};
     for (size_t i = 0; i < sizeof places / sizeof *places; i++) {
         bits_flip(older, places[i].at, places[i].bit);
-        refused("damaged");
+        refused("corrupt");
         bits_flip(older, places[i].at, places[i].bit);
     }
     struct engine *engine = opened();
@@ -259,7 +259,7 @@ static void what_lies_behind_a_rotten_type_is_salvaged(void **state)
     put_many(engine, 0, 40, true); /* more than a block */
     closed(engine);
     bits_flip(log_path(true), TYPE_AT, TYPE_BIT);
-    refused("damaged");
+    refused("corrupt");
     assert_int_equal(
         engine_rocksdb_open_to_read(directory, NULL, READING_TO_SALVAGE, &engine, text),
         COLUMBA_OK);
@@ -368,7 +368,7 @@ static void damage_in_the_middle_of_the_log_is_noticed(void **state)
     put_many(engine, 0, 20, true);
     closed(engine);
     bits_flip(log_path(true), file_bytes(log_path(true)) / 2, 0x55);
-    refused("damaged");
+    refused("corrupt");
 }
 
 /* Nothing was synced, so the mark cannot tell: the log's own checksums must. */
@@ -379,7 +379,7 @@ static void damage_before_what_is_whole_is_never_passed_over(void **state)
     put_many(engine, 0, 20, false);
     closed(engine);
     bits_flip(log_path(true), VALUE_BYTES / 2, 0x55);
-    refused("damaged");
+    refused("corrupt");
 }
 
 /* A row of the other space, which is never flushed: the first log stays needed. */
@@ -422,7 +422,7 @@ static void a_database_that_is_gone_is_not_made_anew(void **state)
     closed(engine);
     snprintf(path, sizeof path, "%s/CURRENT", directory);
     assert_int_equal(unlink(path), 0);
-    refused("is gone");
+    refused("is missing");
 }
 
 static void a_mark_that_is_gone_or_damaged_is_told(void **state)
@@ -437,7 +437,7 @@ static void a_mark_that_is_gone_or_damaged_is_told(void **state)
     engine = opened(); /* the other slot is whole */
     closed(engine);
     bits_flip(path, 4096 + 3, 0x55);
-    refused("damaged");
+    refused("corrupt");
     assert_int_equal(unlink(path), 0);
     refused("DURABLE");
 }

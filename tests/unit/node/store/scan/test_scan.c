@@ -605,14 +605,14 @@ static void a_row_that_is_not_of_its_table_is_damage_whose_key_an_encrypted_stor
     memset(&told, 0, sizeof told);
     odd_key = slice_of_text("\x01\xab");
     assert_int_equal(check_store(&odd, &watch, &result), COLUMBA_OK);
-    assert_string_equal(told.text, "a row is not what its table's rows are (keys 01ab to 01ab)");
+    assert_string_equal(told.text, "a row does not match its table's format (keys 01ab to 01ab)");
     const struct read_query query = {.limit_rows = 1};
     uint8_t *buffer = arena_allocate(&arena, scan_buffer_bytes(&query));
     assert_int_equal(scan_run(&odd, &query, TIER_ALL, buffer).error, ERR_CORRUPT);
     odd_key = key_of(TABLE_PIN, 1);
     odd.is_encrypted = true;
     assert_int_equal(check_store(&odd, &watch, &result), COLUMBA_OK);
-    assert_string_equal(told.text, "a row is not what its table's rows are");
+    assert_string_equal(told.text, "a row does not match its table's format");
     assert_int_equal(result.damaged, 1);
 }
 
