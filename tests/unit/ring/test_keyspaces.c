@@ -129,7 +129,8 @@ static void what_cannot_be_is_refused(void **state)
                          "keyspace \"two\" does not exist: see `columbactl keyspace list`");
     struct topology_problem text;
     keyspaces_name_all(topology, slice_of_text("two"), &text);
-    assert_string_equal(text.text, "there is no keyspace \"two\": there are \"chat\", \"one\"");
+    assert_string_equal(text.text,
+                        "there is no keyspace \"two\": the keyspaces are \"chat\", \"one\"");
     topology_destroy(topology);
 }
 

@@ -551,7 +551,7 @@ static void a_store_is_written_anew_with_all_that_can_be_read(void **state)
     free((char *)(uintptr_t)identity);
     assert_false(is_there("node0/mended"));
     assert_int_equal(logged("ERROR*damaged_data: */node0/store is corrupt*"), 1);
-    assert_int_equal(logged("mended: [1-9]* rows were salvaged into a new store; 0 damaged *"), 1);
+    assert_int_equal(logged("mended: [1-9]* rows were salvaged into a new store; 0 corrupt *"), 1);
     assert_int_equal(core_config_of(node->core)->ids_bound_ms, bound_ms);
     assert_string_equal(noted(0, "is_rebuilding"), "true");
 }

@@ -158,9 +158,9 @@ static void what_cannot_be_done_is_refused_for_its_reason(void **state)
         {"keyspace create a consistency read=SOME", "INVALID: consistency must be"},
         {"keyspace create a retention 1s colour red",
          "INVALID: unknown setting; a keyspace has consistency"},
-        {"repair --table nothing", "INVALID: tables are ~ MESSAGE"},
-        {"repair --table MESSAGE,", "INVALID: tables are"},
-        {"repair --table ,MESSAGE", "INVALID: tables are"},
+        {"repair --table nothing", "INVALID: unknown table; the tables are ~ MESSAGE"},
+        {"repair --table MESSAGE,", "INVALID: unknown table"},
+        {"repair --table ,MESSAGE", "INVALID: unknown table"},
         {"repair 1:18446744073709551616", "INVALID: usage"},
         {"repair 1:18446744073709551615", "NOT_SUPPORTED: repair_rate is 0"},
         {"verify result", "NOT_FOUND: "},
@@ -413,7 +413,7 @@ static void comparisons_that_are_refused_are_told_every_ten_minutes(void **state
     assert_int_equal(logged(0, "comparison_refused"), 1);
     stepped_pass(10000);
     assert_int_equal(logged(0, "comparison_refused: 1 repair exchanges"), 1);
-    assert_int_equal(logged(0, "comparison_refused: 2 comparisons"), 1);
+    assert_int_equal(logged(0, "comparison_refused: 2 repair exchanges"), 1);
 }
 
 static void gibibyte_stats(struct engine *engine, struct engine_stats *out_stats)

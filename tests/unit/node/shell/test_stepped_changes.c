@@ -231,7 +231,7 @@ static void what_is_asked_for_within_a_second_begins_together(void **state)
            "{'nodes': ['among', {'name': 'node1', 'state': 'moving'},"
            " {'name': 'node2', 'state': 'leaving'}]}");
     expect(0, "topology abort ", "INVALID: usage: topology");
-    expect(0, "topology abort node2 node3 --dry-run", "INVALID: ~\"node3\" does not join");
+    expect(0, "topology abort node2 node3 --dry-run", "INVALID: ~\"node3\" is not joining");
     expect(0, "topology abort node2 --dry-run",
            "{'moves': [{'node': 'node1'}, '...'], 'seconds': 8}");
     expect(0, "topology abort --dry-run", "{'moves': [], 'seconds': 3}");

@@ -527,7 +527,8 @@ static void a_version_beyond_32_bits_is_taken_up_kept_and_told(void **state)
     (void)state;
     stepped_cluster(1, 1, "");
     assert_true(learns(0, version_of(UINT64_C(1) << 32)));
-    expect(0, "topology", "{'waits_for': '~its turn to reload with version 4294967296 '}");
+    expect(0, "topology",
+           "{'waits_for': 'node0 is waiting for its turn to reload with version 4294967296'}");
     await(0, "topology",
           "{'version': 4294967296, 'waits_for': null,"
           " 'nodes': [{'version': 4294967296, 'refuses': 4294967296, 'settled': 4294967296}]}");

@@ -337,7 +337,7 @@ static void what_does_not_fit_is_refused_and_leaves_nothing(void **state)
                    "* joined its cluster * --rebuild and without --restore");
     assert_int_equal(restored("a", ONE), COLUMBA_OK);
     assert_int_equal(restored("a", ONE), ERR_INVALID);
-    assert_like(text, "data directory */new: was in use; *");
+    assert_like(text, "data directory */new: is not empty; *");
     assert_true(tree_remove(at("new/store")));
     assert_int_equal(restored("a", ONE), ERR_INVALID);
     assert_true(tree_remove(at("new")));
@@ -396,8 +396,8 @@ static void it_is_told_which_backup_it_is_and_what_that_lacks(void **state)
     assert_int_equal(logged("INFO*backup 1 of 2026-01-02 03:04:05Z"), 1);
     assert_int_equal(logged("WARN*/root/c/1.json was altered *"), 1);
     assert_int_equal(logged("skipping the newer backup 2: it is missing too many nodes"), 1);
-    assert_int_equal(logged("lacks c; the other nodes hold every write acknowledged by a quorum"),
-                     1);
+    assert_int_equal(
+        logged("is missing node c; the other nodes hold every write acknowledged by a quorum"), 1);
     asked.label = "2";
     restore("a", ONE);
     assert_int_equal(logged("this backup is missing node c"), 1);

@@ -278,7 +278,7 @@ static const struct mistake {
     {SMALLEST "disk_reserve: MiB\n", "c.yaml:3: disk_reserve", "a size from 0B"},
     {SMALLEST "hints.max: 1GiB\n", "c.yaml:3: hints.max: unknown key; allowed keys: cluster_", ""},
     {SMALLEST "replication: {dc1: 1}\n", "c.yaml:3: replication: unknown key;", ""},
-    {SMALLEST "limits: {name: a}\n", "c.yaml:3: name: unknown key in limits", "are: connections_"},
+    {SMALLEST "limits: {name: a}\n", "c.yaml:3: name: unknown key in limits", "keys: connections_"},
     {SMALLEST "nodes: [{name: node1, address: 127.0.0.1}]\nnodes: []\n",
      "c.yaml:4: nodes: given twice", "first in line 3"},
     {SMALLEST "nodes: [{rack: a, rack: a}]\n", "c.yaml:3: rack: given twice", ""},
