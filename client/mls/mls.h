@@ -674,7 +674,8 @@ enum mls_error MLS_MUST_CHECK mls_group_load(struct mls_identity *identity, stru
  * ARGUMENT: it has one. After another error it is to be destroyed. */
 enum mls_error MLS_MUST_CHECK mls_group_move_in(struct mls_group *group,
                                                 struct mls_storage *storage);
-/* A group from the records of a storage, in any order. It is not written. */
+/* A group from the records of a storage, in any order. It is not written, unless the records are of
+ * state version 1: then one transaction replaces them with today's. */
 enum mls_error MLS_MUST_CHECK mls_group_restore(struct mls_identity *identity,
                                                 const struct mls_record *records,
                                                 size_t record_count, struct mls_storage *storage,

@@ -3,6 +3,7 @@
  * that is loaded from one moves into its storage.
  */
 #include "client/mls/group/state.h"
+#include "client/mls/group/version_1.h"
 
 /* A storage that writes all it is given into the blob. Storing a whole group only puts. */
 struct blob_storage {
@@ -95,7 +96,7 @@ enum mls_error mls_group_load(struct mls_identity *identity, struct slice blob,
     if (reader.failed) {
         return MLS_ERR_STATE_MALFORMED;
     }
-    if (version != MLS_STATE_VERSION) {
+    if (version != MLS_STATE_VERSION && version != MLS_STATE_VERSION_FIRST) {
         return MLS_ERR_STATE_VERSION;
     }
     size_t count = count_records(reader);
@@ -107,7 +108,9 @@ enum mls_error mls_group_load(struct mls_identity *identity, struct slice blob,
         records[i].key = mls_read_vector(&reader);
         records[i].value = mls_read_vector(&reader);
     }
-    bool ended = mls_read_vector(&reader).size == 0 && reader_is_done(&reader);
+    /* Version 1 has no mark at its end. */
+    bool ended = (version == MLS_STATE_VERSION_FIRST || mls_read_vector(&reader).size == 0) &&
+                 reader_is_done(&reader);
     enum mls_error error =
         ended ? mls_group_restore(identity, records, count, NULL, &group) : MLS_ERR_STATE_MALFORMED;
     memory_release(memory, records);

@@ -10,6 +10,7 @@
 
 #include "base/assert.h"
 #include "client/mls/group/state.h"
+#include "client/mls/group/version_1.h"
 #include "client/mls/tree/tree_hash.h"
 
 struct restorer {
@@ -710,12 +711,23 @@ static enum mls_error restore(struct restorer *from)
     return error;
 }
 
+static bool is_version_1(const struct restorer *from)
+{
+    struct slice value = slice_of(NULL, 0);
+    (void)find_record(from, (struct mls_record_id){.kind = MLS_RECORD_META}, &value);
+    struct reader reader = reader_of(value);
+    return reader_u16(&reader) == MLS_STATE_VERSION_FIRST;
+}
+
 enum mls_error mls_group_restore(struct mls_identity *identity, const struct mls_record *records,
                                  size_t record_count, struct mls_storage *storage,
                                  struct mls_group **out)
 {
-    struct mls_group *group = mls_group_allocate(identity, storage);
     *out = NULL;
+    if (is_version_1(&(struct restorer){.records = records, .count = record_count})) {
+        return mls_version_1_restore(identity, records, record_count, storage, out);
+    }
+    struct mls_group *group = mls_group_allocate(identity, storage);
     if (group == NULL) {
         return MLS_ERR_NO_MEMORY;
     }

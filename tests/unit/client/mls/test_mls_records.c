@@ -401,7 +401,7 @@ static void records_of_another_version_are_refused(void **state)
             entry->value[0] = 0;
             entry->value[1] = version;
             assert_int_equal(mls_group_restore(two[0].identity, &record, 1, NULL, &group),
-                             MLS_ERR_STATE_VERSION);
+                             version == 1 ? MLS_ERR_STATE_MALFORMED : MLS_ERR_STATE_VERSION);
         }
     }
     assert_non_null(strstr(mls_error_text(MLS_ERR_STATE_VERSION), "join the group again"));
