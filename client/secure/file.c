@@ -4,7 +4,6 @@
  * transaction.
  */
 #include <errno.h>
-#include <fcntl.h>
 #include <sodium.h>
 #include <stdlib.h>
 #include <sys/file.h>
@@ -15,16 +14,13 @@
 #include "client/secure/file.h"
 #include "client/secure/trail.h"
 #include "client/secure/withheld.h"
+#include "client/store/migration.h"
 
 #define SUITE MLS_SUITE_X25519_CHACHA20POLY1305_SHA256_ED25519
-/* "cmls" */
-#define APPLICATION_ID "1668115571"
-#define FORMAT 12
-#define TEXT_OF(number) #number
-#define TEXT(number) TEXT_OF(number)
 /* Of a hash: by which a sealed text is known. */
 #define SEAL_BYTES 16u
 
+/* The tables of format 12, which never change: add a migration below. */
 static const char schema[] =
     "CREATE TABLE owner (only_one INTEGER PRIMARY KEY CHECK (only_one = 1), user TEXT NOT NULL,"
     " device TEXT NOT NULL, seed BLOB NOT NULL, batches INTEGER NOT NULL DEFAULT 0,"
@@ -83,22 +79,31 @@ static const char schema[] =
     " DELETE FROM senders WHERE owner = old.number; END;"
     /* refusal.c */
     "CREATE TABLE refusals (kind INTEGER NOT NULL, number INTEGER NOT NULL, mark BLOB NOT NULL,"
-    " at_s INTEGER NOT NULL, PRIMARY KEY (kind, number), UNIQUE (kind, mark)) WITHOUT ROWID;"
-    "PRAGMA application_id = " APPLICATION_ID ";"
-    "PRAGMA user_version = " TEXT(FORMAT);
+    " at_s INTEGER NOT NULL, PRIMARY KEY (kind, number), UNIQUE (kind, mark)) WITHOUT ROWID;";
+
+/* One entry for each format; docs/reference/formats.md names the newest. */
+static const char *const migrations[] = {
+    [12] = NULL,
+};
+
+static const struct file_format format = {
+    .application_id = DATABASE_OF_KEYS,
+    .oldest = 12,
+    .newest = MIGRATIONS_NEWEST(migrations),
+    .migrations = migrations,
+    .if_too_old = "give the device a new file, and link it again from a linked device"};
 
 /* ---- open ---- */
 
 /* The lock is a file of its own: those that SQLite has end with any descriptor of its file. */
-static bool file_take(struct device *device, struct columba_error_info *out_error)
+static bool file_take(struct device *device, bool *out_has_made_lock,
+                      struct columba_error_info *out_error)
 {
-    char *path = NULL;
-    if (!database_file_ready(device->path, true) || asprintf(&path, "%s-lock", device->path) < 0) {
+    if (!database_file_ready(device->path, true)) {
         error_fill(out_error, ERR_IO, "%s: %s", device->path, strerror(errno));
         return false;
     }
-    device->lock = open(path, O_RDWR | O_CREAT | O_CLOEXEC | O_NOFOLLOW, 0600);
-    free(path);
+    device->lock = database_lock_open(device->path, out_has_made_lock);
     if (device->lock < 0 || flock(device->lock, LOCK_EX | LOCK_NB) != 0) {
         bool is_taken = device->lock >= 0 && errno == EWOULDBLOCK;
         error_fill(out_error, is_taken ? ERR_IN_USE : ERR_IO,
@@ -109,18 +114,11 @@ static bool file_take(struct device *device, struct columba_error_info *out_erro
     return true;
 }
 
-static uint64_t number_of(struct database *database, const char *sql)
-{
-    sqlite3_stmt *statement = database_ask(database, sql, NO_VALUES);
-    uint64_t number = database_row(database, statement) ? column_number(statement, 0) : 0;
-    database_enough(statement);
-    return number;
-}
-
 static void owner_make(struct device *device)
 {
     struct database *database = &device->database;
     database_do_once(database, schema);
+    migration_mark_new(database, &format);
     if (mls_identity_create(&device->environment, SUITE,
                             slice_of(device->credential, device->credential_size),
                             &device->identity) != MLS_OK) {
@@ -181,43 +179,31 @@ static void texts_begin(struct device *device)
                 VALUES(of_id(&oldest)));
 }
 
-static bool is_of_this_format(struct database *database)
-{
-    uint64_t format = number_of(database, "PRAGMA user_version");
-    if (format > FORMAT) {
-        database_fail(database, ERR_NEWER_FORMAT, "a newer version of this library wrote it");
-    } else if (format < FORMAT) {
-        database_fail(database, ERR_OLDER_FORMAT,
-                      "an older version of this library wrote it, and this version cannot read it: "
-                      "give the device a new file, and link it again from a linked device");
-    }
-    return format == FORMAT;
-}
-
 bool file_open(struct device *device, const struct file_secret *secret,
                struct columba_error_info *out_error)
 {
     struct database *database = &device->database;
-    if (!file_take(device, out_error)) {
+    bool has_made_lock = false;
+    if (!file_take(device, &has_made_lock, out_error)) {
         return false;
     }
-    if (database_open(database, device->path, false, secret)) {
+    if (database_open(database, device->path, false, secret) && !database->is_foreign) {
         /* It is ours alone, so its transactions need not take and give back locks. */
         database_do_once(database, "PRAGMA locking_mode = EXCLUSIVE");
     }
     if (database->error == COLUMBA_OK) {
         database_begin(database, DATABASE_MAKE_SURE);
-        if (number_of(database, "SELECT count(*) FROM sqlite_schema") == 0) {
+        if (database_number(database, "SELECT count(*) FROM sqlite_schema") == 0) {
             owner_make(device);
-        } else if (number_of(database, "PRAGMA application_id") != strtoul(APPLICATION_ID, 0, 10)) {
-            database_fail(database, ERR_WRONG_STORE, "another program's database");
-        } else if (is_of_this_format(database)) {
+        } else if (migration_check(database, &format)) {
             owner_load(device);
-            texts_begin(device);
         }
+        migration_run(database, &format);
+        texts_begin(device);
         database_end(database);
     }
     if (database->error != COLUMBA_OK) {
+        database_leave_untouched(database, has_made_lock);
         error_fill(out_error, database->error, "%s", database->text);
     }
     return database->error == COLUMBA_OK;
@@ -744,7 +730,7 @@ enum columba_error file_packages_keep(struct device *device,
 uint64_t file_batches(struct device *device)
 {
     database_begin(&device->database, DATABASE_READ);
-    uint64_t batches = number_of(&device->database, "SELECT batches FROM owner");
+    uint64_t batches = database_number(&device->database, "SELECT batches FROM owner");
     database_end(&device->database);
     return batches;
 }

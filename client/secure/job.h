@@ -8,6 +8,7 @@
 #include "client/include/columba_secure.h"
 #include "client/runtime/library.h"
 #include "client/secure/device.h"
+#include "client/store/scrub.h"
 
 /* Questions of a series that are on their way at once: enough to share the nodes' writes to disk,
  * few of those that a connection takes. */
@@ -31,6 +32,7 @@ struct columba_secure {
     struct columba_future *ahead[AHEAD_MAX]; /* those behind it, by their index; NULL: not asked */
     struct alarm pause;                      /* ask.after_ms */
     struct alarm publishing;
+    struct scrub scrub;
     bool has_tried_to_publish;
     bool is_published;
     struct list jobs;

@@ -460,6 +460,7 @@ struct columba_secure *columba_secure_open(struct columba_client *client,
         free(secure);
         return NULL;
     }
+    scrub_begin(&secure->scrub, client, &secure->device->database);
     device_speak_as(secure->device, client->identity);
     secure->opener.open = page_open;
     secure->opener.taken = page_taken;
@@ -478,6 +479,7 @@ void columba_secure_close(struct columba_secure *secure)
     if (secure == NULL) {
         return;
     }
+    scrub_end(&secure->scrub);
     list_remove(&secure->guard.link);
     columba_session_destroy(secure->session);
     questions_clear(secure);

@@ -171,6 +171,9 @@ static bool choice_find(struct blocked *blocked)
 
 static void blocked_go(struct blocked *blocked)
 {
+    if (follower_defers(&blocked->retry)) {
+        return;
+    }
     struct columba_store *store = blocked->retry.store;
     bool is_choice = choice_find(blocked);
     alarm_clear(&blocked->retry.alarm);

@@ -1,7 +1,7 @@
 #include <string.h>
 
 #include "client/store/internal.h"
-#include "client/store/schema.h"
+#include "client/store/words.h"
 
 /*
  * What the user changes of messages that have left: edits, deletions, reactions. A change is queued
@@ -189,11 +189,9 @@ static void edits_index(struct database *database, struct database *index)
         " (SELECT 1 FROM change WHERE post = c.post AND state != 6 AND (kind = ?2 OR"
         " (kind = ?1 AND number > c.number)))",
         VALUES(of_number(CHANGE_EDIT), of_number(CHANGE_DELETION)));
-    schema_words(index);
+    database_do_once(index, WORDS_TABLE);
     while (database_row(database, next)) {
-        const struct value text = {.type = VALUE_TEXT, .bytes = column_bytes(next, 1)};
-        database_do(index, "INSERT INTO word (rowid, text) VALUES (?1, ?2)",
-                    VALUES(of_number(column_number(next, 0)), text));
+        post_words_put(index, column_number(next, 0), column_bytes(next, 1));
     }
     database_enough(next);
 }

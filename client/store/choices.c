@@ -66,6 +66,9 @@ static struct columba_future *choice_send(struct choices *choices, sqlite3_stmt 
 
 static void choices_go(struct choices *choices)
 {
+    if (follower_defers(&choices->retry)) {
+        return;
+    }
     struct columba_store *store = choices->retry.store;
     database_begin(&store->database, DATABASE_READ);
     sqlite3_stmt *next =

@@ -204,6 +204,16 @@ static bool seal_check(struct database *database, bool is_read_only,
     return database->error == COLUMBA_OK;
 }
 
+static bool is_foreign(struct database *database)
+{
+    database_begin(database, DATABASE_READ);
+    const uint64_t kind = database_number(database, "PRAGMA application_id");
+    const bool is_other =
+        kind != DATABASE_OF_STORE && kind != DATABASE_OF_KEYS &&
+        (kind != 0 || database_number(database, "SELECT count(*) FROM sqlite_schema") > 0);
+    return database_end(database) == COLUMBA_OK ? is_other : database->error == ERR_WRONG_STORE;
+}
+
 bool database_open(struct database *database, const char *path, bool is_read_only,
                    const struct file_secret *secret)
 {
@@ -215,20 +225,83 @@ bool database_open(struct database *database, const char *path, bool is_read_onl
     sqlite3_extended_result_codes(database->handle, 1);
     sqlite3_busy_timeout(database->handle, BUSY_MS);
     const char *settings = is_read_only ? "PRAGMA query_only = 1;"
-                                        : "PRAGMA journal_mode = WAL; PRAGMA synchronous = FULL;"
-                                          "PRAGMA secure_delete = 1;";
+                                        : "PRAGMA synchronous = FULL; PRAGMA secure_delete = 1;";
+    /* The journal mode is stored in the file (https://sqlite.org/wal.html, 3.3). */
+    database->is_foreign = is_file && !is_read_only && is_foreign(database);
+    if (!is_read_only && !database->is_foreign) {
+        database_do_once(database, "PRAGMA journal_mode = WAL");
+    }
     database_do_once(database, "PRAGMA temp_store = MEMORY");
     database_do_once(database, settings);
     return database->error == COLUMBA_OK;
 }
 
-void database_close(struct database *database)
+int database_lock_open(const char *path, bool *out_is_made)
+{
+    char name[PATH_MAX];
+    if (snprintf(name, sizeof(name), "%s-lock", path) >= PATH_MAX) {
+        errno = ENAMETOOLONG;
+        return -1;
+    }
+    *out_is_made = access(name, F_OK) != 0;
+    return open(name, O_RDWR | O_CREAT | O_CLOEXEC | O_NOFOLLOW, 0600);
+}
+
+void database_leave_untouched(struct database *database, bool has_made_lock)
+{
+    char name[PATH_MAX + sizeof("-lock")];
+    struct stat about;
+    snprintf(name, sizeof(name), "%s-wal", database->path);
+    if (database->handle != NULL && stat(name, &about) == 0 && about.st_size > 0) {
+        sqlite3_db_config(database->handle, SQLITE_DBCONFIG_NO_CKPT_ON_CLOSE, 1, NULL);
+    }
+    snprintf(name, sizeof(name), "%s-lock", database->path);
+    if (database->is_foreign && has_made_lock) {
+        unlink(name);
+    }
+}
+
+static void handle_close(struct database *database)
 {
     for (unsigned i = 0; i < database->statement_count; i++) {
         sqlite3_finalize(database->statements[i].prepared);
     }
     database->statement_count = 0;
     sqlite3_close(database->handle);
+}
+
+bool database_move_to_memory(struct database *database)
+{
+    sqlite3 *copy = NULL;
+    int result = sqlite3_open_v2(":memory:", &copy, OPEN_FLAGS, NULL);
+    sqlite3_backup *backup =
+        result == SQLITE_OK ? sqlite3_backup_init(copy, "main", database->handle, "main") : NULL;
+    result = backup == NULL ? SQLITE_NOMEM : sqlite3_backup_step(backup, -1);
+    sqlite3_backup_finish(backup);
+    if (result != SQLITE_DONE) {
+        damage_check(database);
+        database_fail(database, error_of(result), sqlite3_errstr(result));
+        sqlite3_close(copy);
+        return false;
+    }
+    handle_close(database);
+    database->handle = copy;
+    database_do_once(database, "PRAGMA temp_store = MEMORY");
+    return database->error == COLUMBA_OK;
+}
+
+bool database_log_empty(struct database *database)
+{
+    sqlite3_busy_timeout(database->handle, 0);
+    const int result =
+        sqlite3_wal_checkpoint_v2(database->handle, NULL, SQLITE_CHECKPOINT_TRUNCATE, NULL, NULL);
+    sqlite3_busy_timeout(database->handle, BUSY_MS);
+    return result == SQLITE_OK;
+}
+
+void database_close(struct database *database)
+{
+    handle_close(database);
     database->handle = NULL;
     vault_destroy(database->vault);
     database->vault = NULL;
@@ -305,6 +378,14 @@ bool database_row(struct database *database, sqlite3_stmt *statement)
     (void)is_well(database, result);
     sqlite3_reset(statement);
     return false;
+}
+
+uint64_t database_number(struct database *database, const char *sql)
+{
+    sqlite3_stmt *statement = database_ask(database, sql, NO_VALUES);
+    uint64_t number = database_row(database, statement) ? column_number(statement, 0) : 0;
+    database_enough(statement);
+    return number;
 }
 
 int database_do(struct database *database, const char *sql, const struct value *values)

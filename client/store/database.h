@@ -23,6 +23,9 @@
 /* Texts of statements in the store's sources; each is a literal. */
 #define DATABASE_STATEMENTS_MAX 160u
 #define DATABASE_TEXT_BYTES 400u
+/* SQLite's application_id of a store ("Colu") and of a key file ("cmls"). */
+#define DATABASE_OF_STORE 1131375733u
+#define DATABASE_OF_KEYS 1668115571u
 
 enum database_use {
     DATABASE_READ,
@@ -33,6 +36,7 @@ enum database_use {
 struct database {
     sqlite3 *handle;
     bool is_sealed;
+    bool is_foreign;     /* another program's: no setting of ours was written into it */
     struct vault *vault; /* of a sealed one, once its key is known */
     struct database_statement {
         const char *sql;
@@ -53,6 +57,15 @@ bool database_file_ready(const char *path, bool makes);
 bool database_open(struct database *database, const char *path, bool is_read_only,
                    const struct file_secret *secret);
 void database_close(struct database *database);
+/* After a refusal: closing will not fold a log that was found into the file. `has_made_lock`: the
+ * caller has created PATH-lock, which is removed from beside another program's file. */
+void database_leave_untouched(struct database *database, bool has_made_lock);
+/* Opens PATH-lock, or creates it. -1: errno says why. */
+int database_lock_open(const char *path, bool *out_is_made);
+/* From now on it is a copy in memory, and can be written. Between transactions. */
+bool database_move_to_memory(struct database *database);
+/* Folds the log into the file and cuts it to nothing; waits for no reader. False: not now. */
+bool database_log_empty(struct database *database);
 
 void database_begin(struct database *database, enum database_use use);
 /* COLUMBA_OK, or what went wrong, with database->text. */
@@ -108,6 +121,8 @@ void database_do_once(struct database *database, const char *sql);
  * NULL where something has failed before; database_row takes it. */
 sqlite3_stmt *database_ask(struct database *database, const char *sql, const struct value *values);
 bool database_row(struct database *database, sqlite3_stmt *statement);
+/* The first column of the first row; 0: there is none. */
+uint64_t database_number(struct database *database, const char *sql);
 /* Before its last row. */
 void database_enough(sqlite3_stmt *statement);
 

@@ -317,18 +317,21 @@ static struct slice place_name(const struct client *client, uint8_t buffer[PLACE
     return writer_done(&writer);
 }
 
-/* The first cluster and keyspace that are met are the store's. False: this is another one. */
+/* The first cluster and keyspace that are met are the store's. False: this is another one. A
+ * cluster that had a key is never one that lets clients in without an identity. */
 static bool is_same_place(struct columba_store *store)
 {
     uint8_t buffer[PLACE_BYTES];
     struct slice cluster = place_name(store->client->core, buffer);
-    sqlite3_stmt *owner = database_ask(&store->database, "SELECT cluster FROM owner", NO_VALUES);
+    sqlite3_stmt *owner =
+        database_ask(&store->database, "SELECT cluster, cluster_key NOTNULL FROM owner", NO_VALUES);
     struct slice known = {NULL, 0};
     bool is_same = true, is_new = false;
     if (database_row(&store->database, owner)) {
         known = column_bytes(owner, 0);
-        is_new = known.size == 0;
-        is_same = is_new || slice_equal(known, cluster);
+        const bool lacks_identity = column_number(owner, 1) != 0 && store->client->identity == NULL;
+        is_new = known.size == 0 && !lacks_identity;
+        is_same = is_new || (slice_equal(known, cluster) && !lacks_identity);
     }
     database_enough(owner);
     if (is_new) {
@@ -336,6 +339,20 @@ static bool is_same_place(struct columba_store *store)
         database_do(&store->database, "UPDATE owner SET cluster = ?1", VALUES(name));
     }
     return is_same;
+}
+
+bool follower_defers(struct retry *retry)
+{
+    struct columba_store *store = retry->store;
+    if (store->follower.is_unconfirmed && client_is_connected(store->client->core)) {
+        database_begin(&store->database, DATABASE_READ);
+        const bool is_same = is_same_place(store);
+        store->follower.is_unconfirmed = database_end(&store->database) != COLUMBA_OK || !is_same;
+    }
+    if (store->follower.is_unconfirmed) {
+        retry_later(retry);
+    }
+    return store->follower.is_unconfirmed;
 }
 
 static bool cursor_is_damaged(const struct columba_store *store, struct slice cursor)
@@ -405,6 +422,7 @@ static void node_reached(struct columba_future *future, void *user)
         follower_fail(store, &error);
     } else {
         store_trouble(store, &(struct columba_error_info){.code = COLUMBA_ERROR_OK});
+        store->follower.is_unconfirmed = false;
         retry_reached(&store->follower.retry);
         store_changed(store); /* lists may fetch now what they lack */
         page_ask(store);
@@ -424,6 +442,10 @@ static void follower_again(struct retry *retry)
 
 void follower_begin(struct columba_store *store)
 {
+    database_begin(&store->database, DATABASE_READ);
+    const bool is_new =
+        database_number(&store->database, "SELECT cluster = '' AND cluster_key ISNULL FROM owner");
+    store->follower.is_unconfirmed = database_end(&store->database) != COLUMBA_OK || !is_new;
     retry_init(&store->follower.retry, store, follower_again);
     follower_again(&store->follower.retry);
 }

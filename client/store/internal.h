@@ -40,6 +40,7 @@
 #include "client/include/columba_store.h"
 #include "client/runtime/library.h"
 #include "client/store/database.h"
+#include "client/store/scrub.h"
 #include "proto/change.h"
 
 /* A row, decoded, merged with another one and encoded again. */
@@ -63,6 +64,7 @@ struct follower {
     struct columba_session *session; /* NULL: between two tries */
     struct columba_future *asking;   /* for a node, then for the next page */
     bool is_complete;
+    bool is_unconfirmed;   /* the file has a cluster, which the client is not yet known to be of */
     uint64_t doubt_due_ms; /* monotonic: when untold channels are read anew; 0: all are told of */
     uint8_t cursor[CURSOR_MAX_BYTES]; /* as in the file */
     size_t cursor_bytes;
@@ -168,7 +170,9 @@ struct columba_store {
     struct columba_client *client;
     struct columba_secure *secure; /* the application's; NULL: what is sent is not encrypted */
     struct database database;
+    struct scrub scrub;
     int lock;
+    bool has_made_lock;
     bool is_read_only;
     bool is_secure; /* the file is of a device with keys, also where it is only read */
     bool is_searchable;
@@ -226,6 +230,9 @@ void store_file_well(struct columba_store *store);
 
 void follower_begin(struct columba_store *store);
 void follower_end(struct columba_store *store);
+/* Asked before a request, between transactions, so that nothing goes to or comes from another
+ * cluster. True: it has to wait, and `retry` runs again later. */
+bool follower_defers(struct retry *retry);
 void senders_begin(struct columba_store *store);
 void senders_end(struct columba_store *store);
 /* Something was queued there. */
@@ -355,6 +362,9 @@ bool post_row(struct columba_store *store, const struct post *post, struct arena
               struct message_history_row *out_row);
 /* Its time is over. */
 bool post_is_over(const struct columba_store *store, const struct post *post);
+/* Gives the index the messages that it lacks: after a migration, or for want of a key. */
+void posts_index(struct columba_store *store);
+void post_words_put(struct database *database, uint64_t number, struct slice text);
 /* By number, into the scratch memory. */
 bool post_of_number(struct columba_store *store, uint64_t number, struct post *out_post);
 /* The same, by id. */

@@ -3,6 +3,7 @@
 
 #include "client/store/changes.h"
 #include "client/store/internal.h"
+#include "client/store/words.h"
 
 #define CONVERSATIONS_DEFAULT 100u
 #define MESSAGES_DEFAULT 50u
@@ -427,43 +428,6 @@ struct columba_list *columba_store_messages(struct columba_store *store, const c
     return list;
 }
 
-static bool is_space(char character)
-{
-    return character == ' ' || (character >= '\t' && character <= '\r');
-}
-
-/* Each word in quotes, so that none is taken for one of SQLite's operators; the last one may be the
- * beginning of a longer one. NULL: no memory. */
-static char *words_of(const char *text)
-{
-    size_t size = text == NULL ? 0 : strnlen(text, SEARCH_MAX_BYTES);
-    char *words = malloc(4 * size + 8), *at = words;
-    bool is_in_word = false;
-    for (size_t i = 0; words != NULL && i < size; i++) {
-        bool is_gap = is_space(text[i]);
-        if (is_gap && !is_in_word) {
-            continue;
-        }
-        if (is_gap == is_in_word) {
-            *at++ = '"';
-        }
-        if (text[i] == '"') {
-            *at++ = '"';
-        }
-        *at++ = text[i];
-        is_in_word = !is_gap;
-    }
-    if (words == NULL) {
-        return NULL;
-    }
-    if (is_in_word) {
-        *at++ = '"';
-        *at++ = '*';
-    }
-    *at = '\0';
-    return words;
-}
-
 struct columba_list *columba_store_search(struct columba_store *store, const char *text,
                                           const char *conversation, uint32_t limit)
 {
@@ -471,7 +435,7 @@ struct columba_list *columba_store_search(struct columba_store *store, const cha
     if (list == NULL) {
         return NULL;
     }
-    list->words = words_of(text);
+    list->words = words_query(slice_of(text, text == NULL ? 0 : strnlen(text, SEARCH_MAX_BYTES)));
     const char *problem = !store->is_searchable
                               ? "the store has no search index: it was created unsearchable"
                           : list->words == NULL    ? error_text(ERR_NO_MEMORY)

@@ -103,6 +103,9 @@ static void page_over(struct columba_future *future, void *user)
 
 static void loader_go(struct loader *loader)
 {
+    if (follower_defers(&loader->retry)) {
+        return;
+    }
     struct columba_store *store = loader->retry.store;
     struct columba_future *future = call_begin(store->client, NULL, page_read);
     if (future == NULL) {

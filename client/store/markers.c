@@ -35,6 +35,9 @@ static void marker_taken(struct columba_future *future, void *user)
 
 static void markers_go(struct markers *markers)
 {
+    if (follower_defers(&markers->retry)) {
+        return;
+    }
     struct columba_store *store = markers->retry.store;
     struct columba_future *sending = NULL;
     database_begin(&store->database, DATABASE_READ);

@@ -1,6 +1,9 @@
+#include <stdlib.h>
+
 #include "base/bytes.h"
 #include "client/store/internal.h"
 #include "client/store/row.h"
+#include "client/store/words.h"
 #include "proto/content.h"
 
 /* ---- ids of messages that have not left ---- */
@@ -131,25 +134,74 @@ bool post_show(struct columba_store *store, struct columba_future *page, const s
 
 /* ---- words, for the search ---- */
 
-/* The index keeps no text: to take words out, it has to be told them. */
-static void words_change(struct columba_store *store, const struct post *post, bool is_added)
+void post_words_put(struct database *database, uint64_t number, struct slice text)
+{
+    char *words = words_of_text(text);
+    if (words == NULL) {
+        database_fail(database, ERR_NO_MEMORY, error_text(ERR_NO_MEMORY));
+    } else if (words[0] != '\0') {
+        database_do(database, "INSERT INTO word (rowid, text) VALUES (?1, ?2)",
+                    VALUES(of_number(number), of_text(words)));
+    }
+    free(words);
+}
+
+/* False: its body is sealed with an application key that this client lacks. */
+static bool words_add(struct columba_store *store, const struct post *post)
 {
     struct columba_stored_message opened;
-    if (!store->is_searchable) {
-        return;
-    }
+    bool lacks_key = false;
     struct columba_future *page = future_create(store->client);
     if (page == NULL || !post_open(store, page, post, &opened)) {
         database_fail(&store->database, ERR_NO_MEMORY, error_text(ERR_NO_MEMORY));
-    } else if (opened.message.body_bytes > 0) {
-        const struct slice text = slice_of(opened.message.body, opened.message.body_bytes);
-        const struct value words = {.type = VALUE_TEXT, .bytes = text};
-        database_do(&store->database,
-                    is_added ? "INSERT INTO word (rowid, text) VALUES (?1, ?2)"
-                             : "INSERT INTO word (word, rowid, text) VALUES ('delete', ?1, ?2)",
-                    VALUES(of_number(post->number), words));
+    } else {
+        const struct columba_message *message = &opened.message;
+        post_words_put(&store->database, post->number,
+                       slice_of(message->body, message->body_bytes));
+        lacks_key =
+            message->problem == COLUMBA_ERROR_WRONG_KEY && message->type != COLUMBA_TYPE_SECURE;
     }
     columba_future_destroy(page);
+    return !lacks_key;
+}
+
+static void unindexed_remove(struct database *database, uint64_t number)
+{
+    database_do(database, "DELETE FROM unindexed WHERE number = ?1", VALUES(of_number(number)));
+}
+
+static void words_change(struct columba_store *store, const struct post *post, bool is_added)
+{
+    const struct value *number = VALUES(of_number(post->number));
+    if (!store->is_searchable) {
+        return;
+    }
+    if (!is_added) {
+        database_do(&store->database, "DELETE FROM word WHERE rowid = ?1", number);
+        unindexed_remove(&store->database, post->number);
+    } else if (!words_add(store, post)) {
+        database_do(&store->database, "INSERT INTO unindexed VALUES (?1)", number);
+    }
+}
+
+static bool unindexed_take(struct columba_store *store, uint64_t after, struct post *out_post)
+{
+    arena_reset(&store->scratch);
+    return post_take(&store->database,
+                     database_ask(&store->database,
+                                  "SELECT" POST_COLUMNS "FROM message WHERE number ="
+                                  " (SELECT min(number) FROM unindexed WHERE number > ?1)",
+                                  VALUES(of_number(after))),
+                     &store->scratch, out_post);
+}
+
+void posts_index(struct columba_store *store)
+{
+    for (struct post post = {.number = 0}; unindexed_take(store, post.number, &post);) {
+        if (words_add(store, &post)) {
+            unindexed_remove(&store->database, post.number);
+        }
+    }
 }
 
 /* ---- writing ---- */

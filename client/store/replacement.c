@@ -6,6 +6,8 @@
 #include <stdio.h>
 #include <unistd.h>
 
+#include "client/store/file_key.h"
+
 bool replacement_init(struct replacement *replacement, const char *target)
 {
     replacement->target = target;
@@ -51,4 +53,23 @@ void replacement_clear(struct replacement *replacement)
         close(replacement->file);
         unlink(replacement->path);
     }
+}
+
+void replacement_remove_stale(const char *target)
+{
+    char path[PATH_MAX];
+    uint8_t header[FILE_HEADER_BYTES];
+    if (snprintf(path, PATH_MAX, "%s-new-lock", target) >= PATH_MAX || access(path, F_OK) == 0) {
+        return;
+    }
+    snprintf(path, PATH_MAX, "%s-new", target);
+    const int file = open(path, O_RDONLY | O_CLOEXEC | O_NOFOLLOW | O_NONBLOCK);
+    if (file < 0) {
+        return;
+    }
+    if (read(file, header, sizeof(header)) == sizeof(header) &&
+        file_is_sealed(slice_of(header, sizeof(header)))) {
+        unlink(path);
+    }
+    close(file);
 }

@@ -22,5 +22,8 @@ bool replacement_write(struct replacement *replacement, struct slice bytes);
 bool replacement_commit(struct replacement *replacement);
 /* Removes what was not committed; also after an init that failed. */
 void replacement_clear(struct replacement *replacement);
+/* Removes the sealed copy that a crash has left beside `target`: it has that day's keys and texts.
+ * A PATH-new that is not sealed, or has a lock, is a file of the application's. */
+void replacement_remove_stale(const char *target);
 
 #endif

@@ -4,7 +4,6 @@
  * later.
  */
 #include <errno.h>
-#include <fcntl.h>
 #include <sodium.h>
 #include <stdio.h>
 #include <sys/file.h>
@@ -20,16 +19,13 @@
 
 static bool number_is(struct database *database, const char *sql, uint64_t expected)
 {
-    sqlite3_stmt *statement = database_ask(database, sql, NO_VALUES);
-    bool is = database_row(database, statement) && column_number(statement, 0) == expected;
-    database_enough(statement);
-    return is;
+    return database_number(database, sql) == expected && database->error == COLUMBA_OK;
 }
 
 /* Nobody else has it open, or can open it, and all of it is in the one file. */
 static bool database_settle(struct database *database)
 {
-    if (!number_is(database, "PRAGMA page_size", FILE_PAGE_BYTES) ||
+    if (database->is_foreign || !number_is(database, "PRAGMA page_size", FILE_PAGE_BYTES) ||
         !number_is(database, "SELECT count(*) FROM sqlite_schema WHERE name = 'owner'", 1)) {
         database_fail(database, ERR_WRONG_STORE, "it is not a device's store or key file");
     }
@@ -101,13 +97,15 @@ static bool is_sealed_with(const char *path, const struct file_secret *secret)
 }
 
 static void file_reseal(const char *path, const struct columba_file_reseal *reseal,
-                        struct columba_error_info *out_error)
+                        bool has_made_lock, struct columba_error_info *out_error)
 {
     const struct file_secret before = {reseal->store_key, reseal->passphrase};
     const struct file_secret after = {reseal->new_store_key, reseal->new_passphrase};
     struct database database;
     if (database_open(&database, path, false, &before) && database_settle(&database)) {
         file_replace(&database, &after);
+    } else {
+        database_leave_untouched(&database, has_made_lock);
     }
     database_close(&database);
     if (database.error == ERR_WRONG_KEY && is_sealed_with(path, &after)) {
@@ -118,13 +116,11 @@ static void file_reseal(const char *path, const struct columba_file_reseal *rese
 }
 
 /* The lock of whoever has it open to write. -1, and why. */
-static int lock_take(const char *path, struct columba_error_info *out_error)
+static int lock_take(const char *path, bool *out_is_made, struct columba_error_info *out_error)
 {
-    char name[PATH_MAX + sizeof("-lock")];
-    snprintf(name, sizeof(name), "%s-lock", path);
-    int lock = open(name, O_RDWR | O_CREAT | O_CLOEXEC | O_NOFOLLOW, 0600);
+    int lock = database_lock_open(path, out_is_made);
     if (lock < 0) {
-        error_fill(out_error, ERR_IO, "%s: %s", name, strerror(errno));
+        error_fill(out_error, ERR_IO, "%s-lock: %s", path, strerror(errno));
     } else if (flock(lock, LOCK_EX | LOCK_NB) != 0) {
         error_fill(out_error, ERR_IN_USE, "%s: it is open: close it first", path);
         close(lock);
@@ -141,6 +137,7 @@ enum columba_error_code columba_reseal(const struct columba_file_reseal *given,
     struct columba_file_reseal reseal;
     char path[PATH_MAX];
     int lock;
+    bool has_made_lock = false;
     const char *refusal = arguments_take(given, &reseal, sizeof(reseal));
     if (refusal != NULL) {
         error_fill(error, ERR_INVALID, "%s", refusal);
@@ -153,8 +150,8 @@ enum columba_error_code columba_reseal(const struct columba_file_reseal *given,
     } else if (realpath(reseal.path, path) == NULL) {
         error_fill(error, errno == ENOENT ? ERR_NOT_FOUND : ERR_IO, "%s: %s", reseal.path,
                    strerror(errno));
-    } else if ((lock = lock_take(path, error)) >= 0) {
-        file_reseal(path, &reseal, error);
+    } else if ((lock = lock_take(path, &has_made_lock, error)) >= 0) {
+        file_reseal(path, &reseal, has_made_lock, error);
         close(lock);
     }
     return error->code;

@@ -3,12 +3,7 @@
 #include <stdio.h>
 #include <string.h>
 
-/* "Colu" */
-#define APPLICATION_ID 1131375733
-#define FORMAT 7
-
-#define TEXT_OF(number) #number
-#define TEXT(number) TEXT_OF(number)
+#include "client/store/words.h"
 
 /* What this device has opened, or sent, is to be saved to its archive: archive_file.h. */
 #define THEN_UNSAVED                                                                               \
@@ -26,6 +21,8 @@
  * user of a direct conversation, where its name does not tell. `secrecy`: enum secrecy.
  * `is_hidden`: 1 where the user is deleting it, and 2 where its `sender` is blocked. Of `blocked`,
  * `is_chosen` is what the nodes do not know yet, and `is_met` what their list has had (blocked.c).
+ *
+ * These are the tables of format 7, and never change: add a migration below.
  */
 static const char *const tables[] = {
     "CREATE TABLE owner (only INTEGER PRIMARY KEY CHECK (only = 1), user TEXT NOT NULL,"
@@ -78,58 +75,33 @@ static const char *const tables[] = {
     " id BLOB NOT NULL, is_hidden INTEGER NOT NULL DEFAULT 0, UNIQUE (conversation, id))",
     "CREATE TRIGGER message_came AFTER INSERT" THEN_UNSAVED,
     "CREATE TRIGGER message_changed AFTER UPDATE OF row, state" THEN_UNSAVED,
-    "PRAGMA user_version = " TEXT(FORMAT),
 };
 
-static const char words_table[] =
-    "CREATE VIRTUAL TABLE word USING fts5 (text, content = '', prefix = '2 3',"
-    " tokenize = 'unicode61 remove_diacritics 2')";
+/* One entry for each format; docs/reference/formats.md names the newest. */
+static const char *const migrations[] = {
+    /* Words are folded by words.c. `unindexed`: messages that have still to enter the index. */
+    [8] = "DROP TABLE IF EXISTS word;" WORDS_TABLE "; UPDATE owner SET old_words = 0;"
+          "CREATE TABLE unindexed (number INTEGER PRIMARY KEY);"
+          "INSERT INTO unindexed SELECT number FROM message, owner WHERE is_searchable",
+};
 
-void schema_words(struct database *database)
-{
-    database_do(database, words_table, NO_VALUES);
-}
-
-static uint64_t number_of(struct database *database, const char *sql)
-{
-    sqlite3_stmt *statement = database_ask(database, sql, NO_VALUES);
-    uint64_t number = database_row(database, statement) ? column_number(statement, 0) : 0;
-    database_enough(statement);
-    return number;
-}
+const struct file_format schema_format = {
+    .application_id = DATABASE_OF_STORE,
+    .oldest = 7,
+    .newest = MIGRATIONS_NEWEST(migrations),
+    .migrations = migrations,
+    .if_too_old = "use a new file, which reloads messages from the nodes"};
 
 static void tables_make(struct database *database, const struct schema_owner *owner)
 {
     for (size_t i = 0; i < sizeof(tables) / sizeof(tables[0]); i++) {
         database_do_once(database, tables[i]);
     }
-    if (owner->is_searchable) {
-        schema_words(database);
-    }
     database_do(database,
                 "INSERT INTO owner (only, user, device, is_searchable) VALUES (1, ?, ?, ?)",
                 VALUES(of_text(owner->user), of_text(owner->device),
                        of_number(owner->is_searchable ? 1 : 0)));
-    database_do(database, "PRAGMA application_id = " TEXT(APPLICATION_ID), NO_VALUES);
-}
-
-static void format_check(struct database *database)
-{
-    char text[240];
-    uint64_t format = number_of(database, "PRAGMA user_version");
-    if (number_of(database, "PRAGMA application_id") != APPLICATION_ID) {
-        database_fail(database, ERR_WRONG_STORE, "another program's database");
-    } else if (format > FORMAT) {
-        snprintf(text, sizeof(text),
-                 "the store has format %llu, and this library (version " COLUMBA_VERSION
-                 ") reads up to " TEXT(FORMAT) ": upgrade the library",
-                 (unsigned long long)format);
-        database_fail(database, ERR_NEWER_FORMAT, text);
-    } else if (format < FORMAT) {
-        database_fail(database, ERR_OLDER_FORMAT,
-                      "an older version of this library wrote it, and this version cannot read it: "
-                      "use a new file, which reloads messages from the nodes");
-    }
+    migration_mark_new(database, &schema_format);
 }
 
 static void owner_check(struct database *database, bool is_read_only, struct schema_owner *owner)
@@ -164,7 +136,7 @@ static void owner_check(struct database *database, bool is_read_only, struct sch
 
 bool schema_open(struct database *database, bool is_read_only, struct schema_owner *owner)
 {
-    bool is_empty = number_of(database, "SELECT count(*) FROM sqlite_schema") == 0;
+    bool is_empty = database_number(database, "SELECT count(*) FROM sqlite_schema") == 0;
     if (is_empty && database->error == COLUMBA_OK && !is_read_only) {
         tables_make(database, owner);
     }
@@ -172,8 +144,10 @@ bool schema_open(struct database *database, bool is_read_only, struct schema_own
         database_fail(database, ERR_NOT_FOUND, "it is still empty");
         return false;
     }
-    format_check(database);
-    owner_check(database, is_read_only, owner);
+    if (migration_check(database, &schema_format)) {
+        owner_check(database, is_read_only, owner);
+        migration_run(database, &schema_format);
+    }
     if (owner->is_secure && !is_read_only) {
         database_do(database, "UPDATE owner SET is_secure = 1", NO_VALUES);
     }

@@ -1,13 +1,14 @@
 /*
  * The tables of a store's file, and whose it is.
  *
- * SQLite's application_id tells a store from other databases, user_version its format. Any other
- * format than this one is refused.
+ * migration.h says how its format changes.
  */
 #ifndef COLUMBA_CLIENT_STORE_SCHEMA_H
 #define COLUMBA_CLIENT_STORE_SCHEMA_H
 
-#include "client/store/database.h"
+#include "client/store/migration.h"
+
+extern const struct file_format schema_format;
 
 struct schema_owner {
     const char *user;
@@ -16,10 +17,8 @@ struct schema_owner {
     bool is_secure;     /* it is opened with a device's keys; then, the file always is */
 };
 
-/* Makes the tables in an empty file, or checks what is there. Inside a transaction; false: it has
- * failed. */
+/* Makes the tables in an empty file, or checks what is there; migrates nothing of a file that it
+ * refuses. Inside a transaction; false: it has failed. */
 bool schema_open(struct database *database, bool is_read_only, struct schema_owner *owner);
-/* The index for the search. */
-void schema_words(struct database *database);
 
 #endif

@@ -439,6 +439,9 @@ static void sender_go(struct sender *sender)
         sender_wait(sender, columba_connect(store->client, NULL), node_reached);
         return;
     }
+    if (follower_defers(&sender->retry)) {
+        return;
+    }
     struct direct direct;
     if (direct_is_new(store, &sender->conversation, &direct)) {
         sender_wait(sender, direct_make(store, &direct), conversation_made);

@@ -1,5 +1,4 @@
 #include <errno.h>
-#include <fcntl.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <sys/file.h>
@@ -39,24 +38,18 @@ static bool file_make(const struct columba_store *store, struct columba_error_in
 /* A file of its own, for SQLite locks the other one in ways that end with any descriptor of it. */
 static bool file_lock(struct columba_store *store, struct columba_error_info *out_error)
 {
-    char *path = NULL;
     if (store->is_read_only) {
         return true;
     }
-    if (asprintf(&path, "%s-lock", store->path) < 0) {
-        error_fill(out_error, ERR_NO_MEMORY, "%s", error_text(ERR_NO_MEMORY));
-        return false;
-    }
-    store->lock = open(path, O_RDWR | O_CREAT | O_CLOEXEC | O_NOFOLLOW, 0600);
+    store->lock = database_lock_open(store->path, &store->has_made_lock);
     bool is_locked = store->lock >= 0 && flock(store->lock, LOCK_EX | LOCK_NB) == 0;
     if (!is_locked && store->lock >= 0 && errno == EWOULDBLOCK) {
         error_fill(out_error, ERR_IN_USE,
                    "%s: another process has this store open; stop it, or open the store read-only",
                    store->path);
     } else if (!is_locked) {
-        error_fill(out_error, error_of_errno(), "%s: %s", path, strerror(errno));
+        error_fill(out_error, error_of_errno(), "%s-lock: %s", store->path, strerror(errno));
     }
-    free(path);
     return is_locked;
 }
 
@@ -68,16 +61,24 @@ static bool database_ready(struct columba_store *store, const struct columba_sto
                                  .is_searchable = !open->is_unsearchable,
                                  .is_secure = store->secure != NULL};
     const struct file_secret secret = {open->store_key, open->passphrase};
-    if (database_open(&store->database, store->path, store->is_read_only, &secret)) {
-        database_begin(&store->database, store->is_read_only ? DATABASE_READ : DATABASE_MAKE_SURE);
+    const bool is_copy =
+        database_open(&store->database, store->path, store->is_read_only, &secret) &&
+        store->is_read_only && migration_copy(&store->database, &schema_format);
+    if (store->database.error == COLUMBA_OK) {
+        const bool writes = is_copy || !store->is_read_only;
+        database_begin(&store->database, writes ? DATABASE_MAKE_SURE : DATABASE_READ);
         if (schema_open(&store->database, store->is_read_only, &owner) && !store->is_read_only) {
             database_bind(&store->database, library_cluster_key(store->client));
         }
         store->is_secure = owner.is_secure;
+        store->is_searchable = owner.is_searchable;
+        if (writes) {
+            posts_index(store);
+        }
         database_end(&store->database);
     }
-    store->is_searchable = owner.is_searchable;
     if (store->database.error != COLUMBA_OK) {
+        database_leave_untouched(&store->database, store->has_made_lock);
         error_fill(out_error, store->database.error, "%s", store->database.text);
         return false;
     }
@@ -194,6 +195,7 @@ struct columba_store *columba_store_open(struct columba_client *client,
                database_ready(store, &open, error)) {
         error_fill(error, COLUMBA_OK, "%s", "");
         if (!store->is_read_only) {
+            scrub_begin(&store->scrub, client, &store->database);
             trim_begin(store, &open);
             inbox_begin(store);
             follower_begin(store);
@@ -226,6 +228,7 @@ void columba_store_close(struct columba_store *store)
         blocked_end(store);
         undecided_end(store);
         titles_end(store);
+        scrub_end(&store->scrub);
         trim_end(store);
     }
     alarm_clear(&store->bell);

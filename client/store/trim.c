@@ -208,10 +208,6 @@ static void words_merge(struct columba_store *store)
                     VALUES(of_number(merging)));
     }
     trim->merging = database_end(database) == COLUMBA_OK && !is_over ? merging : 0;
-    if (is_over) {
-        /* The journal has them too. Who reads beside us may hold it: then it goes with the next. */
-        sqlite3_wal_checkpoint_v2(database->handle, NULL, SQLITE_CHECKPOINT_TRUNCATE, NULL, NULL);
-    }
 }
 
 /* ---- when ---- */
@@ -299,5 +295,20 @@ void trim_begin(struct columba_store *store, const struct columba_store_new *ope
 
 void trim_end(struct columba_store *store)
 {
+    struct database *database = &store->database;
     alarm_clear(&store->trim.alarm);
+    if (!library_is_own(store->client)) {
+        return;
+    }
+    /* A closed file has no later chance to forget. */
+    database_begin(database, DATABASE_READ);
+    const bool has_words = store->is_searchable && old_words(database) > 0;
+    if (database_end(database) == COLUMBA_OK && has_words) {
+        database_begin(database, DATABASE_WRITE);
+        database_do_once(database, "INSERT INTO word (word) VALUES ('optimize');"
+                                   "UPDATE owner SET old_words = 0");
+        database_end(database);
+    }
+    /* Closing does this only if no reader has the file open. */
+    (void)database_log_empty(database);
 }

@@ -36,7 +36,7 @@ static void a_file_that_cannot_be_used_says_why(void **state)
         const char *text;
     } cases[] = {
         {"PRAGMA application_id = 1", COLUMBA_ERROR_WRONG_STORE, "another program's"},
-        {"PRAGMA user_version = 13", COLUMBA_ERROR_NEWER_FORMAT, "a newer version"},
+        {"PRAGMA user_version = 130", COLUMBA_ERROR_NEWER_FORMAT, "a newer version"},
         {"PRAGMA user_version = 11", COLUMBA_ERROR_OLDER_FORMAT, "an older version"},
         {"UPDATE owner SET user = 'davy'", COLUMBA_ERROR_WRONG_STORE, "another user or device"},
         {"UPDATE owner SET device = 'phones'", COLUMBA_ERROR_WRONG_STORE, "another user or device"},

@@ -208,8 +208,8 @@ static void a_file_that_is_no_store_is_left_alone(void **state)
     store_begin(FAKE_WELL);
     columba_store_close(store);
     const struct columba_store_new open = alices();
-    file_do("PRAGMA user_version = 8");
-    refused(&open, COLUMBA_ERROR_NEWER_FORMAT, "format 8");
+    file_do("PRAGMA user_version = 80");
+    refused(&open, COLUMBA_ERROR_NEWER_FORMAT, "format 80");
     file_do("PRAGMA user_version = 6");
     refused(&open, COLUMBA_ERROR_OLDER_FORMAT, "an older version");
     file_do("PRAGMA user_version = 5; PRAGMA application_id = 7");

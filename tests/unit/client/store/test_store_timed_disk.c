@@ -7,13 +7,14 @@
 #include "client/store/internal.h"
 #include "client/store/replacement.h"
 
-/* Nothing was written to the log since it was synced. It only grows while the store is open. */
+/* Nothing was written to the log since it was synced. It only grows, until it is emptied. */
 static bool is_on_the_disk(void)
 {
     char name[128];
     struct stat about;
     snprintf(name, sizeof(name), "%s-wal", path);
-    return stat(name, &about) == 0 && about.st_size == ground.log_synced_bytes;
+    return stat(name, &about) == 0 &&
+           (about.st_size == 0 || about.st_size == ground.log_synced_bytes);
 }
 
 static void what_is_accepted_or_confirmed_is_on_the_disk(void **state)

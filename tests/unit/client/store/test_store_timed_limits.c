@@ -202,10 +202,10 @@ static void a_file_says_whose_it_is_and_of_which_format(void **state)
     file_do("UPDATE owner SET device = user, user = 'alice2'");
     snprintf(words, sizeof(words), "\"%.80s\" of \"alice2\"", longest('n'));
     open_says(COLUMBA_ERROR_WRONG_STORE, words);
-    file_do("PRAGMA application_id = 0x436f6c75; PRAGMA user_version = 8");
-    open_says(COLUMBA_ERROR_NEWER_FORMAT, "has format 8, ");
+    file_do("PRAGMA application_id = 0x436f6c75; PRAGMA user_version = 80");
+    open_says(COLUMBA_ERROR_NEWER_FORMAT, "in format 80; ");
     file_do("PRAGMA user_version = 263");
-    open_says(COLUMBA_ERROR_NEWER_FORMAT, "reads up to 7: upgrade the library");
+    open_says(COLUMBA_ERROR_NEWER_FORMAT, "reads formats 7 to ");
     file_do("PRAGMA user_version = 6");
     open_says(COLUMBA_ERROR_OLDER_FORMAT, "an older version");
     file_do("PRAGMA application_id = 0x436f6c76");

@@ -83,7 +83,7 @@ static void run(const char *sql)
 
 static void row_add(void)
 {
-    run("CREATE TABLE IF NOT EXISTS owner (text);"
+    run("PRAGMA application_id = 0x436f6c75; CREATE TABLE IF NOT EXISTS owner (text);"
         "INSERT INTO owner VALUES (hex(randomblob(3000)) || ' canary')");
 }
 
