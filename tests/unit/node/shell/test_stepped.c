@@ -192,7 +192,8 @@ static void what_cannot_be_done_is_refused_for_its_reason(void **state)
         {"versio", "INVALID: unknown command; the commands are: status ring ~ version"},
         {"move node0 999999999", "INVALID: node \"node0\" can have 1 to 256 tokens"},
         {"decommission node8 node9", "INVALID: node \"node8\" is not part of the cluster"},
-        {"repair progress", "NOT_SUPPORTED: repair is disabled in this node's configuration"},
+        {"repair progress",
+         "NOT_SUPPORTED: repair is disabled: repair_rate is 0 in this node's configuration"},
         {"alter replication a=1,b=1,c=1,d=1,e=1,f=1,g=1,h=1", "INVALID: ~data centre"},
     };
     stepped_cluster(1, 1, "repair_rate: 0");
