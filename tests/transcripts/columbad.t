@@ -103,10 +103,15 @@ go without.
   [1]
   $ printf '%s\n' 'node_name: a' 'data_directory: data' 'num_tokens: 3' >a.yaml
   $ columbad -c a.yaml --check-config
+  ! columbad: warning: a.yaml: this node has no identity, so every local user can read and write all data. Set `identity`, or confirm this with `insecure_listen: true`
+  ! a.yaml: the configuration is valid
+  $ cp a.yaml first.yaml; echo 'identity: ""' >>a.yaml
+  $ columbad -c a.yaml --check-config
   ! columbad: a.yaml: this node has no identity. Run `columbactl keys init` once per cluster, then `columbactl keys node a`, and set `identity` to the file. For unencrypted, unauthenticated connections on loopback, set `insecure_listen: true` instead
   [1]
   $ columbad -c a.yaml >said
   [1]
+  $ mv first.yaml a.yaml
   $ with() { cat a.yaml >b.yaml; printf '%s\n' "$@" >>b.yaml; }
   $ with 'identity: a.node'; columbad -c b.yaml --check-config
   ! b.yaml: the configuration is valid

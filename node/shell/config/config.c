@@ -9,6 +9,7 @@
 #include <string.h>
 
 #include "node/shell/config/config_file.h"
+#include "node/shell/config/config_legacy.h"
 #include "node/shell/config/option.h"
 #include "node/shell/config/units.h"
 
@@ -186,7 +187,8 @@ static enum columba_error quorum_check(struct config_load *load, uint32_t line, 
         possible += nodes < config->factors[i].factor ? nodes : config->factors[i].factor;
     }
     uint32_t quorum = total / 2 + 1;
-    if (possible >= quorum) {
+    /* The first release started with it, and served the level ONE. The node warns at its start. */
+    if (possible >= quorum || config_legacy_file(load)) {
         return COLUMBA_OK;
     }
     return config_fail(
@@ -305,7 +307,7 @@ static enum columba_error config_resolve(struct config_load *load)
 {
     static enum columba_error (*const steps[])(struct config_load *) = {
         defaults_set, listen_parse,  nodes_resolve,  factors_resolve, listen_check,
-        limits_check, replace_check, data_key_check, audit_check,
+        limits_check, replace_check, data_key_check, audit_check,     config_legacy_accept,
     };
     for (size_t i = 0; i < sizeof steps / sizeof *steps; i++) {
         enum columba_error error = steps[i](load);
@@ -316,11 +318,11 @@ static enum columba_error config_resolve(struct config_load *load)
     return COLUMBA_OK;
 }
 
-enum columba_error config_parse(struct config *out_config, const char *name, struct slice yaml,
-                                struct config_problem *out_problem)
+static enum columba_error config_read(struct config_load load, struct slice yaml,
+                                      struct config *out_config)
 {
     struct config config = {0};
-    struct config_load load = {.name = name, .config = &config, .problem = out_problem};
+    load.config = &config;
     arena_init(&config.arena, memory_system(), CONFIG_ARENA_BYTES);
     enum columba_error error = config_file_read(&load, yaml);
     if (error == COLUMBA_OK) {
@@ -335,6 +337,13 @@ enum columba_error config_parse(struct config *out_config, const char *name, str
     }
     *out_config = config;
     return COLUMBA_OK;
+}
+
+enum columba_error config_parse(struct config *out_config, const char *name, struct slice yaml,
+                                struct config_problem *out_problem)
+{
+    return config_read((struct config_load){.name = name, .problem = out_problem}, yaml,
+                       out_config);
 }
 
 static enum columba_error file_read(const char *path, uint8_t *buffer, size_t *out_size)
@@ -352,7 +361,7 @@ static enum columba_error file_read(const char *path, uint8_t *buffer, size_t *o
 enum columba_error config_load(struct config *out_config, const char *path,
                                struct config_problem *out_problem)
 {
-    struct config_load load = {.name = path, .problem = out_problem};
+    struct config_load load = {.name = path, .problem = out_problem, .is_file = true};
     uint8_t *buffer = malloc(CONFIG_FILE_MAX_BYTES + 1);
     size_t size = 0;
     enum columba_error error = ERR_NO_MEMORY;
@@ -366,7 +375,7 @@ enum columba_error config_load(struct config *out_config, const char *path,
     } else if (size > CONFIG_FILE_MAX_BYTES) {
         error = config_fail(&load, 0, "larger than %u bytes", CONFIG_FILE_MAX_BYTES);
     } else {
-        error = config_parse(out_config, path, slice_of(buffer, size), out_problem);
+        error = config_read(load, slice_of(buffer, size), out_config);
     }
 out:
     free(buffer);

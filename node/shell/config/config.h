@@ -76,6 +76,7 @@ struct config {
     uint32_t lines[CONFIG_OPTION_COUNT]; /* where each was given; 0: it was not */
     bool has_nodes;
     bool has_replication;
+    bool is_fanout_lowered;      /* config_legacy.h */
     struct data_keys *data_keys; /* once they were read (key_source.h); NULL: none */
     struct arena arena;          /* owns every text and list above */
 };

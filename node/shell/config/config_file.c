@@ -4,6 +4,7 @@
 #include <string.h>
 #include <yaml.h>
 
+#include "node/shell/config/config_legacy.h"
 #include "node/shell/config/option.h"
 #include "node/shell/config/units.h"
 
@@ -154,6 +155,9 @@ static enum columba_error option_read(struct file *file, const struct entry *ent
         return wrong_kind(file, entry, allowed);
     }
     enum columba_error error = option_set(option, config, value);
+    if (error == ERR_CONFIGURATION && config_legacy_value(config, index, value)) {
+        return COLUMBA_OK;
+    }
     if (error == ERR_CONFIGURATION) {
         return config_fail(file->load, entry->line, "%s: \"%.200s\" is not allowed; it must be %s",
                            option->key, value, allowed);

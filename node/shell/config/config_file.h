@@ -12,6 +12,7 @@ struct config_load {
     const char *name; /* of the file */
     struct config *config;
     struct config_problem *problem;
+    bool is_file; /* not a text of the program's own */
     uint32_t nodes_line;
     uint32_t replication_line;
 };
