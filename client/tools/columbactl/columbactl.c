@@ -96,7 +96,14 @@ static bool print_answer(struct tool *tool, const struct ctl_command *command, c
         return false;
     }
     bool is_shown = true;
-    if (tool->is_json) {
+    const json_t *ended_ms = json_object_get(answer, "ended_ms");
+    if (tool->is_json && strcmp(command->name, "compact") == 0 && json_is_integer(ended_ms)) {
+        /* Scripts for b20b72c7 read this field, which a task does not have. */
+        json_int_t begun_ms = json_integer_value(json_object_get(answer, "begun_ms"));
+        json_object_set_new(answer, "elapsed_ms",
+                            json_integer(json_integer_value(ended_ms) - begun_ms));
+        tool_print_json(tool, json_incref(answer));
+    } else if (tool->is_json) {
         printable_json(stdout, text);
         putchar('\n');
         tool->has_printed = true;
