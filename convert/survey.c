@@ -74,8 +74,9 @@ static void nameless_drop(struct convert *convert, const char *what, const char 
 static const char plan[] =
     /* The old cluster would have finished these fan-outs after its next start. */
     "CREATE VIEW undelivered AS SELECT conversation, stored.id AS user, message, sender"
-    "  FROM outbox JOIN stored USING(conversation) WHERE kind = 2"
-    "  AND (conversation, message) IN (SELECT conversation, id FROM message);"
+    "  FROM outbox CROSS JOIN stored USING(conversation) WHERE kind = 2 AND EXISTS"
+    "  (SELECT 1 FROM message AS m WHERE m.conversation = outbox.conversation"
+    "   AND m.id = outbox.message);"
     "INSERT INTO inbox SELECT conversation, user, message, x'' FROM undelivered WHERE true"
     "  ON CONFLICT DO UPDATE SET last = max(last, excluded.last);"
     "INSERT OR IGNORE INTO unread SELECT conversation, user, message FROM undelivered"
