@@ -214,6 +214,19 @@ static bool is_foreign(struct database *database)
     return database_end(database) == COLUMBA_OK ? is_other : database->error == ERR_WRONG_STORE;
 }
 
+/* The pages that auto_vacuum adds could be taken for those of a b-tree. */
+static void gaps_watch(struct database *database)
+{
+    if (database->error != COLUMBA_OK) {
+        return;
+    }
+    database_begin(database, DATABASE_READ);
+    const bool has_vacuum = database_number(database, "PRAGMA auto_vacuum") != 0;
+    if (database_end(database) == COLUMBA_OK && !has_vacuum) {
+        page_gap_begin(&database->gap, database->handle);
+    }
+}
+
 bool database_open(struct database *database, const char *path, bool is_read_only,
                    const struct file_secret *secret)
 {
@@ -227,9 +240,11 @@ bool database_open(struct database *database, const char *path, bool is_read_onl
     const char *settings = is_read_only ? "PRAGMA query_only = 1;"
                                         : "PRAGMA synchronous = FULL; PRAGMA secure_delete = 1;";
     /* The journal mode is stored in the file (https://sqlite.org/wal.html, 3.3). */
-    database->is_foreign = is_file && !is_read_only && is_foreign(database);
-    if (!is_read_only && !database->is_foreign) {
+    const bool writes_file = is_file && !is_read_only;
+    database->is_foreign = writes_file && is_foreign(database);
+    if (writes_file && !database->is_foreign) {
         database_do_once(database, "PRAGMA journal_mode = WAL");
+        gaps_watch(database);
     }
     database_do_once(database, "PRAGMA temp_store = MEMORY");
     database_do_once(database, settings);

@@ -19,6 +19,7 @@
 #include "base/id.h"
 #include "base/slice.h"
 #include "client/store/file_key.h"
+#include "client/store/page_gap.h"
 
 /* Texts of statements in the store's sources; each is a literal. */
 #define DATABASE_STATEMENTS_MAX 160u
@@ -38,6 +39,7 @@ struct database {
     bool is_sealed;
     bool is_foreign;     /* another program's: no setting of ours was written into it */
     struct vault *vault; /* of a sealed one, once its key is known */
+    struct page_gap gap;
     struct database_statement {
         const char *sql;
         sqlite3_stmt *prepared;

@@ -208,6 +208,9 @@ static void words_merge(struct columba_store *store)
                     VALUES(of_number(merging)));
     }
     trim->merging = database_end(database) == COLUMBA_OK && !is_over ? merging : 0;
+    if (is_over) {
+        (void)database_log_empty(database); /* else scrub.c does it, a moment after the minute */
+    }
 }
 
 /* ---- when ---- */

@@ -114,7 +114,7 @@ static void the_chat_lists_a_conversation_as_the_store_has_it(void **state)
     goes_offline();
     pass(SECOND);
     turn();
-    assert_string_equal(chat.screen->standing, "offline: what you write is sent later");
+    assert_string_equal(chat.screen->standing, "offline: messages will be sent later");
     assert_true(chat.screen->is_offline);
     ground.is_offline = false;
     world.refusals[MESSAGE_SYNC].error = ERR_UNLINKED;
@@ -167,7 +167,7 @@ static void the_chat_finds_messages_and_blocks_the_writer_of_a_request(void **st
     chat_block(&chat, chat.screen->open, NULL);
     turn();
     assert_string_equal(node->contact_name, "eve");
-    notice_is(false, "eve is blocked (columba contacts undoes that)");
+    notice_is(false, "eve is blocked (undo with columba contacts)");
 }
 
 static void the_chat_reaches_what_is_older_than_it_follows(void **state)
@@ -266,7 +266,7 @@ static void the_chat_tells_who_else_is_there_and_how_far_they_are(void **state)
     const struct id alice = id_of_name(ID_USER, slice_of_text("alice"));
     assert_memory_equal(&world.last[MESSAGE_MEMBERS_READ].members_read.reader, &alice, ID_BYTES);
     chat_tell_receipts(&chat, talk, &talk->posts[1].id);
-    notice_is(false, "read: r2, r1 · got: d · not yet: s");
+    notice_is(false, "read: r2, r1 · delivered: d · not yet: s");
     for (unsigned i = 0; i < 3; i++) { /* that she writes, every five seconds */
         chat_tell_typing(&chat, talk);
         pass(5 * SECOND / 2);
@@ -284,7 +284,7 @@ static void the_chat_makes_a_conversation_in_her_name_or_says_why_not(void **sta
     static const char *const cases[][4] = {
         {"trio", " bob  ,, ,  caroline ", "kind 2, 16 letters, by alice", ""},
         {"", "bob", "kind 1, 8 letters, by alice", ""},
-        {"", "alice", "", "that is nobody else's name: alice"},
+        {"", "alice", "", "not the name of another user: alice"},
         {"taken", "bob", "", "no"}};
     world.script = members_answer;
     chat_opens();
@@ -348,7 +348,7 @@ static void the_chat_tells_of_one_member_of_none_and_that_the_nodes_refuse(void 
 {
     (void)state;
     static const char *const cases[][2] = {
-        {"d", "got: d"}, {"s", "not yet: s"}, {"alice", "nobody else is here"}};
+        {"d", "delivered: d"}, {"s", "not yet: s"}, {"alice", "no other members"}};
     world.script = members_answer;
     says("alice", "mine");
     chat_opens();
@@ -382,7 +382,7 @@ static void the_chat_blocks_nobody_unless_it_knows_whom(void **state)
     chat_opens();
     for (size_t i = 0; i < chat.screen->talk_count; i++) {
         chat_block(&chat, chat.screen->talks[i], NULL);
-        notice_is(true, "whom? choose a message of theirs, then d and b");
+        notice_is(true, "select their message, then press d and b");
     }
     chat_block(&chat, talk_named("offer"), "");
     notice_is(true, "give the name of another user to block");
@@ -535,7 +535,7 @@ static void the_chat_shows_news_of_several_conversations_at_once_each_in_its_own
         assert_int_equal(strcspn(chat.screen->notice, " "), strlen(names[i]));
     }
     chat_block(&chat, talk_named("off"), "eve");
-    notice_is(false, "eve is blocked (columba contacts undoes that)");
+    notice_is(false, "eve is blocked (undo with columba contacts)");
 }
 
 static void the_chat_keeps_its_pages_and_its_draft_when_the_same_one_is_opened_again(void **state)
@@ -599,7 +599,7 @@ static void the_chat_tells_who_has_read_the_message_that_is_meant(void **state)
     settle();
     assert_string_equal(chat.screen->open->name, "direct:alice,bob");
     chat_create(&chat, strdup(""), strcpy(others, " "));
-    notice_is(true, "that is nobody else's name: ");
+    notice_is(true, "not the name of another user: ");
 }
 
 static void the_chat_lists_all_that_it_has_before_any_node_answers(void **state)

@@ -642,10 +642,9 @@ static void words_that_are_gone_are_overwritten_once_a_minute(void **state)
         pass(SECOND / 10);
     }
     assert_false(files_have("xylophone"));
-    const uint64_t merged_ms = store->trim.merged_ms;
     bob_changes(&second, CHANGE_DELETION, slice_of(NULL, 0));
     pass(SECOND);
-    assert_int_equal(store->trim.merged_ms, merged_ms);
+    assert_true(files_have("quagmire"));
     pass(MINUTE);
     assert_false(files_have("quagmire"));
     const struct id hidden = says("bob", "jukebox");

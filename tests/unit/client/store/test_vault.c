@@ -636,6 +636,37 @@ static void a_file_stays_its_first_clusters_by_the_whole_key(void **state)
     assert_non_null(strstr(database.text, "away to start afresh"));
 }
 
+/* Rows of mixed sizes come and go, so that SQLite moves them between pages. */
+static void deleted_rows_leave_no_copy_in_the_gaps_of_pages(void **state)
+{
+    (void)state;
+    static char bytes[4 * 1024 * 1024];
+    char sql[200];
+    uint32_t random = 1;
+    assert_int_equal(reopen(NULL), COLUMBA_OK);
+    row_add();
+    database_begin(&database, DATABASE_WRITE);
+    database_do_once(&database, "CREATE TABLE secret (key PRIMARY KEY, value) WITHOUT ROWID");
+    for (unsigned i = 0; i < 30000; i++) {
+        random = random * 1664525u + 1013904223u;
+        snprintf(sql, sizeof(sql), "REPLACE INTO secret VALUES (%u, '%s' || hex(zeroblob(%u)))",
+                 (random >> 8) % 2000, "used", 10u << (random >> 28) % 6);
+        database_do_once(&database, sql);
+    }
+    database_do_once(&database, "UPDATE secret SET value = replace(value, 'used', 'live')");
+    assert_int_equal(database_end(&database), COLUMBA_OK);
+    assert_int_equal(reopen(NULL), COLUMBA_OK);
+    assert_int_equal(
+        database_number(&database, "SELECT integrity_check = 'ok' FROM pragma_integrity_check"), 1);
+    database_close(&database);
+    FILE *file = fopen(path, "rb");
+    const size_t size = fread(bytes, 1, sizeof(bytes), file);
+    assert_true(feof(file));
+    fclose(file);
+    assert_non_null(memmem(bytes, size, "live", 4));
+    assert_null(memmem(bytes, size, "used", 4));
+}
+
 int main(void)
 {
     sqlite3_vfs *files = sqlite3_vfs_find(NULL);
@@ -644,6 +675,7 @@ int main(void)
     const struct CMUnitTest tests[] = {
 #define TEST(name) cmocka_unit_test_setup_teardown(name, begin, end)
         TEST(nothing_is_written_in_the_clear),
+        TEST(deleted_rows_leave_no_copy_in_the_gaps_of_pages),
         TEST(only_its_secret_opens_it),
         TEST(what_was_altered_moved_or_cut_is_noticed),
         TEST(a_write_torn_anywhere_loses_nothing_acknowledged),
