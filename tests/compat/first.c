@@ -16,7 +16,9 @@
 #define FIELD(name, value) .name = value
 #endif
 /* More than one page of the default size. */
+#ifndef ROOMS
 #define ROOMS 120
+#endif
 
 static struct columba_client *client;
 static char user[32], garden[32];
