@@ -242,9 +242,10 @@ void columba_client_drop_callbacks(struct columba_client *client)
     list_for_each(link, &client->futures)
     {
         struct columba_future *future = container_of(link, struct columba_future, link);
-        if (future->callback != NULL) {
-            columba_future_set_callback(future, NULL, future->user);
+        if (future->callback == NULL) {
+            continue; /* its event, if it has one, keeps its place */
         }
+        columba_future_set_callback(future, NULL, future->user);
     }
 }
 
