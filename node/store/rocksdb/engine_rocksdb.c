@@ -302,14 +302,12 @@ static enum columba_error rocksdb_snapshot(struct engine *engine, const char *di
 {
     struct rocksdb_engine *rocksdb = rocksdb_engine_of(engine);
     enum columba_error error = rocksdb_snapshot_make(rocksdb->database, directory, out_text);
-    /* Whatever the outcome: from RocksDB 9.5 on a checkpoint does not read kept logs, but a corrupt
-     * one still blocks the journal. */
-    atomic_fetch_add(&rocksdb->kept_logs_lost,
-                     rocksdb_snapshot_unblock(rocksdb->database, rocksdb->directory));
     if (error != ERR_CORRUPT) {
         return error;
     }
     /* Also where none is kept: the log that was written to has gone with the first attempt. */
+    atomic_fetch_add(&rocksdb->kept_logs_lost,
+                     rocksdb_snapshot_unblock(rocksdb->database, rocksdb->directory));
     return rocksdb_snapshot_make(rocksdb->database, directory, out_text);
 }
 

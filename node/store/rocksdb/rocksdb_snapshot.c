@@ -18,6 +18,21 @@
 /* All of it in tables: a snapshot has no log that goes on in the store it was taken of. */
 #define FLUSH_ALWAYS 0u
 
+/* From RocksDB 9.5 on a checkpoint does not read kept logs, yet a corrupt one still blocks every
+ * later journal. So the checkpoint is withdrawn, and fails as it does with older releases. */
+static char *kept_logs_check(rocksdb_t *database, const char *checkpoint)
+{
+    char *errptr = rocksdb_files_logs_try(database);
+    if (errptr != NULL) {
+        char *ignored = NULL; /* what remains is marked as unfinished by its name */
+        rocksdb_options_t *options = rocksdb_options_create();
+        rocksdb_destroy_db(options, checkpoint, &ignored);
+        rocksdb_options_destroy(options);
+        rocksdb_free(ignored);
+    }
+    return errptr;
+}
+
 static enum columba_error checkpoint_make(rocksdb_t *database, const char *directory,
                                           char *out_text)
 {
@@ -28,6 +43,9 @@ static enum columba_error checkpoint_make(rocksdb_t *database, const char *direc
         rocksdb_checkpoint_create(checkpoint, directory, FLUSH_ALWAYS, &errptr);
     }
     rocksdb_checkpoint_object_destroy(checkpoint);
+    if (errptr == NULL) {
+        errptr = kept_logs_check(database, directory);
+    }
     enum columba_error error = rocksdb_status_take(errptr, said);
     if (error != COLUMBA_OK) {
         snprintf(out_text, ENGINE_TEXT_MAX_BYTES, "cannot create the snapshot %.200s: %.250s",
