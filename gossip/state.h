@@ -36,7 +36,8 @@
     X(HTTP_ADDRESS,     9, "http_address",     64) /* HOST:PORT of health and metrics */          \
     X(CLOCK_OFFSET,    10, "clock_offset_ms",   8) /* i64: less the others'; 0: near */            \
     X(TOPOLOGY_REFUSES, 11, "topology_refuses", 8) /* u64: it takes nothing from below this one */ \
-    X(TOPOLOGY_SETTLED, 12, "topology_settled", 8) /* u64: it has done its part with this one */
+    X(TOPOLOGY_SETTLED, 12, "topology_settled", 8) /* u64: it has done its part with this one */ \
+    X(FORMATS,         13, "formats",           8) /* ring/upgrade.h: formats_encode */
 /* clang-format on */
 
 enum gossip_key {

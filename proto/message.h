@@ -10,14 +10,15 @@
 
 #include <stdint.h>
 
+#include "base/cluster_format.h"
 #include "proto/message_admin.h"
 #include "proto/message_client.h"
 #include "proto/message_replica.h"
 #include "proto/message_session.h"
 #include "proto/message_sync.h"
 
-#define PROTOCOL_VERSION_MIN 17u
-#define PROTOCOL_VERSION_MAX 17u
+#define PROTOCOL_VERSION_MIN PROTOCOL_OF_FORMAT(CLUSTER_FORMAT_MIN)
+#define PROTOCOL_VERSION_MAX PROTOCOL_OF_FORMAT(CLUSTER_FORMAT_MAX)
 
 /* X(NAME, number, member of the union, its name in the schema). Numbers are on the wire. Requests
  * below 64 come from clients, from 64 on from nodes. The answer to any request may be STATUS; a

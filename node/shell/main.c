@@ -30,6 +30,7 @@
 #include "node/shell/node.h"
 #include "node/shell/topology/ring_join.h"
 #include "node/shell/backup/restore.h"
+#include "node/shell/os/readiness.h"
 #include "node/shell/os/sandbox.h"
 #include "node/shell/config/units.h"
 
@@ -174,8 +175,8 @@ static int arguments_read(int argc, const char **argv, struct arguments *out_arg
     } else if (poptPeekArg(context) != NULL) {
         code = arguments_wrong(context, poptPeekArg(context), "not an option");
     } else if (out_arguments->version) {
-        printf("columbad %s\nProtocol: %u to %u\n", COLUMBA_VERSION, PROTOCOL_VERSION_MIN,
-               PROTOCOL_VERSION_MAX);
+        printf("columbad %s\nProtocol: %u to %u\nCluster format: %u to %u\n", COLUMBA_VERSION,
+               PROTOCOL_VERSION_MIN, PROTOCOL_VERSION_MAX, CLUSTER_FORMAT_MIN, CLUSTER_FORMAT_MAX);
         code = EXIT_DONE;
     } else if (errands_count(out_arguments) > 1) {
         code = arguments_wrong(context,
@@ -258,6 +259,7 @@ static int node_serve(struct config *config, const struct arguments *arguments)
 {
     struct log log = log_stderr(config);
     struct runner runner;
+    int readiness = readiness_open(&log);
     account_warn(config, &log);
     if (!runner_make(config, &log, &runner)) {
         return EXIT_FAILED;
@@ -269,6 +271,7 @@ static int node_serve(struct config *config, const struct arguments *arguments)
     struct node_options options = {.config = config,
                                    .log = &log,
                                    .handles_signals = true,
+                                   .readiness = &readiness,
                                    .runner = *config->push_command == '\0' ? NULL : &runner,
                                    .accepts_data_loss = arguments->accept_data_loss != 0,
                                    .rebuilds = arguments->rebuild != 0};

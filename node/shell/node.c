@@ -13,7 +13,10 @@
 #include "node/shell/backup/snapshots.h"
 #include "node/shell/maintenance/resuming.h"
 #include "node/shell/os/open_files.h"
+#include "node/shell/os/readiness.h"
+#include "node/shell/storage/local_formats.h"
 #include "node/shell/topology/ring_join.h"
+#include "node/shell/topology/upgrade_watch.h"
 #include "node/shell/storage/storage.h"
 #include "node/store/files/data_format.h"
 #include "node/store/engine/id_bound.h"
@@ -103,6 +106,7 @@ static const struct gossiper_table gossiper_table = {
     .alive_changed = peer_alive_set,
     .clock_due = clock_watch_tell,
     .clocks_compared = clock_watch_judge,
+    .state_changed = upgrade_look,
 };
 
 static const struct drain_table drain_table = {
@@ -221,9 +225,11 @@ static enum columba_error store_claim(struct node *node, char *out_text)
 static enum columba_error state_open(struct node *node, const struct node_options *options,
                                      char *out_text)
 {
-    enum columba_error error =
-        ring_join_or_read(node->config, options->rebuilds, options->accepts_data_loss, node->log,
-                          &node->ring.record, out_text);
+    enum columba_error error = directory_format_check(node->config->data_directory, out_text);
+    if (error == COLUMBA_OK) {
+        error = ring_join_or_read(node->config, options->rebuilds, options->accepts_data_loss,
+                                  node->log, &node->ring.record, out_text);
+    }
     if (error == COLUMBA_OK) {
         error = cluster_init(&node->cluster, node->config, node->ring.record.document, out_text);
     }
@@ -268,6 +274,9 @@ static enum columba_error state_open(struct node *node, const struct node_option
     if (error == COLUMBA_OK) {
         error = ids_bound_read(node, out_text);
     }
+    if (error == COLUMBA_OK && !keeps_store) {
+        error = local_formats_check(node->engine, out_text, CONFIG_PROBLEM_BYTES);
+    }
     if (error != COLUMBA_OK) {
         return error;
     }
@@ -294,14 +303,43 @@ static void rebuild_end(struct node *node)
     }
 }
 
+static void links_review(struct node *node)
+{
+    connections_review(node);
+    peers_review(node);
+}
+
 /* Whoever counts no more while connected goes at once. */
 static void passports_look(struct node *node)
 {
     if (passport_look(node)) {
-        connections_review(node);
-        peers_review(node);
+        links_review(node);
     }
     gossiper_rekey(node);
+}
+
+/* It cannot be reached, or it counts this node as a replica again. */
+static bool has_met(const struct node *node, uint16_t index)
+{
+    if (!peer_is_ready(node, index)) {
+        return node->peers[index].is_asked;
+    }
+    return connections_of_node(node, index) > 0 && gossiper_view_of(node, index) == VIEW_UP;
+}
+
+/* A rolling restart stops the next node once this one is ready, so listening is not enough. */
+static void readiness_look(struct node *node)
+{
+    if (node->readiness == NULL || *node->readiness < 0 || node->mode != NODE_NORMAL) {
+        return;
+    }
+    const bool is_late = node_now_ms(node) >= node->listening_ms + NODE_READY_WAIT_MS;
+    for (uint16_t i = 0; i < node->topology->node_count && !is_late; i++) {
+        if (i != node->self && !has_met(node, i)) {
+            return;
+        }
+    }
+    readiness_report(node->readiness);
 }
 
 static void sweep_fired(uv_timer_t *timer)
@@ -321,6 +359,8 @@ static void sweep_fired(uv_timer_t *timer)
     ring_look(node);
     jobs_look(node);
     rebuild_end(node);
+    upgrade_look(node);
+    readiness_look(node);
 }
 
 /* One that is ending already, for a newer ring, was not asked before. */
@@ -588,7 +628,12 @@ static enum columba_error node_open(struct node *node, const struct node_options
     if (error == COLUMBA_OK) {
         error = threads_start(node);
     }
-    return error == COLUMBA_OK ? network_open(node, out_text) : error;
+    if (error == COLUMBA_OK) {
+        error = network_open(node, out_text);
+    }
+    node->readiness = options->readiness; /* not before: the loop runs while peers are asked */
+    node->listening_ms = node_now_ms(node);
+    return error;
 }
 
 enum columba_error node_create(const struct node_options *options, struct node **out_node,
@@ -602,6 +647,7 @@ enum columba_error node_create(const struct node_options *options, struct node *
     node->config = options->config;
     node->log = options->log;
     node->end = node_close;
+    node->review = links_review;
     node->welcomed = ring_welcomed;
     node->progress.send = peer_send;
     node->engine = options->engine;
@@ -648,6 +694,7 @@ static void ready_tell(const struct node *node)
 
 enum columba_error node_run(struct node *node)
 {
+    upgrade_look(node); /* a new cluster of one node needs no gossip */
     ready_tell(node);
     resuming_start(node);
     uv_run(&node->loop, UV_RUN_DEFAULT);

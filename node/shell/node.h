@@ -62,6 +62,8 @@
 #define NODE_REQUEST_PATIENCE_MS 30000u
 /* Deadlines of connections are looked at this often, or four times in the shortest. */
 #define NODE_SWEEP_MAX_MS 1000u
+/* A node is reported ready after this long even if some member has not connected back. */
+#define NODE_READY_WAIT_MS 10000u
 /* Reports of a large cluster, to a few administrators. */
 #define NODE_ADMINISTRATION_OUTPUT_BYTES (16u * MIB)
 
@@ -79,8 +81,9 @@ static const uint16_t node_mode_moves[] = {
 struct node {
     const struct config *config;
     struct log *log;
-    uint8_t mode;                   /* enum node_mode */
-    void (*end)(struct node *node); /* closes everything; for those below */
+    uint8_t mode;                      /* enum node_mode */
+    void (*end)(struct node *node);    /* closes everything; for those below */
+    void (*review)(struct node *node); /* closes connections that are no longer allowed; likewise */
     /* Another node has greeted back: ring_watch.h; for those below. */
     bool (*welcomed)(struct node *node, const struct message_welcome *welcome);
     bool has_failed;     /* a commit failed, or it was refused as wiped: exit with an error */
@@ -138,6 +141,9 @@ struct node {
 
     struct log_limit strangers[STRANGER_KINDS];
     struct log_limit wiped_told;
+    struct log_limit upgrade_failures;
+    int *readiness; /* as in the options */
+    uint64_t listening_ms;
 
     struct greeting greeting;
 
@@ -159,6 +165,7 @@ struct node_options {
     struct runner *runner;  /* must be there if the configuration has a push_command */
     /* As the node before it in this process knew them; NULL: there was none. */
     const struct keeper_absences *absences;
+    int *readiness; /* the socket of os/readiness.h; NULL: there is none */
     /* 0: NODE_REQUEST_PATIENCE_MS. */
     uint32_t request_patience_ms;
 };

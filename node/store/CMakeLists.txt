@@ -9,12 +9,13 @@ columba_library(columba_store_locked
     SOURCES engine/engine_locked.c
     LIBS columba_store Threads::Threads)
 columba_library(columba_store_files
-    SOURCES files/disk_space.c files/file_cipher.c files/log_frames.c files/store_files.c
+    SOURCES files/data_format.c files/disk_space.c files/file_cipher.c files/log_frames.c
+            files/store_files.c
     LIBS columba_store)
 if(COLUMBA_ROCKSDB)
     include(rocksdb/rocksdb.cmake)
     columba_library(columba_store_rocksdb
-        SOURCES files/data_format.c rocksdb/deep_rows.c rocksdb/durable_mark.c
+        SOURCES rocksdb/deep_rows.c rocksdb/durable_mark.c
             rocksdb/engine_rocksdb.c rocksdb/rocksdb_compact.c rocksdb/rocksdb_files.cc
             rocksdb/rocksdb_gap.c rocksdb/rocksdb_log.c
             rocksdb/rocksdb_merge.c rocksdb/rocksdb_options.c rocksdb/rocksdb_reader.c

@@ -24,6 +24,7 @@ enum random_stream {
     STREAM_RINGS = 11,
     STREAM_PESTS = 12,
     STREAM_ORDERS = 13,
+    STREAM_UPGRADES = 14,
     STREAM_CIRCLE = 20,
     STREAM_KEYS = 21,
     STREAM_DECEIT = 22,

@@ -20,6 +20,7 @@
 #include "tests/sim/replicas.h"
 #include "tests/sim/rest.h"
 #include "tests/sim/faults/rings.h"
+#include "tests/sim/faults/upgrades.h"
 #include "tests/sim/workload/wide.h"
 
 #define SETTLE_STEP_US 200000u
@@ -178,6 +179,7 @@ static void world_create(struct world *world, const struct world_options *option
     make_seal_key(world);
     make_topology(world);
     world->rings = rings_create(world);
+    world->upgrades = upgrades_create(world);
     world->model = model_create(&world->findings, world->plan.user_count + world->plan.crowd_count,
                                 world->plan.conversation_count);
     world->model->group_max = world->plan.core.fanout_members_max;
@@ -235,6 +237,7 @@ static void world_destroy(struct world *world)
     nemesis_destroy(world->nemesis);
     model_destroy(world->model);
     rings_destroy(world->rings);
+    upgrades_destroy(world->upgrades);
     topology_destroy(world->topology);
     seal_key_clear(&world->seal_key);
     network_destroy(world->network);

@@ -51,6 +51,7 @@ struct club;
 struct receipts;
 struct audit;
 struct rings;
+struct upgrades;
 
 /* What a run can do beside the ordinary. X(NAME, name on the command line, by default). */
 #define WORLD_EXTRAS(X)                                                                            \
@@ -79,6 +80,7 @@ struct rings;
     X(SHORT_LOGS, "short-logs", false)      /* devices are away for longer than logs are kept */   \
     X(IMPOSTORS, "impostors", false)        /* nodes answer what others were asked */              \
     X(CENTRES, "centres", false)            /* two data centres, far from each other */            \
+    X(UPGRADE, "upgrade", false)            /* hosts run two releases, then finalize */            \
     X(SEVERAL, "several", false)            /* with ring: several at once in each seed */
 
 enum world_extra {
@@ -187,18 +189,19 @@ struct world {
     struct wide_players *wide[WORLD_KEYSPACES];
     struct model *model;
     struct nemesis *nemesis;
-    struct rings *rings;   /* NULL: the ring stays as it is */
-    struct audit *sweep;   /* what is read before a lost host is replaced; NULL: none was */
-    uint64_t log_lost_us;  /* a host lost commits in bad weather; 0: none did */
-    uint16_t lost_host;    /* away for now; NODE_NONE: none */
-    uint16_t dead_host;    /* … for good */
-    uint32_t out_hosts;    /* bitmap: not in the ring yet, or not any more */
-    bool has_stray_node;   /* one may have served below a quorum what its empty disk took */
-    bool has_full_disks;   /* a disk was full */
-    bool has_wild_clocks;  /* a node's may have been so far off that healthy ids were refused */
-    uint64_t collected_us; /* when a host last told another to remove garbage */
-    bool is_calm;          /* no faults any more */
-    bool is_over;          /* nothing starts again */
+    struct upgrades *upgrades; /* NULL: all hosts run one release */
+    struct rings *rings;       /* NULL: the ring stays as it is */
+    struct audit *sweep;       /* what is read before a lost host is replaced; NULL: none was */
+    uint64_t log_lost_us;      /* a host lost commits in bad weather; 0: none did */
+    uint16_t lost_host;        /* away for now; NODE_NONE: none */
+    uint16_t dead_host;        /* … for good */
+    uint32_t out_hosts;        /* bitmap: not in the ring yet, or not any more */
+    bool has_stray_node;       /* one may have served below a quorum what its empty disk took */
+    bool has_full_disks;       /* a disk was full */
+    bool has_wild_clocks;      /* a node's may have been so far off that healthy ids were refused */
+    uint64_t collected_us;     /* when a host last told another to remove garbage */
+    bool is_calm;              /* no faults any more */
+    bool is_over;              /* nothing starts again */
     uint64_t ended_us;
     uint64_t timeouts_excused; /* while the judge itself kept a host away: repairs ask all */
     struct id told[WORLD_TOLD];

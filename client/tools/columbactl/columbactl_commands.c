@@ -4,6 +4,7 @@
 #include "client/tools/columbactl/columbactl_each.h"
 #include "client/tools/columbactl/columbactl_keys.h"
 #include "client/tools/columbactl/columbactl_keyspace.h"
+#include "client/tools/columbactl/columbactl_upgrade.h"
 
 const struct tool_command ctl_command_table[] = {
     {
@@ -243,6 +244,16 @@ const struct tool_command ctl_command_table[] = {
         .text = "Makes a node reject new requests, finish those in flight, and flush. The node can "
                 "then be stopped.",
         .examples = "columbactl drain --node node3",
+    },
+    {
+        .name = "upgrade",
+        .run = upgrade_command,
+        .summary = "show or finalize a rolling upgrade",
+        .usage = "status | finalize",
+        .text = "status shows each node's release and formats, and what remains to be done. "
+                "finalize switches the cluster to the new format once all nodes run the new "
+                "release. After that no node can go back to the old release.",
+        .examples = "columbactl upgrade status\ncolumbactl upgrade finalize",
     },
     {
         .heading = "Backups",

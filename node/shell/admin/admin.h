@@ -200,6 +200,11 @@
  * drain     {"done": true, "elapsed_ms": n, "requests_left": n}
  *           The node leaves the cluster's view, answers what it has taken, refuses new requests
  *           with ERR_SHUTTING_DOWN, flushes, and goes on answering ADMIN until it is stopped.
+ * upgrade status, upgrade finalize
+ *   {"state": "mixed" | "ready" | "finalizing" | "done", "active_format": n, "target_format": n,
+ *    "next": what the operator does now,
+ *    "nodes": [{"name": text, "up": bool, "release": text, "supported_format": n,
+ *               "stored_format": n, "active_format": n}, …]}      null where not heard yet
  * version   {"version": "0.1.0", "protocol_min": 1, "protocol_max": 1, "frame_format": 1,
  *            "engine": text}
  */
@@ -245,6 +250,7 @@ struct request;
     X(keyspace,                                                                                    \
       "keyspace list | keyspace describe|create|alter|drop NAME [SETTING VALUE]... [--dry-run]",   \
       "list describe")                                                                             \
+    X(upgrade, "upgrade status|finalize", "status")                                                \
     X(flush, "flush", "")                                                                          \
     X(compact, "compact", "")                                                                      \
     X(drain, "drain", "")                                                                          \

@@ -488,13 +488,26 @@ static void old_remove(const struct backup *backup)
 
 /* ---- making one ---- */
 
+/* That of the snapshot, which must be there by now. */
+static enum columba_error format_note(struct backup *backup, json_t *manifest)
+{
+    unsigned format = CLUSTER_FORMAT_MIN;
+    const enum columba_error error = data_format_exists(backup->store)
+                                         ? data_format_get(backup->store, &format, backup->text)
+                                         : COLUMBA_OK;
+    if (error == COLUMBA_OK) {
+        json_integer_set(json_object_get(manifest, "data_format"), format);
+    }
+    return error;
+}
+
 static json_t *manifest_begin(const struct backup *backup, uint64_t taken_ms, uint64_t log_end)
 {
     return json_pack("{s:i, s:s, s:I, s:s, s:i, s:s, s:I, s:I, s:O, s:[]}", "format",
                      (int)MANIFEST_FORMAT, "label", backup->order->label, "taken_ms",
-                     (json_int_t)taken_ms, "software", "columba " COLUMBA_VERSION, "data_format",
-                     (int)DATA_FORMAT, "store", backup->identity, "log_end", (json_int_t)log_end,
-                     "closed_ms", (json_int_t)taken_ms, "record", backup->record, "files");
+                     (json_int_t)taken_ms, "software", "columba " COLUMBA_VERSION, "data_format", 0,
+                     "store", backup->identity, "log_end", (json_int_t)log_end, "closed_ms",
+                     (json_int_t)taken_ms, "record", backup->record, "files");
 }
 
 /* A journal may be of a later start than the snapshot, and under a newer key. NULL: errno. */
@@ -537,6 +550,9 @@ static json_t *present_take(struct backup *backup, enum columba_error *out_error
         backup, taken_ms, engine->table->log == NULL ? 0 : engine->table->log->end(engine));
     *out_error = manifest == NULL ? backup_fail(backup, ERR_NO_MEMORY, "out of memory")
                                   : engine->table->snapshot(engine, backup->store, backup->text);
+    if (*out_error == COLUMBA_OK) {
+        *out_error = format_note(backup, manifest);
+    }
     if (*out_error != COLUMBA_OK) {
         json_decref(manifest);
         return NULL;
@@ -608,8 +624,11 @@ static enum columba_error snapshot_copy(struct backup *backup, const char *snaps
     if (manifest_number(backup->order->draft, "taken_ms") == made_ms) {
         draft_remember(backup);
     }
-    draft_begin(backup, manifest);
-    enum columba_error error = store_keep(backup, manifest);
+    enum columba_error error = format_note(backup, manifest);
+    if (error == COLUMBA_OK) {
+        draft_begin(backup, manifest);
+        error = store_keep(backup, manifest);
+    }
     json_decref(manifest);
     return error;
 }

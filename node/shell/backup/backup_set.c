@@ -313,6 +313,7 @@ static json_t *journal_between(const json_t *earlier, const json_t *later)
 static json_t *base_find(const json_t *members, size_t place, uint64_t until_ms)
 {
     json_t *journals = json_array();
+    const json_int_t format = (json_int_t)number_of(json_array_get(members, place), "data_format");
     for (; place > 0; place--) {
         json_t *base = json_array_get(members, place - 1);
         json_t *journal = journal_between(base, json_array_get(members, place));
@@ -320,7 +321,10 @@ static json_t *base_find(const json_t *members, size_t place, uint64_t until_ms)
             break;
         }
         if (number_of(base, "closed_ms") <= until_ms) {
-            return json_object_set_new(base, "journals", journals) == 0 ? base : NULL;
+            const bool is_set =
+                json_object_set_new(base, "journals", journals) == 0 &&
+                json_object_set_new(base, "journals_format", json_integer(format)) == 0;
+            return is_set ? base : NULL;
         }
     }
     json_decref(journals);

@@ -27,7 +27,8 @@ struct backup_set {
 enum columba_error backup_set_find(const char *root, const char *label, struct backup_set *out_set,
                                    char *out_text);
 /* Of each node the newest backup from before that moment; a member has "journals" too, the entries
- * of the files that roll it forward, in order. Errors as above. */
+ * of the files that roll it forward, in order, and "journals_format", the newest format in them.
+ * Errors as above. */
 enum columba_error backup_set_until(const char *root, uint64_t until_ms, struct backup_set *out_set,
                                     char *out_text);
 void backup_set_clear(struct backup_set *set);

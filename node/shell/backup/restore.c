@@ -561,6 +561,21 @@ static enum columba_error keyspaces_restore(struct restore *restore)
 
 /* ---- the data directory ---- */
 
+/* The newest of any part, since rows of all parts are merged. */
+static json_int_t backup_format(const struct restore *restore)
+{
+    json_int_t newest = CLUSTER_FORMAT_MIN;
+    for (size_t i = 0; i < json_array_size(restore->set.members); i++) {
+        const json_t *member = json_array_get(restore->set.members, i);
+        const json_t *manifest = json_object_get(member, "manifest");
+        const json_int_t rows = json_integer_value(json_object_get(manifest, "data_format"));
+        const json_int_t journals = json_integer_value(json_object_get(member, "journals_format"));
+        newest = rows > newest ? rows : newest;
+        newest = journals > newest ? journals : newest;
+    }
+    return newest;
+}
+
 static enum columba_error directory_begin(struct restore *restore)
 {
     const struct config *config = restore->options->config;
@@ -578,6 +593,13 @@ static enum columba_error directory_begin(struct restore *restore)
         return restore_fail(restore, ERR_CONFIGURATION,
                             "cannot restore with engine: memory, which keeps nothing on disk");
     }
+    if (backup_format(restore) > CLUSTER_FORMAT_MAX) {
+        return restore_fail(
+            restore, ERR_NEWER_FORMAT,
+            "the backup has format %lld; this is columba " COLUMBA_VERSION
+            ", which reads up to format %u: restore it with the release that took it",
+            (long long)backup_format(restore), CLUSTER_FORMAT_MAX);
+    }
     const struct directory_options options = {.config = config,
                                               .cluster = &restore->cluster,
                                               .rebuilds = restore->options->rebuilds,
@@ -587,11 +609,22 @@ static enum columba_error directory_begin(struct restore *restore)
     return error;
 }
 
+/* The cluster keeps the backup's format, so the release that took the backup can still run it. */
+static enum columba_error formats_restore(struct restore *restore)
+{
+    struct formats formats = formats_oldest(CLUSTER_FORMAT_MAX);
+    formats.origin = formats.stored = (uint16_t)backup_format(restore);
+    return directory_formats_set(&restore->directory, &formats, restore->text);
+}
+
 /* The old nodes' starts were this one's. */
 static enum columba_error directory_end(struct restore *restore)
 {
     enum columba_error error =
         directory_age(&restore->directory, restore->source_count + 1, restore->text);
+    if (error == COLUMBA_OK) {
+        error = formats_restore(restore);
+    }
     return error != COLUMBA_OK || restore->ring.document.size == 0
                ? error
                : directory_ring_set(&restore->directory, &restore->ring, restore->text);

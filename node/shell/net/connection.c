@@ -5,6 +5,7 @@
 #include "base/assert.h"
 #include "base/id_buckets.h"
 #include "base/sm.h"
+#include "node/shell/net/negotiation.h"
 #include "node/shell/node.h"
 #include "proto/codec.h"
 #include "proto/keyspace.h"
@@ -607,6 +608,10 @@ void connections_review(struct node *node)
         if (flaw != NULL && connection->stream.state == STREAM_OPEN) {
             node->counters.channels_refused++;
             connection_refuse(connection, 0, ERR_UNTRUSTED, flaw);
+        } else if (connection->state == CONNECTION_NODE &&
+                   connection->stream.state == STREAM_OPEN &&
+                   !upgrade_admits(&node->directory.formats, connection->protocol_max)) {
+            connection_refuse(connection, 0, ERR_PROTOCOL_VERSION, NEGOTIATION_TOO_OLD);
         }
     }
 }

@@ -40,12 +40,14 @@ struct connection {
     struct list kin;       /* among those that have not said who they are, the nodes', or users' */
     struct list resumable; /* among those to be read from again when the turn ends */
     struct intake_asker asker;
-    uint64_t name;      /* the core's name for it */
-    uint16_t peer;      /* the node's index, or NODE_NONE */
-    uint16_t keyspace;  /* a client's, by number */
-    struct id newcomer; /* as an administrator it may have this node taken in, and nothing else */
-    uint8_t state;      /* enum connection_state */
-    bool is_welcomed;   /* ahead of its HELLO */
+    uint64_t name;        /* the core's name for it */
+    uint16_t peer;        /* the node's index, or NODE_NONE */
+    uint16_t keyspace;    /* a client's, by number */
+    struct id newcomer;   /* as an administrator it may have this node taken in, and nothing else */
+    uint8_t state;        /* enum connection_state */
+    bool is_welcomed;     /* ahead of its HELLO */
+    uint8_t protocol;     /* the version agreed on in the handshake */
+    uint8_t protocol_max; /* of a node: the newest that both know */
 };
 
 #define CONNECTION_USER_BUCKETS 1024u

@@ -151,9 +151,14 @@ static void timer_set(struct node *node)
 static void drain_all(struct node *node)
 {
     struct gossip_change change;
+    bool has_news = false;
     packets_send(node);
     while (gossip_change_next(node->gossiper.gossip, &change)) {
         change_handle(node, &change);
+        has_news = has_news || change.state_changed;
+    }
+    if (has_news) {
+        node->gossiper.table->state_changed(node);
     }
     node->gossiper.table->clocks_compared(node);
     timer_set(node);
@@ -219,6 +224,15 @@ void gossiper_ring_set(struct node *node)
     number_set(node, GOSSIP_TOPOLOGY_SETTLED, node->ring.keeper.settled);
 }
 
+void gossiper_formats_set(struct node *node)
+{
+    uint8_t bytes[FORMATS_BYTES];
+    if (node->gossiper.gossip != NULL) {
+        formats_encode(&node->directory.formats, bytes);
+        text_set(node, GOSSIP_FORMATS, slice_of(bytes, sizeof bytes));
+    }
+}
+
 static void state_set(struct node *node)
 {
     const struct topology *topology = node->topology;
@@ -233,6 +247,7 @@ static void state_set(struct node *node)
     text_set(node, GOSSIP_ADDRESS, slice_of_text(address));
     text_set(node, GOSSIP_TOKENS_HASH, slice_of(node->cluster.tokens_id.bytes, 8));
     gossiper_ring_set(node);
+    gossiper_formats_set(node);
     load_set(node);
 }
 
@@ -517,10 +532,25 @@ struct slice gossiper_version(const struct node *node, uint16_t index)
     return value_of(node, index, GOSSIP_RELEASE_VERSION);
 }
 
+bool gossiper_formats(const struct node *node, uint16_t index, struct formats *out_formats)
+{
+    /* Every release gossips its version, together with its formats if it has any. */
+    if (gossiper_version(node, index).size == 0) {
+        return false;
+    }
+    *out_formats = formats_decode(value_of(node, index, GOSSIP_FORMATS));
+    return true;
+}
+
 /* Numbers as decimal text, a hash as hexadecimal; text as it is, if it is UTF-8. */
 static json_t *value_report(enum gossip_key key, struct slice value)
 {
     char text[24];
+    if (key == GOSSIP_FORMATS) {
+        const struct formats formats = formats_decode(value);
+        return json_sprintf("supported %u, origin %u, stored %u, active %u", formats.supported,
+                            formats.origin, formats.stored, formats.active);
+    }
     if (key == GOSSIP_TOKENS_HASH && value.size == 8) {
         snprintf(text, sizeof text, "%016" PRIx64, bytes_get_u64_be(value.data));
         return json_string(text);

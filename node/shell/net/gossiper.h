@@ -15,6 +15,7 @@
 #include "base/slice.h"
 #include "gossip/gossip.h"
 #include "node/shell/os/log_limit.h"
+#include "ring/upgrade.h"
 #include "trust/datagram.h"
 
 /* How often a node tells the others how much it stores. */
@@ -32,6 +33,8 @@ struct gossiper_table {
     void (*clock_due)(struct node *node);
     /* Packets have come: what this node's clock is worth may have changed. */
     void (*clocks_compared)(struct node *node);
+    /* Another node has gossiped something new about itself. */
+    void (*state_changed)(struct node *node);
 };
 
 struct gossiper {
@@ -69,6 +72,8 @@ void gossiper_hurry(struct node *node);
 void gossiper_status_set(struct node *node);
 /* Tells the others how far this node is with the ring (ring_watch.h). */
 void gossiper_ring_set(struct node *node);
+/* Gossips the data directory's formats. */
+void gossiper_formats_set(struct node *node);
 /* Tells the others how far this node's clock is from theirs; 0: near. */
 void gossiper_clock_set(struct node *node, int64_t offset_ms);
 
@@ -80,6 +85,7 @@ const char *gossiper_view_name(enum gossiper_view view);
  * packet. */
 bool gossiper_load(const struct node *node, uint16_t index, uint64_t *out_bytes);
 bool gossiper_clock(const struct node *node, uint16_t index, int64_t *out_offset_ms);
+bool gossiper_formats(const struct node *node, uint16_t index, struct formats *out_formats);
 /* Any number. */
 bool gossiper_number(const struct node *node, uint16_t index, enum gossip_key key,
                      uint64_t *out_number);

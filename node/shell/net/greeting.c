@@ -6,10 +6,11 @@
 
 struct message greeting_hello(const struct node *node)
 {
+    const struct protocol_range spoken = upgrade_node_protocols(&node->directory.formats);
     return (struct message){
         .type = MESSAGE_HELLO,
-        .hello = {.protocol_min = PROTOCOL_VERSION_MIN,
-                  .protocol_max = PROTOCOL_VERSION_MAX,
+        .hello = {.protocol_min = spoken.min,
+                  .protocol_max = spoken.max,
                   .role = ROLE_NODE,
                   .cluster_name = node->topology->cluster_name,
                   .host_id = node->topology->nodes[node->self].host_id,
@@ -21,13 +22,14 @@ struct message greeting_hello(const struct node *node)
 }
 
 struct message greeting_welcome(const struct node *node, const struct topology_keyspace *keyspace,
-                                bool is_to_node)
+                                uint32_t protocol, bool is_to_node)
 {
     const struct topology *topology = node->topology;
     return (struct message){
         .type = MESSAGE_WELCOME,
         .welcome =
-            {.protocol = PROTOCOL_VERSION_MAX,
+            {.protocol = protocol,
+             .protocol_max = is_to_node ? PROTOCOL_VERSION_MAX : 0,
              .host_id = topology->nodes[node->self].host_id,
              .cluster_name = topology->cluster_name,
              .software = slice_of_text(NODE_SOFTWARE),

@@ -23,6 +23,6 @@ struct message greeting_hello(const struct node *node);
  * ring.
  */
 struct message greeting_welcome(const struct node *node, const struct topology_keyspace *keyspace,
-                                bool is_to_node);
+                                uint32_t protocol, bool is_to_node);
 
 #endif

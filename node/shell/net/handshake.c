@@ -4,6 +4,7 @@
 
 #include "base/assert.h"
 #include "node/shell/storage/admission.h"
+#include "node/shell/net/negotiation.h"
 #include "node/shell/node.h"
 #include "ring/keyspaces.h"
 
@@ -17,13 +18,6 @@ static void hello_refuse(struct connection *connection, uint64_t asked_id, enum 
         counters->frames_wrong_cluster++;
     }
     connection_refuse(connection, asked_id, error, text);
-}
-
-static bool hello_version_is_known(const struct message_hello *hello)
-{
-    return hello->protocol_min <= PROTOCOL_VERSION_MAX &&
-           hello->protocol_max >= PROTOCOL_VERSION_MIN &&
-           hello->protocol_min <= hello->protocol_max;
 }
 
 /* ---- nodes ---- */
@@ -141,11 +135,9 @@ static bool hello_check(struct connection *connection, uint64_t asked_id,
                         const struct message_hello *hello)
 {
     char text[NAME_MAX_BYTES + 128u];
-    if (!hello_version_is_known(hello)) {
-        snprintf(text, sizeof text,
-                 "this node supports protocol versions %u to %u, the handshake offers %u to %u",
-                 PROTOCOL_VERSION_MIN, PROTOCOL_VERSION_MAX, hello->protocol_min,
-                 hello->protocol_max);
+    connection->protocol = (uint8_t)negotiation_answer(connection->node, hello);
+    if (connection->protocol == 0) {
+        negotiation_explain(connection->node, hello, text, sizeof text);
         hello_refuse(connection, asked_id, ERR_PROTOCOL_VERSION, text);
         return false;
     }
@@ -182,8 +174,8 @@ static void settle(struct connection *connection, uint64_t asked_id, enum connec
         return;
     }
     if (!connection->is_welcomed) {
-        struct message welcome =
-            greeting_welcome(node, keyspace_of(connection), state == CONNECTION_NODE);
+        struct message welcome = greeting_welcome(node, keyspace_of(connection),
+                                                  connection->protocol, state == CONNECTION_NODE);
         welcome.welcome.progress = state == CONNECTION_NODE ? node->progress.peers[peer].own : 0;
         connection_answer(connection, asked_id, &welcome);
     }
@@ -192,7 +184,8 @@ static void settle(struct connection *connection, uint64_t asked_id, enum connec
 /* It finds out from what the others have agreed on, and ends. */
 static void leaver_tell(struct connection *connection, uint64_t asked_id)
 {
-    struct message welcome = greeting_welcome(connection->node, keyspace_of(connection), true);
+    struct message welcome =
+        greeting_welcome(connection->node, keyspace_of(connection), connection->protocol, true);
     connection_answer(connection, asked_id, &welcome);
     stream_finish(&connection->stream);
 }
@@ -211,6 +204,14 @@ static void settle_node(struct connection *connection, uint64_t asked_id,
     }
     uint16_t index = hello_node(connection, asked_id, hello);
     if (index == TOPOLOGY_NODE_NONE || !hello_directory_check(connection, asked_id, hello, index)) {
+        return;
+    }
+    connection->protocol_max =
+        (uint8_t)(hello->protocol_max < PROTOCOL_VERSION_MAX ? hello->protocol_max
+                                                             : PROTOCOL_VERSION_MAX);
+    const char *flaw = negotiation_accept(node, connection->protocol, connection->protocol_max);
+    if (flaw != NULL) {
+        connection_refuse(connection, asked_id, ERR_IO, flaw);
         return;
     }
     /* A node that comes anew has lost the old ones, noticed or not. */
@@ -282,11 +283,11 @@ void handshake_foretold(struct connection *connection, uint64_t asked_id,
 {
     struct node *node = connection->node;
     const struct topology_keyspace *keyspace = keyspace_asked(node->topology, hello);
-    if (hello->role == ROLE_CLIENT && hello_version_is_known(hello) &&
-        hello_cluster_is_right(node, hello) && keyspace != NULL &&
-        passport_flaw(node, &connection->stream, ROLE_CLIENT) == NULL &&
+    const uint32_t protocol = negotiation_answer(node, hello);
+    if (hello->role == ROLE_CLIENT && protocol != 0 && hello_cluster_is_right(node, hello) &&
+        keyspace != NULL && passport_flaw(node, &connection->stream, ROLE_CLIENT) == NULL &&
         intake_has_place(&node->intake, INTAKE_CLIENTS)) {
-        struct message welcome = greeting_welcome(node, keyspace, false);
+        struct message welcome = greeting_welcome(node, keyspace, protocol, false);
         connection->is_welcomed =
             stream_send(&connection->stream, &welcome, asked_id) == COLUMBA_OK;
         node->counters.welcomes_early += connection->is_welcomed;

@@ -7,6 +7,7 @@
 #include "base/assert.h"
 #include "base/sm.h"
 #include "node/shell/net/handshake.h"
+#include "node/shell/net/negotiation.h"
 #include "node/shell/node.h"
 #include "proto/codec.h"
 
@@ -221,7 +222,13 @@ static void welcome_handle(struct peer *peer, const struct message *message)
     }
     const struct data_identity told = {.id = message->welcome.directory_id,
                                        .accepts_loss = message->welcome.accepts_loss};
-    const char *why;
+    peer->protocol_max = message->welcome.protocol_max != 0 ? message->welcome.protocol_max
+                                                            : message->welcome.protocol;
+    const char *why = negotiation_accept(node, message->welcome.protocol, peer->protocol_max);
+    if (why != NULL) {
+        peer_lost(peer, why);
+        return;
+    }
     if (!node->welcomed(node, &message->welcome)) {
         peer_lost(peer, "this node is no longer in its ring");
         return;
@@ -332,9 +339,13 @@ void peers_review(struct node *node)
 {
     for (uint16_t i = 0; i < node->topology->node_count; i++) {
         struct peer *peer = &node->peers[i];
-        if (peer_is_ready(node, i) &&
-            !passport_shows(node, &peer->stream, &node->topology->nodes[i].host_id)) {
+        if (!peer_is_ready(node, i)) {
+            continue;
+        }
+        if (!passport_shows(node, &peer->stream, &node->topology->nodes[i].host_id)) {
             peer_lost(peer, "its certificate was revoked");
+        } else if (!upgrade_admits(&node->directory.formats, peer->protocol_max)) {
+            peer_lost(peer, NEGOTIATION_TOO_OLD);
         }
     }
 }

@@ -54,6 +54,8 @@ void alter_run(const struct call *call);
 bool factors_read(struct slice text, struct topology_factor_spec *factors, uint32_t *out_count);
 /* "read=LOCAL_QUORUM,write=QUORUM", or one of them. */
 bool levels_read(struct slice text, struct ring_change *change);
+/* admin_upgrade.c */
+void upgrade_run(const struct call *call);
 /* admin_keyspace.c */
 void keyspace_run(const struct call *call);
 /* NULL: there is none of this name, and the call is answered. */

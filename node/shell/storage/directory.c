@@ -14,11 +14,13 @@
 
 #include "base/assert.h"
 #include "base/wall_clock.h"
+#include "node/shell/storage/format_record.h"
 #include "node/shell/storage/node_file.h"
 #include "node/shell/ring/ownership.h"
 #include "node/shell/os/path.h"
 #include "node/shell/storage/store_mark.h"
 #include "node/shell/os/tree.h"
+#include "node/store/files/data_format.h"
 
 #define WIPED_ADVICE                                                                               \
     "If the data is permanently lost, empty the directory and start the node once with --rebuild"
@@ -88,9 +90,20 @@ static enum columba_error lock_take(struct directory *directory, char *out_text)
 
 /* ---- the record ---- */
 
+/* Releases that know only the oldest cluster format look at node.json's own format number alone. */
+static json_int_t record_format(const struct directory *directory)
+{
+    if (directory->formats.stored > CLUSTER_FORMAT_MIN) {
+        return directory->formats.stored;
+    }
+    return json_object_get(directory->record, "ring") != NULL ? DIRECTORY_FORMAT_RING
+                                                              : DIRECTORY_FORMAT;
+}
+
 static enum columba_error record_write(const struct directory *directory, char *out_text)
 {
     char why[NODE_FILE_TEXT_BYTES];
+    json_integer_set(json_object_get(directory->record, "format"), record_format(directory));
     enum columba_error error = node_file_write(directory->path, directory->record, why);
     return error == COLUMBA_OK ? error : directory_fail(directory, error, out_text, "%s", why);
 }
@@ -124,11 +137,16 @@ static enum columba_error part_damaged(const struct directory *directory, const 
         key);
 }
 
-static enum columba_error format_check(const struct directory *directory, const json_t *was,
+static enum columba_error format_check(struct directory *directory, const json_t *was,
                                        char *out_text)
 {
     json_int_t format = json_integer_value(json_object_get(was, "format"));
-    if (format > (json_int_t)DIRECTORY_FORMAT_RING) {
+    char why[NODE_FILE_TEXT_BYTES];
+    const enum columba_error error = format_record_read(was, &directory->formats, why);
+    if (error != COLUMBA_OK) {
+        return directory_fail(directory, error, out_text, "%s", why);
+    }
+    if (format > (json_int_t)DIRECTORY_FORMAT_RING && format != directory->formats.stored) {
         return directory_fail(directory, ERR_NEWER_FORMAT, out_text,
                               "written by a newer version (format %lld; this version reads %u); "
                               "start it with that version",
@@ -209,9 +227,7 @@ static enum columba_error identity_make(struct directory *directory, const struc
 
 static bool ring_keep(json_t *record, json_t *ring)
 {
-    return ring != NULL &&
-           json_object_set_new(record, "format", json_integer(DIRECTORY_FORMAT_RING)) == 0 &&
-           json_object_set_new(record, "ring", ring) == 0;
+    return ring != NULL && json_object_set_new(record, "ring", ring) == 0;
 }
 
 /* Who has left the ring is not met again, and its name may be another one's some day. */
@@ -248,7 +264,8 @@ static enum columba_error record_set(struct directory *directory,
         id_text, "accepts_loss", (int)directory->identity.accepts_loss, "is_admitted",
         (int)directory->is_admitted, "is_rebuilding", (int)directory->is_rebuilding, "known",
         known_keep(options, json_object_get(was, "known")));
-    bool done = record != NULL && added != NULL && json_object_update(record, added) == 0;
+    bool done = record != NULL && added != NULL && json_object_update(record, added) == 0 &&
+                format_record_write(record, &directory->formats);
     if (options->ring != NULL && options->ring->document.size > 0) {
         done = done && ring_keep(record, ring_record_describe(options->ring));
     }
@@ -366,13 +383,40 @@ enum columba_error directory_age(struct directory *directory, uint64_t start_cou
 
 /* ---- opening and closing ---- */
 
+static struct directory directory_at(const char *path)
+{
+    struct directory made = {.lock = -1, .formats = formats_new(CLUSTER_FORMAT_MAX)};
+    snprintf(made.path, sizeof made.path, "%s", path);
+    snprintf(made.store_path, sizeof made.store_path, "%.*s/store",
+             (int)(sizeof made.store_path - sizeof "/store"), made.path);
+    return made;
+}
+
+enum columba_error directory_format_check(const char *path, char *out_text)
+{
+    struct directory directory = directory_at(path);
+    char why[NODE_FILE_TEXT_BYTES];
+    json_t *was = NULL;
+    enum columba_error error = data_format_exists(directory.store_path)
+                                   ? data_format_read(directory.store_path, out_text)
+                                   : COLUMBA_OK;
+    if (error != COLUMBA_OK && error != ERR_CORRUPT) {
+        return error;
+    }
+    error = node_file_read(path, &was, why);
+    if (error != COLUMBA_OK) {
+        return directory_fail(&directory, error, out_text, "%s", why);
+    }
+    error = was == NULL ? COLUMBA_OK : format_check(&directory, was, out_text);
+    json_decref(was);
+    return error;
+}
+
 enum columba_error directory_open(struct directory *directory,
                                   const struct directory_options *options, char *out_text)
 {
-    struct directory made = {.lock = -1, .is_volatile = options->config->engine == ENGINE_MEMORY};
-    snprintf(made.path, sizeof made.path, "%s", options->config->data_directory);
-    snprintf(made.store_path, sizeof made.store_path, "%.*s/store",
-             (int)(sizeof made.store_path - sizeof "/store"), made.path);
+    struct directory made = directory_at(options->config->data_directory);
+    made.is_volatile = options->config->engine == ENGINE_MEMORY;
     enum columba_error error = folder_make(&made, made.path, out_text);
     if (error == COLUMBA_OK) {
         error = lock_take(&made, out_text);
@@ -457,6 +501,33 @@ static enum columba_error store_mark_write(struct directory *directory, struct e
     return record_write(directory, out_text);
 }
 
+/* A store in memory has no FORMAT file. */
+static enum columba_error store_format_raise(const struct directory *directory, char *out_text)
+{
+    return data_format_exists(directory->store_path)
+               ? data_format_raise(directory->store_path, directory->formats.stored, out_text)
+               : COLUMBA_OK;
+}
+
+enum columba_error directory_formats_set(struct directory *directory, const struct formats *formats,
+                                         char *out_text)
+{
+    const struct formats before = directory->formats;
+    if (!format_record_write(directory->record, formats)) {
+        return directory_fail(directory, ERR_NO_MEMORY, out_text, "out of memory");
+    }
+    directory->formats = *formats;
+    enum columba_error error = record_write(directory, out_text);
+    if (error == COLUMBA_OK) {
+        error = store_format_raise(directory, out_text);
+    }
+    if (error != COLUMBA_OK) {
+        directory->formats = before;
+        (void)format_record_write(directory->record, &before);
+    }
+    return error;
+}
+
 enum columba_error directory_store_check(struct directory *directory, struct engine *engine,
                                          char *out_text)
 {
@@ -470,6 +541,9 @@ enum columba_error directory_store_check(struct directory *directory, struct eng
                               "cannot read its store: %s. " WIPED_ADVICE, error_text(error));
     }
     error = mark_judge(directory, error == COLUMBA_OK ? &mark : NULL, out_text);
+    if (error == COLUMBA_OK) { /* a crash may have come between the two files, or a salvage */
+        error = store_format_raise(directory, out_text);
+    }
     return error == COLUMBA_OK ? store_mark_write(directory, engine, out_text) : error;
 }
 

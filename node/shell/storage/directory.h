@@ -5,7 +5,8 @@
  *   lock       held (flock) as long as the process lives; holds its id, for people
  *   node.json  format; what ownership follows from; the start counter; the directory's own id; the
  *              start in which the store was last opened; the other nodes' directories, by host id;
- *              the ring, once the nodes have changed it (ring_record.h)
+ *              the ring, once the nodes have changed it (ring_record.h); the cluster format
+ *              (format_record.h)
  *   progress.json how far it has come, and the other nodes' directories (progress.h)
  *   ring.history what became of the ring, for people (ring_history.h)
  *   restoring/ only while the data are being made out of a backup (restore.h)
@@ -32,6 +33,7 @@
 #include "node/shell/storage/ring_record.h"
 #include "node/store/files/data_identity.h"
 #include "node/store/engine/engine.h"
+#include "ring/upgrade.h"
 
 #define DIRECTORY_FORMAT 2u
 /* … with a record of the ring, that a version which knows none must not take for one without. */
@@ -48,6 +50,7 @@ struct directory {
     char store_path[DIRECTORY_PATH_BYTES];
     uint64_t start_count; /* 1 at the first start */
     struct data_identity identity;
+    struct formats formats;
     bool is_admitted;   /* the other nodes have been asked about it */
     bool is_rebuilding; /* it lacks what the node had acknowledged (core_config.is_rebuilding) */
     bool is_volatile;   /* nothing of its store outlives the process (engine: memory) */
@@ -65,6 +68,10 @@ struct directory_options {
     const struct ring_record *ring; /* the cluster's, if it is made of one; may be NULL */
 };
 
+/* Whether this release can read the directory, which need not exist. Writes nothing.
+ * ERR_NEWER_FORMAT, ERR_OLDER_FORMAT, ERR_CORRUPT, ERR_IO: out_text (CONFIG_PROBLEM_BYTES) says
+ * what to do. A corrupt store is left to corruption recovery. */
+enum columba_error directory_format_check(const char *path, char *out_text);
 /* ERR_IN_USE, ERR_NEWER_FORMAT, ERR_OLDER_FORMAT, ERR_CONFIGURATION (another node's, or other
  * ownership), ERR_CORRUPT, ERR_IO: out_text (CONFIG_PROBLEM_BYTES) says what to do. */
 enum columba_error directory_open(struct directory *directory,
@@ -86,6 +93,9 @@ enum columba_error directory_rebuilt(struct directory *directory, char *out_text
 /* The ring that the next start is to work by, or how far this one is with its own. ERR_IO. */
 enum columba_error directory_ring_set(struct directory *directory, const struct ring_record *ring,
                                       char *out_text);
+/* Durably, in node.json and in the store. ERR_IO, ERR_NO_MEMORY. */
+enum columba_error directory_formats_set(struct directory *directory, const struct formats *formats,
+                                         char *out_text);
 /* What another node says of itself. FIRST and REPLACED: it is remembered now. ERR_IO: it could not
  * be. */
 enum columba_error directory_meet(struct directory *directory, const struct id *host,

@@ -50,7 +50,8 @@ static bool format_parse(const char *text, struct format_file *out_file)
     return true;
 }
 
-static enum columba_error format_judge(const char *directory, const char *text, char *out_text)
+static enum columba_error format_judge(const char *directory, const char *text,
+                                       unsigned *out_format, char *out_text)
 {
     struct format_file file;
     if (!format_parse(text, &file)) {
@@ -61,21 +62,24 @@ static enum columba_error format_judge(const char *directory, const char *text, 
                  directory);
         return ERR_CORRUPT;
     }
-    if (file.format > DATA_FORMAT) {
+    if (file.format > CLUSTER_FORMAT_MAX) {
         snprintf(out_text, ENGINE_TEXT_MAX_BYTES,
                  "%.250s was written by %s in format %lu; this is columba " COLUMBA_VERSION
                  ", which reads up to format %u: start that version or a newer one, or give"
                  " another data directory",
-                 directory, file.writer, file.format, DATA_FORMAT);
+                 directory, file.writer, file.format, CLUSTER_FORMAT_MAX);
         return ERR_NEWER_FORMAT;
     }
-    if (file.format < DATA_FORMAT) {
+    if (file.format < CLUSTER_FORMAT_MIN) {
         snprintf(out_text, ENGINE_TEXT_MAX_BYTES,
                  "%.250s was written by %s in format %lu; this is columba " COLUMBA_VERSION
-                 ", which reads format %u only: start that version, or give another data directory",
-                 directory, file.writer, file.format, DATA_FORMAT);
+                 ", which reads formats %u to %u: %s",
+                 directory, file.writer, file.format, CLUSTER_FORMAT_MIN, CLUSTER_FORMAT_MAX,
+                 file.format == 1 ? "convert the stopped cluster with columba-convert"
+                                  : "start that version, or use another data directory");
         return ERR_OLDER_FORMAT;
     }
+    *out_format = (unsigned)file.format;
     return COLUMBA_OK;
 }
 
@@ -106,11 +110,11 @@ enum columba_error data_directory_sync(const char *directory, char *out_text)
 }
 
 /* Written under another name first: a FORMAT file is whole or not there. */
-enum columba_error data_format_write(const char *directory, char *out_text)
+enum columba_error data_format_write(const char *directory, unsigned format, char *out_text)
 {
     char path[PATH_MAX];
     char text[FORMAT_TEXT_MAX_BYTES];
-    snprintf(text, sizeof(text), TITLE FORMAT_LINE "%u\n" WRITER_LINE "columba %s\n", DATA_FORMAT,
+    snprintf(text, sizeof(text), TITLE FORMAT_LINE "%u\n" WRITER_LINE "columba %s\n", format,
              COLUMBA_VERSION);
     char fresh[PATH_MAX];
     if (!path_join(directory, DATA_FORMAT_FILE ".new", fresh) ||
@@ -135,11 +139,12 @@ static enum columba_error directory_claim(const char *directory, char *out_text)
                  directory);
         return ERR_CORRUPT;
     }
-    return data_format_write(directory, out_text);
+    return data_format_write(directory, CLUSTER_FORMAT_MIN, out_text);
 }
 
 /* `claims`: a directory without a FORMAT file is to be ours. */
-static enum columba_error format_look(const char *directory, bool claims, char *out_text)
+static enum columba_error format_look(const char *directory, bool claims, unsigned *out_format,
+                                      char *out_text)
 {
     char path[PATH_MAX];
     if (!path_join(directory, DATA_FORMAT_FILE, path)) {
@@ -153,18 +158,40 @@ static enum columba_error format_look(const char *directory, bool claims, char *
     }
     char text[FORMAT_TEXT_MAX_BYTES] = "";
     ssize_t size = read(fd, text, sizeof(text) - 1);
-    enum columba_error error =
-        size < 0 ? io_error("read", path, out_text) : format_judge(directory, text, out_text);
+    enum columba_error error = size < 0 ? io_error("read", path, out_text)
+                                        : format_judge(directory, text, out_format, out_text);
     close(fd);
     return error;
 }
 
 enum columba_error data_format_check(const char *directory, char *out_text)
 {
-    return format_look(directory, true, out_text);
+    unsigned format;
+    return format_look(directory, true, &format, out_text);
 }
 
 enum columba_error data_format_read(const char *directory, char *out_text)
 {
-    return format_look(directory, false, out_text);
+    unsigned format;
+    return format_look(directory, false, &format, out_text);
+}
+
+enum columba_error data_format_get(const char *directory, unsigned *out_format, char *out_text)
+{
+    return format_look(directory, false, out_format, out_text);
+}
+
+bool data_format_exists(const char *directory)
+{
+    char path[PATH_MAX];
+    return path_join(directory, DATA_FORMAT_FILE, path) && access(path, F_OK) == 0;
+}
+
+enum columba_error data_format_raise(const char *directory, unsigned format, char *out_text)
+{
+    unsigned present = 0;
+    const enum columba_error error = data_format_get(directory, &present, out_text);
+    return error != COLUMBA_OK || present >= format
+               ? error
+               : data_format_write(directory, format, out_text);
 }

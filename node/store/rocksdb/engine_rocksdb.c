@@ -301,14 +301,15 @@ static enum columba_error rocksdb_snapshot(struct engine *engine, const char *di
                                            char *out_text)
 {
     struct rocksdb_engine *rocksdb = rocksdb_engine_of(engine);
-    enum columba_error error = rocksdb_snapshot_make(rocksdb->database, directory, out_text);
+    enum columba_error error =
+        rocksdb_snapshot_make(rocksdb->database, rocksdb->directory, directory, out_text);
     if (error != ERR_CORRUPT) {
         return error;
     }
     /* Also where none is kept: the log that was written to has gone with the first attempt. */
     atomic_fetch_add(&rocksdb->kept_logs_lost,
                      rocksdb_snapshot_unblock(rocksdb->database, rocksdb->directory));
-    return rocksdb_snapshot_make(rocksdb->database, directory, out_text);
+    return rocksdb_snapshot_make(rocksdb->database, rocksdb->directory, directory, out_text);
 }
 
 static enum columba_error files_check(struct engine *engine, const struct engine_files_watch *watch)

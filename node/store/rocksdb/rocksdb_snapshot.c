@@ -80,10 +80,15 @@ uint64_t rocksdb_snapshot_unblock(rocksdb_t *database, const char *store)
     return removed;
 }
 
-static enum columba_error marks_write(const char *directory, char *out_text)
+static enum columba_error marks_write(const char *store, const char *directory, char *out_text)
 {
     struct durable_mark mark;
-    enum columba_error error = data_format_write(directory, out_text);
+    unsigned format;
+    /* Read after the checkpoint, so it is at least the format of every row in that. */
+    enum columba_error error = data_format_get(store, &format, out_text);
+    if (error == COLUMBA_OK) {
+        error = data_format_write(directory, format, out_text);
+    }
     if (error == COLUMBA_OK) {
         error = durable_mark_open(&mark, directory, false, out_text);
     }
@@ -93,7 +98,8 @@ static enum columba_error marks_write(const char *directory, char *out_text)
     return error;
 }
 
-enum columba_error rocksdb_snapshot_make(rocksdb_t *database, const char *directory, char *out_text)
+enum columba_error rocksdb_snapshot_make(rocksdb_t *database, const char *store,
+                                         const char *directory, char *out_text)
 {
     char unfinished[PATH_MAX];
     if (snprintf(unfinished, sizeof unfinished, "%s" SNAPSHOT_UNFINISHED, directory) >=
@@ -103,7 +109,7 @@ enum columba_error rocksdb_snapshot_make(rocksdb_t *database, const char *direct
     }
     enum columba_error error = checkpoint_make(database, unfinished, out_text);
     if (error == COLUMBA_OK) {
-        error = marks_write(unfinished, out_text);
+        error = marks_write(store, unfinished, out_text);
     }
     if (error == COLUMBA_OK && rename(unfinished, directory) != 0) {
         snprintf(out_text, ENGINE_TEXT_MAX_BYTES, "cannot create the snapshot %.300s: %s",

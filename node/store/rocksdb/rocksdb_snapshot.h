@@ -14,8 +14,8 @@
 #include "base/error.h"
 
 /* As engine_table.snapshot. */
-enum columba_error rocksdb_snapshot_make(rocksdb_t *database, const char *directory,
-                                         char *out_text);
+enum columba_error rocksdb_snapshot_make(rocksdb_t *database, const char *store,
+                                         const char *directory, char *out_text);
 /* RocksDB reads the beginning of every log that is kept for backups, though a snapshot needs none,
  * and fails where one has rotted. Removes them up to the last such one; returns how many. */
 uint64_t rocksdb_snapshot_unblock(rocksdb_t *database, const char *store);

@@ -121,6 +121,7 @@ static const struct message sample_messages[] = {
                  .topology_version = 7,
                  .document = TEXT("ring"),
                  .progress = 10,
+                 .protocol_max = 2,
                  .nodes = sample_nodes,
                  .node_count = 2,
                  .keyspace = TEXT("chat"),

@@ -68,7 +68,8 @@ static struct message call_take(void)
 static struct message welcome_of(const char *name, uint64_t later_ms, bool accepts_loss)
 {
     return (struct message){.type = MESSAGE_WELCOME,
-                            .welcome = {.host_id = id_of_name(ID_HOST, slice_of_text(name)),
+                            .welcome = {.protocol = PROTOCOL_VERSION_MIN,
+                                        .host_id = id_of_name(ID_HOST, slice_of_text(name)),
                                         .directory_id = shell_directory_id(name, later_ms),
                                         .accepts_loss = accepts_loss}};
 }
@@ -101,7 +102,8 @@ static void a_node_greets_with_who_it_is_and_which_data_it_has(void **state)
     assert_true(slice_equal(hello.software, slice_of_text(NODE_SOFTWARE)));
     assert_true(id_equal(&hello.host_id, &own.host_id));
     assert_true(id_equal(&hello.directory_id, &node->directory.identity.id));
-    assert_true(greeting_welcome(node, node->topology->keyspaces, true).welcome.accepts_loss);
+    assert_true(greeting_welcome(node, node->topology->keyspaces, PROTOCOL_VERSION_MAX, true)
+                    .welcome.accepts_loss);
     assert_false(peer_is_ready(node, peer->index) || peer_is_ready(node, node->self));
 }
 

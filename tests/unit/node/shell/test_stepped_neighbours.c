@@ -293,7 +293,8 @@ static void impostor_says(int listening, const void *bytes, size_t size, const c
     shell_client_adopt(&impostor, accept(listening, NULL, NULL));
     assert_true(shell_client_receive(&impostor, &message, NULL));
     message = (struct message){.type = MESSAGE_WELCOME,
-                               .welcome = {.host_id = shell_hello(ROLE_NODE, 1).hello.host_id,
+                               .welcome = {.protocol = PROTOCOL_VERSION_MIN,
+                                           .host_id = shell_hello(ROLE_NODE, 1).hello.host_id,
                                            .topology_version = 1,
                                            .document = slice_of_text("not looked at"),
                                            .directory_id = shell_directory_id("node1", 0)}};

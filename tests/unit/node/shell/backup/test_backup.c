@@ -31,7 +31,7 @@ static void a_backup_has_every_file_under_its_hash_and_says_whose_and_of_when(vo
     assert_like(manifest_says("a", ""), "{*,format:3,hash:*,keys:{plain:23},label:a,log_end:7,"
                                         "record:{cluster:c,node:n1,*},*,store:0123-abcd,*}");
     assert_string_equal(manifest_says("a", "software"), "columba " COLUMBA_VERSION);
-    assert_int_equal(atoi(manifest_says("a", "data_format")), DATA_FORMAT);
+    assert_int_equal(atoi(manifest_says("a", "data_format")), CLUSTER_FORMAT_MIN);
     assert_in_range(atoll(manifest_says("a", "taken_ms")), before_ms, store.snapshot_ms - 1);
     assert_in_range(atoll(manifest_says("a", "closed_ms")), store.snapshot_ms, wall_clock_ms());
 }

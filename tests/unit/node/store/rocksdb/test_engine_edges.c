@@ -135,15 +135,17 @@ static void a_directory_of_others_is_refused_with_what_to_do(void **state)
         BEGINS(looked_at(READING_TO_SALVAGE), ERR_CORRUPT,
                "@/FORMAT is corrupt: this is not a Columba data directory");
     }
-    const unsigned long formats[] = {1, DATA_FORMAT + (1ul << 32)};
+    const unsigned long formats[] = {1, CLUSTER_FORMAT_MAX + (1ul << 32)};
     for (size_t i = 0; i < 2; i++) {
         snprintf(content, sizeof content,
                  "columba data directory\nformat %lu\nwritten by one\nmore\n", formats[i]);
         file_write("@/FORMAT", content);
         snprintf(content, sizeof content,
                  "@ was written by one in format %lu; this is columba " COLUMBA_VERSION
-                 ", which reads %sformat %u%s: start that version",
-                 formats[i], i == 0 ? "" : "up to ", DATA_FORMAT, i == 0 ? " only" : "");
+                 ", which reads %s%u: %s",
+                 formats[i], i == 0 ? "formats 19 to " : "up to format ", CLUSTER_FORMAT_MAX,
+                 i == 0 ? "convert the stopped cluster with columba-convert"
+                        : "start that version");
         BEGINS(open_engine(&engine), i == 0 ? ERR_OLDER_FORMAT : ERR_NEWER_FORMAT, content);
     }
 }
@@ -273,7 +275,7 @@ static void a_store_with_a_long_path_works_and_its_sentences_keep_their_ends(voi
     errno = 0;
     ENDS(data_format_read(directory, text), ERR_IO, "d: File name too long");
     errno = 0;
-    ENDS(data_format_write(directory, text), ERR_IO, "d: File name too long");
+    ENDS(data_format_write(directory, CLUSTER_FORMAT_MIN, text), ERR_IO, "d: File name too long");
     directory = outer;
 }
 

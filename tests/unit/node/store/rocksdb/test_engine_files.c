@@ -338,8 +338,8 @@ static void a_writers_name_has_63_bytes_at_most(void **state)
     (void)state;
     for (int size = 63; size <= 64; size++) {
         FILE *file = fopen(path_in(DATA_FORMAT_FILE), "w");
-        fprintf(file, "columba data directory\nformat %u\nwritten by %*s\n", DATA_FORMAT, size,
-                "x");
+        fprintf(file, "columba data directory\nformat %u\nwritten by %*s\n", CLUSTER_FORMAT_MAX,
+                size, "x");
         fclose(file);
         assert_int_equal(data_format_read(directory, text), size == 63 ? COLUMBA_OK : ERR_CORRUPT);
     }
@@ -355,12 +355,12 @@ static void a_file_that_cannot_be_synced_or_named_is_not_taken_for_written(void 
         assert_said(k == 1 ? DURABLE_MARK_FILE ": Input/output error" : "cannot sync");
         assert_int_equal(unlink(path_in(DURABLE_MARK_FILE)), 0);
         failing_sync = k;
-        assert_int_equal(data_format_write(directory, text), ERR_IO);
+        assert_int_equal(data_format_write(directory, CLUSTER_FORMAT_MIN, text), ERR_IO);
         assert_said(k == 1 ? "cannot write" : "cannot sync");
         assert_int_equal(unlink(path_in(DATA_FORMAT_FILE)), k == 1 ? -1 : 0);
     }
     assert_int_equal(mkdir(path_in(DATA_FORMAT_FILE), 0700), 0);
-    assert_int_equal(data_format_write(directory, text), ERR_IO);
+    assert_int_equal(data_format_write(directory, CLUSTER_FORMAT_MIN, text), ERR_IO);
     assert_said("cannot create");
     assert_int_equal(data_format_check(directory, text), ERR_IO);
     assert_said("cannot read");
@@ -376,7 +376,9 @@ static void a_path_that_is_too_long_is_refused_and_not_cut(void **state)
 {
     (void)state;
     struct durable_mark mark;
-    assert_int_equal(data_format_write(too_long_with("/" DATA_FORMAT_FILE ".new"), text), ERR_IO);
+    assert_int_equal(
+        data_format_write(too_long_with("/" DATA_FORMAT_FILE ".new"), CLUSTER_FORMAT_MIN, text),
+        ERR_IO);
     assert_int_equal(data_format_read(too_long_with("/" DATA_FORMAT_FILE), text), ERR_IO);
     assert_said("cannot use");
     assert_int_equal(durable_mark_open(&mark, too_long_with("/" DURABLE_MARK_FILE), false, text),

@@ -67,9 +67,9 @@ static void a_newer_format_is_refused_and_the_writer_named(void **state)
 {
     (void)state;
     struct engine *engine = NULL;
-    file_write("FORMAT", "columba data directory\nformat 20\nwritten by columba 9.8.7\n");
+    file_write("FORMAT", "columba data directory\nformat 21\nwritten by columba 9.8.7\n");
     assert_int_equal(open_engine(&engine), ERR_NEWER_FORMAT);
-    assert_non_null(strstr(text, "by columba 9.8.7 in format 20;"));
+    assert_non_null(strstr(text, "by columba 9.8.7 in format 21;"));
     assert_non_null(strstr(text, directory));
     assert_int_not_equal(access(file_path("CURRENT"), F_OK), 0);
 }
@@ -125,7 +125,7 @@ static void a_format_file_is_whole_whatever_was_left_and_only_its_owner_writes_i
     assert_int_equal(getrlimit(RLIMIT_FSIZE, &usual), 0);
     signal(SIGXFSZ, SIG_IGN);
     setrlimit(RLIMIT_FSIZE, &(struct rlimit){10, usual.rlim_max}); /* a disk that takes a part */
-    const enum columba_error error = data_format_write(directory, text);
+    const enum columba_error error = data_format_write(directory, CLUSTER_FORMAT_MIN, text);
     setrlimit(RLIMIT_FSIZE, &usual);
     signal(SIGXFSZ, SIG_DFL);
     umask(mask);
