@@ -37,6 +37,7 @@
     X(reads_paused, "times reading from a connection was paused for backpressure")                 \
     X(requests_forbidden, "requests rejected with FORBIDDEN: permission denied")                   \
     X(requests_refused, "requests rejected with OVERLOADED: a limit was reached")                  \
+    X(batch_overflows, "requests rejected with OVERLOADED: limits.batch_max was reached")          \
     X(batch_bytes, "bytes queued behind the current commit (now)")                                 \
     X(pushes_failed, "failed calls to the push service")                                           \
     X(requests_draining, "requests rejected with SHUTTING_DOWN")                                   \

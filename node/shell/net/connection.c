@@ -197,6 +197,7 @@ static struct request *request_take(struct connection *connection, const struct 
                     frame->payload_bytes, &ticket, &text);
     if (error != COLUMBA_OK) {
         node->counters.requests_refused++;
+        node->counters.batch_overflows += strstr(text, "(limits.batch_max)") != NULL;
         frame_refuse(connection, frame, error, text);
         return NULL;
     }

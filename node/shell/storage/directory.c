@@ -155,7 +155,8 @@ static enum columba_error format_check(struct directory *directory, const json_t
     if (format < (json_int_t)DIRECTORY_FORMAT) {
         return directory_fail(directory, ERR_OLDER_FORMAT, out_text,
                               "written by an older version (format %lld; this version reads only "
-                              "%u); start it with that version, or give another data_directory",
+                              "%u); copy the stopped cluster into a new one with columba-convert, "
+                              "or start it with that version",
                               (long long)format, DIRECTORY_FORMAT);
     }
     return COLUMBA_OK;
