@@ -27,7 +27,8 @@ static void upgrade_show(const json_t *answer)
 {
     const json_t *nodes = json_object_get(answer, "nodes");
     struct libscols_table *table = scols_new_table();
-    scols_table_new_column(table, "Node", 0, 0);
+    struct libscols_column *names = scols_table_new_column(table, "Node", 0, 0);
+    scols_column_set_cmpfunc(names, scols_cmpstr_cells, NULL);
     scols_table_new_column(table, "State", 0, 0);
     scols_table_new_column(table, "Release", 0, 0);
     scols_table_new_column(table, "Supports", 0, SCOLS_FL_RIGHT);
@@ -46,6 +47,7 @@ static void upgrade_show(const json_t *answer)
     printf("Cluster format: %" JSON_INTEGER_FORMAT "\nUpgrade: %s\n",
            json_integer_value(json_object_get(answer, "active_format")),
            show_text(answer, "state"));
+    scols_sort_table(table, names);
     scols_print_table(table);
     scols_unref_table(table);
     printf("To do: %s\n", show_text(answer, "next"));

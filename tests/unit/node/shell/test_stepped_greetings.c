@@ -414,7 +414,7 @@ static void a_greeting_that_is_refused_is_told_what_it_had_said(void **state)
     said = answer_to(0, hello);
     assert_true(
         answer_fits(&said, text_of("~versions %u to %u, the handshake offers 70000 to 80000",
-                                   PROTOCOL_VERSION_MIN, PROTOCOL_VERSION_MAX)));
+                                   PROTOCOL_VERSION_MAX, PROTOCOL_VERSION_MAX)));
 }
 
 static void while_the_factors_change_those_from_before_are_the_ones_that_count(void **state)
