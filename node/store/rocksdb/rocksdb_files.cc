@@ -1,5 +1,6 @@
 #include <rocksdb/file_checksum.h>
 #include <rocksdb/file_system.h>
+#include <rocksdb/version.h>
 #include <xxhash.h>
 
 #include <cstdlib>
@@ -270,7 +271,7 @@ class Files : public FileSystemWrapper
         alignas(FILE_HEADER_BYTES) char header[FILE_HEADER_BYTES];
         file_cipher cipher;
         IOStatus status = target()->NewWritableFile(path, options, file, debug);
-        if (!status.ok() || !store_file_holds_rows(path.c_str())) {
+        if (!status.ok() || keys_ == nullptr || !store_file_holds_rows(path.c_str())) {
             return status;
         }
         file_cipher_begin(&cipher, keys_, bytes_from(header));
@@ -407,6 +408,11 @@ class Sums : public FileChecksumGenFactory
 rocksdb_env_t *rocksdb_files_env_create(const struct data_keys *keys)
 {
     return rocksdb_env_wrap(NewCompositeEnv(std::make_shared<Files>(keys)));
+}
+
+bool rocksdb_files_env_is_needed(const struct data_keys *keys)
+{
+    return keys != nullptr || ROCKSDB_MAJOR > 7;
 }
 
 void rocksdb_files_sum_tables(rocksdb_options_t *options)

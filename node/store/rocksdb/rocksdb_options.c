@@ -203,8 +203,9 @@ void rocksdb_setup_init(struct rocksdb_setup *setup, const struct engine_rocksdb
     rocksdb_waits_use();
     setup->cache = rocksdb_cache_create_lru(options->block_cache_bytes);
     setup->keys = options->keys;
-    setup->env = options->keys == NULL ? rocksdb_create_default_env()
-                                       : rocksdb_files_env_create(options->keys);
+    setup->env = rocksdb_files_env_is_needed(options->keys)
+                     ? rocksdb_files_env_create(options->keys)
+                     : rocksdb_create_default_env();
     setup->compaction = compaction_options_create(options);
     threads_start(setup->env, options);
     setup->rows = rocksdb_options_create();

@@ -92,11 +92,12 @@ static char name_server[32];
 static unsigned resolvers_made;
 static int resolver_failure, resolver_flags, resolver_timeout_ms;
 
-__attribute__((visibility("default"))) int ares_init_options(ares_channel *out_channel,
-                                                             struct ares_options *options,
-                                                             int mask);
+/* Under another name in C, because c-ares has changed the prototype. */
+__attribute__((visibility("default"))) int options_init(ares_channel *out_channel,
+                                                        struct ares_options *options,
+                                                        int mask) __asm__("ares_init_options");
 
-int ares_init_options(ares_channel *out_channel, struct ares_options *options, int mask)
+int options_init(ares_channel *out_channel, struct ares_options *options, int mask)
 {
     int (*real)(ares_channel *, struct ares_options *, int);
     *(void **)&real = dlsym(RTLD_NEXT, "ares_init_options");
