@@ -69,6 +69,11 @@ if(TARGET columba-bench)
         COMMAND ${emulator} $<TARGET_FILE:columba-bench> --manual)
 endif()
 set(man_page ${CMAKE_CURRENT_SOURCE_DIR}/man-page)
+if(TARGET columba-convert)
+    manual(columba-convert.8 DEPENDS columba-convert columba-convert.8.in man-page
+        COMMAND ${man_page} ${CMAKE_CURRENT_SOURCE_DIR}/columba-convert.8.in ${PROJECT_VERSION}
+                ${emulator} $<TARGET_FILE:columba-convert> --help)
+endif()
 set(cluster_script ${CMAKE_SOURCE_DIR}/cluster-scripts/columba-cluster)
 set(cluster_help ${CMAKE_SOURCE_DIR}/cluster-scripts/cluster-parts/help.sh)
 manual(columba-cluster.1
