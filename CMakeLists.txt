@@ -34,10 +34,6 @@ option(COLUMBA_ROCKSDB_STATIC
 option(COLUMBA_ROCKSDB_INTERNALS
     "Replace RocksDB's memtable and checksum in the releases that this was tested with" ON)
 option(COLUMBA_TESTS "Build the tests" OFF)
-# A build folder that was configured before the option existed keeps its flags.
-if(PROJECT_IS_TOP_LEVEL AND EXISTS ${CMAKE_BINARY_DIR}/build.ninja)
-    set(COLUMBA_WERROR ON CACHE BOOL "")
-endif()
 option(COLUMBA_WERROR "Treat compiler warnings as errors" OFF)
 set(COLUMBA_FUZZ "" CACHE STRING
     "Build the fuzz targets (needs clang), guided by \"edges\", or by \"comparisons\" too")

@@ -1,7 +1,7 @@
 /*
  * columba-bench: what a cluster can do, and what it costs.
  *
- * Without options each mode measures the setting of the README's table for 30 s: 1,000 1:1
+ * Without options each mode measures the setting of the performance page for 30 s: 1,000 1:1
  * conversations, bodies of 256 B, as fast as it goes.
  */
 #include <stdio.h>

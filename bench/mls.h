@@ -16,7 +16,7 @@ struct bench_mls_scale {
     unsigned message_rounds;
 };
 
-/* That of the README's table. */
+/* That of the performance page. */
 extern const struct bench_mls_scale bench_mls_full;
 
 /* Arguments are sizes of groups, BENCH_MLS_SIZES_MAX at most; without any, 1000 and 10000. Returns

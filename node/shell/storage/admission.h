@@ -8,7 +8,7 @@
  *
  * An older copy of the right directory is refused too (progress.h), and starts no more after that.
  *
- * Greetings are not authenticated: whoever can reach a port from a node's address can greet as it.
+ * With insecure_listen, whoever can reach a port from a node's address can greet as it.
  * So what is remembered of a node that is connected is not replaced, and a node whose directory
  * the others had taken is never told to empty it on their word.
  *

@@ -224,7 +224,7 @@ struct upgrades *upgrades_create(struct world *world)
     COLUMBA_ASSERT(upgrades != NULL);
     random_stream(&upgrades->random, world->options.seed, STREAM_UPGRADES);
     upgrades->is_new_cluster = random_chance(&upgrades->random, 250);
-    for (uint16_t i = 0; i < world->plan.node_count; i++) {
+    for (uint32_t i = 0; i < world->plan.node_count; i++) {
         upgrades->installed[i] = upgrades->is_new_cluster ? CLUSTER_FORMAT_MAX : CLUSTER_FORMAT_MIN;
     }
     if (!upgrades->is_new_cluster) {
@@ -241,10 +241,10 @@ void upgrades_destroy(struct upgrades *upgrades)
 bool upgrades_are_done(const struct world *world)
 {
     bool are_done = true;
-    for (uint16_t i = 0; world->upgrades != NULL && i < world->plan.node_count; i++) {
+    for (uint32_t i = 0; world->upgrades != NULL && i < world->plan.node_count; i++) {
         const bool is_active = world->hosts[i]->disk->formats.active == CLUSTER_FORMAT_MAX;
         are_done = are_done && world->upgrades->installed[i] == CLUSTER_FORMAT_MAX &&
-                   (is_active || world_is_lost(world, i));
+                   (is_active || world_is_lost(world, (uint16_t)i));
     }
     return are_done;
 }

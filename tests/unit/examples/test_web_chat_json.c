@@ -38,7 +38,7 @@ static void a_message_with_noise_is_shown(void **state)
     json_t *shown = json_of_message(&sent, "bob");
     assert_non_null(shown);
     assert_string_equal(json_text(shown, "text"), "hello");
-    assert_string_equal(json_text(shown, "media_url"), "(not a text)");
+    assert_string_equal(json_text(shown, "media_url"), "(not text)");
     json_decref(shown);
 }
 
@@ -54,7 +54,7 @@ static void so_is_one_of_noise_the_user_reacted_to_with_noise(void **state)
     sent.reaction_count = 1;
     json_t *shown = json_of_message(&sent, "bob");
     assert_non_null(shown);
-    assert_string_equal(json_text(shown, "text"), "(not a text)");
+    assert_string_equal(json_text(shown, "text"), "(not text)");
     json_decref(shown);
 }
 

@@ -356,7 +356,7 @@ static void a_missing_message_is_told_with_its_conversations_name(void **state)
     doing_end(bob, &doing);
     clock_looks += WITHHELD_AFTER_S;
     withheld_judge(bob);
-    assert_non_null(strstr(last_notice(bob), "something in garden that"));
+    assert_non_null(strstr(last_notice(bob), "a message in garden that"));
 }
 
 /* ---- key packages ---- */

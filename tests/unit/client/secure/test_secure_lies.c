@@ -120,7 +120,8 @@ static void a_lost_group_is_made_anew_by_one_who_sends_and_only_once(void **stat
     go_to_the_register(bob);
     say(ann, "given back");
     doing_end(bob, &doing);
-    assert_true(doing.code == COLUMBA_ERROR_STALE_MEMBERS && strstr(doing.said, "anew") != NULL);
+    assert_true(doing.code == COLUMBA_ERROR_STALE_MEMBERS &&
+                strstr(doing.said, "re-created") != NULL);
     assert_string_equal(hear(ann, say(bob, "again")), "again");
 }
 
@@ -427,7 +428,7 @@ static void whichever_barred_device_is_back_nothing_is_sent(void **state)
             const struct doing doing = say_try(ann);
             assert_int_equal(doing.code, COLUMBA_ERROR_NOT_ALLOWED);
             assert_non_null(
-                strstr(doing.said, i ? "device of carl would" : "device of dave would"));
+                strstr(doing.said, i ? "device of carl could" : "device of dave could"));
         }
     }
     device_close(dave);

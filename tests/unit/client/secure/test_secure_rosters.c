@@ -117,8 +117,9 @@ static void a_device_that_the_nodes_invent_is_refused_and_told(void **state)
     size_t message = say(ann, "not for ghosts");
     assert_int_equal(hear(ghost, message)[0], '[');
     assert_string_equal(hear(bob, message), "not for ghosts");
-    assert_non_null(strstr(notices(ann), "! bob: this user's device list from the nodes was "
-                                         "rejected: a device that is not the user's"));
+    assert_non_null(strstr(notices(ann),
+                           "! bob: this user's device list from the nodes was "
+                           "rejected: it was changed by a device that is not the user's"));
     minutes_pass(ann);
     say(ann, "still not");
     assert_string_equal(refusals_of(ann), "10000000");
@@ -677,7 +678,7 @@ static void a_user_links_32_devices_and_then_only_in_anothers_place(void **state
     const size_t size = roster->size;
     const struct doing refused = person_do(ann, people_link, "tablet", digits_of(tablet));
     assert_int_equal(refused.code, COLUMBA_ERROR_TOO_LARGE);
-    assert_string_equal(refused.said, "a user has 32 devices: unlink one first");
+    assert_string_equal(refused.said, "a user can have at most 32 devices: unlink one first");
     assert_int_equal(roster->size, size);
     device_close(linked(ann, "xC"));
     assert_string_equal(change(ann, people_unlink, "laptop"), "");

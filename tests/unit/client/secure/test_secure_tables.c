@@ -495,7 +495,7 @@ static void each_refusal_about_people_names_them(void **state)
     static const struct {
         task_step step;
         const char *name, *begins;
-    } cases[] = {{people_link, "pad", "ann has no device pad that waits: "},
+    } cases[] = {{people_link, "pad", "ann has no device pad waiting to be linked: "},
                  {people_link, "laptop", "device laptop has different digits on the nodes: "},
                  {people_verify, "bob", "the digits do not match those of ann and bob here: "}};
     device_close(published("ann", "laptop"));
