@@ -188,6 +188,8 @@ void client_received(struct client *client, uint32_t connection, uint64_t reques
 /* `error`: DISCONNECTED, or why the bytes were refused (MALFORMED, PROTOCOL_VERSION …). */
 void client_closed(struct client *client, uint32_t connection, enum columba_error error,
                    const char *reason);
+/* Closes every connection, forgets why earlier ones failed, and connects again at the next tick. */
+void client_reconnect(struct client *client, const char *reason);
 void client_tick(struct client *client);
 
 bool client_effect_next(struct client *client, struct client_effect *out_effect);

@@ -110,8 +110,30 @@ void client_closed(struct client *client, uint32_t number, enum columba_error er
                    const char *reason)
 {
     struct connection *connection = connection_of(client, number);
+    /* A peer that has not proved to be a node, such as a captive portal, says nothing about this
+     * client's identity. */
+    error = error == ERR_UNTRUSTED ? ERR_NO_NODE : error;
     if (connection->state != CONNECTION_IDLE) {
         connection_ended(client, connection, error, reason);
+    }
+}
+
+void client_reconnect(struct client *client, const char *reason)
+{
+    const uint32_t count = client->node_count * client->config.connections_per_node;
+    for (uint32_t number = 0; number < count; number++) {
+        struct connection *connection = connection_of(client, number);
+        connection->failures = 0;
+        connection->node->last_error = COLUMBA_OK;
+    }
+    for (uint32_t number = 0; number < count; number++) {
+        struct connection *connection = connection_of(client, number);
+        if (connection->state != CONNECTION_IDLE) {
+            connection_break(client, connection, ERR_DISCONNECTED, reason);
+        }
+        if (connection->wanted) {
+            link_due(client, connection, client->now_ms);
+        }
     }
 }
 

@@ -44,6 +44,12 @@ COLUMBA_API enum columba_error_code columba_identity_key(
 COLUMBA_API enum columba_error_code columba_identity_certify(
     const struct columba_identity_wish *wish, char out_text[COLUMBA_IDENTITY_TEXT_BYTES]);
 
+/* Gives a client a renewed identity: the text of one for the same name and cluster. The client
+ * reconnects; its sessions, stores and queued messages go on. Call it before the old one expires,
+ * or when a call fails with UNTRUSTED. INVALID, and `out_error` (may be NULL) says why. */
+COLUMBA_API enum columba_error_code columba_client_set_identity(
+    struct columba_client *client, const char *text, struct columba_error_info *out_error);
+
 /* For somebody who cannot send a key there is a token: a line of text that is good for one
  * identity, once and soon, whichever node is asked:
  *
@@ -66,8 +72,8 @@ COLUMBA_API struct columba_future *columba_token(struct columba_client *client,
                                                  const struct columba_token_wish *wish,
                                                  const struct columba_call *call);
 /* `user`: whose it has to be; NULL: anybody's. NOT_FOUND: it was used before. INVALID: the client
- * has no token, or it is for another user. NO_NODE, whose text says why: also where its time is
- * over, or it is of another cluster. */
+ * has no token, or it is for another user. UNTRUSTED: its time is over. NO_NODE, whose text says
+ * why: also where it is of another cluster. */
 COLUMBA_API struct columba_future *columba_token_use(struct columba_client *client,
                                                      const char *user,
                                                      const struct columba_call *call);

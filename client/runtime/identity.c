@@ -93,3 +93,53 @@ enum columba_error_code columba_identity_certify(const struct columba_identity_w
     identity_format(&made, problem, out_text);
     return COLUMBA_ERROR_OK;
 }
+
+/* Stores and encrypted conversations that are open belong to the client's user and cluster. */
+static const char *renewal_problem(const struct identity *old, const struct identity *renewed)
+{
+    const struct credentials_judge judge = {.cluster = &renewed->cluster};
+    struct certificate before, now;
+    if (old == NULL || !certificate_view(old->credentials, &before)) {
+        return "the client has no certificate to renew: create a new client";
+    }
+    if (memcmp(old->cluster.name, renewed->cluster.name, SIGNING_PUBLIC_BYTES) != 0) {
+        return "the identity belongs to another cluster";
+    }
+    const enum certificate_flaw flaw =
+        credentials_check(identity_credentials(renewed), &judge, &now);
+    if (flaw != CERTIFICATE_FLAWLESS) {
+        return certificate_flaw_text(flaw);
+    }
+    return now.kind == before.kind && id_equal(&now.subject, &before.subject)
+               ? NULL
+               : "the identity is for another name or kind: create a new client";
+}
+
+enum columba_error_code columba_client_set_identity(struct columba_client *client, const char *text,
+                                                    struct columba_error_info *out_error)
+{
+    char said[IDENTITY_PROBLEM_BYTES];
+    struct columba_error_info ignored;
+    struct columba_error_info *error = out_error != NULL ? out_error : &ignored;
+    struct identity renewed;
+    const char *problem = text == NULL ? "no identity was given (NULL)" : library_refusal(client);
+    if (problem == NULL) {
+        problem = identity_parse(slice_of_text(text), &renewed, said) != COLUMBA_OK
+                      ? said
+                      : renewal_problem(client->identity, &renewed);
+    }
+    if (problem != NULL) {
+        identity_wipe(&renewed);
+        error_fill(error, ERR_INVALID, "%s", problem);
+        return error->code;
+    }
+    *client->identity = renewed; /* in place: encrypting devices point to it */
+    identity_wipe(&renewed);
+    memo_wipe(&client->memo);
+    library_now(client);
+    client_reconnect(client->core, "the identity was renewed");
+    library_effects(client);
+    library_wake(client);
+    error_fill(error, COLUMBA_OK, "%s", "");
+    return error->code;
+}

@@ -137,7 +137,7 @@ static void choice_taken(struct columba_future *future, void *user)
     struct blocked *blocked = user;
     struct database *database = &blocked->retry.store->database;
     bool is_gone = future->client == NULL;
-    bool is_over = !future->error.retryable && !future->error.outcome_unknown;
+    bool is_over = !failure_passes(&future->error) && !future->error.outcome_unknown;
     blocked->asking = NULL;
     columba_future_destroy(future);
     if (is_gone) {

@@ -25,7 +25,7 @@ static void choice_taken(struct columba_future *future, void *user)
     if (is_gone) {
         return;
     }
-    if (error.code != COLUMBA_ERROR_OK && (error.retryable || error.outcome_unknown)) {
+    if (error.code != COLUMBA_ERROR_OK && (failure_passes(&error) || error.outcome_unknown)) {
         retry_later(&choices->retry);
         return;
     }

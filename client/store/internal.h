@@ -575,4 +575,10 @@ void receipts_want(struct receipts *receipts);
 void receipts_heard(struct receipts *receipts);
 void receipts_end(struct receipts *receipts);
 
+/* Whether work that failed like this stays queued: an identity that is refused can be renewed. */
+static inline bool failure_passes(const struct columba_error_info *error)
+{
+    return error->retryable || error->code == COLUMBA_ERROR_UNTRUSTED;
+}
+
 #endif

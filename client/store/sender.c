@@ -281,8 +281,8 @@ static enum columba_message_state state_after(const struct columba_error_info *e
     }
     /* The file of the device's keys is waited for as the store's own is. */
     bool is_of_file = error->code == COLUMBA_ERROR_IO || error->code == COLUMBA_ERROR_IN_USE;
-    return error->retryable || error->outcome_unknown || is_of_file ? COLUMBA_MESSAGE_SENDING
-                                                                    : COLUMBA_MESSAGE_FAILED;
+    return failure_passes(error) || error->outcome_unknown || is_of_file ? COLUMBA_MESSAGE_SENDING
+                                                                         : COLUMBA_MESSAGE_FAILED;
 }
 
 static void sending_answered(struct columba_future *future, void *user)
@@ -351,7 +351,7 @@ static void conversation_made(struct columba_future *future, void *user)
 {
     struct sender *sender = user;
     struct database *database = &sender->store->database;
-    bool is_gone = future->client == NULL, passes = future->error.retryable;
+    bool is_gone = future->client == NULL, passes = failure_passes(&future->error);
     sender->sending = NULL;
     columba_future_destroy(future);
     if (is_gone) {

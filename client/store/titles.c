@@ -58,7 +58,7 @@ static void title_over(struct columba_future *future, void *user)
         return;
     }
     /* What the nodes refuse for good they are not asked again. */
-    bool is_over = error.code == COLUMBA_ERROR_OK || !error.retryable;
+    bool is_over = error.code == COLUMBA_ERROR_OK || !failure_passes(&error);
     if (is_over && (titles->is_old || title_settle(titles))) {
         titles->retry.failures = 0;
         titles_go(titles);

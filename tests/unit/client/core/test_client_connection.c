@@ -56,6 +56,32 @@ static void a_contact_that_hangs_is_not_waited_for(void **state)
     world_end(&world);
 }
 
+static void a_rejected_identity_is_untrusted_until_it_is_renewed(void **state)
+{
+    (void)state;
+    world_start(&world, 3, 3);
+    world_warm(&world, 3);
+    for (unsigned i = 0; i < 3; i++) {
+        world.nodes[i].greeting =
+            (struct message){.type = MESSAGE_STATUS, .status.error = ERR_UNTRUSTED};
+        world_cut(&world, i);
+    }
+    struct client_request request = world_send_request(&conversation);
+    assert_int_equal(world_do(&world, &request), ERR_UNTRUSTED);
+    world_run(&world, 10000);
+    for (unsigned i = 0; i < 3; i++) {
+        world.nodes[i].greeting.type = 0;
+    }
+    const uint64_t renewed_ms = world.now_ms;
+    client_reconnect(world.client, "renewed");
+    assert_int_equal(world_do(&world, &request), COLUMBA_OK);
+    assert_in_range(world.now_ms, renewed_ms, renewed_ms + RECONNECT_MIN_MS);
+    client_reconnect(world.client, "renewed");
+    assert_false(client_is_connected(world.client));
+    assert_int_equal(world_do(&world, &request), COLUMBA_OK);
+    world_end(&world);
+}
+
 /* Replicas of the conversation below are the last three of five nodes. */
 static bool answers_as_a_replica(struct world *at, unsigned node, const struct message *request,
                                  struct message *out_answer)
@@ -758,6 +784,7 @@ int main(void)
         cmocka_unit_test(the_first_contact_is_enough),
         cmocka_unit_test(a_refusing_contact_is_passed_over_at_once),
         cmocka_unit_test(a_contact_that_hangs_is_not_waited_for),
+        cmocka_unit_test(a_rejected_identity_is_untrusted_until_it_is_renewed),
         cmocka_unit_test(a_dead_replica_is_passed_over_for_the_next),
         cmocka_unit_test(a_client_stays_in_its_data_centre_as_long_as_it_can),
         cmocka_unit_test(with_no_node_a_request_ends_soon_and_names_them_all),

@@ -9,6 +9,7 @@
 #include <time.h>
 #include <columba.h>
 
+#include "client/runtime/library.h"
 #include "tests/unit/support/trust_cast.h"
 
 static char issuer[IDENTITY_FILE_MAX_BYTES];
@@ -117,11 +118,49 @@ static void each_key_is_new_and_is_certified_for_its_days(void **state)
     assert_string_not_equal(public[0], public[1]);
 }
 
+static const char *text_of(const struct identity *signer, const char *user, uint64_t expires_ms)
+{
+    static char text[IDENTITY_FILE_MAX_BYTES];
+    const struct identity identity = trust_somebody(signer, CERTIFICATE_USER, user, expires_ms);
+    identity_format(&identity, "", text);
+    return text;
+}
+
+static void renewal_is_refused(struct columba_client *client, const char *text, const char *why)
+{
+    struct columba_error_info error;
+    assert_int_equal(columba_client_set_identity(client, text, &error), COLUMBA_ERROR_INVALID);
+    assert_non_null(strstr(error.text, why));
+}
+
+static void a_client_takes_a_renewed_identity_and_no_other(void **state)
+{
+    (void)state;
+    const struct identity other = trust_cluster(2);
+    struct certificate shown;
+    struct columba_options *options = columba_options_create();
+    assert_int_equal(columba_options_set_identity(options, text_of(&cluster, "ada", 5)), 0);
+    struct columba_client *client = columba_client_create(options, NULL);
+    columba_options_destroy(options);
+    renewal_is_refused(NULL, "", "the client is NULL");
+    renewal_is_refused(client, NULL, "NULL");
+    renewal_is_refused(client, "x", "line 1");
+    renewal_is_refused(client, text_of(&cluster, "bob", 0), "another name");
+    renewal_is_refused(client, text_of(&other, "ada", 0), "another cluster");
+    assert_true(certificate_view(client->identity->credentials, &shown));
+    assert_int_equal(shown.expires_ms, 5);
+    assert_int_equal(columba_client_set_identity(client, text_of(&cluster, "ada", 9), NULL), 0);
+    assert_true(certificate_view(client->identity->credentials, &shown));
+    assert_int_equal(shown.expires_ms, 9);
+    columba_client_destroy(client);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(a_device_and_its_server_make_an_identity),
         cmocka_unit_test(what_cannot_be_certified_is_said),
+        cmocka_unit_test(a_client_takes_a_renewed_identity_and_no_other),
         cmocka_unit_test(each_key_is_new_and_is_certified_for_its_days),
     };
     return cmocka_run_group_tests(tests, setup, NULL);
