@@ -13,6 +13,7 @@
     X(channels_by_known_keys, "connections opened with already known keys (Noise IK, KK)")         \
     X(welcomes_early, "client handshakes that saved a round trip by using known keys")             \
     X(channels_fallen_back, "handshakes restarted: a key had changed or was unknown")              \
+    X(certificate_expiry, "Unix time at which the node's certificate expires; 0: never (now)")     \
     X(handshakes_timed_out, "connections closed: handshake timeout")                               \
     X(frames_timed_out, "connections closed: frame timeout")                                       \
     X(frames_received, "frames received")                                                          \

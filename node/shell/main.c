@@ -327,7 +327,13 @@ static int config_check(const char *path, const struct config *config)
             say("columbad: %s: %s", path, text);
         }
     }
+    const enum columba_error error =
+        passport_check(config, &cluster.topology->nodes[cluster.self].host_id, text);
     cluster_clear(&cluster);
+    if (error != COLUMBA_OK) {
+        say("columbad: %s: %s", path, text);
+        return EXIT_USAGE;
+    }
     say("%s: the configuration is valid", path);
     return EXIT_DONE;
 }

@@ -115,7 +115,8 @@ go without.
   $ mv first.yaml a.yaml
   $ with() { cat a.yaml >b.yaml; printf '%s\n' "$@" >>b.yaml; }
   $ with 'identity: a.node'; columbad -c b.yaml --check-config
-  ! b.yaml: the configuration is valid
+  ! columbad: b.yaml: identity a.node: No such file or directory
+  [1]
   $ with 'insecure_listen: yes'; columbad -c b.yaml --check-config
   ! columbad: b.yaml:4: insecure_listen: "yes" is not allowed; it must be one of false, true
   [1]

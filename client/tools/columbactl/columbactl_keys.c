@@ -100,7 +100,22 @@ static bool key_read(struct tool *tool, enum certificate_kind kind, const char *
     return true;
 }
 
-/* `replaces`: one who is there gets a new key. */
+/* For how many days the certificate in this file was issued. 0: no expiry, or it cannot be read. */
+static uint64_t days_issued(const char *path)
+{
+    char problem[IDENTITY_PROBLEM_BYTES];
+    struct identity old;
+    struct certificate own;
+    if (identity_load_certified(path, &old, problem) != COLUMBA_OK) {
+        return 0;
+    }
+    const bool ends = certificate_view(old.credentials, &own) && own.expires_ms > own.issued_ms;
+    identity_wipe(&old);
+    const uint64_t days = ends ? (own.expires_ms - own.issued_ms) / DAY_MS : 0;
+    return ends && days == 0 ? 1 : days;
+}
+
+/* `replaces`: one who is there gets a new key, and without `days` for as long as before. */
 static enum tool_exit somebody_make(struct tool *tool, const struct keys *keys,
                                     enum certificate_kind kind, const char *name, uint64_t days,
                                     bool replaces)
@@ -112,12 +127,6 @@ static enum tool_exit somebody_make(struct tool *tool, const struct keys *keys,
     if (keys->key != NULL && !key_read(tool, kind, keys->key, key)) {
         return TOOL_USAGE;
     }
-    const struct certify_wish wish = {.kind = kind,
-                                      .key = keys->key == NULL ? NULL : key,
-                                      .name = slice_of_text(name),
-                                      .issued_ms = wall_clock_ms(),
-                                      .expires_ms =
-                                          days == 0 ? 0 : wall_clock_ms() + days * DAY_MS};
     if (!identity_file_path(tool, keys->directory, name, certificate_kind_name(kind), path) ||
         !signer_read(tool, keys, &signer)) {
         return TOOL_FAILED;
@@ -128,6 +137,13 @@ static enum tool_exit somebody_make(struct tool *tool, const struct keys *keys,
         identity_wipe(&signer);
         return TOOL_FAILED;
     }
+    days = replaces && days == 0 ? days_issued(path) : days;
+    const uint64_t now_ms = wall_clock_ms();
+    const struct certify_wish wish = {.kind = kind,
+                                      .key = keys->key == NULL ? NULL : key,
+                                      .name = slice_of_text(name),
+                                      .issued_ms = now_ms,
+                                      .expires_ms = days == 0 ? 0 : now_ms + days * DAY_MS};
     randombytes_buf(seed, sizeof seed);
     enum tool_exit result = TOOL_FAILED;
     if (certify(&signer, &wish, seed, &made)) {

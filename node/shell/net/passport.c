@@ -10,9 +10,15 @@
 #include "proto/sharing.h"
 #include "trust/enrolment.h"
 
-static const char *identity_problem(const struct node *node, const struct identity *identity)
+#define DAY_MS (UINT64_C(24) * 60 * 60 * 1000)
+
+static const struct id *self_of(const struct node *node)
 {
-    const struct topology_node *self = &node->topology->nodes[node->self];
+    return &node->topology->nodes[node->self].host_id;
+}
+
+static const char *identity_problem(const struct id *self, const struct identity *identity)
+{
     const struct credentials_judge judge = {.cluster = &identity->cluster,
                                             .now_ms = wall_clock_ms()};
     struct certificate shown;
@@ -23,7 +29,7 @@ static const char *identity_problem(const struct node *node, const struct identi
     if (flaw != CERTIFICATE_FLAWLESS) {
         return certificate_flaw_text(flaw);
     }
-    if (shown.kind != CERTIFICATE_NODE || !id_equal(&shown.subject, &self->host_id)) {
+    if (shown.kind != CERTIFICATE_NODE || !id_equal(&shown.subject, self)) {
         return "issued for a name other than this node's node_name";
     }
     return NULL;
@@ -38,10 +44,9 @@ static void file_note(enum columba_error error, const struct stat *file, struct 
 }
 
 /* Writes what is wrong into out_text (CONFIG_PROBLEM_BYTES), and the identity stays as it is. */
-static enum columba_error identity_read(struct node *node, char *out_text)
+static enum columba_error identity_read(struct passport *passport, const char *path,
+                                        const struct id *self, char *out_text)
 {
-    struct passport *passport = &node->passport;
-    const char *path = node->config->identity;
     char said[IDENTITY_PROBLEM_BYTES];
     struct identity *next = &passport->identities[!passport->current];
     struct stat status;
@@ -54,7 +59,7 @@ static enum columba_error identity_read(struct node *node, char *out_text)
         snprintf(out_text, CONFIG_PROBLEM_BYTES, "identity %s", said);
         return ERR_CONFIGURATION;
     }
-    const char *problem = identity_problem(node, next);
+    const char *problem = identity_problem(self, next);
     if (problem != NULL) {
         snprintf(out_text, CONFIG_PROBLEM_BYTES, "identity %s: %s", path, problem);
         return ERR_CONFIGURATION;
@@ -100,7 +105,8 @@ static bool identity_look(struct node *node)
     if (!file_has_changed(node->config->identity, &node->passport.identity_file)) {
         return false;
     }
-    if (identity_read(node, problem) != COLUMBA_OK) {
+    if (identity_read(&node->passport, node->config->identity, self_of(node), problem) !=
+        COLUMBA_OK) {
         log_error(node->log, "identity", "%s; the node keeps its current identity", problem);
         return false;
     }
@@ -108,6 +114,27 @@ static bool identity_look(struct node *node)
     memo_wipe(&node->streams.memo);
     log_info(node->log, "identity", "%s: reloaded", node->config->identity);
     return true;
+}
+
+/* A node whose certificate has expired cannot start, and no other node connects to it. */
+static void expiry_look(struct node *node, bool is_renewed)
+{
+    const struct identity *identity = passport_of(node);
+    const uint64_t now_ms = wall_clock_ms();
+    struct certificate own;
+    if (identity == NULL || !certificate_view(identity->credentials, &own)) {
+        return;
+    }
+    node->counters.certificate_expiry = own.expires_ms / 1000;
+    if (own.expires_ms == 0 || own.expires_ms > now_ms + PASSPORT_WARNING_DAYS * DAY_MS ||
+        (!is_renewed && node->passport.looked_ms / DAY_MS == now_ms / DAY_MS)) {
+        return;
+    }
+    const uint64_t left_ms = own.expires_ms > now_ms ? own.expires_ms - now_ms : 0;
+    log_warning(node->log, "certificate_expiry",
+                "the certificate in %s has %.1f days left: renew it with `columbactl keys rotate "
+                "node %s`",
+                node->config->identity, (double)left_ms / (double)DAY_MS, node->config->node_name);
 }
 
 /* The cluster's key from before has just ended. */
@@ -129,9 +156,8 @@ static bool authority_look(struct node *node)
 /* ---- those who are revoked ---- */
 
 /* Writes what is wrong into out_problem (REVOKED_PROBLEM_BYTES), and the list stays as it is. */
-static enum columba_error revoked_take(struct node *node, FILE *file, char *out_problem)
+static enum columba_error revoked_take(struct passport *passport, FILE *file, char *out_problem)
 {
-    struct passport *passport = &node->passport;
     char *text = malloc(PASSPORT_REVOKED_BYTES + 1);
     enum columba_error error = ERR_NO_MEMORY;
     if (passport->revoked == NULL) {
@@ -150,10 +176,11 @@ static enum columba_error revoked_take(struct node *node, FILE *file, char *out_
     return error;
 }
 
-static enum columba_error revoked_read(struct node *node, char *out_problem)
+static enum columba_error revoked_read(struct passport *passport, const char *path,
+                                       char *out_problem)
 {
     struct stat status;
-    FILE *file = fopen(node->config->revoked, "re");
+    FILE *file = fopen(path, "re");
     if (file == NULL || fstat(fileno(file), &status) != 0) {
         snprintf(out_problem, REVOKED_PROBLEM_BYTES, "%s", strerror(errno));
         if (file != NULL) {
@@ -161,9 +188,9 @@ static enum columba_error revoked_read(struct node *node, char *out_problem)
         }
         return ERR_IO;
     }
-    enum columba_error error = revoked_take(node, file, out_problem);
+    enum columba_error error = revoked_take(passport, file, out_problem);
     fclose(file);
-    file_note(error, &status, &node->passport.revoked_file);
+    file_note(error, &status, &passport->revoked_file);
     return error;
 }
 
@@ -173,7 +200,7 @@ static bool revoked_look(struct node *node)
     if (!file_has_changed(node->config->revoked, &node->passport.revoked_file)) {
         return false;
     }
-    if (revoked_read(node, problem) != COLUMBA_OK) {
+    if (revoked_read(&node->passport, node->config->revoked, problem) != COLUMBA_OK) {
         log_error(node->log, "revoked", "%s: %s; identities revoked earlier stay revoked",
                   node->config->revoked, problem);
         return false;
@@ -186,6 +213,7 @@ static bool revoked_look(struct node *node)
 bool passport_look(struct node *node)
 {
     bool is_renewed = identity_look(node);
+    expiry_look(node, is_renewed);
     bool is_over = authority_look(node);
     return revoked_look(node) || is_renewed || is_over;
 }
@@ -198,30 +226,50 @@ static bool is_revoked(const struct node *node, const struct certificate *certif
 
 /* ---- beginning and end ---- */
 
-enum columba_error passport_open(struct node *node, char *out_text)
+static enum columba_error files_read(struct passport *passport, const struct config *config,
+                                     const struct id *self, char *out_text)
 {
     char problem[REVOKED_PROBLEM_BYTES];
-    if (*node->config->identity == '\0') {
+    if (*config->identity == '\0') {
         return COLUMBA_OK;
     }
     if (sodium_init() < 0) {
         snprintf(out_text, CONFIG_PROBLEM_BYTES, "cannot initialise libsodium");
         return ERR_INTERNAL;
     }
-    enum columba_error error = identity_read(node, out_text);
-    if (error == COLUMBA_OK && *node->config->revoked != '\0' &&
-        revoked_read(node, problem) != COLUMBA_OK) {
-        snprintf(out_text, CONFIG_PROBLEM_BYTES, "revoked %s: %s", node->config->revoked, problem);
+    enum columba_error error = identity_read(passport, config->identity, self, out_text);
+    if (error == COLUMBA_OK && *config->revoked != '\0' &&
+        revoked_read(passport, config->revoked, problem) != COLUMBA_OK) {
+        snprintf(out_text, CONFIG_PROBLEM_BYTES, "revoked %s: %s", config->revoked, problem);
         error = ERR_CONFIGURATION;
     }
     return error;
 }
 
+static void files_forget(struct passport *passport)
+{
+    identity_wipe(&passport->identities[0]);
+    identity_wipe(&passport->identities[1]);
+    free(passport->revoked);
+}
+
+enum columba_error passport_open(struct node *node, char *out_text)
+{
+    return files_read(&node->passport, node->config, self_of(node), out_text);
+}
+
+enum columba_error passport_check(const struct config *config, const struct id *self,
+                                  char *out_text)
+{
+    struct passport passport = {.revoked = NULL};
+    enum columba_error error = files_read(&passport, config, self, out_text);
+    files_forget(&passport);
+    return error;
+}
+
 void passport_clear(struct node *node)
 {
-    identity_wipe(&node->passport.identities[0]);
-    identity_wipe(&node->passport.identities[1]);
-    free(node->passport.revoked);
+    files_forget(&node->passport);
 }
 
 /* ---- others ---- */

@@ -17,7 +17,11 @@
 /* A list of them is no longer than a megabyte. */
 #define PASSPORT_REVOKED_BYTES (1u * MIB)
 
+struct config;
 struct node;
+
+/* From this long before its certificate expires a node warns, once a day. */
+#define PASSPORT_WARNING_DAYS 30u
 
 /* How long packets between nodes are still taken under the key before: clocks differ. */
 #define PASSPORT_GOSSIPED_MS (UINT64_C(10) * 60 * 1000)
@@ -35,6 +39,9 @@ struct passport {
 /* Reads the files that the configuration names. ERR_CONFIGURATION: out_text (CONFIG_PROBLEM_BYTES)
  * says what is wrong with one. */
 enum columba_error passport_open(struct node *node, char *out_text);
+/* The same for a node that does not start, whose host id is `self`. */
+enum columba_error passport_check(const struct config *config, const struct id *self,
+                                  char *out_text);
 void passport_clear(struct node *node);
 /* NULL: the node has none. */
 const struct identity *passport_of(const struct node *node);
