@@ -11,6 +11,9 @@
 #include "proto/keyspace.h"
 #include "proto/request.h"
 
+/* One user may have this fraction of what all clients may have in flight. */
+#define USER_SHARES 8u
+
 static struct connection *connection_of(struct stream *stream)
 {
     return container_of(stream, struct connection, stream);
@@ -187,11 +190,29 @@ static void wrong_refuse(struct connection *connection, const struct frame *fram
     frame_refuse(connection, frame, error, text);
 }
 
+/* What a single connection may have, and a single request, fit any share. */
+static bool share_is_used(const struct config *config, const struct user_load *load)
+{
+    const uint64_t slots = config->requests_max < config->operations_max ? config->requests_max
+                                                                         : config->operations_max;
+    return load->bytes > config->request_bytes_max / USER_SHARES ||
+           (load->requests >= slots / USER_SHARES &&
+            load->requests >= config->connection_requests_max);
+}
+
 static struct request *request_take(struct connection *connection, const struct frame *frame)
 {
     struct node *node = connection->node;
     struct intake_ticket ticket;
     const char *text;
+    const struct id *user = passport_holder(&connection->stream);
+    struct user_load *load = user == NULL ? NULL : requests_load_of(&node->requests, user);
+    if (load != NULL && share_is_used(node->config, load)) {
+        node->counters.requests_refused++;
+        frame_refuse(connection, frame, ERR_OVERLOADED,
+                     "this user has too many requests in flight on this node");
+        return NULL;
+    }
     enum columba_error error =
         intake_take(&node->intake, &connection->asker, (enum message_type)frame->type,
                     frame->payload_bytes, &ticket, &text);
@@ -206,6 +227,9 @@ static struct request *request_take(struct connection *connection, const struct 
     COLUMBA_ASSERT(request != NULL); /* as many places as the intake lets in */
     const struct channel *channel = connection->stream.channel;
     request->ticket = ticket;
+    if (load != NULL) {
+        request_charge(request, load);
+    }
     request->asker_kind = channel == NULL ? CERTIFICATE_NONE : (uint8_t)channel->other.kind;
     request->asker = channel == NULL ? (struct id){{0}} : channel->other.subject;
     return request;

@@ -3,6 +3,7 @@
 #include <stdlib.h>
 
 #include "base/assert.h"
+#include "base/id_buckets.h"
 
 #define FREE_NONE UINT32_MAX
 
@@ -10,16 +11,21 @@ enum columba_error requests_init(struct requests *requests, uint32_t capacity)
 {
     /* calloc of this size takes pages only when they are touched. */
     struct request *places = calloc(capacity, sizeof *places);
-    if (places == NULL) {
+    struct user_load *loads = calloc(REQUESTS_USER_BUCKETS, sizeof *loads);
+    if (places == NULL || loads == NULL) {
+        free(places);
+        free(loads);
         return ERR_NO_MEMORY;
     }
-    *requests = (struct requests){.places = places, .capacity = capacity, .free = FREE_NONE};
+    *requests = (struct requests){
+        .places = places, .loads = loads, .capacity = capacity, .free = FREE_NONE};
     return COLUMBA_OK;
 }
 
 void requests_clear(struct requests *requests)
 {
     free(requests->places);
+    free(requests->loads);
     *requests = (struct requests){0};
 }
 
@@ -49,11 +55,24 @@ struct request *requests_take(struct requests *requests, struct connection *conn
     request->asked_id = asked_id;
     request->started_ns = now_ns;
     request->act = NULL;
+    request->load = NULL;
     request->generation++;
     request->type = type;
     list_append(of_connection, &request->of_connection);
     requests->count++;
     return request;
+}
+
+struct user_load *requests_load_of(const struct requests *requests, const struct id *user)
+{
+    return &requests->loads[id_bucket_number(REQUESTS_USER_BUCKETS, user)];
+}
+
+void request_charge(struct request *request, struct user_load *load)
+{
+    request->load = load;
+    load->requests++;
+    load->bytes += request->ticket.bytes;
 }
 
 uint64_t requests_id(const struct requests *requests, const struct request *request)
@@ -74,6 +93,10 @@ struct request *requests_find(struct requests *requests, uint64_t id)
 void requests_release(struct requests *requests, struct request *request)
 {
     COLUMBA_ASSERT(request->type != 0 && requests->count > 0);
+    if (request->load != NULL) {
+        request->load->requests--;
+        request->load->bytes -= request->ticket.bytes;
+    }
     list_remove(&request->of_connection);
     request->connection = NULL;
     request->type = 0;

@@ -18,6 +18,15 @@
 
 struct connection;
 
+/* Users whose ids fall into one bucket share a limit; with this many that is rare. */
+#define REQUESTS_USER_BUCKETS 16384u
+
+/* What a user has in flight, on all its connections, closed ones too. */
+struct user_load {
+    uint32_t requests;
+    uint64_t bytes;
+};
+
 struct request {
     struct list of_connection;
     struct connection *connection; /* NULL: it has closed */
@@ -28,6 +37,7 @@ struct request {
     struct id asker;
     uint8_t asker_kind; /* enum certificate_kind */
     struct intake_ticket ticket;
+    struct user_load *load; /* that counts it; NULL: it is no user's */
     uint32_t generation;
     uint32_t next_free;
     uint8_t type; /* enum message_type; 0: the place is free */
@@ -35,6 +45,7 @@ struct request {
 
 struct requests {
     struct request *places;
+    struct user_load *loads; /* REQUESTS_USER_BUCKETS */
     uint32_t capacity;
     uint32_t used; /* places that were ever taken */
     uint32_t free;
@@ -48,6 +59,9 @@ void requests_clear(struct requests *requests);
 struct request *requests_take(struct requests *requests, struct connection *connection,
                               struct list *of_connection, uint64_t asked_id, uint8_t type,
                               uint64_t now_ns);
+struct user_load *requests_load_of(const struct requests *requests, const struct id *user);
+/* Counts a request that has its ticket, until it is released. */
+void request_charge(struct request *request, struct user_load *load);
 /* The core's name for it. */
 uint64_t requests_id(const struct requests *requests, const struct request *request);
 /* NULL: it was given up, or answered before. */
