@@ -377,6 +377,67 @@ static void a_user_gets_no_more_requests_by_connecting_again(void **state)
     shell_client_close(&client);
 }
 
+static const struct message presence = {.type = MESSAGE_PRESENCE_READ,
+                                        .presence_read = {.user = {{1}}}};
+
+static struct message session_of_eve(const char *device)
+{
+    static uint64_t sessions;
+    return (struct message){.type = MESSAGE_SYNC,
+                            .sync = {.user = id_of_name(ID_USER, slice_of_text("eve")),
+                                     .device = id_of_name(ID_DEVICE, slice_of_text(device)),
+                                     .name = slice_of_text(device),
+                                     .session = ++sessions,
+                                     .has_waited = true}};
+}
+
+static void eve_connects(struct shell_client *client, uint8_t key, unsigned node)
+{
+    const struct identity eve = trust_keyed(&signer, CERTIFICATE_USER, "eve", 0, key);
+    shell_client_open_plainly(client, cluster.nodes[node].port);
+    client->sealed = sealed_begin(client->socket, &eve);
+    assert_int_equal(greet(client, ROLE_CLIENT, 0).type, MESSAGE_WELCOME);
+}
+
+static enum columba_error error_of(struct shell_client *client, struct message request)
+{
+    const struct message answer = shell_client_ask(client, &request);
+    return answer.type == MESSAGE_STATUS ? answer.status.error : COLUMBA_OK;
+}
+
+static enum columba_error eve_asks(uint8_t key, unsigned node, struct message request)
+{
+    struct shell_client client;
+    eve_connects(&client, key, node);
+    const enum columba_error error = error_of(&client, request);
+    shell_client_close(&client);
+    return error;
+}
+
+static void one_user_does_not_take_all_request_slots(void **state)
+{
+    (void)state;
+    struct shell_client listener, client;
+    struct message listen = session_of_eve("phone");
+    shell_cluster_stop(&cluster);
+    shell_cluster_start(&cluster, 1, "limits: {requests: 8, connection_requests: 1}\n");
+    eve_connects(&listener, 1, 0);
+    const struct message opened = shell_client_ask(&listener, &listen);
+    assert_int_equal(opened.type, MESSAGE_SYNC_EVENTS);
+    listen.sync.has_waited = false;
+    listen.sync.has_cursor = true;
+    listen.sync.positions = opened.sync_events.positions;
+    listen.sync.position_count = opened.sync_events.position_count;
+    shell_client_send(&listener, &listen, 7);
+    for (unsigned i = 0; i < 1000 && shell_counter(cluster.nodes[0].port, "requests") < 2; i++) {
+        usleep(10000); /* the question for the counter is one */
+    }
+    shell_client_close(&listener);
+    assert_int_equal(eve_asks(2, 0, presence), ERR_OVERLOADED);
+    assert_int_equal(ask_as(CERTIFICATE_USER, "ada", &presence, &client).type, MESSAGE_PRESENCE);
+    shell_client_close(&client);
+}
+
 static void what_is_altered_ends_the_connection(void **state)
 {
     (void)state;
@@ -491,6 +552,7 @@ int main(int argc, char **argv)
         cmocka_unit_test(one_device_is_revoked_and_the_users_others_stay),
         cmocka_unit_test(one_user_does_not_take_all_places),
         cmocka_unit_test(a_user_gets_no_more_requests_by_connecting_again),
+        cmocka_unit_test(one_user_does_not_take_all_request_slots),
         cmocka_unit_test(the_clusters_key_is_changed_while_nodes_run),
         cmocka_unit_test(who_is_in_by_the_old_key_goes_when_its_time_is_over),
     };
