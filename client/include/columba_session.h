@@ -203,7 +203,8 @@ COLUMBA_API const struct columba_device_list *columba_future_devices(
 
 /* For good: nothing is kept for the device any more, and it is not woken, whatever token it sets.
  * Its session ends with UNLINKED, and so does each that is opened under its name later, also by a
- * device that was away. To be used again it takes another name. NOT_FOUND. */
+ * device that was away. To be used again it takes another name. Its key is barred too (UNTRUSTED),
+ * unless the caller or another linked device uses it. NOT_FOUND. */
 COLUMBA_API struct columba_future *columba_device_unlink(struct columba_client *client,
                                                          const char *user, const char *device,
                                                          const struct columba_call *call);

@@ -14,6 +14,13 @@
 /* One user may have this fraction of what all clients may have in flight. */
 #define USER_SHARES 8u
 
+struct held {
+    struct access_task task;
+    struct frame frame;
+    bool has_failed; /* and was answered */
+    uint8_t payload[];
+};
+
 static struct connection *connection_of(struct stream *stream)
 {
     return container_of(stream, struct connection, stream);
@@ -79,32 +86,43 @@ void connection_answer(struct connection *connection, uint64_t asked_id,
 static void resume_consider(struct connection *connection)
 {
     const struct stream *stream = &connection->stream;
-    if (stream->is_paused && list_is_empty(&connection->resumable) &&
+    if (stream->is_paused && connection->held == NULL && list_is_empty(&connection->resumable) &&
         intake_has_room(&connection->node->intake, &connection->asker, stream_unsent_bytes(stream),
                         stream->is_writing)) {
         list_append(&connection->node->connections.resumable, &connection->resumable);
     }
 }
 
-void connections_resume(struct node *node)
+/* The core is in the middle of a step, so the next question waits for the end of the turn. */
+static void held_answered(struct connection *connection, const struct message *answer)
 {
-    while (!list_is_empty(&node->connections.resumable)) {
-        struct connection *connection =
-            container_of(node->connections.resumable.next, struct connection, resumable);
-        list_remove(&connection->resumable);
-        stream_resume(&connection->stream);
+    struct node *node = connection->node;
+    struct held *held = connection->held;
+    const enum columba_error error =
+        access_answered(&connection->access, &held->task, answer, node_now_ms(node));
+    if (error != COLUMBA_OK) {
+        const struct message status =
+            answer->type == MESSAGE_STATUS ? *answer : status_of(error, "");
+        held->has_failed = true;
+        connection_answer(connection, held->frame.request_id, &status);
     }
+    list_append(&node->connections.resumable, &connection->resumable);
 }
 
 void request_answer(struct node *node, struct request *request, const struct message *message)
 {
     struct connection *connection = request->connection;
     uint64_t asked_id = request->asked_id;
+    const bool is_of_access = request->is_of_access;
     intake_give_back(&node->intake, connection == NULL ? NULL : &connection->asker,
                      &request->ticket);
     requests_release(&node->requests, request);
     if (connection == NULL) {
         node->counters.replies_dropped++;
+        return;
+    }
+    if (is_of_access) {
+        held_answered(connection, message);
         return;
     }
     connection_answer(connection, asked_id, message);
@@ -134,8 +152,10 @@ void connection_reply(struct node *node, uint64_t request_id, const struct messa
                       message_type_name((enum message_type)request->type), ERR_FORBIDDEN,
                       error_text(ERR_FORBIDDEN));
     }
-    latencies_add_request(&node->latencies, (enum message_type)request->type,
-                          node->turn.now_ns - request->started_ns);
+    if (!request->is_of_access) {
+        latencies_add_request(&node->latencies, (enum message_type)request->type,
+                              node->turn.now_ns - request->started_ns);
+    }
     request_answer(node, request, message);
 }
 
@@ -239,7 +259,8 @@ static void request_give(struct connection *connection, const struct frame *fram
                          const struct request *request, const struct message *message)
 {
     struct node *node = connection->node;
-    struct id user = passport_user(&connection->stream);
+    const bool is_own = request != NULL && request->is_of_access;
+    struct id user = is_own ? (struct id){{0}} : passport_user(&connection->stream);
     id_keyspace_set(&user, id_is_zero(&user) ? 0 : connection->keyspace);
     struct event event = {
         .type = EVENT_REQUEST,
@@ -317,6 +338,11 @@ static void request_handle(struct connection *connection, const struct frame *fr
                          "a token can only be exchanged for an identity: use `columba enrol`");
             return;
         }
+        if (access_refusal(&connection->access, message) != COLUMBA_OK) {
+            wrong_refuse(connection, frame, access_refusal(&connection->access, message),
+                         "this identity's device was unlinked: enrol again with a new key");
+            return;
+        }
         request = request_take(connection, frame);
         if (request != NULL) {
             request_give(connection, frame, request, message);
@@ -362,9 +388,57 @@ static void decode_refuse(struct connection *connection, const struct frame *fra
                       "the frame's payload is not a valid message");
 }
 
-static void connection_frame(struct stream *stream, const struct frame *frame, struct slice payload)
+/* The level at which the core keeps a user's devices. */
+static enum consistency access_level(const struct connection *connection)
 {
-    struct connection *connection = connection_of(stream);
+    const struct node *node = connection->node;
+    const struct topology *topology = topology_of_keyspace(node->topology, connection->keyspace);
+    const enum consistency level =
+        topology_keyspace_by_number(node->topology, connection->keyspace)->read_consistency;
+    const bool is_local = level == CONSISTENCY_LOCAL_QUORUM || level == CONSISTENCY_LOCAL_ONE;
+    return is_local && consistency_serves_alone(topology, topology->nodes[node->self].datacenter)
+               ? CONSISTENCY_LOCAL_QUORUM
+               : CONSISTENCY_QUORUM;
+}
+
+/* False: the request need not wait for access.h. */
+static bool request_hold(struct connection *connection, const struct frame *frame,
+                         struct slice payload, const struct message *message)
+{
+    struct node *node = connection->node;
+    struct access_task task;
+    if (connection->state != CONNECTION_CLIENT || connection->stream.channel == NULL ||
+        node->mode != NODE_NORMAL || node->ring.keeper.is_out ||
+        asking_of(message->type) != ASKING_OF_CLIENT) {
+        return false;
+    }
+    const struct access_caller caller = {.certificate = &connection->stream.channel->other,
+                                         .keyspace = connection->keyspace,
+                                         .now_ms = node_now_ms(node)};
+    if (!access_task_init(&connection->access, &caller, message, &task)) {
+        return false;
+    }
+    struct held *held = malloc(sizeof *held + payload.size);
+    if (held == NULL) {
+        frame_refuse(connection, frame, ERR_NO_MEMORY, "");
+        return true;
+    }
+    task.level = access_level(connection);
+    *held = (struct held){.task = task, .frame = *frame};
+    if (payload.size > 0) {
+        memcpy(held->payload, payload.data, payload.size);
+    }
+    connection->held = held;
+    stream_pause(&connection->stream);
+    list_remove(&connection->resumable);
+    list_append(&node->connections.resumable, &connection->resumable);
+    return true;
+}
+
+static void frame_handle(struct connection *connection, const struct frame *frame,
+                         struct slice payload, bool was_held)
+{
+    struct stream *stream = &connection->stream;
     struct arena *arena = &connection->node->decode_arena;
     struct message message;
     enum columba_error error = codec_decode(frame->type, payload, arena, &message);
@@ -372,7 +446,9 @@ static void connection_frame(struct stream *stream, const struct frame *frame, s
         decode_refuse(connection, frame, error);
     } else if (connection->state != CONNECTION_HANDSHAKE) {
         keyspace_enter(&message, connection->keyspace); /* others than clients have none */
-        request_handle(connection, frame, &message);
+        if (was_held || !request_hold(connection, frame, payload, &message)) {
+            request_handle(connection, frame, &message);
+        }
     } else if (message.type == MESSAGE_HELLO) {
         connection->node->connections.greeted(connection, frame->request_id, &message.hello);
     } else {
@@ -385,6 +461,55 @@ static void connection_frame(struct stream *stream, const struct frame *frame, s
                        stream->is_writing)) {
         stream_pause(stream);
         resume_consider(connection);
+    }
+}
+
+static void connection_frame(struct stream *stream, const struct frame *frame, struct slice payload)
+{
+    frame_handle(connection_of(stream), frame, payload, false);
+}
+
+static void held_destroy(struct held *held)
+{
+    if (held != NULL) {
+        access_task_clear(&held->task);
+        free(held);
+    }
+}
+
+/* Each question takes the place, and the bytes, that the held request would. */
+static void held_go_on(struct connection *connection)
+{
+    struct held *held = connection->held;
+    const bool is_wanted = !held->has_failed && connection->stream.state == STREAM_OPEN;
+    const bool is_done = held->task.step == ACCESS_DONE;
+    struct request *request = is_wanted && !is_done ? request_take(connection, &held->frame) : NULL;
+    if (request != NULL) {
+        const struct message question = access_question(&held->task);
+        request->is_of_access = true;
+        request_give(connection, &held->frame, request, &question);
+        return;
+    }
+    connection->held = NULL;
+    if (is_wanted && is_done) {
+        frame_handle(connection, &held->frame, slice_of(held->payload, held->frame.payload_bytes),
+                     true);
+    }
+    held_destroy(held);
+    resume_consider(connection);
+}
+
+void connections_resume(struct node *node)
+{
+    while (!list_is_empty(&node->connections.resumable)) {
+        struct connection *connection =
+            container_of(node->connections.resumable.next, struct connection, resumable);
+        list_remove(&connection->resumable);
+        if (connection->held != NULL) {
+            held_go_on(connection);
+        } else {
+            stream_resume(&connection->stream);
+        }
     }
 }
 
@@ -445,6 +570,7 @@ static void connection_closed(struct stream *stream)
     place_give_back(connection);
     list_remove(&connection->resumable);
     list_remove(&connection->link);
+    held_destroy(connection->held);
     free(connection);
 }
 

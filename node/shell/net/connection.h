@@ -19,9 +19,11 @@
 #define COLUMBA_NODE_SHELL_CONNECTION_H
 
 #include "node/core/machine/intake.h"
+#include "node/shell/net/access.h"
 #include "node/shell/net/requests.h"
 #include "node/shell/net/stream.h"
 
+struct held;
 struct node;
 
 enum connection_state {
@@ -40,6 +42,8 @@ struct connection {
     struct list kin;       /* among those that have not said who they are, the nodes', or users' */
     struct list resumable; /* among those to be read from again when the turn ends */
     struct intake_asker asker;
+    struct access access;
+    struct held *held;    /* the request that waits for access.h; nothing is read meanwhile */
     uint64_t name;        /* the core's name for it */
     uint16_t peer;        /* the node's index, or NODE_NONE */
     uint16_t keyspace;    /* a client's, by number */

@@ -36,6 +36,7 @@ struct request {
     /* Whose certificate the connection has, which may close meanwhile; for the same. */
     struct id asker;
     uint8_t asker_kind; /* enum certificate_kind */
+    bool is_of_access;  /* the node's own, for the request that its connection holds back */
     struct intake_ticket ticket;
     struct user_load *load; /* that counts it; NULL: it is no user's */
     uint32_t generation;

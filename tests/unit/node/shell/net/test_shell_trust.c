@@ -438,6 +438,70 @@ static void one_user_does_not_take_all_request_slots(void **state)
     shell_client_close(&client);
 }
 
+static struct message unlinking(const char *device)
+{
+    const struct message_sync of = session_of_eve(device).sync;
+    return (struct message){.type = MESSAGE_DEVICE_UNLINK,
+                            .device_unlink = {.user = of.user, .device = of.device}};
+}
+
+static void an_unlinked_device_is_shut_out_on_every_node(void **state)
+{
+    (void)state;
+    enum { PHONE = 1, LAPTOP, NEW };
+    struct shell_client idle, busy;
+    shell_cluster_stop(&cluster);
+    shell_cluster_start(&cluster, 3, "");
+    assert_int_equal(eve_asks(PHONE, 0, session_of_eve("phone")), COLUMBA_OK);
+    assert_int_equal(eve_asks(LAPTOP, 1, session_of_eve("laptop")), COLUMBA_OK);
+    assert_int_equal(eve_asks(LAPTOP, 1, session_of_eve("phone")), COLUMBA_OK); /* no disguise */
+    eve_connects(&idle, LAPTOP, 1);
+    eve_connects(&busy, LAPTOP, 2);
+    assert_int_equal(error_of(&idle, presence), COLUMBA_OK);
+    assert_int_equal(error_of(&busy, presence), COLUMBA_OK);
+
+    assert_int_equal(eve_asks(PHONE, 0, unlinking("laptop")), COLUMBA_OK);
+    assert_int_equal(error_of(&idle, unlinking("phone")), ERR_UNTRUSTED);
+    for (unsigned node = 0; node < 3; node++) {
+        assert_int_equal(eve_asks(LAPTOP, node, presence), ERR_UNTRUSTED);
+        assert_int_equal(eve_asks(LAPTOP, node, session_of_eve("laptop")), ERR_UNLINKED);
+        assert_int_equal(eve_asks(LAPTOP, node, session_of_eve("other")), ERR_UNTRUSTED);
+        assert_int_equal(eve_asks(PHONE, node, session_of_eve("phone")), COLUMBA_OK);
+    }
+    for (unsigned i = 0; i < 300 && error_of(&busy, presence) == COLUMBA_OK; i++) {
+        usleep(100000);
+    }
+    assert_int_equal(error_of(&busy, presence), ERR_UNTRUSTED);
+    shell_client_close(&idle);
+    shell_client_close(&busy);
+    assert_int_equal(eve_asks(NEW, 0, session_of_eve("new laptop")), COLUMBA_OK);
+
+    shell_node_stop(&cluster.nodes[1]);
+    shell_node_stop(&cluster.nodes[2]);
+    assert_int_equal(eve_asks(LAPTOP, 0, session_of_eve("other")), ERR_UNTRUSTED); /* no quorum */
+}
+
+static void a_shared_key_lasts_until_another_unlinks_its_last_device(void **state)
+{
+    (void)state;
+    struct shell_client backend, stranger;
+    const struct message of_phone = unlinking("phone");
+    shell_cluster_stop(&cluster);
+    shell_cluster_start(&cluster, 1, "");
+    shell_client_connect(&backend, cluster.nodes[0].port);
+    assert_int_equal(eve_asks(1, 0, session_of_eve("phone")), COLUMBA_OK);
+    assert_int_equal(eve_asks(1, 0, session_of_eve("laptop")), COLUMBA_OK);
+    assert_int_equal(error_of(&backend, unlinking("laptop")), COLUMBA_OK);
+    assert_int_equal(ask_as(CERTIFICATE_USER, "bob", &of_phone, &stranger).status.error,
+                     ERR_FORBIDDEN);
+    assert_int_equal(eve_asks(1, 0, of_phone), COLUMBA_OK);
+    assert_int_equal(eve_asks(1, 0, presence), COLUMBA_OK);
+    assert_int_equal(error_of(&backend, of_phone), ERR_NOT_FOUND);
+    assert_int_equal(eve_asks(1, 0, presence), ERR_UNTRUSTED);
+    shell_client_close(&backend);
+    shell_client_close(&stranger);
+}
+
 static void what_is_altered_ends_the_connection(void **state)
 {
     (void)state;
@@ -553,6 +617,8 @@ int main(int argc, char **argv)
         cmocka_unit_test(one_user_does_not_take_all_places),
         cmocka_unit_test(a_user_gets_no_more_requests_by_connecting_again),
         cmocka_unit_test(one_user_does_not_take_all_request_slots),
+        cmocka_unit_test(an_unlinked_device_is_shut_out_on_every_node),
+        cmocka_unit_test(a_shared_key_lasts_until_another_unlinks_its_last_device),
         cmocka_unit_test(the_clusters_key_is_changed_while_nodes_run),
         cmocka_unit_test(who_is_in_by_the_old_key_goes_when_its_time_is_over),
     };

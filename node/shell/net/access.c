@@ -1,0 +1,267 @@
+#include "node/shell/net/access.h"
+
+#include <stdlib.h>
+
+#include "base/assert.h"
+#include "proto/request.h"
+#include "proto/sharing.h"
+#include "proto/wide.h"
+
+/* The bar and the first bindings of one key; a binding beyond them is written again. */
+#define CHECK_ROWS 16u
+
+bool access_task_init(const struct access *access, const struct access_caller *caller,
+                      const struct message *request, struct access_task *out_task)
+{
+    const bool is_user = caller->certificate->kind == CERTIFICATE_USER;
+    if (caller->certificate->kind == CERTIFICATE_TOKEN || !id_is_zero(&access->unlinked)) {
+        return false;
+    }
+    struct id user = caller->certificate->subject;
+    struct id device = {{0}};
+    enum access_step step = ACCESS_DONE;
+    id_keyspace_set(&user, caller->keyspace);
+    if (is_user && !request_may(request, &user)) {
+        return false; /* the core refuses it */
+    }
+    if (request->type == MESSAGE_DEVICE_UNLINK) {
+        user = request->device_unlink.user;
+        device = request->device_unlink.device;
+        step = ACCESS_LIST;
+    } else if (request->type == MESSAGE_SYNC && is_user &&
+               (!id_equal(&request->sync.device, &access->bound) ||
+                caller->now_ms >= access->bound_until_ms)) {
+        device = request->sync.device;
+        step = ACCESS_BIND;
+    }
+    step = id_is_zero(&device) ? ACCESS_DONE : step; /* no device has that id */
+    if (step == ACCESS_DONE && (!is_user || caller->now_ms < access->checked_until_ms)) {
+        return false;
+    }
+    *out_task = (struct access_task){
+        .step = is_user ? ACCESS_CHECK : step, .after_check = step, .user = user, .device = device};
+    memcpy(out_task->own, caller->certificate->key, NOISE_KEY_BYTES);
+    return true;
+}
+
+void access_task_clear(struct access_task *task)
+{
+    free(task->linked);
+}
+
+enum columba_error access_refusal(const struct access *access, const struct message *request)
+{
+    if (id_is_zero(&access->unlinked)) {
+        return COLUMBA_OK;
+    }
+    return request->type == MESSAGE_SYNC && id_equal(&request->sync.device, &access->unlinked)
+               ? ERR_UNLINKED
+               : ERR_UNTRUSTED;
+}
+
+/* ---- questions ---- */
+
+/* No table of an application has an empty name. */
+static struct id partition_of_user(const struct id *user)
+{
+    static const char begin[] = "\0device keys";
+    uint8_t name[sizeof begin + ID_BYTES];
+    memcpy(name, begin, sizeof begin);
+    memcpy(name + sizeof begin, user->bytes, ID_BYTES);
+    struct id partition = sharing_id(ID_WIDE, slice_of(name, sizeof name));
+    id_keyspace_set(&partition, id_keyspace(user));
+    return partition;
+}
+
+static struct message rows_read(const struct access_task *task, struct slice from)
+{
+    return (struct message){.type = MESSAGE_WIDE_READ,
+                            .wide_read = {.partition = partition_of_user(&task->user),
+                                          .from = from,
+                                          .consistency = task->level}};
+}
+
+static struct message own_rows_read(struct access_task *task)
+{
+    struct message read = rows_read(task, slice_of(task->own, NOISE_KEY_BYTES));
+    memset(task->row_key, 0xff, sizeof task->row_key);
+    memcpy(task->row_key, task->own, NOISE_KEY_BYTES);
+    read.wide_read.to = slice_of(task->row_key, sizeof task->row_key);
+    read.wide_read.limit = CHECK_ROWS;
+    read.wide_read.consistency = task->is_weak ? CONSISTENCY_ONE : task->level;
+    return read;
+}
+
+static struct message row_write(struct access_task *task, const uint8_t *key, size_t row_key_bytes)
+{
+    const struct wide_column column = {.kind = WIDE_LAST,
+                                       .name = slice_of_text("device"),
+                                       .value = slice_of(task->device.bytes, ID_BYTES)};
+    struct writer columns = writer_of(task->columns, sizeof task->columns);
+    wide_column_write(&columns, &column);
+    COLUMBA_ASSERT(!columns.failed);
+    memcpy(task->row_key, key, NOISE_KEY_BYTES);
+    memcpy(task->row_key + NOISE_KEY_BYTES, task->device.bytes, ID_BYTES);
+    return (struct message){.type = MESSAGE_WIDE_WRITE,
+                            .wide_write = {.partition = partition_of_user(&task->user),
+                                           .key = slice_of(task->row_key, row_key_bytes),
+                                           .columns = writer_done(&columns),
+                                           .consistency = task->level}};
+}
+
+struct message access_question(struct access_task *task)
+{
+    switch (task->step) {
+    case ACCESS_CHECK:
+        return own_rows_read(task);
+    case ACCESS_BIND:
+        return row_write(task, task->own, ACCESS_ROW_KEY_BYTES);
+    case ACCESS_LIST:
+        return (struct message){.type = MESSAGE_DEVICES_READ, .devices_read = {.user = task->user}};
+    case ACCESS_SCAN:
+        return rows_read(task, slice_of(task->from, task->from_bytes));
+    default:
+        COLUMBA_ASSERT(task->step == ACCESS_BAR);
+        return row_write(task, task->barred, NOISE_KEY_BYTES);
+    }
+}
+
+/* ---- answers ---- */
+
+static bool binds(const struct message_wide_row *row, const struct id *device)
+{
+    return row->key.size == ACCESS_ROW_KEY_BYTES &&
+           memcmp(row->key.data + NOISE_KEY_BYTES, device->bytes, ID_BYTES) == 0;
+}
+
+static void bound_note(struct access *access, struct access_task *task, uint64_t until_ms)
+{
+    access->bound = task->device;
+    access->bound_until_ms = until_ms;
+    task->step = ACCESS_DONE;
+}
+
+static void own_rows_take(struct access *access, struct access_task *task,
+                          const struct message_wide_page *page, uint64_t now_ms)
+{
+    access->checked_until_ms = now_ms + ACCESS_LEASE_MS;
+    task->step = task->after_check;
+    for (uint32_t i = 0; i < page->row_count; i++) {
+        const struct message_wide_row *row = &page->rows[i];
+        struct reader columns = reader_of(row->columns);
+        struct wide_column column;
+        if (row->key.size == NOISE_KEY_BYTES && wide_column_next(&columns, &column) &&
+            id_from_slice(column.value, &access->unlinked)) {
+            task->step = ACCESS_DONE;
+        } else if (task->step == ACCESS_BIND && binds(row, &task->device)) {
+            bound_note(access, task, UINT64_MAX);
+        }
+    }
+}
+
+/* A user whose replicas are down can still use conversations whose replicas are up. */
+static enum columba_error check_failed(struct access *access, struct access_task *task,
+                                       enum columba_error error, uint64_t now_ms)
+{
+    if (!task->is_weak &&
+        (error == ERR_UNAVAILABLE || error == ERR_TIMEOUT || error == ERR_STARTING)) {
+        task->is_weak = true;
+    } else if (error == ERR_UNAVAILABLE) {
+        own_rows_take(access, task, &(struct message_wide_page){.row_count = 0}, now_ms);
+    } else {
+        return error;
+    }
+    return COLUMBA_OK;
+}
+
+static enum columba_error linked_take(struct access_task *task,
+                                      const struct message_devices *devices)
+{
+    task->linked = calloc(devices->row_count + 1, sizeof *task->linked);
+    if (task->linked == NULL) {
+        return ERR_NO_MEMORY;
+    }
+    for (uint32_t i = 0; i < devices->row_count; i++) {
+        if (!id_equal(&devices->rows[i].device, &task->device)) {
+            task->linked[task->linked_count++] = devices->rows[i].device;
+        }
+    }
+    task->step = ACCESS_SCAN;
+    return COLUMBA_OK;
+}
+
+/* Opening a session under another device's name does not make a key that device's only one. */
+static bool is_only_key(const struct message_wide_page *page, const uint8_t *key,
+                        const struct id *device)
+{
+    bool is_bound = false;
+    for (uint32_t i = 0; i < page->row_count; i++) {
+        if (!binds(&page->rows[i], device)) {
+            continue;
+        }
+        if (memcmp(page->rows[i].key.data, key, NOISE_KEY_BYTES) != 0) {
+            return false;
+        }
+        is_bound = true;
+    }
+    return is_bound;
+}
+
+static bool is_spared(const struct access_task *task, const struct message_wide_page *page,
+                      const uint8_t *key)
+{
+    bool is_needed = memcmp(key, task->own, NOISE_KEY_BYTES) == 0;
+    for (uint32_t i = 0; i < task->linked_count && !is_needed; i++) {
+        is_needed = is_only_key(page, key, &task->linked[i]);
+    }
+    return is_needed;
+}
+
+static void scan_take(struct access_task *task, const struct message_wide_page *page)
+{
+    for (uint32_t i = 0; i < page->row_count; i++) {
+        const uint8_t *key = page->rows[i].key.data;
+        if (binds(&page->rows[i], &task->device) &&
+            memcmp(key, task->barred, NOISE_KEY_BYTES) > 0 && !is_spared(task, page, key)) {
+            memcpy(task->barred, key, NOISE_KEY_BYTES);
+            task->step = ACCESS_BAR;
+            return;
+        }
+    }
+    if (!page->more || page->next.size >= sizeof task->from) {
+        task->step = ACCESS_DONE;
+        return;
+    }
+    memcpy(task->from, page->next.data, page->next.size);
+    task->from[page->next.size] = 0;
+    task->from_bytes = page->next.size + 1;
+}
+
+enum columba_error access_answered(struct access *access, struct access_task *task,
+                                   const struct message *answer, uint64_t now_ms)
+{
+    const enum columba_error error =
+        answer->type == MESSAGE_STATUS ? answer->status.error : COLUMBA_OK;
+    if (task->step == ACCESS_BIND) { /* a device is served while nothing can be written */
+        bound_note(access, task, error == COLUMBA_OK ? UINT64_MAX : now_ms + ACCESS_LEASE_MS);
+        return COLUMBA_OK;
+    }
+    if (error != COLUMBA_OK) {
+        return task->step == ACCESS_CHECK ? check_failed(access, task, error, now_ms) : error;
+    }
+    if (task->step == ACCESS_LIST) {
+        COLUMBA_ASSERT(answer->type == MESSAGE_DEVICES);
+        return linked_take(task, &answer->devices);
+    }
+    if (task->step == ACCESS_BAR) {
+        task->step = ACCESS_SCAN;
+        return COLUMBA_OK;
+    }
+    COLUMBA_ASSERT(answer->type == MESSAGE_WIDE_PAGE);
+    if (task->step == ACCESS_CHECK) {
+        own_rows_take(access, task, &answer->wide_page, now_ms);
+    } else {
+        scan_take(task, &answer->wide_page);
+    }
+    return COLUMBA_OK;
+}

@@ -1,0 +1,79 @@
+/*
+ * Access of devices: unlinking a device bars the key that it connects with, on every node.
+ *
+ * The first session that a user's key opens for a device binds the key to that device. Bindings and
+ * bars are ordinary replicated rows, in one partition per user that no user can read or write:
+ *
+ *     KEY DEVICE     the key has opened a session of this device
+ *     KEY            the key is barred; the value is the device that was unlinked
+ *
+ * A connection holds a request back while this module asks the core, as a service would:
+ *
+ *     CHECK   is the connection's key barred? Before its first request, before an unlink, and when
+ *             the last answer is ACCESS_LEASE_MS old
+ *     BIND    before a session of a device that the key is not bound to yet
+ *     LIST    before an unlink: the devices that are linked,
+ *     SCAN    the next key to be barred,
+ *     BAR     and its row. The unlink follows the bars, so a call that failed can be repeated
+ *
+ * An unlink spares the caller's own key, and a key that is the only one of another linked device:
+ * several devices may share one identity.
+ */
+#ifndef COLUMBA_NODE_SHELL_ACCESS_H
+#define COLUMBA_NODE_SHELL_ACCESS_H
+
+#include "proto/message.h"
+#include "ring/consistency.h"
+#include "trust/certificate.h"
+
+/* How long a key that was barred can go on using a connection that is open. */
+#define ACCESS_LEASE_MS 5000u
+#define ACCESS_ROW_KEY_BYTES (NOISE_KEY_BYTES + ID_BYTES)
+
+/* What one connection knows of its key. */
+struct access {
+    uint64_t checked_until_ms;
+    uint64_t bound_until_ms; /* no attempt to bind the key to `bound` before */
+    struct id bound;
+    struct id unlinked; /* the device with which the key was barred; zero: it is not barred */
+};
+
+enum access_step { ACCESS_CHECK, ACCESS_BIND, ACCESS_LIST, ACCESS_SCAN, ACCESS_BAR, ACCESS_DONE };
+
+/* The steps before one request. */
+struct access_task {
+    enum access_step step;
+    enum access_step after_check;
+    enum consistency level;
+    bool is_weak; /* CHECK found no quorum, and asks any one replica */
+    struct id user;
+    struct id device;
+    uint8_t own[NOISE_KEY_BYTES];
+    uint8_t barred[NOISE_KEY_BYTES];        /* last, in the order of keys */
+    uint8_t from[ACCESS_ROW_KEY_BYTES + 1]; /* where the page of SCAN begins */
+    size_t from_bytes;
+    struct id *linked;
+    uint32_t linked_count;
+    uint8_t row_key[ACCESS_ROW_KEY_BYTES + 1]; /* these two belong to access_question's message */
+    uint8_t columns[64];
+};
+
+struct access_caller {
+    const struct certificate *certificate;
+    uint16_t keyspace;
+    uint64_t now_ms;
+};
+
+/* False: the request needs no step. The caller sets out_task->level, a quorum. */
+bool access_task_init(const struct access *access, const struct access_caller *caller,
+                      const struct message *request, struct access_task *out_task);
+void access_task_clear(struct access_task *task);
+/* Of a task that is not done. It points into the task. */
+struct message access_question(struct access_task *task);
+/* An error: the request that was held back fails with it. */
+enum columba_error access_answered(struct access *access, struct access_task *task,
+                                   const struct message *answer, uint64_t now_ms);
+/* What a request on this connection fails with; COLUMBA_OK: the key is not barred. */
+enum columba_error access_refusal(const struct access *access, const struct message *request);
+
+#endif
