@@ -109,6 +109,27 @@ static void a_node_of_another_cluster_is_told_nothing(void **state)
     columba_client_destroy(stranger);
 }
 
+static void an_expired_identity_is_untrusted_until_the_client_gets_a_new_one(void **state)
+{
+    (void)state;
+    char text[IDENTITY_FILE_MAX_BYTES];
+    const struct identity signer = trust_cluster(1);
+    const struct identity old = trust_keyed(&signer, CERTIFICATE_USER, "ada", 1, 1);
+    const struct columba_message_send send = {
+        .from = "ada", .to_user = "bob", .body = "x", .body_bytes = 1};
+    identity_format(&old, "", text);
+    struct columba_client *client = client_with(text);
+    ends(columba_send(client, &send, &patient), COLUMBA_ERROR_UNTRUSTED, "expired");
+    for (uint8_t key = 2; key < 4; key++) { /* the second time it is connected */
+        const struct identity renewed = trust_keyed(&signer, CERTIFICATE_USER, "ada", 0, key);
+        identity_format(&renewed, "", text);
+        struct columba_future *waiting = columba_send(client, &send, &patient);
+        assert_int_equal(columba_client_set_identity(client, text, NULL), COLUMBA_ERROR_OK);
+        ends(waiting, COLUMBA_ERROR_OK, "");
+    }
+    columba_client_destroy(client);
+}
+
 /* The lifetime of its certificate. */
 static uint64_t valid_minutes(const char *text)
 {
@@ -205,6 +226,8 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test_setup_teardown(what_takes_several_records_comes_back_whole, make, destroy),
         cmocka_unit_test_setup_teardown(a_node_of_another_cluster_is_told_nothing, make, destroy),
+        cmocka_unit_test_setup_teardown(
+            an_expired_identity_is_untrusted_until_the_client_gets_a_new_one, make, destroy),
         cmocka_unit_test_setup_teardown(a_token_gives_its_users_identity_once, make, destroy),
         cmocka_unit_test_setup_teardown(a_node_that_was_met_answers_sooner_and_may_change_its_key,
                                         make, destroy),

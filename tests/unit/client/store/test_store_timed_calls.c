@@ -176,6 +176,18 @@ static void what_was_just_written_waits_for_no_other_conversation(void **state)
     assert_memory_equal(&node->rows[1].conversation, &world.garden, ID_BYTES);
 }
 
+static void a_message_stays_queued_while_the_identity_is_rejected(void **state)
+{
+    (void)state;
+    device_opens();
+    world.refusals[MESSAGE_SEND].error = ERR_UNTRUSTED;
+    alice_says("later");
+    assert_int_equal(message_at(0)->state, COLUMBA_MESSAGE_SENDING);
+    world.refusals[MESSAGE_SEND].error = COLUMBA_OK;
+    until_asked(MESSAGE_SEND);
+    SHOWS("hello< laterv ");
+}
+
 static void a_failed_message_that_was_sealed_leaves_with_its_new_text(void **state)
 {
     (void)state;
@@ -765,6 +777,7 @@ int test_store_timed_calls(void)
         TIMED_TEST(only_what_was_accepted_or_leaves_waits_for_the_disk),
         TIMED_TEST(what_may_have_arrived_is_repeated_under_its_id),
         TIMED_TEST(what_was_just_written_waits_for_no_other_conversation),
+        TIMED_TEST(a_message_stays_queued_while_the_identity_is_rejected),
         TIMED_TEST(a_failed_message_that_was_sealed_leaves_with_its_new_text),
         TIMED_TEST(a_queued_message_that_is_damaged_is_said_to_be),
         TIMED_TEST(a_message_that_is_sent_again_is_shown_on_its_way),
