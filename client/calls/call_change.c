@@ -18,6 +18,32 @@ struct change_call {
     bool is_sealed;              /* for devices alone: columba_secure.h */
 };
 
+/* A request that waits for its id, or for the message that it edits. */
+struct change_state {
+    struct message_change request;
+    /* What an edit does not give stays as the message has it. */
+    bool keeps_type;
+    bool keeps_medium;
+    bool keeps_mentions;
+};
+
+static struct change_state state_of(const struct change_call *change)
+{
+    const struct call_content *given = &change->content;
+    if (change->kind != CHANGE_EDIT || given->type == COLUMBA_TYPE_SECURE) {
+        return (struct change_state){.keeps_type = false};
+    }
+    bool drops_medium = given->media_url != NULL && given->media_url[0] == '\0';
+    return (struct change_state){.keeps_type = given->type == 0 && !drops_medium,
+                                 .keeps_medium = given->media_url == NULL,
+                                 .keeps_mentions = given->envelope == NULL};
+}
+
+static bool keeps_any(struct change_state state)
+{
+    return state.keeps_type || state.keeps_medium || state.keeps_mentions;
+}
+
 /* The change's id stays zero where the library has to make it, and no node has told the time. */
 static bool change_ids(struct columba_future *future, const struct change_call *change,
                        struct slice from, struct message_change *out_request)
@@ -50,7 +76,7 @@ static bool edit_content(struct columba_future *future, const struct change_call
     content.from = change->from;
     content.conversation_id = request->conversation;
     content.use = SEAL_USE_EDIT;
-    content.is_plain = id_is_zero(&request->change);
+    content.is_plain = id_is_zero(&request->change) || keeps_any(state_of(change));
     if (!content.is_plain) {
         content.message = request->message;
     }
@@ -164,8 +190,28 @@ static void request_submit(struct columba_future *future, const struct message_c
     call_submit(future, part);
 }
 
-/* An edit whose time is that of its id was not sealed before. */
-static bool edit_seal(struct columba_future *future, struct message_change *request)
+static void content_keep(const struct change_state *state, const struct columba_message *old,
+                         struct content *content)
+{
+    const struct columba_envelope *envelope = old->envelope;
+    if (state->keeps_type) {
+        content->type = old->type;
+    }
+    if (state->keeps_medium) {
+        content->media_url = slice_of_text(old->media_url);
+        content->media_bytes = envelope->media_bytes;
+        content->media_hash = slice_of(envelope->media_hash,
+                                       envelope->media_hash != NULL ? COLUMBA_MEDIA_HASH_BYTES : 0);
+    }
+    if (state->keeps_mentions) {
+        content->mentions = slice_of(envelope->mentions, envelope->mention_count * ID_BYTES);
+        content->mentions_everybody = envelope->mentions_everybody;
+    }
+}
+
+/* An edit that had to wait was not sealed before. `old`: what it edits; NULL: nothing is kept. */
+static bool edit_seal(struct columba_future *future, struct message_change *request,
+                      const struct columba_message *old)
 {
     struct content content;
     enum columba_error error = content_decode(request->content, &content);
@@ -173,17 +219,71 @@ static bool edit_seal(struct columba_future *future, struct message_change *requ
     if (content.created_at_ms == 0) {
         content.created_at_ms = message_id_unix_ms(&request->change);
     }
+    if (old != NULL) {
+        content_keep(future->state, old, &content);
+    }
     return call_content_seal(future, &request->conversation, &request->message, SEAL_USE_EDIT,
                              &content, &request->content);
 }
 
+/* With a key, only what the key authenticates: the edit would vouch for whatever a node made up. */
+static bool is_trusted(const struct columba_future *future, const struct columba_message *old)
+{
+    return old->problem == COLUMBA_ERROR_OK && !old->is_deleted &&
+           (future->client->key == NULL || old->is_encrypted);
+}
+
+/* Where the message is not found, the node that gets the edit says why. */
+static void original_read(struct part *part, const struct message *answer)
+{
+    struct columba_future *future = part->future;
+    struct message_change *request = &((struct change_state *)future->state)->request;
+    struct columba_message old = {.problem = COLUMBA_ERROR_UNKNOWN_MESSAGE};
+    if (!call_part_ok(part)) {
+        return;
+    }
+    const struct message_history *page = &answer->history;
+    if (page->row_count > 0 && id_equal(&page->rows[0].message, &request->message) &&
+        !call_message_fill(future, &request->conversation, &page->rows[0], &old)) {
+        return;
+    }
+    if (old.type == COLUMBA_TYPE_SECURE) {
+        future_refuse(future, ERR_NOT_ALLOWED,
+                      "the message is end-to-end encrypted and this edit is not: use columba "
+                      "secure edit, or columba_secure_edit");
+    } else if (edit_seal(future, request, is_trusted(future, &old) ? &old : NULL)) {
+        future->step = call_done_plain;
+        request_submit(future, request);
+    }
+}
+
+/* A node cannot merge the two: an application key binds the text to the type and the medium. The
+ * read is at the keyspace's level, like the node's own read of the message. */
+static void original_ask(struct columba_future *future, const struct message_change *request)
+{
+    struct part *part = &future->first;
+    part->request = (struct client_request){.node = CLIENT_NODE_ANY};
+    part->request.message =
+        (struct message){.type = MESSAGE_HISTORY_READ,
+                         .history_read = {.conversation = request->conversation,
+                                          .after = call_id_beside(request->message, -1),
+                                          .before = call_id_beside(request->message, 1),
+                                          .limit = 1}};
+    future->step = original_read;
+    call_route(part, PARTITION_CONVERSATION, &request->conversation);
+    call_submit(future, part);
+}
+
 static void change_timed(struct columba_future *future)
 {
-    struct message_change *request = future->state;
+    struct change_state *state = future->state;
+    struct message_change *request = &state->request;
     struct id actor = id_of_name(ID_USER, request->actor);
     request->change = client_message_id(future->client->core, &actor);
     future->message = id_out(&request->change);
-    if (request->kind != CHANGE_EDIT || edit_seal(future, request)) {
+    if (keeps_any(*state)) {
+        original_ask(future, request);
+    } else if (request->kind != CHANGE_EDIT || edit_seal(future, request, NULL)) {
         request_submit(future, request);
     }
 }
@@ -214,13 +314,20 @@ static void change_submit(struct columba_future *future, const struct change_cal
         !change_content(future, change, from, &request)) {
         return;
     }
-    if (!id_is_zero(&request.change)) {
+    struct change_state state = state_of(change);
+    if (!id_is_zero(&request.change) && !keeps_any(state)) {
         request_submit(future, &request);
         return;
     }
-    future->state = call_copy(future, slice_of(&request, sizeof(request)));
-    if (future->state != NULL) {
+    state.request = request;
+    future->state = call_copy(future, slice_of(&state, sizeof(state)));
+    if (future->state == NULL) {
+        return;
+    }
+    if (id_is_zero(&request.change)) {
         call_when_timed(future, change_timed);
+    } else {
+        original_ask(future, &request);
     }
 }
 

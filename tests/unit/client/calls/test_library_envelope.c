@@ -128,14 +128,54 @@ static void an_edit_says_anew_whom_it_mentions(void **state)
     assert_int_equal(shown->mention_count, 1);
     assert_memory_equal(shown->mentions, &dave, sizeof(dave));
     assert_false(shown->mentions_everybody);
-    assert_null(shown->media_hash);
     /* These stay. */
+    assert_memory_equal(shown->media_hash, media_hash, sizeof(media_hash));
     assert_memory_equal(&shown->reply_to, &reply_to, sizeof(reply_to));
     assert_int_equal(shown->lifetime_s, 360000);
     columba_future_destroy(read);
     envelope.lifetime_s = 5;
     assert_int_equal(finish(columba_edit(client, &edit, NULL)), COLUMBA_ERROR_INVALID);
     end();
+}
+
+static void an_edit_keeps_what_it_does_not_give(void **state)
+{
+    (void)state;
+    const uint8_t *keys[] = {NULL, key_one};
+    for (size_t i = 0; i < 2; i++) {
+        begin(FAKE_WELL, keys[i]);
+        send_full();
+        struct columba_future *read = read_garden();
+        struct columba_message_edit edit = {.from = "alice",
+                                            .conversation = "garden",
+                                            .message = newest(read)->id,
+                                            .type = COLUMBA_TYPE_IMAGE};
+        columba_future_destroy(read);
+        assert_int_equal(finish(columba_edit(client, &edit, NULL)), COLUMBA_ERROR_OK);
+        edit.type = 0;
+        edit.body = "caption";
+        edit.body_bytes = 7;
+        assert_int_equal(finish(columba_edit(client, &edit, NULL)), COLUMBA_ERROR_OK);
+        read = read_garden();
+        const struct columba_message *shown = newest(read);
+        assert_string_equal(shown->body, "caption");
+        assert_int_equal(shown->type, COLUMBA_TYPE_IMAGE);
+        assert_string_equal(shown->media_url, "https://example.org/a");
+        assert_int_equal(shown->envelope->media_bytes, LARGE(12345));
+        assert_int_equal(shown->envelope->mention_count, 2);
+        assert_true(shown->envelope->mentions_everybody);
+        columba_future_destroy(read);
+
+        edit.media_url = "";
+        assert_int_equal(finish(columba_edit(client, &edit, NULL)), COLUMBA_ERROR_OK);
+        read = read_garden();
+        shown = newest(read);
+        assert_int_equal(shown->type, COLUMBA_TYPE_TEXT);
+        assert_string_equal(shown->media_url, "");
+        assert_null(shown->envelope->media_hash);
+        columba_future_destroy(read);
+        end();
+    }
 }
 
 static void what_makes_no_sense_is_refused_before_it_leaves(void **state)
@@ -195,6 +235,7 @@ int main(void)
         cmocka_unit_test(what_a_message_says_beside_its_text_is_read),
         cmocka_unit_test(a_node_cannot_change_it),
         cmocka_unit_test(an_edit_says_anew_whom_it_mentions),
+        cmocka_unit_test(an_edit_keeps_what_it_does_not_give),
         cmocka_unit_test(what_makes_no_sense_is_refused_before_it_leaves),
         cmocka_unit_test(each_thing_is_said_also_alone_and_each_user_is_mentioned_once),
     };
