@@ -20,6 +20,9 @@ struct inbox_state {
     struct columba_inbox_entry *entries;
     uint32_t count;
     uint32_t next; /* the first entry that was not looked at */
+    /* Entries whose newest message has expired or is hidden: the one before it is looked up. */
+    uint32_t *outdated;
+    uint32_t outdated_count;
     uint32_t under_way;
     bool more;
     struct slice user;
@@ -106,7 +109,38 @@ static const char *name_known(struct columba_future *future, const struct id *co
     return state->with_titles ? NULL : name_cache_find(future->client, conversation);
 }
 
-/* Uses the part, which is free, for the next entry that lacks a name. */
+static void preview_submit(struct columba_future *future, struct part *part, uint32_t entry)
+{
+    const struct inbox_state *state = future->state;
+    struct id id = id_in(&state->entries[entry].conversation);
+    part->index = entry;
+    part->request = (struct client_request){.node = CLIENT_NODE_ANY};
+    part->request.message =
+        (struct message){.type = MESSAGE_HISTORY_READ,
+                         .history_read = {.conversation = id,
+                                          .reader = id_of_name(ID_USER, state->user),
+                                          .before = id_in(&state->entries[entry].last),
+                                          .limit = 1,
+                                          .consistency = future->consistency}};
+    call_route(part, PARTITION_CONVERSATION, &id);
+    call_submit(future, part);
+}
+
+/* False: no memory. */
+static bool preview_fill(struct columba_future *future, const struct id *conversation,
+                         const struct message_history_row *row, struct columba_inbox_entry *entry)
+{
+    if (id_is_zero(&row->message)) {
+        return true;
+    }
+    struct message_history_row bare = *row;
+    bare.marks = slice_of(NULL, 0);
+    struct columba_message *preview = call_allocate(future, 1, sizeof(*preview));
+    entry->preview = preview;
+    return preview != NULL && call_message_fill(future, conversation, &bare, preview);
+}
+
+/* Uses the part, which is free, for the next entry that lacks a name or a preview. */
 static void lookup_next(struct columba_future *future, struct part *part)
 {
     struct inbox_state *state = future->state;
@@ -121,6 +155,10 @@ static void lookup_next(struct columba_future *future, struct part *part)
         }
         entry_entitle(future, &state->entries[entry], slice_of_text(known), slice_of(NULL, 0));
     }
+    if (state->outdated_count > 0 && !future->is_done) {
+        state->under_way++;
+        preview_submit(future, part, state->outdated[--state->outdated_count]);
+    }
 }
 
 static void lookup_done(struct part *part, const struct message *answer)
@@ -128,7 +166,13 @@ static void lookup_done(struct part *part, const struct message *answer)
     struct columba_future *future = part->future;
     struct inbox_state *state = future->state;
     state->under_way--;
-    if (answer != NULL) {
+    if (answer != NULL && answer->type == MESSAGE_HISTORY) {
+        if (answer->history.row_count > 0 &&
+            !preview_fill(future, &part->request.message.history_read.conversation,
+                          &answer->history.rows[0], &state->entries[part->index])) {
+            return;
+        }
+    } else if (answer != NULL) {
         const struct message_conversation *found = &answer->conversation;
         name_cache_put(future->client, &found->conversation, found->name);
         entry_entitle(future, &state->entries[part->index], found->name, found->title);
@@ -176,18 +220,6 @@ static bool draft_fill(struct columba_future *future, const struct message_inbox
 }
 
 /* False: no memory. */
-static bool preview_fill(struct columba_future *future, const struct id *conversation,
-                         const struct message_history_row *row, struct columba_inbox_entry *entry)
-{
-    if (id_is_zero(&row->message)) {
-        return true;
-    }
-    struct columba_message *preview = call_allocate(future, 1, sizeof(*preview));
-    entry->preview = preview;
-    return preview != NULL && call_message_fill(future, conversation, row, preview);
-}
-
-/* False: no memory. */
 static bool entry_fill(struct columba_future *future, const struct message_inbox *page, uint32_t i,
                        struct columba_inbox_entry *entry)
 {
@@ -217,12 +249,16 @@ static bool inbox_entries(struct columba_future *future, const struct message_in
     struct inbox_state *state = future->state;
     struct columba_inbox_entry *entries =
         call_allocate(future, page->row_count, sizeof(entries[0]));
-    if (entries == NULL) {
+    state->outdated = call_allocate(future, page->preview_count, sizeof(state->outdated[0]));
+    if (entries == NULL || state->outdated == NULL) {
         return false;
     }
     for (uint32_t i = 0; i < page->row_count; i++) {
         if (!entry_fill(future, page, i, &entries[i])) {
             return false;
+        }
+        if (i < page->preview_count && entries[i].preview == NULL && page->previews[i].is_deleted) {
+            state->outdated[state->outdated_count++] = i;
         }
     }
     state->entries = entries;

@@ -49,6 +49,7 @@ static void marks_told(struct columba_future *future, void *user)
     const struct message *request = &future->first.request.message;
     enum columba_error_code code = columba_future_code(future);
     bool is_told = code == COLUMBA_ERROR_OK || code == COLUMBA_ERROR_UNKNOWN_MESSAGE;
+    is_told = is_told || code == COLUMBA_ERROR_NOT_A_MEMBER;
     if (!is_told && request->type == MESSAGE_MARK_DELIVERED) {
         marks_raise(&delivered->confirmed, request->mark_delivered.marks,
                     request->mark_delivered.mark_count);

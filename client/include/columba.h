@@ -458,14 +458,14 @@ struct columba_message_edit {
     struct columba_id message;
     const void *body; /* in the old one's place */
     size_t body_bytes;
-    uint8_t type;          /* 0: COLUMBA_TYPE_TEXT */
-    const char *media_url; /* NULL: none */
+    uint8_t type;          /* 0: it stays; COLUMBA_TYPE_TEXT if the medium is removed */
+    const char *media_url; /* NULL: it stays, with its size and hash; "": none any more */
     /* NULL: the library makes one. To repeat an edit whose outcome is not known, give the id it had
      * (columba_future_change), and the same body and edited_at_ms. */
     const struct columba_id *change;
     uint64_t edited_at_ms; /* 0: the time in the change's id; at most COLUMBA_TIME_MAX_MS */
     /* What the new text mentions (nobody is told anew), and its medium. What the message replies to
-     * and its lifetime stay as they are: here they are INVALID. */
+     * and its lifetime stay as they are: here they are INVALID. NULL: the mentions stay. */
     const struct columba_envelope *envelope;
 };
 
@@ -475,7 +475,8 @@ struct columba_message_edit {
  * one. Members with a log of their own are told. Errors: UNKNOWN_MESSAGE, NOT_THE_SENDER (somebody
  * else sent it), MESSAGE_DELETED, UNKNOWN_CONVERSATION, NOT_A_MEMBER, TOO_LARGE, CLOCK_AHEAD,
  * WRONG_SENDER (the change's id was made for somebody else), ID_CONFLICT (it names another change),
- * NOT_ALLOWED (only admins send there), INVALID, and those of any call. */
+ * NOT_ALLOWED (only admins send there, or the message is end-to-end encrypted), INVALID, and those
+ * of any call. Unless type, media_url and envelope are all given, the message is read first. */
 COLUMBA_API struct columba_future *columba_edit(struct columba_client *client,
                                                 const struct columba_message_edit *edit,
                                                 const struct columba_call *call);
@@ -492,7 +493,8 @@ struct columba_message_delete {
 /* Deletes a message for everyone, for good: neither its text nor an edit's is returned by anything
  * again, whatever came at the same time or comes later. A page shows that it stood there and who
  * sent it; it is not unread any more. Deleting what is deleted is OK. Errors: as columba_edit's,
- * but MESSAGE_DELETED.
+ * but MESSAGE_DELETED. Admins and owners may delete any message that they can read, unless it is
+ * end-to-end encrypted.
  *
  * only_for_me: the message stays for the others, and is gone from what `from` reads, on all of
  * their devices, and from their unread ones. If its sender deletes it for everyone later, everybody
@@ -865,8 +867,9 @@ struct columba_inbox_entry {
     const char *draft;
     size_t draft_bytes;
     /* The newest message as a history shows it, without reactions and columns; of a deleted one,
-     * that it was deleted. NULL: it was not asked for, there is none,
-     * its time is over, the user has deleted it for themselves, or it cannot be read now. */
+     * that it was deleted. Where `last` has expired, or the user has deleted it for themselves, it
+     * is the message before. NULL: it was not asked for, there is none, or it cannot be read now.
+     */
     const struct columba_message *preview;
     /* What people call it: with_titles, as it was set; else of a direct conversation the other
      * user, if its name tells; else its name. */
@@ -975,7 +978,8 @@ COLUMBA_API const struct columba_receipt_list *columba_future_receipts(
     const struct columba_future *future);
 
 /* For devices without a session: the user's messages up to this one have come. Never moves back.
- * INVALID; UNKNOWN_MESSAGE: ahead of the newest message; CLOCK_AHEAD: an id from the future. */
+ * INVALID; UNKNOWN_MESSAGE: ahead of the newest message; CLOCK_AHEAD: an id from the future;
+ * NOT_A_MEMBER: the user never was one. */
 COLUMBA_API struct columba_future *columba_mark_delivered(struct columba_client *client,
                                                           const char *user,
                                                           const char *conversation,

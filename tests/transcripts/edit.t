@@ -27,15 +27,15 @@ An edit that is repeated with its id does not take the place of a later one. Onl
 A member has one reaction, and takes it back by an empty one.
 
   $ change react ben $one no; change react ben $one +1; change react cid $one ok
-  $ change react ann $two ?!; change react ann $two ''; change react ben $three $'?\U000e0041'; change edit ann $four Bye
+  $ change react ann $two ?!; change react ann $two ''; change react ben $four $'?\U000e0041'; change edit ann $four Bye
   $ change column ben $one set place harbour; change column ben $one set colour red
   $ change column cid $one remove colour; change column cid $two set bytes $'\377'
   $ change pin cid $one; change pin cid $two; change pin ann $two --remove
   $ columba history trip
   2023-11-14 22:13:20Z  <id3>  ann: At ten [edited] {ok +1}
   2023-11-14 22:14:20Z  <id4>  ben: Too early
-  2023-11-14 22:14:20Z  <id5>  cid: [secure] [end-to-end encrypted] {?\u{e0041}}
-  2023-11-14 22:16:20Z  <id6>  ann: Bye [edited]
+  2023-11-14 22:14:20Z  <id5>  cid: [secure] [end-to-end encrypted]
+  2023-11-14 22:16:20Z  <id6>  ann: Bye [edited] {?\u{e0041}}
   $ columba history trip --limit 2 --before $three --format json
   {"conversation":"trip","more":false,"messages":[{"id":"<id3>","sender":"ann","ts_ms":1700000000000,"text":"At ten","edits":2,"edited_ts_ms":<now_ms>,"reactions":[{"user":"<id7>","text":"ok"},{"user":"<id8>","text":"+1"}],"columns":[{"name":"place","value":"harbour"}],"type":"text","pinned_by":"<id7>","encrypted":false},{"id":"<id4>","sender":"ben","ts_ms":1700000060000,"text":"Too early","columns":[{"name":"bytes","value":null,"value_hex":"ff"}],"type":"text","encrypted":false}]}
   $ columba history trip --pinned
@@ -56,7 +56,7 @@ What is deleted for oneself others still read. Of what is deleted for everyone t
   2023-11-14 22:13:20Z  <id3>  ann: At ten [edited] {ok +1}
   $ columba history trip --as cid --around $one --limit 2
   2023-11-14 22:13:20Z  <id3>  ann: At ten [edited] {ok +1}
-  2023-11-14 22:14:20Z  <id5>  cid: [secure] [end-to-end encrypted] {?\u{e0041}}
+  2023-11-14 22:14:20Z  <id5>  cid: [secure] [end-to-end encrypted]
   $ change delete ben $two
   $ columba history trip --before $three
   2023-11-14 22:13:20Z  <id3>  ann: At ten [edited] {ok +1}
@@ -65,6 +65,15 @@ What is deleted for oneself others still read. Of what is deleted for everyone t
   {"conversation":"trip","more":false,"messages":[{"id":"<id4>","sender":"ben","ts_ms":1700000060000,"text":null,"deleted":true}]}
   $ columba history trip --before $three --without-deleted
   2023-11-14 22:13:20Z  <id3>  ann: At ten [edited] {ok +1}
+
+An encrypted message takes no plain edit or reaction.
+
+  $ columba edit --from cid --to trip --message $three 4321
+  ! columba: changing a message in trip: NOT_ALLOWED: the message is end-to-end encrypted and this edit is not: use columba secure edit, or columba_secure_edit
+  [2]
+  $ columba react --from ben --to trip --message $three ok
+  ! columba: changing a message in trip: NOT_ALLOWED: the message is end-to-end encrypted and this change is not: use columba secure, or the calls in columba_secure.h
+  [2]
 
 Devices would keep an encrypted message whose deletion nobody has signed, so that has to be meant.
 
@@ -76,7 +85,7 @@ Devices would keep an encrypted message whose deletion nobody has signed, so tha
   [2]
   $ change delete cid $three --unsigned; columba history trip --limit 2
   2023-11-14 22:14:20Z  <id5>  cid: [deleted]
-  2023-11-14 22:16:20Z  <id6>  ann: Bye [edited]
+  2023-11-14 22:16:20Z  <id6>  ann: Bye [edited] {?\u{e0041}}
 
 What is sealed is not shown without the key.
 

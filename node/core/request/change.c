@@ -33,12 +33,15 @@
 #include "node/core/state.h"
 #include "node/store/row/key.h"
 #include "node/store/row/message_end.h"
+#include "proto/act.h"
 #include "proto/change.h"
 #include "proto/content.h"
 
 /* Rows of pins that were taken down stay, and may lie in front of those that count: so many pages
  * are looked through. */
 #define PIN_PAGES_MAX 64u
+/* The content type of what is encrypted for devices: COLUMBA_TYPE_SECURE. */
+#define CONTENT_TYPE_END_TO_END 7u
 
 struct change {
     struct id conversation;
@@ -55,6 +58,8 @@ struct change {
     struct slice mentions; /* of a message that is deleted: who counts it */
     struct slice stored;   /* the cell's value; empty: none */
     uint64_t stored_stamp;
+    bool is_end_to_end; /* the message is encrypted for devices */
+    bool is_moderator;  /* the actor is an admin or an owner; looked up only where it matters */
     struct attempts attempts;
     uint8_t pin_pages;  /* looked through … */
     uint32_t pin_count; /* … and found there */
@@ -369,10 +374,19 @@ static void record_was_read(struct core *core, struct op *op)
     change_write(core, op);
 }
 
-/* Who may edit and delete: its sender. Where roles are known, an administrator may delete what
- * others sent. Any member may do the rest. */
+/* Devices accept only the sender's signature on the deletion of an encrypted message, so they would
+ * keep what a moderator deleted. */
+static bool moderates(const struct change *change)
+{
+    return change->is_moderator && !change->is_end_to_end;
+}
+
+/* The sender may edit and delete, a moderator may delete, and any member may do the rest. */
 static bool change_is_allowed(const struct change *change)
 {
+    if (change->kind == CHANGE_DELETION && moderates(change)) {
+        return true;
+    }
     bool is_for_sender = change->kind == CHANGE_EDIT || change->kind == CHANGE_DELETION;
     return !is_for_sender || slice_equal(change->sender, change->actor_name);
 }
@@ -381,6 +395,9 @@ static enum columba_error change_judge(const struct change *change, bool is_dele
 {
     if (is_over && change->kind != CHANGE_DELETION) {
         return ERR_MESSAGE_EXPIRED;
+    }
+    if (moderates(change) && change->sender.size == 0) {
+        return ERR_MESSAGE_EXPIRED; /* a tombstone needs the sender's name, which is gone */
     }
     if (!change_is_allowed(change)) {
         return ERR_NOT_THE_SENDER;
@@ -416,6 +433,7 @@ static enum columba_error row_take(struct op *op, struct slice row, bool *out_is
             return ERR_UNKNOWN_MESSAGE;
         }
         sender = content.sender;
+        change->is_end_to_end = content.type == CONTENT_TYPE_END_TO_END;
     }
     bool kept = op_keep(op, sender, &change->sender);
     if (change->kind == CHANGE_DELETION && !*out_is_deleted) {
@@ -438,6 +456,18 @@ static void left_take(struct change *change)
     }
 }
 
+/* Columns are exempt: they are documented as readable by the nodes. */
+static bool is_plaintext(const struct change *change)
+{
+    struct content edit;
+    if (change->kind == CHANGE_EDIT) {
+        return content_decode(change->content, &edit) != COLUMBA_OK ||
+               edit.type != CONTENT_TYPE_END_TO_END;
+    }
+    return change->kind == CHANGE_REACTION && change->content.size > 0 &&
+           (change->content.data[0] & MARK_SEALED) == 0;
+}
+
 static void message_judge(struct core *core, struct op *op, struct slice row)
 {
     struct change *change = op->request;
@@ -457,12 +487,18 @@ static void message_judge(struct core *core, struct op *op, struct slice row)
     if (error == COLUMBA_OK && !is_deleted) {
         change->new_stamp = stamp_make(core, op, change);
     }
-    if (error != COLUMBA_OK) {
+    if (error == ERR_NOT_THE_SENDER && change->is_moderator) {
+        op_refuse(core, op, error, "only its sender may delete an end-to-end encrypted message");
+    } else if (error != COLUMBA_OK) {
         op_refuse(core, op, error, NULL);
     } else if (is_deleted) {
         op_finish(core, op); /* by an earlier attempt, say: whoever deleted it tells everybody */
     } else if (change->kind == CHANGE_DELETION) {
         change_write(core, op);
+    } else if (change->is_end_to_end && is_plaintext(change)) {
+        op_refuse(core, op, ERR_NOT_ALLOWED,
+                  "the message is end-to-end encrypted and this change is not: use columba secure, "
+                  "or the calls in columba_secure.h");
     } else {
         row_read(core, op, TABLE_CHANGE, &change->id, record_was_read);
     }
@@ -471,7 +507,7 @@ static void message_judge(struct core *core, struct op *op, struct slice row)
 /* What the actor may not read is not there for it. */
 static void times_were_read(struct core *core, struct op *op)
 {
-    const struct change *change = op->request;
+    struct change *change = op->request;
     struct packed_row seen = change->row;
     struct reader_times times;
     if (op->status.error != COLUMBA_OK) {
@@ -484,15 +520,34 @@ static void times_were_read(struct core *core, struct op *op)
     if (error != COLUMBA_OK) {
         op_refuse(core, op, error, NULL);
     } else {
+        change->is_moderator = change->kind == CHANGE_DELETION && times.role != MEMBER_PLAIN;
         message_judge(core, op, change->row.row);
     }
 }
 
-/* Whoever is among the members of a version reads all that was sent since. Edits and deletions are
- * the sender's, and hiding shows nothing to anybody. */
+static bool is_actors(const struct change *change, struct slice row)
+{
+    struct content content;
+    struct cell cell;
+    if (row_find(row, COLUMN_MESSAGE_DELETED, &cell)) {
+        return slice_equal(cell.value, change->actor_name);
+    }
+    if (row_find(row, COLUMN_MESSAGE_CONTENT, &cell) &&
+        content_decode(cell.value, &content) == COLUMBA_OK) {
+        return slice_equal(content.sender, change->actor_name);
+    }
+    return message_id_is_of_sender(&change->message, &change->actor);
+}
+
+/* Whoever is among the members of a version reads all that was sent since. Edits are the sender's,
+ * and hiding shows nothing to anybody. Deleting another's message takes the role in the same row.
+ */
 static bool needs_times(const struct op *op, const struct packed_row *row)
 {
     const struct change *change = op->request;
+    if (change->kind == CHANGE_DELETION) {
+        return !is_actors(change, row->row);
+    }
     return change->kind != CHANGE_EDIT && !takes_away(change) &&
            reader_message_stamp(row) < op->admission->membership_version;
 }

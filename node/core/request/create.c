@@ -4,6 +4,7 @@
  */
 #include "base/assert.h"
 #include "base/name.h"
+#include "node/core/coordinator/levels.h"
 #include "node/core/coordinator/members/act.h"
 #include "node/core/coordinator/members/members.h"
 #include "node/core/machine/answer.h"
@@ -121,6 +122,15 @@ static bool create_keep(struct op *op, const struct message_conversation_create 
            members_keep(op, request);
 }
 
+/* A service that acts for a user claims the name as that user would. A claim needs a quorum of all
+ * data centres, so not at a level that was chosen to do without one. */
+static bool service_claims(const struct core *core, const struct op *op)
+{
+    const struct act *act = op->act;
+    return act->by.size > 0 && !pair_is_named(act->name) &&
+           !level_is_weak(level_for_writing(core, op, &act->conversation));
+}
+
 void request_conversation_create(struct core *core, const struct event *event)
 {
     const struct message_conversation_create *request =
@@ -140,6 +150,7 @@ void request_conversation_create(struct core *core, const struct event *event)
     }
     /* A direct conversation is the same whichever of the two makes it. */
     op->act->has_rivals = !id_is_zero(&event->request.user) && !pair_is_named(request->name);
+    op->act->has_rivals = op->act->has_rivals || service_claims(core, op);
     op->act->asked = event->clock;
     act_begin(core, op);
 }

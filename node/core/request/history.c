@@ -165,6 +165,10 @@ static void history_page_read(struct core *core, struct op *op)
     if (history->asked.only_pinned && !page.more) {
         page.more = op->pins->more;
         page.next = op->pins->next;
+        if (!page.more && history->reads.size > 0) {
+            /* The last pin that was looked at may be one that this reader is not shown. */
+            page.next = page.row_count > 0 ? rows[page.row_count - 1].message : (struct id){{0}};
+        }
     }
     if (is_short_read(op, &page)) {
         history_look(core, op);

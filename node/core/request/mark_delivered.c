@@ -38,8 +38,9 @@ struct delivery_part {
 
 static void parts_begin(struct core *core, struct op *op);
 
-/* A failure is told; a user who has left a conversation meanwhile is none. One that may pass goes
- * before a mark that is refused, so that the request is repeated. */
+/* A failure is told. One that may pass goes before a mark that is refused, so that the request is
+ * repeated. NOT_A_MEMBER is told only of a single mark: the sessions of released clients would
+ * repeat a whole batch for ever. */
 static void part_ends(struct core *core, struct op *op, const struct message_status *status)
 {
     struct delivery *delivery = op->request;
@@ -47,6 +48,9 @@ static void part_ends(struct core *core, struct op *op, const struct message_sta
     delivery->parts--;
     bool gives_way = status->error == ERR_UNKNOWN_MESSAGE && op->status.error != COLUMBA_OK;
     if (status->error != COLUMBA_OK && status->error != ERR_NOT_A_MEMBER && !gives_way) {
+        op->status = *status;
+    }
+    if (status->error == ERR_NOT_A_MEMBER && delivery->mark_count == 1) {
         op->status = *status;
     }
     op->may_be_applied =

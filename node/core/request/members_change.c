@@ -47,6 +47,7 @@ static bool change_keep(struct op *op, const struct message_members_change *requ
     *act = (struct act){.conversation = request->conversation,
                         .kind = (uint8_t)request->kind,
                         .role = request->role == 0 ? MEMBER_PLAIN : (uint8_t)request->role};
+    act->owner = id_of_name_beside(&act->conversation, ID_USER, request->members[0].name);
     return act_actor_keep(op, act, request->by) &&
            act_subjects_keep(op, act, request->members, request->member_count);
 }

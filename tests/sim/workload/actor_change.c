@@ -1,4 +1,5 @@
-/* Editing and deleting: one's own messages, with retries; others' messages, which is refused. */
+/* Editing and deleting: one's own messages, with retries; others' messages, which only the owner
+ * may delete. */
 #include "tests/sim/workload/actor.h"
 
 #include <stdlib.h>
@@ -192,7 +193,9 @@ void actor_change(struct actor *actor, uint32_t conversation)
         .level = actor_level(actor),
         .attempts_left = 1 + (uint32_t)random_under(&actor->changes, ATTEMPTS_MAX),
     };
-    if (!is_wrong && is_deletion) {
+    /* The first member owns the conversation, and may delete what others sent. */
+    bool is_owner = actor->world->model->conversations[conversation].members[0].user == actor->user;
+    if (is_wrong ? is_owner : is_deletion) {
         changing->change = &message->deletion;
     } else if (!is_wrong) {
         edit_begin(changing);

@@ -12,6 +12,7 @@
 #include "node/core/coordinator/members/invitation.h"
 #include "node/core/coordinator/levels.h"
 #include "node/core/coordinator/members/maker.h"
+#include "node/core/coordinator/members/rejoin.h"
 #include "node/core/coordinator/read/read.h"
 #include "node/core/coordinator/write.h"
 #include "node/core/machine/answer.h"
@@ -25,6 +26,8 @@
 #define ACT_REPEATED_MS (10u * 60u * 1000u)
 /* A little less than a client waits before it asks another node. */
 #define ACT_HELD_UP_MS 2000u
+/* The newest messages by id, among which the highest stamp is looked for. */
+#define LAST_SENT_ROWS 32u
 
 /* Versions count in steps of as many as there can be nodes, and each node has a place of its own
  * between two: so no two acts have one version, whatever the clocks say. */
@@ -132,6 +135,7 @@ static bool act_again(struct core *core, struct op *op)
     }
     op->may_be_applied = op->may_be_applied || op->status.outcome_unknown;
     act->rows_after = (struct id){{0}};
+    act->is_empty = false;
     act->heir = (struct act_subject){.name = {0}};
     if (op->ending == NULL) {
         return turn_await(core, op);
@@ -171,7 +175,7 @@ static bool act_answer(struct core *core, struct op *op)
 static void channel_written(struct core *core, struct op *op)
 {
     if (act_answer(core, op)) {
-        channel_tell(core, op);
+        rejoin_catch_up(core, op, channel_tell);
     }
 }
 
@@ -209,7 +213,7 @@ static void act_write(struct core *core, struct op *op, const struct act_outcome
     write_start(core, op, &partition, &write, level, done);
 }
 
-static void group_tell(struct core *core, struct op *op)
+static void record_tell(struct core *core, struct op *op)
 {
     const struct act *act = op->act;
     COLUMBA_ASSERT(op->connection == 0); /* answered first */
@@ -223,6 +227,11 @@ static void group_tell(struct core *core, struct op *op)
         return;
     }
     act_tell(core, op, &act->conversation, act->version, &record, NULL);
+}
+
+static void group_tell(struct core *core, struct op *op)
+{
+    rejoin_catch_up(core, op, record_tell);
 }
 
 /* Others added members at the same time, and together they made it too large for a group. */
@@ -377,7 +386,7 @@ static struct act_outcome outcome_of(const struct core *core, const struct act *
 
 static uint64_t newest_seen(const struct act *act, const struct members_load *load)
 {
-    uint64_t newest = load->version;
+    uint64_t newest = load->version > act->last_sent ? load->version : act->last_sent;
     for (uint32_t i = 0; i < act->subject_count; i++) {
         uint64_t its = act->subjects[i].was.newest;
         newest = its > newest ? its : newest;
@@ -465,6 +474,73 @@ static void act_confirm(struct core *core, struct op *op)
               version_written);
 }
 
+static void last_sent_read(struct core *core, struct op *op)
+{
+    struct act *act = op->act;
+    struct packed_reader reader;
+    struct packed_row row;
+    struct cell cell;
+    if (op->status.error != COLUMBA_OK) {
+        op_finish(core, op);
+        return;
+    }
+    packed_reader_init(&reader, op->read->packed);
+    while (packed_reader_next(&reader, &row)) {
+        /* Half of what replicas accept of a version: their clocks differ from this one. */
+        if (row_find(row.row, COLUMN_MESSAGE_CONTENT, &cell) && cell.timestamp > act->last_sent &&
+            hlc_unix_ms(cell.timestamp) < core->unix_ms + VERSION_AHEAD_MAX_MS / 2) {
+            act->last_sent = cell.timestamp;
+        }
+    }
+    act_carry_out(core, op);
+}
+
+/* A new member reads what is stamped above the act's version. Hybrid clocks order the two only
+ * while they are within seconds of each other, so the version goes above the newest messages. */
+static void last_sent_ask(struct core *core, struct op *op)
+{
+    const struct act *act = op->act;
+    if (act->kind != ACT_ADD || op->load->history != HISTORY_FROM_JOINING) {
+        act_carry_out(core, op);
+        return;
+    }
+    const struct message_read query = {.table = TABLE_MESSAGE,
+                                       .limit_rows = LAST_SENT_ROWS,
+                                       .limit_bytes = PAGE_MAX_BYTES,
+                                       .flags = READ_SHOWS_UNDECIDED};
+    struct partition partition = partition_conversation(&core->cluster, &act->conversation);
+    read_start(core, op, &partition, &query, level_for_loading(core, op, &act->conversation),
+               last_sent_read);
+}
+
+/* Of a channel not all members are loaded, so this is only a reason to look. An actor is a member.
+ */
+static bool may_be_empty(const struct act *act, const struct members_load *load)
+{
+    return act->kind == ACT_ADD && act->by.size == 0 && !act->is_pair && load->count == 0;
+}
+
+/* The first user named becomes the owner of an empty conversation, as of a new one. */
+static void emptiness_known(struct core *core, struct op *op)
+{
+    struct act *act = op->act;
+    if (op->status.error != COLUMBA_OK) {
+        op_finish(core, op);
+        return;
+    }
+    act->is_empty = id_is_zero(&act->heir.user);
+    act->heir = (struct act_subject){.name = {0}};
+    const struct act_subject *owner = act_subject_find(act, &act->owner);
+    for (uint32_t i = 0; i < act->subject_count; i++) {
+        act->is_empty = act->is_empty && !act->subjects[i].was.is_in;
+        if (owner == NULL || !act_changes(act, owner)) {
+            owner = &act->subjects[i]; /* an import does not bring back a user who left */
+            act->owner = owner->user;
+        }
+    }
+    invitations_check(core, op, last_sent_ask);
+}
+
 static void act_decide(struct core *core, struct op *op)
 {
     COLUMBA_ASSERT(op->load->found);
@@ -478,8 +554,10 @@ static void act_decide(struct core *core, struct op *op)
         op_finish(core, op);
     } else if (heir_is_needed(op->act)) {
         heir_look(core, op, heir_known);
+    } else if (may_be_empty(op->act, op->load)) {
+        heir_look(core, op, emptiness_known);
     } else {
-        invitations_check(core, op, act_carry_out);
+        invitations_check(core, op, last_sent_ask);
     }
 }
 

@@ -61,7 +61,7 @@ struct act {
     struct slice name;
     uint32_t conversation_kind; /* 0: by the number of members */
     uint64_t created_at_ms;     /* 0: now */
-    struct id owner;            /* of the conversation it makes; zero: none */
+    struct id owner;            /* of a conversation it makes or finds empty; zero: none */
     struct act_settings settings;
     /* Nothing but a new version, if the conversation exists: everybody reads the members anew. */
     bool only_confirms;
@@ -70,6 +70,8 @@ struct act {
     bool is_pair;        /* a direct conversation of two users, for good (proto/pair.h) */
     uint8_t may_add;     /* enum who_may */
     uint64_t reads_from; /* of who is added */
+    bool is_empty;       /* it exists, and everybody has left */
+    uint64_t last_sent;  /* the highest stamp of its newest messages; 0: not read */
 
     uint64_t version;
     bool is_told;

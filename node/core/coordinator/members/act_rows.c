@@ -90,7 +90,7 @@ static void conversation_row(const struct core *core, const struct act *act,
     row_put(packed, TABLE_CONVERSATION, slice_of(NULL, 0), &row);
 }
 
-/* A conversation that exists has its owner: whoever is added to it becomes none. */
+/* A conversation that has members has its owner: whoever is added to it becomes none. */
 static uint8_t role_of_new(const struct act *act, bool is_new, const struct act_subject *subject)
 {
     bool is_owner = is_new && !id_is_zero(&act->owner) && id_equal(&act->owner, &subject->user);
@@ -105,7 +105,7 @@ static void joined_cells(const struct core *core, const struct act *act, bool is
     static const uint8_t not_left[8];
     uint8_t joined_at[8];
     uint8_t reads[READING_BYTES];
-    uint8_t role = role_of_new(act, is_new, subject);
+    uint8_t role = role_of_new(act, is_new || act->is_empty, subject);
     bytes_put_u64_be(joined_at, act_unix_ms(core, act));
     cell_put(row, COLUMN_MEMBER_NAME, act->version, subject->name.data, subject->name.size);
     cell_put(row, COLUMN_MEMBER_ROLE, act->version, &role, 1);
@@ -204,6 +204,9 @@ bool act_note(struct core *core, struct op *op, struct message_status status)
                             .is_new = !op->load->found,
                             .owner = op->load->found ? act->heir.user : act->owner,
                             .status = status};
+    if (act->is_empty) {
+        note.owner = act->owner;
+    }
     if (act->by.size > 0) {
         note.actor = act->actor;
     }

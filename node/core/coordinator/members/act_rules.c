@@ -111,6 +111,12 @@ static struct act_verdict actor_judge(const struct act *act)
             return verdict(ERR_NOT_ALLOWED,
                            "only admins and owners may change the conversation's settings", NULL);
         }
+        if (act->is_pair && act->settings.may_send == ADMINS_MAY) {
+            return verdict(ERR_NOT_ALLOWED,
+                           "a direct conversation has no admins, so nobody could send: block the "
+                           "other user instead",
+                           NULL);
+        }
         break;
     }
     return (struct act_verdict){.error = COLUMBA_OK, .changes = true};

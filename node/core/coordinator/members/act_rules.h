@@ -6,7 +6,8 @@
  *           owners
  *   remove  oneself: everybody; a plain member: admins and owners; others: owners
  *   role    owners
- *   set     admins and owners; in a direct conversation of two users both
+ *   set     admins and owners; in a direct conversation of two users both, but neither may
+ *           restrict sending
  *
  * A direct conversation of two users keeps its members.
  *

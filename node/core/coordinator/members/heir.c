@@ -88,7 +88,7 @@ static void page_ask(struct core *core, struct op *op)
 void heir_look(struct core *core, struct op *op, op_next *next)
 {
     struct act *act = op->act;
-    COLUMBA_ASSERT(heir_is_needed(act) || act->takes_owner);
+    COLUMBA_ASSERT(heir_is_needed(act) || act->takes_owner || act->kind == ACT_ADD);
     act->look_done = next;
     act->has_owner = false;
     act->heir = (struct act_subject){.name = {0}};

@@ -3,8 +3,8 @@
  * as long as the other has not written. They agree in a register that follows from the
  * conversation's id, holds the first one's, and is never changed again.
  *
- * If that user's act fails, the name stays his, and he can repeat it. A service is not asked, and
- * can make the conversation all the same.
+ * If that user's act fails, the name stays his, and he can repeat it. A service that names no user
+ * is not asked, and can make the conversation all the same.
  */
 #ifndef COLUMBA_NODE_CORE_COORDINATOR_MAKER_H
 #define COLUMBA_NODE_CORE_COORDINATOR_MAKER_H

@@ -22,9 +22,14 @@ uint64_t reader_message_stamp(const struct packed_row *row)
     return is_told ? cell.timestamp : by_id;
 }
 
-/* What was added to it after the reader had left, or before it came. */
+/* What was added to it after the reader had left, or before it came. A pin belongs to the
+ * conversation's present state, so a member who returns sees those made in the meantime. */
 static bool cell_is_shown(struct slice windows, const struct cell *cell)
 {
+    uint64_t from, until;
+    if (cell->column == COLUMN_MESSAGE_PINNED) {
+        return !reading_span(windows, &from, &until) || cell->timestamp < until;
+    }
     bool is_added = cell->column == COLUMN_MESSAGE_EDITED ||
                     cell->column == COLUMN_MESSAGE_REACTION ||
                     cell->column == COLUMN_MESSAGE_APPLICATION;
@@ -139,6 +144,7 @@ bool reader_times_take(struct op *op, const struct id *conversation, struct read
     struct member_row member = member_row_read(is_there ? row.row : slice_of(NULL, 0));
     *out_times = (struct reader_times){
         .conversation = *conversation, .is_known = member.is_known, .is_in = member.is_in};
+    out_times->role = member.role;
     return op_keep(op, member.reads, &out_times->windows);
 }
 

@@ -40,6 +40,8 @@ static void part_show(struct core *core, struct op *part, struct slice rows,
         (times == NULL || reader_may_see(part, times, &packed) == COLUMBA_OK) &&
         message_row_show(&packed, &op->previews->view, &row)) {
         preview_keep(op, row, state->part.index);
+    } else if (op != NULL) {
+        op->previews->rows[state->part.index].is_deleted = true;
     }
     part_end(core, part);
 }

@@ -5,7 +5,9 @@
  * is as true as a page of the history at the same level, and a send pays nothing for it.
  *
  * One that cannot be read (its replicas are down, say) is left out: the inbox is worth more than
- * it. So is one whose time is over, or that the user has deleted for themselves.
+ * it. So is one whose time is over, or that the user has deleted for themselves. That one's row has
+ * a zero id and `is_deleted`, and the library reads the message before it from the history.
+ * Released clients reject a preview of any message but the newest, so the node cannot send it.
  */
 #ifndef COLUMBA_NODE_CORE_COORDINATOR_PREVIEWS_H
 #define COLUMBA_NODE_CORE_COORDINATOR_PREVIEWS_H

@@ -152,6 +152,27 @@ static void two_who_name_each_other_at_once_are_both_in_it(void **state)
     assert_int_equal(times_said("B, outbox"), 2); /* one act, to the two other replicas */
 }
 
+static void of_two_users_for_whom_a_service_makes_one_name_one_gets_it(void **state)
+{
+    (void)state;
+    struct message create = {.type = MESSAGE_CONVERSATION_CREATE,
+                             .conversation_create = {.name = slice_of_text("board")}};
+    speak_as("");
+    stage_node_hold(stage, 2);
+    for (uint16_t i = 0; i < 2; i++) {
+        stage_node_hold(stage, !i);
+        stage_node_release(stage, i);
+        create.conversation_create.by = slice_of_text(i == 0 ? "ann" : "ben");
+        stage_ask(stage, i, &create);
+    }
+    stage_node_release(stage, 2);
+    stage_node_release(stage, 0);
+    stage_wait(stage, 500);
+    assert_int_equal(times_said("client: STATUS"), 2);
+    assert_int_equal(times_said("client: STATUS OK"), 1);
+    assert_int_equal(times_said("B, outbox"), 2); /* one act, to the two other replicas */
+}
+
 static void nobody_acts_where_one_replica_has_missed_his_removal(void **state)
 {
     (void)state;
@@ -350,6 +371,7 @@ int main(void)
         TEST(nobody_makes_his_own_what_one_replica_has_missed),
         TEST(nobody_makes_his_own_what_was_made_while_he_was_at_it),
         TEST(two_who_name_each_other_at_once_are_both_in_it),
+        TEST(of_two_users_for_whom_a_service_makes_one_name_one_gets_it),
         TEST(nobody_acts_where_one_replica_has_missed_his_removal),
         TEST(only_a_column_has_a_key),
         TEST(a_group_is_read_by_those_who_are_members_or_were),

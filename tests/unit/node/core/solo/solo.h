@@ -154,6 +154,7 @@ struct id id_placed(enum partition_kind kind, bool is_here, unsigned nth);
 /* The other files of the program: each runs its tests, and says how many have failed. */
 int test_solo_answers(void);
 int test_solo_requests(void);
+int test_solo_members(void);
 int test_solo_told(void);
 int test_solo_peers(void);
 int test_solo_pages(void);
