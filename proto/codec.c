@@ -7,11 +7,19 @@
 #include "proto/shape.h"
 
 /* Protobuf's own. */
-enum wire_type { WIRE_VARINT = 0, WIRE_64BIT = 1, WIRE_SIZED = 2, WIRE_32BIT = 5 };
+enum wire_type {
+    WIRE_VARINT = 0,
+    WIRE_64BIT = 1,
+    WIRE_SIZED = 2,
+    WIRE_GROUP = 3,
+    WIRE_GROUP_END = 4,
+    WIRE_32BIT = 5
+};
 
 #define FIELD_NUMBER_MAX ((1u << 29) - 1)
 #define TAG_MAX_BYTES 5u
 #define VARINT_MAX_BYTES 10u
+#define GROUP_DEPTH_MAX 100u /* as protobuf's own parsers */
 
 _Static_assert(__BYTE_ORDER__ == __ORDER_LITTLE_ENDIAN__, "fixed numbers lie as on the wire");
 
@@ -297,7 +305,7 @@ static bool take_bytes(struct input *input, uint64_t size, struct slice *out_byt
     return true;
 }
 
-static bool take_value(struct input *input, struct wire_field *out_field)
+static inline bool take_value(struct input *input, struct wire_field *out_field)
 {
     switch (out_field->type) {
     case WIRE_VARINT:
@@ -310,12 +318,11 @@ static bool take_value(struct input *input, struct wire_field *out_field)
     case WIRE_32BIT:
         return take_bytes(input, sizeof(uint32_t), &out_field->bytes);
     default:
-        return false; /* groups are not of this schema */
+        return false;
     }
 }
 
-/* False: this is no field. */
-static bool take_field(struct input *input, struct wire_field *out_field)
+static inline bool take_tag(struct input *input, struct wire_field *out_field)
 {
     uint64_t tag;
     if (!take_varint(input, TAG_MAX_BYTES, &tag) || tag >> 3 == 0 || tag >> 3 > FIELD_NUMBER_MAX) {
@@ -323,7 +330,43 @@ static bool take_field(struct input *input, struct wire_field *out_field)
     }
     out_field->number = (uint32_t)(tag >> 3);
     out_field->type = (enum wire_type)(tag & 7);
-    return take_value(input, out_field);
+    return true;
+}
+
+/* This schema has no groups, but a field that is not known may be one. Returns where the group that
+ * has just begun ends; NULL: it does not. */
+__attribute__((cold, noinline)) static const uint8_t *group_end(struct input input, uint32_t number)
+{
+    uint32_t open[GROUP_DEPTH_MAX];
+    unsigned depth = 0;
+    struct wire_field field;
+    open[depth++] = number;
+    while (depth > 0) {
+        if (!take_tag(&input, &field)) {
+            return NULL;
+        }
+        if (field.type == WIRE_GROUP && depth < GROUP_DEPTH_MAX) {
+            open[depth++] = field.number;
+        } else if (field.type == WIRE_GROUP_END && field.number == open[depth - 1]) {
+            depth--;
+        } else if (!take_value(&input, &field)) {
+            return NULL;
+        }
+    }
+    return input.at;
+}
+
+/* False: this is no field. */
+static inline bool take_field(struct input *input, struct wire_field *out_field)
+{
+    if (!take_tag(input, out_field)) {
+        return false;
+    }
+    if (take_value(input, out_field)) {
+        return true;
+    }
+    input->at = out_field->type == WIRE_GROUP ? group_end(*input, out_field->number) : NULL;
+    return input->at != NULL;
 }
 
 /* Fields of this number from here on, as far as the decoding can get. */
@@ -343,26 +386,63 @@ static uint32_t fields_left(struct input input, uint32_t number)
 static enum columba_error get_struct(struct decoding *decoding, const struct shape *shape,
                                      struct slice bytes, uint8_t *out);
 
-/* Numbers and ids in a row; on the wire they may lie at any address. */
-static enum columba_error get_packed(struct decoding *decoding, const struct shape_field *field,
-                                     struct slice bytes, uint8_t *out)
+/* Ids in a row are one bytes field. */
+static enum columba_error get_ids(const struct shape_field *field, struct slice bytes, uint8_t *out)
 {
     uint32_t count = (uint32_t)(bytes.size / field->element_bytes);
-    const void *elements = bytes.data;
     if (bytes.size % field->element_bytes != 0) {
         return ERR_MALFORMED;
     }
     if (count > field->count_max) {
         return ERR_TOO_LARGE;
     }
-    if (field->kind == SHAPE_FIXED64S) {
-        struct slice copy;
-        if (arena_copy(decoding->arena, bytes, &copy) != 0) {
+    memcpy(out + field->offset, &bytes.data, sizeof bytes.data);
+    memcpy(out + field->count_offset, &count, sizeof count);
+    return COLUMBA_OK;
+}
+
+/* Bytes in the fields of this number from here on, as far as the decoding can get. */
+static size_t fixed64_bytes_left(struct input input, uint32_t number)
+{
+    size_t size = 0;
+    struct wire_field field;
+    for (uint32_t left = FRAME_ELEMENTS_MAX; left > 0 && input.at < input.end; left--) {
+        if (!take_field(&input, &field)) {
+            break;
+        }
+        if (field.number == number && (field.type == WIRE_SIZED || field.type == WIRE_64BIT)) {
+            size += field.bytes.size;
+        }
+    }
+    return size;
+}
+
+/* A piece of a repeated fixed64: one number, or several packed. They are copied, because on the
+ * wire they may lie at any address. */
+__attribute__((noinline)) static enum columba_error get_fixed64s(struct decoding *decoding,
+                                                                 const struct shape_field *field,
+                                                                 uint32_t number,
+                                                                 struct slice piece,
+                                                                 struct input rest, uint8_t *out)
+{
+    uint32_t count = u32_at(out + field->count_offset);
+    uint8_t *elements = array_at(out + field->offset);
+    if (piece.size == 0 || piece.size % sizeof(uint64_t) != 0) {
+        return piece.size == 0 ? COLUMBA_OK : ERR_MALFORMED;
+    }
+    if (count == 0) {
+        size_t total = (piece.size + fixed64_bytes_left(rest, number)) / sizeof(uint64_t);
+        if (total > field->count_max) {
+            return ERR_TOO_LARGE;
+        }
+        elements = arena_allocate_array(decoding->arena, total, sizeof(uint64_t));
+        if (elements == NULL) {
             return ERR_NO_MEMORY;
         }
-        elements = copy.data;
+        memcpy(out + field->offset, &elements, sizeof elements);
     }
-    memcpy(out + field->offset, &elements, sizeof elements);
+    memcpy(elements + count * sizeof(uint64_t), piece.data, piece.size);
+    count += (uint32_t)(piece.size / sizeof(uint64_t));
     memcpy(out + field->count_offset, &count, sizeof count);
     return COLUMBA_OK;
 }
@@ -417,8 +497,9 @@ static enum columba_error get_number(const struct shape_field *field, uint64_t v
     return COLUMBA_OK;
 }
 
-static enum columba_error get_single(struct decoding *decoding, const struct shape_field *field,
-                                     const struct wire_field *wire, uint8_t *out)
+/* Of a field that comes several times the last one counts. */
+static enum columba_error get_single(const struct shape_field *field, const struct wire_field *wire,
+                                     uint8_t *out)
 {
     if (wire->type == WIRE_VARINT) {
         return get_number(field, wire->value, out);
@@ -428,10 +509,11 @@ static enum columba_error get_single(struct decoding *decoding, const struct sha
         return COLUMBA_OK;
     }
     if (field->kind > SHAPE_NAMED) {
-        return get_packed(decoding, field, wire->bytes, out);
+        return get_ids(field, wire->bytes, out);
     }
     if (wire->bytes.size != ID_BYTES) {
-        return ERR_MALFORMED;
+        memset(out + field->offset, 0, ID_BYTES); /* empty is the same as absent */
+        return wire->bytes.size == 0 ? COLUMBA_OK : ERR_MALFORMED;
     }
     memcpy(out + field->offset, wire->bytes.data, ID_BYTES);
     if (field->kind == SHAPE_NAMED) { /* whoever sends it has no say in where it is */
@@ -449,8 +531,7 @@ static enum wire_type wire_type_of(const struct shape_field *field)
 static enum columba_error get_struct(struct decoding *decoding, const struct shape *shape,
                                      struct slice bytes, uint8_t *out)
 {
-    struct wire_field wire;
-    uint32_t seen = 0; /* fields that come once */
+    struct wire_field wire = {0};
     enum columba_error error = COLUMBA_OK;
     memset(out, 0, shape->bytes);
     if (bytes.size == 0) {
@@ -468,15 +549,16 @@ static enum columba_error get_struct(struct decoding *decoding, const struct sha
             continue; /* of a later version */
         }
         const struct shape_field *field = &shape->fields[wire.number - 1];
-        uint32_t bit = UINT32_C(1) << (wire.number - 1);
-        if (wire.type != wire_type_of(field) || (seen & bit) != 0) {
+        if (wire.type != wire_type_of(field) &&
+            (wire.type != WIRE_64BIT || field->kind != SHAPE_FIXED64S)) {
             return ERR_MALFORMED;
         }
-        if (field->kind >= SHAPE_TEXTS) {
-            error = get_element(decoding, field, &wire, input, out);
+        if (field->kind < SHAPE_FIXED64S || field->kind == SHAPE_IDS) {
+            error = get_single(field, &wire, out);
+        } else if (field->kind == SHAPE_FIXED64S) {
+            error = get_fixed64s(decoding, field, wire.number, wire.bytes, input, out);
         } else {
-            seen |= bit;
-            error = get_single(decoding, field, &wire, out);
+            error = get_element(decoding, field, &wire, input, out);
         }
     }
     return error;

@@ -280,7 +280,7 @@ static void an_id_has_sixteen_bytes(void **state)
     for (uint8_t size = 0; size < 20; size++) {
         uint8_t payload[22] = {0x0a, size};
         enum columba_error error = decode(MESSAGE_CONVERSATION_GET, slice_of(payload, 2u + size));
-        assert_int_equal(error, size == 16 ? COLUMBA_OK : ERR_MALFORMED);
+        assert_int_equal(error, size == 16 || size == 0 ? COLUMBA_OK : ERR_MALFORMED);
     }
     /* A row of ids is a whole number of them. */
     uint8_t users[2 + 40] = {0x2a, 40};
@@ -389,16 +389,64 @@ static void nesting_where_none_belongs_is_just_bytes(void **state)
     assert_int_equal(decode(MESSAGE_CONVERSATION_CREATE, nested), COLUMBA_OK);
     assert_int_equal(decode(MESSAGE_HISTORY, nested), ERR_MALFORMED);
     assert_int_equal(decode(MESSAGE_SEND, nested), ERR_MALFORMED);
-    /* Groups, which nest without lengths, are not of this schema. */
+    /* Groups nest without lengths. */
     memset(buffer, 0x0b, sizeof(buffer));
     assert_int_equal(decode(MESSAGE_PING, slice_of(buffer, sizeof(buffer))), ERR_MALFORMED);
 }
 
-static void a_field_given_twice_is_refused(void **state)
+/* protobuf.dev/programming-guides/encoding: "Last One Wins". */
+static void of_a_field_given_twice_the_last_counts(void **state)
 {
     (void)state;
-    const uint8_t payload[] = {0x08, 1, 0x08, 2};
-    assert_int_equal(decode(MESSAGE_PING, slice_of(payload, sizeof(payload))), ERR_MALFORMED);
+    const uint8_t ping[] = {0x08, 1, 0x10, 1, 0x08, 2, 0x10, 0};
+    const uint8_t get[2 + ID_BYTES + 2] = {0x0a, ID_BYTES, 7, [2 + ID_BYTES] = 0x0a, 0};
+    struct message message;
+    assert_int_equal(codec_decode(MESSAGE_PING, slice_of(ping, sizeof ping), NULL, &message),
+                     COLUMBA_OK);
+    assert_true(message.ping.token == 2 && !message.ping.answer);
+    assert_int_equal(
+        codec_decode(MESSAGE_CONVERSATION_GET, slice_of(get, sizeof get), NULL, &message),
+        COLUMBA_OK);
+    assert_true(id_is_zero(&message.conversation_get.conversation));
+}
+
+static void tokens_come_packed_unpacked_or_in_pieces(void **state)
+{
+    (void)state;
+#define TOKEN(low) low, 0, 0, 0, 0, 0, 0, 0
+    uint8_t welcome[] = {0x42,     0,    0x3a, 0,    0x39, TOKEN(1), 0x3a, 16,      TOKEN(2),
+                         TOKEN(3), 0x78, 1,    0x3a, 8,    TOKEN(4), 0x39, TOKEN(5)};
+    struct arena arena = arena_fresh();
+    struct message message;
+    welcome[1] = sizeof welcome - 2;
+    assert_int_equal(
+        codec_decode(MESSAGE_WELCOME, slice_of(welcome, sizeof welcome), &arena, &message),
+        COLUMBA_OK);
+    assert_int_equal(message.welcome.nodes[0].token_count, 5);
+    for (unsigned i = 0; i < 5; i++) {
+        assert_int_equal(message.welcome.nodes[0].tokens[i], i + 1);
+    }
+    arena_clear(&arena);
+}
+
+static void an_unknown_group_is_passed_over_if_it_is_closed(void **state)
+{
+    (void)state;
+    /* Token 5, then group 15 with a field 1 and a group 14 in it, then the answer. */
+    const uint8_t ping[] = {0x08, 5, 0x7b, 0x08, 9, 0x73, 0x74, 0x7c, 0x10, 1};
+    struct message message;
+    assert_int_equal(codec_decode(MESSAGE_PING, slice_of(ping, sizeof ping), NULL, &message),
+                     COLUMBA_OK);
+    assert_true(message.ping.token == 5 && message.ping.answer);
+    assert_int_equal(decode(MESSAGE_PING, slice_of_text("\x7b\x74")), ERR_MALFORMED);
+    assert_int_equal(decode(MESSAGE_PING, slice_of_text("\x7c")), ERR_MALFORMED);
+    for (size_t depth = 100; depth <= 101; depth++) {
+        uint8_t nested[202];
+        memset(nested, 0x7b, depth);
+        memset(nested + depth, 0x7c, depth);
+        assert_int_equal(decode(MESSAGE_PING, slice_of(nested, 2 * depth)),
+                         depth == 100 ? COLUMBA_OK : ERR_MALFORMED);
+    }
 }
 
 static void decoding_stays_under_the_arenas_cap(void **state)
@@ -522,7 +570,7 @@ static void a_sender_has_no_say_in_the_keyspace_of_a_name(void **state)
     arena_clear(&arena);
 }
 
-static void a_field_is_whole_of_a_type_of_this_schema_and_comes_once(void **state)
+static void a_field_is_whole_and_of_the_type_that_the_schema_says(void **state)
 {
     (void)state;
 #define PAYLOAD(text)                                                                              \
@@ -538,7 +586,8 @@ static void a_field_is_whole_of_a_type_of_this_schema_and_comes_once(void **stat
                                                  "123"),
                                          PAYLOAD("\x7b"),
                                          PAYLOAD("\xf8\x80\x80\x80\x80\x00"),
-                                         PAYLOAD("\x08\x01\x12\x00\x08\x01")};
+                                         PAYLOAD("\x09"
+                                                 "12345678")};
     for (size_t i = 0; i < sizeof wrong / sizeof wrong[0]; i++) {
         assert_int_equal(decode(MESSAGE_STATUS, wrong[i]), ERR_MALFORMED);
     }
@@ -579,7 +628,9 @@ int main(void)
         cmocka_unit_test(users_of_a_fan_out_are_capped),
         cmocka_unit_test(tokens_of_a_node_are_capped),
         cmocka_unit_test(nesting_where_none_belongs_is_just_bytes),
-        cmocka_unit_test(a_field_given_twice_is_refused),
+        cmocka_unit_test(of_a_field_given_twice_the_last_counts),
+        cmocka_unit_test(tokens_come_packed_unpacked_or_in_pieces),
+        cmocka_unit_test(an_unknown_group_is_passed_over_if_it_is_closed),
         cmocka_unit_test(decoding_stays_under_the_arenas_cap),
         cmocka_unit_test(what_is_too_large_is_not_encoded),
         cmocka_unit_test(the_largest_payload_passes_both_ways),
@@ -587,7 +638,7 @@ int main(void)
         cmocka_unit_test(fields_are_bounded_even_if_unknown),
         cmocka_unit_test(tokens_are_aligned_wherever_they_came),
         cmocka_unit_test(a_sender_has_no_say_in_the_keyspace_of_a_name),
-        cmocka_unit_test(a_field_is_whole_of_a_type_of_this_schema_and_comes_once),
+        cmocka_unit_test(a_field_is_whole_and_of_the_type_that_the_schema_says),
         cmocka_unit_test(a_tag_or_a_length_has_five_bytes_at_most),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
