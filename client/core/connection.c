@@ -11,7 +11,8 @@
  *
  * From anywhere a close, a broken rule or a timeout leads back to IDLE, with a delay that doubles
  * while failures go on. Silent: a request was not answered in time and nothing else was heard; it
- * is asked with PING, passed over meanwhile, and closed when it stays silent.
+ * is asked with PING, passed over meanwhile, and closed when it stays silent. A long poll is not
+ * expected to be answered, so its connection is probed with PING when it is quiet.
  */
 
 static void requests_release(struct client *client, struct connection *connection,
@@ -77,6 +78,7 @@ static void connection_ended(struct client *client, struct connection *connectio
     bool was_ready = connection->state == CONNECTION_READY;
     connection_move(connection, CONNECTION_IDLE);
     connection->silent = false;
+    connection->is_probed = false;
     connection->marks &= MARK_CLOSE;
     connection->failures++;
     link_due(client, connection, client->now_ms + reconnect_delay(client, connection->failures));
@@ -253,6 +255,7 @@ void client_received(struct client *client, uint32_t number, uint64_t request_id
     struct connection *connection = connection_of(client, number);
     const uint64_t stamp = hlc_of_frame(clock);
     connection->heard_ms = client->now_ms;
+    connection->is_probed = false;
     if (connection->state == CONNECTION_READY && !has_wrong_clock(message)) {
         time_heard(client, connection->node, request_asked_ms(client, connection, request_id),
                    hlc_unix_ms(stamp));
@@ -263,6 +266,9 @@ void client_received(struct client *client, uint32_t number, uint64_t request_id
         if (connection->silent) {
             connection->silent = false;
             link_due(client, connection, UINT64_MAX);
+            if (requests_have_poll(connection)) {
+                connection_watch(client, connection);
+            }
         }
         answer_received(client, connection, request_id, message);
     }
@@ -277,6 +283,23 @@ static bool is_spare_contact(const struct client *client, const struct client_no
 {
     return client->topology != NULL && node->topology_index == TOPOLOGY_NODE_NONE &&
            client->ready_count > 0;
+}
+
+static void poll_look(struct client *client, struct connection *connection)
+{
+    const uint32_t quiet_ms = connection_quiet_ms(client);
+    if (!requests_have_poll(connection)) {
+        return;
+    }
+    if (client->now_ms - connection->heard_ms < quiet_ms) {
+        link_due(client, connection, connection->heard_ms + quiet_ms);
+    } else if (connection->is_probed) {
+        connection_mark_silent(client, connection);
+    } else {
+        connection->is_probed = true;
+        connection_mark(client, connection, MARK_PING);
+        link_due(client, connection, client->now_ms + quiet_ms);
+    }
 }
 
 static void connection_due(struct client *client, struct connection *connection)
@@ -297,12 +320,17 @@ static void connection_due(struct client *client, struct connection *connection)
         connection_break(client, connection, ERR_TIMEOUT, "the handshake timed out");
         break;
     case CONNECTION_READY:
+        if (!connection->silent) {
+            poll_look(client, connection);
+            break;
+        }
         if (client->now_ms - connection->silent_since_ms >= SILENT_CLOSE_MS) {
             connection_break(client, connection, ERR_TIMEOUT, "connected, but not responding");
             break;
         }
         link_due(client, connection, client->now_ms + SILENT_PING_MS);
         connection_mark(client, connection, MARK_PING);
+        requests_move_polls(client, connection);
         break;
     }
 }

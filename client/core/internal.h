@@ -94,6 +94,7 @@ struct connection {
     uint8_t marks;
     bool wanted;
     bool silent;
+    bool is_probed; /* a PING has left for a long poll, and nothing was heard since */
 };
 
 enum node_news { NODE_NEWS_NONE, NODE_NEWS_UP, NODE_NEWS_DOWN };
@@ -218,6 +219,9 @@ void connection_start(struct client *client, struct connection *connection);
 void connection_want(struct client *client, struct connection *connection);
 void connection_mark(struct client *client, struct connection *connection, uint8_t mark);
 void connection_mark_silent(struct client *client, struct connection *connection);
+/* A long poll is on it: it is looked at when it has been quiet for connection_quiet_ms. */
+void connection_watch(struct client *client, struct connection *connection);
+uint32_t connection_quiet_ms(const struct client *client);
 void connections_bootstrap(struct client *client);
 
 /* connection.c */
@@ -237,6 +241,9 @@ bool request_answered(struct client *client, struct connection *connection, uint
 /* Its connection has closed. */
 void request_disconnected(struct client *client, struct client_request *request,
                           const char *reason);
+bool requests_have_poll(const struct connection *connection);
+/* The long polls of a silent connection go to a better one, if there is one. */
+void requests_move_polls(struct client *client, struct connection *connection);
 void requests_tick(struct client *client);
 
 /* routing.c: NULL if none is ready; says which ones are wanted. */

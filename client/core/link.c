@@ -60,6 +60,20 @@ void connection_mark_silent(struct client *client, struct connection *connection
     link_due(client, connection, client->now_ms);
 }
 
+/* Half an attempt of quiet, then as long for the PING: a frozen node costs a long poll what it
+ * costs any other request. */
+uint32_t connection_quiet_ms(const struct client *client)
+{
+    return client->config.attempt_timeout_ms / 2 + 1;
+}
+
+void connection_watch(struct client *client, struct connection *connection)
+{
+    if (connection->due_ms == UINT64_MAX) {
+        link_due(client, connection, client->now_ms + connection_quiet_ms(client));
+    }
+}
+
 /* The next contact, unless the one before was only just asked. */
 void connections_bootstrap(struct client *client)
 {

@@ -167,6 +167,8 @@ static void request_queue(struct client *client, struct client_request *request,
     if (!request->waits) {
         request->counted_at = connection->node->index;
         connection->node->requests++;
+    } else {
+        connection_watch(client, connection);
     }
     client->slots[request->slot].attempt++;
     request->asked_ms = client->now_ms;
@@ -302,6 +304,32 @@ static void request_attempt_over(struct client *client, struct client_request *r
         request_finish(client, request);
     } else {
         request_route(client, request);
+    }
+}
+
+bool requests_have_poll(const struct connection *connection)
+{
+    list_for_each(link, &connection->sent)
+    {
+        if (container_of(link, struct client_request, link)->waits) {
+            return true;
+        }
+    }
+    return false;
+}
+
+void requests_move_polls(struct client *client, struct connection *connection)
+{
+    list_for_each_safe(link, &connection->sent)
+    {
+        struct client_request *request = container_of(link, struct client_request, link);
+        struct connection *other =
+            request->waits && may_be_repeated(request) ? routing_pick(client, request) : NULL;
+        if (other != NULL && !other->silent) {
+            list_remove(link);
+            attempt_count(client, request);
+            request_queue(client, request, other);
+        }
     }
 }
 

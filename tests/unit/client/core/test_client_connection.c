@@ -696,6 +696,35 @@ static void a_node_that_says_anything_is_not_silent_and_is_asked_for_no_sign_of_
     }
 }
 
+static bool answers_only_pings(struct world *at, unsigned node, const struct message *request,
+                               struct message *out_answer)
+{
+    return request->type == MESSAGE_PING && world_answers_well(at, node, request, out_answer);
+}
+
+static void a_long_poll_stays_with_a_quiet_node_and_leaves_a_frozen_one(void **state)
+{
+    (void)state;
+    for (uint64_t quiet_ms = 10; quiet_ms < 9000; quiet_ms += 430) {
+        struct client_request poll = world_read_request(&conversation);
+        poll.waits = true;
+        poll.timeout_ms = poll.attempt_timeout_ms = 20000;
+        world_start(&world, 3, 1);
+        for (unsigned i = 0; i < 3; i++) {
+            world.nodes[i].answer = answers_only_pings;
+        }
+        client_submit(world.client, &poll);
+        world_run(&world, quiet_ms);
+        assert_int_equal(world.asked_count, 1);
+        world.nodes[world.asked[0].node].is_mute = true;
+        world_run(&world, 3010);
+        assert_int_equal(world.asked_count, 2);
+        assert_int_not_equal(world.asked[1].node, world.asked[0].node);
+        client_cancel(world.client, &poll);
+        world_end(&world);
+    }
+}
+
 static void a_second_name_of_a_node_gets_no_request_no_vote_and_no_blame(void **state)
 {
     (void)state;
@@ -813,6 +842,7 @@ int main(void)
         cmocka_unit_test(what_is_told_of_a_connection_out_of_its_turn_changes_nothing),
         cmocka_unit_test(a_node_that_is_back_begins_with_a_clean_record),
         cmocka_unit_test(a_node_that_says_anything_is_not_silent_and_is_asked_for_no_sign_of_life),
+        cmocka_unit_test(a_long_poll_stays_with_a_quiet_node_and_leaves_a_frozen_one),
         cmocka_unit_test(a_second_name_of_a_node_gets_no_request_no_vote_and_no_blame),
         cmocka_unit_test(a_second_name_that_is_connected_takes_over_from_a_first_that_is_dead),
         cmocka_unit_test(of_two_names_of_a_node_the_one_that_is_connected_stays),
