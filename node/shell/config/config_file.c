@@ -43,11 +43,23 @@ static uint32_t node_line(const yaml_node_t *node)
     return (uint32_t)node->start_mark.line + 1;
 }
 
-/* NULL: not a scalar, or one with a NUL inside, which no option can hold. */
+/* yaml.org/type/null.html; libyaml leaves that to its callers. */
+static bool is_null(const yaml_node_t *scalar)
+{
+    const char *text = (const char *)scalar->data.scalar.value;
+    return scalar->data.scalar.style == YAML_PLAIN_SCALAR_STYLE &&
+           (strcmp(text, "~") == 0 || strcmp(text, "null") == 0 || strcmp(text, "Null") == 0 ||
+            strcmp(text, "NULL") == 0);
+}
+
+/* NULL: not a scalar, or one with a NUL inside, which no option can hold. YAML's null is empty. */
 static const char *scalar_text(const yaml_node_t *node)
 {
     if (node->type != YAML_SCALAR_NODE) {
         return NULL;
+    }
+    if (is_null(node)) {
+        return "";
     }
     const char *text = (const char *)node->data.scalar.value;
     return strlen(text) == node->data.scalar.length ? text : NULL;

@@ -41,6 +41,20 @@ static void refused(const char *yaml, const char *first, const char *second)
     }
 }
 
+static void null_is_an_empty_value_unless_it_is_quoted(void **state)
+{
+    (void)state;
+    struct config config = parsed(SMALLEST "backup_directory: ~\npush_command: null\n"
+                                           "audit_log: NULL\npush_url: Null\nuser: 'null'\n");
+    assert_string_equal(config.backup_directory, "");
+    assert_string_equal(config.push_command, "");
+    assert_string_equal(config.audit_log, "");
+    assert_string_equal(config.push_url, "");
+    assert_string_equal(config.user, "null");
+    config_clear(&config);
+    refused("node_name: node1\ndata_directory: ~\n", "c.yaml:2: data_directory", "not allowed");
+}
+
 /* Else what is tried on bare cores and in the simulator is not what an operator gets. */
 static void a_bare_core_has_the_times_and_paces_of_a_node(void **state)
 {
@@ -688,6 +702,7 @@ static void names_that_begin_alike_are_not_the_same(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
+        cmocka_unit_test(null_is_an_empty_value_unless_it_is_quoted),
         cmocka_unit_test(a_bare_core_has_the_times_and_paces_of_a_node),
         cmocka_unit_test(two_lines_are_a_node_with_the_documented_defaults),
         cmocka_unit_test(quantities_have_units),
