@@ -8,6 +8,7 @@
 #include <linux/sched.h>
 #include <linux/seccomp.h>
 #include <stddef.h>
+#include <stdlib.h>
 #include <string.h>
 #include <sys/prctl.h>
 #include <sys/socket.h>
@@ -90,6 +91,16 @@ static void folder_allow(int rules, const char *path, uint64_t rights)
     }
 }
 
+/* Landlock judges a link by its target, which may lie outside the link's folder. */
+static void target_allow(int rules, const char *path)
+{
+    char target[PATH_MAX];
+    struct stat found;
+    if (lstat(path, &found) == 0 && S_ISLNK(found.st_mode) && realpath(path, target) != NULL) {
+        folder_allow(rules, target, READS);
+    }
+}
+
 /* `writes`: what the node may do with its own files. */
 static void files_allow(int rules, const struct config *config, const char *config_path,
                         uint64_t writes)
@@ -102,6 +113,12 @@ static void files_allow(int rules, const struct config *config, const char *conf
     folder_allow(rules, config_path, READS);
     folder_allow(rules, config->identity, READS);
     folder_allow(rules, config->revoked, READS);
+    target_allow(rules, config->identity);
+    target_allow(rules, config->revoked);
+    if (*config->push_url != '\0') { /* nothing else looks up names */
+        target_allow(rules, "/etc/resolv.conf");
+        target_allow(rules, "/etc/hosts");
+    }
     folder_allow(rules, config->audit_log,
                  READS | LANDLOCK_ACCESS_FS_WRITE_FILE | LANDLOCK_ACCESS_FS_MAKE_REG);
     /* Those that cannot be made are told of by whoever needs them. */

@@ -324,6 +324,21 @@ static void assert_rights(const char *path, uint64_t expected)
     assert_int_equal(rights, expected);
 }
 
+static void the_target_of_a_linked_file_can_be_read(void **state)
+{
+    (void)state;
+    char target[512], linked[512];
+    struct config own = config;
+    snprintf(target, sizeof target, "%s/run", folder);
+    assert_int_equal(mkdir(target, 0700), 0);
+    assert_true(can_write("run/list"));
+    snprintf(linked, sizeof linked, "%s/link", folder);
+    assert_int_equal(symlink("run/list", linked), 0);
+    own.revoked = linked;
+    pretended_enter(&own, 2, 0, false);
+    assert_rights("run", LANDLOCK_ACCESS_FS_READ_FILE | LANDLOCK_ACCESS_FS_READ_DIR);
+}
+
 static void each_folder_gets_the_rights_that_it_needs_and_no_other_gets_any(void **state)
 {
     (void)state;
@@ -458,6 +473,7 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(a_node_does_its_work_and_nothing_else),
         cmocka_unit_test(of_an_older_kernel_all_is_used_that_it_has),
+        cmocka_unit_test(the_target_of_a_linked_file_can_be_read),
         cmocka_unit_test(each_folder_gets_the_rights_that_it_needs_and_no_other_gets_any),
         cmocka_unit_test(the_calls_that_an_attacker_wants_are_refused_and_no_others),
         cmocka_unit_test(what_the_kernel_refuses_is_told_and_the_rest_is_closed),
