@@ -351,17 +351,29 @@ static struct backup_set moment_set(const json_t *members, uint64_t until_ms)
     return set;
 }
 
+/* False of what a node that has left the ring leaves behind when --keep removes the others' parts.
+ */
+static bool is_restorable(const json_t *members, const json_t *member)
+{
+    struct backup_set set = set_of(members, member);
+    const bool is_enough = set_is_enough(&set);
+    backup_set_clear(&set);
+    return is_enough;
+}
+
 static const char *moment_problem(const json_t *members, uint64_t until_ms)
 {
-    bool has_earlier = false, has_later = false;
+    bool has_earlier = false, has_base = false, has_later = false;
     size_t i;
     const json_t *member;
     json_array_foreach(members, i, member)
     {
-        has_earlier = has_earlier || number_of(member, "closed_ms") <= until_ms;
+        const bool is_earlier = number_of(member, "closed_ms") <= until_ms;
+        has_earlier = has_earlier || is_earlier;
+        has_base = has_base || (is_earlier && is_restorable(members, member));
         has_later = has_later || number_of(member, "taken_ms") > until_ms;
     }
-    if (!has_earlier) {
+    if (!has_earlier || (has_later && !has_base)) {
         return "no backup is that old";
     }
     return has_later ? "too few nodes have a journal for that time (backup_journal); restore a "

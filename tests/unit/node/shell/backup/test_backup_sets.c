@@ -207,6 +207,10 @@ static void a_moment_is_reached_from_the_last_backup_that_has_nothing_later(void
     assert_string_equal(found_until(205), "a:2 b:2 lacks(c)");
     assert_like(found_until(399), "NOT_FOUND: *: too few nodes have a journal for that time*");
     assert_like(found_until(400), "NOT_FOUND: *: no backup was made after that time*");
+    ring = "abcd";
+    put("d", "0", 50, 0); /* it has left, and --keep has removed the others' parts */
+    put("d", "0b", 150, 50);
+    assert_like(found_until(104), "NOT_FOUND: cannot restore to that time * no backup is that old");
 }
 
 static void the_newest_is_the_same_whichever_node_lacks_it(void **state)
