@@ -63,4 +63,4 @@ Without a node that has to take part the ring does not come to rest.
 
   $ node_stop 2; eventually says unreachable columbactl topology show
   $ briefly columbactl topology wait --timeout 1
-  [2] columbactl: the ring change has not finished: see 'columbactl topology show'
+  [2] columbactl: *: see 'columbactl topology show' (glob)

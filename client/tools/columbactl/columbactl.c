@@ -224,7 +224,7 @@ static enum tool_exit topology_wait(struct tool *tool, const struct ctl_command 
     if (!tool_connect(tool, &result)) {
         return result;
     }
-    struct columba_future *rest = topology_follow(tool, node);
+    struct columba_future *rest = topology_await_health(tool, node);
     bool is_done = rest != NULL && print_answer(tool, command, columba_future_json(rest));
     columba_future_destroy(rest);
     return is_done ? TOOL_DONE : TOOL_FAILED;

@@ -20,6 +20,8 @@
       "nodes that this node sees as up, including itself")                                         \
     X("nodes", "down", 1, "nodes_down", "gauge",                                                   \
       "nodes of the ring that this node does not see as up")                                       \
+    X("nodes", "rebuilding", 1, "nodes_rebuilding", "gauge",                                       \
+      "nodes that are being rebuilt and are excluded from quorums")                                \
     X("node", "load_bytes", 1, "load_bytes", "gauge", "size of the node's data")                   \
     X("engine", "disk_free_bytes", 1, "disk_free_bytes", "gauge", "free space on the node's disk") \
     X("engine", "compaction_pending_bytes", 1, "compaction_pending_bytes", "gauge",                \

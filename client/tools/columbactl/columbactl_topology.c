@@ -13,6 +13,11 @@
 #define LOOKS_MAX 10u
 /* The node that gathers may not be one that can be reached from here. */
 #define GATHERER_MS 2000u
+/* A node that is frozen must not use up the whole time of a wait. */
+#define LOOK_MS 10000u
+/* A wait names its reason after this time, and a new reason no more often. */
+#define TELL_S 3
+#define REASON_BYTES 1024u
 
 static json_int_t number_of(const json_t *object, const char *key)
 {
@@ -254,39 +259,144 @@ static bool is_known_to_all(const json_t *answer, json_int_t version)
     return is;
 }
 
-static struct columba_future *follow(struct tool *tool, const char *node, json_int_t version)
+/* ---- waiting ---- */
+
+/* *out_answer stays NULL if the node does not say in time; the future has the error. */
+static struct columba_future *look(struct tool *tool, const char *node, const char *word,
+                                   uint32_t timeout_ms, json_t **out_answer)
+{
+    const struct columba_call call = {.size = sizeof call, .timeout_ms = timeout_ms};
+    struct columba_future *asked = columba_admin(tool->client, node, "topology", &word, 1, &call);
+    if (asked != NULL && columba_future_wait(asked) == COLUMBA_ERROR_OK) {
+        *out_answer = json_loads(columba_future_json(asked), 0, NULL);
+    }
+    return asked;
+}
+
+enum goal {
+    GOAL_VERSION, /* all nodes have applied a version */
+    GOAL_REST,    /* the ring can be changed again */
+    GOAL_HEALTH,  /* … and every replica counts, as every node sees it */
+};
+
+struct wait {
+    enum goal goal;
+    json_int_t version;
+    char reason[REASON_BYTES]; /* why the last look did not end it */
+};
+
+/* False: the wait is not over, and wait->reason says why. */
+static bool is_reached(struct wait *wait, const json_t *answer)
+{
+    const char *waits_for = json_string_value(json_object_get(answer, "waits_for"));
+    const json_t *member;
+    size_t i;
+    if (wait->goal == GOAL_VERSION) {
+        snprintf(wait->reason, REASON_BYTES,
+                 "the change is committed, but not all nodes have applied it yet");
+        return is_known_to_all(answer, wait->version);
+    }
+    if (!is_at_rest(answer)) {
+        snprintf(wait->reason, REASON_BYTES, "%s",
+                 waits_for != NULL ? waits_for : "the ring change has not finished");
+        return false;
+    }
+    json_array_foreach(json_object_get(answer, "nodes"), i, member)
+    {
+        if (wait->goal == GOAL_HEALTH && json_is_true(json_object_get(member, "rebuilding"))) {
+            snprintf(wait->reason, REASON_BYTES,
+                     "%s is rebuilding its data and is excluded from quorums",
+                     show_text(member, "name"));
+            return false;
+        }
+    }
+    return true;
+}
+
+/* Each coordinator has its own view of the replicas. One that the others reach, but this machine
+ * does not, holds nothing up. */
+static bool do_others_agree(struct tool *tool, struct wait *wait, const json_t *answer)
+{
+    const json_t *member;
+    size_t i;
+    bool agree = true;
+    json_array_foreach(json_object_get(answer, "nodes"), i, member)
+    {
+        const char *name = show_text(member, "name");
+        json_t *view = NULL;
+        if (agree && strcmp(name, show_text(answer, "node")) != 0) {
+            struct columba_future *asked = look(tool, name, "show", GATHERER_MS, &view);
+            agree = view == NULL || is_reached(wait, view);
+            columba_future_destroy(asked);
+            json_decref(view);
+        }
+    }
+    return agree;
+}
+
+/* The answer that ends the wait; NULL: not yet. */
+static struct columba_future *wait_look(struct tool *tool, const char *node, struct wait *wait)
+{
+    json_t *answer = NULL;
+    /* Whichever node answers may not have heard of the change that is waited for. */
+    struct columba_future *asked =
+        look(tool, node, wait->goal == GOAL_VERSION ? "show" : "agreed",
+             tool->timeout_ms < LOOK_MS ? tool->timeout_ms : LOOK_MS, &answer);
+    const bool is_over = answer != NULL && is_reached(wait, answer) &&
+                         (wait->goal != GOAL_HEALTH || do_others_agree(tool, wait, answer));
+    if (answer == NULL) {
+        const bool has_failed = asked != NULL && columba_future_code(asked) != COLUMBA_ERROR_OK;
+        snprintf(wait->reason, REASON_BYTES, "the state of the ring is not known%s%s",
+                 has_failed ? ": " : "", has_failed ? columba_future_error(asked)->text : "");
+    }
+    json_decref(answer);
+    if (is_over) {
+        return asked;
+    }
+    columba_future_destroy(asked);
+    return NULL;
+}
+
+static struct columba_future *follow(struct tool *tool, const char *node, enum goal goal,
+                                     json_int_t version)
 {
     const struct timespec pause = {.tv_nsec = ASK_INTERVAL_NS};
     const time_t until = time(NULL) + tool->timeout_ms / 1000;
-    while (time(NULL) <= until) {
-        json_t *answer = NULL;
-        /* Whichever node answers may not have heard of the change that is waited for. */
-        struct columba_future *asked =
-            topology_ask(tool, node, version == 0 ? "agreed" : "show", &answer);
-        bool is_over =
-            asked != NULL && (version == 0 ? is_at_rest(answer) : is_known_to_all(answer, version));
-        json_decref(answer);
-        if (is_over) {
-            return asked;
+    time_t tell_at = time(NULL) + TELL_S;
+    struct wait wait = {.goal = goal, .version = version};
+    char told[REASON_BYTES] = "";
+    do {
+        struct columba_future *reached = wait_look(tool, node, &wait);
+        if (reached != NULL) {
+            return reached;
         }
-        columba_future_destroy(asked);
+        if (time(NULL) >= tell_at && strcmp(told, wait.reason) != 0) {
+            tool_say(tool, "waiting: %s", wait.reason);
+            memcpy(told, wait.reason, sizeof told);
+            tell_at = time(NULL) + TELL_S;
+        }
         nanosleep(&pause, NULL);
-    }
-    tool_say(tool, version == 0 ? "the ring change has not finished: see 'columbactl topology show'"
-                                : "the change is committed, but not all nodes have applied it yet: "
-                                  "see 'columbactl topology show'");
+    } while (time(NULL) <= until);
+    tool_say(tool, "%s: see 'columbactl topology show'", wait.reason);
     return NULL;
 }
 
 struct columba_future *topology_follow(struct tool *tool, const char *node)
 {
-    return follow(tool, node, 0);
+    return follow(tool, node, GOAL_REST, 0);
+}
+
+struct columba_future *topology_await_health(struct tool *tool, const char *node)
+{
+    return follow(tool, node, GOAL_HEALTH, 0);
 }
 
 struct columba_future *topology_reach(struct tool *tool, json_int_t version)
 {
-    return follow(tool, NULL, version);
+    return follow(tool, NULL, GOAL_VERSION, version);
 }
+
+/* ---- changing ---- */
 
 enum outlook {
     OUTLOOK_REST,  /* nothing is under way */

@@ -16,6 +16,8 @@ void show_netstats(const json_t *answer);
  * Nodes start again meanwhile, so one that does not answer is asked again. NULL: it takes too long,
  * which was said. */
 struct columba_future *topology_follow(struct tool *tool, const char *node);
+/* … and until, as each node sees it, all are connected and none is rebuilding. */
+struct columba_future *topology_await_health(struct tool *tool, const char *node);
 /* Asks for the tool's command, which changes the ring. One change at a time: while another one is
  * under way it says so, and waits for the end of that. Decommissions and moves that are asked for
  * at the same time are one change. */

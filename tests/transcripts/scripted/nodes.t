@@ -135,6 +135,8 @@ The keyspace of the environment counts where one is meant; to name one elsewhere
   columba_nodes_live{node="a\\1"} 18
   # HELP columba_nodes_down nodes of the ring that this node does not see as up # gauge
   columba_nodes_down{node="a\\1"} 19
+  # HELP columba_nodes_rebuilding nodes that are being rebuilt and are excluded from quorums # gauge
+  columba_nodes_rebuilding{node="a\\1"} 0
   # HELP columba_load_bytes size of the node's data # gauge
   columba_load_bytes{node="a\\1"} 2048
   # HELP columba_disk_free_bytes free space on the node's disk # gauge

@@ -34,6 +34,7 @@ The ring, its changes, and keyspaces.
   $ here=$(member node1 normal true 7 7 7); rest=$(ring false null "$here") busy=$(ring true null "$here")
   $ answers "$busy" "$(ring false '"b"')" 'NOT_FOUND gone' "$rest"; ctl topology wait
   ? topology agreed (4 times)
+  ? topology show
   Ring version 7, stable
   Replicas: dc1=3
   Node  Address    State  Progress

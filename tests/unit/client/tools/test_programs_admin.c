@@ -111,12 +111,13 @@ static void each_question_goes_to_the_node_that_it_is_about(void **state)
         {"decommission -n b", NO REST, "b:topology show|b:decommission|"},
         {"decommission a --dry-run", REST, ":decommission a --dry-run|"},
         {"removenode a -n b", NO BUSY REST,
-         "b:removenode a|b:topology show|b:topology agreed|b:removenode a|"},
+         "b:removenode a|b:topology show|b:topology agreed (10000 ms)|b:removenode a|"},
         {"topology abort -n b", EARLY REST, "b:topology abort|b:topology abort|"},
         {"keyspace alter k --retention 1d", REST,
-         ":keyspace alter k retention 1d|:topology show|:keyspace describe k|"},
+         ":keyspace alter k retention 1d|:topology show (10000 ms)|:keyspace describe k|"},
         {"keyspace drop k --yes-drop k", NO BUSY REST,
-         ":keyspace drop k|:topology show|:topology agreed|:keyspace drop k|:topology show|"},
+         ":keyspace drop k|:topology show|:topology agreed (10000 ms)|:keyspace drop k|:topology "
+         "show (10000 ms)|"},
     };
     contacts_double();
     for (size_t i = 0; i < COUNT_OF(rows); i++) {
@@ -195,6 +196,8 @@ static void nodes_get_a_pause_between_questions_and_patience_has_its_end(void **
         {"status --watch", REST REST NO, 2, 4000},
         {"topology wait", BUSY NO REST, 0, 400},
         {"topology wait --timeout 20000", BUSY, 2, 21000},
+        {"topology wait", "{`changing`:false,`waits_for`:null,`nodes`:[{`rebuilding`:true}]}|" REST,
+         0, 200},
         {"topology abort", EARLY, 2, 1800},
         {"removenode a", NO, 2, 1800},
         {"removenode a", NO BUSY THRICE(THRICE(BUSY)) REST, 0, 1800},
@@ -337,19 +340,25 @@ static void every_node_of_an_answer_counts_for_what_is_asked_next(void **state)
         {"move a 3 -n b", RINGS(7, ""), "b:topology show|b:move a 3|"},
         {"decommission a", REST, ":topology show|g:topology show (2000 ms)|g:decommission a|"},
         {"alter replication dc1=2", NO BUSY REST,
-         ":alter replication dc1=2|:topology show|:topology agreed|:alter replication dc1=2|"},
+         ":alter replication dc1=2|:topology show|:topology agreed (10000 ms)|:alter replication "
+         "dc1=2|"},
         {"removenode a b c d e f g h i j k l m n --dry-run --accept-data-loss", REST,
          ":removenode a b c d e f g h i j k l m n --accept-data-loss --dry-run|"},
         {"removenode a", NO RINGS(7, HERE("g") ",{`there`:false}") BUSY REST,
-         ":removenode a|:topology show|:topology show|:topology agreed|:removenode a|"},
+         ":removenode a|:topology show|:topology show|:topology agreed (10000 ms)|:removenode a|"},
         {"removenode a", NO "{`changing`:false,`waits_for`:null,`nodes`:[{`there`:false}]}|",
          ":removenode a|:topology show|:removenode a|"},
         {"topology wait -n b", "{`waits_for`:null}|{`changing`:false}|" REST,
-         THRICE("b:topology agreed|")},
+         THRICE("b:topology agreed (10000 ms)|") "g:topology show (2000 ms)|h:topology show (2000 "
+                                                 "ms)|"},
+        {"topology wait", REST BUSY REST,
+         ":topology agreed (10000 ms)|g:topology show (2000 ms)|"
+         ":topology agreed (10000 ms)|g:topology show (2000 ms)|h:topology show (2000 ms)|"},
         {"keyspace create k", RINGS(1, "") NO REST,
-         ":keyspace create k|:topology show|:topology show|:keyspace describe k|"},
+         ":keyspace create k|:topology show (10000 ms)|:topology show (10000 ms)|:keyspace "
+         "describe k|"},
         {"keyspace drop k --yes-drop k", RINGS(4294967296, "") REST RINGS(4294967296, ""),
-         ":keyspace drop k|:topology show|:topology show|"},
+         ":keyspace drop k|:topology show (10000 ms)|:topology show (10000 ms)|"},
         {"keyspace alter k --consistency LOCAL_QUORUM --dry-run", DONE,
          ":keyspace alter k consistency read=LOCAL_QUORUM,write=LOCAL_QUORUM --dry-run|"},
     };
