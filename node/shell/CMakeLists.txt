@@ -16,12 +16,17 @@ if(COLUMBA_ROCKSDB)
 endif()
 columba_library(columba_shell
     FOLDERS admin audit backup maintenance net os push report ring storage topology
-    SOURCES drain.c hints.c latencies.c node.c turn.c
+    SOURCES drain.c hints.c latencies.c node.c totals.c turn.c
     LIBS columba_config columba_core columba_gossip columba_proto columba_ring columba_trust
         ${shell_store}
          PkgConfig::UV PkgConfig::JANSSON PkgConfig::CURL PkgConfig::XXHASH Threads::Threads)
 columba_program(columbad SOURCES main.c LIBS columba_shell PkgConfig::POPT)
 set_property(TARGET columbad PROPERTY HAS_OWN_ROCKSDB ON)
+if(COLUMBA_ROCKSDB)
+    columba_library(columba_exhaustion SOURCES os/exhaustion.cc)
+    target_link_libraries(columbad PRIVATE columba_exhaustion)
+    target_compile_definitions(columbad PRIVATE COLUMBA_WATCHES_EXHAUSTION)
+endif()
 
 columba_unit_test(shell_directory LIBS columba_shell LABELS threads)
 columba_unit_test(committer LIBS columba_shell -Wl,--wrap=pthread_cond_timedwait LABELS threads)

@@ -39,6 +39,7 @@
     X(requests_forbidden, "requests rejected with FORBIDDEN: permission denied")                   \
     X(requests_refused, "requests rejected with OVERLOADED: a limit was reached")                  \
     X(batch_overflows, "requests rejected with OVERLOADED: limits.batch_max was reached")          \
+    X(requests_over_budget, "writes rejected: a user was over a limits.identity_* limit")          \
     X(batch_bytes, "bytes queued behind the current commit (now)")                                 \
     X(pushes_failed, "failed calls to the push service")                                           \
     X(requests_draining, "requests rejected with SHUTTING_DOWN")                                   \

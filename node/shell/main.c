@@ -16,13 +16,16 @@
 #include <errno.h>
 #include <popt.h>
 #include <stdarg.h>
+#include <stdatomic.h>
 #include <sodium.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <unistd.h>
 
 #include "base/utf8.h"
 #include "node/shell/os/account.h"
+#include "node/shell/os/exhaustion.h"
 #include "node/shell/audit/audit_chain.h"
 #include "node/shell/maintenance/check_data.h"
 #include "node/shell/storage/key_source.h"
@@ -198,13 +201,33 @@ static int exit_code_of(enum columba_error error)
     return error == COLUMBA_OK ? EXIT_DONE : error == ERR_CONFIGURATION ? EXIT_USAGE : EXIT_FAILED;
 }
 
+/* Not NULL while the node starts. */
+static struct log *_Atomic start_log;
+
+#ifdef COLUMBA_WATCHES_EXHAUSTION
+static void exhausted(void)
+{
+    static const char text[] = "out of memory or threads: raise the process's limits (ulimit -v, "
+                               "ulimit -u, MemoryMax, TasksMax)";
+    struct log *log = start_log;
+    if (log != NULL) {
+        log_error(log, "start_failed", "%s", text);
+    } else {
+        say("columbad: %s", text);
+    }
+    _exit(EXIT_FAILED);
+}
+#endif
+
 /* From its start to its end. True: it goes on then, as the options say. */
 static bool node_live(struct node_options *options, struct keeper_absences *out_absences,
-                      int *out_code)
+                      struct handover *out_handover, int *out_code)
 {
     struct node *node;
     char text[CONFIG_PROBLEM_BYTES];
+    start_log = options->log;
     enum columba_error error = node_create(options, &node, text);
+    start_log = NULL;
     if (error != COLUMBA_OK) {
         log_error(options->log, "start_failed", "%s", text);
         *out_code = exit_code_of(error);
@@ -217,6 +240,8 @@ static bool node_live(struct node_options *options, struct keeper_absences *out_
     options->engine = node_engine_leave(node);
     keeper_absences_get(&node->ring.keeper, node_now_ms(node), out_absences);
     options->absences = out_absences;
+    totals_hand_over(node, out_handover);
+    options->handover = options->engine != NULL ? out_handover : NULL;
     node_destroy(node);
     *out_code = error == COLUMBA_OK ? EXIT_DONE : EXIT_FAILED;
     return goes_on;
@@ -277,7 +302,8 @@ static int node_serve(struct config *config, const struct arguments *arguments)
                                    .rebuilds = arguments->rebuild != 0};
     int code = EXIT_DONE;
     struct keeper_absences absences;
-    while (node_live(&options, &absences, &code)) {
+    struct handover handover;
+    while (node_live(&options, &absences, &handover, &code)) {
     }
     return code;
 }
@@ -362,8 +388,11 @@ static bool may_listen(const char *path, const struct config *config)
     return false;
 }
 
-/* The configuration where no file is given: the two options that have no default, and the rest. */
-static const char example[] = "node_name: node1\ndata_directory: /var/lib/columba\n";
+/* The configuration where no file is given: the two options that have no default, and the limits
+ * that are off by default only so that existing files keep their meaning. The container's entry
+ * point has the same. */
+static const char example[] = "node_name: node1\ndata_directory: /var/lib/columba\n"
+                              "limits: {identity_writes_per_s: 200, identity_bytes_per_h: 2GiB}\n";
 
 static int config_serve(const struct arguments *arguments)
 {
@@ -409,6 +438,9 @@ int main(int argc, const char **argv)
         fputs("columbad: cannot initialise libsodium\n", stderr);
         return EXIT_FAILED;
     }
+#ifdef COLUMBA_WATCHES_EXHAUSTION
+    exhaustion_watch(exhausted);
+#endif
     /* libuv's four could all be taken by tasks of hours, and wake-ups and a drain's flush wait. */
     setenv("UV_THREADPOOL_SIZE", "8", 0);
     int code = arguments_read(argc, argv, &arguments);

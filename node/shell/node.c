@@ -20,6 +20,7 @@
 #include "node/shell/storage/storage.h"
 #include "node/store/files/data_format.h"
 #include "node/store/engine/id_bound.h"
+#include "proto/request.h"
 
 static uint64_t random_seed(void)
 {
@@ -81,16 +82,33 @@ static void commit_failed(struct node *node, enum columba_error error)
     node_close(node);
 }
 
+/* Clients give up at UNAVAILABLE, and retry STARTING until their deadline. The core cannot tell: it
+ * is created anew with each ring version and forgets which peers had only just stopped. */
+static bool is_worth_retrying(struct node *node, uint64_t request_id, const struct message *message)
+{
+    if (message->type != MESSAGE_STATUS || message->status.error != ERR_UNAVAILABLE ||
+        !ring_is_reloading(node)) {
+        return false;
+    }
+    const struct request *request = requests_find(&node->requests, request_id);
+    return request != NULL && request_kind_of(request->type) != NULL;
+}
+
 static void core_replied(struct node *node, uint64_t request_id, const struct message *message)
 {
     if (request_id == RING_REQUEST_ID) {
         ring_answered(node, message);
+    } else if (is_worth_retrying(node, request_id, message)) {
+        struct message later = {.type = MESSAGE_STATUS, .status = message->status};
+        later.status.error = ERR_STARTING;
+        connection_reply(node, request_id, &later);
     } else {
         connection_reply(node, request_id, message);
     }
 }
 
 static const struct turn_table turn_table = {
+    .admits = budget_allows,
     .reply = core_replied,
     .send = peer_send,
     .push = pusher_add,
@@ -517,7 +535,7 @@ static enum columba_error buffers_make(struct node *node)
         error = requests_init(&node->requests,
                               2 * (uint32_t)config->requests_max + INTAKE_ADMINISTRATION_REQUESTS);
     }
-    return error;
+    return error == COLUMBA_OK ? budget_open(node) : error;
 }
 
 /* What is opened beside clients' connections: the engine's files, connections to and from nodes, of
@@ -660,6 +678,10 @@ enum columba_error node_create(const struct node_options *options, struct node *
     node->audit.file = -1;
     random_init(&node->random, random_seed());
     node->started_ns = uv_hrtime();
+    if (options->handover != NULL) {
+        node->earlier = options->handover->totals;
+        node->latencies = options->handover->latencies;
+    }
     list_init(&node->jobs);
     list_init(&node->connections.all);
     list_init(&node->connections.greeting);
@@ -759,6 +781,7 @@ void node_destroy(struct node *node)
     ring_proposal_clear(node);
     turn_clear(node);
     requests_clear(&node->requests);
+    budget_clear(node);
     if (node->streams.dirty.next != NULL) {
         arena_clear(&node->decode_arena);
     }

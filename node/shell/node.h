@@ -27,6 +27,7 @@
 #include "node/shell/ring/cluster.h"
 #include "node/shell/storage/committer.h"
 #include "node/shell/config/config.h"
+#include "node/shell/net/budget.h"
 #include "node/shell/net/connection.h"
 #include "node/shell/os/core_memory.h"
 #include "node/shell/counters.h"
@@ -52,6 +53,7 @@
 #include "node/shell/topology/ring_watch.h"
 #include "node/shell/push/runner.h"
 #include "node/shell/net/stream.h"
+#include "node/shell/totals.h"
 #include "node/shell/turn.h"
 #include "node/shell/maintenance/verify.h"
 
@@ -112,6 +114,7 @@ struct node {
     struct stream_shared streams;
     struct arena decode_arena;
     struct requests requests;
+    struct budget budget;
 
     struct listener listener;
     struct connections connections;
@@ -148,6 +151,7 @@ struct node {
     struct greeting greeting;
 
     struct shell_counters counters;
+    struct totals earlier;
     struct latencies latencies;
     uint64_t request_patience_ms; /* a request older than this was forgotten by the core */
     uint64_t started_ns;
@@ -166,6 +170,7 @@ struct node_options {
     /* As the node before it in this process knew them; NULL: there was none. */
     const struct keeper_absences *absences;
     int *readiness; /* the socket of os/readiness.h; NULL: there is none */
+    const struct handover *handover; /* from that node, with `engine`; NULL: count from zero */
     /* 0: NODE_REQUEST_PATIENCE_MS. */
     uint32_t request_patience_ms;
 };

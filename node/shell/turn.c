@@ -193,6 +193,9 @@ static void effects_drain(struct node *node)
 
 void turn_event(struct node *node, const struct event *event)
 {
+    if (event->type == EVENT_REQUEST && !node->turn.table->admits(node, event)) {
+        return;
+    }
     core_step(node->core, event);
     effects_drain(node);
     size_t written_bytes = node->turn.written_bytes;

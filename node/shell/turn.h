@@ -36,6 +36,8 @@ struct turn_outcome {
 
 /* Those above: the turn calls them, and knows nothing of them. */
 struct turn_table {
+    /* Of an EVENT_REQUEST. False: it was answered, and the core does not get it. */
+    bool (*admits)(struct node *node, const struct event *event);
     void (*reply)(struct node *node, uint64_t request_id, const struct message *message);
     /* ERR_UNAVAILABLE, ERR_OVERLOADED: it was not sent, and the core is told so. */
     enum columba_error (*send)(struct node *node, uint16_t index, uint64_t request_id,

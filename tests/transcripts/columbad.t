@@ -249,6 +249,8 @@ on what each option may be.
     user_conversations_per_h: 0  # 0 to 1000000
     user_invitations_per_h: 0  # 0 to 1000000
     user_claims_per_h: 0  # 0 to 1000000
+    identity_writes_per_s: 200  # 0 to 1000000
+    identity_bytes_per_h: 2GiB  # 0B to 64GiB
     peer_requests: 16384  # 1 to 1000000
     requests: 65536  # 1 to 1000000
     request_bytes: 128MiB  # 2MiB to 64GiB

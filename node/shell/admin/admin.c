@@ -245,8 +245,7 @@ static void repair_run(const struct call *call)
     if (!only_tells) {
         turn_event(node, &order);
     }
-    struct core_counters counters;
-    core_counters_get(node->core, &counters);
+    const struct core_counters counters = totals_get(node).core;
     answer_json(node, call->request,
                 json_pack("{s:I, s:I, s:I, s:I, s:o}", "left",
                           (json_int_t)counters.comparisons_left, "held_up",

@@ -149,6 +149,10 @@
       "Members that one user may add per hour, including those of new conversations. 0: no limit.") \
     X(NUMBER, user_claims_per_h, "limits.user_claims_per_h", "0", 0, 1000000, "",                   \
       "Key package claims per user per hour. Adding a device to an encrypted conversation takes about two. 0: no limit.") \
+    X(NUMBER, identity_writes_per_s, "limits.identity_writes_per_s", "0", 0, 1000000, "",           \
+      "Average writes of any kind per second with one user's identities on this node, with bursts of ten seconds' worth. Backends are not counted. New configurations set 200. 0: no limit.") \
+    X(BYTES, identity_bytes_per_h, "limits.identity_bytes_per_h", "0", 0, 64 * CONFIG_GIB, "",      \
+      "Bytes that one user's identities may write per hour on this node, attachments included; all may come in one burst. Backends are not counted. New configurations set 2GiB. 0: no limit.") \
     X(NUMBER, peer_requests_max, "limits.peer_requests", "16384", 1, 1000000, "",                   \
       "Maximum requests in flight from one other node; more wait in its socket.")                   \
     X(NUMBER, requests_max, "limits.requests", "65536", 1, 1000000, "",                             \

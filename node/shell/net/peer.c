@@ -11,6 +11,9 @@
 #include "node/shell/node.h"
 #include "proto/codec.h"
 
+/* Fewer may just be a node that is starting. */
+#define UNREACHABLE_FAILURES 3u
+
 static const uint16_t moves[] = {
     [PEER_WAITING] = SM_TO(PEER_WAITING) | SM_TO(PEER_CONNECTING) | SM_TO(PEER_STOPPED),
     [PEER_CONNECTING] = SM_TO(PEER_GREETING) | SM_TO(PEER_CLOSING),
@@ -353,6 +356,11 @@ void peers_review(struct node *node)
 bool peer_is_ready(const struct node *node, uint16_t index)
 {
     return index != node->self && node->peers[index].state == PEER_READY;
+}
+
+bool peer_is_unreachable(const struct node *node, uint16_t index)
+{
+    return node->peers[index].failures >= UNREACHABLE_FAILURES;
 }
 
 enum columba_error peers_start(struct node *node)

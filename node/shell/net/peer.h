@@ -66,5 +66,7 @@ void peer_alive_set(struct node *node, uint16_t index, bool is_alive);
 /* Lets go of those that may not be nodes any more. */
 void peers_review(struct node *node);
 bool peer_is_ready(const struct node *node, uint16_t index);
+/* Several attempts in a row to connect have failed, whatever gossip says. */
+bool peer_is_unreachable(const struct node *node, uint16_t index);
 
 #endif

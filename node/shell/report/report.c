@@ -57,6 +57,13 @@ static json_t *clock_of(const struct node *node, uint16_t index)
                                                    : json_null();
 }
 
+/* Gossip follows a node to a new address, and uses UDP. Requests need TCP to the ring's address. */
+static enum gossiper_view view_of(const struct node *node, uint16_t index)
+{
+    const enum gossiper_view view = gossiper_view_of(node, index);
+    return view == VIEW_UP && peer_is_unreachable(node, index) ? VIEW_DOWN : view;
+}
+
 json_t *report_node(const struct node *node, uint16_t index)
 {
     const struct topology *topology = node->topology;
@@ -73,14 +80,14 @@ json_t *report_node(const struct node *node, uint16_t index)
         "name", report_text(what->name), "address", address, "host_id", host_id, "datacenter",
         report_text(topology->datacenters[what->datacenter].name), "rack",
         report_text(topology->racks[what->rack].name), "state",
-        gossiper_view_name(gossiper_view_of(node, index)), "is_self", index == node->self,
-        "connected", index == node->self || peer_is_ready(node, index), "tokens",
-        (int)what->token_count, "load_bytes", load_of(node, index), "owns",
-        placement_ownership_effective(topology, index), "version", version_of(node, index),
-        "clock_offset_ms", clock_of(node, index), "clock_wrong", gossiper_stands_aside(node, index),
-        "disk_full", gossiper_disk_is_full(node, index), "rebuilding",
-        gossiper_is_rebuilding(node, index), "joining", topology_node_joins(what), "leaving",
-        member_is_going(what->state) && !what->goes_on, "hints", (json_int_t)hinted.messages);
+        gossiper_view_name(view_of(node, index)), "is_self", index == node->self, "connected",
+        index == node->self || peer_is_ready(node, index), "tokens", (int)what->token_count,
+        "load_bytes", load_of(node, index), "owns", placement_ownership_effective(topology, index),
+        "version", version_of(node, index), "clock_offset_ms", clock_of(node, index), "clock_wrong",
+        gossiper_stands_aside(node, index), "disk_full", gossiper_disk_is_full(node, index),
+        "rebuilding", gossiper_is_rebuilding(node, index), "joining", topology_node_joins(what),
+        "leaving", member_is_going(what->state) && !what->goes_on, "hints",
+        (json_int_t)hinted.messages);
 }
 
 /* Operators look for names, not for the order of host ids. */
@@ -217,7 +224,7 @@ static int live_count(const struct node *node)
 {
     int live = 0;
     for (uint16_t i = 0; i < node->topology->node_count; i++) {
-        enum gossiper_view view = gossiper_view_of(node, i);
+        enum gossiper_view view = view_of(node, i);
         live += view == VIEW_UP || view == VIEW_SUSPECT;
     }
     return live;
@@ -226,7 +233,12 @@ static int live_count(const struct node *node)
 json_t *report_live(const struct node *node)
 {
     int live = live_count(node);
-    return json_pack("{s:i, s:i}", "live", live, "down", node->topology->node_count - live);
+    int rebuilding = 0;
+    for (uint16_t i = 0; i < node->topology->node_count; i++) {
+        rebuilding += gossiper_is_rebuilding(node, i);
+    }
+    return json_pack("{s:i, s:i, s:i}", "live", live, "down", node->topology->node_count - live,
+                     "rebuilding", rebuilding);
 }
 
 json_t *report_describecluster(const struct node *node)

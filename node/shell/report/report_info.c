@@ -14,9 +14,8 @@ static json_t *count_json(uint64_t count)
 
 static json_t *core_counters_report(const struct node *node)
 {
-    struct core_counters counters;
+    const struct core_counters counters = totals_get(node).core;
     json_t *report = json_object();
-    core_counters_get(node->core, &counters);
 #define X(name, text) json_object_set_new(report, #name, count_json(counters.name));
     CORE_COUNTERS(X)
 #undef X
@@ -32,7 +31,8 @@ static json_t *shell_counters_report(struct node *node)
     node->counters.batch_bytes = intake->batch_bytes;
     node->counters.output_bytes = intake->sides[INTAKE_CLIENTS].unsent_bytes;
     node->counters.peers_output_bytes = intake->sides[INTAKE_NODES].unsent_bytes;
-#define X(name, text) json_object_set_new(report, #name, count_json(node->counters.name));
+    const struct shell_counters counters = totals_get(node).shell;
+#define X(name, text) json_object_set_new(report, #name, count_json(counters.name));
     SHELL_COUNTERS(X)
 #undef X
     return report;
@@ -147,7 +147,7 @@ static json_t *process_report(struct node *node)
     uint64_t user_us = time_us(usage.ru_utime);
     uint64_t system_us = time_us(usage.ru_stime);
     return json_pack("{s:I, s:I, s:I, s:I, s:I, s:{s:I, s:I}}", "uptime_ms",
-                     (json_int_t)((uv_hrtime() - node->started_ns) / 1000000u), "rss_bytes",
+                     (json_int_t)(totals_get(node).uptime_ns / 1000000u), "rss_bytes",
                      (json_int_t)resident_bytes(), "cpu_us", (json_int_t)(user_us + system_us),
                      "cpu_user_us", (json_int_t)user_us, "cpu_system_us", (json_int_t)system_us,
                      "threads_cpu_us", "core", (json_int_t)core_thread_cpu_us(), "commit",

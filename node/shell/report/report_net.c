@@ -39,9 +39,9 @@ static json_t *peer_report(const struct node *node, uint16_t index)
 
 json_t *report_netstats(const struct node *node)
 {
-    struct core_counters counters;
+    const struct totals totals = totals_get(node);
+    const struct core_counters counters = totals.core;
     json_t *peers = json_array();
-    core_counters_get(node->core, &counters);
     for (uint16_t i = 0; i < node->topology->node_count; i++) {
         if (i != node->self) {
             json_array_append_new(peers, peer_report(node, i));
@@ -53,6 +53,6 @@ json_t *report_netstats(const struct node *node)
         peers, "comparisons_left", (json_int_t)counters.comparisons_left, "repairs",
         (json_int_t)counters.comparison_repairs, "streamed_rows",
         (json_int_t)counters.rows_streamed, "streamed_bytes", (json_int_t)counters.bytes_streamed,
-        "received_bytes", (json_int_t)node->counters.bytes_received, "sent_bytes",
-        (json_int_t)node->counters.bytes_sent);
+        "received_bytes", (json_int_t)totals.shell.bytes_received, "sent_bytes",
+        (json_int_t)totals.shell.bytes_sent);
 }

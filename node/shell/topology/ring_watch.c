@@ -188,6 +188,28 @@ bool ring_welcomed(struct node *node, const struct message_welcome *welcome)
     return !keeper->is_out || welcome->topology_version < keeper->newer;
 }
 
+/* A node refuses older versions only when all others have had their turn. The time limit keeps a
+ * change that is stuck from hiding a real lack of replicas. */
+bool ring_is_reloading(const struct node *node)
+{
+    const struct keeper *keeper = &node->ring.keeper;
+    if (keeper->newer != 0) {
+        return node_now_ms(node) < keeper->learned_ms + KEEPER_GONE_MS;
+    }
+    if (node_now_ms(node) >= node->started_ns / 1000000u + KEEPER_GONE_MS) {
+        return false;
+    }
+    /* A new node refuses older versions from its start, so the others are looked at too. */
+    bool is = keeper->refuses < node->topology->version;
+    for (uint16_t i = 0; i < node->topology->node_count && !is; i++) {
+        uint64_t refuses;
+        is = gossiper_view_of(node, i) != VIEW_DOWN &&
+             gossiper_number(node, i, GOSSIP_TOPOLOGY_REFUSES, &refuses) &&
+             refuses < node->topology->version;
+    }
+    return is;
+}
+
 static void take_up(struct node *node)
 {
     struct ring_watch *ring = &node->ring;

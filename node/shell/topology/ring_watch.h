@@ -47,6 +47,9 @@ bool ring_welcomed(struct node *node, const struct message_welcome *welcome);
 /* It is what the nodes have agreed on. True: it is newer than what was known. */
 bool ring_learn(struct node *node, struct slice document, bool is_first);
 
+/* The nodes are taking turns to reload, so a replica that is missing may be back in a moment. */
+bool ring_is_reloading(const struct node *node);
+
 /* Those who keep the ring's document. */
 const struct replica_set *ring_document_replicas(const struct topology *topology);
 /* `views`: NODES_MAX. */

@@ -259,6 +259,22 @@ static void a_node_that_comes_anew_replaces_its_oldest_connection(void **state)
 
 /* ---- requests that cannot leave ---- */
 
+static bool gossip_shows_all_up(void)
+{
+    struct shell_client client;
+    size_t i, up = 0;
+    json_t *member;
+    shell_client_connect_as(&client, port(), ROLE_ADMINISTRATOR);
+    json_t *gossip = shell_client_admin(&client, "gossipinfo");
+    json_array_foreach(json_object_get(gossip, "nodes"), i, member)
+    {
+        up += strcmp(json_string_value(json_object_get(member, "state")), "up") == 0;
+    }
+    json_decref(gossip);
+    shell_client_close(&client);
+    return up == 2;
+}
+
 /* Node 1 gossips, and refuses the connections of node 0, which it looks for at another address. */
 static void cluster_half_start(const char *options)
 {
@@ -266,8 +282,8 @@ static void cluster_half_start(const char *options)
     cluster.hosts[0] = "127.0.0.9";
     shell_config_make(&cluster, 1, options);
     shell_node_start(&cluster.nodes[1]);
-    for (unsigned tries = 0; !view_of_peer().is_up; tries++) {
-        assert_true(tries < 1000);
+    for (unsigned tries = 0; !gossip_shows_all_up() || view_of_peer().is_up; tries++) {
+        assert_true(tries < 4000);
         usleep(5000);
     }
     assert_false(view_of_peer().is_connected);

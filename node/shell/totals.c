@@ -1,0 +1,32 @@
+#include "node/shell/totals.h"
+
+#include <string.h>
+
+#include "node/shell/node.h"
+
+static uint64_t unless_gauge(uint64_t count, const char *text)
+{
+    return strstr(text, " (now)") == NULL ? count : 0;
+}
+
+struct totals totals_get(const struct node *node)
+{
+    const struct totals *earlier = &node->earlier;
+    struct totals totals = {.shell = node->counters,
+                            .uptime_ns = earlier->uptime_ns + uv_hrtime() - node->started_ns};
+    core_counters_get(node->core, &totals.core);
+#define X(name, text) totals.core.name += unless_gauge(earlier->core.name, text);
+    CORE_COUNTERS(X)
+#undef X
+#define X(name, text) totals.shell.name += unless_gauge(earlier->shell.name, text);
+    SHELL_COUNTERS(X)
+#undef X
+    return totals;
+}
+
+void totals_hand_over(const struct node *node, struct handover *out_handover)
+{
+    out_handover->totals = totals_get(node);
+    out_handover->totals.shell.damage = 0; /* the store counts it, and goes on counting */
+    out_handover->latencies = node->latencies;
+}
