@@ -25,16 +25,16 @@ A change comes with who made it, and with the message as it is now.
 
   $ causes edit --from ann --to garden --message $id tomatoes
   <now>  garden  [edited by ann] ann: tomatoes
-  {"event":"edited","conversation":"garden","conversation_id":"<id1>","id":"<id3>","own":false,"sender":"ann","ts_ms":<now_ms>,"text":"tomatoes","deleted":false,"encrypted":false,"by":"ann"}
+  {"event":"edited","conversation":"garden","conversation_id":"<id1>","id":"<id3>","own":false,"sender":"ann","ts_ms":<now_ms>,"text":"tomatoes","deleted":false,"encrypted":false,"media_url":"https://a.example/b","mentions":["<id4>"],"by":"ann"}
   $ causes react --from ann --to garden --message $id $'red\U000e0041'
   <now>  garden  [reaction by ann] ann: tomatoes  {red\u{e0041}}
-  {"event":"reaction","conversation":"garden","conversation_id":"<id1>","id":"<id3>","own":false,"sender":"ann","ts_ms":<now_ms>,"text":"tomatoes","deleted":false,"encrypted":false,"reaction":"red\udb40\udc41","by":"ann"}
+  {"event":"reaction","conversation":"garden","conversation_id":"<id1>","id":"<id3>","own":false,"sender":"ann","ts_ms":<now_ms>,"text":"tomatoes","deleted":false,"encrypted":false,"media_url":"https://a.example/b","mentions":["<id4>"],"reaction":"red\udb40\udc41","by":"ann"}
   $ causes react --from bob --to garden --message $id ripe
   <now>  garden  [reaction by bob] ann: tomatoes  {red\u{e0041} ripe}
-  {"event":"reaction","conversation":"garden","conversation_id":"<id1>","id":"<id3>","own":true,"sender":"ann","ts_ms":<now_ms>,"text":"tomatoes","deleted":false,"encrypted":false,"reaction":"ripe","by":"bob"}
+  {"event":"reaction","conversation":"garden","conversation_id":"<id1>","id":"<id3>","own":true,"sender":"ann","ts_ms":<now_ms>,"text":"tomatoes","deleted":false,"encrypted":false,"media_url":"https://a.example/b","mentions":["<id4>"],"reaction":"ripe","by":"bob"}
   $ causes react --from ann --to garden --message $id ''
   <now>  garden  [reaction by ann] ann: tomatoes  {ripe}
-  {"event":"reaction","conversation":"garden","conversation_id":"<id1>","id":"<id3>","own":false,"sender":"ann","ts_ms":<now_ms>,"text":"tomatoes","deleted":false,"encrypted":false,"reaction":null,"by":"ann"}
+  {"event":"reaction","conversation":"garden","conversation_id":"<id1>","id":"<id3>","own":false,"sender":"ann","ts_ms":<now_ms>,"text":"tomatoes","deleted":false,"encrypted":false,"media_url":"https://a.example/b","mentions":["<id4>"],"reaction":null,"by":"ann"}
   $ causes column set --from ann --to garden --message $own colour red
   <now>  garden  [column by ann] bob: mine
   {"event":"column","conversation":"garden","conversation_id":"<id1>","id":"<id5>","own":false,"sender":"bob","ts_ms":<now_ms>,"text":"mine","deleted":false,"encrypted":false,"reply_to":"<id3>","by":"ann"}
