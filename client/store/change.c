@@ -12,6 +12,9 @@
  *
  * A change that has not left, or has failed, gives way to a later one of the same kind, and all
  * give way to a deletion.
+ *
+ * A hidden message leaves the file with all its changes. While its deletion for everyone is still
+ * owed to the nodes it stays, with a STORED hiding: out of sight, unless that deletion has failed.
  */
 
 #define COLUMNS " number, post, kind, id, value, at_ms, state, failure, failure_text "
@@ -35,8 +38,49 @@ static void post_touch(struct database *database, uint64_t post)
     database_do(database,
                 "UPDATE message SET version = version + 1, is_hidden = (is_hidden & 2) |"
                 " EXISTS (SELECT 1 FROM change"
-                " WHERE post = ?1 AND kind = ?2 AND state != 6) WHERE number = ?1",
-                VALUES(of_number(post), of_number(CHANGE_HIDING)));
+                " WHERE post = ?1 AND kind = ?2 AND state != 6 AND NOT (state = 3 AND EXISTS"
+                " (SELECT 1 FROM change WHERE post = ?1 AND kind = ?3 AND state = 6)))"
+                " WHERE number = ?1",
+                VALUES(of_number(post), of_number(CHANGE_HIDING), of_number(CHANGE_DELETION)));
+}
+
+static bool has_change(struct database *database, uint64_t post, enum change_kind kind,
+                       bool is_stored)
+{
+    sqlite3_stmt *found = database_ask(
+        database, "SELECT 1 FROM change WHERE post = ?1 AND kind = ?2 AND (state = 3) = ?3",
+        VALUES(of_number(post), of_number(kind), of_number(is_stored)));
+    const bool has = database_row(database, found);
+    database_enough(found);
+    return has;
+}
+
+static bool owes_deletion(struct database *database, uint64_t post)
+{
+    return has_change(database, post, CHANGE_DELETION, false);
+}
+
+bool changes_defer_hiding(struct database *database, const struct post *post)
+{
+    if (!owes_deletion(database, post->number)) {
+        return false;
+    }
+    if (!has_change(database, post->number, CHANGE_HIDING, true)) {
+        database_do(
+            database,
+            "INSERT INTO change (post, conversation, behind, kind, value, at_ms, state)"
+            " VALUES (?1, ?2, 0, ?3, x'', 0, 3)",
+            VALUES(of_number(post->number), of_id(&post->conversation), of_number(CHANGE_HIDING)));
+    }
+    post_touch(database, post->number);
+    return true;
+}
+
+void changes_resume_hiding(struct columba_store *store, uint64_t post)
+{
+    if (has_change(&store->database, post, CHANGE_HIDING, true)) {
+        post_forget(store, post);
+    }
 }
 
 bool change_removes(enum change_kind kind)
@@ -140,12 +184,16 @@ void change_answered(struct columba_store *store, const struct change *change,
     }
     post_touch(database, change->post);
     struct post failed;
+    if (change->kind == CHANGE_HIDING && owes_deletion(database, change->post)) {
+        return;
+    }
     if (ends_failed_post(store, change, failure->code, &failed)) {
         post_remove(store, &failed);
     } else if (is_stored && change->kind == CHANGE_HIDING) {
         post_forget(store, change->post);
     } else if (is_stored && change->kind == CHANGE_DELETION) {
         post_delete(store, change->post);
+        changes_resume_hiding(store, change->post);
     }
 }
 
@@ -156,8 +204,8 @@ void change_told(struct database *database, const struct id *change)
 
 void changes_told(struct database *database, uint64_t post)
 {
-    database_do(database, "DELETE FROM change WHERE post = ?1 AND state = 3",
-                VALUES(of_number(post)));
+    database_do(database, "DELETE FROM change WHERE post = ?1 AND state = 3 AND kind != ?2",
+                VALUES(of_number(post), of_number(CHANGE_HIDING)));
 }
 
 bool changes_cancel(struct database *database, uint64_t post)

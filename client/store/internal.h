@@ -428,6 +428,10 @@ struct removal {
     bool deletes;    /* for everyone, and that has not failed */
 };
 struct removal changes_removal(struct database *database, uint64_t post);
+/* The nodes have hidden the message. True: it has to stay until its deletion is stored. */
+bool changes_defer_hiding(struct database *database, const struct post *post);
+/* Its deletion was stored or cancelled: a message that stayed only for that goes. */
+void changes_resume_hiding(struct columba_store *store, uint64_t post);
 /* The next one that leaves, if no message of the conversation goes before it. */
 bool change_next(struct columba_store *store, const struct id *conversation, struct arena *arena,
                  struct change *out_change);

@@ -505,7 +505,8 @@ bool post_hide(struct columba_store *store, const struct id *conversation, const
     }
     /* No node has a message that waits. */
     bool is_here = !post_is_waiting(id) && post_find(store, conversation, id, &post);
-    if (is_here && (is_signed || !post.is_sealed)) {
+    if (is_here && (is_signed || !post.is_sealed) &&
+        !changes_defer_hiding(&store->database, &post)) {
         post_leave(store, &post);
     }
     return is_here;

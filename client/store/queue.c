@@ -202,6 +202,7 @@ enum columba_error_code columba_store_cancel(struct columba_store *store, uint64
     } else if (!changes_cancel(&store->database, number)) {
         return not_queued(store);
     }
+    changes_resume_hiding(store, number);
     return post_changed(store, &post);
 }
 

@@ -297,18 +297,19 @@ static int pairs_run(void)
 static int usual_run(void)
 {
     static const char *const stories[] = {
-        "eFe",    /* an edit that has failed with it does not undo a later one */
-        "Ft.nee", /* nor a refused one that which waited behind it */
-        "dFt",    /* what is deleted is not sent anew */
-        "NdG.t",  /* … though the nodes refuse that */
-        "hFt",    /* nor what is hidden */
-        "PhFt",   /* … while the hiding waits */
-        "PhG,e",  /* … or by an edit */
-        "NdFh",   /* what cannot be deleted can be hidden */
-        "AG.d",   /* what had arrived is deleted at the nodes */
-        "AG.hT",  /* or hidden there */
-        "AhG.T",  /* … also on its way */
-        "ANhG.T", /* and if they refuse, that is shown */
+        "eFe",     /* an edit that has failed with it does not undo a later one */
+        "Ft.nee",  /* nor a refused one that which waited behind it */
+        "dFt",     /* what is deleted is not sent anew */
+        "NdG.t",   /* … though the nodes refuse that */
+        "hFt",     /* nor what is hidden */
+        "PhFt",    /* … while the hiding waits */
+        "PhG,e",   /* … or by an edit */
+        "NdFh",    /* what cannot be deleted can be hidden */
+        "AG.d",    /* what had arrived is deleted at the nodes */
+        "AG.hT",   /* or hidden there */
+        "AhG.T",   /* … also on its way */
+        "ANhG.T",  /* and if they refuse, that is shown */
+        "APhGo,d", /* a deletion behind a hiding that is on its way is not lost */
     };
     int failed = pairs_run();
     for (size_t i = 0; i < sizeof(stories) / sizeof(stories[0]); i++) {
