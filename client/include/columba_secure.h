@@ -18,10 +18,10 @@
  *     }
  *
  * Who can read are the conversation's members, with the devices that they have: the first message
- * makes a group of these. Members who come later, or have their first device later, are let in with
- * the next message of whoever can read already, and read from then on; members who have left are
- * out of it before that message. Which devices are whose, the devices themselves say (below): the
- * nodes can add none.
+ * makes a group of these. Members who come later, or have their first device later, are let in by
+ * a device that is in (when they try to send, or with its next message), and read from then on;
+ * members who have left are out of it before that message. Which devices are whose, the devices
+ * themselves say (below): the nodes can add none.
  *
  * A conversation has 4,096 devices at most (TOO_LARGE). A call that has to ask for the keys of more
  * than 32 users or devices, as a first message to a large group does, may outlast its timeout: it
@@ -116,12 +116,14 @@ COLUMBA_API struct columba_session *columba_secure_session(struct columba_secure
  * mentions and its medium's URL are sealed with its text; a lifetime is told to the nodes as well,
  * who keep to it. They see who sent how much to which conversation, and when.
  * columba_future_message has its id. Errors: as columba_send's; NOT_ALLOWED also if this device is
- * not in the conversation's group, or a restore of the nodes has brought a removed device back into
- * it (the text says whose: remove that again, or agree by columba_secure_add); TOO_LARGE;
- * STALE_MEMBERS: this device was away while the group changed often, and sending would cost it the
- * keys of what it has not read: read until a page is_complete, then repeat. Where nobody has
- * written since the changes, each such round takes it eight changes further, and more may be
- * needed. */
+ * not linked, if members would reject its service or operator identity, or a restore of the nodes
+ * has brought a removed device back into it (the text says whose: remove that again, or agree by
+ * columba_secure_add); TOO_LARGE; STALE_MEMBERS: this device was away while the group changed
+ * often, and sending would cost it the keys of what it has not read: read until a page is_complete,
+ * then repeat. Where nobody has written since the changes, each such round takes it eight changes
+ * further, and more may be needed. STALE_MEMBERS also if this device is not in the group yet, and
+ * no other member's device has added it within three seconds of being asked (by a typing signal):
+ * repeat later. */
 COLUMBA_API struct columba_future *columba_secure_send(struct columba_secure *secure,
                                                        const struct columba_message_send *send,
                                                        const struct columba_call *call);
@@ -147,7 +149,9 @@ COLUMBA_API struct columba_future *columba_secure_delete(
 
 /* A file goes before the message that says where it is and how it is opened:
  *
- *     const struct columba_secure_upload heron = {.path = "heron.jpg", .type = "image/jpeg"};
+ *     const struct columba_secure_upload heron = {
+ *         .size = sizeof(heron), .path = "heron.jpg", .type = "image/jpeg",
+ *         .conversation = "garden"};
  *     struct columba_future *put = columba_secure_attach(secure, &heron, NULL);
  *     columba_future_wait(put);
  *     const struct columba_message_send send = {
@@ -217,6 +221,8 @@ struct columba_secure_upload {
     const char *directory;
     uint32_t lifetime_s;              /* how long the nodes keep it; 0: for ever */
     struct columba_endpoint endpoint; /* in place of nodes and directory */
+    /* That it is sent to: the nodes keep it no longer than its retention. Set `size` to use it. */
+    const char *conversation;
 };
 
 struct columba_secure_file {
@@ -324,10 +330,13 @@ COLUMBA_API struct columba_future *columba_secure_verify(struct columba_secure *
  * tell. Two members can, by telephone or side by side: all is well between them if they have the
  * same digits. Where the epochs differ a change may have come in between: both ask again. */
 struct columba_secure_group {
-    uint64_t epoch;       /* how often the group has changed */
-    size_t device_count;  /* that read what this one sends */
-    const char *digits;   /* thirty */
-    uint64_t reserved[4]; /* for later versions */
+    uint64_t epoch;      /* how often the group has changed */
+    size_t device_count; /* that read what this one sends */
+    const char *digits;  /* thirty */
+    /* Members who cannot read yet, because none of their devices is in the group; sorted. */
+    const char *const *waiting;
+    size_t waiting_count;
+    uint64_t reserved[2]; /* for later versions */
 };
 
 /* After all changes that the nodes show. NOT_ALLOWED: there is no group yet, or this device is not

@@ -65,6 +65,7 @@
  *   transfer.c   files on their way
  *   event.c      a session's event: what is sealed in it, and the event opened
  *   question.c   questions as calls of a client
+ *   admission.c  getting into a group, and letting in, between messages
  *   secure.c     all of it on a client: columba_secure.h
  *   store_session.c   for a store: the session that it reads
  *   notice.c     for a store: what its application has to be told
@@ -150,7 +151,7 @@ struct task {
     enum columba_role role;      /* to add with */
     const char *digits;          /* that people have compared; NULL: none */
     const struct person *person; /* of people_tell, until `done` returns */
-    bool has_more;               /* of members_update */
+    bool has_more;               /* of members_update and members_notice */
     /* message_read: OK, or why there is no text. That is no error of the task. */
     enum columba_error problem;
     const char *problem_text;
@@ -210,6 +211,7 @@ struct member_group {
     uint32_t looked_leaf;         /* … up to this member */
     uint64_t checked_epoch;       /* the nodes had the commit that began it, … */
     uint64_t checked_connections; /* … when device->connections was this */
+    uint64_t trusted_until;       /* message.c: members accept our identity before this epoch */
     bool has_skipped;             /* a sending key, since it was read from the file: rollback.c */
 };
 
@@ -609,7 +611,7 @@ void commit_offer(struct device *device, uint64_t epoch, struct mls_commit_bundl
     "this device is too far behind the conversation's membership changes: read its session until " \
     "a page has is_complete set, then retry; repeat if this error recurs"
 #define TOO_MANY_FORMAT "an encrypted conversation can have at most %u devices: remove some members"
-#define LET_IN_TEXT "a member's devices are added when another member next sends a message"
+#define LET_IN_TEXT "another member's device adds it when that is online or sends a message"
 #define NOT_IN_TEXT                                                                                \
     "this device is not in the encrypted conversation yet: " LET_IN_TEXT                           \
     ". If one was sent since, a member has to remove the user and add it again"
@@ -643,8 +645,16 @@ void members_remove(struct device *device);
 /* Brings one group up to the devices that our user has now, and says in task->has_more whether
  * there was one: to be done until there is none, and whenever the roster may have changed. */
 void members_update(struct device *device);
+/* Says in task->has_more whether `from` has a device that is not in the group. */
+void members_notice(struct device *device);
+/* Brings the group up to the members, unless `from` (or "") has been added meanwhile. */
+void members_admit(struct device *device);
+/* Leaves in device->members those who have no device in the group. */
+void members_waiting(struct device *device);
 /* Not a task: brings the task's group up to the conversation's members. */
 void members_settle(struct device *device, task_step settled);
+/* Those who have a device in device->group. False: the task has failed. */
+bool group_users(struct device *device, struct names *out_users);
 /* Whether that has nothing to do, if the conversation's members are of this version. */
 bool members_are_settled(struct device *device, uint64_t version);
 

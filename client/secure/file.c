@@ -531,6 +531,23 @@ enum columba_error file_members_version_set(struct device *device, uint64_t vers
     return database_end(&device->database);
 }
 
+bool file_awaits_member(struct device *device, const struct id *conversation)
+{
+    struct database *database = &device->database;
+    const struct value awaited = of_number(MEMBERS_AWAITED);
+    database_begin(database, DATABASE_READ);
+    sqlite3_stmt *statement =
+        conversation == NULL
+            ? database_ask(database, "SELECT 1 FROM groups WHERE members_version = ?1",
+                           VALUES(awaited))
+            : database_ask(database,
+                           "SELECT 1 FROM groups WHERE members_version = ?1 AND conversation = ?2",
+                           VALUES(awaited, of_id(conversation)));
+    const bool is_there = database_row(database, statement);
+    database_enough(statement);
+    return database_end(database) == COLUMBA_OK && is_there;
+}
+
 bool file_group_behind(struct device *device, size_t roster_bytes)
 {
     struct database *database = &device->database;

@@ -34,6 +34,10 @@ enum columba_error file_all_read(struct device *device);
  * never been. */
 uint64_t file_members_version(struct device *device);
 enum columba_error file_members_version_set(struct device *device, uint64_t version);
+/* In place of that version: a member was left out, for want of a device. No conversation has it. */
+#define MEMBERS_AWAITED ((uint64_t)INT64_MAX)
+/* Whether that is so in this conversation, or (NULL) in any. Needs no task. */
+bool file_awaits_member(struct device *device, const struct id *conversation);
 /* With device->sender, empty where it is ours. False: it was never opened here, or the task has
  * failed. */
 bool file_text(struct device *device, struct task *task);

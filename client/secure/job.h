@@ -32,6 +32,8 @@ struct columba_secure {
     struct columba_future *ahead[AHEAD_MAX]; /* those behind it, by their index; NULL: not asked */
     struct alarm pause;                      /* ask.after_ms */
     struct alarm publishing;
+    struct columba_future *sweeping; /* admission.c: a page of the inbox */
+    uint64_t sweep_due_ms;
     struct scrub scrub;
     bool has_tried_to_publish;
     bool is_published;
@@ -49,6 +51,13 @@ struct job {
     struct slice *opened; /* of secure_open_content */
     bool is_begun;
     struct arena arena;
+
+    /* admission.c: */
+    struct alarm later;                /* when the task begins, or begins again */
+    struct columba_future *asking;     /* whether the user is a member */
+    struct columba_error_info refusal; /* that the task has ended with */
+    uint32_t pauses;
+    bool may_be_barred; /* after a restore: waiting alone may never let the device in */
 };
 
 /* NULL: no memory. */
@@ -70,6 +79,13 @@ void questions_init(struct columba_secure *secure);
 void questions_clear(struct columba_secure *secure);
 /* Asks what the device wants to know, unless that is on its way. */
 void secure_go(struct columba_secure *secure);
+
+/* admission.c. True: the task has failed because the device is not in the group, and the job ends
+ * later, when the nodes have said whether its user is a member. */
+bool admission_ask(struct job *job, const struct columba_error_info *error);
+/* A page of the session: there may be devices to be added. Nobody waits. */
+void admission_hear(struct columba_secure *secure, const struct columba_session_event *events,
+                    size_t count, bool is_complete);
 
 /* transfer.c: their futures are cancelled. */
 void transfers_end(struct columba_secure *secure);

@@ -19,6 +19,10 @@ static void change_widen(struct device *device);
  * sends does what is left. */
 static void newcomers_claimed(struct device *device)
 {
+    if (device->absent != NULL && file_members_version_set(device, MEMBERS_AWAITED) != COLUMBA_OK) {
+        task_fail(device, device->database.error, "%s", device->database.text);
+        return;
+    }
     commit_make(device, task_finish);
 }
 
@@ -116,6 +120,8 @@ static void members_settled(struct device *device)
     }
     if (device->absent == NULL && !has_left_out && device->is_members_due) {
         error = file_members_version_set(device, device->members_version);
+    } else if (device->absent != NULL && device->is_members_due) {
+        error = file_members_version_set(device, MEMBERS_AWAITED);
     }
     if (error != COLUMBA_OK) {
         task_fail(device, error, "%s", device->database.text);
@@ -153,14 +159,13 @@ static bool leavers_find(struct device *device, const struct names *members)
     return !device->is_over;
 }
 
-/* Users who are in the group, but not with all their devices. */
-static void lacking_claim(struct device *device)
+bool group_users(struct device *device, struct names *out_users)
 {
     const struct mls_group *group = device->group->mls;
     struct mls_credential_view member;
-    struct names users, lacking;
+    struct names users;
     if (!names_begin(device, mls_group_member_count(group), &users)) {
-        return;
+        return false;
     }
     for (uint32_t leaf = 0; !device->is_over && mls_group_next_member(group, &leaf, &member);
          leaf++) {
@@ -169,7 +174,15 @@ static void lacking_claim(struct device *device)
             names_add(device, &users, user);
         }
     }
-    if (!device->is_over && known_lacking(device, &users, &lacking)) {
+    *out_users = users;
+    return !device->is_over;
+}
+
+/* Users who are in the group, but not with all their devices. */
+static void lacking_claim(struct device *device)
+{
+    struct names users, lacking;
+    if (group_users(device, &users) && known_lacking(device, &users, &lacking)) {
         packages_claim(device, lacking.names, lacking.count, members_claimed);
     }
 }
@@ -328,6 +341,102 @@ void members_settle(struct device *device, task_step settled)
             version_told);
     } else {
         settled(device);
+    }
+}
+
+/* ---- between messages: admission.c ---- */
+
+/* False too where the task has failed. */
+static bool typist_is_lacking(struct device *device)
+{
+    const struct names typist = {.names = &device_task(device)->from, .count = 1};
+    struct names lacking;
+    return known_lacking(device, &typist, &lacking) && lacking.count > 0;
+}
+
+static void typist_looked(struct device *device)
+{
+    struct task *task = device_task(device);
+    struct known known;
+    if (!known_read(device, slice_of_text(task->from), &known)) {
+        return;
+    }
+    const bool is_lacking = known.roster.device_count > 0 && typist_is_lacking(device);
+    if (!device->is_over) {
+        task->has_more = is_lacking;
+        task_finish(device);
+    }
+}
+
+void members_notice(struct device *device)
+{
+    const struct task *task = device_task(device);
+    if (!file_group(device)) {
+        return;
+    }
+    if (group_is_ours(device) &&
+        (!known_is_fresh(device, slice_of_text(task->from)) || typist_is_lacking(device))) {
+        people_look(device, &task->from, 1, typist_looked);
+    } else if (!device->is_over) {
+        task_finish(device);
+    }
+}
+
+static void admitter_entered(struct device *device)
+{
+    if (group_is_ours(device) &&
+        (device_task(device)->from[0] == '\0' || typist_is_lacking(device))) {
+        device->group->looked_s = device->group->compare_again_s = 0;
+        members_settle(device, task_finish);
+    } else if (!device->is_over) {
+        task_finish(device);
+    }
+}
+
+static void admitter_listed(struct device *device)
+{
+    group_enter(device, admitter_entered);
+}
+
+/* A file that may be an old copy commits only with its next message, which renews its keys. */
+void members_admit(struct device *device)
+{
+    const bool may_commit = device->rollback.is_checked && !rollback_is_stale(device);
+    if (device->is_over || !file_group(device)) {
+        return;
+    }
+    if (may_commit && group_is_ours(device)) {
+        people_admit(device, admitter_listed);
+    } else {
+        task_finish(device);
+    }
+}
+
+static void waiting_listed(struct device *device)
+{
+    struct names *members = &device->members, readers;
+    size_t count = 0;
+    if (!group_users(device, &readers)) {
+        return;
+    }
+    for (size_t i = 0; i < members->count; i++) {
+        if (!names_have(&readers, slice_of_text(members->names[i]))) {
+            members->names[count++] = members->names[i];
+        }
+    }
+    members->count = count;
+    task_finish(device);
+}
+
+void members_waiting(struct device *device)
+{
+    if (!file_group(device)) {
+        return;
+    }
+    if (group_is_ours(device)) {
+        members_list(device, waiting_listed);
+    } else {
+        task_fail(device, ERR_NOT_ALLOWED, NOT_IN_TEXT);
     }
 }
 

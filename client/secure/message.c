@@ -100,11 +100,52 @@ static size_t label_make(struct device *device, uint8_t *out)
     return label_write(&label, out);
 }
 
+/* Whether a device with a user's identity accepts this user's device list. False too where the
+ * task has failed. */
+static bool users_accept(struct device *device, const char *user)
+{
+    const struct roster_judge judge = {.cluster = device->judge.cluster};
+    struct known known;
+    struct roster read;
+    return known_read(device, slice_of_text(user), &known) && known.roster.device_count > 0 &&
+           roster_read(slice_of_text(user), known.roster.bytes, &judge, &read) == NULL;
+}
+
+/* Devices that a service or an operator vouches for are accepted only by their like
+ * (device_speak_as). False: a member would reject the text, or the file fails; the task is over. */
+static bool identity_check(struct device *device)
+{
+    struct member_group *group = device->group;
+    const uint64_t epoch = mls_group_epoch(group->mls);
+    struct names users = {.count = 0};
+    if (device->judge.takes == CERTIFICATE_NONE || epoch < group->trusted_until) {
+        return true;
+    }
+    if (!users_accept(device, device->user) && (device->is_over || !group_users(device, &users))) {
+        return false;
+    }
+    for (size_t i = 0; i < users.count && !device->is_over; i++) {
+        if (users_accept(device, users.names[i])) {
+            task_fail(device, ERR_NOT_ALLOWED,
+                      "%s's devices would reject this message, because this device was set up with "
+                      "a service or operator identity: use %s's own user identity",
+                      users.names[i], device->user);
+        }
+    }
+    if (!device->is_over) {
+        group->trusted_until = epoch + 1;
+    }
+    return !device->is_over;
+}
+
 static void message_seal(struct device *device)
 {
     struct task *task = device_task(device);
     if (!group_is_ours(device)) {
         people_enter(device, outsider_refuse);
+        return;
+    }
+    if (!identity_check(device)) {
         return;
     }
     uint8_t *text = task_allocate(device, TEXT_HEAD_BYTES + task->body.size);

@@ -1,4 +1,6 @@
 /* The device's questions become calls of its client, and what these bring its answers. */
+#include <stdio.h>
+
 #include "client/secure/job.h"
 
 /* Twice what a task waits for an announced commit. */
@@ -68,6 +70,23 @@ static void time_renew(struct columba_secure *secure)
     }
 }
 
+/* Plain chat at LOCAL_QUORUM goes on without a data centre, so the nodes' own words would not say
+ * why this does not. */
+static struct columba_error_info error_explain(const struct ask *ask,
+                                               const struct columba_error_info *error)
+{
+    struct columba_error_info explained = *error;
+    if (error->code == COLUMBA_ERROR_UNAVAILABLE &&
+        (ask->type == ASK_REGISTER || ask->type == ASK_REGISTER_CHANGE ||
+         ask->consistency == COLUMBA_CONSISTENCY_QUORUM)) {
+        snprintf(explained.text, sizeof(explained.text),
+                 "%.300s; end-to-end encryption needs a majority of all replicas, counted across "
+                 "all data centres",
+                 error->text);
+    }
+    return explained;
+}
+
 static void secure_answered(struct columba_future *future, void *user)
 {
     struct columba_secure *secure = user;
@@ -77,8 +96,10 @@ static void secure_answered(struct columba_future *future, void *user)
             time_renew(secure); /* waiting for the allowance may have taken nearly all of it */
         }
         secure->device->connections = secure->client->connections_made;
+        const struct columba_error_info error =
+            error_explain(&secure->device->ask, columba_future_error(future));
         device_answer(secure->device,
-                      &(struct answer){.error = columba_future_error(future),
+                      &(struct answer){.error = &error,
                                        .value = columba_future_cas(future),
                                        .rows = columba_future_rows(future),
                                        .members = columba_future_members(future),

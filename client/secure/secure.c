@@ -28,6 +28,7 @@ struct job *job_new(struct columba_secure *secure, task_step step,
         job->task.begin = step;
         job->task.done = done;
         job->secure = secure;
+        alarm_init(&job->later, NULL);
         arena_init(&job->arena, memory_wiped(), JOB_ARENA_MAX_BYTES);
         list_append(&secure->jobs, &job->link);
     }
@@ -37,6 +38,8 @@ struct job *job_new(struct columba_secure *secure, task_step step,
 void job_free(struct job *job)
 {
     list_remove(&job->link);
+    alarm_clear(&job->later);
+    columba_future_destroy(job->asking);
     arena_clear(&job->arena);
     free(job);
 }
@@ -100,7 +103,10 @@ void job_refuse(struct job *job, struct columba_future *future)
 
 static void job_done(struct task *task, const struct columba_error_info *error)
 {
-    job_end(container_of(task, struct job, task), error);
+    struct job *job = container_of(task, struct job, task);
+    if (!admission_ask(job, error)) {
+        job_end(job, error);
+    }
 }
 
 /* ---- reading ---- */
@@ -259,6 +265,7 @@ static void event_next(struct columba_secure *secure)
     if (secure->opener.page->result.session.is_complete) {
         (void)file_all_read(secure->device); /* else it is asked to read again before it sends */
     }
+    admission_hear(secure, events, count, page->result.session.is_complete);
     session_opened(&secure->opener);
 }
 
@@ -484,6 +491,7 @@ void columba_secure_close(struct columba_secure *secure)
     columba_session_destroy(secure->session);
     questions_clear(secure);
     alarm_clear(&secure->publishing);
+    columba_future_destroy(secure->sweeping);
     transfers_end(secure);
     while (!list_is_empty(&secure->jobs)) {
         struct job *job = container_of(secure->jobs.next, struct job, link);
@@ -749,6 +757,19 @@ struct columba_future *columba_secure_remove(struct columba_secure *secure,
     return members_call(secure, members_remove, change, call);
 }
 
+/* False: no memory, and the future has failed. */
+static bool waiting_copy(struct columba_future *future, const struct names *waiting)
+{
+    const char **names = call_allocate(future, waiting->count + 1, sizeof(names[0]));
+    for (size_t i = 0; names != NULL && i < waiting->count; i++) {
+        names[i] = call_copy(future, slice_of_text(waiting->names[i]));
+        names = names[i] == NULL ? NULL : names;
+    }
+    future->result.group.waiting = names;
+    future->result.group.waiting_count = waiting->count;
+    return names != NULL;
+}
+
 static void group_told(struct task *task, const struct columba_error_info *error)
 {
     struct job *job = container_of(task, struct job, task);
@@ -766,8 +787,23 @@ static void group_told(struct task *task, const struct columba_error_info *error
             .epoch = mls_group_epoch(device->group->mls),
             .device_count = mls_group_member_count(device->group->mls),
             .digits = digits};
+        if (!waiting_copy(future, &device->members)) {
+            job_free(job);
+            return;
+        }
     }
     job_end(job, error);
+}
+
+static void group_found(struct task *task, const struct columba_error_info *error)
+{
+    if (error->code == COLUMBA_ERROR_OK) {
+        task->begin = members_waiting;
+        task->done = group_told;
+        device_do(container_of(task, struct job, task)->secure->device, task);
+    } else {
+        job_done(task, error);
+    }
 }
 
 struct columba_future *columba_secure_compare(struct columba_secure *secure,
@@ -779,7 +815,7 @@ struct columba_future *columba_secure_compare(struct columba_secure *secure,
     struct job *job =
         call_is_begun(future) ? call_job(secure, future, group_look, NULL, conversation) : NULL;
     if (job != NULL) {
-        job->task.done = group_told;
+        job->task.done = group_found;
         job_wait(future, job);
         job_begin(job);
     }

@@ -530,6 +530,19 @@ static void hash_step(struct transfer *transfer)
     transfer_next(transfer, hash_step);
 }
 
+static void retention_told(struct columba_future *asked, void *user)
+{
+    struct transfer *transfer = user;
+    if (asked->client != NULL && is_answered(asked, transfer)) {
+        const uint32_t retention_s = columba_future_conversation(asked)->retention_s;
+        if (retention_s > 0 && (transfer->lifetime_s == 0 || retention_s < transfer->lifetime_s)) {
+            transfer->lifetime_s = retention_s;
+        }
+        transfer_next(transfer, hash_step);
+    }
+    columba_future_destroy(asked);
+}
+
 /* False: the transfer is over. */
 static bool plain_open(struct transfer *transfer)
 {
@@ -584,7 +597,13 @@ struct columba_future *columba_secure_attach(struct columba_secure *secure,
          text_set(transfer, &transfer->directory, attach.directory, "", "")) &&
         endpoint_open(transfer, &attach.endpoint, endpoint_took) && plain_open(transfer)) {
         stream_begin(transfer);
-        transfer_next(transfer, hash_step);
+        if (attach.conversation != NULL && attachment.about.place == COLUMBA_ATTACHMENT_NODES) {
+            transfer_ask(transfer,
+                         columba_conversation_get(secure->client, attach.conversation, NULL),
+                         retention_told);
+        } else {
+            transfer_next(transfer, hash_step);
+        }
     }
     return call_end(future);
 }

@@ -72,6 +72,7 @@ target_link_libraries(mls_adapter PRIVATE columba_options columba_client PkgConf
 columba_cluster_test(openmls LABELS slow TIMEOUT 3600)
 set_tests_properties(cluster_openmls PROPERTIES RESOURCE_LOCK peers)
 columba_cluster_test(endpoint)
+columba_cluster_test(secure_admission)
 columba_cluster_test(secure_crowd)
 columba_cluster_test(secure_thousand SCRIPT secure_crowd ARGUMENTS 1100 50 LABELS slow TIMEOUT 1800)
 columba_cluster_test(real_zulip SCRIPT real_file ARGUMENTS ncar-zulip)

@@ -88,7 +88,7 @@ Members come and go, and all see the same group.
       ##### ##### ##### ##### ##### #####
   3 devices, epoch 3. Every member sees the same, unless the nodes have split the group
   $ columba secure compare ann garden --format json | sed "s/$digits/<the same>/"
-  {"conversation":"garden","epoch":3,"devices":3,"digits":"<the same>"}
+  {"conversation":"garden","epoch":3,"devices":3,"digits":"<the same>","waiting":[]}
   $ columba secure add ann garden dora; columba secure remove ann garden cid
   $ quietly columba secure compare ann garden; tail -n 1 out | cut -d . -f 1
   3 devices, epoch 5

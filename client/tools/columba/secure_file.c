@@ -23,8 +23,13 @@ bool secure_attach(struct tool *tool, struct columba_secure *secure, const char 
                    const char *type, const struct file_place *place,
                    struct columba_future **out_file)
 {
-    const struct columba_secure_upload attach = {
-        .path = path, .type = type, .directory = place->directory, .endpoint = endpoint_of(place)};
+    const struct columba_secure_upload attach = {.size = sizeof(attach),
+
+                                                 .path = path,
+                                                 .type = type,
+                                                 .directory = place->directory,
+                                                 .endpoint = endpoint_of(place),
+                                                 .conversation = tool->arguments[2]};
     *out_file = columba_secure_attach(secure, &attach, NULL);
     return tool_wait(tool, *out_file, "uploading %s", path);
 }

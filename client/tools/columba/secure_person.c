@@ -227,13 +227,22 @@ bool secure_compare_run(struct tool *tool, struct columba_secure *secure)
     bool is_done = tool_wait(tool, future, "reading the group of %s", conversation);
     const struct columba_secure_group *group = columba_future_secure_group(future);
     if (is_done && tool->is_json) {
-        tool_print_json(tool, json_pack("{s:s, s:I, s:I, s:s}", "conversation", conversation,
+        json_t *waiting = json_array();
+        for (size_t i = 0; i < group->waiting_count; i++) {
+            json_array_append_new(waiting, tool_json_text(group->waiting[i]));
+        }
+        tool_print_json(tool, json_pack("{s:s, s:I, s:I, s:s, s:o}", "conversation", conversation,
                                         "epoch", (json_int_t)group->epoch, "devices",
-                                        (json_int_t)group->device_count, "digits", group->digits));
+                                        (json_int_t)group->device_count, "digits", group->digits,
+                                        "waiting", waiting));
     } else if (is_done) {
         printf("    %s\n%zu devices, epoch %" PRIu64
                ". Every member sees the same, unless the nodes have split the group\n",
                group->digits, group->device_count, group->epoch);
+        for (size_t i = 0; i < group->waiting_count; i++) {
+            printable_put(stdout, group->waiting[i]);
+            printf(" cannot read yet: no device in the group\n");
+        }
     }
     columba_future_destroy(future);
     return is_done;

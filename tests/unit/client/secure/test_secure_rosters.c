@@ -256,6 +256,8 @@ static void whoever_runs_the_nodes_writes_as_nobody(void **state)
 {
     (void)state;
     struct device *dave, *ghost = dave_invented(&dave);
+    assert_non_null(strstr(say_try(ghost).said, "ann's devices would reject this message"));
+    ghost->group->trusted_until = UINT64_MAX; /* a forger skips its own check */
     size_t lie = say(ghost, "I am dave");
     publish(dave);
     assert_non_null(strstr(hear(ann, lie), "not in its sender's device list"));

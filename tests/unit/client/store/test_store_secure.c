@@ -544,6 +544,47 @@ static void a_device_that_ends_at_any_write_loses_no_text(void **state)
     }
 }
 
+static int begin_without_alice(void **state)
+{
+    (void)state;
+    snprintf(folder, sizeof(folder), "%s/columba-store-secure-XXXXXX", directory_temporary_short());
+    assert_non_null(mkdtemp(folder));
+    group_node_begin();
+    bob = person_of("bob");
+    bob.session = columba_secure_session(bob.secure);
+    return 0;
+}
+
+static void a_newcomers_message_stays_queued_until_a_member_is_online(void **state)
+{
+    (void)state;
+    struct columba_store_status status = {.queued = 1};
+    const time_t begun = time(NULL);
+    bob_says("invitation");
+    alice = person_of("alice");
+    store_open(&alice);
+    const uint64_t number = alice_says("answer");
+    const struct columba_stored_message *own = NULL;
+    while (own == NULL || own->number != number || own->failure == COLUMBA_ERROR_OK) {
+        assert_true(time(NULL) < begun + 120);
+        columba_dispatch(alice.client, 20);
+        columba_list_update(alice.garden, NULL);
+        own = columba_list_message(alice.garden, 0);
+    }
+    assert_int_equal(own->failure, COLUMBA_ERROR_STALE_MEMBERS);
+    assert_int_equal(own->state, COLUMBA_MESSAGE_SENDING);
+
+    assert_string_equal(bob_hears(), "message invitation");
+    while (status.queued > 0) {
+        assert_true(time(NULL) < begun + 120);
+        columba_dispatch(bob.client, 5);
+        columba_dispatch(alice.client, 5);
+        columba_store_status_get(alice.store, &status);
+    }
+    assert_int_equal(status.failed, 0);
+    assert_string_equal(bob_hears(), "message answer");
+}
+
 int main(int argc, char **argv)
 {
     if (argc == 4) {
@@ -553,6 +594,8 @@ int main(int argc, char **argv)
         step = 1;
     }
     const struct CMUnitTest tests[] = {
+        cmocka_unit_test_setup_teardown(a_newcomers_message_stays_queued_until_a_member_is_online,
+                                        begin_without_alice, end_both),
 #define TEST(name) cmocka_unit_test_setup_teardown(name, begin_both, end_both)
         TEST(a_store_shows_and_sends_what_is_encrypted),
         cmocka_unit_test_setup_teardown(an_application_with_a_key_of_its_own_sees_the_same,
