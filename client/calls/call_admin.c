@@ -24,7 +24,8 @@ static bool node_choose(struct columba_future *future, const struct node_call *s
     if (state->node != NULL) {
         if (!client_node_find(core, slice_of_text(state->node), out_node)) {
             future_refuse(future, ERR_NOT_FOUND,
-                          "the cluster has no node %s; name one as columbactl status shows it",
+                          "the cluster has no node %s; give its node_name, or its address from "
+                          "columbactl status",
                           state->node);
             return false;
         }

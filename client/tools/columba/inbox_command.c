@@ -274,7 +274,7 @@ enum tool_exit inbox_command(struct tool *tool, int argc, const char **argv)
          "only conversations with unread messages or marked as unread", NULL},
         {"main", 0, POPT_BIT_SET, &lists, 1 << COLUMBA_INBOX_MAIN,
          "only conversations that are neither pinned nor archived", NULL},
-        {"pinned", 0, POPT_BIT_SET, &lists, 1 << COLUMBA_INBOX_PINNED, "only pinned messages",
+        {"pinned", 0, POPT_BIT_SET, &lists, 1 << COLUMBA_INBOX_PINNED, "only pinned conversations",
          NULL},
         {"archived", 0, POPT_BIT_SET, &lists, 1 << COLUMBA_INBOX_ARCHIVED,
          "only archived conversations", NULL},

@@ -178,7 +178,7 @@ enum tool_exit send_command(struct tool *tool, int argc, const char **argv)
         {"to-user", 0, POPT_ARG_STRING, &options.to_user, 0,
          "send to the direct conversation with this user", "USER"},
         {"id", 0, POPT_ARG_STRING, &options.id, 0,
-         "retry the earlier attempt that had this change id", "ID"},
+         "retry the earlier attempt that had this message id", "ID"},
         {"reply-to", 0, POPT_ARG_STRING, &options.reply_to, 0, "the message to reply to", "ID"},
         {"mention", 0, POPT_ARG_ARGV, &options.mentions, 0, "mention this user; repeatable",
          "USER"},

@@ -94,7 +94,9 @@ static const char *advice(const struct columba_error_info *error)
     case COLUMBA_ERROR_UNKNOWN_CONVERSATION:
         return "; create it with: columba conversation create NAME --member USER...";
     case COLUMBA_ERROR_NO_NODE:
-        return "; pass running nodes with --contact or COLUMBA_CONTACT";
+        return strstr(error->text, "authenticate") != NULL
+                   ? "; pass an identity of this cluster with --identity or COLUMBA_IDENTITY"
+                   : "; pass running nodes with --contact or COLUMBA_CONTACT";
     case COLUMBA_ERROR_FORBIDDEN:
         /* Endpoints forbid too, and nodes for other reasons: only the words tell them apart. */
         return strstr(error->text, "speaks for this user") == NULL
