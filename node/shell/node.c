@@ -3,6 +3,7 @@
 #include <signal.h>
 #include <stdlib.h>
 #include <sys/random.h>
+#include <unistd.h>
 
 #include "base/assert.h"
 #include "base/id_buckets.h"
@@ -240,6 +241,23 @@ static enum columba_error store_claim(struct node *node, char *out_text)
                                : error;
 }
 
+/* An emptied node that knows no other would finish at once, and serve as an empty cluster beside
+ * the one that it was part of.
+ */
+static enum columba_error rebuild_sources_check(const struct node *node, char *out_text)
+{
+    char record[PATH_MAX];
+    snprintf(record, sizeof record, "%s/node.json", node->config->data_directory);
+    if (node->cluster.topology->node_count > 1 || access(record, F_OK) == 0) {
+        return COLUMBA_OK;
+    }
+    snprintf(out_text, CONFIG_PROBLEM_BYTES,
+             "--rebuild needs other nodes, and the configuration names none. Set `join` to the "
+             "addresses of running nodes. If this is the only node, restore a backup, or start it "
+             "without --rebuild on an empty data directory");
+    return ERR_CONFIGURATION;
+}
+
 static enum columba_error state_open(struct node *node, const struct node_options *options,
                                      char *out_text)
 {
@@ -250,6 +268,9 @@ static enum columba_error state_open(struct node *node, const struct node_option
     }
     if (error == COLUMBA_OK) {
         error = cluster_init(&node->cluster, node->config, node->ring.record.document, out_text);
+    }
+    if (error == COLUMBA_OK && options->rebuilds) {
+        error = rebuild_sources_check(node, out_text);
     }
     if (error != COLUMBA_OK) {
         return error;

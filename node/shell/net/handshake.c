@@ -138,6 +138,7 @@ static bool hello_check(struct connection *connection, uint64_t asked_id,
     connection->protocol = (uint8_t)negotiation_answer(connection->node, hello);
     if (connection->protocol == 0) {
         negotiation_explain(connection->node, hello, text, sizeof text);
+        negotiation_failure_log(connection->node, hello, text);
         hello_refuse(connection, asked_id, ERR_PROTOCOL_VERSION, text);
         return false;
     }

@@ -39,6 +39,17 @@ void negotiation_explain(const struct node *node, const struct message_hello *he
              advice_for(hello, spoken));
 }
 
+void negotiation_failure_log(struct node *node, const struct message_hello *hello, const char *text)
+{
+    uint64_t left_out;
+    const uint16_t index = topology_node_by_host(node->topology, &hello->host_id);
+    if (hello->role == ROLE_NODE && index != TOPOLOGY_NODE_NONE &&
+        log_limit_allows(&node->upgrade_failures, node_now_ms(node), &left_out)) {
+        log_warning(node->log, "upgrade", "rejected a connection from %s: %s",
+                    (const char *)node->topology->nodes[index].name.data, text);
+    }
+}
+
 const char *negotiation_accept(struct node *node, uint32_t protocol, uint32_t peer_protocol_max)
 {
     const struct protocol_range spoken = upgrade_node_protocols(&node->directory.formats);

@@ -21,6 +21,9 @@ uint32_t negotiation_answer(const struct node *node, const struct message_hello 
 /* Why there is none, and what to do. */
 void negotiation_explain(const struct node *node, const struct message_hello *hello, char *out_text,
                          size_t size);
+/* Logs that text if the handshake came from a member of the ring. */
+void negotiation_failure_log(struct node *node, const struct message_hello *hello,
+                             const char *text);
 /* An authenticated node has agreed on that version. NULL, or why the connection cannot be used. */
 const char *negotiation_accept(struct node *node, uint32_t protocol, uint32_t peer_protocol_max);
 /* Makes them durable, then logs and gossips them. False: logged, and nothing has changed. */
