@@ -247,6 +247,11 @@ static void request_failed(struct client *client, struct client_request *request
                          request->error.retry_after_ms + retry_delay(client, request));
         return;
     case ERR_SHUTTING_DOWN:
+        if (request->message.type == MESSAGE_PING && request->node < client->node_count) {
+            request_finish(client, request); /* that is what the caller wanted to know */
+            return;
+        }
+        break;
     case ERR_STARTING:
     case ERR_CLOCK_WRONG:
     case ERR_BAD_ANSWER:

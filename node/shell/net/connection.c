@@ -279,7 +279,12 @@ static void ping_answer(struct connection *connection, const struct frame *frame
                         const struct message_ping *ping)
 {
     struct message pong = {.type = MESSAGE_PING, .ping = {.token = ping->token, .answer = true}};
-    if (!ping->answer) {
+    const struct node *node = connection->node;
+    if (!ping->answer && connection->state == CONNECTION_CLIENT &&
+        (node->mode != NODE_NORMAL || node->ring.keeper.is_out)) {
+        /* As for any request. To a client that only checks its connection, it is a sign of life. */
+        frame_refuse(connection, frame, ERR_SHUTTING_DOWN, "");
+    } else if (!ping->answer) {
         connection_answer(connection, frame->request_id, &pong);
     } else if (connection->state == CONNECTION_NODE) {
         progress_hear(connection->node, connection->peer, ping);
