@@ -77,6 +77,16 @@ static void gap_keep(struct columba_store *store)
     }
 }
 
+/* An admin deletes other members' messages, so who deleted it does not say who had sent it. */
+static bool was_sent_by_user(const struct columba_store *store,
+                             const struct columba_session_event *event,
+                             const struct message_history_row *row)
+{
+    return row->deleted_sender.size == 0
+               ? event->is_own
+               : slice_equal(row->deleted_sender, slice_of_text(store->user));
+}
+
 static void message_keep(struct columba_store *store, const struct columba_future *future,
                          const struct columba_session_event *event)
 {
@@ -88,7 +98,8 @@ static void message_keep(struct columba_store *store, const struct columba_futur
     }
     bool is_news = session_row(future, event, &row) &&
                    post_put(store, &conversation, &row, session_row_origin(future, event));
-    if (is_news && event->type == COLUMBA_SESSION_DELETED && !event->is_own) {
+    if (is_news && event->type == COLUMBA_SESSION_DELETED &&
+        !was_sent_by_user(store, event, &row)) {
         conversation_uncount(&store->database, &conversation, &row.message);
     }
     if (event->type == COLUMBA_SESSION_MESSAGE || event->type == COLUMBA_SESSION_EDITED) {

@@ -94,6 +94,12 @@ static void only_what_was_unread_counts_down_when_it_is_deleted(void **state)
     group_tell(HAPPENED_DELETION, &world.garden, &own, &own)->by = store->user_id;
     settle();
     assert_true(message_at(1)->message.is_deleted && garden()->unread == 2);
+
+    const struct id his = node->inbox[0].last; /* deleted by this user, as an admin */
+    strcpy(row_at_node(&his)->deleted_sender, "bob");
+    group_tell(HAPPENED_DELETION, &world.garden, &his, &his)->by = store->user_id;
+    settle();
+    assert_true(message_at(0)->message.is_deleted && garden()->unread == 1);
 }
 
 static void neither_more_messages_nor_news_cut_a_pause_short(void **state)
