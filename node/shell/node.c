@@ -14,7 +14,6 @@
 #include "node/shell/backup/snapshots.h"
 #include "node/shell/maintenance/resuming.h"
 #include "node/shell/os/open_files.h"
-#include "node/shell/os/readiness.h"
 #include "node/shell/storage/local_formats.h"
 #include "node/shell/topology/ring_join.h"
 #include "node/shell/topology/upgrade_watch.h"
@@ -357,30 +356,6 @@ static void passports_look(struct node *node)
     gossiper_rekey(node);
 }
 
-/* It cannot be reached, or it counts this node as a replica again. */
-static bool has_met(const struct node *node, uint16_t index)
-{
-    if (!peer_is_ready(node, index)) {
-        return node->peers[index].is_asked;
-    }
-    return connections_of_node(node, index) > 0 && gossiper_view_of(node, index) == VIEW_UP;
-}
-
-/* A rolling restart stops the next node once this one is ready, so listening is not enough. */
-static void readiness_look(struct node *node)
-{
-    if (node->readiness == NULL || *node->readiness < 0 || node->mode != NODE_NORMAL) {
-        return;
-    }
-    const bool is_late = node_now_ms(node) >= node->listening_ms + NODE_READY_WAIT_MS;
-    for (uint16_t i = 0; i < node->topology->node_count && !is_late; i++) {
-        if (i != node->self && !has_met(node, i)) {
-            return;
-        }
-    }
-    readiness_report(node->readiness);
-}
-
 static void sweep_fired(uv_timer_t *timer)
 {
     struct node *node = timer->data;
@@ -399,7 +374,7 @@ static void sweep_fired(uv_timer_t *timer)
     jobs_look(node);
     rebuild_end(node);
     upgrade_look(node);
-    readiness_look(node);
+    ready_look(node);
 }
 
 /* One that is ending already, for a newer ring, was not asked before. */
@@ -670,8 +645,8 @@ static enum columba_error node_open(struct node *node, const struct node_options
     if (error == COLUMBA_OK) {
         error = network_open(node, out_text);
     }
-    node->readiness = options->readiness; /* not before: the loop runs while peers are asked */
-    node->listening_ms = node_now_ms(node);
+    ready_watch_open(node,
+                     options->readiness); /* not before: the loop runs while peers are asked */
     return error;
 }
 

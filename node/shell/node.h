@@ -44,6 +44,7 @@
 #include "node/shell/maintenance/mending.h"
 #include "node/shell/net/passport.h"
 #include "node/shell/net/peer.h"
+#include "node/shell/net/ready_watch.h"
 #include "node/shell/storage/progress.h"
 #include "node/shell/push/pusher.h"
 #include "node/shell/storage/readers.h"
@@ -64,8 +65,6 @@
 #define NODE_REQUEST_PATIENCE_MS 30000u
 /* Deadlines of connections are looked at this often, or four times in the shortest. */
 #define NODE_SWEEP_MAX_MS 1000u
-/* A node is reported ready after this long even if some member has not connected back. */
-#define NODE_READY_WAIT_MS 10000u
 /* Reports of a large cluster, to a few administrators. */
 #define NODE_ADMINISTRATION_OUTPUT_BYTES (16u * MIB)
 
@@ -145,8 +144,7 @@ struct node {
     struct log_limit strangers[STRANGER_KINDS];
     struct log_limit wiped_told;
     struct log_limit upgrade_failures;
-    int *readiness; /* as in the options */
-    uint64_t listening_ms;
+    struct ready_watch ready;
 
     struct greeting greeting;
 
@@ -169,7 +167,7 @@ struct node_options {
     struct runner *runner;  /* must be there if the configuration has a push_command */
     /* As the node before it in this process knew them; NULL: there was none. */
     const struct keeper_absences *absences;
-    int *readiness; /* the socket of os/readiness.h; NULL: there is none */
+    int *readiness;                  /* the socket of os/readiness.h; NULL: there is none */
     const struct handover *handover; /* from that node, with `engine`; NULL: count from zero */
     /* 0: NODE_REQUEST_PATIENCE_MS. */
     uint32_t request_patience_ms;

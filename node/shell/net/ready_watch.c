@@ -1,0 +1,33 @@
+#include "node/shell/net/ready_watch.h"
+
+#include "node/shell/node.h"
+#include "node/shell/os/readiness.h"
+
+void ready_watch_open(struct node *node, int *socket)
+{
+    node->ready = (struct ready_watch){socket, node_now_ms(node) + READY_WAIT_MS};
+}
+
+/* It cannot be reached, or it counts this node as a replica again. */
+static bool has_met(const struct node *node, uint16_t index)
+{
+    if (!peer_is_ready(node, index)) {
+        return node->peers[index].is_asked;
+    }
+    return connections_of_node(node, index) > 0 && gossiper_view_of(node, index) == VIEW_UP;
+}
+
+void ready_look(struct node *node)
+{
+    const struct ready_watch *watch = &node->ready;
+    if (watch->socket == NULL || *watch->socket < 0 || node->mode != NODE_NORMAL) {
+        return;
+    }
+    const bool is_late = node_now_ms(node) >= watch->latest_ms;
+    for (uint16_t i = 0; i < node->topology->node_count && !is_late; i++) {
+        if (i != node->self && !has_met(node, i)) {
+            return;
+        }
+    }
+    readiness_report(watch->socket);
+}
