@@ -71,6 +71,7 @@ struct client_config {
     struct slice keyspace;     /* empty: the default one */
     uint32_t timeout_ms;       /* of a request that names none */
     uint32_t attempt_timeout_ms;
+    uint32_t heartbeat_ms; /* of a connection with a long poll; 0: half an attempt */
     uint32_t connections_per_node;
     uint32_t requests_max;
     bool is_administrator; /* has a place where clients have none; asks ADMIN only */

@@ -64,7 +64,8 @@ void connection_mark_silent(struct client *client, struct connection *connection
  * costs any other request. */
 uint32_t connection_quiet_ms(const struct client *client)
 {
-    return client->config.attempt_timeout_ms / 2 + 1;
+    const struct client_config *config = &client->config;
+    return config->heartbeat_ms != 0 ? config->heartbeat_ms : config->attempt_timeout_ms / 2 + 1;
 }
 
 void connection_watch(struct client *client, struct connection *connection)

@@ -29,6 +29,7 @@ static bool core_make(struct columba_client *client, const struct columba_option
     config.keyspace = slice_of_text(options->keyspace);
     config.timeout_ms = options->timeout_ms;
     config.connections_per_node = options->connections_per_node;
+    config.heartbeat_ms = options->heartbeat_ms;
     config.requests_max = options->requests_max;
     config.is_administrator = options->is_administrator;
     randombytes_buf(&config.seed, sizeof(config.seed));

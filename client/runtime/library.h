@@ -56,6 +56,7 @@ struct columba_options {
     enum columba_consistency consistency;
     uint32_t timeout_ms;
     uint32_t connections_per_node;
+    uint32_t heartbeat_ms;
     uint32_t requests_max;
     bool is_administrator;
     char cluster_name[COLUMBA_NAME_MAX_BYTES + 1];

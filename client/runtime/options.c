@@ -128,6 +128,20 @@ enum columba_error_code columba_options_set_connections_per_node(struct columba_
     return COLUMBA_ERROR_OK;
 }
 
+/* A shorter one would take a distant node for a frozen one. */
+#define HEARTBEAT_MIN_MS 250u
+#define HEARTBEAT_MAX_MS 600000u
+
+enum columba_error_code columba_options_set_heartbeat_ms(struct columba_options *options,
+                                                         uint32_t heartbeat_ms)
+{
+    if (options == NULL || heartbeat_ms < HEARTBEAT_MIN_MS || heartbeat_ms > HEARTBEAT_MAX_MS) {
+        return option_wrong(options, ERR_INVALID, "the heartbeat must be 250 to 600,000 ms");
+    }
+    options->heartbeat_ms = heartbeat_ms;
+    return COLUMBA_ERROR_OK;
+}
+
 /* Their futures take a few KiB each. */
 #define REQUESTS_LIMIT (1u << 20)
 

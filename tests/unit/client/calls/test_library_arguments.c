@@ -585,6 +585,8 @@ static void options_have_their_limits(void **state)
             code);
         assert_int_equal(columba_options_set_connections_per_node(options, 8 + over), code);
         assert_int_equal(columba_options_set_requests_max(options, (1u << 20) + over), code);
+        assert_int_equal(columba_options_set_heartbeat_ms(options, 600000 + over), code);
+        assert_int_equal(columba_options_set_heartbeat_ms(options, 250 - over), code);
         snprintf(contacts, sizeof(contacts), " %s:1  , b", letters(255 + over));
         assert_int_equal(columba_options_set_contacts(options, contacts), code);
         strcpy(contacts, "a");

@@ -702,6 +702,31 @@ static bool answers_only_pings(struct world *at, unsigned node, const struct mes
     return request->type == MESSAGE_PING && world_answers_well(at, node, request, out_answer);
 }
 
+static void a_longer_heartbeat_leaves_a_frozen_node_later(void **state)
+{
+    (void)state;
+    const struct client_contact contact = {world_text(world_address(0)), CLIENT_PORT_DEFAULT};
+    struct client_config config = world_config(&contact, 1);
+    struct client_request poll = world_read_request(&conversation);
+    poll.waits = true;
+    poll.timeout_ms = poll.attempt_timeout_ms = 20000;
+    config.heartbeat_ms = 4000;
+    world_init(&world, 3);
+    world_create(&world, &config);
+    for (unsigned i = 0; i < 3; i++) {
+        world.nodes[i].answer = answers_only_pings;
+    }
+    client_submit(world.client, &poll);
+    world_run(&world, 100);
+    world.nodes[world.asked[0].node].is_mute = true;
+    world_run(&world, 7800);
+    assert_int_equal(world.asked_count, 1);
+    world_run(&world, 700);
+    assert_int_equal(world.asked_count, 2);
+    client_cancel(world.client, &poll);
+    world_end(&world);
+}
+
 static void a_long_poll_stays_with_a_quiet_node_and_leaves_a_frozen_one(void **state)
 {
     (void)state;
@@ -842,6 +867,7 @@ int main(void)
         cmocka_unit_test(what_is_told_of_a_connection_out_of_its_turn_changes_nothing),
         cmocka_unit_test(a_node_that_is_back_begins_with_a_clean_record),
         cmocka_unit_test(a_node_that_says_anything_is_not_silent_and_is_asked_for_no_sign_of_life),
+        cmocka_unit_test(a_longer_heartbeat_leaves_a_frozen_node_later),
         cmocka_unit_test(a_long_poll_stays_with_a_quiet_node_and_leaves_a_frozen_one),
         cmocka_unit_test(a_second_name_of_a_node_gets_no_request_no_vote_and_no_blame),
         cmocka_unit_test(a_second_name_that_is_connected_takes_over_from_a_first_that_is_dead),
