@@ -100,19 +100,26 @@ static bool key_read(struct tool *tool, enum certificate_kind kind, const char *
     return true;
 }
 
-/* For how many days the certificate in this file was issued. 0: no expiry, or it cannot be read. */
-static uint64_t days_issued(const char *path)
+/* For how many days the certificate in this file was issued; 0: no expiry, or no certificate.
+ * False: reported. A read error must not turn into a certificate that never expires. */
+static bool days_issued(struct tool *tool, const char *path, uint64_t *out_days)
 {
     char problem[IDENTITY_PROBLEM_BYTES];
     struct identity old;
     struct certificate own;
-    if (identity_load_certified(path, &old, problem) != COLUMBA_OK) {
-        return 0;
+    const enum columba_error error = identity_load_certified(path, &old, problem);
+    if (error == ERR_IO) {
+        tool_say(tool, "%s. Pass --days to rotate it all the same", problem);
+        return false;
     }
-    const bool ends = certificate_view(old.credentials, &own) && own.expires_ms > own.issued_ms;
+    *out_days = 0;
+    if (error == COLUMBA_OK && certificate_view(old.credentials, &own) &&
+        own.expires_ms > own.issued_ms) {
+        const uint64_t days = (own.expires_ms - own.issued_ms) / DAY_MS;
+        *out_days = days == 0 ? 1 : days;
+    }
     identity_wipe(&old);
-    const uint64_t days = ends ? (own.expires_ms - own.issued_ms) / DAY_MS : 0;
-    return ends && days == 0 ? 1 : days;
+    return true;
 }
 
 /* `replaces`: one who is there gets a new key, and without `days` for as long as before. */
@@ -137,7 +144,10 @@ static enum tool_exit somebody_make(struct tool *tool, const struct keys *keys,
         identity_wipe(&signer);
         return TOOL_FAILED;
     }
-    days = replaces && days == 0 ? days_issued(path) : days;
+    if (replaces && days == 0 && !days_issued(tool, path, &days)) {
+        identity_wipe(&signer);
+        return TOOL_FAILED;
+    }
     const uint64_t now_ms = wall_clock_ms();
     const struct certify_wish wish = {.kind = kind,
                                       .key = keys->key == NULL ? NULL : key,
