@@ -40,5 +40,5 @@ The time is over.
 No other node is waited for in place of the one that is named.
 
   $ answers '{changing:false, waits_for:null}'; ctl topology wait --node b --timeout 1
-  ! columbactl: the state of the ring is not known: the cluster has no node b; name one as columbactl status shows it: see 'columbactl topology show'
+  ! columbactl: the state of the ring is not known: the cluster has no node b; give its node_name, or its address from columbactl status: see 'columbactl topology show'
   [2]

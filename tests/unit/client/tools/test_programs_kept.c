@@ -269,7 +269,7 @@ static void conversations_are_listed_by_their_whole_names(void **state)
     ended(command("conversation list ann --format json"), 0, "[`Z`,`gap`,`gar`,`garden`]}\n");
 }
 
-static void only_the_deletion_of_the_encrypted_message_itself_is_refused(void **state)
+static void only_a_plain_deletion_or_edit_of_the_encrypted_message_is_refused(void **state)
 {
     (void)state;
     char ids[3][ID_TEXT_BYTES];
@@ -283,8 +283,8 @@ static void only_the_deletion_of_the_encrypted_message_itself_is_refused(void **
         ended(command("pin --from a --to garden --message %s", ids[i]), 0, "");
         ended(command("delete --from a --to garden --message %s", ids[i]), i == 1 ? 0 : 2, "");
     }
-    ended(command("edit x --from a --to garden --message %s", ids[0]), 0, "");
-    assert_int_equal(node->asked[MESSAGE_CHANGE], 5);
+    ended(command("edit x --from a --to garden --message %s", ids[0]), 2, "this edit is not");
+    assert_int_equal(node->asked[MESSAGE_CHANGE], 4);
 }
 
 static void a_word_of_a_command_is_taken_neither_by_its_beginning_nor_with_more(void **state)
@@ -383,7 +383,7 @@ int commands_kept_tests(void)
         COMMANDS_TEST(an_archive_is_recovered_by_a_key_that_is_typed_and_not_without_one),
         COMMANDS_TEST(each_field_of_an_answer_is_shown_as_itself),
         COMMANDS_TEST(conversations_are_listed_by_their_whole_names),
-        COMMANDS_TEST(only_the_deletion_of_the_encrypted_message_itself_is_refused),
+        COMMANDS_TEST(only_a_plain_deletion_or_edit_of_the_encrypted_message_is_refused),
         COMMANDS_TEST(a_word_of_a_command_is_taken_neither_by_its_beginning_nor_with_more),
         COMMANDS_TEST(the_first_thing_that_is_wrong_is_said_and_ends_it),
     };
