@@ -133,11 +133,9 @@ static bool preview_fill(struct columba_future *future, const struct id *convers
     if (id_is_zero(&row->message)) {
         return true;
     }
-    struct message_history_row bare = *row;
-    bare.marks = slice_of(NULL, 0);
     struct columba_message *preview = call_allocate(future, 1, sizeof(*preview));
     entry->preview = preview;
-    return preview != NULL && call_message_fill(future, conversation, &bare, preview);
+    return preview != NULL && call_message_fill(future, conversation, row, preview);
 }
 
 /* Uses the part, which is free, for the next entry that lacks a name or a preview. */
@@ -167,9 +165,13 @@ static void lookup_done(struct part *part, const struct message *answer)
     struct inbox_state *state = future->state;
     state->under_way--;
     if (answer != NULL && answer->type == MESSAGE_HISTORY) {
-        if (answer->history.row_count > 0 &&
-            !preview_fill(future, &part->request.message.history_read.conversation,
-                          &answer->history.rows[0], &state->entries[part->index])) {
+        struct message_history_row row = {.is_deleted = false};
+        if (answer->history.row_count > 0) {
+            row = answer->history.rows[0];
+            row.marks = slice_of(NULL, 0); /* as in the previews that nodes send */
+        }
+        if (!preview_fill(future, &part->request.message.history_read.conversation, &row,
+                          &state->entries[part->index])) {
             return;
         }
     } else if (answer != NULL) {
