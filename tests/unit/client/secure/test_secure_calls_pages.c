@@ -332,7 +332,13 @@ static void nothing_of_what_is_not_opened_is_shown(void **state)
     static unsigned infos;
     const struct columba_id id = alice_sends("first");
     const struct columba_message_edit edit = {
-        .from = "alice", .conversation = "garden", .message = id, .body = "plain", .body_bytes = 5};
+        .from = "alice",
+        .conversation = "garden",
+        .message = id,
+        .media_url = "", /* so the library does not look first */
+        .envelope = &(struct columba_envelope){.mention_count = 0},
+        .body = "plain",
+        .body_bytes = 5};
     const struct columba_message_column column = {
         .from = "alice", .conversation = "garden", .message = id, .name = "seen"};
     bob.client->log = info_count;

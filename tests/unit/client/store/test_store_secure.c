@@ -96,11 +96,14 @@ static struct columba_client *stranger;
 
 static void stranger_edits(const struct columba_id *message, const char *text)
 {
-    const struct columba_message_edit edit = {.from = "bob",
-                                              .conversation = "garden",
-                                              .message = *message,
-                                              .body = text,
-                                              .body_bytes = strlen(text)};
+    const struct columba_message_edit edit = {
+        .from = "bob",
+        .conversation = "garden",
+        .message = *message,
+        .media_url = "", /* so the library does not look first */
+        .envelope = &(struct columba_envelope){.mention_count = 0},
+        .body = text,
+        .body_bytes = strlen(text)};
     assert_int_equal(finish(columba_edit(stranger, &edit, NULL)), COLUMBA_ERROR_OK);
 }
 
