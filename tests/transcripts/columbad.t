@@ -164,7 +164,7 @@ A node that cannot start says why in its log, which may be for programs.
   $ with 'audit_log: none/audit' 'log_format: json' 'log_level: error'; columbad -c b.yaml
   ! {"time":"<now>","level":"error","event":"start_failed","text":"audit_log none/audit: No such file or directory"}
   [1]
-  $ with 'repair_rate: 0' 'log_level: error' 'memtable_size: 1MiB'; columbad -c b.yaml --rebuild
+  $ with 'repair_rate: 0' 'log_level: error' 'memtable_size: 1MiB' 'nodes: [{name: a, address: 127.0.0.1}, {name: b, address: 127.0.0.2}]'; columbad -c b.yaml --rebuild
   ! <now> ERROR start_failed: data must be rebuilt from the other nodes, but repair_rate is 0, which disables repair. Set a rate above 0
   [1]
   $ echo '{' >data/node.json; briefly -c a.yaml
