@@ -187,7 +187,8 @@ static bool was_sent_outside(const struct channel_news *news, const struct packe
 static bool shows_act_ahead(struct channel_news *news, const struct packed_row *row)
 {
     struct cell cell;
-    if (!row_find(row->row, COLUMN_MESSAGE_CONTENT, &cell) || cell.timestamp == CONTENT_SETTLED) {
+    if (is_near(&news->looked_up, news->from) ||
+        !row_find(row->row, COLUMN_MESSAGE_CONTENT, &cell) || cell.timestamp == CONTENT_SETTLED) {
         return false;
     }
     news->is_in_doubt = false;
@@ -250,7 +251,21 @@ static void near_read(struct core *core, struct op *op)
     }
 }
 
-/* The newest one tells whether ids can be held against the act by which the user came. */
+/* How many ids there are up to the newest that is not near the act by which the user came. One that
+ * is near says nothing about that act's clock: both may have their time from the same wrong one. */
+static size_t newest_apart(const struct channel_news *news, struct slice ids)
+{
+    size_t count = ids.size / ID_BYTES;
+    for (; count > 0; count--) {
+        const struct id id = id_at(ids, count - 1);
+        if (!is_near(&id, news->from)) {
+            break;
+        }
+    }
+    return count;
+}
+
+/* That one tells whether ids can be held against the act. */
 static bool is_probe(const struct channel_news *news, const struct id *message, bool is_newest)
 {
     return (is_newest || (news->probes_all && news->is_in_doubt)) && is_older(news, message);
@@ -265,6 +280,7 @@ static struct slice near_keys(struct core *core, const struct channel_news *news
     size_t ids = has_ids ? cell.value.size / ID_BYTES : 0;
     uint8_t *buffer = effects_allocate(&core->effects, ids * (1 + ID_BYTES) + 1);
     struct writer keys = writer_of(buffer, buffer == NULL ? 0 : ids * (1 + ID_BYTES));
+    const size_t newest = has_ids ? newest_apart(news, cell.value) : 0;
     uint32_t probes = 0;
     *out_count = 0;
     for (size_t i = ids; i > 0; i--) {
@@ -272,7 +288,7 @@ static struct slice near_keys(struct core *core, const struct channel_news *news
         uint8_t clustering[ID_BYTES];
         bool is_next = id_is_zero(&news->looked_up) || id_compare(&id, &news->looked_up) < 0;
         const bool is_needed = needs_look(news, &id);
-        if (is_next && (is_needed || (is_probe(news, &id, i == ids) && probes++ < PROBES_MAX))) {
+        if (is_next && (is_needed || (is_probe(news, &id, i == newest) && probes++ < PROBES_MAX))) {
             clustering_of_id(TABLE_MESSAGE, &id, clustering);
             writer_sized(&keys, slice_of(clustering, ID_BYTES));
             ++*out_count;
@@ -306,10 +322,12 @@ static void near_ask(struct core *core, struct op *op)
 static bool newest_is_older(const struct channel_news *news)
 {
     struct cell cell;
-    if (!row_find(news->recent, COLUMN_INBOX_UNREAD, &cell) || cell.value.size < ID_BYTES) {
+    const bool has_ids = row_find(news->recent, COLUMN_INBOX_UNREAD, &cell);
+    const size_t count = has_ids ? newest_apart(news, cell.value) : 0;
+    if (count == 0) {
         return false;
     }
-    const struct id newest = id_at(cell.value, cell.value.size / ID_BYTES - 1);
+    const struct id newest = id_at(cell.value, count - 1);
     return is_older(news, &newest);
 }
 
