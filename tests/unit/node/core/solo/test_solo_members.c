@@ -139,7 +139,7 @@ static void the_first_user_added_to_an_empty_group_owns_it(void **state)
             COLUMBA_OK);
         members_change(club, ACT_ADD, "ann");
         const struct message_members *page =
-            &ask(MESSAGE(MEMBERS_READ, .members_read = {club}))->members;
+            &ask(MESSAGE(MEMBERS_READ, .members_read = {.conversation = club}))->members;
         assert_int_equal(page->row_count, 3);
         for (uint32_t k = 0; k < page->row_count; k++) {
             bool is_first = slice_equal(page->rows[k].name, added[0].name);
