@@ -25,7 +25,7 @@ set_property(TARGET columbad PROPERTY HAS_OWN_ROCKSDB ON)
 if(COLUMBA_ROCKSDB)
     columba_library(columba_exhaustion SOURCES os/exhaustion.cc)
     # That check needs the sanitizer's C++ runtime, which a program linked as C does not get.
-    target_compile_options(columba_exhaustion PRIVATE -fno-sanitize=vptr)
+    set_property(SOURCE os/exhaustion.cc PROPERTY COMPILE_OPTIONS -fno-sanitize=vptr)
     target_link_libraries(columbad PRIVATE columba_exhaustion)
     target_compile_definitions(columbad PRIVATE COLUMBA_WATCHES_EXHAUSTION)
 endif()
