@@ -24,8 +24,10 @@ columba_program(columbad SOURCES main.c LIBS columba_shell PkgConfig::POPT)
 set_property(TARGET columbad PROPERTY HAS_OWN_ROCKSDB ON)
 if(COLUMBA_ROCKSDB)
     columba_library(columba_exhaustion SOURCES os/exhaustion.cc)
-    # That check needs the sanitizer's C++ runtime, which a program linked as C does not get.
-    set_property(SOURCE os/exhaustion.cc PROPERTY COMPILE_OPTIONS -fno-sanitize=vptr)
+    # These checks need the sanitizer's C++ runtime, which a program linked as C does not get.
+    if(CMAKE_CXX_COMPILER_ID MATCHES Clang)
+        set_property(SOURCE os/exhaustion.cc PROPERTY COMPILE_OPTIONS -fno-sanitize=vptr,function)
+    endif()
     target_link_libraries(columbad PRIVATE columba_exhaustion)
     target_compile_definitions(columbad PRIVATE COLUMBA_WATCHES_EXHAUSTION)
 endif()
