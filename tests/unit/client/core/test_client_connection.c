@@ -59,7 +59,6 @@ static void a_contact_that_hangs_is_not_waited_for(void **state)
 static void a_rejected_identity_is_untrusted_until_it_is_renewed(void **state)
 {
     (void)state;
-    world_start(&world, 3, 3);
     world_warm(&world, 3);
     for (unsigned i = 0; i < 3; i++) {
         world.nodes[i].greeting =

@@ -426,8 +426,11 @@ static void one_user_does_not_take_all_request_slots(void **state)
     assert_int_equal(opened.type, MESSAGE_SYNC_EVENTS);
     listen.sync.has_waited = false;
     listen.sync.has_cursor = true;
-    listen.sync.positions = opened.sync_events.positions;
-    listen.sync.position_count = opened.sync_events.position_count;
+    assert_int_equal(opened.sync_events.position_count, 1);
+    /* A copy: sending frees the last answer. */
+    const struct message_position position = opened.sync_events.positions[0];
+    listen.sync.positions = &position;
+    listen.sync.position_count = 1;
     shell_client_send(&listener, &listen, 7);
     for (unsigned i = 0; i < 1000 && shell_counter(cluster.nodes[0].port, "requests") < 2; i++) {
         usleep(10000); /* the question for the counter is one */
