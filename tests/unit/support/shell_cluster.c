@@ -1,6 +1,7 @@
 #include <arpa/inet.h>
 #include <errno.h>
 #include <setjmp.h>
+#include <stdatomic.h>
 #include <stdarg.h>
 #include <stddef.h>
 #include <stdint.h>
@@ -27,6 +28,13 @@ static void line_drop(struct log *log, const char *line, size_t size)
     if (getenv("COLUMBA_TEST_LOG") != NULL) {
         fwrite(line, 1, size, stderr);
     }
+}
+
+static void line_pass(struct log *log, const char *line, size_t size)
+{
+    struct shell_node *node = (void *)((char *)log - offsetof(struct shell_node, log));
+    shell_line_reader *reader = atomic_load(&node->line_reader);
+    (reader != NULL ? reader : line_drop)(log, line, size);
 }
 
 static uint64_t wall_ms(struct log *log)
@@ -245,6 +253,8 @@ static void node_start(struct shell_node *node, uint32_t fail_commit)
         options.engine = slow_engine_open(node->memory_engine);
     }
     node->log = shell_log();
+    node->log.write = line_pass;
+    node->line_reader = NULL;
     if (node_create(&options, &node->node, text) != COLUMBA_OK) {
         fail_msg("%s", text);
     }

@@ -26,10 +26,13 @@ extern struct shell_slowness shell_slowness;
 /* All of it is nothing again. Field by field: nodes may be running. */
 void shell_slowness_end(void);
 
+typedef void shell_line_reader(struct log *log, const char *line, size_t size);
+
 struct shell_node {
     struct config config;
     struct log log;
-    struct runner runner; /* if the configuration has a push_command */
+    shell_line_reader *_Atomic line_reader; /* of its log; may be set while the node runs */
+    struct runner runner;                   /* if the configuration has a push_command */
     struct node *node;
     struct engine *memory_engine;
     pthread_t thread;

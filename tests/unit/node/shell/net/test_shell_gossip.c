@@ -105,7 +105,7 @@ static void forged_deaths_do_not_fill_the_log(void **state)
     (void)state;
     struct shell_cluster cluster;
     shell_cluster_start(&cluster, 3, "");
-    cluster.nodes[0].log.write = line_count;
+    cluster.nodes[0].line_reader = line_count;
     int udp = socket(AF_INET, SOCK_DGRAM | SOCK_CLOEXEC, 0);
     uint64_t incarnation = wall_ms();
     for (unsigned i = 0; i < PACKETS; i++) {
@@ -128,7 +128,7 @@ static void a_node_that_is_stopped_alarms_nobody(void **state)
     (void)state;
     struct shell_cluster cluster;
     shell_cluster_start(&cluster, 2, "");
-    cluster.nodes[0].log.write = line_judge;
+    cluster.nodes[0].line_reader = line_judge;
     shell_node_stop(&cluster.nodes[1]);
     while (shell_counter(cluster.nodes[0].port, "peer_disconnects") == 0) {
         usleep(10000);
