@@ -38,9 +38,9 @@ struct delivery_part {
 
 static void parts_begin(struct core *core, struct op *op);
 
-/* A failure is told. One that may pass goes before a mark that is refused, so that the request is
- * repeated. NOT_A_MEMBER is told only of a single mark: the sessions of released clients would
- * repeat a whole batch for ever. */
+/* A transient failure takes precedence over a rejected mark, so that the client retries.
+ * NOT_A_MEMBER is returned only for a single mark: the sessions of released clients would retry a
+ * whole batch forever. */
 static void part_ends(struct core *core, struct op *op, const struct message_status *status)
 {
     struct delivery *delivery = op->request;

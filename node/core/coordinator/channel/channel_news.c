@@ -251,8 +251,8 @@ static void near_read(struct core *core, struct op *op)
     }
 }
 
-/* How many ids there are up to the newest that is not near the act by which the user came. One that
- * is near says nothing about that act's clock: both may have their time from the same wrong one. */
+/* The number of ids up to the newest one that is not close in time to the user's addition. A close
+ * one proves nothing about the addition's timestamp: both may come from the same skewed clock. */
 static size_t newest_apart(const struct channel_news *news, struct slice ids)
 {
     size_t count = ids.size / ID_BYTES;
@@ -265,7 +265,7 @@ static size_t newest_apart(const struct channel_news *news, struct slice ids)
     return count;
 }
 
-/* That one tells whether ids can be held against the act. */
+/* Reading that message shows whether ids can be compared with the addition's timestamp. */
 static bool is_probe(const struct channel_news *news, const struct id *message, bool is_newest)
 {
     return (is_newest || (news->probes_all && news->is_in_doubt)) && is_older(news, message);
