@@ -128,8 +128,9 @@ struct message_presence {
 
 struct message_devices_read {
     struct id user;
+    struct id caller; /* a device: if it was unlinked, the request fails with UNLINKED */
 };
-#define DEVICES_READ_FIELDS(F) F(NAMED, user)
+#define DEVICES_READ_FIELDS(F) F(NAMED, user) F(ID, caller)
 
 struct message_device {
     struct id device;

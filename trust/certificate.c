@@ -6,6 +6,8 @@
 #include "base/cursor.h"
 
 #define FORM 1u
+#define FORM_SCOPED 2u
+#define SCOPE_BYTES 6u
 #define BODY_BYTES (CERTIFICATE_BYTES - crypto_sign_BYTES)
 #define CONTEXT_BYTES (sizeof CERTIFICATE_CONTEXT - 1)
 #define SIGNED_BYTES (CONTEXT_BYTES + SIGNING_PUBLIC_BYTES + BODY_BYTES)
@@ -14,6 +16,9 @@ _Static_assert(BODY_BYTES == 66, "the form as described");
 _Static_assert(SIGNING_PUBLIC_BYTES == crypto_sign_PUBLICKEYBYTES &&
                    SIGNING_SECRET_BYTES == crypto_sign_SECRETKEYBYTES,
                "the keys that libsodium takes");
+
+static const uint8_t scope_offsets[SCOPE_BYTES] = {
+    2 + ID_KEYSPACE_OFFSET, 3 + ID_KEYSPACE_OFFSET, 50, 51, 58, 59};
 
 static void signed_make(const uint8_t *cluster_name, const uint8_t *body, uint8_t *out)
 {
@@ -29,31 +34,42 @@ void certificate_sign(const struct certificate *certificate, const uint8_t *clus
 {
     uint8_t signed_bytes[SIGNED_BYTES];
     struct writer writer = writer_of(out, BODY_BYTES);
-    writer_u8(&writer, FORM);
+    writer_u8(&writer, certificate->scope == 0 ? FORM : FORM_SCOPED);
     writer_u8(&writer, (uint8_t)certificate->kind);
     writer_id(&writer, &certificate->subject);
     writer_bytes(&writer, slice_of(certificate->key, sizeof certificate->key));
     writer_u64(&writer, certificate->issued_ms);
     writer_u64(&writer, certificate->expires_ms);
     COLUMBA_ASSERT(!writer.failed && writer.at == writer.end);
+    for (unsigned i = 0; i < SCOPE_BYTES && certificate->scope != 0; i++) {
+        COLUMBA_ASSERT(out[scope_offsets[i]] == 0);
+        out[scope_offsets[i]] = (uint8_t)(certificate->scope >> (8 * i));
+    }
     signed_make(cluster_name, out, signed_bytes);
     crypto_sign_detached(out + BODY_BYTES, NULL, signed_bytes, sizeof signed_bytes, signing_secret);
 }
 
 static bool kind_is_known(uint8_t kind)
 {
-    return kind >= CERTIFICATE_NODE && kind <= CERTIFICATE_TOKEN;
+    return kind >= CERTIFICATE_NODE && kind <= CERTIFICATE_BACKUP;
 }
 
 bool certificate_view(const uint8_t *bytes, struct certificate *out_certificate)
 {
-    struct reader reader = reader_of(slice_of(bytes, BODY_BYTES));
+    uint8_t body[BODY_BYTES];
+    uint64_t scope = 0;
+    memcpy(body, bytes, sizeof body);
+    for (unsigned i = 0; i < SCOPE_BYTES && body[0] == FORM_SCOPED; i++) {
+        scope |= (uint64_t)body[scope_offsets[i]] << (8 * i);
+        body[scope_offsets[i]] = 0;
+    }
+    struct reader reader = reader_of(slice_of(body, sizeof body));
     uint8_t form = reader_u8(&reader);
     uint8_t kind = reader_u8(&reader);
-    if (form != FORM || !kind_is_known(kind)) {
+    if (form != (scope == 0 ? FORM : FORM_SCOPED) || !kind_is_known(kind)) {
         return false;
     }
-    *out_certificate = (struct certificate){.kind = (enum certificate_kind)kind};
+    *out_certificate = (struct certificate){.kind = (enum certificate_kind)kind, .scope = scope};
     out_certificate->subject = reader_id(&reader);
     memcpy(out_certificate->key, reader_bytes(&reader, sizeof out_certificate->key).data,
            sizeof out_certificate->key);
@@ -203,6 +219,10 @@ static enum certificate_flaw issued_check(const struct chain *chain,
     if (flaw != CERTIFICATE_FLAWLESS) {
         return flaw;
     }
+    out->scope = out->scope == 0 ? issuer.scope : out->scope;
+    if (issuer.scope != 0 && out->scope != issuer.scope) {
+        return CERTIFICATE_EXCEEDED;
+    }
     out->is_issued = true;
     out->issuer = issuer.subject;
     out->issuer_issued_ms = issuer.issued_ms;
@@ -280,6 +300,16 @@ enum certificate_kind certificate_kind_find(struct slice name)
     CERTIFICATE_KINDS(X)
 #undef X
     return CERTIFICATE_NONE;
+}
+
+uint64_t certificate_scope(struct slice keyspace)
+{
+    static const char context[] = "columba certificate scope 1";
+    uint8_t hash[crypto_generichash_BYTES_MIN];
+    crypto_generichash(hash, sizeof hash, keyspace.data, keyspace.size, (const uint8_t *)context,
+                       sizeof context - 1);
+    const uint64_t scope = bytes_get_u64_be(hash) >> (64 - 8 * SCOPE_BYTES);
+    return scope == 0 ? 1 : scope;
 }
 
 struct id certificate_subject(enum certificate_kind kind, struct slice name)

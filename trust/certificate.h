@@ -10,6 +10,9 @@
  *   58  u64  until when it is valid; 0: without end
  *   66  64   Ed25519 signature of CERTIFICATE_CONTEXT, the cluster's public key and the above
  *
+ * Form 2 is valid in one keyspace only. Its scope, a 48-bit hash of the keyspace's name, is stored
+ * in bytes that form 1 leaves zero: 6 and 7 (the subject's keyspace number), 50 and 51, 58 and 59.
+ *
  * Credentials are what is shown: one certificate, and behind it, where an issuer signed it, the
  * issuer's. While the cluster's key is being changed, last comes the new key's own, signed by the
  * old one: so who knows but the old one takes what the new one signs. There is no field that
@@ -34,7 +37,9 @@
     X(OPERATOR, 2, "operator", "administers the nodes, and may do all that a service may")         \
     X(SERVICE, 3, "service", "acts for every user, and imports")                                   \
     X(USER, 4, "user", "acts for one user")                                                        \
-    X(ISSUER, 5, "issuer", "signs certificates of users")
+    X(ISSUER, 5, "issuer", "signs certificates of users")                                          \
+    X(MONITOR, 8, "monitor", "runs the administrative commands that change nothing")               \
+    X(BACKUP, 9, "backup", "may do what a monitor may, and makes snapshots and backups")
 
 enum certificate_kind {
     CERTIFICATE_NONE = 0, /* nobody has said who it is */
@@ -52,6 +57,7 @@ struct certificate {
     uint8_t key[NOISE_KEY_BYTES];
     uint64_t issued_ms;
     uint64_t expires_ms; /* once checked: or its issuer's, if that is earlier */
+    uint64_t scope;      /* certificate_scope; 0: every keyspace. Once checked: or its issuer's */
     /* Of whom an issuer has signed for. */
     bool is_issued;
     struct id issuer;
@@ -91,6 +97,8 @@ const char *certificate_flaw_text(enum certificate_flaw flaw);
 const char *certificate_kind_name(enum certificate_kind kind);
 /* CERTIFICATE_NONE: there is no such kind. */
 enum certificate_kind certificate_kind_find(struct slice name);
+/* What limits a certificate to the keyspace of this name; never 0. */
+uint64_t certificate_scope(struct slice keyspace);
 /* The id that stands for a name. */
 struct id certificate_subject(enum certificate_kind kind, struct slice name);
 

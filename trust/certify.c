@@ -123,11 +123,19 @@ static void key_make(const struct certify_wish *wish, const uint8_t *seed,
     identity->has_key = true;
 }
 
+static bool covers(const struct identity *signer, uint64_t scope)
+{
+    struct certificate own;
+    return scope == 0 || is_cluster(signer) ||
+           (certificate_view(signer->credentials, &own) && (own.scope == 0 || own.scope == scope));
+}
+
 bool certify(const struct identity *signer, const struct certify_wish *wish, const uint8_t *seed,
              struct identity *out_identity)
 {
     bool is_users = wish->kind == CERTIFICATE_USER || wish->kind == CERTIFICATE_TOKEN;
-    if (!signer->has_signing || (!is_cluster(signer) && !is_users)) {
+    if (!signer->has_signing || (!is_cluster(signer) && !is_users) ||
+        !covers(signer, wish->scope)) {
         return false;
     }
     struct certificate certificate = {
@@ -135,6 +143,7 @@ bool certify(const struct identity *signer, const struct certify_wish *wish, con
         .subject = certificate_subject(wish->kind, wish->name),
         .issued_ms = wish->issued_ms,
         .expires_ms = wish->expires_ms,
+        .scope = wish->scope,
     };
     cluster_set(out_identity, &signer->cluster);
     key_make(wish, seed, out_identity, certificate.key);

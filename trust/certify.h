@@ -16,6 +16,7 @@ struct certify_wish {
     uint64_t expires_ms; /* 0: without end */
     /* The public half of a key whose owner keeps the secret; NULL: one is made. Not an issuer's. */
     const uint8_t *key;
+    uint64_t scope; /* certificate_scope; 0: wherever the signer is valid */
 };
 
 /* A new cluster's own identity, which signs all others'. The seed is random, and its secret. */

@@ -10,6 +10,26 @@
 /* What a message takes beside its texts; for the count of bytes under way. */
 #define CALL_OVERHEAD_BYTES 256u
 
+static bool delegation_set(struct columba_future *future, const struct columba_call *call)
+{
+    struct slice name;
+    if (call->as_user == NULL && call->as_device == NULL) {
+        return true;
+    }
+    if (!call_name(future, "user in as_user", call->as_user, &name)) {
+        return false;
+    }
+    future->delegation.user = id_of_name(ID_USER, name);
+    if (call->as_device == NULL) {
+        return true;
+    }
+    if (!call_name(future, "device in as_device", call->as_device, &name)) {
+        return false;
+    }
+    future->delegation.device = id_of_name(ID_DEVICE, name);
+    return true;
+}
+
 struct columba_future *call_begin(struct columba_client *client, const struct columba_call *call,
                                   part_done step)
 {
@@ -38,7 +58,20 @@ struct columba_future *call_begin(struct columba_client *client, const struct co
     future->deadline_ms =
         library_now(client) + (own.timeout_ms > 0 ? own.timeout_ms : client->timeout_ms);
     future->consistency = own.consistency != 0 ? (uint32_t)own.consistency : client->consistency;
-    return future;
+    return delegation_set(future, &own) ? future : call_end(future);
+}
+
+struct columba_future *call_begin_own(struct columba_client *client,
+                                      const struct columba_call *call)
+{
+    struct columba_future *future = call_begin(client, call, call_done_plain);
+    if (!call_is_begun(future) || id_is_zero(&future->delegation.user)) {
+        return future;
+    }
+    future_refuse(
+        future, ERR_INVALID,
+        "as_user does not apply to end-to-end encryption: connect with the user's identity");
+    return call_end(future);
 }
 
 static bool is_all_zero(const uint8_t *bytes, size_t size)

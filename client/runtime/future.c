@@ -30,6 +30,7 @@ static void future_reset(struct columba_future *future, struct columba_client *c
     future->error.outcome_unknown = false;
     future->error.retry_after_ms = 0;
     future->error.text[0] = '\0';
+    future->delegation = (struct delegation){.user = {{0}}};
     future->bytes = 0;
     future->more = NULL;
     future->more_count = 0;

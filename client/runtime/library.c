@@ -372,8 +372,13 @@ static void part_complete(struct client_request *request, const struct message *
 static void effect_send(struct columba_client *client, const struct client_effect *effect)
 {
     struct client_request *request = effect->send.request;
-    if (request == NULL || call_may_go_on(container_of(request, struct part, request)->future)) {
-        socket_send(client, effect->connection, effect->send.request_id, effect->send.message);
+    struct columba_future *future =
+        request == NULL ? NULL : container_of(request, struct part, request)->future;
+    if (future == NULL || call_may_go_on(future)) {
+        const bool is_delegated = future != NULL && !id_is_zero(&future->delegation.user) &&
+                                  effect->send.message->type != MESSAGE_PING;
+        socket_send(client, effect->connection, effect->send.request_id, effect->send.message,
+                    is_delegated ? &future->delegation : NULL);
     }
 }
 

@@ -32,6 +32,7 @@
 #include "client/include/columba_store.h"
 #include "client/runtime/arguments.h"
 #include "proto/codec.h"
+#include "proto/delegation.h"
 #include "trust/enrolment.h"
 
 /* Arguments and results of one call: the largest page, opened, twice over. */
@@ -117,6 +118,7 @@ struct columba_future {
     struct arena arena; /* arguments, then the result */
     uint64_t deadline_ms;
     uint32_t consistency;
+    struct delegation delegation;
     size_t bytes; /* counted in client->call_bytes */
     part_done step;
     struct part first;
@@ -275,7 +277,7 @@ uint64_t library_monotonic_ms(void);
 void socket_open(struct columba_client *client, uint32_t number, struct slice host, uint16_t port);
 void socket_close(struct columba_client *client, uint32_t number);
 void socket_send(struct columba_client *client, uint32_t number, uint64_t request_id,
-                 const struct message *message);
+                 const struct message *message, const struct delegation *delegation);
 void socket_ready(struct columba_client *client, struct socket *socket, uint32_t events);
 void sockets_flush(struct columba_client *client);
 /* Addresses that do not answer give way to the next ones. */
@@ -298,6 +300,9 @@ void future_free(struct columba_future *future);
 /* NULL without memory. A call that cannot be made is done already (call_is_begun). */
 struct columba_future *call_begin(struct columba_client *client, const struct columba_call *call,
                                   part_done step);
+/* The same for calls with a device's own keys, which reject `as_user`. */
+struct columba_future *call_begin_own(struct columba_client *client,
+                                      const struct columba_call *call);
 static inline bool call_is_begun(const struct columba_future *future)
 {
     return future != NULL && !future->is_done;

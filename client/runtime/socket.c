@@ -265,7 +265,7 @@ static void socket_fail(struct columba_client *client, struct socket *socket,
 /* --- out ------------------------------------------------------------------------------------- */
 
 void socket_send(struct columba_client *client, uint32_t number, uint64_t request_id,
-                 const struct message *message)
+                 const struct message *message, const struct delegation *delegation)
 {
     struct socket *socket = socket_at(client, number);
     struct codec_encoding encoding;
@@ -274,12 +274,16 @@ void socket_send(struct columba_client *client, uint32_t number, uint64_t reques
     if (socket == NULL || codec_prepare(message, &encoding) != COLUMBA_OK) {
         return;
     }
-    size_t size = FRAME_HEADER_BYTES + encoding.payload_bytes;
+    size_t size =
+        FRAME_HEADER_BYTES + encoding.payload_bytes + (delegation == NULL ? 0 : DELEGATION_BYTES);
     if (!socket_buffer_reserve(&socket->out, size)) {
         return;
     }
     codec_encode(&encoding, request_id, client_clock(client->core),
                  socket->out.data + socket->out.end);
+    if (delegation != NULL) {
+        delegation_wrap(socket->out.data + socket->out.end, delegation);
+    }
     socket->out.end += size;
     if (list_is_empty(&socket->dirty)) {
         list_append(&client->dirty, &socket->dirty);

@@ -212,7 +212,7 @@ static struct columba_future *handover_call(struct columba_secure *secure, task_
                                             const char *device, const char *text,
                                             const struct columba_call *call)
 {
-    struct columba_future *future = call_begin(secure->client, call, call_done_plain);
+    struct columba_future *future = call_begin_own(secure->client, call);
     if (call_is_begun(future)) {
         struct job *job = job_new(secure, step, handover_done);
         if (job != NULL && job_fill(job, device, text)) {

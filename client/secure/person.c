@@ -34,8 +34,7 @@ static struct columba_future *person_call(struct columba_secure *secure, task_st
                                           const char *what, const char *name, const char *digits,
                                           const struct columba_call *call)
 {
-    struct columba_future *future =
-        call_begin(secure == NULL ? NULL : secure->client, call, call_done_plain);
+    struct columba_future *future = call_begin_own(secure == NULL ? NULL : secure->client, call);
     if (call_is_begun(future)) {
         struct job *job = person_job(secure, future, step, done, what, name, digits);
         if (job != NULL) {

@@ -621,8 +621,7 @@ struct columba_future *columba_secure_send(struct columba_secure *secure,
                                            const struct columba_message_send *given,
                                            const struct columba_call *call)
 {
-    struct columba_future *future =
-        call_begin(secure == NULL ? NULL : secure->client, call, call_done_plain);
+    struct columba_future *future = call_begin_own(secure == NULL ? NULL : secure->client, call);
     struct columba_message_send send;
     struct task text = {.begin = message_send, .kind = TEXT_MESSAGE};
     if (!call_is_begun(future) || !call_arguments(future, given, &send, sizeof(send))) {
@@ -649,8 +648,7 @@ struct columba_future *columba_secure_edit(struct columba_secure *secure,
                                            const struct columba_message_edit *given,
                                            const struct columba_call *call)
 {
-    struct columba_future *future =
-        call_begin(secure == NULL ? NULL : secure->client, call, call_done_plain);
+    struct columba_future *future = call_begin_own(secure == NULL ? NULL : secure->client, call);
     struct columba_message_edit edit;
     if (!call_is_begun(future) || !call_arguments(future, given, &edit, sizeof(edit))) {
         return call_end(future);
@@ -673,8 +671,7 @@ struct columba_future *columba_secure_react(struct columba_secure *secure,
                                             const struct columba_message_react *given,
                                             const struct columba_call *call)
 {
-    struct columba_future *future =
-        call_begin(secure == NULL ? NULL : secure->client, call, call_done_plain);
+    struct columba_future *future = call_begin_own(secure == NULL ? NULL : secure->client, call);
     struct columba_message_react react;
     if (!call_is_begun(future) || !call_arguments(future, given, &react, sizeof(react))) {
         return call_end(future);
@@ -696,8 +693,7 @@ struct columba_future *columba_secure_delete(struct columba_secure *secure,
                                              const struct columba_message_delete *given,
                                              const struct columba_call *call)
 {
-    struct columba_future *future =
-        call_begin(secure == NULL ? NULL : secure->client, call, call_done_plain);
+    struct columba_future *future = call_begin_own(secure == NULL ? NULL : secure->client, call);
     struct columba_message_delete own;
     if (call_is_begun(future) && call_arguments(future, given, &own, sizeof(own))) {
         const struct task task = {.begin = own.only_for_me ? message_hide : message_delete,
@@ -711,8 +707,7 @@ static struct columba_future *members_call(struct columba_secure *secure, task_s
                                            const struct columba_members_change *given,
                                            const struct columba_call *call)
 {
-    struct columba_future *future =
-        call_begin(secure == NULL ? NULL : secure->client, call, call_done_plain);
+    struct columba_future *future = call_begin_own(secure == NULL ? NULL : secure->client, call);
     struct columba_members_change change;
     const struct message_member *members;
     if (!call_is_begun(future) || !call_arguments(future, given, &change, sizeof(change)) ||
@@ -810,8 +805,7 @@ struct columba_future *columba_secure_compare(struct columba_secure *secure,
                                               const char *conversation,
                                               const struct columba_call *call)
 {
-    struct columba_future *future =
-        call_begin(secure == NULL ? NULL : secure->client, call, call_done_plain);
+    struct columba_future *future = call_begin_own(secure == NULL ? NULL : secure->client, call);
     struct job *job =
         call_is_begun(future) ? call_job(secure, future, group_look, NULL, conversation) : NULL;
     if (job != NULL) {

@@ -572,8 +572,7 @@ struct columba_future *columba_secure_attach(struct columba_secure *secure,
                                              const struct columba_secure_upload *given,
                                              const struct columba_call *call)
 {
-    struct columba_future *future =
-        call_begin(secure == NULL ? NULL : secure->client, call, call_done_plain);
+    struct columba_future *future = call_begin_own(secure == NULL ? NULL : secure->client, call);
     struct columba_secure_upload attach;
     struct attachment attachment = {.owner = ""};
     if (!call_is_begun(future) || !call_arguments(future, given, &attach, sizeof(attach))) {
@@ -797,8 +796,7 @@ struct columba_future *columba_secure_save(struct columba_secure *secure,
                                            const struct columba_secure_download *given,
                                            const struct columba_call *call)
 {
-    struct columba_future *future =
-        call_begin(secure == NULL ? NULL : secure->client, call, call_done_plain);
+    struct columba_future *future = call_begin_own(secure == NULL ? NULL : secure->client, call);
     struct columba_secure_download save;
     struct attachment attachment;
     if (call_is_begun(future) && call_arguments(future, given, &save, sizeof(save)) &&

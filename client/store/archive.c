@@ -632,8 +632,7 @@ static bool run_begin(struct columba_store *store, struct columba_future *future
 static struct columba_future *archive_call(struct columba_store *store, const archive_step *steps,
                                            const char *key, const struct columba_call *call)
 {
-    struct columba_future *future =
-        call_begin(store == NULL ? NULL : store->client, call, call_done_plain);
+    struct columba_future *future = call_begin_own(store == NULL ? NULL : store->client, call);
     if (run_begin(store, future, key != NULL ? steps + 1 : steps, call)) {
         if (key != NULL) {
             key_parse(store->archive, key);
@@ -672,8 +671,7 @@ struct columba_future *columba_archive_delete(struct columba_store *store, const
 struct columba_future *columba_archive_share(struct columba_store *store, const char *device,
                                              const struct columba_call *call)
 {
-    struct columba_future *future =
-        call_begin(store == NULL ? NULL : store->client, call, call_done_plain);
+    struct columba_future *future = call_begin_own(store == NULL ? NULL : store->client, call);
     struct slice name;
     if (call_is_begun(future) && call_name(future, "device", device, &name) &&
         run_begin(store, future, sharing, call)) {

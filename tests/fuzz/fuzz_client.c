@@ -65,8 +65,9 @@ void socket_close(struct columba_client *client, uint32_t number)
 }
 
 void socket_send(struct columba_client *client, uint32_t number, uint64_t request_id,
-                 const struct message *message)
+                 const struct message *message, const struct delegation *delegation)
 {
+    COLUMBA_ASSERT(delegation == NULL);
     struct codec_encoding encoding;
     COLUMBA_ASSERT(codec_prepare(message, &encoding) == COLUMBA_OK);
     COLUMBA_ASSERT(client_clock(client->core) > 0);

@@ -139,7 +139,7 @@ What is refused:
   [1] columbactl: 'data' is neither a kind of identi
   [1] columbactl: 'x' is neither a kind of identity 
   $ briefly columbactl keys revoke
-  [1] columbactl: expected: keys revoke node|operator|service|user|issuer NAME
+  [1] columbactl: expected: keys revoke node|operator|service|user|issuer|monitor|backup NAME
   $ briefly columbactl keys user eve --days 0; briefly columbactl keys user eve --days 36501
   [1] columbactl: --days must be a number from 1 to 36500, not '0'
   [1] columbactl: --days must be a number from 1 to 36500, not '36501'

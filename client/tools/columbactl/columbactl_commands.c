@@ -285,14 +285,16 @@ const struct tool_command ctl_command_table[] = {
         .run = keys_run,
         .summary = "create, list, rotate or revoke keys and identities",
         .usage = "init|list [--in DIR]\n"
-                 "node|operator|service|user|issuer NAME [OPTION...]\n"
-                 "revoke|rotate node|operator|service|user|issuer NAME [OPTION...]\n"
+                 "node|operator|service|user|issuer|monitor|backup NAME [OPTION...]\n"
+                 "revoke|rotate node|operator|service|user|issuer|monitor|backup NAME [OPTION...]\n"
                  "rotate [--overlap N] [--in DIR]\n"
                  "data [--in DIR]\n"
                  "rotate data [--in DIR]",
         .text = "Works on key files in a local folder; no node is contacted. 'init' creates the "
-                "cluster key. 'node', 'operator', 'service', 'user' and 'issuer' create an "
-                "identity signed by it. 'revoke' adds an identity to the revocation list. 'rotate' "
+                "cluster key. A kind and a name create an identity signed by it. A 'monitor' "
+                "can only look, and 'backup' can also make backups. --keyspace limits a service, "
+                "user or issuer to one keyspace. 'revoke' adds an identity to the revocation list. "
+                "'rotate' "
                 "replaces an identity's key or, without a name, the cluster key.\n"
                 "'data' creates a key for encryption at rest (data_key_file); 'rotate data' adds a "
                 "new one.",

@@ -100,23 +100,24 @@ static bool key_read(struct tool *tool, enum certificate_kind kind, const char *
     return true;
 }
 
-/* For how many days the certificate in this file was issued; 0: no expiry, or no certificate.
- * False: reported. A read error must not turn into a certificate that never expires. */
-static bool days_issued(struct tool *tool, const char *path, uint64_t *out_days)
+/* Fills in the days and the scope, where they are 0, from the certificate in this file.
+ * False: reported. A read error must not turn into a certificate without its limits. */
+static bool limits_inherit(struct tool *tool, const char *path, uint64_t *days, uint64_t *scope)
 {
     char problem[IDENTITY_PROBLEM_BYTES];
     struct identity old;
     struct certificate own;
     const enum columba_error error = identity_load_certified(path, &old, problem);
     if (error == ERR_IO) {
-        tool_say(tool, "%s. Pass --days to rotate it all the same", problem);
+        tool_say(tool, "%s. Make it readable, or delete it and create the identity again", problem);
         return false;
     }
-    *out_days = 0;
-    if (error == COLUMBA_OK && certificate_view(old.credentials, &own) &&
-        own.expires_ms > own.issued_ms) {
-        const uint64_t days = (own.expires_ms - own.issued_ms) / DAY_MS;
-        *out_days = days == 0 ? 1 : days;
+    if (error == COLUMBA_OK && certificate_view(old.credentials, &own)) {
+        *scope = *scope == 0 ? own.scope : *scope;
+        if (*days == 0 && own.expires_ms > own.issued_ms) {
+            const uint64_t issued_for = (own.expires_ms - own.issued_ms) / DAY_MS;
+            *days = issued_for == 0 ? 1 : issued_for;
+        }
     }
     identity_wipe(&old);
     return true;
@@ -144,7 +145,8 @@ static enum tool_exit somebody_make(struct tool *tool, const struct keys *keys,
         identity_wipe(&signer);
         return TOOL_FAILED;
     }
-    if (replaces && days == 0 && !days_issued(tool, path, &days)) {
+    uint64_t scope = tool->keyspace == NULL ? 0 : certificate_scope(slice_of_text(tool->keyspace));
+    if (replaces && !limits_inherit(tool, path, &days, &scope)) {
         identity_wipe(&signer);
         return TOOL_FAILED;
     }
@@ -152,6 +154,7 @@ static enum tool_exit somebody_make(struct tool *tool, const struct keys *keys,
     const struct certify_wish wish = {.kind = kind,
                                       .key = keys->key == NULL ? NULL : key,
                                       .name = slice_of_text(name),
+                                      .scope = scope,
                                       .issued_ms = now_ms,
                                       .expires_ms = days == 0 ? 0 : now_ms + days * DAY_MS};
     randombytes_buf(seed, sizeof seed);
@@ -164,8 +167,8 @@ static enum tool_exit somebody_make(struct tool *tool, const struct keys *keys,
     } else {
         tool_say(tool,
                  "that key cannot sign for a %s: the cluster key (cluster.key) signs any identity, "
-                 "an issuer only users",
-                 certificate_kind_name(kind));
+                 "an issuer only users%s",
+                 certificate_kind_name(kind), scope == 0 ? "" : " of its own keyspace");
     }
     sodium_memzero(seed, sizeof seed);
     identity_wipe(&signer);
@@ -257,6 +260,12 @@ static enum tool_exit cluster_rotate(struct tool *tool, const struct keys *keys)
     return rotate_run(tool, keys->directory, now, days == 0 ? 0 : now + days * DAY_MS);
 }
 
+static bool takes_scope(const char *word)
+{
+    const enum certificate_kind kind = certificate_kind_find(slice_of_text(word));
+    return kind == CERTIFICATE_SERVICE || kind == CERTIFICATE_USER || kind == CERTIFICATE_ISSUER;
+}
+
 /* One that would do nothing, though somebody relies on it; NULL: none. */
 static const char *option_astray(const struct tool *tool, const struct keys *keys, bool revokes,
                                  bool rotates)
@@ -268,6 +277,10 @@ static const char *option_astray(const struct tool *tool, const struct keys *key
     }
     if ((keys->days != NULL || keys->signer != NULL) && (!has_name || revokes)) {
         return "--days and --signer apply only when creating an identity";
+    }
+    if (tool->keyspace != NULL &&
+        (!has_name || revokes || !takes_scope(tool->arguments[rotates ? 1 : 0]))) {
+        return "--keyspace applies only when creating a service, user or issuer";
     }
     return keys->key != NULL && !has_name ? "--key applies only to a named identity" : NULL;
 }
@@ -293,7 +306,8 @@ static enum tool_exit keys_make(struct tool *tool, const struct keys *keys)
         return cluster_rotate(tool, keys);
     }
     if (tool->argument_count == 1 && revokes) {
-        return tool_wrong(tool, "expected: keys revoke node|operator|service|user|issuer NAME");
+        return tool_wrong(
+            tool, "expected: keys revoke node|operator|service|user|issuer|monitor|backup NAME");
     }
     if (tool->argument_count == place + 1 && !revokes &&
         strcmp(tool->arguments[place], "data") == 0) {
@@ -303,12 +317,15 @@ static enum tool_exit keys_make(struct tool *tool, const struct keys *keys)
     if (kind == CERTIFICATE_NONE) {
         return tool_wrong(tool,
                           "'%s' is neither a kind of identity (node, operator, service, user, "
-                          "issuer) nor init, list, data, rotate or revoke",
+                          "issuer, monitor, backup) nor init, list, data, rotate or revoke",
                           tool->arguments[place]);
     }
     if (tool->argument_count != place + 2 || !name_is_file(tool->arguments[place + 1], kind)) {
         return tool_wrong(tool,
                           "expected one NAME without spaces or / that does not start with a dot");
+    }
+    if (kind == CERTIFICATE_BACKUP && strchr(tool->arguments[place + 1], '.') != NULL) {
+        return tool_wrong(tool, "the name of a backup identity cannot contain a dot");
     }
     if (keys->days != NULL && !tool_number(tool, "--days", keys->days, 1, DAYS_MAX, &days)) {
         return TOOL_USAGE;

@@ -32,9 +32,12 @@ bool identity_file_path(struct tool *tool, const char *folder, const char *name,
 static enum certificate_kind kind_of_file(const char *file, const char **out_dot)
 {
     *out_dot = strrchr(file, '.');
-    return *out_dot == NULL || *out_dot == file
-               ? CERTIFICATE_NONE
-               : certificate_kind_find(slice_of_text(*out_dot + 1));
+    if (*out_dot == NULL || *out_dot == file) {
+        return CERTIFICATE_NONE;
+    }
+    const enum certificate_kind kind = certificate_kind_find(slice_of_text(*out_dot + 1));
+    /* cluster.key.backup is somebody's copy of a file. */
+    return kind == CERTIFICATE_BACKUP && strchr(file, '.') != *out_dot ? CERTIFICATE_NONE : kind;
 }
 
 static int is_somebodys(const struct dirent *entry)

@@ -16,6 +16,8 @@
 struct listing {
     struct id user;
     struct id after;
+    struct id caller;
+    bool caller_is_unlinked;
     enum message_type answer;
     struct message_device *devices;
     uint32_t count;
@@ -28,7 +30,12 @@ static bool device_take(const struct core *core, struct op *op, const struct pac
     struct listing *listing = op->request;
     struct device_row row;
     id_from_slice(packed->clustering, &listing->after);
-    if (!device_row_show(packed, &row) || !device_is_linked(&row)) {
+    if (!device_row_show(packed, &row)) {
+        return true;
+    }
+    if (!device_is_linked(&row)) {
+        listing->caller_is_unlinked |= row.unlinked_ms != 0 && !id_is_zero(&listing->caller) &&
+                                       id_equal(&row.device, &listing->caller);
         return true;
     }
     if (listing->count == PAGE_MAX_ROWS) {
@@ -99,7 +106,10 @@ static void page_read(struct core *core, struct op *op)
         op_finish(core, op);
     } else if (!page_take(core, op)) {
         op_refuse(core, op, ERR_NO_MEMORY, NULL);
-    } else if (op->read->more && !listing->more) {
+    } else if (listing->caller_is_unlinked) {
+        op_refuse(core, op, ERR_UNLINKED, NULL);
+    } else if (op->read->more &&
+               (!listing->more || id_compare(&listing->after, &listing->caller) < 0)) {
         page_ask(core, op);
     } else {
         listing_reply(core, op);
@@ -121,22 +131,26 @@ static void page_ask(struct core *core, struct op *op)
                     cluster_device_level(&core->cluster, &listing->user), page_read);
 }
 
-static void listing_begin(struct core *core, const struct event *event, const struct id *user,
-                          enum message_type answer)
+static void listing_begin(struct core *core, const struct event *event, struct listing listing)
 {
     struct op *op = request_begin(core, event, 0, sizeof(struct listing));
     if (op != NULL) {
-        *(struct listing *)op->request = (struct listing){.user = *user, .answer = answer};
+        *(struct listing *)op->request = listing;
         page_ask(core, op);
     }
 }
 
 void request_devices_read(struct core *core, const struct event *event)
 {
-    listing_begin(core, event, &event->request.message->devices_read.user, MESSAGE_DEVICES);
+    const struct message_devices_read *read = &event->request.message->devices_read;
+    listing_begin(
+        core, event,
+        (struct listing){.user = read->user, .caller = read->caller, .answer = MESSAGE_DEVICES});
 }
 
 void request_presence_read(struct core *core, const struct event *event)
 {
-    listing_begin(core, event, &event->request.message->presence_read.user, MESSAGE_PRESENCE);
+    listing_begin(core, event,
+                  (struct listing){.user = event->request.message->presence_read.user,
+                                   .answer = MESSAGE_PRESENCE});
 }

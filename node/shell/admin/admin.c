@@ -350,6 +350,19 @@ static bool only_asks(const char *asks, const struct message_admin *admin)
     return false;
 }
 
+/* For a command that changes something. NULL: this kind of identity may run it. */
+static const char *change_refusal(enum certificate_kind kind, const char *command)
+{
+    if (kind == CERTIFICATE_MONITOR) {
+        return "a monitor identity cannot change anything: use an operator identity";
+    }
+    if (kind == CERTIFICATE_BACKUP && strcmp(command, "backup") != 0 &&
+        strcmp(command, "snapshot") != 0) {
+        return "a backup identity can change only backups and snapshots: use an operator identity";
+    }
+    return NULL;
+}
+
 void admin_handle(struct node *node, struct request *request, const struct message_admin *admin)
 {
     for (size_t i = 0; i < sizeof commands / sizeof *commands; i++) {
@@ -365,6 +378,12 @@ void admin_handle(struct node *node, struct request *request, const struct messa
         };
         request->act = commands[i].name;
         if (!only_asks(commands[i].asks, admin)) {
+            const char *refusal =
+                change_refusal((enum certificate_kind)request->asker_kind, request->act);
+            if (refusal != NULL) {
+                request_refuse(node, request, ERR_FORBIDDEN, refusal);
+                return;
+            }
             audit_command(node, &request->connection->stream, admin);
         }
         bool takes_arguments = strcmp(commands[i].usage, commands[i].name) != 0;

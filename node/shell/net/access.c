@@ -1,6 +1,7 @@
 #include "node/shell/net/access.h"
 
 #include <stdlib.h>
+#include <xxhash.h>
 
 #include "base/assert.h"
 #include "proto/request.h"
@@ -9,10 +10,74 @@
 
 /* The bar and the first bindings of one key; a binding beyond them is written again. */
 #define CHECK_ROWS 16u
+/* Devices per connection whose last check is cached. A collision only costs another check. */
+#define LEASES_MAX 32768u
+
+struct device_lease {
+    struct delegation holder;
+    uint64_t until_ms;
+};
+
+static struct device_lease *lease_slot(const struct access *access, const struct delegation *holder)
+{
+    return &access->leases[XXH3_64bits(holder, sizeof *holder) % LEASES_MAX];
+}
+
+static bool lease_is_valid(const struct access *access, const struct access_caller *caller)
+{
+    if (access->leases == NULL) {
+        return false;
+    }
+    const struct device_lease *lease = lease_slot(access, caller->delegation);
+    return caller->now_ms < lease->until_ms &&
+           memcmp(&lease->holder, caller->delegation, sizeof lease->holder) == 0;
+}
+
+static void lease_renew(struct access *access, const struct delegation *holder, uint64_t now_ms)
+{
+    if (access->leases == NULL) {
+        access->leases = calloc(LEASES_MAX, sizeof *access->leases);
+    }
+    if (access->leases != NULL) {
+        *lease_slot(access, holder) = (struct device_lease){*holder, now_ms + ACCESS_LEASE_MS};
+    }
+}
+
+void access_clear(struct access *access)
+{
+    free(access->leases);
+}
+
+static bool delegated_task_init(const struct access *access, const struct access_caller *caller,
+                                const struct message *request, struct access_task *out_task)
+{
+    const struct delegation *as = caller->delegation;
+    const bool unlinks = request->type == MESSAGE_DEVICE_UNLINK;
+    const bool checks = !id_is_zero(&as->device) && (unlinks || !lease_is_valid(access, caller));
+    if ((!checks && !unlinks) || !request_may(request, &as->user)) {
+        return false;
+    }
+    *out_task = (struct access_task){
+        .step = checks ? ACCESS_DEVICE : ACCESS_LIST,
+        .after_check = unlinks ? ACCESS_LIST : ACCESS_DONE,
+        .delegation = *as,
+        .is_own_session =
+            request->type == MESSAGE_SYNC && id_equal(&request->sync.device, &as->device),
+        .user = as->user,
+        .device = unlinks ? request->device_unlink.device : as->device,
+    };
+    return true;
+}
 
 bool access_task_init(const struct access *access, const struct access_caller *caller,
                       const struct message *request, struct access_task *out_task)
 {
+    if (!id_is_zero(&caller->delegation->user)) {
+        return delegated_task_init(access, caller, request, out_task);
+    }
+    if (caller->certificate == NULL) {
+        return false;
+    }
     const bool is_user = caller->certificate->kind == CERTIFICATE_USER;
     if (caller->certificate->kind == CERTIFICATE_TOKEN || !id_is_zero(&access->unlinked)) {
         return false;
@@ -114,6 +179,10 @@ struct message access_question(struct access_task *task)
     switch (task->step) {
     case ACCESS_CHECK:
         return own_rows_read(task);
+    case ACCESS_DEVICE:
+        return (struct message){
+            .type = MESSAGE_DEVICES_READ,
+            .devices_read = {.user = task->user, .caller = task->delegation.device}};
     case ACCESS_BIND:
         return row_write(task, task->own, ACCESS_ROW_KEY_BYTES);
     case ACCESS_LIST:
@@ -246,8 +315,16 @@ enum columba_error access_answered(struct access *access, struct access_task *ta
         bound_note(access, task, error == COLUMBA_OK ? UINT64_MAX : now_ms + ACCESS_LEASE_MS);
         return COLUMBA_OK;
     }
+    if (error == ERR_UNLINKED && !task->is_own_session) {
+        return ERR_UNTRUSTED;
+    }
     if (error != COLUMBA_OK) {
         return task->step == ACCESS_CHECK ? check_failed(access, task, error, now_ms) : error;
+    }
+    if (task->step == ACCESS_DEVICE) {
+        lease_renew(access, &task->delegation, now_ms);
+        task->step = task->after_check;
+        return COLUMBA_OK;
     }
     if (task->step == ACCESS_LIST) {
         COLUMBA_ASSERT(answer->type == MESSAGE_DEVICES);

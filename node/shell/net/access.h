@@ -11,6 +11,7 @@
  *
  *     CHECK   is the connection's key barred? Before its first request, before an unlink, and when
  *             the last answer is ACCESS_LEASE_MS old
+ *     DEVICE  the same for a delegated request, which has no key: was its device unlinked?
  *     BIND    before a session of a device that the key is not bound to yet
  *     LIST    before an unlink: the devices that are linked,
  *     SCAN    the next key to be barred,
@@ -22,6 +23,7 @@
 #ifndef COLUMBA_NODE_SHELL_ACCESS_H
 #define COLUMBA_NODE_SHELL_ACCESS_H
 
+#include "proto/delegation.h"
 #include "proto/message.h"
 #include "ring/consistency.h"
 #include "trust/certificate.h"
@@ -36,9 +38,18 @@ struct access {
     uint64_t bound_until_ms; /* no attempt to bind the key to `bound` before */
     struct id bound;
     struct id unlinked; /* the device with which the key was barred; zero: it is not barred */
+    struct device_lease *leases; /* of delegated requests; NULL before the first */
 };
 
-enum access_step { ACCESS_CHECK, ACCESS_BIND, ACCESS_LIST, ACCESS_SCAN, ACCESS_BAR, ACCESS_DONE };
+enum access_step {
+    ACCESS_CHECK,
+    ACCESS_DEVICE,
+    ACCESS_BIND,
+    ACCESS_LIST,
+    ACCESS_SCAN,
+    ACCESS_BAR,
+    ACCESS_DONE
+};
 
 /* The steps before one request. */
 struct access_task {
@@ -46,6 +57,8 @@ struct access_task {
     enum access_step after_check;
     enum consistency level;
     bool is_weak; /* CHECK found no quorum, and asks any one replica */
+    struct delegation delegation;
+    bool is_own_session; /* the request is a SYNC of the delegation's device */
     struct id user;
     struct id device;
     uint8_t own[NOISE_KEY_BYTES];
@@ -60,6 +73,7 @@ struct access_task {
 
 struct access_caller {
     const struct certificate *certificate;
+    const struct delegation *delegation;
     uint16_t keyspace;
     uint64_t now_ms;
 };
@@ -67,6 +81,7 @@ struct access_caller {
 /* False: the request needs no step. The caller sets out_task->level, a quorum. */
 bool access_task_init(const struct access *access, const struct access_caller *caller,
                       const struct message *request, struct access_task *out_task);
+void access_clear(struct access *access);
 void access_task_clear(struct access_task *task);
 /* Of a task that is not done. It points into the task. */
 struct message access_question(struct access_task *task);

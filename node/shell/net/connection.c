@@ -5,7 +5,6 @@
 #include "base/assert.h"
 #include "base/id_buckets.h"
 #include "base/sm.h"
-#include "node/shell/net/negotiation.h"
 #include "node/shell/node.h"
 #include "proto/codec.h"
 #include "proto/keyspace.h"
@@ -14,7 +13,10 @@
 /* One user may have this fraction of what all clients may have in flight. */
 #define USER_SHARES 8u
 
+static const struct delegation undelegated;
+
 struct held {
+    struct list link;
     struct access_task task;
     struct frame frame;
     bool has_failed; /* and was answered */
@@ -86,34 +88,46 @@ void connection_answer(struct connection *connection, uint64_t asked_id,
 static void resume_consider(struct connection *connection)
 {
     const struct stream *stream = &connection->stream;
-    if (stream->is_paused && connection->held == NULL && list_is_empty(&connection->resumable) &&
+    if (stream->is_paused && connection->blocking == NULL &&
+        list_is_empty(&connection->resumable) &&
         intake_has_room(&connection->node->intake, &connection->asker, stream_unsent_bytes(stream),
                         stream->is_writing)) {
         list_append(&connection->node->connections.resumable, &connection->resumable);
     }
 }
 
+static void resume_soon(struct connection *connection)
+{
+    list_remove(&connection->resumable);
+    list_append(&connection->node->connections.resumable, &connection->resumable);
+}
+
 /* The core is in the middle of a step, so the next question waits for the end of the turn. */
-static void held_answered(struct connection *connection, const struct message *answer)
+static void held_answered(struct connection *connection, struct held *held,
+                          const struct message *answer)
 {
     struct node *node = connection->node;
-    struct held *held = connection->held;
     const enum columba_error error =
         access_answered(&connection->access, &held->task, answer, node_now_ms(node));
     if (error != COLUMBA_OK) {
         const struct message status =
-            answer->type == MESSAGE_STATUS ? *answer : status_of(error, "");
+            error == ERR_UNTRUSTED
+                ? status_of(error, "this device was unlinked: log in as a new device")
+            : answer->type == MESSAGE_STATUS ? *answer
+                                             : status_of(error, "");
         held->has_failed = true;
         connection_answer(connection, held->frame.request_id, &status);
     }
-    list_append(&node->connections.resumable, &connection->resumable);
+    list_remove(&held->link);
+    list_append(&connection->answered, &held->link);
+    resume_soon(connection);
 }
 
 void request_answer(struct node *node, struct request *request, const struct message *message)
 {
     struct connection *connection = request->connection;
     uint64_t asked_id = request->asked_id;
-    const bool is_of_access = request->is_of_access;
+    struct held *held = request->held;
     intake_give_back(&node->intake, connection == NULL ? NULL : &connection->asker,
                      &request->ticket);
     requests_release(&node->requests, request);
@@ -121,8 +135,8 @@ void request_answer(struct node *node, struct request *request, const struct mes
         node->counters.replies_dropped++;
         return;
     }
-    if (is_of_access) {
-        held_answered(connection, message);
+    if (held != NULL) {
+        held_answered(connection, held, message);
         return;
     }
     connection_answer(connection, asked_id, message);
@@ -152,7 +166,7 @@ void connection_reply(struct node *node, uint64_t request_id, const struct messa
                       message_type_name((enum message_type)request->type), ERR_FORBIDDEN,
                       error_text(ERR_FORBIDDEN));
     }
-    if (!request->is_of_access) {
+    if (request->held == NULL) {
         latencies_add_request(&node->latencies, (enum message_type)request->type,
                               node->turn.now_ns - request->started_ns);
     }
@@ -220,12 +234,14 @@ static bool share_is_used(const struct config *config, const struct user_load *l
             load->requests >= config->connection_requests_max);
 }
 
-static struct request *request_take(struct connection *connection, const struct frame *frame)
+static struct request *request_take(struct connection *connection, const struct frame *frame,
+                                    const struct delegation *as)
 {
     struct node *node = connection->node;
     struct intake_ticket ticket;
     const char *text;
-    const struct id *user = passport_holder(&connection->stream);
+    const struct id *user =
+        id_is_zero(&as->user) ? passport_holder(&connection->stream) : &as->user;
     struct user_load *load = user == NULL ? NULL : requests_load_of(&node->requests, user);
     if (load != NULL && share_is_used(node->config, load)) {
         node->counters.requests_refused++;
@@ -256,11 +272,14 @@ static struct request *request_take(struct connection *connection, const struct 
 }
 
 static void request_give(struct connection *connection, const struct frame *frame,
-                         const struct request *request, const struct message *message)
+                         const struct request *request, const struct message *message,
+                         const struct delegation *as)
 {
     struct node *node = connection->node;
-    const bool is_own = request != NULL && request->is_of_access;
-    struct id user = is_own ? (struct id){{0}} : passport_user(&connection->stream);
+    const bool is_own = request != NULL && request->held != NULL;
+    struct id user = is_own                  ? (struct id){{0}}
+                     : id_is_zero(&as->user) ? passport_user(&connection->stream)
+                                             : as->user;
     id_keyspace_set(&user, id_is_zero(&user) ? 0 : connection->keyspace);
     struct event event = {
         .type = EVENT_REQUEST,
@@ -305,7 +324,7 @@ static bool may_administer(const struct connection *connection, const struct mes
 }
 
 static void request_handle(struct connection *connection, const struct frame *frame,
-                           const struct message *message)
+                           const struct message *message, const struct delegation *as)
 {
     struct node *node = connection->node;
     struct request *request;
@@ -315,15 +334,15 @@ static void request_handle(struct connection *connection, const struct frame *fr
         return;
     case ASKING_WITHOUT_ANSWER:
         if (connection->state == CONNECTION_NODE) {
-            request_give(connection, frame, NULL, message);
+            request_give(connection, frame, NULL, message, as);
             return;
         }
         break;
     case ASKING_OF_NODE:
         if (connection->state == CONNECTION_NODE) {
-            request = request_take(connection, frame);
+            request = request_take(connection, frame, as);
             if (request != NULL) {
-                request_give(connection, frame, request, message);
+                request_give(connection, frame, request, message, as);
             }
             return;
         }
@@ -348,16 +367,16 @@ static void request_handle(struct connection *connection, const struct frame *fr
                          "this identity's device was unlinked: enrol again with a new key");
             return;
         }
-        request = request_take(connection, frame);
+        request = request_take(connection, frame, as);
         if (request != NULL) {
-            request_give(connection, frame, request, message);
+            request_give(connection, frame, request, message, as);
         }
         return;
     case ASKING_ADMIN:
         if (connection->state == CONNECTION_NODE || !may_administer(connection, &message->admin)) {
             break;
         }
-        request = request_take(connection, frame);
+        request = request_take(connection, frame, as);
         if (request != NULL) {
             node->connections.asked(node, request, &message->admin);
         }
@@ -406,18 +425,46 @@ static enum consistency access_level(const struct connection *connection)
                : CONSISTENCY_QUORUM;
 }
 
+static void held_destroy(struct connection *connection, struct held *held)
+{
+    if (connection->blocking == held) {
+        connection->blocking = NULL;
+    }
+    list_remove(&held->link);
+    access_task_clear(&held->task);
+    free(held);
+}
+
+/* Each question takes the place, and the bytes, that the held request would. */
+static void held_ask(struct connection *connection, struct held *held)
+{
+    struct request *request = request_take(connection, &held->frame, &held->task.delegation);
+    if (request == NULL) {
+        held_destroy(connection, held);
+        resume_consider(connection);
+        return;
+    }
+    const struct message question = access_question(&held->task);
+    list_remove(&held->link);
+    list_append(&connection->held, &held->link);
+    request->held = held;
+    request_give(connection, &held->frame, request, &question, &undelegated);
+}
+
 /* False: the request need not wait for access.h. */
 static bool request_hold(struct connection *connection, const struct frame *frame,
-                         struct slice payload, const struct message *message)
+                         struct slice payload, const struct message *message,
+                         const struct delegation *as)
 {
     struct node *node = connection->node;
     struct access_task task;
-    if (connection->state != CONNECTION_CLIENT || connection->stream.channel == NULL ||
-        node->mode != NODE_NORMAL || node->ring.keeper.is_out ||
-        asking_of(message->type) != ASKING_OF_CLIENT) {
+    if (connection->state != CONNECTION_CLIENT || node->mode != NODE_NORMAL ||
+        node->ring.keeper.is_out || asking_of(message->type) != ASKING_OF_CLIENT) {
         return false;
     }
-    const struct access_caller caller = {.certificate = &connection->stream.channel->other,
+    const struct channel *channel = connection->stream.channel;
+    const struct access_caller caller = {.certificate = channel == NULL ? NULL : &channel->other,
+                                         .delegation = as,
                                          .keyspace = connection->keyspace,
                                          .now_ms = node_now_ms(node)};
     if (!access_task_init(&connection->access, &caller, message, &task)) {
@@ -433,15 +480,17 @@ static bool request_hold(struct connection *connection, const struct frame *fram
     if (payload.size > 0) {
         memcpy(held->payload, payload.data, payload.size);
     }
-    connection->held = held;
-    stream_pause(&connection->stream);
-    list_remove(&connection->resumable);
-    list_append(&node->connections.resumable, &connection->resumable);
+    list_init(&held->link);
+    if (id_is_zero(&as->user)) { /* one user of a shared connection must not stall the others */
+        connection->blocking = held;
+        stream_pause(&connection->stream);
+    }
+    held_ask(connection, held);
     return true;
 }
 
 static void frame_handle(struct connection *connection, const struct frame *frame,
-                         struct slice payload, bool was_held)
+                         struct slice payload, const struct delegation *as, bool was_held)
 {
     struct stream *stream = &connection->stream;
     struct arena *arena = &connection->node->decode_arena;
@@ -451,8 +500,8 @@ static void frame_handle(struct connection *connection, const struct frame *fram
         decode_refuse(connection, frame, error);
     } else if (connection->state != CONNECTION_HANDSHAKE) {
         keyspace_enter(&message, connection->keyspace); /* others than clients have none */
-        if (was_held || !request_hold(connection, frame, payload, &message)) {
-            request_handle(connection, frame, &message);
+        if (was_held || !request_hold(connection, frame, payload, &message, as)) {
+            request_handle(connection, frame, &message, as);
         }
     } else if (message.type == MESSAGE_HELLO) {
         connection->node->connections.greeted(connection, frame->request_id, &message.hello);
@@ -471,37 +520,32 @@ static void frame_handle(struct connection *connection, const struct frame *fram
 
 static void connection_frame(struct stream *stream, const struct frame *frame, struct slice payload)
 {
-    frame_handle(connection_of(stream), frame, payload, false);
-}
-
-static void held_destroy(struct held *held)
-{
-    if (held != NULL) {
-        access_task_clear(&held->task);
-        free(held);
+    struct connection *connection = connection_of(stream);
+    struct frame inner = *frame;
+    struct delegation as;
+    if (frame->type != FRAME_DELEGATED || connection->state != CONNECTION_CLIENT) {
+        frame_handle(connection, frame, payload, &undelegated, false);
+    } else if (!delegation_unwrap(&inner, &payload, connection->keyspace, &as)) {
+        frame_refuse(connection, frame, ERR_NOT_SUPPORTED, "this request cannot be made as a user");
+    } else if (passport_holder(stream) != NULL) {
+        wrong_refuse(connection, &inner, ERR_FORBIDDEN, "as_user needs a service identity");
+    } else {
+        frame_handle(connection, &inner, payload, &as, false);
     }
 }
 
-/* Each question takes the place, and the bytes, that the held request would. */
-static void held_go_on(struct connection *connection)
+static void held_go_on(struct connection *connection, struct held *held)
 {
-    struct held *held = connection->held;
     const bool is_wanted = !held->has_failed && connection->stream.state == STREAM_OPEN;
-    const bool is_done = held->task.step == ACCESS_DONE;
-    struct request *request = is_wanted && !is_done ? request_take(connection, &held->frame) : NULL;
-    if (request != NULL) {
-        const struct message question = access_question(&held->task);
-        request->is_of_access = true;
-        request_give(connection, &held->frame, request, &question);
+    if (is_wanted && held->task.step != ACCESS_DONE) {
+        held_ask(connection, held);
         return;
     }
-    connection->held = NULL;
-    if (is_wanted && is_done) {
+    if (is_wanted) {
         frame_handle(connection, &held->frame, slice_of(held->payload, held->frame.payload_bytes),
-                     true);
+                     &held->task.delegation, true);
     }
-    held_destroy(held);
-    resume_consider(connection);
+    held_destroy(connection, held);
 }
 
 void connections_resume(struct node *node)
@@ -510,11 +554,15 @@ void connections_resume(struct node *node)
         struct connection *connection =
             container_of(node->connections.resumable.next, struct connection, resumable);
         list_remove(&connection->resumable);
-        if (connection->held != NULL) {
-            held_go_on(connection);
-        } else {
+        if (list_is_empty(&connection->answered) && connection->blocking == NULL) {
             stream_resume(&connection->stream);
+            continue;
         }
+        while (!list_is_empty(&connection->answered)) {
+            held_go_on(connection, container_of(connection->answered.next, struct held, link));
+        }
+        list_remove(&connection->resumable);
+        resume_consider(connection);
     }
 }
 
@@ -568,6 +616,14 @@ static void place_give_back(struct connection *connection)
     }
 }
 
+static void held_destroy_all(struct connection *connection, struct list *list)
+{
+    list_for_each_safe(at, list)
+    {
+        held_destroy(connection, container_of(at, struct held, link));
+    }
+}
+
 static void connection_closed(struct stream *stream)
 {
     struct connection *connection = connection_of(stream);
@@ -575,7 +631,9 @@ static void connection_closed(struct stream *stream)
     place_give_back(connection);
     list_remove(&connection->resumable);
     list_remove(&connection->link);
-    held_destroy(connection->held);
+    held_destroy_all(connection, &connection->held);
+    held_destroy_all(connection, &connection->answered);
+    access_clear(&connection->access);
     free(connection);
 }
 
@@ -616,6 +674,8 @@ struct connection *connection_create(struct node *node)
         return NULL;
     }
     list_init(&connection->requests);
+    list_init(&connection->held);
+    list_init(&connection->answered);
     list_init(&connection->resumable);
     if (!intake_greeting_take(&node->intake)) {
         greeting_end(node);
@@ -695,109 +755,4 @@ bool connection_settle(struct connection *connection, enum connection_state stat
     stream_side_set(&connection->stream, side_of(state));
     stream_handshake_deadline(&connection->stream, 0);
     return true;
-}
-
-/* ---- all of them ---- */
-
-static bool is_of_node(const struct connection *connection, uint16_t peer)
-{
-    return connection->peer == peer && connection->stream.state == STREAM_OPEN;
-}
-
-uint32_t connections_of_node(const struct node *node, uint16_t peer)
-{
-    uint32_t count = 0;
-    list_for_each(at, &node->connections.nodes)
-    {
-        count += is_of_node(container_of(at, struct connection, kin), peer);
-    }
-    return count;
-}
-
-void connections_of_node_trim(struct node *node, uint16_t peer)
-{
-    list_for_each(at, &node->connections.nodes)
-    {
-        struct connection *connection = container_of(at, struct connection, kin);
-        if (is_of_node(connection, peer)) {
-            stream_close(&connection->stream);
-            return;
-        }
-    }
-}
-
-void connections_finish(struct node *node)
-{
-    list_for_each_safe(at, &node->connections.all)
-    {
-        stream_finish(&container_of(at, struct connection, link)->stream);
-    }
-}
-
-void connections_close(struct node *node)
-{
-    list_for_each_safe(at, &node->connections.all)
-    {
-        stream_close(&container_of(at, struct connection, link)->stream);
-    }
-}
-
-static enum peer_role role_of(const struct connection *connection)
-{
-    enum connection_state state = connection->state;
-    if (!id_is_zero(&connection->newcomer)) {
-        return ROLE_NEWCOMER;
-    }
-    return state == CONNECTION_NODE            ? ROLE_NODE
-           : state == CONNECTION_ADMINISTRATOR ? ROLE_ADMINISTRATOR
-                                               : ROLE_CLIENT;
-}
-
-void connections_review(struct node *node)
-{
-    list_for_each_safe(at, &node->connections.all)
-    {
-        struct connection *connection = container_of(at, struct connection, link);
-        const char *flaw = connection->state == CONNECTION_HANDSHAKE
-                               ? NULL /* still to be asked */
-                               : passport_flaw(node, &connection->stream, role_of(connection));
-        if (flaw != NULL && connection->stream.state == STREAM_OPEN) {
-            node->counters.channels_refused++;
-            connection_refuse(connection, 0, ERR_UNTRUSTED, flaw);
-        } else if (connection->state == CONNECTION_NODE &&
-                   connection->stream.state == STREAM_OPEN &&
-                   !upgrade_admits(&node->directory.formats, connection->protocol_max)) {
-            connection_refuse(connection, 0, ERR_PROTOCOL_VERSION, NEGOTIATION_TOO_OLD);
-        }
-    }
-}
-
-static void ended_refuse(struct node *node)
-{
-    list_for_each_safe(at, &node->connections.all)
-    {
-        struct connection *connection = container_of(at, struct connection, link);
-        if (connection->stream.state == STREAM_OPEN &&
-            passport_has_ended(node, &connection->stream)) {
-            node->counters.channels_refused++;
-            connection_refuse(connection, 0, ERR_UNTRUSTED,
-                              certificate_flaw_text(CERTIFICATE_EXPIRED));
-        }
-    }
-}
-
-void connections_sweep(struct node *node)
-{
-    ended_refuse(node);
-    uint64_t patience_ns = node->request_patience_ms * 1000000u;
-    if (node->turn.now_ns < patience_ns) {
-        return;
-    }
-    uint32_t cursor = 0;
-    struct request *request;
-    while ((request = requests_stale(&node->requests, &cursor, node->turn.now_ns - patience_ns)) !=
-           NULL) {
-        node->counters.requests_abandoned++;
-        request_refuse(node, request, ERR_OUTCOME_UNKNOWN, "the node abandoned the request");
-    }
 }

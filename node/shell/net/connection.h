@@ -43,10 +43,12 @@ struct connection {
     struct list resumable; /* among those to be read from again when the turn ends */
     struct intake_asker asker;
     struct access access;
-    struct held *held;    /* the request that waits for access.h; nothing is read meanwhile */
-    uint64_t name;        /* the core's name for it */
-    uint16_t peer;        /* the node's index, or NODE_NONE */
-    uint16_t keyspace;    /* a client's, by number */
+    struct list held;      /* requests for which access.h waits for the core */
+    struct list answered;  /* those that continue when the turn ends */
+    struct held *blocking; /* nothing is read while this one is held */
+    uint64_t name;         /* the core's name for it */
+    uint16_t peer;         /* the node's index, or NODE_NONE */
+    uint16_t keyspace;     /* a client's, by number */
     struct id newcomer;   /* as an administrator it may have this node taken in, and nothing else */
     uint8_t state;        /* enum connection_state */
     bool is_welcomed;     /* ahead of its HELLO */

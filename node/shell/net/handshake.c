@@ -247,11 +247,27 @@ static const struct topology_keyspace *keyspace_asked(const struct topology *top
                                      : topology_keyspace_by_name(topology, hello->keyspace);
 }
 
+static bool is_in_scope(const struct connection *connection, const struct message_hello *hello)
+{
+    const struct channel *channel = connection->stream.channel;
+    const struct slice name =
+        hello->keyspace.size > 0 ? hello->keyspace : connection->node->topology->keyspaces->name;
+    return channel == NULL || channel->other.scope == 0 ||
+           channel->other.scope == certificate_scope(name);
+}
+
 static void settle_client(struct connection *connection, uint64_t asked_id,
                           const struct message_hello *hello)
 {
     const struct topology *topology = connection->node->topology;
     const struct topology_keyspace *keyspace = keyspace_asked(topology, hello);
+    if (!is_in_scope(connection, hello)) {
+        connection->node->counters.channels_refused++;
+        connection_refuse(connection, asked_id, ERR_UNTRUSTED,
+                          "the certificate is limited to another keyspace: connect with that "
+                          "keyspace's name (--keyspace)");
+        return;
+    }
     if (keyspace == NULL) {
         struct topology_problem text;
         keyspaces_name_all(topology, hello->keyspace, &text);
@@ -286,7 +302,8 @@ void handshake_foretold(struct connection *connection, uint64_t asked_id,
     const struct topology_keyspace *keyspace = keyspace_asked(node->topology, hello);
     const uint32_t protocol = negotiation_answer(node, hello);
     if (hello->role == ROLE_CLIENT && protocol != 0 && hello_cluster_is_right(node, hello) &&
-        keyspace != NULL && passport_flaw(node, &connection->stream, ROLE_CLIENT) == NULL &&
+        keyspace != NULL && is_in_scope(connection, hello) &&
+        passport_flaw(node, &connection->stream, ROLE_CLIENT) == NULL &&
         intake_has_place(&node->intake, INTAKE_CLIENTS)) {
         struct message welcome = greeting_welcome(node, keyspace, protocol, false);
         connection->is_welcomed =

@@ -295,6 +295,12 @@ static bool is_client(enum certificate_kind kind)
            kind == CERTIFICATE_OPERATOR || kind == CERTIFICATE_TOKEN;
 }
 
+static bool is_administrator(enum certificate_kind kind)
+{
+    return kind == CERTIFICATE_OPERATOR || kind == CERTIFICATE_MONITOR ||
+           kind == CERTIFICATE_BACKUP;
+}
+
 /* The role is a number from the other side. Every one needs a certificate, also one that means
  * nothing here: who gives it is served as a client. */
 static const char *role_flaw(enum peer_role role, enum certificate_kind kind)
@@ -306,9 +312,9 @@ static const char *role_flaw(enum peer_role role, enum certificate_kind kind)
                    ? NULL
                    : "connecting as a node needs an identity from `columbactl keys node`";
     case ROLE_ADMINISTRATOR:
-        return kind == CERTIFICATE_OPERATOR ? NULL
-                                            : "only operators administer nodes: use an identity "
-                                              "from `columbactl keys operator`";
+        return is_administrator(kind) ? NULL
+                                      : "only operators administer nodes: use an identity "
+                                        "from `columbactl keys operator`";
     default:
         return is_client(kind) ? NULL
                                : "this node serves users, services and operators: use an identity "
@@ -337,7 +343,8 @@ const char *passport_flaw(const struct node *node, const struct stream *stream, 
 bool passport_has_ended(const struct node *node, const struct stream *stream)
 {
     const struct channel *channel = stream->channel;
-    return channel != NULL && is_client(channel->other.kind) &&
+    return channel != NULL &&
+           (is_client(channel->other.kind) || is_administrator(channel->other.kind)) &&
            certificate_has_ended(&channel->other, node->turn.unix_ms);
 }
 
@@ -351,10 +358,13 @@ bool passport_may(const struct stream *stream, const struct message *request)
         return is_client(channel->other.kind);
     }
     /* What was taken stays in the register: at a later revision it could be taken again. */
-    const struct id ready = sharing_token_id(channel->other.key);
-    return request->type == MESSAGE_REGISTER_CHANGE && request->register_change.takes &&
-           request->register_change.revision == ENROLMENT_REVISION &&
-           id_equal(&request->register_change.id, &ready);
+    if (request->type != MESSAGE_REGISTER_CHANGE) {
+        return false;
+    }
+    const struct message_register_change *change = &request->register_change;
+    struct id ready = sharing_token_id(channel->other.key);
+    id_keyspace_set(&ready, id_keyspace(&change->id));
+    return change->takes && change->revision == ENROLMENT_REVISION && id_equal(&change->id, &ready);
 }
 
 struct id passport_user(const struct stream *stream)

@@ -55,7 +55,7 @@ struct request *requests_take(struct requests *requests, struct connection *conn
     request->asked_id = asked_id;
     request->started_ns = now_ns;
     request->act = NULL;
-    request->is_of_access = false;
+    request->held = NULL;
     request->load = NULL;
     request->generation++;
     request->type = type;

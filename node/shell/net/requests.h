@@ -17,6 +17,7 @@
 #include "proto/message.h"
 
 struct connection;
+struct held;
 
 /* Users whose ids fall into one bucket share a limit; with this many that is rare. */
 #define REQUESTS_USER_BUCKETS 16384u
@@ -36,7 +37,7 @@ struct request {
     /* Whose certificate the connection has, which may close meanwhile; for the same. */
     struct id asker;
     uint8_t asker_kind; /* enum certificate_kind */
-    bool is_of_access;  /* the node's own, for the request that its connection holds back */
+    struct held *held;  /* set: the node's own, for this request that its connection holds back */
     struct intake_ticket ticket;
     struct user_load *load; /* that counts it; NULL: it is no user's */
     uint32_t generation;

@@ -124,8 +124,9 @@ void socket_close(struct columba_client *client, uint32_t number)
 }
 
 void socket_send(struct columba_client *client, uint32_t number, uint64_t request_id,
-                 const struct message *message)
+                 const struct message *message, const struct delegation *delegation)
 {
+    COLUMBA_ASSERT(delegation == NULL);
     struct handset *handset = handset_of(client);
     struct codec_encoding encoding;
     if (!handset->leaves(handset, request_id, message)) {

@@ -392,7 +392,7 @@ static const struct message sample_messages[] = {
     {.type = MESSAGE_TYPING, .typing = {.conversation = ID_OF(0xc1), .from = TEXT("alice")}},
     {.type = MESSAGE_PRESENCE_READ, .presence_read = {.user = ID_OF(1)}},
     {.type = MESSAGE_PRESENCE, .presence = {.is_online = true, .seen_ms = 1700000000000}},
-    {.type = MESSAGE_DEVICES_READ, .devices_read = {.user = ID_OF(1)}},
+    {.type = MESSAGE_DEVICES_READ, .devices_read = {.user = ID_OF(1), .caller = ID_OF(2)}},
     {.type = MESSAGE_DEVICES, .devices = {.rows = sample_devices, .row_count = 2, .more = true}},
     {.type = MESSAGE_DEVICE_UNLINK, .device_unlink = {.user = ID_OF(1), .device = ID_OF(2)}},
     {.type = MESSAGE_REGISTER_READ, .register_read = {.id = ID_OF(1), .name = TEXT("mls")}},

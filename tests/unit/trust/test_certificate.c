@@ -292,7 +292,8 @@ static void what_has_another_form_kind_or_length_is_malformed(void **state)
 {
     (void)state;
     const struct identity node = trust_somebody(&cluster, CERTIFICATE_NODE, "node1", 0);
-    static const uint8_t changes[][2] = {{0, 2}, {1, CERTIFICATE_NONE}, {1, CERTIFICATE_TOKEN + 1}};
+    static const uint8_t changes[][2] = {
+        {0, 3}, {1, CERTIFICATE_NONE}, {1, CERTIFICATE_BACKUP + 1}};
     struct identity changed;
     struct certificate shown;
     for (unsigned i = 0; i < 3; i++) {
@@ -307,6 +308,30 @@ static void what_has_another_form_kind_or_length_is_malformed(void **state)
     memcpy(changed.credentials + 2 * CERTIFICATE_BYTES, issuer.credentials, CERTIFICATE_BYTES);
     changed.credentials_bytes = 3 * CERTIFICATE_BYTES;
     assert_int_equal(check(&changed, NOW_MS, &shown), CERTIFICATE_MALFORMED);
+}
+
+static void an_issuer_cannot_sign_beyond_its_keyspace(void **state)
+{
+    (void)state;
+    const uint8_t seed[CERTIFY_SEED_BYTES] = {7};
+    const struct certify_wish wish = {.kind = CERTIFICATE_ISSUER,
+                                      .name = slice_of_text("login"),
+                                      .issued_ms = 1000,
+                                      .expires_ms = 9000,
+                                      .scope = certificate_scope(slice_of_text("shop"))};
+    struct identity limited;
+    struct certificate shown;
+    assert_int_equal(wish.scope,
+                     UINT64_C(0x6c9fba77aee7)); /* as Python's hashlib.blake2b computes it */
+    assert_true(certify(&cluster, &wish, seed, &limited));
+    struct identity user = trust_somebody(&limited, CERTIFICATE_USER, "ada", 0);
+    assert_int_equal(check(&user, NOW_MS, &shown), CERTIFICATE_FLAWLESS);
+    assert_int_equal(shown.scope, wish.scope);
+    assert_int_equal(shown.issuer_issued_ms, 1000);
+    assert_int_equal(shown.expires_ms, 9000);
+    shown.scope = certificate_scope(slice_of_text("chat"));
+    certificate_sign(&shown, cluster.cluster.name, limited.signing, user.credentials);
+    assert_int_equal(check(&user, NOW_MS, &shown), CERTIFICATE_EXCEEDED);
 }
 
 static void a_certificate_ends_with_its_issuers_at_the_latest(void **state)
@@ -532,6 +557,7 @@ int main(void)
         cmocka_unit_test(another_clusters_next_key_is_foreign),
         cmocka_unit_test(certified_again_one_stays_who_he_was),
         cmocka_unit_test(what_has_another_form_kind_or_length_is_malformed),
+        cmocka_unit_test(an_issuer_cannot_sign_beyond_its_keyspace),
         cmocka_unit_test(a_certificate_ends_with_its_issuers_at_the_latest),
         cmocka_unit_test(a_certificate_tells_from_which_known_key_it_follows),
         cmocka_unit_test(a_node_that_is_certified_again_is_as_a_new_one_and_hears_the_old),
