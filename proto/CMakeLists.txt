@@ -39,3 +39,7 @@ if(COLUMBA_TESTS)
     columba_unit_test(schema SOURCES ${made} LIBS columba_proto PkgConfig::PROTOBUFC)
     target_include_directories(test_schema PRIVATE ${generated})
 endif()
+
+if(NOT COLUMBA_CLIENT_ONLY)
+    columba_library(columba_metrics SOURCES metrics.c LIBS PkgConfig::JANSSON)
+endif()

@@ -15,12 +15,24 @@ if(COLUMBA_ROCKSDB)
     list(APPEND shell_store columba_store_rocksdb)
 endif()
 columba_library(columba_shell
-    FOLDERS admin audit backup maintenance net os push report ring storage topology
+    FOLDERS admin audit backup maintenance monitor net os push report ring storage topology
     SOURCES drain.c hints.c latencies.c node.c totals.c turn.c
     LIBS columba_config columba_core columba_gossip columba_proto columba_ring columba_trust
         ${shell_store}
          PkgConfig::UV PkgConfig::JANSSON PkgConfig::CURL PkgConfig::XXHASH Threads::Threads)
-columba_program(columbad SOURCES main.c LIBS columba_shell PkgConfig::POPT)
+
+file(GLOB console_files CONFIGURE_DEPENDS ${PROJECT_SOURCE_DIR}/node/console/*)
+list(FILTER console_files INCLUDE REGEX "/[^./]+[.](html|css|js|svg)$")
+add_custom_command(OUTPUT console_assets.c DEPENDS http/embed.cmake ${console_files}
+    COMMAND ${CMAKE_COMMAND} -DOUTPUT=console_assets.c "-DFILES=${console_files}"
+            -P ${CMAKE_CURRENT_SOURCE_DIR}/http/embed.cmake VERBATIM)
+pkg_check_modules(MICROHTTPD REQUIRED IMPORTED_TARGET libmicrohttpd)
+columba_library(columba_http
+    FOLDERS http
+    SOURCES console_assets.c
+    LIBS columba_shell columba_metrics PkgConfig::MICROHTTPD)
+
+columba_program(columbad SOURCES main.c LIBS columba_http PkgConfig::POPT)
 set_property(TARGET columbad PROPERTY HAS_OWN_ROCKSDB ON)
 if(COLUMBA_ROCKSDB)
     columba_library(columba_exhaustion SOURCES os/exhaustion.cc)
@@ -40,6 +52,7 @@ columba_unit_test(cluster_advice LIBS columba_shell)
 columba_unit_test(boundaries LIBS columba_config columba_core columba_store)
 columba_unit_test(buffer LIBS columba_shell)
 columba_unit_test(pace LIBS columba_shell)
+columba_unit_test(hot_keys LIBS columba_shell)
 columba_unit_test(local_formats LIBS columba_shell)
 columba_unit_test(shell_parts LIBS columba_shell)
 columba_unit_test(runner LIBS columba_shell)

@@ -2,11 +2,17 @@
 
 #include "proto/request.h"
 
+const uint32_t latency_bounds_us[LATENCY_BOUNDS] = {
+    1000, 2500, 5000, 10000, 25000, 50000, 100000, 250000, 500000, 1000000, 2500000, 5000000};
+
 static enum latency latency_of(enum message_type type)
 {
     const struct request_kind *kind = request_kind_of(type);
     if (kind == NULL) {
         return LATENCY_COUNT;
+    }
+    if (type == MESSAGE_SYNC) {
+        return LATENCY_COUNT; /* a long poll: its duration is not latency */
     }
     if (type == MESSAGE_SEND) {
         return LATENCY_SEND;

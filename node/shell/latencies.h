@@ -9,6 +9,10 @@
 
 enum latency { LATENCY_SEND, LATENCY_READ, LATENCY_WRITE, LATENCY_COMMIT, LATENCY_COUNT };
 
+/* Upper bounds of the buckets of exported histograms. */
+#define LATENCY_BOUNDS 12u
+extern const uint32_t latency_bounds_us[LATENCY_BOUNDS];
+
 struct latencies {
     struct histogram of[LATENCY_COUNT]; /* in microseconds */
 };

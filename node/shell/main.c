@@ -27,6 +27,7 @@
 #include "node/shell/os/account.h"
 #include "node/shell/os/exhaustion.h"
 #include "node/shell/audit/audit_chain.h"
+#include "node/shell/http/server.h"
 #include "node/shell/maintenance/check_data.h"
 #include "node/shell/storage/key_source.h"
 #include "node/shell/os/log_stderr.h"
@@ -220,8 +221,9 @@ static void exhausted(void)
 #endif
 
 /* From its start to its end. True: it goes on then, as the options say. */
-static bool node_live(struct node_options *options, struct keeper_absences *out_absences,
-                      struct handover *out_handover, int *out_code)
+static bool node_live(struct node_options *options, struct http_server *http,
+                      struct keeper_absences *out_absences, struct handover *out_handover,
+                      int *out_code)
 {
     struct node *node;
     char text[CONFIG_PROBLEM_BYTES];
@@ -233,7 +235,7 @@ static bool node_live(struct node_options *options, struct keeper_absences *out_
         *out_code = exit_code_of(error);
         return false;
     }
-    error = node_run(node);
+    error = http_server_run_node(http, node);
     options->accepts_data_loss = options->rebuilds = false;
     options->mends = node_needs_mending(node);
     bool goes_on = options->mends || node_goes_on(node);
@@ -303,8 +305,13 @@ static int node_serve(struct config *config, const struct arguments *arguments)
     int code = EXIT_DONE;
     struct keeper_absences absences;
     struct handover handover;
-    while (node_live(&options, &absences, &handover, &code)) {
+    struct http_server *http = http_server_create(config, &log);
+    if (http == NULL) {
+        return EXIT_FAILED;
     }
+    while (node_live(&options, http, &absences, &handover, &code)) {
+    }
+    http_server_destroy(http);
     return code;
 }
 

@@ -39,6 +39,7 @@
 #include "node/shell/net/handshake.h"
 #include "node/shell/hints.h"
 #include "node/shell/latencies.h"
+#include "node/shell/observer.h"
 #include "node/shell/net/listener.h"
 #include "node/shell/os/log_limit.h"
 #include "node/shell/maintenance/mending.h"
@@ -151,6 +152,7 @@ struct node {
     struct shell_counters counters;
     struct totals earlier;
     struct latencies latencies;
+    struct observer *observer;    /* NULL: there is none */
     uint64_t request_patience_ms; /* a request older than this was forgotten by the core */
     uint64_t started_ns;
     struct random random; /* for jitter */

@@ -196,8 +196,10 @@ void turn_event(struct node *node, const struct event *event)
     if (event->type == EVENT_REQUEST && !node->turn.table->admits(node, event)) {
         return;
     }
+    node->turn.event = event;
     core_step(node->core, event);
     effects_drain(node);
+    node->turn.event = NULL;
     size_t written_bytes = node->turn.written_bytes;
     node->turn.written_bytes = 0;
     if (written_bytes > 0) {

@@ -57,6 +57,7 @@ struct turn_table {
 
 struct turn {
     const struct turn_table *table;
+    const struct event *event; /* whose effects are being carried out, or NULL */
     uv_prepare_t prepare;
     uv_check_t check;
     uv_timer_t tick;

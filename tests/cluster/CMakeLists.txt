@@ -12,7 +12,7 @@ set(heavy centres chaos complete examples factors full_disk grown hints quicksta
     script script_ring together topology)
 # With sanitizers a program takes seven times as long to start, and these tests start ten thousand. So
 # the ordinary run has only a few that way, which take every program through its main work.
-set(sanitized bad_input crash endpoint five_devices live)
+set(sanitized bad_input crash endpoint five_devices http live)
 function(columba_cluster_test name)
     cmake_parse_arguments(ARG "" "SCRIPT;TIMEOUT" "ARGUMENTS;LABELS" ${ARGN})
     if(NOT ARG_SCRIPT)
@@ -65,6 +65,7 @@ columba_cluster_test(trust)
 columba_program(call-as SOURCES operations/call_as.c LIBS columba_client)
 columba_cluster_test(least_privilege)
 columba_cluster_test(audit)
+columba_cluster_test(http)
 columba_cluster_test(unprivileged)
 columba_cluster_test(full_disk)
 set_tests_properties(cluster_full_disk PROPERTIES COST 50)

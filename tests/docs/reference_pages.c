@@ -35,7 +35,7 @@ static const struct {
     {"memtable_size", "Storage and repair"},
     {"fanout_members_max", "Delivery and push notifications"},
     {"limits.connections_max", "Limits"},
-    {"log_level", "Logging"},
+    {"http_listen", "Monitoring and logging"},
 };
 
 static const char configuration_intro[] =

@@ -268,5 +268,7 @@ on what each option may be.
     outbox_entries: 100000  # 16 to 10000000
     conversations_cached: 100000  # 16 to 10000000
     engine_open_files: 512  # 64 to 1000000
+  http_listen: ""  # 0 to 260 bytes
+  slow_request: 500ms  # 0ms to 10m
   log_level: info  # debug, info, warning, error
   log_format: text  # text, json

@@ -46,6 +46,8 @@ static const struct ctl_command ctl_commands[] = {
     {"ring", 0, CTL_WATCHES, show_ring},
     {"info", 0, CTL_READS, show_info},
     {"metrics", 0, CTL_READS, show_metrics},
+    {"top", 0, CTL_WATCHES, show_top},
+    {"console", 0, CTL_READS, show_console},
     {"netstats", 0, CTL_WATCHES, show_netstats},
     {"describecluster", 0, CTL_READS, show_cluster},
     {"describering", 0, CTL_READS, show_ring_ranges},

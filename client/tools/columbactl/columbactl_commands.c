@@ -76,6 +76,24 @@ const struct tool_command ctl_command_table[] = {
         .examples = "columbactl metrics --node node1",
     },
     {
+        .name = "top",
+        .run = ctl_run,
+        .summary = "show the busiest conversations and users",
+        .usage = "[--watch] [--node NODE]",
+        .text = "Lists the conversations and users with the most requests in the last seconds, "
+                "over all nodes that the contacted node can reach.",
+        .examples = "columbactl top",
+    },
+    {
+        .name = "console",
+        .run = ctl_run,
+        .summary = "print the link to a node's web console",
+        .usage = "[--node NODE]",
+        .text = "Prints the address of a node's web console, with the token that reveals the names "
+                "of conversations and users. The token is valid until the node restarts.",
+        .examples = "columbactl console --node node1",
+    },
+    {
         .name = "netstats",
         .run = ctl_run,
         .summary = "show streaming and hint traffic",

@@ -20,6 +20,8 @@ void show_ring_ranges(const json_t *answer);
 void show_info(const json_t *answer);
 /* What `info` is answered, for Prometheus. */
 void show_metrics(const json_t *answer);
+void show_top(const json_t *answer);
+void show_console(const json_t *answer);
 void show_cluster(const json_t *answer);
 void show_endpoints(const json_t *answer);
 void show_gossip(const json_t *answer);

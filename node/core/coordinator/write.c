@@ -317,6 +317,7 @@ void write_start(struct core *core, struct op *op, const struct partition *parti
 {
     COLUMBA_ASSERT(content->packed.size > 0 && (!content->has_outbox || content->outbox_kind != 0));
     core->counters.writes++;
+    op_stage_enter(core, op, STAGE_WRITE);
     op->status = (struct message_status){.error = COLUMBA_OK};
     struct coordinated_write *write = op_allocate(op, sizeof(*write));
     struct message *message = message_keep(core, op, partition, content);

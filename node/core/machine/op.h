@@ -17,6 +17,7 @@
 #include "base/list.h"
 #include "base/memory_budget.h"
 #include "node/core/core.h"
+#include "node/core/trace.h"
 #include "ring/consistency.h"
 
 /* A page from each replica, their merge and the repairs; when bodies differ, several times. All
@@ -103,6 +104,8 @@ struct op {
     bool may_be_applied;
     /* Where this node was a replica until now, its reads hand on what only this node has. */
     bool hands_on;
+    uint8_t consistency; /* as asked for; 0: the keyspace's */
+    uint8_t stage;       /* enum request_stage */
     /* Free list, the deadline list of its class, user_log.waiting, or who waits for one read. */
     struct list link;
     uint64_t deadline_ms;
@@ -117,9 +120,9 @@ struct op {
 
     uint64_t connection; /* the asker; 0: nobody waits */
     uint64_t request_id;
-    uint32_t consistency;         /* as asked for; 0: the keyspace's */
     struct message_status status; /* how the last stage went */
     struct arena arena;
+    uint16_t stage_ms[REQUEST_STAGES - 1]; /* trace.c */
 
     void *request; /* of the request's own file */
     struct act *act;

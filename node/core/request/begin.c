@@ -45,7 +45,7 @@ struct op *request_begin(struct core *core, const struct event *event, uint32_t 
     }
     op->connection = event->request.connection;
     op->request_id = event->request.request_id;
-    op->consistency = consistency;
+    op->consistency = (uint8_t)consistency;
     if (state_size > 0) {
         op->request = op_allocate(op, state_size);
         if (op->request == NULL) {

@@ -69,6 +69,11 @@
  *    "comparisons_left": n, "repairs": n, as in `repair`
  *    "received_bytes": n, "sent_bytes": n}                    over all connections
  *
+ * activity   this node's part of /api/cluster (docs/reference/http.md); only nodes get names
+ * top        the "top" of /api/cluster, with "missing": [name, …] for nodes that sent no report
+ * console    {"url": text, "address": text, "token": text}
+ *   `top` and `console` reveal names, so they are audited and closed to monitor identities.
+ *
  * describecluster
  *   {"cluster": text, "topology_version": n,
  *    "keyspace": keyspace,                                     the default one …
@@ -225,6 +230,9 @@ struct request;
     X(ring, "ring [KEYSPACE]", "*")                                                                \
     X(info, "info", "*")                                                                           \
     X(netstats, "netstats", "*")                                                                   \
+    X(activity, "activity", "*")                                                                   \
+    X(top, "top", "")                                                                              \
+    X(console, "console", "")                                                                      \
     X(describecluster, "describecluster", "*")                                                     \
     X(getendpoints, "getendpoints conversation|user NAME [KEYSPACE]", "*")                         \
     X(gossipinfo, "gossipinfo", "*")                                                               \

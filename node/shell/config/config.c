@@ -50,6 +50,21 @@ static enum columba_error listen_parse(struct config_load *load)
     return COLUMBA_OK;
 }
 
+static enum columba_error http_listen_check(struct config_load *load)
+{
+    const char *text = load->config->http_listen;
+    const char *colon = strrchr(text, ':');
+    struct address address;
+    if (*text == '\0' || strcmp(text, "off") == 0 ||
+        (colon != NULL && address_parse(text, &address) &&
+         (!address.is_ipv6 || colon[-1] == ']'))) {
+        return COLUMBA_OK;
+    }
+    return config_fail(
+        load, load->config->lines[CONFIG_http_listen],
+        "http_listen: \"%s\" is not `off` or an address and port, as in 127.0.0.1:7410", text);
+}
+
 /* Without a list the cluster is this node alone. */
 static enum columba_error nodes_default(struct config_load *load)
 {
@@ -306,8 +321,9 @@ static enum columba_error data_key_check(struct config_load *load)
 static enum columba_error config_resolve(struct config_load *load)
 {
     static enum columba_error (*const steps[])(struct config_load *) = {
-        defaults_set, listen_parse,  nodes_resolve,  factors_resolve, listen_check,
-        limits_check, replace_check, data_key_check, audit_check,     config_legacy_accept,
+        defaults_set,   listen_parse,      nodes_resolve,        factors_resolve,
+        listen_check,   http_listen_check, limits_check,         replace_check,
+        data_key_check, audit_check,       config_legacy_accept,
     };
     for (size_t i = 0; i < sizeof steps / sizeof *steps; i++) {
         enum columba_error error = steps[i](load);

@@ -187,6 +187,10 @@
       "Number of conversations whose membership is cached in memory.")                              \
     X(NUMBER, engine_open_files_max, "limits.engine_open_files", "512", 64, 1000000, "",            \
       "Maximum files the storage engine keeps open; an SSTable holds up to 64 MiB. Reading a closed file first reloads its index.") \
+    X(TEXT, http_listen, "http_listen", "", 0, 260, "",                                             \
+      "Address and port for metrics, health probes and the web console over plain HTTP, or `off`. Empty: port 7410 on loopback, or a free port if that is taken.") \
+    X(DURATION, slow_request_ms, "slow_request", "500ms", 0, 600000, "",                            \
+      "Client requests that take this long are logged with the time of each stage. 0: none are.")   \
     X(CHOICE, log_level, "log_level", "info", 0, 0, "debug|info|warning|error",                     \
       "Lowest severity that is logged.")                                                            \
     X(CHOICE, log_format, "log_format", "text", 0, 0, "text|json",                                  \

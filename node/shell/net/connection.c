@@ -169,6 +169,9 @@ void connection_reply(struct node *node, uint64_t request_id, const struct messa
     if (request->held == NULL) {
         latencies_add_request(&node->latencies, (enum message_type)request->type,
                               node->turn.now_ns - request->started_ns);
+        if (node->observer != NULL) {
+            node->observer->response(node, request, message);
+        }
     }
     request_answer(node, request, message);
 }
@@ -291,6 +294,9 @@ static void request_give(struct connection *connection, const struct frame *fram
                     .keyspace = connection->keyspace,
                     .message = message},
     };
+    if (node->observer != NULL && connection->state == CONNECTION_CLIENT && !is_own) {
+        node->observer->request(node, request, message);
+    }
     turn_event(node, &event);
 }
 
@@ -313,6 +319,9 @@ static void ping_answer(struct connection *connection, const struct frame *frame
 /* A node that joins has no operator's identity, but its own. */
 static bool may_administer(const struct connection *connection, const struct message_admin *admin)
 {
+    if (connection->state == CONNECTION_NODE) {
+        return slice_equal(admin->command, slice_of_text(OBSERVER_PEER_COMMAND));
+    }
     if (id_is_zero(&connection->newcomer)) {
         return passport_flaw(connection->node, &connection->stream, ROLE_ADMINISTRATOR) == NULL;
     }
@@ -373,7 +382,7 @@ static void request_handle(struct connection *connection, const struct frame *fr
         }
         return;
     case ASKING_ADMIN:
-        if (connection->state == CONNECTION_NODE || !may_administer(connection, &message->admin)) {
+        if (!may_administer(connection, &message->admin)) {
             break;
         }
         request = request_take(connection, frame, as);

@@ -249,6 +249,10 @@ static void welcome_handle(struct peer *peer, const struct message *message)
 static void answer_handle(struct peer *peer, const struct frame *frame,
                           const struct message *message)
 {
+    if (frame->request_id == OBSERVER_REQUEST_ID && peer->node->observer != NULL) {
+        peer->node->observer->peer_response(peer->node, peer->index, message);
+        return;
+    }
     struct event event = {
         .type = EVENT_ANSWER,
         .clock = frame->clock,

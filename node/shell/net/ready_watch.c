@@ -17,17 +17,21 @@ static bool has_met(const struct node *node, uint16_t index)
     return connections_of_node(node, index) > 0 && gossiper_view_of(node, index) == VIEW_UP;
 }
 
-void ready_look(struct node *node)
+bool ready_has_met_peers(const struct node *node)
 {
-    const struct ready_watch *watch = &node->ready;
-    if (watch->socket == NULL || *watch->socket < 0 || node->mode != NODE_NORMAL) {
-        return;
-    }
-    const bool is_late = node_now_ms(node) >= watch->latest_ms;
+    const bool is_late = node_now_ms(node) >= node->ready.latest_ms;
     for (uint16_t i = 0; i < node->topology->node_count && !is_late; i++) {
         if (i != node->self && !has_met(node, i)) {
-            return;
+            return false;
         }
     }
-    readiness_report(watch->socket);
+    return true;
+}
+
+void ready_look(struct node *node)
+{
+    int *socket = node->ready.socket;
+    if (socket != NULL && *socket >= 0 && node->mode == NODE_NORMAL && ready_has_met_peers(node)) {
+        readiness_report(socket);
+    }
 }

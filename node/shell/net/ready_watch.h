@@ -5,6 +5,7 @@
 #ifndef COLUMBA_NODE_SHELL_READY_WATCH_H
 #define COLUMBA_NODE_SHELL_READY_WATCH_H
 
+#include <stdbool.h>
 #include <stdint.h>
 
 /* A node is reported ready after this long even if some member has not connected back. */
@@ -19,6 +20,8 @@ struct ready_watch {
 
 /* Once the node listens. */
 void ready_watch_open(struct node *node, int *socket);
+/* True once every reachable peer uses this node again, or READY_WAIT_MS has passed. */
+bool ready_has_met_peers(const struct node *node);
 /* Once a second. */
 void ready_look(struct node *node);
 

@@ -54,6 +54,10 @@ void alter_run(const struct call *call);
 bool factors_read(struct slice text, struct topology_factor_spec *factors, uint32_t *out_count);
 /* "read=LOCAL_QUORUM,write=QUORUM", or one of them. */
 bool levels_read(struct slice text, struct ring_change *change);
+/* monitor/monitor.c */
+void activity_run(const struct call *call);
+void top_run(const struct call *call);
+void console_run(const struct call *call);
 /* admin_upgrade.c */
 void upgrade_run(const struct call *call);
 /* admin_keyspace.c */

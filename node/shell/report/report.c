@@ -220,12 +220,17 @@ static json_t *versions_report(const struct node *node)
     return versions;
 }
 
+bool report_is_up(const struct node *node, uint16_t index)
+{
+    const enum gossiper_view view = view_of(node, index);
+    return view == VIEW_UP || view == VIEW_SUSPECT;
+}
+
 static int live_count(const struct node *node)
 {
     int live = 0;
     for (uint16_t i = 0; i < node->topology->node_count; i++) {
-        enum gossiper_view view = view_of(node, i);
-        live += view == VIEW_UP || view == VIEW_SUSPECT;
+        live += report_is_up(node, i);
     }
     return live;
 }

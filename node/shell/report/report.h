@@ -29,6 +29,10 @@ json_t *report_info(struct node *node);
 json_t *report_netstats(const struct node *node);
 json_t *report_version(const struct node *node);
 
+/* True if `status` shows the node as up. */
+bool report_is_up(const struct node *node, uint16_t index);
+uint64_t report_resident_bytes(void);
+
 /* Of any bytes: where JSON would not take them, they end at a zero and go through utf8_hide. */
 json_t *report_text(struct slice text);
 

@@ -51,14 +51,12 @@ static json_t *texts_report(void)
 /* For monitors: quantiles since the start tell nothing of the last minute, counts do. */
 static json_t *up_to_report(const struct histogram *histogram)
 {
-    static const uint32_t limits_us[] = {1000,   2500,   5000,   10000,   25000,   50000,
-                                         100000, 250000, 500000, 1000000, 2500000, 5000000};
     json_t *report = json_object();
-    for (size_t i = 0; i < sizeof limits_us / sizeof *limits_us; i++) {
+    for (size_t i = 0; i < LATENCY_BOUNDS; i++) {
         char limit[12];
-        snprintf(limit, sizeof limit, "%u", limits_us[i]);
+        snprintf(limit, sizeof limit, "%u", latency_bounds_us[i]);
         json_object_set_new(report, limit,
-                            count_json(histogram_count_up_to(histogram, limits_us[i])));
+                            count_json(histogram_count_up_to(histogram, latency_bounds_us[i])));
     }
     return report;
 }
@@ -114,7 +112,7 @@ static json_t *connections_report(const struct node *node)
                      "handshakes", counts[CONNECTION_HANDSHAKE]);
 }
 
-static uint64_t resident_bytes(void)
+uint64_t report_resident_bytes(void)
 {
     unsigned long long pages = 0;
     FILE *file = fopen("/proc/self/statm", "re");
@@ -148,9 +146,10 @@ static json_t *process_report(struct node *node)
     uint64_t system_us = time_us(usage.ru_stime);
     return json_pack("{s:I, s:I, s:I, s:I, s:I, s:{s:I, s:I}}", "uptime_ms",
                      (json_int_t)(totals_get(node).uptime_ns / 1000000u), "rss_bytes",
-                     (json_int_t)resident_bytes(), "cpu_us", (json_int_t)(user_us + system_us),
-                     "cpu_user_us", (json_int_t)user_us, "cpu_system_us", (json_int_t)system_us,
-                     "threads_cpu_us", "core", (json_int_t)core_thread_cpu_us(), "commit",
+                     (json_int_t)report_resident_bytes(), "cpu_us",
+                     (json_int_t)(user_us + system_us), "cpu_user_us", (json_int_t)user_us,
+                     "cpu_system_us", (json_int_t)system_us, "threads_cpu_us", "core",
+                     (json_int_t)core_thread_cpu_us(), "commit",
                      (json_int_t)committer_cpu_us(&node->committer));
 }
 
@@ -170,6 +169,9 @@ json_t *report_info(struct node *node)
         "clock", clock_watch_report(node));
     if (report != NULL) {
         json_object_update_new(report, process_report(node));
+    }
+    if (report != NULL && node->observer != NULL) {
+        node->observer->info(node, report);
     }
     return report;
 }

@@ -32,6 +32,7 @@ static void admission_end(struct core *core, struct op *op, enum columba_error e
     if (op->status.error == ERR_NOT_A_MEMBER && admission->is_pair) {
         op->status = (struct message_status){.error = ERR_UNKNOWN_CONVERSATION};
     }
+    op_stage_enter(core, op, STAGE_QUEUE);
     op->admission->next(core, op);
 }
 
@@ -281,6 +282,7 @@ void admission_begin(struct core *core, struct op *op, const struct id *conversa
         return;
     }
     op->admission = admission;
+    op_stage_enter(core, op, STAGE_MEMBERSHIP);
     admission->conversation = *conversation;
     admission->user = user == NULL ? (struct id){{0}} : *user;
     admission->wants = (uint8_t)wants;

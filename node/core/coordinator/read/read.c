@@ -717,6 +717,7 @@ void read_start(struct core *core, struct op *op, const struct partition *partit
     COLUMBA_ASSERT(query->keys.size <= READ_KEYS_MAX_BYTES); /* else no replica takes it */
     COLUMBA_ASSERT((query->flags & READ_DIGEST) == 0);       /* read_ask says who sends one */
     core->counters.reads++;
+    op_stage_enter(core, op, STAGE_READ);
     op->status = (struct message_status){.error = COLUMBA_OK};
     if (!read_make(core, op, partition, query)) {
         op->status.error = ERR_NO_MEMORY;

@@ -448,6 +448,7 @@ void register_ask(struct core *core, struct op *op, const struct id *id)
     COLUMBA_ASSERT(round == NULL || round->waiting_count <= REGISTER_WAITING_MAX);
     wish->op = op;
     list_init(&wish->link);
+    op_stage_enter(core, op, STAGE_CONSENSUS);
     op_deadline_set(core, op, DEADLINE_WRITE, wish_timed_out);
     if (round == NULL) {
         struct partition partition = partition_of(&core->cluster, PARTITION_REGISTER, id);

@@ -1,0 +1,15 @@
+# cmake -DOUTPUT=FILE -DFILES=LIST -P embed.cmake: writes the table that assets.h declares.
+set(type.html text/html)
+set(type.css text/css)
+set(type.js text/javascript)
+set(type.svg image/svg+xml)
+
+set(source "#include \"node/shell/http/assets.h\"\nconst struct asset console_assets[] = {\n")
+foreach(path IN LISTS FILES)
+    get_filename_component(name "${path}" NAME)
+    get_filename_component(extension "${path}" LAST_EXT)
+    file(READ "${path}" bytes HEX)
+    string(REGEX REPLACE "(..)" "\\\\x\\1" bytes "${bytes}")
+    string(APPEND source "{\"/${name}\", \"${type${extension}}; charset=utf-8\", \"${bytes}\"},\n")
+endforeach()
+file(WRITE "${OUTPUT}" "${source}{0}};\n")

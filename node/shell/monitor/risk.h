@@ -1,0 +1,30 @@
+/* How close the cluster is to an outage or to losing data, as this node sees it. */
+#ifndef COLUMBA_NODE_SHELL_RISK_H
+#define COLUMBA_NODE_SHELL_RISK_H
+
+#include <jansson.h>
+#include <stdint.h>
+
+struct node;
+
+/* What outlasts a ring change. */
+struct risk {
+    uint64_t
+        repair_idle_ms; /* monotonic: when repair last had no backlog, or the process started */
+    uint64_t backup_ms; /* Unix time at which the newest complete backup began; 0: unknown */
+};
+
+/* Token ranges of all keyspaces. */
+struct range_health {
+    int total;
+    int under_replicated; /* a replica is down, rebuilding or out of disk space */
+    int at_risk;          /* of those: exactly a quorum is left */
+    int unavailable;      /* less than a quorum is left */
+};
+
+struct range_health risk_ranges(const struct node *node);
+void risk_tick(struct risk *risk, struct node *node);
+/* The "risk" member of `info`. */
+json_t *risk_report(struct risk *risk, struct node *node);
+
+#endif
