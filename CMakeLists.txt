@@ -97,7 +97,7 @@ if(COLUMBA_TESTS)
 endif()
 
 # The order is the direction of dependency: a folder sees only those above it.
-foreach(part base noise trust proto ring gossip node client convert bench packaging examples tests)
+foreach(part base noise trust proto ring gossip node client gateway convert bench packaging examples tests)
     if(EXISTS ${CMAKE_SOURCE_DIR}/${part}/CMakeLists.txt)
         add_subdirectory(${part})
     endif()

@@ -41,7 +41,7 @@ endif()
 
 # --- programs, which find the library from where they lie
 file(RELATIVE_PATH lib_from_bin /${CMAKE_INSTALL_BINDIR} /${CMAKE_INSTALL_LIBDIR})
-set(programs columba_cli columbactl)
+set(programs columba_cli columbactl columba-gateway)
 foreach(program columbad columba-bench)
     if(TARGET ${program})
         list(APPEND programs ${program})
@@ -64,6 +64,8 @@ function(manual page)
 endfunction()
 manual(columba.1 DEPENDS columba_cli COMMAND ${emulator} $<TARGET_FILE:columba_cli> --manual)
 manual(columbactl.8 DEPENDS columbactl COMMAND ${emulator} $<TARGET_FILE:columbactl> --manual)
+manual(columba-gateway.8 DEPENDS columba-gateway
+    COMMAND ${emulator} $<TARGET_FILE:columba-gateway> --manual)
 if(TARGET columba-bench)
     manual(columba-bench.1 DEPENDS columba-bench
         COMMAND ${emulator} $<TARGET_FILE:columba-bench> --manual)
@@ -109,6 +111,7 @@ set(COLUMBA_ZSH_COMPLETION_DIR ${CMAKE_INSTALL_DATADIR}/zsh/site-functions CACHE
     "Where zsh completions go; Debian packages use share/zsh/vendor-completions")
 completion(columba columba_cli)
 completion(columbactl columbactl)
+completion(columba-gateway columba-gateway)
 completion(columba-cluster ${cluster_script} ${cluster_help})
 if(TARGET columba-bench)
     completion(columba-bench columba-bench)

@@ -7,7 +7,7 @@ command_table() {
     cat <<'TABLE'
 # Cluster
 up create a cluster if there is none, and start it
-> [N] [--rf R] [--delay MS] [--loss PERCENT]
+> [N] [--rf R] [--delay MS] [--loss PERCENT] [--gateway]
 Creates a cluster of N nodes (default 3), or starts the existing one. Returns
 when every node sees all others. N as 3+3 creates data centres dc1 and dc2 with
 three nodes each, and makes LOCAL_QUORUM the default consistency level.
@@ -16,6 +16,8 @@ Options:
   --rf R          replicas per data centre (default 3, at most N)
   --delay MS      round-trip time between data centres
   --loss PERCENT  packet loss between data centres
+  --gateway       also run the HTTP gateway, from now on. Its port is the nodes'
+                  plus 69 (7480), or COLUMBA_CLUSTER_GATEWAY_PORT
 .
 --delay and --loss need root and python3. They last until 'down', or until
 another 'up' sets one of them.
@@ -29,7 +31,13 @@ $ columba-cluster status
 env print the shell variables for using the cluster
 Prints exports that put the programs on PATH and set COLUMBA_CONTACT and
 COLUMBA_IDENTITY. The identity is an operator's and has all permissions.
+With a gateway, they also set COLUMBA_GATEWAY (its URL) and COLUMBA_JWT_KEY.
 $ eval "$(columba-cluster env)"
+
+token print a user's login token for the gateway
+> USER [DEVICE]
+Prints a JWT that is valid for an hour. The default device is cli.
+$ columba-cluster token romeo
 
 logs print the nodes' logs
 > [I] [-f]

@@ -9,6 +9,7 @@ FROM debian:12-slim
 RUN --mount=from=build,source=/debs,target=/debs \
     apt-get update && \
     apt-get install -y --no-install-recommends ca-certificates systemd-standalone-sysusers \
+        /debs/columba-gateway_*.deb \
         /debs/columba-node_*.deb /debs/columba-tools_*.deb /debs/libcolumba0_*.deb && \
     rm -rf /var/lib/apt/lists/* && \
     install -d -o columba -g columba -m 700 /var/lib/columba

@@ -1,0 +1,43 @@
+find_program(PROTOC_C protoc-c REQUIRED)
+pkg_check_modules(PROTOBUFC REQUIRED IMPORTED_TARGET libprotobuf-c)
+pkg_check_modules(MICROHTTPD REQUIRED IMPORTED_TARGET libmicrohttpd)
+pkg_check_modules(GNUTLS REQUIRED IMPORTED_TARGET gnutls)
+
+set(schema ${PROJECT_SOURCE_DIR}/proto/columba/v1/chat.proto)
+set(generated ${PROJECT_BINARY_DIR}/include/columba/v1/chat.pb-c)
+add_custom_command(OUTPUT ${generated}.c ${generated}.h DEPENDS ${schema}
+    COMMAND ${PROTOC_C} --c_out=${PROJECT_BINARY_DIR}/include -I ${PROJECT_SOURCE_DIR}/proto ${schema}
+    VERBATIM)
+set_source_files_properties(${generated}.c PROPERTIES COMPILE_OPTIONS -w)
+
+# What parses untrusted bytes is a library, so that it can be fuzzed.
+columba_library(columba_gateway_input
+    SOURCES codec.c codec_json_decode.c codec_json_encode.c jws.c login.c status.c ${generated}.c
+    LIBS columba_base PkgConfig::PROTOBUFC PkgConfig::JANSSON PkgConfig::SODIUM PkgConfig::GNUTLS)
+target_include_directories(columba_gateway_input
+    PUBLIC ${PROJECT_SOURCE_DIR}/client/include ${PROJECT_BINARY_DIR}/include)
+
+columba_program(columba-gateway
+    SOURCES call.c command_serve.c command_token.c commands.c fields.c gateway.c http.c main.c
+            methods_conversation.c methods_inbox.c methods_message.c methods_sync.c methods_user.c
+            metrics.c respond.c routes.c sessions.c
+    LIBS columba_gateway_input columba_tool PkgConfig::MICROHTTPD PkgConfig::UV)
+
+install(FILES ${schema}
+    DESTINATION ${CMAKE_INSTALL_DATADIR}/columba-gateway/proto/columba/v1 COMPONENT program)
+# The unit names the prefix, which is known only at installation.
+install(CODE "
+    set(BIN \"\${CMAKE_INSTALL_PREFIX}/${CMAKE_INSTALL_BINDIR}\")
+    set(unit \"\${CMAKE_INSTALL_PREFIX}/lib/systemd/system/columba-gateway.service\")
+    configure_file(\"${PROJECT_SOURCE_DIR}/packaging/columba-gateway.service.in\"
+        \"\$ENV{DESTDIR}\${unit}\" @ONLY)
+    list(APPEND CMAKE_INSTALL_MANIFEST_FILES \"\${unit}\")" COMPONENT program)
+
+if(COLUMBA_TESTS AND COLUMBA_ROCKSDB)
+    add_test(NAME cluster_gateway COMMAND ${PROJECT_SOURCE_DIR}/tests/gateway/run)
+    add_test(NAME cluster_gateway_go COMMAND ${PROJECT_SOURCE_DIR}/tests/gateway/go/run)
+    set_tests_properties(cluster_gateway PROPERTIES LABELS "cluster;once;sanitized")
+    set_tests_properties(cluster_gateway_go PROPERTIES LABELS "cluster;heavy;released")
+    set_tests_properties(cluster_gateway cluster_gateway_go PROPERTIES
+        TIMEOUT 900 COST 30 ENVIRONMENT COLUMBA_BUILD_DIR=${PROJECT_BINARY_DIR})
+endif()

@@ -1,0 +1,50 @@
+/*
+ * One RPC, from its decoded request to its response. A method's `start` makes one library call, and
+ * its `fill` copies the result into the response. Errors collect in `status`.
+ */
+#ifndef COLUMBA_GATEWAY_CALL_H
+#define COLUMBA_GATEWAY_CALL_H
+
+#include "gateway/gateway.h"
+
+struct call {
+    struct gateway *gateway;
+    struct http_request *request;
+    const struct method *method;
+    const ProtobufCMethodDescriptor *descriptor;
+    bool is_json;
+    uint64_t started_ns;
+    struct claims claims;
+    struct columba_client *client;
+    /* For every library call. `as_user` is NULL for an administrator, which is also what the
+     * library's `by` and `reader` take for one. */
+    struct columba_call options;
+    struct columba_future *future;
+    struct status status;
+    union {
+        char conversation[COLUMBA_NAME_MAX_BYTES + 1]; /* of Send */
+        struct session *session;                       /* of Sync */
+    };
+};
+
+struct method {
+    const char *name;
+    /* `input` is the method's request type, valid until the return. Returns NULL after an error.
+     * A method without `start` does not ask the cluster. */
+    struct columba_future *(*start)(struct call *call, const void *input);
+    /* `output` is the response type, and may point into the future. NULL: the response is empty. */
+    void (*fill)(struct call *call, void *output);
+    /* Runs in place of call_finish when the future is done. Optional. */
+    void (*done)(struct call *call);
+    uint32_t timeout_ms; /* 0: the gateway's */
+};
+
+/* NULL: out of memory. */
+struct call *call_create(struct gateway *gateway, struct http_request *request,
+                         const struct method *method);
+/* Takes the future, in place of an earlier one. With NULL the call fails at once. */
+void call_await(struct call *call, struct columba_future *future);
+/* Responds with the status or else the result, and frees the call and its future. */
+void call_finish(struct call *call);
+
+#endif

@@ -1,0 +1,258 @@
+/* columba-gateway serve: turns options into a configuration, and rejects a wrong one before
+ * serving. */
+#include <errno.h>
+#include <netdb.h>
+#include <stdlib.h>
+#include <sys/resource.h>
+#include <unistd.h>
+
+#include "gateway/commands.h"
+#include "gateway/gateway.h"
+
+#define LISTEN_DEFAULT "127.0.0.1:7480"
+#define TIMEOUT_DEFAULT_MS 10000u
+#define READ_TIMEOUT_MAX_MS 600000u
+#define CONNECTIONS_DEFAULT 16384u
+#define CONNECTIONS_MAX 1000000u
+#define HOST_BYTES 256u
+
+struct serve_options {
+    char *listen;
+    char **keys;
+    char *algorithm;
+    char *audience;
+    char **origins;
+    char *tls_certificate;
+    char *tls_key;
+    char *connections;
+    char *read_timeout;
+};
+
+/* What the configuration points to. */
+struct resources {
+    struct jws_keys keys;
+    struct columba_options *client_options;
+    char *tls_certificate;
+    char *tls_key;
+    char url[HOST_BYTES + 32];
+};
+
+/* Browsers send "scheme://host[:port]"; anything else would silently never match. */
+static bool origins_check(struct tool *tool, char *const *origins)
+{
+    for (; origins != NULL && *origins != NULL; origins++) {
+        const char *host = strstr(*origins, "://");
+        if (strcmp(*origins, "*") != 0 && (host == NULL || strpbrk(host + 3, "/*, ") != NULL)) {
+            tool_wrong(tool,
+                       "--cors-origin must be * or one origin without a path, such as "
+                       "https://chat.example.com, not '%s'",
+                       *origins);
+            return false;
+        }
+    }
+    return true;
+}
+
+/* An eighth of the descriptors is kept for connections to the nodes. */
+static uint64_t connections_allowed(struct tool *tool, uint64_t wanted)
+{
+    struct rlimit limit = {0};
+    getrlimit(RLIMIT_NOFILE, &limit);
+    limit.rlim_cur = limit.rlim_max;
+    setrlimit(RLIMIT_NOFILE, &limit);
+    const uint64_t allowed = limit.rlim_max - limit.rlim_max / 8;
+    if (allowed < wanted) {
+        tool_say(tool, "serving at most %u connections; raise the limit on open files for more",
+                 (unsigned)allowed);
+    }
+    return allowed < wanted ? allowed : wanted;
+}
+
+static bool limits_read(struct tool *tool, const struct serve_options *options,
+                        struct http_config *http)
+{
+    uint64_t connections = CONNECTIONS_DEFAULT;
+    http->read_timeout_ms = TIMEOUT_DEFAULT_MS;
+    if (options->connections != NULL &&
+        !tool_number(tool, "--max-connections", options->connections, 1, CONNECTIONS_MAX,
+                     &connections)) {
+        return false;
+    }
+    http->connections_max = (unsigned)connections_allowed(tool, connections);
+    return options->read_timeout == NULL ||
+           tool_number(tool, "--read-timeout", options->read_timeout, 1, READ_TIMEOUT_MAX_MS,
+                       &http->read_timeout_ms);
+}
+
+/* libmicrohttpd would fail without a reason. Returns an error code of GnuTLS. */
+static int tls_check(const struct resources *resources)
+{
+    const gnutls_datum_t certificate = {(uint8_t *)resources->tls_certificate,
+                                        (unsigned)strlen(resources->tls_certificate)};
+    const gnutls_datum_t key = {(uint8_t *)resources->tls_key,
+                                (unsigned)strlen(resources->tls_key)};
+    gnutls_certificate_credentials_t credentials;
+    int error = gnutls_certificate_allocate_credentials(&credentials);
+    if (error == 0) {
+        error = gnutls_certificate_set_x509_key_mem(credentials, &certificate, &key,
+                                                    GNUTLS_X509_FMT_PEM);
+        gnutls_certificate_free_credentials(credentials);
+    }
+    return error;
+}
+
+static enum tool_exit tls_load(struct tool *tool, const struct serve_options *options,
+                               struct resources *resources)
+{
+    if ((options->tls_certificate == NULL) != (options->tls_key == NULL)) {
+        return tool_wrong(tool, "--tls-cert and --tls-key must be given together");
+    }
+    if (options->tls_key == NULL) {
+        return TOOL_DONE;
+    }
+    size_t size;
+    resources->tls_certificate = key_file_read(tool, "--tls-cert", options->tls_certificate, &size);
+    resources->tls_key = key_file_read(tool, "--tls-key", options->tls_key, &size);
+    if (resources->tls_certificate == NULL || resources->tls_key == NULL) {
+        return TOOL_FAILED;
+    }
+    const int error = tls_check(resources);
+    return error >= 0
+               ? TOOL_DONE
+               : tool_wrong(tool, "%s and %s are not a PEM certificate and its key: %s",
+                            options->tls_certificate, options->tls_key, gnutls_strerror(error));
+}
+
+/* NULL: the usage error was printed. */
+static struct addrinfo *address_resolve(struct tool *tool, const char *text)
+{
+    const char *colon = strrchr(text, ':');
+    uint64_t port;
+    if (colon == NULL || colon == text || (size_t)(colon - text) >= HOST_BYTES) {
+        tool_wrong(tool, "--listen must be HOST:PORT, such as 0.0.0.0:7480, not '%s'", text);
+        return NULL;
+    }
+    if (!tool_number(tool, "the port of --listen", colon + 1, 0, UINT16_MAX, &port)) {
+        return NULL;
+    }
+    const int bracket = text[0] == '[' && colon[-1] == ']';
+    char host[HOST_BYTES];
+    snprintf(host, sizeof(host), "%.*s", (int)(colon - text) - 2 * bracket, text + bracket);
+    struct addrinfo *address = NULL;
+    const int error =
+        getaddrinfo(host, colon + 1, &(struct addrinfo){.ai_socktype = SOCK_STREAM}, &address);
+    if (error != 0) {
+        tool_wrong(tool, "--listen %s: %s", text, gai_strerror(error));
+    }
+    return address;
+}
+
+static enum tool_exit listener_open(struct tool *tool, const char *text,
+                                    struct resources *resources, int *out_fd)
+{
+    struct addrinfo *address = address_resolve(tool, text);
+    if (address == NULL) {
+        return TOOL_USAGE;
+    }
+    char port[sizeof("65535")];
+    const int fd = socket(address->ai_family, SOCK_STREAM | SOCK_NONBLOCK | SOCK_CLOEXEC, 0);
+    const bool is_open =
+        fd >= 0 && setsockopt(fd, SOL_SOCKET, SO_REUSEADDR, &(int){1}, sizeof(int)) == 0 &&
+        bind(fd, address->ai_addr, address->ai_addrlen) == 0 && listen(fd, SOMAXCONN) == 0 &&
+        getsockname(fd, address->ai_addr, &address->ai_addrlen) == 0 &&
+        getnameinfo(address->ai_addr, address->ai_addrlen, NULL, 0, port, sizeof(port),
+                    NI_NUMERICSERV) == 0;
+    if (is_open) {
+        snprintf(resources->url, sizeof(resources->url), "%s://%.*s:%s",
+                 resources->tls_key != NULL ? "https" : "http", (int)(strrchr(text, ':') - text),
+                 text, port);
+        *out_fd = fd;
+    } else {
+        tool_say(tool, "cannot listen on %s: %s", text, strerror(errno));
+        close(fd);
+    }
+    freeaddrinfo(address);
+    return is_open ? TOOL_DONE : TOOL_FAILED;
+}
+
+static enum tool_exit resources_load(struct tool *tool, const struct serve_options *options,
+                                     struct resources *resources)
+{
+    const char *algorithm = options->algorithm != NULL ? options->algorithm : "HS256";
+    enum tool_exit result = key_files_load(tool, algorithm, options->keys, &resources->keys);
+    if (result == TOOL_DONE) {
+        result = tls_load(tool, options, resources);
+    }
+    if (result == TOOL_DONE && tool_connect(tool, &result)) {
+        resources->client_options = tool_options(tool, &result);
+    }
+    return result;
+}
+
+static enum tool_exit serve(struct tool *tool, const struct serve_options *options,
+                            struct resources *resources)
+{
+    struct gateway_config config = {
+        .http = {.tls_certificate = resources->tls_certificate, .tls_key = resources->tls_key},
+        .url = resources->url,
+        .options = resources->client_options,
+        .client = tool->client,
+        .timeout_ms = tool->timeout_ms > 0 ? tool->timeout_ms : TIMEOUT_DEFAULT_MS,
+        .keys = &resources->keys,
+        .audience = options->audience != NULL ? options->audience : AUDIENCE_DEFAULT,
+        .cors_origins = options->origins,
+        .log_format = tool->is_json ? LOG_JSON : LOG_TEXT,
+    };
+    if (!origins_check(tool, options->origins) || !limits_read(tool, options, &config.http)) {
+        return TOOL_USAGE;
+    }
+    const char *address = options->listen != NULL ? options->listen : LISTEN_DEFAULT;
+    const enum tool_exit result = listener_open(tool, address, resources, &config.http.listener);
+    if (result == TOOL_DONE && !gateway_run(&config)) {
+        tool_say(tool, "cannot start the HTTP server: out of memory or file descriptors");
+        return TOOL_FAILED;
+    }
+    return result;
+}
+
+enum tool_exit serve_command(struct tool *tool, int argc, const char **argv)
+{
+    struct serve_options options = {0};
+    const struct poptOption table[] = {
+        {"listen", 0, POPT_ARG_STRING, &options.listen, 0,
+         "address to serve on (default " LISTEN_DEFAULT "); port 0 picks a free one", "HOST:PORT"},
+        {"jwt-key", 0, POPT_ARG_ARGV, &options.keys, 0,
+         "file with the secret or PEM public key that verifies tokens (default: $COLUMBA_JWT_KEY); "
+         "repeat it to rotate keys",
+         "FILE"},
+        {"jwt-algorithm", 0, POPT_ARG_STRING, &options.algorithm, 0,
+         "HS256 (default), RS256, ES256 or EdDSA", "NAME"},
+        {"jwt-audience", 0, POPT_ARG_STRING, &options.audience, 0,
+         "audience that tokens must name (default " AUDIENCE_DEFAULT ")", "NAME"},
+        {"cors-origin", 0, POPT_ARG_ARGV, &options.origins, 0,
+         "allow web pages from this origin, or * for all; repeatable", "ORIGIN"},
+        {"tls-cert", 0, POPT_ARG_STRING, &options.tls_certificate, 0,
+         "serve HTTPS with this PEM certificate chain", "FILE"},
+        {"tls-key", 0, POPT_ARG_STRING, &options.tls_key, 0, "the certificate's PEM private key",
+         "FILE"},
+        {"max-connections", 0, POPT_ARG_STRING, &options.connections, 0,
+         "limit on HTTP connections, and on syncing devices (default 16384)", "N"},
+        {"read-timeout", 0, POPT_ARG_STRING, &options.read_timeout, 0,
+         "time for a client to send a whole request (default 10000)", "MS"},
+        POPT_TABLEEND,
+    };
+    struct resources resources = {0};
+    enum tool_exit result;
+    if (tool_parse(tool, argc, argv, table, 0, 0, &result)) {
+        result = resources_load(tool, &options, &resources);
+        if (result == TOOL_DONE) {
+            result = serve(tool, &options, &resources);
+        }
+    }
+    jws_keys_clear(&resources.keys);
+    columba_options_destroy(resources.client_options);
+    free(resources.tls_certificate);
+    free(resources.tls_key);
+    options_free(table);
+    return result;
+}

@@ -1,0 +1,83 @@
+/* columba-gateway token: signs a JWT, as an application's backend would. */
+#include "base/name.h"
+#include "base/wall_clock.h"
+#include "gateway/commands.h"
+#include "gateway/login.h"
+
+#define TTL_DEFAULT_S 3600u
+#define TTL_MAX_S (366u * 24u * 3600u)
+
+struct token_options {
+    char **keys;
+    char *audience;
+    char *device;
+    char *ttl;
+    int is_admin;
+};
+
+static bool name_check(struct tool *tool, const char *what, const char *name)
+{
+    const char *problem = name_problem(slice_of_text(name));
+    if (problem != NULL) {
+        tool_wrong(tool, "the name of the %s %s", what, problem);
+    }
+    return problem == NULL;
+}
+
+static enum tool_exit token_print(struct tool *tool, const struct token_options *options,
+                                  const struct jws_keys *keys)
+{
+    const char *user = tool->arguments[0];
+    const char *device = options->device != NULL ? options->device : "cli";
+    const char *audience = options->audience != NULL ? options->audience : AUDIENCE_DEFAULT;
+    uint64_t ttl_s = TTL_DEFAULT_S;
+    if (!name_check(tool, "user", user) || !name_check(tool, "device", device) ||
+        (options->ttl != NULL && !tool_number(tool, "--ttl", options->ttl, 1, TTL_MAX_S, &ttl_s))) {
+        return TOOL_USAGE;
+    }
+    const uint64_t expires_s = wall_clock_ms() / 1000 + ttl_s;
+    json_t *payload =
+        json_pack("{ss ss ss sI ss*}", "sub", user, "did", device, "aud", audience, "exp",
+                  (json_int_t)expires_s, "scope", options->is_admin ? LOGIN_ADMIN_SCOPE : NULL);
+    char token[JWS_MAX_BYTES];
+    const bool is_signed = jws_sign(keys, payload, token);
+    json_decref(payload);
+    if (!is_signed) {
+        return tool_wrong(tool, "--jwt-audience is too long or not UTF-8");
+    }
+    if (tool->is_json) {
+        tool_print_json(tool, json_pack("{ss}", "token", token));
+    } else {
+        puts(token);
+    }
+    return TOOL_DONE;
+}
+
+enum tool_exit token_command(struct tool *tool, int argc, const char **argv)
+{
+    struct token_options options = {0};
+    const struct poptOption table[] = {
+        {"jwt-key", 0, POPT_ARG_ARGV, &options.keys, 0,
+         "file with the HS256 secret (default: $COLUMBA_JWT_KEY)", "FILE"},
+        {"jwt-audience", 0, POPT_ARG_STRING, &options.audience, 0,
+         "the token's audience (default " AUDIENCE_DEFAULT ")", "NAME"},
+        {"device", 0, POPT_ARG_STRING, &options.device, 0, "the user's device (default cli)",
+         "NAME"},
+        {"ttl", 0, POPT_ARG_STRING, &options.ttl, 0, "time until the token expires (default 3600)",
+         "SECONDS"},
+        {"admin", 0, POPT_ARG_NONE, &options.is_admin, 0,
+         "allow reading and managing every conversation", NULL},
+        POPT_TABLEEND,
+    };
+    enum tool_exit result;
+    if (tool_parse(tool, argc, argv, table, 1, 1, &result)) {
+        struct jws_keys keys;
+        result = key_files_load(tool, "HS256", options.keys, &keys);
+        if (result == TOOL_DONE) {
+            result = token_print(tool, &options, &keys);
+        }
+        jws_keys_clear(&keys);
+    }
+    options_free(table);
+    return result;
+}

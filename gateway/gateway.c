@@ -1,0 +1,147 @@
+#include "gateway/gateway.h"
+
+#include <stdlib.h>
+
+#include "base/wall_clock.h"
+#include "gateway/methods.h"
+#include "gateway/routes.h"
+
+#define TICK_MS 1000u
+#define DRAIN_TICK_MS 20u
+/* For clients to read their last responses. */
+#define DRAIN_MS 10000u
+#define PROBE_TIMEOUT_MS 3000u
+/* protobuf-c expands a body of tiny fields seventyfold; real requests need a fraction of this. */
+#define REQUEST_ARENA_BYTES (32u * HTTP_BODY_MAX_BYTES)
+/* Far above any page that the library returns. */
+#define RESPONSE_ARENA_BYTES (64u * 1024u * 1024u)
+
+static void line_write(struct log *log, const char *line, size_t size)
+{
+    (void)log;
+    fwrite(line, 1, size, stderr);
+}
+
+static uint64_t log_now_ms(struct log *log)
+{
+    (void)log;
+    return wall_clock_ms();
+}
+
+static void on_probed(struct columba_future *future, void *context)
+{
+    struct gateway *gateway = context;
+    const bool is_ready = columba_future_code(future) == COLUMBA_ERROR_OK;
+    if (is_ready && !gateway->is_ready) {
+        log_info(&gateway->log, "ready", "the cluster is reachable");
+    } else if (!is_ready && (gateway->is_ready || !gateway->was_probed)) {
+        log_warning(&gateway->log, "not_ready", "%s", columba_future_error(future)->text);
+    }
+    gateway->is_ready = is_ready;
+    gateway->was_probed = true;
+    gateway->probe = NULL;
+    columba_future_destroy(future);
+}
+
+static void on_tick(uv_timer_t *timer)
+{
+    struct gateway *gateway = container_of(timer, struct gateway, tick);
+    http_tick(&gateway->http);
+    sessions_tick(&gateway->sessions);
+    if (gateway->is_draining) {
+        const bool is_late = uv_now(&gateway->loop) > gateway->drain_deadline_ms;
+        if (gateway->call_count == 0 && (gateway->http.request_count == 0 || is_late)) {
+            uv_stop(&gateway->loop);
+        }
+    } else if (gateway->probe == NULL) {
+        const struct columba_call options = {.timeout_ms = PROBE_TIMEOUT_MS};
+        gateway->probe = columba_ping(gateway->config->client, NULL, &options);
+        columba_future_set_callback(gateway->probe, on_probed, gateway);
+    }
+}
+
+static void on_signal(uv_signal_t *handle, int number)
+{
+    struct gateway *gateway = handle->data;
+    (void)number;
+    if (gateway->is_draining) {
+        return;
+    }
+    log_info(&gateway->log, "draining", "finishing the calls in flight");
+    gateway->is_draining = true;
+    gateway->drain_deadline_ms = uv_now(&gateway->loop) + DRAIN_MS;
+    sync_drain(gateway);
+    uv_timer_start(&gateway->tick, on_tick, 0, DRAIN_TICK_MS);
+}
+
+static void serve(struct gateway *gateway)
+{
+    const int numbers[] = {SIGTERM, SIGINT};
+    signal(SIGPIPE, SIG_IGN);
+    for (unsigned i = 0; i < 2; i++) {
+        uv_signal_init(&gateway->loop, &gateway->signals[i]);
+        gateway->signals[i].data = gateway;
+        uv_signal_start(&gateway->signals[i], on_signal, numbers[i]);
+    }
+    uv_timer_init(&gateway->loop, &gateway->tick);
+    uv_timer_start(&gateway->tick, on_tick, 0, TICK_MS);
+    printf(gateway->log.format == LOG_JSON ? "{\"url\":\"%s\"}\n" : "listening on %s\n",
+           gateway->config->url);
+    fflush(stdout);
+
+    uv_run(&gateway->loop, UV_RUN_DEFAULT);
+
+    columba_future_destroy(gateway->probe);
+    uv_close((uv_handle_t *)&gateway->tick, NULL);
+    for (unsigned i = 0; i < 2; i++) {
+        uv_close((uv_handle_t *)&gateway->signals[i], NULL);
+    }
+}
+
+static bool start_and_serve(struct gateway *gateway)
+{
+    const struct gateway_config *config = gateway->config;
+    if (!login_init(&gateway->login, config->keys, config->audience) ||
+        columba_uv_start(&gateway->adapter, &gateway->loop, config->client) != 0) {
+        return false;
+    }
+    const bool has_started = http_start(&gateway->http, &gateway->loop);
+    if (has_started) {
+        serve(gateway);
+        http_stop(&gateway->http);
+    }
+    columba_uv_stop(&gateway->adapter, NULL);
+    return has_started;
+}
+
+bool gateway_run(const struct gateway_config *config)
+{
+    struct gateway *gateway =
+        calloc(1, sizeof(*gateway) + CHAT_SERVICE.n_methods * sizeof(gateway->metrics[0]));
+    if (gateway == NULL || uv_loop_init(&gateway->loop) != 0) {
+        free(gateway);
+        return false;
+    }
+    gateway->config = config;
+    gateway->log = (struct log){.level = LOG_INFO,
+                                .format = config->log_format,
+                                .write = line_write,
+                                .now_unix_ms = log_now_ms};
+    gateway->http = (struct http_server){
+        .handle = routes_handle, .may_upload = routes_may_upload, .config = config->http};
+    arena_init(&gateway->request_arena, memory_system(), REQUEST_ARENA_BYTES);
+    arena_init(&gateway->response_arena, memory_system(), RESPONSE_ARENA_BYTES);
+    sessions_init(&gateway->sessions, &gateway->loop, config->options,
+                  config->http.connections_max);
+
+    const bool has_served = start_and_serve(gateway);
+
+    sessions_clear(&gateway->sessions);
+    uv_run(&gateway->loop, UV_RUN_DEFAULT);
+    uv_loop_close(&gateway->loop);
+    login_clear(&gateway->login);
+    arena_clear(&gateway->request_arena);
+    arena_clear(&gateway->response_arena);
+    free(gateway);
+    return has_served;
+}

@@ -1,0 +1,50 @@
+/* The gateway process: one thread, and no state that a device would miss after a crash. */
+#ifndef COLUMBA_GATEWAY_GATEWAY_H
+#define COLUMBA_GATEWAY_GATEWAY_H
+
+#include "base/arena.h"
+#include "base/log.h"
+#include "columba/v1/chat.pb-c.h"
+#include "gateway/http.h"
+#include "gateway/metrics.h"
+#include "gateway/sessions.h"
+
+#define CHAT_SERVICE columba__v1__chat_service__descriptor
+
+struct gateway_config {
+    struct http_config http;
+    const char *url;
+    const struct columba_options *options;
+    struct columba_client *client;
+    uint32_t timeout_ms; /* of a call other than Sync */
+    const struct jws_keys *keys;
+    const char *audience;
+    char *const *cors_origins; /* ends with NULL, or is NULL */
+    enum log_format log_format;
+};
+
+struct gateway {
+    const struct gateway_config *config;
+    uv_loop_t loop;
+    uv_timer_t tick;
+    uv_signal_t signals[2];
+    struct log log;
+    struct http_server http;
+    struct columba_uv adapter;
+    struct login login;
+    struct sessions sessions;
+    struct arena request_arena; /* one decoded request at a time */
+    struct arena response_arena;
+    struct columba_future *probe;
+    bool was_probed;
+    bool is_ready;
+    bool is_draining;
+    uint64_t drain_deadline_ms;
+    size_t call_count;
+    struct method_metrics metrics[]; /* in the order of the service's methods */
+};
+
+/* Serves until SIGTERM or SIGINT, then finishes the calls in flight. False: it could not start. */
+bool gateway_run(const struct gateway_config *config);
+
+#endif

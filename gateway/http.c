@@ -1,0 +1,338 @@
+#include "gateway/http.h"
+
+#include <gnutls/gnutls.h>
+#include <microhttpd.h>
+#include <stdlib.h>
+
+#include "base/assert.h"
+
+/* Holds a request's headers. Every waiting listener pays for it. */
+#define CONNECTION_BUFFER_BYTES ((size_t)16 * 1024)
+/* All request and response bodies together; beyond it new requests are rejected. */
+#define BUFFERED_MAX_BYTES ((size_t)256 * 1024 * 1024)
+#define SMALL_BODY_BYTES 2048u
+/* Above the 60 s of common load balancers, so that they close first. Also bounds a slow reader. */
+#define IDLE_TIMEOUT_MS 75000u
+#define NO_DEADLINE UINT64_MAX
+
+enum phase {
+    PHASE_IDLE,
+    PHASE_HEADERS,
+    PHASE_BODY,
+    PHASE_HANDLING,
+    PHASE_SUSPENDED,
+    PHASE_RESPONDING
+};
+
+struct connection {
+    struct http_request request;
+    struct http_server *server;
+    struct MHD_Connection *handle;
+    struct list link;
+    enum phase phase;
+    uint64_t deadline_ms;
+    uint8_t *body;
+    size_t buffered_bytes; /* of the request's body, later of the response's */
+    struct MHD_Response *response;
+    unsigned status;
+};
+
+static struct connection *connection_of(struct MHD_Connection *handle)
+{
+    return MHD_get_connection_info(handle, MHD_CONNECTION_INFO_SOCKET_CONTEXT)->socket_context;
+}
+
+static void phase_enter(struct connection *connection, enum phase phase, uint64_t timeout_ms)
+{
+    connection->phase = phase;
+    connection->deadline_ms = timeout_ms == NO_DEADLINE
+                                  ? NO_DEADLINE
+                                  : uv_now(connection->server->poll.loop) + timeout_ms;
+}
+
+static void buffered_set(struct connection *connection, size_t bytes)
+{
+    connection->server->buffered_bytes -= connection->buffered_bytes;
+    connection->server->buffered_bytes += bytes;
+    connection->buffered_bytes = bytes;
+}
+
+static void request_clear(struct connection *connection)
+{
+    connection->server->request_count -= connection->phase >= PHASE_HANDLING;
+    if (connection->response != NULL) {
+        MHD_destroy_response(connection->response);
+    }
+    free(connection->body);
+    buffered_set(connection, 0);
+    connection->response = NULL;
+    connection->body = NULL;
+    connection->request = (struct http_request){0};
+    phase_enter(connection, PHASE_IDLE, IDLE_TIMEOUT_MS);
+}
+
+static void on_connection(void *context, struct MHD_Connection *handle, void **slot,
+                          enum MHD_ConnectionNotificationCode code)
+{
+    struct http_server *server = context;
+    if (code == MHD_CONNECTION_NOTIFY_STARTED) {
+        *slot = malloc(sizeof(struct connection));
+    }
+    struct connection *connection = *slot;
+    if (connection == NULL) {
+        return;
+    }
+    if (code == MHD_CONNECTION_NOTIFY_STARTED) {
+        *connection = (struct connection){.server = server, .handle = handle};
+        phase_enter(connection, PHASE_IDLE, server->config.read_timeout_ms);
+        list_append(&server->connections, &connection->link);
+        server->connection_count++;
+    } else {
+        request_clear(connection);
+        list_remove(&connection->link);
+        server->connection_count--;
+        free(connection);
+    }
+}
+
+/* The result is the `slot` of the request's other callbacks. */
+static void *on_request_line(void *context, const char *uri, struct MHD_Connection *handle)
+{
+    const struct http_server *server = context;
+    struct connection *connection = connection_of(handle);
+    (void)uri;
+    if (connection != NULL) {
+        phase_enter(connection, PHASE_HEADERS, server->config.read_timeout_ms);
+    }
+    return connection;
+}
+
+static void on_completed(void *context, struct MHD_Connection *handle, void **slot,
+                         enum MHD_RequestTerminationCode code)
+{
+    (void)context;
+    (void)handle;
+    (void)code;
+    if (*slot != NULL) {
+        request_clear(*slot);
+    }
+}
+
+static enum http_body body_append(struct connection *connection, struct slice part)
+{
+    struct http_server *server = connection->server;
+    const size_t before = connection->buffered_bytes;
+    const size_t after = before + part.size;
+    if (after > HTTP_BODY_MAX_BYTES) {
+        return HTTP_BODY_TOO_LARGE;
+    }
+    const bool becomes_large = before <= SMALL_BODY_BYTES && after > SMALL_BODY_BYTES;
+    if (server->buffered_bytes > BUFFERED_MAX_BYTES ||
+        (becomes_large && !server->may_upload(server, &connection->request))) {
+        return HTTP_BODY_DROPPED;
+    }
+    uint8_t *body = realloc(connection->body, after);
+    if (body == NULL) {
+        return HTTP_BODY_DROPPED;
+    }
+    memcpy(body + before, part.data, part.size);
+    connection->body = body;
+    connection->request.body = slice_of(body, after);
+    buffered_set(connection, after);
+    return HTTP_BODY_COMPLETE;
+}
+
+static void request_handle(struct connection *connection)
+{
+    phase_enter(connection, PHASE_HANDLING, NO_DEADLINE);
+    connection->server->request_count++;
+    connection->server->handle(connection->server, &connection->request);
+    free(connection->body);
+    connection->body = NULL;
+    if (connection->phase == PHASE_HANDLING) {
+        connection->phase = PHASE_SUSPENDED;
+        MHD_suspend_connection(connection->handle);
+    }
+}
+
+static void headers_handle(struct connection *connection)
+{
+    struct http_request *request = &connection->request;
+    const char *length = http_header(request, "Content-Length");
+    const unsigned long long bytes = length == NULL ? 0 : strtoull(length, NULL, 10);
+    connection->phase = PHASE_BODY;
+    if (bytes > HTTP_BODY_MAX_BYTES) {
+        request->body_state = HTTP_BODY_TOO_LARGE;
+    } else if (connection->server->buffered_bytes > BUFFERED_MAX_BYTES) {
+        request->body_state = HTTP_BODY_DROPPED;
+    }
+    /* An early response closes the connection, and a client that is still writing may see only the
+     * reset. So a moderately oversized body is read and discarded first. */
+    if (bytes > 16 * HTTP_BODY_MAX_BYTES) {
+        request_handle(connection);
+    }
+}
+
+/* Called for the headers, for each part of the body, at the body's end, and after a resume. */
+static enum MHD_Result on_request(void *context, struct MHD_Connection *handle, const char *path,
+                                  const char *method, const char *version, const char *part,
+                                  size_t *part_bytes, void **slot)
+{
+    struct connection *connection = *slot;
+    (void)context;
+    (void)version;
+    if (connection == NULL) {
+        return MHD_NO;
+    }
+    if (connection->phase == PHASE_HEADERS) {
+        connection->request = (struct http_request){.method = method, .path = path};
+        headers_handle(connection);
+    } else if (*part_bytes > 0) {
+        if (connection->request.body_state == HTTP_BODY_COMPLETE) {
+            connection->request.body_state = body_append(connection, slice_of(part, *part_bytes));
+        }
+        *part_bytes = 0;
+    } else if (connection->phase == PHASE_BODY) {
+        request_handle(connection);
+    }
+    if (connection->phase != PHASE_RESPONDING) {
+        return MHD_YES;
+    }
+    return connection->response == NULL
+               ? MHD_NO
+               : MHD_queue_response(handle, connection->status, connection->response);
+}
+
+/* libmicrohttpd does one step per connection and run, and a timeout of 0 asks for another. */
+static void on_idle(uv_idle_t *idle)
+{
+    struct http_server *server = container_of(idle, struct http_server, idle);
+    MHD_UNSIGNED_LONG_LONG timeout_ms = 0;
+    uv_idle_stop(idle);
+    MHD_run(server->daemon);
+    if (MHD_get_timeout(server->daemon, &timeout_ms) == MHD_YES && timeout_ms == 0) {
+        uv_idle_start(idle, on_idle);
+    }
+}
+
+static void on_readable(uv_poll_t *poll, int status, int events)
+{
+    (void)status;
+    (void)events;
+    on_idle(&container_of(poll, struct http_server, poll)->idle);
+}
+
+const char *http_header(const struct http_request *request, const char *name)
+{
+    const struct connection *connection = container_of(request, struct connection, request);
+    return MHD_lookup_connection_value(connection->handle, MHD_HEADER_KIND, name);
+}
+
+void http_header_add(struct http_response *response, const char *name, const char *value)
+{
+    COLUMBA_ASSERT(response->header_count < HTTP_HEADERS_MAX);
+    response->headers[response->header_count].name = name;
+    response->headers[response->header_count++].value = value;
+}
+
+void http_respond(struct http_request *request, const struct http_response *response)
+{
+    struct connection *connection = container_of(request, struct connection, request);
+    COLUMBA_ASSERT(connection->phase == PHASE_HANDLING || connection->phase == PHASE_SUSPENDED);
+    connection->status = response->status;
+    connection->response = MHD_create_response_from_buffer(response->body_bytes, response->body,
+                                                           MHD_RESPMEM_MUST_FREE);
+    if (connection->response == NULL) {
+        free(response->body);
+    }
+    for (unsigned i = 0; connection->response != NULL && i < response->header_count; i++) {
+        MHD_add_response_header(connection->response, response->headers[i].name,
+                                response->headers[i].value);
+    }
+    if (connection->phase == PHASE_SUSPENDED) {
+        MHD_resume_connection(connection->handle);
+        uv_idle_start(&connection->server->idle, on_idle);
+    }
+    buffered_set(connection, response->body_bytes);
+    phase_enter(connection, PHASE_RESPONDING, IDLE_TIMEOUT_MS);
+}
+
+/* libmicrohttpd cannot respond in the middle of a request, so the error goes to the socket. */
+static void connection_expire(struct connection *connection)
+{
+    static const char response[] =
+        "HTTP/1.1 408 Request Timeout\r\nConnection: close\r\n"
+        "Content-Type: application/json\r\nContent-Length: 72\r\n\r\n"
+        "{\"code\":\"deadline_exceeded\",\"message\":\"the request arrived too slowly\"}\n";
+    struct MHD_Connection *handle = connection->handle;
+    const int fd = MHD_get_connection_info(handle, MHD_CONNECTION_INFO_CONNECTION_FD)->connect_fd;
+    if (connection->phase == PHASE_HEADERS || connection->phase == PHASE_BODY) {
+        const union MHD_ConnectionInfo *tls =
+            MHD_get_connection_info(handle, MHD_CONNECTION_INFO_GNUTLS_SESSION);
+        if (tls != NULL) {
+            gnutls_record_send(tls->tls_session, response, strlen(response));
+        } else {
+            send(fd, response, strlen(response), MSG_NOSIGNAL | MSG_DONTWAIT);
+        }
+        connection->server->timeouts++;
+    }
+    shutdown(fd, SHUT_RDWR);
+    connection->deadline_ms = NO_DEADLINE;
+}
+
+void http_tick(struct http_server *server)
+{
+    on_idle(&server->idle);
+    list_for_each(link, &server->connections)
+    {
+        struct connection *connection = container_of(link, struct connection, link);
+        if (connection->deadline_ms <= uv_now(server->poll.loop)) {
+            connection_expire(connection);
+        }
+    }
+}
+
+bool http_start(struct http_server *server, uv_loop_t *loop)
+{
+    const struct http_config *config = &server->config;
+    const bool has_tls = config->tls_certificate != NULL;
+    struct MHD_OptionItem none[] = {{MHD_OPTION_END, 0, NULL}};
+    struct MHD_OptionItem tls[] = {
+        {MHD_OPTION_HTTPS_MEM_CERT, 0, (void *)config->tls_certificate},
+        {MHD_OPTION_HTTPS_MEM_KEY, 0, (void *)config->tls_key},
+        {MHD_OPTION_HTTPS_PRIORITIES, 0, "NORMAL:-VERS-TLS1.0:-VERS-TLS1.1"},
+        {MHD_OPTION_END, 0, NULL},
+    };
+    list_init(&server->connections);
+    /* clang-format off */
+    server->daemon = MHD_start_daemon(
+        MHD_USE_EPOLL | MHD_ALLOW_SUSPEND_RESUME | (has_tls ? MHD_USE_TLS : 0),
+        0, NULL, NULL, on_request, server,
+        MHD_OPTION_LISTEN_SOCKET, config->listener,
+        MHD_OPTION_CONNECTION_LIMIT, config->connections_max,
+        MHD_OPTION_CONNECTION_MEMORY_LIMIT, CONNECTION_BUFFER_BYTES,
+        MHD_OPTION_NOTIFY_CONNECTION, on_connection, server,
+        MHD_OPTION_URI_LOG_CALLBACK, on_request_line, server,
+        MHD_OPTION_NOTIFY_COMPLETED, on_completed, server,
+        MHD_OPTION_ARRAY, has_tls ? tls : none,
+        MHD_OPTION_END);
+    /* clang-format on */
+    if (server->daemon == NULL) {
+        return false;
+    }
+    const int fd = MHD_get_daemon_info(server->daemon, MHD_DAEMON_INFO_EPOLL_FD)->epoll_fd;
+    if (uv_poll_init(loop, &server->poll, fd) != 0) {
+        MHD_stop_daemon(server->daemon);
+        return false;
+    }
+    uv_idle_init(loop, &server->idle);
+    uv_poll_start(&server->poll, UV_READABLE, on_readable);
+    return true;
+}
+
+void http_stop(struct http_server *server)
+{
+    uv_close((uv_handle_t *)&server->poll, NULL);
+    uv_close((uv_handle_t *)&server->idle, NULL);
+    MHD_stop_daemon(server->daemon);
+}

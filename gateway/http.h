@@ -1,0 +1,79 @@
+/*
+ * An HTTP/1.1 server: libmicrohttpd on a libuv loop, with bounds on time and memory.
+ *
+ * The handler gets each request once its body has arrived, and calls http_respond exactly once,
+ * then or later. Until that call the request stays valid, even if its client has gone.
+ */
+#ifndef COLUMBA_GATEWAY_HTTP_H
+#define COLUMBA_GATEWAY_HTTP_H
+
+#include <uv.h>
+
+#include "base/list.h"
+#include "base/slice.h"
+
+/* Holds the largest message even if JSON escapes every byte of it. */
+#define HTTP_BODY_MAX_BYTES (512u * 1024u)
+
+enum http_body {
+    HTTP_BODY_COMPLETE,
+    HTTP_BODY_TOO_LARGE,
+    HTTP_BODY_DROPPED, /* for lack of memory, or by may_upload */
+};
+
+struct http_request {
+    const char *method;
+    const char *path;
+    enum http_body body_state;
+    struct slice body; /* until the handler returns */
+};
+
+#define HTTP_HEADERS_MAX 12u
+
+struct http_response {
+    unsigned status;
+    char *body; /* from malloc, or NULL; http_respond frees it */
+    size_t body_bytes;
+    struct {
+        const char *name;
+        const char *value;
+    } headers[HTTP_HEADERS_MAX];
+    unsigned header_count;
+};
+
+struct http_config {
+    int listener;                /* a listening socket, which the server closes */
+    const char *tls_certificate; /* PEM; NULL: plain HTTP */
+    const char *tls_key;
+    unsigned connections_max;
+    uint64_t read_timeout_ms; /* for a whole request, however steadily it trickles in */
+};
+
+struct http_server {
+    void (*handle)(struct http_server *server, struct http_request *request);
+    /* Asked before a large body is buffered. */
+    bool (*may_upload)(struct http_server *server, const struct http_request *request);
+    struct http_config config;
+    struct MHD_Daemon *daemon;
+    uv_poll_t poll;
+    uv_idle_t idle;
+    struct list connections;
+    size_t connection_count;
+    size_t request_count; /* handled, and not yet completely sent */
+    size_t buffered_bytes;
+    uint64_t timeouts;
+};
+
+/* The caller has set the callbacks and the configuration. */
+bool http_start(struct http_server *server, uv_loop_t *loop);
+/* Enforces the deadlines. */
+void http_tick(struct http_server *server);
+/* Every request must have had its http_respond. */
+void http_stop(struct http_server *server);
+
+/* NULL: the request has no such header. */
+const char *http_header(const struct http_request *request, const char *name);
+void http_header_add(struct http_response *response, const char *name, const char *value);
+void http_respond(struct http_request *request, const struct http_response *response);
+
+#endif

@@ -1,0 +1,141 @@
+#include "gateway/login.h"
+
+#include <stdlib.h>
+#include <strings.h>
+
+#include "base/bytes.h"
+#include "base/name.h"
+
+/* A public-key signature costs more than the rest of a call, and a device repeats its token. The
+ * cache is direct-mapped and takes at most 18 MB. */
+#define CACHE_SLOTS 16384u
+/* The signer's clock may be ahead, and a new token must work at once. */
+#define NOT_BEFORE_LEEWAY_S 30
+/* The year 5138. A larger `exp` is in milliseconds by mistake, and would never expire. */
+#define EXPIRY_MAX_S 1e11
+
+struct verified_token {
+    uint8_t hash[crypto_generichash_BYTES];
+    double not_before_s;
+    double expires_s;
+    struct claims claims;
+};
+
+bool login_init(struct login *login, const struct jws_keys *keys, const char *audience)
+{
+    *login = (struct login){keys, audience, calloc(CACHE_SLOTS, sizeof(login->cache[0]))};
+    return login->cache != NULL;
+}
+
+void login_clear(struct login *login)
+{
+    free(login->cache);
+}
+
+static bool string_equals(const json_t *json, const char *text)
+{
+    return json_is_string(json) && strcmp(json_string_value(json), text) == 0;
+}
+
+static bool audience_check(const json_t *payload, const char *audience, struct status *status)
+{
+    const json_t *claim = json_object_get(payload, "aud");
+    bool is_listed = string_equals(claim, audience);
+    for (size_t i = 0; i < json_array_size(claim); i++) {
+        is_listed |= string_equals(json_array_get(claim, i), audience);
+    }
+    return is_listed || status_fail(status, STATUS_UNAUTHENTICATED,
+                                    "the token's audience (aud) must be \"%s\"", audience);
+}
+
+static bool name_read(const json_t *payload, const char *claim, const char *meaning, char *out_name,
+                      struct status *status)
+{
+    const char *name = json_string_value(json_object_get(payload, claim));
+    const char *problem = name == NULL ? "is missing or not a string"
+                          : strlen(name) > COLUMBA_NAME_MAX_BYTES
+                              ? "is too long"
+                              : name_problem(slice_of_text(name));
+    if (problem != NULL) {
+        return status_fail(status, STATUS_UNAUTHENTICATED, "the token's %s (%s) %s", meaning, claim,
+                           problem);
+    }
+    memcpy(out_name, name, strlen(name) + 1);
+    return true;
+}
+
+/* Scopes are separated by spaces (RFC 8693, section 4.2). */
+static bool has_scope(const json_t *payload, const char *wanted)
+{
+    const char *at = json_string_value(json_object_get(payload, "scope"));
+    while (at != NULL && *at != '\0') {
+        const size_t size = strcspn(at, " ");
+        if (slice_equal(slice_of(at, size), slice_of_text(wanted))) {
+            return true;
+        }
+        at += size + strspn(at + size, " ");
+    }
+    return false;
+}
+
+static bool times_read(const json_t *payload, struct verified_token *token, struct status *status)
+{
+    const json_t *expires = json_object_get(payload, "exp");
+    const json_t *not_before = json_object_get(payload, "nbf");
+    token->expires_s = json_number_value(expires);
+    token->not_before_s = json_number_value(not_before);
+    if (!json_is_number(expires) || token->expires_s > EXPIRY_MAX_S) {
+        return status_fail(status, STATUS_UNAUTHENTICATED,
+                           "the token needs an expiry (exp) in Unix seconds");
+    }
+    return not_before == NULL || json_is_number(not_before) ||
+           status_fail(status, STATUS_UNAUTHENTICATED, "the token's nbf must be in Unix seconds");
+}
+
+static bool token_verify(const struct login *login, const char *text, struct verified_token *token,
+                         struct status *status)
+{
+    json_t *payload = jws_verify(login->keys, text, status);
+    const bool is_valid = payload != NULL && audience_check(payload, login->audience, status) &&
+                          times_read(payload, token, status) &&
+                          name_read(payload, "sub", "user", token->claims.user, status) &&
+                          name_read(payload, "did", "device", token->claims.device, status);
+    token->claims.is_admin = has_scope(payload, LOGIN_ADMIN_SCOPE);
+    json_decref(payload);
+    return is_valid;
+}
+
+static bool time_check(const struct verified_token *token, double now_s, struct status *status)
+{
+    if (now_s >= token->expires_s) {
+        return status_fail(status, STATUS_UNAUTHENTICATED,
+                           "the token expired %.0f s ago; get a new one", now_s - token->expires_s);
+    }
+    return now_s + NOT_BEFORE_LEEWAY_S >= token->not_before_s ||
+           status_fail(status, STATUS_UNAUTHENTICATED,
+                       "the token is not valid yet (nbf); check the signer's clock");
+}
+
+const struct claims *login_check(struct login *login, const char *authorization, uint64_t unix_ms,
+                                 struct status *status)
+{
+    static const char scheme[] = "Bearer ";
+    if (authorization == NULL || strncasecmp(authorization, scheme, strlen(scheme)) != 0) {
+        status_fail(status, STATUS_UNAUTHENTICATED,
+                    "send a token in the header \"Authorization: Bearer JWT\"");
+        return NULL;
+    }
+    const char *text = authorization + strlen(scheme);
+    text += strspn(text, " ");
+    struct verified_token token = {0};
+    crypto_generichash(token.hash, sizeof(token.hash), (const uint8_t *)text, strlen(text), NULL,
+                       0);
+    struct verified_token *cached = &login->cache[bytes_get_u32_be(token.hash) % CACHE_SLOTS];
+    if (crypto_verify_32(cached->hash, token.hash) != 0) {
+        if (!token_verify(login, text, &token, status)) {
+            return NULL;
+        }
+        *cached = token;
+    }
+    return time_check(cached, (double)unix_ms / 1000, status) ? &cached->claims : NULL;
+}

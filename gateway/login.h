@@ -1,0 +1,29 @@
+/* Who makes a call: the claims of its JSON Web Token (RFC 7519). */
+#ifndef COLUMBA_GATEWAY_LOGIN_H
+#define COLUMBA_GATEWAY_LOGIN_H
+
+#include "gateway/jws.h"
+
+#define LOGIN_ADMIN_SCOPE "columba:admin"
+
+struct claims {
+    char user[COLUMBA_NAME_MAX_BYTES + 1];
+    char device[COLUMBA_NAME_MAX_BYTES + 1];
+    bool is_admin;
+};
+
+struct login {
+    const struct jws_keys *keys;
+    const char *audience;
+    struct verified_token *cache;
+};
+
+/* Keys and audience must outlive the login. False: out of memory. */
+bool login_init(struct login *login, const struct jws_keys *keys, const char *audience);
+void login_clear(struct login *login);
+/* Checks an Authorization header, which may be NULL. The claims are valid until the next check.
+ * NULL: see `status`. */
+const struct claims *login_check(struct login *login, const char *authorization, uint64_t unix_ms,
+                                 struct status *status);
+
+#endif

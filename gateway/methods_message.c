@@ -1,0 +1,180 @@
+/* Sending, changing and reading messages. */
+#include "gateway/methods.h"
+
+static struct slice send_body(struct call *call, const Columba__V1__SendRequest *request)
+{
+    switch (request->content_case) {
+    case COLUMBA__V1__SEND_REQUEST__CONTENT_TEXT:
+        return slice_of_text(request->text);
+    case COLUMBA__V1__SEND_REQUEST__CONTENT_DATA:
+        return slice_of(request->data.data, request->data.len);
+    default:
+        input_require(call, *request->media_url != '\0', "set text, data or media_url");
+        return slice_of_text("");
+    }
+}
+
+/* The library rejects a bad name, so then the copy for the response is never used. */
+static void recipient_read(struct call *call, const Columba__V1__SendRequest *request,
+                           struct columba_message_send *send)
+{
+    if (request->recipient_case == COLUMBA__V1__SEND_REQUEST__RECIPIENT_CONVERSATION) {
+        send->to = request->conversation;
+        snprintf(call->conversation, sizeof(call->conversation), "%s", send->to);
+    } else if (request->recipient_case == COLUMBA__V1__SEND_REQUEST__RECIPIENT_TO_USER) {
+        send->to_user = request->to_user;
+        columba_direct_name(send->from, send->to_user, call->conversation);
+    } else {
+        input_require(call, false, "set conversation or to_user");
+    }
+}
+
+static struct columba_envelope envelope_read(struct call *call,
+                                             const Columba__V1__SendRequest *request,
+                                             struct columba_id mentions[COLUMBA_MENTIONS_MAX])
+{
+    struct columba_envelope envelope = {.mentions = mentions,
+                                        .mentions_everybody = request->mentions_everybody,
+                                        .lifetime_s = request->ttl_seconds};
+    input_require(call, request->n_mentions <= COLUMBA_MENTIONS_MAX, "mentions: at most 64 users");
+    for (size_t i = 0; input_is_valid(call) && i < request->n_mentions; i++) {
+        mentions[envelope.mention_count++] = columba_user_id(request->mentions[i]);
+    }
+    if (*request->reply_to != '\0') {
+        envelope.reply_to = input_id(call, "reply_to", request->reply_to);
+    }
+    return envelope;
+}
+
+static struct columba_future *send_start(struct call *call, const void *input)
+{
+    const Columba__V1__SendRequest *request = input;
+    struct columba_id mentions[COLUMBA_MENTIONS_MAX];
+    const struct columba_envelope envelope = envelope_read(call, request, mentions);
+    const struct slice body = send_body(call, request);
+    struct columba_message_send send = {
+        .size = sizeof(send),
+        .from = call->claims.user,
+        .body = body.data,
+        .body_bytes = body.size,
+        .type = (uint8_t)request->type,
+        .media_url = input_optional(request->media_url),
+        .message = input_idempotency_key(call, request->idempotency_key),
+        .envelope = &envelope,
+    };
+    recipient_read(call, request, &send);
+    input_require(call, request->type <= UINT8_MAX, "type: at most 255");
+    return input_is_valid(call) ? columba_send(call->client, &send, &call->options) : NULL;
+}
+
+static void send_fill(struct call *call, void *output)
+{
+    Columba__V1__SendResponse *response = output;
+    response->message_id = output_id(call, columba_future_message(call->future));
+    response->conversation = call->conversation;
+}
+
+static struct columba_future *edit_start(struct call *call, const void *input)
+{
+    const Columba__V1__EditRequest *request = input;
+    if (request->content_case == COLUMBA__V1__EDIT_REQUEST__CONTENT__NOT_SET) {
+        input_require(call, false, "set text or data");
+        return NULL;
+    }
+    const struct slice body = request->content_case == COLUMBA__V1__EDIT_REQUEST__CONTENT_TEXT
+                                  ? slice_of_text(request->text)
+                                  : slice_of(request->data.data, request->data.len);
+    const struct columba_message_edit edit = {
+        .size = sizeof(edit),
+        .from = call->claims.user,
+        .conversation = request->conversation,
+        .message = input_id(call, "message_id", request->message_id),
+        .body = body.data,
+        .body_bytes = body.size,
+        .change = input_idempotency_key(call, request->idempotency_key),
+    };
+    return input_is_valid(call) ? columba_edit(call->client, &edit, &call->options) : NULL;
+}
+
+static struct columba_future *delete_start(struct call *call, const void *input)
+{
+    const Columba__V1__DeleteRequest *request = input;
+    const struct columba_message_delete deletion = {
+        .size = sizeof(deletion),
+        .from = call->claims.user,
+        .conversation = request->conversation,
+        .message = input_id(call, "message_id", request->message_id),
+        .only_for_me = request->only_for_me,
+    };
+    return input_is_valid(call) ? columba_delete(call->client, &deletion, &call->options) : NULL;
+}
+
+static struct columba_future *react_start(struct call *call, const void *input)
+{
+    const Columba__V1__ReactRequest *request = input;
+    const struct columba_message_react react = {
+        .size = sizeof(react),
+        .from = call->claims.user,
+        .conversation = request->conversation,
+        .message = input_id(call, "message_id", request->message_id),
+        .reaction = request->reaction,
+        .change = input_idempotency_key(call, request->idempotency_key),
+    };
+    return input_is_valid(call) ? columba_react(call->client, &react, &call->options) : NULL;
+}
+
+static struct columba_future *pin_start(struct call *call, const void *input)
+{
+    const Columba__V1__PinRequest *request = input;
+    const struct columba_message_pin pin = {
+        .size = sizeof(pin),
+        .from = call->claims.user,
+        .conversation = request->conversation,
+        .message = input_id(call, "message_id", request->message_id),
+        .is_taken_down = request->unpin,
+        .change = input_idempotency_key(call, request->idempotency_key),
+    };
+    return input_is_valid(call) ? columba_pin(call->client, &pin, &call->options) : NULL;
+}
+
+static struct columba_future *history_start(struct call *call, const void *input)
+{
+    const Columba__V1__GetHistoryRequest *request = input;
+    const struct columba_history_read read = {
+        .size = sizeof(read),
+        .conversation = request->conversation,
+        .reader = call->options.as_user,
+        .before = input_optional_id(call, "before", request->before),
+        .after = input_optional_id(call, "after", request->after),
+        .around = input_optional_id(call, "around", request->around),
+        .limit = request->limit,
+        .oldest_first = request->oldest_first,
+        .without_deleted = request->without_deleted,
+        .only_pinned = request->only_pinned,
+    };
+    return input_is_valid(call) ? columba_history(call->client, &read, &call->options) : NULL;
+}
+
+static void history_fill(struct call *call, void *output)
+{
+    Columba__V1__GetHistoryResponse *response = output;
+    const struct columba_history_page *page = columba_future_history(call->future);
+    response->messages =
+        output_list(call, &columba__v1__message__descriptor, page->count, &response->n_messages);
+    for (size_t i = 0; i < response->n_messages; i++) {
+        output_message_fill(call, &page->messages[i], response->messages[i]);
+    }
+    if (page->more) {
+        response->next = output_id(call, page->next);
+    }
+}
+
+const struct method message_methods[] = {
+    {.name = "Send", .start = send_start, .fill = send_fill},
+    {.name = "Edit", .start = edit_start},
+    {.name = "Delete", .start = delete_start},
+    {.name = "React", .start = react_start},
+    {.name = "Pin", .start = pin_start},
+    {.name = "GetHistory", .start = history_start, .fill = history_fill},
+    {.name = NULL},
+};

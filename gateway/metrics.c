@@ -1,0 +1,83 @@
+#include "gateway/metrics.h"
+
+#include <inttypes.h>
+
+#include "gateway/gateway.h"
+
+#define PREFIX "columba_gateway_"
+#define DURATION PREFIX "request_duration_seconds"
+
+static const double bounds_s[METRICS_BUCKETS] = {0.001, 0.0025, 0.005, 0.01, 0.025, 0.05,
+                                                 0.1,   0.25,   0.5,   1,    5,     30};
+
+void metrics_record(struct method_metrics *metrics, enum status_code code, double duration_s)
+{
+    metrics->calls[code]++;
+    metrics->count++;
+    metrics->sum_s += duration_s;
+    for (unsigned i = 0; i < METRICS_BUCKETS; i++) {
+        metrics->buckets[i] += duration_s <= bounds_s[i];
+    }
+}
+
+static void family_print(FILE *out, const char *name, const char *type, const char *help)
+{
+    fprintf(out, "# HELP %s %s\n# TYPE %s %s\n", name, help, name, type);
+}
+
+static void single_print(FILE *out, const char *name, const char *type, uint64_t value,
+                         const char *help)
+{
+    family_print(out, name, type, help);
+    fprintf(out, "%s %" PRIu64 "\n", name, value);
+}
+
+static void calls_print(FILE *out, const char *method, const struct method_metrics *metrics)
+{
+    for (enum status_code code = STATUS_OK; code < STATUS_CODE_COUNT; code++) {
+        if (code == STATUS_OK || metrics->calls[code] > 0) {
+            fprintf(out, PREFIX "requests_total{method=\"%s\",code=\"%s\"} %" PRIu64 "\n", method,
+                    status_code_name(code), metrics->calls[code]);
+        }
+    }
+}
+
+static void durations_print(FILE *out, const char *method, const struct method_metrics *metrics)
+{
+    for (unsigned i = 0; i < METRICS_BUCKETS; i++) {
+        fprintf(out, DURATION "_bucket{method=\"%s\",le=\"%g\"} %" PRIu64 "\n", method, bounds_s[i],
+                metrics->buckets[i]);
+    }
+    fprintf(out, DURATION "_bucket{method=\"%s\",le=\"+Inf\"} %" PRIu64 "\n", method,
+            metrics->count);
+    fprintf(out, DURATION "_sum{method=\"%s\"} %f\n", method, metrics->sum_s);
+    fprintf(out, DURATION "_count{method=\"%s\"} %" PRIu64 "\n", method, metrics->count);
+}
+
+void metrics_print(const struct gateway *gateway, FILE *out)
+{
+    size_t resident_bytes = 0;
+    uv_resident_set_memory(&resident_bytes);
+    single_print(out, "process_resident_memory_bytes", "gauge", resident_bytes, "Resident memory.");
+    single_print(out, PREFIX "ready", "gauge", gateway->is_ready, "1 if the cluster is reachable.");
+    single_print(out, PREFIX "connections", "gauge", gateway->http.connection_count,
+                 "Open HTTP connections.");
+    single_print(out, PREFIX "requests_in_flight", "gauge", gateway->call_count,
+                 "Calls that wait for the cluster, including Sync.");
+    single_print(out, PREFIX "sessions", "gauge", gateway->sessions.count,
+                 "Devices with a session on this gateway.");
+    single_print(out, PREFIX "sessions_opened_total", "counter", gateway->sessions.opened,
+                 "Sync calls that could not continue a session.");
+    single_print(out, PREFIX "read_timeouts_total", "counter", gateway->http.timeouts,
+                 "Requests that arrived too slowly.");
+    family_print(out, PREFIX "requests_total", "counter", "Finished calls.");
+    for (unsigned i = 0; i < CHAT_SERVICE.n_methods; i++) {
+        calls_print(out, CHAT_SERVICE.methods[i].name, &gateway->metrics[i]);
+    }
+    family_print(out, DURATION, "histogram", "Time from a complete request to its response.");
+    for (unsigned i = 0; i < CHAT_SERVICE.n_methods; i++) {
+        if (gateway->metrics[i].count > 0) {
+            durations_print(out, CHAT_SERVICE.methods[i].name, &gateway->metrics[i]);
+        }
+    }
+}

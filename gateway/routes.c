@@ -1,0 +1,210 @@
+#include "gateway/routes.h"
+
+#include <stdlib.h>
+#include <strings.h>
+
+#include "base/wall_clock.h"
+#include "gateway/codec.h"
+#include "gateway/methods.h"
+#include "gateway/respond.h"
+
+#define SERVICE_PATH "/columba.v1.ChatService/"
+/* Of Connect-Timeout-Ms, by the protocol. */
+#define TIMEOUT_DIGITS_MAX 10u
+
+static const struct method *method_find(const char *name)
+{
+    const struct method *const tables[] = {message_methods, sync_methods, inbox_methods,
+                                           conversation_methods, user_methods};
+    for (size_t i = 0; i < sizeof(tables) / sizeof(tables[0]); i++) {
+        for (const struct method *method = tables[i]; method->name != NULL; method++) {
+            if (strcmp(method->name, name) == 0) {
+                return method;
+            }
+        }
+    }
+    return NULL;
+}
+
+static bool is_media_type(const char *header, const char *type)
+{
+    return header != NULL && strcspn(header, "; \t") == strlen(type) &&
+           strncasecmp(header, type, strlen(type)) == 0;
+}
+
+static bool protocol_check(struct call *call)
+{
+    const char *type = http_header(call->request, "Content-Type");
+    const char *encoding = http_header(call->request, "Content-Encoding");
+    const char *version = http_header(call->request, "Connect-Protocol-Version");
+    struct status *status = &call->status;
+    call->is_json = is_media_type(type, "application/json");
+    if (strcmp(call->request->method, "POST") != 0) {
+        status_fail(status, STATUS_UNIMPLEMENTED, "use POST");
+        status->http = 405;
+    } else if (!call->is_json && !is_media_type(type, "application/proto")) {
+        status_fail(status, STATUS_INVALID_ARGUMENT,
+                    "Content-Type must be application/json or application/proto");
+        status->http = 415;
+    } else if (encoding != NULL && strcasecmp(encoding, "identity") != 0) {
+        status_fail(status, STATUS_UNIMPLEMENTED,
+                    "the only supported Content-Encoding is identity");
+    } else if (version != NULL && strcmp(version, "1") != 0) {
+        status_fail(status, STATUS_INVALID_ARGUMENT, "Connect-Protocol-Version must be 1");
+    }
+    return status->code == STATUS_OK;
+}
+
+/* A client can only shorten the gateway's own timeout. */
+static bool timeout_read(struct call *call)
+{
+    const char *text = http_header(call->request, "Connect-Timeout-Ms");
+    call->options.timeout_ms =
+        call->method->timeout_ms > 0 ? call->method->timeout_ms : call->gateway->config->timeout_ms;
+    if (text == NULL) {
+        return true;
+    }
+    const size_t digits = strspn(text, "0123456789");
+    if (digits == 0 || digits > TIMEOUT_DIGITS_MAX || text[digits] != '\0') {
+        return status_fail(&call->status, STATUS_INVALID_ARGUMENT,
+                           "Connect-Timeout-Ms must be a number of at most ten digits");
+    }
+    const unsigned long long timeout_ms = strtoull(text, NULL, 10);
+    if (timeout_ms < call->options.timeout_ms) {
+        call->options.timeout_ms = (uint32_t)timeout_ms;
+    }
+    return timeout_ms > 0 ||
+           status_fail(&call->status, STATUS_DEADLINE_EXCEEDED, "Connect-Timeout-Ms is 0");
+}
+
+static const struct claims *claims_of(struct gateway *gateway, const struct http_request *request,
+                                      struct status *status)
+{
+    return login_check(&gateway->login, http_header(request, "Authorization"), wall_clock_ms(),
+                       status);
+}
+
+/* The nodes decide what the user may do. */
+static bool authenticate(struct call *call)
+{
+    const struct claims *claims = claims_of(call->gateway, call->request, &call->status);
+    if (claims == NULL) {
+        return false;
+    }
+    call->claims = *claims;
+    if (!claims->is_admin) {
+        call->options.as_user = call->claims.user;
+        call->options.as_device = call->claims.device;
+    }
+    return true;
+}
+
+static bool admit(struct call *call)
+{
+    if (call->request->body_state == HTTP_BODY_TOO_LARGE) {
+        return status_fail(&call->status, STATUS_RESOURCE_EXHAUSTED,
+                           "the request body is larger than %u bytes", HTTP_BODY_MAX_BYTES);
+    }
+    if (call->request->body_state == HTTP_BODY_DROPPED) {
+        return status_no_memory(&call->status);
+    }
+    return !call->gateway->is_draining || status_fail(&call->status, STATUS_UNAVAILABLE,
+                                                      "the gateway is shutting down; try again");
+}
+
+/* Protobuf's enums are open, but the library must get only values that the schema names. */
+static bool enums_check(const ProtobufCMessage *message, struct status *status)
+{
+    for (unsigned i = 0; i < message->descriptor->n_fields; i++) {
+        const ProtobufCFieldDescriptor *field = &message->descriptor->fields[i];
+        const int *value = (const int *)((const char *)message + field->offset);
+        if (field->type == PROTOBUF_C_TYPE_ENUM &&
+            protobuf_c_enum_descriptor_get_value(field->descriptor, *value) == NULL) {
+            return status_fail(status, STATUS_INVALID_ARGUMENT, "%s: unknown value %d", field->name,
+                               *value);
+        }
+    }
+    return true;
+}
+
+static void call_start(struct call *call)
+{
+    struct arena *arena = &call->gateway->request_arena;
+    const ProtobufCMessage *input = NULL;
+    if (protocol_check(call) && timeout_read(call) && authenticate(call) && admit(call)) {
+        input = (call->is_json ? codec_decode_json : codec_decode_binary)(
+            call->descriptor->input, call->request->body, arena, &call->status);
+    }
+    if (input != NULL && enums_check(input, &call->status) && call->method->start != NULL) {
+        call_await(call, call->method->start(call, input));
+    } else {
+        call_finish(call);
+    }
+    arena_reset(arena);
+}
+
+static void rpc_route(struct gateway *gateway, struct http_request *request)
+{
+    const bool is_of_service = strncmp(request->path, SERVICE_PATH, strlen(SERVICE_PATH)) == 0;
+    const struct method *method =
+        is_of_service ? method_find(request->path + strlen(SERVICE_PATH)) : NULL;
+    struct call *call = method == NULL ? NULL : call_create(gateway, request, method);
+    if (call != NULL) {
+        call_start(call);
+        return;
+    }
+    struct status status;
+    if (method == NULL) {
+        status_fail(&status, STATUS_UNIMPLEMENTED,
+                    "no such method; paths look like " SERVICE_PATH "Send");
+        status.http = 404;
+    } else {
+        status_no_memory(&status);
+    }
+    respond_error(gateway, request, &status);
+}
+
+static void health_route(struct gateway *gateway, struct http_request *request, const char *problem)
+{
+    struct http_response response = {.status = problem == NULL ? 200 : 503,
+                                     .body = strdup(problem == NULL ? "ok\n" : problem)};
+    response.body_bytes = response.body == NULL ? 0 : strlen(response.body);
+    http_header_add(&response, "Content-Type", "text/plain");
+    respond(gateway, request, &response);
+}
+
+/* Without CORS headers: no web page needs to read the metrics. */
+static void metrics_route(struct gateway *gateway, struct http_request *request)
+{
+    struct http_response response = {.status = 503};
+    FILE *out = open_memstream(&response.body, &response.body_bytes);
+    if (out != NULL) {
+        metrics_print(gateway, out);
+        response.status = fclose(out) == 0 ? 200 : 503;
+    }
+    http_header_add(&response, "Content-Type", "text/plain; version=0.0.4");
+    http_respond(request, &response);
+}
+
+void routes_handle(struct http_server *server, struct http_request *request)
+{
+    struct gateway *gateway = container_of(server, struct gateway, http);
+    if (strcmp(request->method, "OPTIONS") == 0) {
+        respond_preflight(gateway, request);
+    } else if (strcmp(request->path, "/livez") == 0) {
+        health_route(gateway, request, NULL);
+    } else if (strcmp(request->path, "/readyz") == 0) {
+        const char *problem = gateway->is_ready ? NULL : "the cluster is not reachable\n";
+        health_route(gateway, request, gateway->is_draining ? "shutting down\n" : problem);
+    } else if (strcmp(request->path, "/metrics") == 0) {
+        metrics_route(gateway, request);
+    } else {
+        rpc_route(gateway, request);
+    }
+}
+
+bool routes_may_upload(struct http_server *server, const struct http_request *request)
+{
+    struct status ignored;
+    return claims_of(container_of(server, struct gateway, http), request, &ignored) != NULL;
+}

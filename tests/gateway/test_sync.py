@@ -1,0 +1,114 @@
+"""Events arrive without gaps, whatever happens to responses, gateways and nodes."""
+
+import itertools
+import json
+import subprocess
+from concurrent.futures import ThreadPoolExecutor
+
+from support import ROOT, Case, User, eventually, metric, post, unique
+
+
+class Sync(Case):
+    def background(self, function, *arguments):
+        pool = ThreadPoolExecutor(1)
+        self.addCleanup(pool.shutdown, wait=False)
+        return pool.submit(function, *arguments)
+
+    def waiting(self, user, url):
+        """A device that syncs until a call fails."""
+        def first_error():
+            while (response := user.attempt("Sync", url, cursor=user.cursor)).status == 200:
+                user.cursor = json.loads(response.body)["cursor"]
+            return response
+
+        user.link(url)
+        future = self.background(first_error)
+        eventually(lambda: metric("requests_in_flight", url) == 1)
+        return future
+
+    def test_events_describe_what_happened(self):
+        ann, ben, room = self.group()
+        ben.link()
+        sent = ann.call("Send", conversation=room, text="one")
+        self.assert_has(ben.event("MESSAGE"), actor=ann.name, own=None, **sent)
+        ann.call("Edit", text="two", **sent)
+        edited = ben.event("EDITED")
+        self.assert_has(edited["message"], text="two")
+        self.assertIn("changeId", edited)
+        eventually(lambda: ann.call("GetReceipts", **sent)["status"] == "RECEIPT_STATUS_DELIVERED")
+        typing = self.background(ben.event, "TYPING")
+        eventually(lambda: ann.call("SendTyping", conversation=room) or typing.done())
+        self.assert_has(typing.result(), conversation=room, actor=ann.name, message=None)
+
+    def test_a_lost_response_comes_again(self):
+        ann, ben, room = self.group()
+        ben.link()
+        sent = ann.call("Send", conversation=room, text="one")
+
+        def lose_the_message():
+            page = ben.call("Sync", cursor=ben.cursor)
+            if sent["messageId"] in str(page):
+                return True
+            ben.cursor = page["cursor"]
+            return False
+
+        eventually(lose_the_message)
+        self.assert_has(ben.event("MESSAGE"), **sent)
+
+    def test_nothing_is_lost_across_gateways_while_one_and_a_node_are_killed(self):
+        ann, ben, room = self.group()
+        first, second = self.gateway(), self.gateway()
+        urls = itertools.cycle([first.url, second.url])
+        ben.link(first.url)
+        sent, received = set(), set()
+
+        def has_all():
+            for event in ben.sync(next(urls)).get("events", []):
+                if event["type"] == "EVENT_TYPE_MESSAGE":
+                    received.add(event["messageId"])
+            return received == sent
+
+        for number in range(24):
+            sent.add(ann.call("Send", url=next(urls), conversation=room, text="x")["messageId"])
+            if number == 13:
+                first.kill()
+                first.wait()
+                urls = itertools.cycle([self.gateway().url, second.url])
+                script = ROOT / "cluster-scripts/columba-cluster"
+                subprocess.check_call([script, "kill", "2"])
+                self.addCleanup(subprocess.check_call, [script, "start", "2"])
+            if number % 4 == 3:
+                eventually(has_all)
+        self.assertEqual(len(received), 24)
+
+    def test_a_device_that_alternates_between_gateways_comes_to_wait(self):
+        ann, ben, room = self.group()
+        urls = itertools.cycle([self.gateway().url, self.gateway().url])
+        ben.link()
+        ann.call("Send", conversation=room, text="x")
+        ben.event("MESSAGE")
+        for _ in range(20):
+            response = post("Sync", json.dumps({"cursor": ben.cursor}), ben.token,
+                            {"Connect-Timeout-Ms": "500"}, url=next(urls))
+            if response.status != 200:
+                break
+            ben.cursor = json.loads(response.body)["cursor"]
+        self.assert_error(response, 504, "deadline_exceeded")
+
+    def test_a_cursor_belongs_to_its_device(self):
+        ann, ben, _ = self.group()
+        ann.link()
+        self.assert_error(ben.ask("Sync", cursor=ann.cursor), 400, "invalid_argument", "cursor")
+        self.assert_error(ben.ask("Sync", cursor="AAAA"), 400, "invalid_argument", "cursor")
+
+    def test_a_second_sync_ends_the_first(self):
+        url, ann = self.gateway().url, User(unique("ann"))
+        first = self.waiting(ann, url)
+        eventually(lambda: User(ann.name).attempt("Sync", url) and first.done())
+        self.assert_error(first.result(), 409, "aborted")
+
+    def test_a_shutdown_sends_waiting_devices_elsewhere(self):
+        gateway = self.gateway()
+        waiting = self.waiting(User(unique("ann")), gateway.url)
+        self.stop(gateway)
+        self.assert_error(waiting.result(), 503, "unavailable", "shutting down")
