@@ -44,6 +44,7 @@ nav:
       - how-to/deploy.md
       - how-to/keys.md
       - how-to/monitor.md
+      - how-to/runbook.md
       - how-to/scale.md
       - how-to/backup.md
       - how-to/recover.md

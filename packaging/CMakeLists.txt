@@ -132,6 +132,11 @@ if(TARGET columbad)
         COMPONENT program)
 endif()
 
+# --- alerts, their runbook and the dashboard
+install(DIRECTORY monitoring DESTINATION share/columba COMPONENT program)
+install(FILES ${PROJECT_SOURCE_DIR}/docs/how-to/runbook.md DESTINATION ${CMAKE_INSTALL_DOCDIR}
+    COMPONENT program)
+
 # --- manual pages of the library of MLS
 include(${PROJECT_SOURCE_DIR}/cmake/library-manual.cmake)
 columba_library_manual(mls_manual docs/reference/library/mls mls)
@@ -140,6 +145,8 @@ if(COLUMBA_TESTS AND COLUMBA_ROCKSDB AND NOT COLUMBA_SANITIZE)
     add_test(NAME installed
         COMMAND ${CMAKE_SOURCE_DIR}/tests/package/installed ${CMAKE_BINARY_DIR})
     add_test(NAME release COMMAND ${CMAKE_SOURCE_DIR}/tests/package/release ${CMAKE_BINARY_DIR})
+    add_test(NAME alerts COMMAND ${CMAKE_SOURCE_DIR}/tests/package/alerts)
+    set_tests_properties(alerts PROPERTIES TIMEOUT 300 SKIP_RETURN_CODE 77)
     add_test(NAME client_only COMMAND ${CMAKE_SOURCE_DIR}/tests/package/client_only)
     set_tests_properties(installed release PROPERTIES TIMEOUT 120)
     set_tests_properties(client_only PROPERTIES TIMEOUT 600)

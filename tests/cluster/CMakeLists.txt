@@ -48,6 +48,7 @@ endforeach()
 if(NOT COLUMBA_SANITIZE)
     columba_cluster_test(clocks LABELS heavy)
     columba_cluster_test(faults LABELS heavy)
+    columba_cluster_test(on_call LABELS slow TIMEOUT 1200)
     columba_cluster_test(ring_troubles LABELS heavy)
     columba_cluster_test(secure_partition LABELS heavy)
     columba_cluster_test(stalled LABELS slow TIMEOUT 400) # nor is its memory a measure

@@ -1,0 +1,144 @@
+# Prometheus alerting rules for Columba. Scrape each cluster as one job whose name starts with
+# "columba". If you host the manual, point each runbook_url at your copy of how-to/runbook.md.
+groups:
+  - name: columba
+    interval: 5s
+    rules:
+      - alert: ColumbaNodeDown
+        expr: |
+          max by (job, node) (
+            label_replace(count by (job, peer) (columba_peer_down), "node", "$1", "peer", "(.*)"))
+        for: 20s
+        labels: {severity: critical}
+        annotations:
+          summary: "{{ $labels.node }} is down."
+          runbook_url: file:///usr/share/doc/columba-node/runbook.md#node-down
+
+      - alert: ColumbaScrapeFailed
+        expr: up{job=~"columba.*"} == 0
+        for: 30s
+        labels: {severity: critical}
+        annotations:
+          summary: "{{ $labels.instance }} does not serve metrics."
+          runbook_url: file:///usr/share/doc/columba-node/runbook.md#node-down
+
+      - alert: ColumbaQuorumAtRisk
+        expr: max by (job) (columba_ranges_at_risk) > 0
+        for: 30s
+        labels: {severity: warning}
+        annotations:
+          summary: "One more failure will leave {{ $value }} ranges without a quorum."
+          runbook_url: file:///usr/share/doc/columba-node/runbook.md#quorum-at-risk
+
+      - alert: ColumbaQuorumLost
+        expr: columba_ranges_unavailable > 0
+        for: 15s
+        labels: {severity: critical}
+        annotations:
+          summary: "{{ $labels.node }} cannot reach a quorum for some ranges."
+          runbook_url: file:///usr/share/doc/columba-node/runbook.md#quorum-lost
+
+      - alert: ColumbaHighErrorRate
+        expr: |
+          rate(columba_request_errors_total[1m]) + rate(columba_requests_refused_total[1m])
+          > 0.01 * sum without (of) (rate(columba_latency_seconds_count{of!="commit"}[1m]))
+        for: 90s
+        labels: {severity: critical}
+        annotations:
+          summary: "Over 1% of requests fail on {{ $labels.node }}."
+          runbook_url: file:///usr/share/doc/columba-node/runbook.md#high-error-rate
+
+      - alert: ColumbaHighLatency
+        expr: |
+          histogram_quantile(0.99,
+            sum without (of) (rate(columba_latency_seconds_bucket{of=~"send|read"}[1m]))) > 0.5
+        for: 2m
+        labels: {severity: warning}
+        annotations:
+          summary: "The p99 latency of {{ $labels.node }} is over 500 ms."
+          runbook_url: file:///usr/share/doc/columba-node/runbook.md#high-latency
+
+      - alert: ColumbaSlowDisk
+        expr: columba_commit_median_seconds >= 0.1 or columba_commit_age_seconds >= 2
+        for: 15s
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.node }} has a slow disk."
+          runbook_url: file:///usr/share/doc/columba-node/runbook.md#slow-disk
+
+      - alert: ColumbaDiskLow
+        expr: columba_disk_writable_bytes < 0.1 * columba_disk_size_bytes and columba_disk_full == 0
+        for: 15s
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.node }} has a nearly full disk."
+          runbook_url: file:///usr/share/doc/columba-node/runbook.md#disk-space
+
+      - alert: ColumbaDiskFull
+        expr: columba_disk_full == 1
+        labels: {severity: critical}
+        annotations:
+          summary: "{{ $labels.node }} has a full disk and rejects writes."
+          runbook_url: file:///usr/share/doc/columba-node/runbook.md#disk-space
+
+      - alert: ColumbaClockSkew
+        expr: abs(columba_clock_offset_seconds) > 1
+        for: 15s
+        labels: {severity: warning}
+        annotations:
+          summary: "The clock of {{ $labels.node }} is off by more than a second."
+          runbook_url: file:///usr/share/doc/columba-node/runbook.md#clock-skew
+
+      - alert: ColumbaHotConversation
+        expr: columba_top_conversation_rate >= 50 and columba_top_conversation_ratio >= 0.5
+        for: 20s
+        labels: {severity: warning}
+        annotations:
+          summary: "One conversation causes most requests on {{ $labels.node }}."
+          runbook_url: file:///usr/share/doc/columba-node/runbook.md#hot-conversation
+
+      - alert: ColumbaHintBacklog
+        expr: columba_hints > 1000
+        for: 15m
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.node }} holds writes that other nodes have missed."
+          runbook_url: file:///usr/share/doc/columba-node/runbook.md#hint-backlog
+
+      - alert: ColumbaRepairOverdue
+        expr: columba_repair_age_seconds > 24 * 3600
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: "Repair on {{ $labels.node }} is more than a day behind."
+          runbook_url: file:///usr/share/doc/columba-node/runbook.md#repair-overdue
+
+      - alert: ColumbaDataCorruption
+        expr: increase(columba_damage_total[1h]) > 0
+        labels: {severity: critical}
+        annotations:
+          summary: "{{ $labels.node }} has read corrupt data."
+          runbook_url: file:///usr/share/doc/columba-node/runbook.md#data-corruption
+
+      - alert: ColumbaCertificateExpiring
+        expr: (columba_certificate_expiry > 0) - time() < 14 * 86400
+        labels: {severity: warning}
+        annotations:
+          summary: "The certificate of {{ $labels.node }} expires within 14 days."
+          runbook_url: file:///usr/share/doc/columba-node/runbook.md#certificate-expiry
+
+      - alert: ColumbaBackupOld
+        expr: (columba_backup_age_seconds or columba_uptime_seconds) > 26 * 3600
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.node }} has no backup from the last 26 hours."
+          runbook_url: file:///usr/share/doc/columba-node/runbook.md#old-backup
+
+      - alert: ColumbaUpgradeUnfinished
+        expr: max by (job) (columba_upgrade_pending) == 1
+        for: 24h
+        labels: {severity: warning}
+        annotations:
+          summary: "An upgrade has not been finalized for a day."
+          runbook_url: file:///usr/share/doc/columba-node/runbook.md#unfinished-upgrade

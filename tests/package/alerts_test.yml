@@ -1,0 +1,281 @@
+# For `promtool test rules`. Node "a" has the fault; the other nodes are close to it but must not alert.
+rule_files: [../../packaging/monitoring/alerts.yml]
+evaluation_interval: 30s
+tests:
+  - interval: 15s
+    input_series:
+      - {series: 'columba_peer_down{node="b",peer="a"}', values: 1+0x70}
+      - {series: 'columba_peer_down{node="c",peer="a"}', values: 1+0x70}
+    alert_rule_test:
+      - {alertname: ColumbaNodeDown, eval_time: 0s, exp_alerts: []}
+      - alertname: ColumbaNodeDown
+        eval_time: 1m
+        exp_alerts:
+          - exp_labels: {node: a, severity: critical}
+            exp_annotations:
+              summary: a is down.
+              runbook_url: file:///usr/share/doc/columba-node/runbook.md#node-down
+
+  - interval: 15s
+    input_series:
+      - {series: 'up{job="columba",instance="a"}', values: 0+0x70}
+      - {series: 'up{job="columba",instance="b"}', values: 1+0x70}
+      - {series: 'up{job="other",instance="c"}', values: 0+0x70}
+    alert_rule_test:
+      - {alertname: ColumbaScrapeFailed, eval_time: 0s, exp_alerts: []}
+      - alertname: ColumbaScrapeFailed
+        eval_time: 1m
+        exp_alerts:
+          - exp_labels: {job: columba, instance: a, severity: critical}
+            exp_annotations:
+              summary: a does not serve metrics.
+              runbook_url: file:///usr/share/doc/columba-node/runbook.md#node-down
+
+  - interval: 15s
+    input_series:
+      - {series: 'columba_ranges_at_risk{node="a"}', values: 48+0x70}
+      - {series: 'columba_ranges_at_risk{node="b"}', values: 0+0x70}
+    alert_rule_test:
+      - {alertname: ColumbaQuorumAtRisk, eval_time: 0s, exp_alerts: []}
+      - alertname: ColumbaQuorumAtRisk
+        eval_time: 1m
+        exp_alerts:
+          - exp_labels: {severity: warning}
+            exp_annotations:
+              summary: One more failure will leave 48 ranges without a quorum.
+              runbook_url: file:///usr/share/doc/columba-node/runbook.md#quorum-at-risk
+
+  - interval: 15s
+    input_series:
+      - {series: 'columba_ranges_unavailable{node="a"}', values: 3+0x70}
+      - {series: 'columba_ranges_unavailable{node="b"}', values: 0+0x70}
+    alert_rule_test:
+      - {alertname: ColumbaQuorumLost, eval_time: 0s, exp_alerts: []}
+      - alertname: ColumbaQuorumLost
+        eval_time: 1m
+        exp_alerts:
+          - exp_labels: {node: a, severity: critical}
+            exp_annotations:
+              summary: a cannot reach a quorum for some ranges.
+              runbook_url: file:///usr/share/doc/columba-node/runbook.md#quorum-lost
+
+  - interval: 15s
+    input_series:
+      - {series: 'columba_request_errors_total{node="a"}', values: 0+8x70}
+      - {series: 'columba_request_errors_total{node="b"}', values: 0+4x70}
+      - {series: 'columba_requests_refused_total{node="a"}', values: 0+8x70}
+      - {series: 'columba_requests_refused_total{node="b"}', values: 0+4x70}
+      - {series: 'columba_latency_seconds_count{node="a",of="send"}', values: 0+1000x70}
+      - {series: 'columba_latency_seconds_count{node="b",of="send"}', values: 0+1000x70}
+    alert_rule_test:
+      - {alertname: ColumbaHighErrorRate, eval_time: 0s, exp_alerts: []}
+      - alertname: ColumbaHighErrorRate
+        eval_time: 3m
+        exp_alerts:
+          - exp_labels: {node: a, severity: critical}
+            exp_annotations:
+              summary: Over 1% of requests fail on a.
+              runbook_url: file:///usr/share/doc/columba-node/runbook.md#high-error-rate
+
+  - interval: 15s
+    input_series:
+      - {series: 'columba_latency_seconds_bucket{node="a",of="send",le="0.5"}', values: 0+970x70}
+      - {series: 'columba_latency_seconds_bucket{node="b",of="send",le="0.5"}', values: 0+995x70}
+      - {series: 'columba_latency_seconds_bucket{node="a",of="send",le="1"}', values: 0+1000x70}
+      - {series: 'columba_latency_seconds_bucket{node="b",of="send",le="1"}', values: 0+1000x70}
+      - {series: 'columba_latency_seconds_bucket{node="a",of="send",le="+Inf"}', values: 0+1000x70}
+      - {series: 'columba_latency_seconds_bucket{node="b",of="send",le="+Inf"}', values: 0+1000x70}
+    alert_rule_test:
+      - {alertname: ColumbaHighLatency, eval_time: 0s, exp_alerts: []}
+      - alertname: ColumbaHighLatency
+        eval_time: 3m
+        exp_alerts:
+          - exp_labels: {node: a, severity: warning}
+            exp_annotations:
+              summary: The p99 latency of a is over 500 ms.
+              runbook_url: file:///usr/share/doc/columba-node/runbook.md#high-latency
+
+  - interval: 15s
+    input_series:
+      - {series: 'columba_commit_median_seconds{node="a"}', values: 0.3+0x70}
+      - {series: 'columba_commit_median_seconds{node="b"}', values: 0.02+0x70}
+    alert_rule_test:
+      - {alertname: ColumbaSlowDisk, eval_time: 0s, exp_alerts: []}
+      - alertname: ColumbaSlowDisk
+        eval_time: 1m
+        exp_alerts:
+          - exp_labels: {node: a, severity: warning}
+            exp_annotations:
+              summary: a has a slow disk.
+              runbook_url: file:///usr/share/doc/columba-node/runbook.md#slow-disk
+
+  - interval: 15s
+    input_series:
+      - {series: 'columba_commit_age_seconds{node="a"}', values: 3+15x70}
+    alert_rule_test:
+      - alertname: ColumbaSlowDisk
+        eval_time: 1m
+        exp_alerts:
+          - exp_labels: {node: a, severity: warning}
+            exp_annotations:
+              summary: a has a slow disk.
+              runbook_url: file:///usr/share/doc/columba-node/runbook.md#slow-disk
+
+  - interval: 15s
+    input_series:
+      - {series: 'columba_disk_writable_bytes{node="a"}', values: 9+0x70}
+      - {series: 'columba_disk_writable_bytes{node="b"}', values: 11+0x70}
+      - {series: 'columba_disk_size_bytes{node="a"}', values: 100+0x70}
+      - {series: 'columba_disk_size_bytes{node="b"}', values: 100+0x70}
+      - {series: 'columba_disk_full{node="a"}', values: 0+0x70}
+      - {series: 'columba_disk_full{node="b"}', values: 0+0x70}
+    alert_rule_test:
+      - {alertname: ColumbaDiskLow, eval_time: 0s, exp_alerts: []}
+      - alertname: ColumbaDiskLow
+        eval_time: 1m
+        exp_alerts:
+          - exp_labels: {node: a, severity: warning}
+            exp_annotations:
+              summary: a has a nearly full disk.
+              runbook_url: file:///usr/share/doc/columba-node/runbook.md#disk-space
+
+  - interval: 15s
+    input_series:
+      - {series: 'columba_disk_full{node="a"}', values: 1+0x70}
+      - {series: 'columba_disk_full{node="b"}', values: 0+0x70}
+    alert_rule_test:
+      - alertname: ColumbaDiskFull
+        eval_time: 1m
+        exp_alerts:
+          - exp_labels: {node: a, severity: critical}
+            exp_annotations:
+              summary: a has a full disk and rejects writes.
+              runbook_url: file:///usr/share/doc/columba-node/runbook.md#disk-space
+
+  - interval: 15s
+    input_series:
+      - {series: 'columba_clock_offset_seconds{node="a"}', values: -2+0x70}
+      - {series: 'columba_clock_offset_seconds{node="b"}', values: 0.4+0x70}
+    alert_rule_test:
+      - {alertname: ColumbaClockSkew, eval_time: 0s, exp_alerts: []}
+      - alertname: ColumbaClockSkew
+        eval_time: 1m
+        exp_alerts:
+          - exp_labels: {node: a, severity: warning}
+            exp_annotations:
+              summary: The clock of a is off by more than a second.
+              runbook_url: file:///usr/share/doc/columba-node/runbook.md#clock-skew
+
+  - interval: 15s
+    input_series:
+      - {series: 'columba_top_conversation_rate{node="a"}', values: 300+0x70}
+      - {series: 'columba_top_conversation_rate{node="b"}', values: 300+0x70}
+      - {series: 'columba_top_conversation_ratio{node="a"}', values: 0.8+0x70}
+      - {series: 'columba_top_conversation_ratio{node="b"}', values: 0.1+0x70}
+    alert_rule_test:
+      - {alertname: ColumbaHotConversation, eval_time: 0s, exp_alerts: []}
+      - alertname: ColumbaHotConversation
+        eval_time: 1m
+        exp_alerts:
+          - exp_labels: {node: a, severity: warning}
+            exp_annotations:
+              summary: One conversation causes most requests on a.
+              runbook_url: file:///usr/share/doc/columba-node/runbook.md#hot-conversation
+
+  - interval: 15s
+    input_series:
+      - {series: 'columba_hints{node="a"}', values: 5000+0x70}
+      - {series: 'columba_hints{node="b"}', values: 3+0x70}
+    alert_rule_test:
+      - {alertname: ColumbaHintBacklog, eval_time: 0s, exp_alerts: []}
+      - alertname: ColumbaHintBacklog
+        eval_time: 16m
+        exp_alerts:
+          - exp_labels: {node: a, severity: warning}
+            exp_annotations:
+              summary: a holds writes that other nodes have missed.
+              runbook_url: file:///usr/share/doc/columba-node/runbook.md#hint-backlog
+
+  - interval: 15s
+    input_series:
+      - {series: 'columba_repair_age_seconds{node="a"}', values: 90000+0x70}
+      - {series: 'columba_repair_age_seconds{node="b"}', values: 80000+0x70}
+    alert_rule_test:
+      - {alertname: ColumbaRepairOverdue, eval_time: 0s, exp_alerts: []}
+      - alertname: ColumbaRepairOverdue
+        eval_time: 6m
+        exp_alerts:
+          - exp_labels: {node: a, severity: warning}
+            exp_annotations:
+              summary: Repair on a is more than a day behind.
+              runbook_url: file:///usr/share/doc/columba-node/runbook.md#repair-overdue
+
+  - interval: 15s
+    input_series:
+      - {series: 'columba_damage_total{node="a"}', values: 0+1x70}
+      - {series: 'columba_damage_total{node="b"}', values: 2+0x70}
+    alert_rule_test:
+      - alertname: ColumbaDataCorruption
+        eval_time: 1m
+        exp_alerts:
+          - exp_labels: {node: a, severity: critical}
+            exp_annotations:
+              summary: a has read corrupt data.
+              runbook_url: file:///usr/share/doc/columba-node/runbook.md#data-corruption
+
+  - interval: 15s
+    input_series:
+      - {series: 'columba_certificate_expiry{node="a"}', values: 1100000+0x70}
+      - {series: 'columba_certificate_expiry{node="b"}', values: 0+0x70}
+      - {series: 'columba_certificate_expiry{node="c"}', values: 1300000+0x70}
+    alert_rule_test:
+      - alertname: ColumbaCertificateExpiring
+        eval_time: 1m
+        exp_alerts:
+          - exp_labels: {node: a, severity: warning}
+            exp_annotations:
+              summary: The certificate of a expires within 14 days.
+              runbook_url: file:///usr/share/doc/columba-node/runbook.md#certificate-expiry
+
+  - interval: 15s
+    input_series:
+      - {series: 'columba_backup_age_seconds{node="a"}', values: 100000+0x70}
+      - {series: 'columba_backup_age_seconds{node="b"}', values: 3600+0x70}
+      - {series: 'columba_uptime_seconds{node="a"}', values: 60+0x70}
+      - {series: 'columba_uptime_seconds{node="b"}', values: 900000+0x70}
+      - {series: 'columba_uptime_seconds{node="c"}', values: 60+0x70}
+    alert_rule_test:
+      - {alertname: ColumbaBackupOld, eval_time: 0s, exp_alerts: []}
+      - alertname: ColumbaBackupOld
+        eval_time: 6m
+        exp_alerts:
+          - exp_labels: {node: a, severity: warning}
+            exp_annotations:
+              summary: a has no backup from the last 26 hours.
+              runbook_url: file:///usr/share/doc/columba-node/runbook.md#old-backup
+
+  - interval: 15s
+    input_series:
+      - {series: 'columba_uptime_seconds{node="a"}', values: 100000+0x70}
+    alert_rule_test:
+      - alertname: ColumbaBackupOld
+        eval_time: 6m
+        exp_alerts:
+          - exp_labels: {node: a, severity: warning}
+            exp_annotations:
+              summary: a has no backup from the last 26 hours.
+              runbook_url: file:///usr/share/doc/columba-node/runbook.md#old-backup
+
+  - interval: 4m
+    input_series:
+      - {series: 'columba_upgrade_pending{node="a"}', values: 1+0x400}
+      - {series: 'columba_upgrade_pending{node="b"}', values: 0+0x400}
+    alert_rule_test:
+      - {alertname: ColumbaUpgradeUnfinished, eval_time: 0s, exp_alerts: []}
+      - alertname: ColumbaUpgradeUnfinished
+        eval_time: 25h
+        exp_alerts:
+          - exp_labels: {severity: warning}
+            exp_annotations:
+              summary: An upgrade has not been finalized for a day.
+              runbook_url: file:///usr/share/doc/columba-node/runbook.md#unfinished-upgrade
