@@ -45,6 +45,7 @@ nav:
       - how-to/keys.md
       - how-to/monitor.md
       - how-to/runbook.md
+      - how-to/operate.md
       - how-to/scale.md
       - how-to/backup.md
       - how-to/recover.md

@@ -22,7 +22,7 @@ enum log_format { LOG_TEXT = 0, LOG_JSON };
 #define LOG_LINE_MAX_BYTES 2048u
 
 struct log {
-    enum log_level level; /* less severe lines are not made */
+    _Atomic(enum log_level) level; /* less severe lines are not made; a reload changes it */
     enum log_format format;
     /* One line, ended by a newline. */
     void (*write)(struct log *log, const char *line, size_t size);

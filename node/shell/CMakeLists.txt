@@ -4,6 +4,7 @@ columba_library(columba_config
     FOLDERS config
     LIBS columba_base PkgConfig::YAML)
 columba_unit_test(shell_config LIBS columba_config columba_core)
+columba_unit_test(memory_plan LIBS columba_config)
 columba_fuzz_target(config LIBS columba_config)
 
 if(NOT TARGET columba_core)

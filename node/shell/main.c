@@ -1,14 +1,11 @@
 /*
  * columbad: the node.
  *
- *     columbad --config FILE            runs until SIGTERM, SIGINT or SIGHUP, then drains
- *     columbad --config FILE --rebuild | --accept-data-loss
- *     columbad --config FILE --check-config | --dry-run
- *     columbad [--config FILE] --print-config
- *     columbad [--config FILE] --check-data DIRECTORY
- *     columbad --check-audit FILE
- *     columbad --config FILE --restore DIRECTORY [--label LABEL] [--rebuild]
- *     columbad --config FILE --restore DIRECTORY --until TIME
+ *     columbad --config FILE            runs until SIGTERM or SIGINT, then drains; SIGHUP reloads
+ * FILE columbad --config FILE --rebuild | --accept-data-loss columbad --config FILE --check-config
+ * | --dry-run columbad [--config FILE] --print-config columbad [--config FILE] --check-data
+ * DIRECTORY columbad --check-audit FILE columbad --config FILE --restore DIRECTORY [--label LABEL]
+ * [--rebuild] columbad --config FILE --restore DIRECTORY --until TIME
  *
  * Exit codes: 0 done, 1 usage or configuration, 2 the node could not start or had to stop, or data
  * are damaged.
@@ -31,6 +28,7 @@
 #include "node/shell/maintenance/check_data.h"
 #include "node/shell/storage/key_source.h"
 #include "node/shell/os/log_stderr.h"
+#include "node/shell/os/memory_watch.h"
 #include "node/shell/node.h"
 #include "node/shell/topology/ring_join.h"
 #include "node/shell/backup/restore.h"
@@ -294,10 +292,13 @@ static int node_serve(struct config *config, const struct arguments *arguments)
     if (!keys_read(config)) { /* not before: the runner is to have none */
         return EXIT_USAGE;
     }
+    reload_signal_block();
+    memory_watch_start(config, &log);
     sandbox_enter(config, arguments->config_path, &log);
     struct node_options options = {.config = config,
                                    .log = &log,
                                    .handles_signals = true,
+                                   .reload = {.path = arguments->config_path, .config = config},
                                    .readiness = &readiness,
                                    .runner = *config->push_command == '\0' ? NULL : &runner,
                                    .accepts_data_loss = arguments->accept_data_loss != 0,

@@ -8,11 +8,13 @@
 #include "base/assert.h"
 #include "base/id_buckets.h"
 #include "base/wall_clock.h"
+#include "node/core/retune.h"
 #include "node/shell/admin/admin.h"
 #include "node/shell/net/handshake.h"
 #include "node/shell/maintenance/job.h"
 #include "node/shell/backup/snapshots.h"
 #include "node/shell/maintenance/resuming.h"
+#include "node/shell/os/memory_watch.h"
 #include "node/shell/os/open_files.h"
 #include "node/shell/storage/local_formats.h"
 #include "node/shell/topology/ring_join.h"
@@ -360,6 +362,8 @@ static void sweep_fired(uv_timer_t *timer)
 {
     struct node *node = timer->data;
     turn_begin(node);
+    reload_signal_poll(node);
+    memory_watch_poll(node);
     stream_sweep(&node->streams);
     listener_look(node);
     connections_sweep(node);
@@ -411,9 +415,7 @@ static uint64_t sweep_interval_ms(const struct config *config)
 
 static void signals_open(struct node *node)
 {
-    /* SIGHUP: the terminal has gone, or somebody expects a reload. A node has nothing to reload,
-     * and ending without a drain is the worst of all answers. */
-    static const int numbers[NODE_SIGNALS] = {SIGTERM, SIGINT, SIGHUP};
+    static const int numbers[NODE_SIGNALS] = {SIGTERM, SIGINT};
     for (unsigned i = 0; i < NODE_SIGNALS; i++) {
         uv_signal_init(&node->loop, &node->signals[i]);
         node->signals[i].data = node;
@@ -465,7 +467,7 @@ static enum columba_error threads_start(struct node *node)
     return error != COLUMBA_OK ? error : readers_start(&node->readers, &reads);
 }
 
-static void intake_make(struct node *node)
+static struct intake_limits intake_limits_of(const struct node *node)
 {
     const struct config *config = node->config;
     struct intake_limits limits = {
@@ -494,7 +496,7 @@ static void intake_make(struct node *node)
         .asker_unsent_max_bytes = config->peer_output_max_bytes,
         .unsent_bytes = config->peers_output_max_bytes,
     };
-    intake_init(&node->intake, &limits);
+    return limits;
 }
 
 static void stream_begin_turn(void *node)
@@ -525,7 +527,8 @@ static enum columba_error buffers_make(struct node *node)
         .context = node,
     };
     arena_init(&node->decode_arena, memory_system(), DECODE_ARENA_MAX_BYTES);
-    intake_make(node);
+    const struct intake_limits limits = intake_limits_of(node);
+    intake_init(&node->intake, &limits);
     enum columba_error error = stream_shared_init(&node->streams, &streams);
     if (error == COLUMBA_OK) {
         error = requests_init(&node->requests,
@@ -561,6 +564,29 @@ static enum columba_error limits_set(struct node *node, char *out_text)
     }
     open_files_warn(node->log, limit, wanted, other);
     return COLUMBA_OK;
+}
+
+static bool config_apply(struct node *node)
+{
+    const struct config *config = node->config;
+    const struct core_config core_config = config_for_core(node);
+    char ignored[CONFIG_PROBLEM_BYTES]; /* connections_max is what the open files allow */
+    if (!core_retune(node->core, &core_config) || !budget_retune(node)) {
+        return false;
+    }
+    (void)limits_set(node, ignored);
+    node->intake.limits = intake_limits_of(node);
+    node->streams.options.frame_timeout_ms = config->frame_timeout_ms;
+    node->streams.options.output_timeout_ms = config->output_timeout_ms;
+    uv_timer_set_repeat(&node->sweep, sweep_interval_ms(config));
+    const uint64_t patience_ms =
+        2 * (config->write_timeout_ms + config->read_timeout_ms) + NODE_REQUEST_PATIENCE_MS;
+    if (patience_ms > node->request_patience_ms) { /* requests in flight had the old timeouts */
+        node->request_patience_ms = patience_ms;
+    }
+    storage_retune(config, node->engine);
+    node->log->level = (enum log_level)config->log_level;
+    return true;
 }
 
 static void factors_warn(const struct node *node)
@@ -660,6 +686,8 @@ enum columba_error node_create(const struct node_options *options, struct node *
     }
     node->config = options->config;
     node->log = options->log;
+    node->reload = options->reload;
+    node->reload.apply = config_apply;
     node->end = node_close;
     node->review = links_review;
     node->welcomed = ring_welcomed;

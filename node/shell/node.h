@@ -22,6 +22,7 @@
 #include "base/sm.h"
 #include "node/core/core.h"
 #include "node/shell/storage/admission.h"
+#include "node/shell/admin/reload.h"
 #include "node/shell/audit/audit.h"
 #include "node/shell/topology/clock_watch.h"
 #include "node/shell/ring/cluster.h"
@@ -61,7 +62,7 @@
 
 #define NODE_SOFTWARE "columba " COLUMBA_VERSION
 #define NODE_KEEPALIVE_SECONDS 60u
-#define NODE_SIGNALS 3u
+#define NODE_SIGNALS 2u
 /* Beyond twice both timeouts; then the core has forgotten the request. */
 #define NODE_REQUEST_PATIENCE_MS 30000u
 /* Deadlines of connections are looked at this often, or four times in the shortest. */
@@ -93,6 +94,7 @@ struct node {
     bool is_wiped;       /* another node knows it by another data directory (admission.h) … */
     uint16_t wiped_says; /* … and this is the one */
 
+    struct reload reload;
     struct passport passport;
     struct audit audit;
     struct cluster cluster;
@@ -161,7 +163,8 @@ struct node {
 struct node_options {
     const struct config *config; /* must outlive the node */
     struct log *log;
-    bool handles_signals;   /* SIGTERM, SIGINT and SIGHUP stop it */
+    bool handles_signals;   /* SIGTERM and SIGINT stop it */
+    struct reload reload;   /* without `apply` */
     bool accepts_data_loss; /* an empty data directory takes the place of one that is lost … */
     bool rebuilds;          /* … or is rebuilt from the other nodes before the node counts */
     bool mends;             /* its store is damaged: written anew, and what is lost is rebuilt */

@@ -9,6 +9,7 @@
 #include <string.h>
 
 #include "base/error.h"
+#include "node/shell/config/config_reload.h"
 #include "node/shell/config/option.h"
 #include "node/shell/config/units.h"
 
@@ -32,7 +33,7 @@ static const struct {
     {"commit_sync", "Durability and request timeouts"},
     {"hints.window", "Hints and event retention"},
     {"probe_interval", "Gossip and connections"},
-    {"memtable_size", "Storage and repair"},
+    {"memory_limit", "Memory, storage and repair"},
     {"fanout_members_max", "Delivery and push notifications"},
     {"limits.connections_max", "Limits"},
     {"http_listen", "Monitoring and logging"},
@@ -42,7 +43,8 @@ static const char configuration_intro[] =
     "`columbad --config FILE` reads one YAML file at startup. Only `node_name` and\n"
     "`data_directory` have no default, but a node also needs `identity` or `insecure_listen`.\n"
     "`columbad --config FILE --check-config` validates a file, and `--print-config` prints every\n"
-    "option with its effective value.\n\n"
+    "option with its effective value. **Reload** says whether a running node can\n"
+    "[apply a change](../how-to/operate.md#change-the-configuration).\n\n"
     "A dot in a key stands for a nested map: `hints.window` is `window` under `hints:`.\n"
     "Sizes need a unit (" UNITS_SIZES "), as do durations\n(" UNITS_DURATIONS ").\n\n"
     "## Initial nodes and replication\n\n"
@@ -96,7 +98,9 @@ static void option_print(const struct option *option, FILE *out)
     } else {
         fprintf(out, " | `%s`", option->initial);
     }
-    fprintf(out, " | %s |\n", option->text);
+    fprintf(out, " | %s | %s |\n",
+            config_is_reloadable((enum config_option)(option - options)) ? "yes" : "no",
+            option->text);
 }
 
 static bool configuration_print(FILE *out)
@@ -108,9 +112,9 @@ static bool configuration_print(FILE *out)
     fputs(configuration_intro, out);
     for (unsigned i = 0; i < CONFIG_OPTION_COUNT; i++) {
         if (next < section_count && strcmp(options[i].key, sections[next].first_key) == 0) {
-            fprintf(out, "\n## %s\n\n| Key | Type | Range | Default | Meaning |\n",
+            fprintf(out, "\n## %s\n\n| Key | Type | Range | Default | Reload | Meaning |\n",
                     sections[next++].title);
-            fputs("|---|---|---|---|---|\n", out);
+            fputs("|---|---|---|---|---|---|\n", out);
         }
         option_print(&options[i], out);
     }

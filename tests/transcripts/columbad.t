@@ -226,8 +226,9 @@ on what each option may be.
   frame_timeout: 30s  # 10ms to 10m
   output_timeout: 30s  # 10ms to 10m
   drain_timeout: 10s  # 0ms to 1h
-  memtable_size: 64MiB  # 1MiB to 16GiB
-  block_cache_size: 256MiB  # 1MiB to 1TiB
+  memory_limit: auto # 8GiB  # 256MiB to 4TiB
+  memtable_size: auto # 64MiB  # 1MiB to 16GiB
+  block_cache_size: auto # 1399MiB  # 1MiB to 1TiB
   background_write_rate: 64MiB  # 1MiB to 64GiB
   disk_reserve: 0B  # 0B to 1TiB
   repair_rate: 16MiB  # 0B to 64GiB
@@ -253,17 +254,17 @@ on what each option may be.
     identity_bytes_per_h: 2GiB  # 0B to 64GiB
     peer_requests: 16384  # 1 to 1000000
     requests: 65536  # 1 to 1000000
-    request_bytes: 128MiB  # 2MiB to 64GiB
+    request_bytes: auto # 128MiB  # 2MiB to 64GiB
     connection_output: 2MiB  # 64KiB to 1GiB
-    connection_output_max: 32MiB  # 2MiB to 4GiB
-    peer_output_max: 64MiB  # 2MiB to 4GiB
-    output_max: 128MiB  # 4MiB to 64GiB
-    peers_output_max: 256MiB  # 4MiB to 64GiB
-    input_max: 256MiB  # 4MiB to 64GiB
-    batch_max: 64MiB  # 2MiB to 4GiB
+    connection_output_max: auto # 32MiB  # 2MiB to 4GiB
+    peer_output_max: auto # 64MiB  # 2MiB to 4GiB
+    output_max: auto # 128MiB  # 4MiB to 64GiB
+    peers_output_max: auto # 256MiB  # 4MiB to 64GiB
+    input_max: auto # 256MiB  # 4MiB to 64GiB
+    batch_max: auto # 64MiB  # 2MiB to 4GiB
     reads_queued: 4096  # 1 to 1000000
     operations: 16384  # 1 to 1000000
-    operations_bytes: 192MiB  # 32MiB to 64GiB
+    operations_bytes: auto # 192MiB  # 32MiB to 64GiB
     sessions: 32768  # 1 to 10000000
     outbox_entries: 100000  # 16 to 10000000
     conversations_cached: 100000  # 16 to 10000000

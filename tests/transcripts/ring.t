@@ -9,9 +9,9 @@ form of an answer is in scripted/.)
   ===============
   Status=Up/Down
   |/ State=Normal/Leaving/Joining/A=clock skew/Full (disk)/Rebuilding
-  -- Address Load Tokens Owns (effective) Host ID Rack
-  UN 127.xxx.xxx.1:7411 <size> 4 100.0% <id1> rack1
-  UN 127.xxx.xxx.2:7411 <size> 4 100.0% <id2> rack2
+  -- Address Load Tokens Owns (effective) Host ID Rack Name
+  UN 127.xxx.xxx.1:7411 <size> 4 100.0% <id1> rack1 node1
+  UN 127.xxx.xxx.2:7411 <size> 4 100.0% <id2> rack2 node2
   $ for what in ring describering info describecluster gossipinfo directories netstats version; do
   >     is_known $what; done
   $ columbactl info --node node2 | head -7

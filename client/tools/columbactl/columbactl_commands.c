@@ -5,6 +5,7 @@
 #include "client/tools/columbactl/columbactl_keys.h"
 #include "client/tools/columbactl/columbactl_keyspace.h"
 #include "client/tools/columbactl/columbactl_upgrade.h"
+#include "client/tools/columbactl/operations.h"
 
 const struct tool_command ctl_command_table[] = {
     {
@@ -16,6 +17,26 @@ const struct tool_command ctl_command_table[] = {
         .text = "Lists the nodes as one node sees them: up or down, state, data size and share of "
                 "the ring.",
         .examples = "columbactl status",
+    },
+    {
+        .name = "doctor",
+        .run = doctor_command,
+        .summary = "say what is wrong with the cluster, and what to do",
+        .usage = "[--timeout MS]",
+        .text = "Asks every node, and checks quorums, links, disks, clocks, certificates, hints, "
+                "repair, backups and upgrades. The exit code is 2 if there is a critical finding "
+                "or a warning.",
+        .examples = "columbactl doctor",
+    },
+    {
+        .name = "ok-to-stop",
+        .run = ok_to_stop_command,
+        .summary = "check that nodes can stop without losing a quorum",
+        .usage = "NODE...",
+        .text = "Exits with 0 if, without the named nodes, every range of every keyspace can meet "
+                "QUORUM and the keyspace's default levels. Otherwise it says why not, and exits "
+                "with 2.",
+        .examples = "columbactl ok-to-stop node2",
     },
     {
         .name = "describecluster",
@@ -109,7 +130,8 @@ const struct tool_command ctl_command_table[] = {
         .usage = "list [--node NODE]\n"
                  "show|wait|abort ID [--node NODE]",
         .text = "Shows the progress of long-running tasks such as repair, rebuild and compaction, "
-                "waits for one, or aborts it.",
+                "waits for one, or aborts it. A wait ends at --timeout, if that is given; the task "
+                "continues.",
         .examples = "columbactl tasks list --node node1",
     },
     {
@@ -255,6 +277,16 @@ const struct tool_command ctl_command_table[] = {
         .examples = "columbactl forgetdirectory node2 --node node1",
     },
     {
+        .name = "reload",
+        .run = each_reload,
+        .summary = "apply changes to the nodes' configuration files",
+        .usage = "[--node NODE]",
+        .text = "Makes every node, or one, read its configuration file again, as SIGHUP does. It "
+                "applies the log level, limits, rates and timeouts, and names the changed keys "
+                "that need a restart. A file with an error changes nothing.",
+        .examples = "columbactl reload",
+    },
+    {
         .name = "drain",
         .run = ctl_run,
         .summary = "prepare a node for shutdown",
@@ -288,12 +320,12 @@ const struct tool_command ctl_command_table[] = {
     {
         .name = "backup",
         .run = each_backup,
-        .summary = "back up the nodes' data, or verify backups",
+        .summary = "back up the nodes' data; list or verify backups",
         .usage = "[--to DIR] [--label LABEL] [--keep N] [--node NODE]\n"
                  "--snapshot NAME [--node NODE]\n"
-                 "verify [DIR] [--node NODE]",
+                 "list|verify [DIR] [--node NODE]",
         .text = "Makes each node copy its data to DIR, which is a path on the node. 'verify' "
-                "checks all backups in DIR.",
+                "checks all backups in DIR; 'list' shows them without reading their data.",
         .examples = "columbactl backup --label nightly --keep 7\n"
                     "columbactl backup verify",
     },

@@ -8,10 +8,12 @@
 
 #include "client/tools/columbactl/columbactl_tables.h"
 #include "client/tools/columbactl/columbactl_tasks.h"
+#include "client/tools/columbactl/operations.h"
 #include "client/tools/common/printable.h"
 
 /* Beginning may take a while: what is in memory is written out first. */
 #define BEGIN_TIMEOUT_MS 600000u
+#define RELOAD_TIMEOUT_MS 10000u
 
 /* What one node answers; NULL: said why it does not. */
 static json_t *node_ask(struct tool *tool, const char *node, const char *command,
@@ -72,6 +74,10 @@ static bool task_finish(struct tool *tool, const char *node, const char *id)
 static json_t *task_result(struct tool *tool, const char *node, const char *command,
                            const char *const *arguments, size_t count, const char *what)
 {
+    if (wait_has_expired(tool)) {
+        tool_say(tool, "%s was skipped: --timeout has passed", node ? node : command);
+        return NULL;
+    }
     char *task = task_begin(tool, node, command, arguments, count);
     bool is_done = task_finish(tool, node, task);
     free(task);
@@ -268,6 +274,39 @@ enum tool_exit each_verify(struct tool *tool, int argc, const char **argv)
     return result;
 }
 
+/* ---- reload ---- */
+
+static void reloaded_show(const json_t *answer)
+{
+    const json_t *applied = json_object_get(answer, "applied");
+    const json_t *restart = json_object_get(answer, "needs_restart");
+    for (size_t i = 0; i < json_array_size(applied); i++) {
+        const json_t *change = json_array_get(applied, i);
+        printf("  %s: %s -> %s\n", show_text(change, "key"), show_text(change, "from"),
+               show_text(change, "to"));
+    }
+    if (json_array_size(restart) > 0) {
+        show_names("  needs a restart: ", restart);
+        putchar('\n');
+    } else if (json_array_size(applied) == 0) {
+        puts("  no changes");
+    }
+}
+
+enum tool_exit each_reload(struct tool *tool, int argc, const char **argv)
+{
+    static const struct each_question question = {"reload", false, reloaded_show};
+    char *node = NULL;
+    enum tool_exit result;
+    const struct poptOption options[] = {NODE_OPTION(node), POPT_TABLEEND};
+    if (tool_parse(tool, argc, argv, options, 0, 0, &result)) {
+        tool->timeout_ms = tool->timeout_ms ? tool->timeout_ms : RELOAD_TIMEOUT_MS;
+        result = each_run(tool, node, nodes_ask, &question);
+    }
+    free(node);
+    return result;
+}
+
 /* ---- snapshots ---- */
 
 /* "2026-12-22T23-17-20Z": sorts by time, and is a file's name everywhere. */
@@ -396,6 +435,8 @@ static void backups_show(const json_t *answer)
         show_names(" of ", json_object_get(item, "nodes"));
         fputs(backup_is_whole(item) ? ": complete" : ": INCOMPLETE", stdout);
         show_names("; missing ", json_object_get(item, "lacks"));
+        show_names("; no longer in the ring (see backup list): ",
+                   json_object_get(item, "departed"));
         if (damaged > 0) {
             printf("; %" JSON_INTEGER_FORMAT " corrupt files", damaged);
         }
@@ -458,7 +499,11 @@ enum tool_exit each_backup(struct tool *tool, int argc, const char **argv)
     };
     if (tool_parse(tool, argc, argv, options, 0, 2, &result)) {
         bool verifies = tool->argument_count > 0 && strcmp(tool->arguments[0], "verify") == 0;
-        if (tool->argument_count > 0 && !verifies) {
+        if (tool->argument_count > 0 && strcmp(tool->arguments[0], "list") == 0) {
+            result = given.to || given.label || given.keep || given.snapshot
+                         ? tool_wrong(tool, "backup list takes only a directory and --node")
+                         : backup_list_command(tool, given.node);
+        } else if (tool->argument_count > 0 && !verifies) {
             result =
                 tool_wrong(tool, "unexpected argument: use backup --to DIR, or backup verify DIR");
         } else if (verifies && (given.to || given.label || given.keep || given.snapshot)) {

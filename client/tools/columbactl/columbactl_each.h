@@ -17,6 +17,7 @@ struct each_question {
 };
 enum tool_exit each_ask(struct tool *tool, const struct each_question *question);
 
+enum tool_exit each_reload(struct tool *tool, int argc, const char **argv);
 enum tool_exit each_verify(struct tool *tool, int argc, const char **argv);
 enum tool_exit each_snapshot(struct tool *tool, int argc, const char **argv);
 enum tool_exit each_backup(struct tool *tool, int argc, const char **argv);

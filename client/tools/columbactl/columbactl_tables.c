@@ -68,6 +68,20 @@ bool show_answer(struct tool *tool, void (*show)(const json_t *answer), json_t *
     return true;
 }
 
+bool show_result(struct tool *tool, void (*show)(const json_t *answer), json_t *result)
+{
+    bool is_shown = json_is_object(result);
+    if (!is_shown) {
+        tool_say(tool, "the node's response cannot be read");
+    } else if (tool->is_json) {
+        tool_print_json(tool, json_incref(result));
+    } else {
+        is_shown = show_answer(tool, show, result);
+    }
+    json_decref(result);
+    return is_shown;
+}
+
 const char *show_text(const json_t *object, const char *key)
 {
     const char *text = json_string_value(json_object_get(object, key));
@@ -166,6 +180,7 @@ static void status_row(struct libscols_table *table, const json_t *node)
     scols_line_set_data(line, 4, owns);
     scols_line_set_data(line, 5, show_text(node, "host_id"));
     scols_line_set_data(line, 6, show_text(node, "rack"));
+    scols_line_set_data(line, 7, show_text(node, "name"));
 }
 
 static void status_of_datacenter(const json_t *nodes, const char *datacenter)
@@ -182,6 +197,7 @@ static void status_of_datacenter(const json_t *nodes, const char *datacenter)
     scols_table_new_column(table, "Owns (effective)", 0, 0);
     scols_table_new_column(table, "Host ID", 0, 0);
     scols_table_new_column(table, "Rack", 0, 0);
+    scols_table_new_column(table, "Name", 0, 0); /* last: scripts count the columns */
     json_array_foreach(nodes, i, node)
     {
         if (strcmp(show_text(node, "datacenter"), datacenter) == 0) {

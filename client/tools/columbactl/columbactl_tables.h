@@ -13,6 +13,8 @@
 /* The way to those below, which print texts as they are: it makes them printable first, in place.
  * False: said why it cannot. */
 bool show_answer(struct tool *tool, void (*show)(const json_t *answer), json_t *answer);
+/* The same, or JSON if that was asked for. Takes the result, which may be NULL. */
+bool show_result(struct tool *tool, void (*show)(const json_t *answer), json_t *result);
 
 void show_status(const json_t *answer);
 void show_ring(const json_t *answer);

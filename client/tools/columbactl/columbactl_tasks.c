@@ -12,6 +12,9 @@
 /* Soon at first: many tasks are over in a moment. */
 #define ASK_FIRST_NS 15625000
 #define ASK_INTERVAL_NS 500000000
+/* A wait names its task after this time, and again at this interval. */
+#define REPORT_FIRST_S 5
+#define REPORT_INTERVAL_S 60
 
 static json_int_t number_of(const json_t *task, const char *key)
 {
@@ -127,14 +130,45 @@ static bool progress_show(const char *answer, bool is_first)
     return is_running;
 }
 
+bool wait_has_expired(struct tool *tool)
+{
+    if (tool->wait_until_s == 0) {
+        tool->wait_until_s = time(NULL) + (tool->timeout_ms + 999) / 1000;
+    }
+    return tool->timeout != NULL && time(NULL) > tool->wait_until_s;
+}
+
+/* Says what is waited for when that is due. False: the wait has expired. */
+static bool wait_goes_on(struct tool *tool, const char *node, const char *answer, time_t *report_at)
+{
+    const bool has_expired = wait_has_expired(tool);
+    if (has_expired || time(NULL) >= *report_at) {
+        char progress[TASK_PROGRESS_BYTES];
+        json_t *task = json_loads(answer, 0, NULL);
+        show_progress(task, progress);
+        tool_say(tool, "%s: %s task %s%s%s: %s%s", has_expired ? "timed out" : "waiting",
+                 show_text(task, "kind"), show_text(task, "id"), node ? " on " : "",
+                 node ? node : "", progress,
+                 has_expired ? ". It continues: see 'columbactl tasks'" : "");
+        json_decref(task);
+        *report_at = time(NULL) + REPORT_INTERVAL_S;
+    }
+    return !has_expired;
+}
+
 struct columba_future *task_follow(struct tool *tool, const char *node, const char *id)
 {
     struct timespec pause = {.tv_nsec = ASK_FIRST_NS};
+    time_t report_at = time(NULL) + REPORT_FIRST_S;
     const char *arguments[] = {"show", id};
     struct columba_future *asked = columba_admin(tool->client, node, "tasks", arguments, 2, NULL);
     bool is_told = tool_wait(tool, asked, "tasks");
     for (bool is_first = true; is_told && progress_show(columba_future_json(asked), is_first);
          is_first = false) {
+        if (!wait_goes_on(tool, node, columba_future_json(asked), &report_at)) {
+            is_told = false;
+            break;
+        }
         nanosleep(&pause, NULL);
         pause.tv_nsec = pause.tv_nsec < ASK_INTERVAL_NS / 2 ? 2 * pause.tv_nsec : ASK_INTERVAL_NS;
         columba_future_destroy(asked);

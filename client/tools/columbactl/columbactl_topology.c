@@ -376,7 +376,7 @@ static struct columba_future *follow(struct tool *tool, const char *node, enum g
             tell_at = time(NULL) + TELL_S;
         }
         nanosleep(&pause, NULL);
-    } while (time(NULL) <= until);
+    } while (!wait_has_expired(tool) && time(NULL) <= until);
     tool_say(tool, "%s: see 'columbactl topology show'", wait.reason);
     return NULL;
 }
@@ -508,7 +508,7 @@ struct columba_future *topology_change(struct tool *tool, const char *node)
         /* What stood in the way may be over by now, or not be known to this node yet. */
         const enum outlook outlook = outlook_ask(tool, node);
         rests = outlook == OUTLOOK_REST ? rests + 1 : 0;
-        if (outlook == OUTLOOK_STUCK || rests == LOOKS_MAX) {
+        if (outlook == OUTLOOK_STUCK || rests == LOOKS_MAX || wait_has_expired(tool)) {
             return asked;
         }
         if (!is_told && outlook == OUTLOOK_BUSY) {

@@ -55,7 +55,8 @@ struct tool {
     char *identity;
     char *format;
     char *timeout;
-    uint32_t timeout_ms; /* 0: the library's */
+    uint32_t timeout_ms;  /* 0: the library's */
+    int64_t wait_until_s; /* Unix time at which --timeout ends all waits; 0: none has begun */
     int show_version;
     int show_help;
     int show_manual;

@@ -89,6 +89,8 @@ static void write_finish(struct core *core, struct op *op, enum columba_error er
     };
     if (error == ERR_TIMEOUT) {
         core->counters.timeouts++;
+    } else if (error == ERR_UNAVAILABLE) { /* every replica that is up has rejected it */
+        status_explain_excluded(&op->status, write->acked);
     }
     write->done(core, op);
 }

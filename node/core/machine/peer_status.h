@@ -11,5 +11,7 @@
 enum columba_error peer_refusal(const struct message *message, enum columba_error otherwise);
 /* An answer to a write: `error` says how it went. */
 struct message_written peer_written(const struct message *message);
+/* For UNAVAILABLE from replicas that are up: says so, and counts the `usable` ones, a bitmap. */
+void status_explain_excluded(struct message_status *status, uint16_t usable);
 
 #endif

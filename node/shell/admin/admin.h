@@ -159,7 +159,13 @@
  *   {"directory": text, "files": n, "bytes": n, "problems": [text, …],      the first ones
  *    "backups": [{"label": text, "taken_ms": n, "cluster": text, "nodes": [name, …],
  *                 "lacks": [name, …],     nodes of the ring without this backup
+ *                 "departed": [name, …],  only if some of its nodes are no longer in the ring
  *                 "damaged": n}, …]}      files
+ * backup list DIR              from the manifests alone, oldest first
+ *   {"directory": text, "problem": text | null, "departed": {name: {"needed": bool}, …},
+ *    "backups": [{"label", "taken_ms", "nodes", "lacks", "departed": as above,
+ *                 "bytes": n, "restorable": bool,
+ *                 "state": "complete" | "restorable" | "incomplete" | "leftover"}, …]}
  *
  * topology [show]             who is in the ring, and how far a change of it is (ring_watch.h)
  *   {"cluster": text, "version": n, "changing": bool,
@@ -200,6 +206,7 @@
  *               "bytes": n}, …], "bytes": n, "seconds": n}    about
  *   Of `keyspace alter`: shares of that keyspace, and bytes as if it held all data.
  *
+ * reload    {"applied": [{"key": text, "from": text, "to": text}, …], "needs_restart": [key, …]}
  * flush     {"done": true, "elapsed_ms": n}       what is in memory is written to sorted files
  * compact   {"task": "12.1"}                      all of them are merged; it may be under way
  * drain     {"done": true, "elapsed_ms": n, "requests_left": n}
@@ -246,7 +253,8 @@ struct request;
     X(verify, "verify [result]", "result")                                                         \
     X(datakeys, "datakeys", "*")                                                                   \
     X(snapshot, "snapshot list | snapshot create|delete NAME", "list")                             \
-    X(backup, "backup make DIR LABEL KEEP | snapshot DIR NAME | verify DIR | result", "result")    \
+    X(backup, "backup make DIR LABEL KEEP | snapshot DIR NAME | verify DIR | result | list DIR",   \
+      "result list")                                                                               \
     X(topology,                                                                                    \
       "topology show | topology agreed | topology history | topology abort [NAME...] [--dry-run]", \
       "- show agreed history")                                                                     \
@@ -259,6 +267,7 @@ struct request;
       "keyspace list | keyspace describe|create|alter|drop NAME [SETTING VALUE]... [--dry-run]",   \
       "list describe")                                                                             \
     X(upgrade, "upgrade status|finalize", "status")                                                \
+    X(reload, "reload", "")                                                                        \
     X(flush, "flush", "")                                                                          \
     X(compact, "compact", "")                                                                      \
     X(drain, "drain", "")                                                                          \

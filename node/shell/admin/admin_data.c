@@ -1,5 +1,6 @@
 #include <stdio.h>
 
+#include "node/shell/admin/admin_backups.h"
 #include "node/shell/report/admin_call.h"
 #include "node/shell/maintenance/copying.h"
 #include "node/shell/maintenance/job.h"
@@ -145,6 +146,7 @@ static void backup_result_answer(const struct call *call)
         request_refuse(node, call->request, ERR_NOT_FOUND,
                        "this node has not verified a backup since it started");
     } else {
+        backups_departed_mark(json_object_get(node->backups_checked, "backups"), node->topology);
         answer_json(node, call->request, json_incref(node->backups_checked));
     }
 }
@@ -156,6 +158,10 @@ void backup_run(const struct call *call)
                  call_number(call, 3, &copying.keep);
     if (call->argument_count == 1 && call_says(call, 0, "result")) {
         backup_result_answer(call);
+    } else if (call->argument_count == 2 && call_says(call, 0, "list")) {
+        if (root_take(call, &copying)) {
+            backups_list(call, copying.root);
+        }
     } else if (makes) {
         if (root_take(call, &copying) && name_take(call, 2, &copying) &&
             !refused_beside(call, TASK_BACKUP)) {

@@ -295,6 +295,67 @@ enum columba_error backup_set_find(const char *root, const char *label, struct b
     return said.is_wrong ? ERR_CORRUPT : ERR_NOT_FOUND;
 }
 
+/* ---- all labels ---- */
+
+static json_t *set_report(const struct backup_set *set)
+{
+    const json_t *first = json_array_get(set->members, 0);
+    json_t *nodes = json_array();
+    uint64_t bytes = 0;
+    for (size_t i = 0; i < json_array_size(set->members); i++) {
+        const json_t *member = json_array_get(set->members, i);
+        const json_t *files = json_object_get(json_object_get(member, "manifest"), "files");
+        json_array_append(nodes, json_object_get(record_of(member), "node"));
+        for (size_t j = 0; j < json_array_size(files); j++) {
+            bytes += manifest_number(json_array_get(files, j), "bytes");
+        }
+    }
+    return json_pack("{s:s, s:I, s:I, s:o, s:O, s:b}", "label", label_of(first), "taken_ms",
+                     (json_int_t)taken_of(first), "bytes", (json_int_t)bytes, "nodes", nodes,
+                     "lacks", set->lacks, "restorable",
+                     set_is_enough(set) && set->short_keyspace == NULL);
+}
+
+/* Inserts the member's backup in time order, unless it is there. False: no memory. */
+static bool list_add(json_t *backups, const json_t *members, const json_t *member)
+{
+    size_t older = 0;
+    for (size_t i = 0; i < json_array_size(backups); i++) {
+        const json_t *listed = json_array_get(backups, i);
+        if (manifests_belong_together(listed, json_object_get(member, "manifest"))) {
+            return true;
+        }
+        older += manifest_number(listed, "taken_ms") <= taken_of(member);
+    }
+    struct backup_set set = set_of(members, member);
+    const bool is_added =
+        !set.lacked_memory && json_array_insert_new(backups, older, set_report(&set)) == 0;
+    backup_set_clear(&set);
+    return is_added;
+}
+
+enum columba_error backup_sets_list(const char *root, json_t **out_backups, char *out_text)
+{
+    struct said said = {.text = out_text};
+    *out_text = '\0';
+    json_t *members = members_of(root, &said);
+    if (members == NULL) {
+        return ERR_IO;
+    }
+    json_t *backups = json_array();
+    bool is_whole = backups != NULL;
+    for (size_t i = 0; is_whole && i < json_array_size(members); i++) {
+        is_whole = list_add(backups, members, json_array_get(members, i));
+    }
+    json_decref(members);
+    if (!is_whole) {
+        json_decref(backups);
+        return ERR_NO_MEMORY;
+    }
+    *out_backups = backups;
+    return COLUMBA_OK;
+}
+
 /* ---- one moment ---- */
 
 /* The file that leads from one backup to the other; NULL: there is none. */

@@ -31,6 +31,9 @@ enum columba_error backup_set_find(const char *root, const char *label, struct b
  * Errors as above. */
 enum columba_error backup_set_until(const char *root, uint64_t until_ms, struct backup_set *out_set,
                                     char *out_text);
+/* Every backup, oldest first: [{"label", "taken_ms", "bytes", "nodes", "lacks", "restorable"}].
+ * ERR_IO, ERR_NO_MEMORY; out_text as above. */
+enum columba_error backup_sets_list(const char *root, json_t **out_backups, char *out_text);
 void backup_set_clear(struct backup_set *set);
 
 #endif

@@ -10,11 +10,16 @@
 
 #include "node/shell/config/config_file.h"
 #include "node/shell/config/config_legacy.h"
+#include "node/shell/config/machine_memory.h"
+#include "node/shell/config/memory_plan.h"
 #include "node/shell/config/option.h"
 #include "node/shell/config/units.h"
 
 /* Nodes, names and texts of the largest file that is read, several times over. */
 #define CONFIG_ARENA_BYTES (16u * MIB)
+
+/* For a configuration that is no file, such as the packaged example: the same on every machine. */
+#define MEMORY_NOMINAL_BYTES (8 * CONFIG_GIB)
 
 #define DATACENTER_DEFAULT "dc1"
 #define RACK_DEFAULT "rack1"
@@ -33,6 +38,8 @@ static enum columba_error defaults_set(struct config_load *load)
             return error == ERR_CONFIGURATION ? ERR_INTERNAL : error;
         }
     }
+    memory_plan_apply(load->config,
+                      load->is_file ? machine_memory_share_bytes() : MEMORY_NOMINAL_BYTES);
     return COLUMBA_OK;
 }
 
@@ -501,7 +508,9 @@ void config_print(const struct config *config, FILE *out)
         } else {
             option_format(&options[i], config, text);
         }
-        fprintf(out, "\n%s%s: %s\n\n", indent, key, text);
+        /* A file made from this output must still follow memory_limit. */
+        fprintf(out, "\n%s%s: %s%s\n\n", indent, key, config->is_auto[i] ? OPTION_AUTO " # " : "",
+                text);
     }
     nodes_print(config, out);
 }

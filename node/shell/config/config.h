@@ -74,6 +74,7 @@ struct config {
     uint32_t factor_count;
     struct address listen_address;
     uint32_t lines[CONFIG_OPTION_COUNT]; /* where each was given; 0: it was not */
+    bool is_auto[CONFIG_OPTION_COUNT];   /* its value is from memory_plan.h */
     bool has_nodes;
     bool has_replication;
     bool is_fanout_lowered;      /* config_legacy.h */

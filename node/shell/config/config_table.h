@@ -8,7 +8,7 @@
  *   KIND      member's type, what min and max mean
  *   TEXT      const char *; length in bytes
  *   NUMBER    uint64_t
- *   BYTES     uint64_t, in bytes
+ *   BYTES     uint64_t, in bytes; "auto" is allowed where it is the default (memory_plan.h)
  *   DURATION  uint64_t, in ms
  *   CHOICE    uint32_t, an index into the choices
  */
@@ -105,10 +105,12 @@
       "A connection that has not read its pending output in this time is closed.")                  \
     X(DURATION, drain_timeout_ms, "drain_timeout", "10s", 0, 3600000, "",                           \
       "How long a stopping node waits for requests in flight.")                                     \
-    X(BYTES, memtable_bytes, "memtable_size", "64MiB", 1 * MIB, 16 * CONFIG_GIB, "",                \
+    X(BYTES, memory_limit_bytes, "memory_limit", "auto", 256 * MIB, 4096 * CONFIG_GIB, "",          \
+      "Resident memory that the node stays below. Every size that is `auto` follows from it. auto: 3/4 of the cgroup's limit, or else half of the machine's memory.") \
+    X(BYTES, memtable_bytes, "memtable_size", "auto", 1 * MIB, 16 * CONFIG_GIB, "",                 \
       "Size of the memtable, the writes held in memory before a flush. Each node uses between 3/4 and all of this value.") \
-    X(BYTES, block_cache_bytes, "block_cache_size", "256MiB", 1 * MIB, 1024 * CONFIG_GIB, "",       \
-      "Size of the cache of data blocks.")                                                          \
+    X(BYTES, block_cache_bytes, "block_cache_size", "auto", 1 * MIB, 1024 * CONFIG_GIB, "",         \
+      "Size of the cache of data, index and filter blocks.")                                        \
     X(BYTES, background_bytes_per_s, "background_write_rate", "64MiB", 1 * MIB, 64 * CONFIG_GIB, "", \
       "Maximum bytes per second written by flushes and compactions, so that they do not delay commits.") \
     X(BYTES, disk_reserve_bytes, "disk_reserve", "0", 0, 1024 * CONFIG_GIB, "",                     \
@@ -157,27 +159,27 @@
       "Maximum requests in flight from one other node; more wait in its socket.")                   \
     X(NUMBER, requests_max, "limits.requests", "65536", 1, 1000000, "",                             \
       "Maximum requests in flight from all clients, and as many from all nodes; more fail with OVERLOADED.") \
-    X(BYTES, request_bytes_max, "limits.request_bytes", "128MiB", 2 * MIB, 64 * CONFIG_GIB, "",      \
+    X(BYTES, request_bytes_max, "limits.request_bytes", "auto", 2 * MIB, 64 * CONFIG_GIB, "",        \
       "Maximum total size of the requests in flight; more fail with OVERLOADED.")                   \
     X(BYTES, connection_output_bytes, "limits.connection_output", "2MiB", 64 * KIB, 1 * CONFIG_GIB, "", \
       "Unsent responses to one client above which the node stops reading from it.")                 \
-    X(BYTES, connection_output_max_bytes, "limits.connection_output_max", "32MiB", 2 * MIB, 4 * CONFIG_GIB, "", \
+    X(BYTES, connection_output_max_bytes, "limits.connection_output_max", "auto", 2 * MIB, 4 * CONFIG_GIB, "",  \
       "Unsent responses to one client above which the node disconnects it.")                        \
-    X(BYTES, peer_output_max_bytes, "limits.peer_output_max", "64MiB", 2 * MIB, 4 * CONFIG_GIB, "", \
+    X(BYTES, peer_output_max_bytes, "limits.peer_output_max", "auto", 2 * MIB, 4 * CONFIG_GIB, "",  \
       "Unsent messages to one node above which further ones are dropped.")                          \
-    X(BYTES, output_max_bytes, "limits.output_max", "128MiB", 4 * MIB, 64 * CONFIG_GIB, "",          \
+    X(BYTES, output_max_bytes, "limits.output_max", "auto", 4 * MIB, 64 * CONFIG_GIB, "",            \
       "Memory for unsent responses to all clients. When it runs short, page reads fail with OVERLOADED and clients that do not read are disconnected.") \
-    X(BYTES, peers_output_max_bytes, "limits.peers_output_max", "256MiB", 4 * MIB, 64 * CONFIG_GIB, "", \
+    X(BYTES, peers_output_max_bytes, "limits.peers_output_max", "auto", 4 * MIB, 64 * CONFIG_GIB, "",   \
       "Memory for unsent messages to all nodes; further messages are dropped.")                     \
-    X(BYTES, input_max_bytes, "limits.input_max", "256MiB", 4 * MIB, 64 * CONFIG_GIB, "",           \
+    X(BYTES, input_max_bytes, "limits.input_max", "auto", 4 * MIB, 64 * CONFIG_GIB, "",             \
       "Memory for partly received frames, over all connections.")                                   \
-    X(BYTES, batch_max_bytes, "limits.batch_max", "64MiB", 2 * MIB, 4 * CONFIG_GIB, "",             \
+    X(BYTES, batch_max_bytes, "limits.batch_max", "auto", 2 * MIB, 4 * CONFIG_GIB, "",              \
       "Maximum size of the writes queued behind the current commit; more fail with OVERLOADED.")    \
     X(NUMBER, reads_queued_max, "limits.reads_queued", "4096", 1, 1000000, "",                      \
       "Maximum reads waiting for the disk; more fail with OVERLOADED.")                             \
     X(NUMBER, operations_max, "limits.operations", "16384", 1, 1000000, "",                         \
       "Maximum requests coordinated at once; more fail with OVERLOADED.")                           \
-    X(BYTES, operations_bytes_max, "limits.operations_bytes", "192MiB", 32 * MIB, 64 * CONFIG_GIB, "", \
+    X(BYTES, operations_bytes_max, "limits.operations_bytes", "auto", 32 * MIB, 64 * CONFIG_GIB, "",   \
       "Memory for coordinated requests. Client requests fail with OVERLOADED once half of it is in use.") \
     X(NUMBER, sessions_max, "limits.sessions", "32768", 1, 10000000, "",                            \
       "Maximum devices subscribed to events on this node; more fail with OVERLOADED. Each uses under 1 KiB.") \

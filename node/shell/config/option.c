@@ -3,6 +3,7 @@
 #include <inttypes.h>
 #include <string.h>
 
+#include "base/assert.h"
 #include "node/shell/config/units.h"
 
 const struct option options[CONFIG_OPTION_COUNT] = {
@@ -27,6 +28,24 @@ static void *option_place(const struct option *option, struct config *config)
 static const void *option_place_const(const struct option *option, const struct config *config)
 {
     return (const char *)config + option->offset;
+}
+
+uint64_t option_number(const struct option *option, const struct config *config)
+{
+    const void *place = option_place_const(option, config);
+    COLUMBA_ASSERT(option->kind != OPTION_TEXT);
+    return option->kind == OPTION_CHOICE ? *(const uint32_t *)place : *(const uint64_t *)place;
+}
+
+void option_number_set(const struct option *option, struct config *config, uint64_t number)
+{
+    void *place = option_place(option, config);
+    COLUMBA_ASSERT(option->kind != OPTION_TEXT);
+    if (option->kind == OPTION_CHOICE) {
+        *(uint32_t *)place = (uint32_t)number;
+    } else {
+        *(uint64_t *)place = number;
+    }
 }
 
 static enum columba_error text_set(const struct option *option, struct config *config,
@@ -90,6 +109,10 @@ enum columba_error option_set(const struct option *option, struct config *config
     case OPTION_NUMBER:
         return quantity_set(option, config, value, units_parse_number);
     case OPTION_BYTES:
+        if (strcmp(value, OPTION_AUTO) == 0 && strcmp(option->initial, OPTION_AUTO) == 0) {
+            config->is_auto[option - options] = true;
+            return COLUMBA_OK;
+        }
         return quantity_set(option, config, value, units_parse_bytes);
     case OPTION_DURATION:
         return quantity_set(option, config, value, units_parse_duration);

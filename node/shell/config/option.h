@@ -26,6 +26,8 @@ struct option {
     size_t offset;
 };
 
+#define OPTION_AUTO "auto"
+
 extern const struct option options[CONFIG_OPTION_COUNT];
 
 /* The longest text that an option may have, each byte escaped, and in quotes. */
@@ -34,6 +36,9 @@ extern const struct option options[CONFIG_OPTION_COUNT];
 /* ERR_CONFIGURATION: not one of the values it allows. ERR_NO_MEMORY. */
 enum columba_error option_set(const struct option *option, struct config *config,
                               const char *value);
+/* Of every kind but TEXT. The range is not checked. */
+uint64_t option_number(const struct option *option, const struct config *config);
+void option_number_set(const struct option *option, struct config *config, uint64_t number);
 /* The value in effect, as it would be written. out_text: OPTION_TEXT_BYTES. */
 void option_format(const struct option *option, const struct config *config, char *out_text);
 /* Text as YAML, in double quotes where it could be read as something else. out_text:

@@ -149,6 +149,7 @@ struct job *job_start(struct node *node, enum task_kind kind, job_work run, void
     job->done = done;
     job->context = context;
     job->begun_ns = uv_hrtime();
+    job->bytes_per_s = node->config->background_bytes_per_s;
     list_append(&node->jobs, &job->link);
     int failed = uv_queue_work(&node->loop, &job->work, job_work_run, job_after);
     COLUMBA_ASSERT(failed == 0); /* it only refuses where there is no work */
@@ -175,7 +176,7 @@ void job_remember(struct job *job, json_t *state)
 
 void job_pace(const struct job *job, uint64_t bytes)
 {
-    uint64_t bytes_per_ms = job->node->config->background_bytes_per_s / 1000;
+    uint64_t bytes_per_ms = job->bytes_per_s / 1000;
     uint64_t due_ns = bytes / bytes_per_ms * 1000000u;
     uint64_t past_ns = uv_hrtime() - job->begun_ns;
     if (due_ns > past_ns) {

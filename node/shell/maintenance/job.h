@@ -38,6 +38,7 @@ struct job {
     uint64_t task; /* its id; 0: it is none */
     enum columba_error error;
     uint64_t begun_ns;
+    uint64_t bytes_per_s; /* background_write_rate at that time */
     struct job_note note; /* its thread's; `kind` is NULL where it does not resume */
     /* Written by its thread, read by the core's. */
     _Atomic uint64_t progress;

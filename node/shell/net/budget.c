@@ -3,6 +3,7 @@
 #include <sodium.h>
 #include <xxhash.h>
 
+#include "node/core/retune.h"
 #include "node/shell/node.h"
 #include "proto/request.h"
 
@@ -10,14 +11,18 @@
 #define WRITES QUOTA_USER
 #define KIBIBYTES QUOTA_CREATED
 
-enum columba_error budget_open(struct node *node)
+bool budget_retune(struct node *node)
 {
     struct quota_limits limits = {0};
     limits.rate[WRITES][QUOTA_REQUESTS] = node->config->identity_writes_per_s;
     limits.rate[KIBIBYTES][QUOTA_REQUESTS] = (node->config->identity_bytes_per_h + KIB - 1) / KIB;
+    return quota_retune(&node->budget.quota, memory_system(), &limits);
+}
+
+enum columba_error budget_open(struct node *node)
+{
     randombytes_buf(&node->budget.seed, sizeof node->budget.seed);
-    return quota_init(&node->budget.quota, memory_system(), &limits) == 0 ? COLUMBA_OK
-                                                                          : ERR_NO_MEMORY;
+    return budget_retune(node) ? COLUMBA_OK : ERR_NO_MEMORY;
 }
 
 void budget_clear(struct node *node)

@@ -16,6 +16,8 @@ struct budget {
 };
 
 enum columba_error budget_open(struct node *node);
+/* Applies a reloaded configuration. False: no memory, and nothing has changed. */
+bool budget_retune(struct node *node);
 void budget_clear(struct node *node);
 /* Of an EVENT_REQUEST. False: it is over the budget, and was answered. */
 bool budget_allows(struct node *node, const struct event *event);

@@ -113,6 +113,7 @@ static void files_allow(int rules, const struct config *config, const char *conf
     folder_allow(rules, config_path, READS);
     folder_allow(rules, config->identity, READS);
     folder_allow(rules, config->revoked, READS);
+    target_allow(rules, config_path);
     target_allow(rules, config->identity);
     target_allow(rules, config->revoked);
     if (*config->push_url != '\0') { /* nothing else looks up names */

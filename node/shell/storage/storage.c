@@ -2,6 +2,8 @@
 
 #include <stdio.h>
 
+#include "node/store/rocksdb/engine_rocksdb.h"
+
 static enum columba_error memory_open(struct engine **out_engine, char *out_text)
 {
     struct engine *inner = engine_memory_open(memory_system());
@@ -58,7 +60,18 @@ enum columba_error storage_open_to_read(const char *directory, const struct data
 {
     return engine_rocksdb_open_to_read(directory, keys, reading, out_engine, out_text);
 }
+
+void storage_retune(const struct config *config, struct engine *engine)
+{
+    engine_rocksdb_rate_set(engine, config->background_bytes_per_s);
+}
 #else
+void storage_retune(const struct config *config, struct engine *engine)
+{
+    (void)config;
+    (void)engine;
+}
+
 static enum columba_error rocksdb_open(const struct config *config, const char *directory,
                                        struct engine **out_engine, char *out_text)
 {

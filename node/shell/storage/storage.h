@@ -24,4 +24,7 @@ enum columba_error storage_check(const char *directory, const struct data_keys *
                                  const struct check_watch *watch, struct check_result *out_result,
                                  char *out_text);
 
+/* Applies a reloaded configuration. */
+void storage_retune(const struct config *config, struct engine *engine);
+
 #endif

@@ -20,6 +20,7 @@
 #include "node/store/files/data_format.h"
 #include "node/store/rocksdb/durable_mark.h"
 #include "node/store/engine/engine.h"
+#include "node/store/rocksdb/engine_rocksdb.h"
 #include "node/store/rocksdb/rocksdb_compact.h"
 #include "node/store/rocksdb/rocksdb_log.h"
 #include "node/store/rocksdb/rocksdb_options.h"
@@ -29,6 +30,7 @@
 #include "node/store/rocksdb/rocksdb_snapshot.h"
 #include "node/store/rocksdb/rocksdb_status.h"
 #include "node/store/rocksdb/rocksdb_sums.h"
+#include "node/store/rocksdb/rocksdb_upkeep.h"
 #include "node/store/files/store_files.h"
 
 struct engine_batch {
@@ -388,6 +390,13 @@ static const struct engine_table rocksdb_table = {
     .files_check = files_check,
     .log = &(const struct engine_log_table){.end = log_end, .read = log_read, .apply = log_apply},
 };
+
+void engine_rocksdb_rate_set(struct engine *engine, uint64_t bytes_per_s)
+{
+    if (engine->table == &rocksdb_table) {
+        rocksdb_upkeep_rate_set(rocksdb_engine_of(engine)->setup.rows, bytes_per_s);
+    }
+}
 
 static struct rocksdb_engine *rocksdb_engine_create(const struct engine_rocksdb_options *options)
 {

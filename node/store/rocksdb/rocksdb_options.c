@@ -17,6 +17,9 @@
 /* A page of 50 small rows lies in two or three blocks; larger blocks read more than is asked. */
 #define BLOCK_BYTES (16u * KIB)
 #define FILTER_BITS_PER_KEY 10.0
+/* A table's filter can take 1 MiB, and must not empty its shard of the cache. */
+#define CACHE_SHARD_MIN_BYTES (16u * MIB)
+#define CACHE_SHARD_BITS_MAX 6
 /* The first level holds what four flushes bring, and a table one at most: so a store with small
  * memtables has the shape of a large one, and tests meet it. */
 #define LEVEL_BASE_MEMTABLES 4u
@@ -63,7 +66,25 @@ static rocksdb_options_t *named_option_add(rocksdb_options_t *options, const cha
     return unused == options ? added : options;
 }
 
-static rocksdb_block_based_table_options_t *table_options(rocksdb_cache_t *cache)
+static rocksdb_cache_t *cache_create(uint64_t bytes)
+{
+    int shard_bits = 0;
+    while (shard_bits < CACHE_SHARD_BITS_MAX &&
+           bytes >> (shard_bits + 1) >= CACHE_SHARD_MIN_BYTES) {
+        shard_bits++;
+    }
+    rocksdb_lru_cache_options_t *options = rocksdb_lru_cache_options_create();
+    rocksdb_lru_cache_options_set_capacity(options, bytes);
+    rocksdb_lru_cache_options_set_num_shard_bits(options, shard_bits);
+    rocksdb_cache_t *cache = rocksdb_cache_create_lru_opts(options);
+    rocksdb_lru_cache_options_destroy(options);
+    return cache;
+}
+
+/* Outside the cache, index and filter blocks grow with the data, beyond any memory_limit. */
+enum indexes { INDEXES_IN_CACHE, INDEXES_WITH_FILE };
+
+static void tables_set(rocksdb_options_t *space, rocksdb_cache_t *cache, enum indexes indexes)
 {
     rocksdb_block_based_table_options_t *table = rocksdb_block_based_options_create();
     rocksdb_block_based_options_set_block_cache(table, cache);
@@ -73,7 +94,12 @@ static rocksdb_block_based_table_options_t *table_options(rocksdb_cache_t *cache
         table, rocksdb_filterpolicy_create_bloom_full(FILTER_BITS_PER_KEY));
     /* Everything is read by prefix; a filter entry for each key would only cost. */
     rocksdb_block_based_options_set_whole_key_filtering(table, 0);
-    return table;
+    rocksdb_block_based_options_set_cache_index_and_filter_blocks(table,
+                                                                  indexes == INDEXES_IN_CACHE);
+    /* Every read looks into every table of level 0. */
+    rocksdb_block_based_options_set_pin_l0_filter_and_index_blocks_in_cache(table, 1);
+    rocksdb_options_set_block_based_table_factory(space, table);
+    rocksdb_block_based_options_destroy(table);
 }
 
 static void space_set(rocksdb_options_t *space, const struct engine_rocksdb_options *options,
@@ -86,9 +112,7 @@ static void space_set(rocksdb_options_t *space, const struct engine_rocksdb_opti
 #endif
     rocksdb_options_set_prefix_extractor(
         space, rocksdb_slicetransform_create_fixed_prefix(ROCKSDB_PREFIX_BYTES));
-    rocksdb_block_based_table_options_t *table = table_options(cache);
-    rocksdb_options_set_block_based_table_factory(space, table);
-    rocksdb_block_based_options_destroy(table);
+    tables_set(space, cache, INDEXES_IN_CACHE);
     rocksdb_options_set_compaction_style(space, rocksdb_level_compaction);
     rocksdb_options_set_level_compaction_dynamic_level_bytes(space, 1);
     rocksdb_options_set_max_bytes_for_level_base(space,
@@ -201,7 +225,7 @@ static void threads_start(rocksdb_env_t *env, const struct engine_rocksdb_option
 void rocksdb_setup_init(struct rocksdb_setup *setup, const struct engine_rocksdb_options *options)
 {
     rocksdb_waits_use();
-    setup->cache = rocksdb_cache_create_lru(options->block_cache_bytes);
+    setup->cache = cache_create(options->block_cache_bytes);
     setup->keys = options->keys;
     setup->env = rocksdb_files_env_is_needed(options->keys)
                      ? rocksdb_files_env_create(options->keys)
@@ -243,6 +267,9 @@ void rocksdb_setup_to_read(struct rocksdb_setup *setup, const char *directory,
 {
     rocksdb_options_set_use_direct_reads(setup->rows, reading == READING_TO_CHECK &&
                                                           direct_reads_work(directory));
+    /* Its cache is small, and few of its files are open. */
+    tables_set(setup->rows, setup->cache, INDEXES_WITH_FILE);
+    tables_set(setup->local, setup->cache, INDEXES_WITH_FILE);
     /* Else each of 64 shards keeps a table open, however few may be. */
     rocksdb_options_set_table_cache_numshardbits(setup->rows, 0);
     if (reading == READING_TO_SALVAGE) {

@@ -51,14 +51,15 @@ class Limiter : public RateLimiter
 
     int64_t GetBytesPerSecond() const override
     {
-        return static_cast<int64_t>(rate_.bytes_per_s);
+        return static_cast<int64_t>(write_rate_get(&rate_));
     }
 
-    /* Nobody asks for these three. */
-    void SetBytesPerSecond(int64_t) override
+    void SetBytesPerSecond(int64_t bytes_per_s) override
     {
+        write_rate_set(&rate_, static_cast<uint64_t>(bytes_per_s));
     }
 
+    /* Nobody asks for these two. */
     int64_t GetTotalBytesThrough(Env::IOPriority) const override
     {
         return 0;
@@ -135,6 +136,13 @@ constexpr std::chrono::milliseconds ASK_INTERVAL(100);
 void rocksdb_upkeep_limit(rocksdb_options_t *options, uint64_t bytes_per_s)
 {
     options->rep.rate_limiter = std::make_shared<Limiter>(bytes_per_s);
+}
+
+void rocksdb_upkeep_rate_set(const rocksdb_options_t *options, uint64_t bytes_per_s)
+{
+    if (options->rep.rate_limiter != nullptr) {
+        options->rep.rate_limiter->SetBytesPerSecond(static_cast<int64_t>(bytes_per_s));
+    }
 }
 
 void rocksdb_upkeep_watch(rocksdb_options_t *options)

@@ -20,9 +20,21 @@ void write_rate_clear(struct write_rate *rate)
     pthread_mutex_destroy(&rate->mutex);
 }
 
+/* Builtins, because C++17 reads the struct too and has no _Atomic. */
+void write_rate_set(struct write_rate *rate, uint64_t bytes_per_s)
+{
+    COLUMBA_ASSERT(bytes_per_s >= STEPS_PER_S);
+    __atomic_store_n(&rate->bytes_per_s, bytes_per_s, __ATOMIC_RELAXED);
+}
+
+uint64_t write_rate_get(const struct write_rate *rate)
+{
+    return __atomic_load_n(&rate->bytes_per_s, __ATOMIC_RELAXED);
+}
+
 uint64_t write_rate_piece_bytes(const struct write_rate *rate)
 {
-    return rate->bytes_per_s / STEPS_PER_S;
+    return write_rate_get(rate) / STEPS_PER_S;
 }
 
 /* Of the time in which nothing was written one step can be made up for. */
@@ -34,7 +46,7 @@ static uint64_t used_after(uint64_t used_ns, uint64_t now_ns, uint64_t piece_ns)
 
 uint64_t write_rate_due_ns(struct write_rate *rate, uint64_t now_ns, uint64_t bytes, bool is_urgent)
 {
-    const uint64_t piece_ns = bytes * NS_PER_S / rate->bytes_per_s;
+    const uint64_t piece_ns = bytes * NS_PER_S / write_rate_get(rate);
     pthread_mutex_lock(&rate->mutex);
     rate->all_ns = used_after(rate->all_ns, now_ns, piece_ns);
     if (is_urgent) {

@@ -23,6 +23,9 @@ struct write_rate {
 
 void write_rate_init(struct write_rate *rate, uint64_t bytes_per_s);
 void write_rate_clear(struct write_rate *rate);
+/* On any thread. */
+void write_rate_set(struct write_rate *rate, uint64_t bytes_per_s);
+uint64_t write_rate_get(const struct write_rate *rate);
 /* The largest piece that is no burst. */
 uint64_t write_rate_piece_bytes(const struct write_rate *rate);
 /* When a piece that is asked for now may be written. */

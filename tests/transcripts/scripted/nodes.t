@@ -19,21 +19,21 @@ What columbactl shows of nodes. `?` is before what it asks; node/shell/admin/adm
   ===============
   Status=Up/Down
   |/ State=Normal/Leaving/Joining/A=clock skew/Full (disk)/Rebuilding
-  -- Address Load       Tokens Owns (effective) Host ID Rack
-  UN a:7411  1023 bytes 16     66.7%            id-a    r-a
-  UJ b:7411  1.0 KiB    32     100.0%           id-b    r-b
-  DL c:7411  ?          ?      ?                id-c    r-c
+  -- Address Load       Tokens Owns (effective) Host ID Rack Name
+  UN a:7411  1023 bytes 16     66.7%            id-a    r-a  a
+  UJ b:7411  1.0 KiB    32     100.0%           id-b    r-b  b
+  DL c:7411  ?          ?      ?                id-c    r-c  c
   
   Datacenter: dc2
   ===============
   Status=Up/Down
   |/ State=Normal/Leaving/Joining/A=clock skew/Full (disk)/Rebuilding
-  -- Address Load       Tokens Owns (effective) Host ID Rack
-  UA d:7411  1.5 GiB    ?      ?                id-d    r-d
-  UF e:7411  2.0 TiB    ?      ?                id-e    r-e
-  UR f:7411  2048.0 PiB ?      ?                id-f    r-f
-  DJ g:7411  ?          ?      ?                id-g    r-g
-  DN h:7411  ?          ?      ?                id-h    r-h
+  -- Address Load       Tokens Owns (effective) Host ID Rack Name
+  UA d:7411  1.5 GiB    ?      ?                id-d    r-d  d
+  UF e:7411  2.0 TiB    ?      ?                id-e    r-e  e
+  UR f:7411  2048.0 PiB ?      ?                id-f    r-f  f
+  DJ g:7411  ?          ?      ?                id-g    r-g  g
+  DN h:7411  ?          ?      ?                id-h    r-h  h
   
   b: its clock is 2.9 s behind the other nodes'
   

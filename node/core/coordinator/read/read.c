@@ -43,6 +43,11 @@ static void read_end(struct core *core, struct op *op, enum columba_error error,
                                          .received = (unsigned)__builtin_popcount(received)};
     if (error == ERR_TIMEOUT) {
         core->counters.timeouts++;
+    } else if (error == ERR_UNAVAILABLE) {
+        const uint16_t up = partition_alive(&core->cluster, &read->partition);
+        if ((up & read->failed) != 0) {
+            status_explain_excluded(&op->status, (uint16_t)(up & ~read->failed));
+        }
     }
     read->done(core, op);
 }

@@ -5,6 +5,7 @@
 #include "node/core/coordinator/peer_answer.h"
 #include "node/core/coordinator/sync/session_logs.h"
 #include "node/core/machine/answer.h"
+#include "node/core/machine/peer_status.h"
 #include "node/core/machine/mail.h"
 #include "node/core/machine/partition.h"
 #include "node/core/replica/session/signal.h"
@@ -393,6 +394,11 @@ static void sync_complete(struct core *core, struct op *op, struct session *sess
     if (!session_log_is_covered(core, &session->log)) {
         op->status.needed = position_quorum(&core->cluster, &session->log);
         op->status.received = (unsigned)__builtin_popcount(session->log.covered);
+        const struct replica_set *replicas =
+            partition_user_replicas(&core->cluster, &session->user);
+        if ((replicas_alive(&core->cluster, replicas) & ~session->log.covered) != 0) {
+            status_explain_excluded(&op->status, session->log.covered);
+        }
         sync_refuse(core, op, session, ERR_UNAVAILABLE);
         return;
     }

@@ -9,7 +9,7 @@
 #include <stddef.h>
 #include <stdint.h>
 
-#define INSIDE_BYTES 16384
+#define INSIDE_BYTES 32768
 #define ALLOCATIONS "malloc calloc realloc strdup strndup open_memstream"
 
 extern struct inside {

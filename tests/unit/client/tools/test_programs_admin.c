@@ -193,6 +193,9 @@ static void nodes_get_a_pause_between_questions_and_patience_has_its_end(void **
         uint64_t paused_ms;
     } rows[] = {
         {"tasks wait 1", RUNS THRICE(RUNS RUNS) DONE, 0, 15 + 31 + 62 + 125 + 250 + 500 + 500},
+        {"tasks wait 1 --timeout 20000", RUNS, 2, 21483},
+        {"verify --timeout 20000", BOTH DONE RUNS, 2, 21483},
+        {"snapshot create --timeout 20000", BOTH DONE DONE RUNS, 2, 21483},
         {"status --watch", REST REST NO, 2, 4000},
         {"topology wait", BUSY NO REST, 0, 400},
         {"topology wait --timeout 20000", BUSY, 2, 21000},
@@ -439,7 +442,7 @@ static void what_is_rare_in_an_answer_is_shown_as_what_it_is(void **state)
     static const char *const rows[][3] = {
         {"ring", ALIKE,
          "\n?       r3   Up     Leaving ?    ?        ?\n?       r2   Down   Joining "},
-        {"status", ALIKE, " r1\n\nDatacenter: dc10\n================\n"},
+        {"status", ALIKE, " r1   n\n\nDatacenter: dc10\n================\n"},
         {"status", "{`nodes`:[{`clock_offset_ms`:-1099,`hints`:2}]}|",
          " 1.0 s behind the other nodes'\n\n?: this node holds 2 hints"},
         {"describering", "{`ranges`:[{`token`:`5`}]}|", " 5                    5 \n"},
@@ -571,6 +574,69 @@ static void a_new_key_of_the_cluster_that_leaves_somebody_out_is_no_success(void
     ended(ctl_command("keys rotate"), 2, "the key was rotated recently");
 }
 
+#define MEMBER(name, dc) "{`name`:`" name "`,`datacenter`:`" dc "`,`state`:`up`,`connected`:true}"
+#define EAST MEMBER("a", "east") "," MEMBER("b", "east") "," MEMBER("c", "east")
+#define WEST MEMBER("d", "west") "," MEMBER("e", "west")
+
+/* One object serves as every response of every node. A key in `more` replaces an earlier one. */
+static int surveyed(const char *words, const char *level, const char *more)
+{
+    static char answer[sizeof answer_due];
+    snprintf(answer, sizeof answer,
+             "{`mode`:`normal`,`changing`:false,`nodes`:[" EAST "," WEST "],"
+             "`ranges`:[{`replicas`:[`a`,`b`,`c`,`d`,`e`]}],`keyspaces`:[{`name`:`k`,"
+             "`replication`:{`east`:3,`west`:2,`idle`:0},`write_consistency`:`ONE`,"
+             "`read_consistency`:`%s`}]%s}|",
+             level, more);
+    return answered(words, answer);
+}
+
+static void ok_to_stop_goes_by_the_levels_and_data_centres(void **state)
+{
+    (void)state;
+    ended(surveyed("ok-to-stop a b a", "QUORUM", ""), 0, "OK to stop");
+    ended(surveyed("ok-to-stop a b d", "ONE", ""), 2, "at QUORUM in 1 of 1");
+    ended(surveyed("ok-to-stop a", "ALL", ""), 2, "at ALL");
+    ended(surveyed("ok-to-stop a", "LOCAL_QUORUM", ""), 0, "OK to stop");
+    ended(surveyed("ok-to-stop a b", "LOCAL_QUORUM", ""), 2, "at LOCAL_QUORUM");
+    ended(surveyed("ok-to-stop d", "EACH_QUORUM", ""), 2, "at EACH_QUORUM");
+    ended(surveyed("ok-to-stop d", "LOCAL_ONE", ""), 0, "OK to stop");
+    ended(surveyed("ok-to-stop d e", "LOCAL_ONE", ""), 2, "at LOCAL_ONE");
+    ended(surveyed("ok-to-stop a", "ONE", ",`changing`:true"), 2, "the ring is changing");
+    ended(surveyed("ok-to-stop a", "ONE", ",`engine`:{`commit_age_ms`:9000}"), 2, "stalled");
+    ended(surveyed("ok-to-stop a", "ONE", ",`ranges`:[]"), 2, "has no ranges");
+    ended(surveyed("ok-to-stop a", "ONE", ",`node`:{`disk_full`:true}"), 2, "b has a full disk");
+    ended(surveyed("ok-to-stop a", "ONE", ",`nodes`:[" EAST ",{`name`:`d`,`state`:`up`}]"), 2,
+          "d is not connected");
+}
+
+static void doctor_names_each_fault_and_fails_unless_it_is_advice(void **state)
+{
+    (void)state;
+    static const char *const faults[][2] = {
+        {",`nodes`:[" EAST ",{`name`:`d`,`state`:`up`}]", "d is running, but a cannot reach it"},
+        {",`node`:{`disk_full`:true}", "e rejects writes"},
+        {",`engine`:{`disk_free_bytes`:9,`disk_total_bytes`:100}", "only 9 bytes"},
+        {",`engine`:{`commit_age_ms`:9000}", "stalled disk"},
+        {",`engine`:{`commit_median_us`:310000}", "commits take 310 ms"},
+        {",`node`:{`clock_wrong`:true,`clock_offset_ms`:9000}", "critical  a rejects clients"},
+        {",`node`:{`clock_offset_ms`:-2000}", "off by -2.0 s"},
+        {",`shell`:{`damage`:1}", "corrupt data"},
+        {",`shell`:{`certificate_expiry`:1}", "certificate that expires"},
+        {",`counters`:{`hints`:20000}", "20000 hints"},
+        {",`risk`:{`repair_age_ms`:259200000}", "unrepaired for 3.0 days"},
+        {",`risk`:{`backup_age_ms`:259200000}", "backed up 3.0 days ago"},
+        {",`risk`:{`upgrade_pending`:1}", "upgrade is not finished"},
+        {",`changing`:true,`waits_for`:`d`", "the ring is changing: d"},
+    };
+    for (size_t i = 0; i < COUNT_OF(faults); i++) {
+        ended(surveyed("doctor", "ONE", faults[i][0]), 2, faults[i][1]);
+    }
+    ended(surveyed("doctor", "ALL", ""), 0, "No problems found.");
+    ended(surveyed("doctor --format json", "ALL", ",`risk`:{`backup_age_ms`:null}"), 0,
+          "no_backup");
+}
+
 int commands_admin_tests(void)
 {
     const struct CMUnitTest tests[] = {
@@ -582,6 +648,8 @@ int commands_admin_tests(void)
         COMMANDS_TEST(every_node_of_an_answer_counts_for_what_is_asked_next),
         COMMANDS_TEST(
             whichever_question_is_refused_that_is_said_once_and_the_other_nodes_are_asked),
+        COMMANDS_TEST(ok_to_stop_goes_by_the_levels_and_data_centres),
+        COMMANDS_TEST(doctor_names_each_fault_and_fails_unless_it_is_advice),
         COMMANDS_TEST(numbers_are_shown_whole_however_large),
         COMMANDS_TEST(what_is_rare_in_an_answer_is_shown_as_what_it_is),
         COMMANDS_TEST(a_file_of_keys_is_made_or_it_is_said_why_not),

@@ -49,10 +49,10 @@ static void a_start_is_told_and_goes_on_from_the_one_before(void **state)
     assert_int_equal(logged("WARN*"), 0);
 }
 
-static void each_of_three_signals_stops_it_in_order(void **state)
+static void each_of_two_signals_stops_it_in_order(void **state)
 {
     (void)state;
-    static const int numbers[] = {SIGTERM, SIGINT, SIGHUP};
+    static const int numbers[] = {SIGTERM, SIGINT};
     held_end();
     configure(1, ENGINE_MEMORY, "");
     signal(SIGPIPE, SIG_DFL);
@@ -627,7 +627,7 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         TEST(a_start_is_told_and_goes_on_from_the_one_before),
-        TEST(each_of_three_signals_stops_it_in_order),
+        TEST(each_of_two_signals_stops_it_in_order),
         TEST(a_start_that_fails_anywhere_says_why_and_leaves_nothing_open),
         TEST(a_store_stays_open_only_for_a_node_that_goes_on_with_it_as_it_is),
         TEST(a_port_that_cannot_be_had_is_named),

@@ -3,6 +3,7 @@
  */
 #include "solo.h"
 
+#include "node/core/retune.h"
 #include "node/core/state.h"
 #include "solo_hindrance.h"
 #include "node/core/machine/answer.h"
@@ -77,6 +78,24 @@ static void each_kind_of_deadline_has_its_time_from_when_it_was_set_last(void **
         solo_wait(1);
         assert_true(solo_counters().operations == 1 && calls == 0);
         op_end(solo.core, ops[1]);
+    }
+}
+
+static void a_reloaded_timeout_also_shortens_the_deadlines_in_flight(void **state)
+{
+    (void)state;
+    for (enum deadline_class kind = DEADLINE_WRITE; kind <= DEADLINE_READ; kind++) {
+        struct core_config config = solo.config;
+        struct op *ops[] = {op_begin(solo.core), op_begin(solo.core)};
+        assert_true(core_retune(solo.core, &config));
+        op_deadline_set(solo.core, ops[0], kind, op_end);
+        *(kind == DEADLINE_WRITE ? &config.write_timeout_ms : &config.read_timeout_ms) = 100;
+        assert_true(core_retune(solo.core, &config));
+        op_deadline_set(solo.core, ops[1], kind, op_end);
+        solo_wait(99);
+        assert_int_equal(solo_counters().operations, 2);
+        solo_wait(1);
+        assert_int_equal(solo_counters().operations, 0);
     }
 }
 
@@ -449,6 +468,7 @@ int test_solo_machine(void)
         TEST(clients_get_half_of_the_memory_and_replicas_a_quarter_more),
         TEST(a_place_that_was_used_as_often_as_can_be_counted_still_has_a_name),
         TEST(each_kind_of_deadline_has_its_time_from_when_it_was_set_last),
+        TEST(a_reloaded_timeout_also_shortens_the_deadlines_in_flight),
         TEST(a_whole_goes_on_after_its_last_part_unless_it_has_moved_on_or_ended),
         TEST(a_question_that_cannot_be_noted_or_sent_is_counted_and_each_other_heard_once),
         TEST(an_operation_stays_for_each_of_its_tails_and_piles_up_no_other_questions),

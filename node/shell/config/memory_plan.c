@@ -1,0 +1,60 @@
+#include "node/shell/config/memory_plan.h"
+
+#include <sys/param.h>
+
+#include "node/shell/config/option.h"
+
+/* Code, stacks, connections and the core's fixed tables, with the default limits. */
+#define FIXED_BYTES (UINT64_C(144) * MIB)
+/* The rest is cut into this many parts. The table uses 80; the others absorb fragmentation. */
+#define PARTS 92u
+
+static const struct share {
+    enum config_option option;
+    uint32_t parts;
+    uint32_t copies;  /* that can exist at once; 0: it is part of another row */
+    uint32_t max_mib; /* a longer queue only adds delay, a larger memtable a longer replay */
+} shares[] = {
+    {CONFIG_block_cache_bytes, 16, 1, 1024 * 1024},
+    {CONFIG_memtable_bytes, 4, 6, 64},  /* three for each of two column families */
+    {CONFIG_batch_max_bytes, 2, 4, 64}, /* two batches, in buffers that grow by doubling */
+    {CONFIG_operations_bytes_max, 16, 1, 192},
+    {CONFIG_request_bytes_max, 8, 0, 128},
+    {CONFIG_input_max_bytes, 4, 1, 256},
+    /* One stalled client or node must leave most of the output memory to the others. */
+    {CONFIG_output_max_bytes, 4, 1, 128},
+    {CONFIG_connection_output_max_bytes, 1, 0, 32},
+    {CONFIG_peers_output_max_bytes, 8, 1, 256},
+    {CONFIG_peer_output_max_bytes, 2, 0, 64},
+};
+#define SHARE_COUNT (sizeof shares / sizeof *shares)
+
+static void auto_set(struct config *config, enum config_option index, uint64_t bytes)
+{
+    const struct option *option = &options[index];
+    if (config->is_auto[index]) {
+        option_number_set(option, config, MAX(option->min, bytes / KIB / KIB * KIB * KIB));
+    }
+}
+
+void memory_plan_apply(struct config *config, uint64_t available_bytes)
+{
+    auto_set(config, CONFIG_memory_limit_bytes, available_bytes);
+    const uint64_t part = (config->memory_limit_bytes - FIXED_BYTES) / PARTS;
+    for (const struct share *share = shares; share < shares + SHARE_COUNT; share++) {
+        auto_set(config, share->option, MIN(share->parts * part, share->max_mib * (uint64_t)MIB));
+    }
+    if (config->is_auto[CONFIG_connection_output_max_bytes]) {
+        config->connection_output_max_bytes =
+            MAX(config->connection_output_max_bytes, config->connection_output_bytes);
+    }
+}
+
+uint64_t memory_plan_ceiling_bytes(const struct config *config)
+{
+    uint64_t bytes = FIXED_BYTES;
+    for (const struct share *share = shares; share < shares + SHARE_COUNT; share++) {
+        bytes += share->copies * option_number(&options[share->option], config);
+    }
+    return MAX(bytes, config->memory_limit_bytes);
+}

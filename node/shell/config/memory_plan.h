@@ -1,0 +1,15 @@
+/*
+ * Divides memory_limit among the block cache, the memtables and the queues, so that all of them can
+ * be full at once. A size that the configuration gives is kept, and takes nothing from the others.
+ */
+#ifndef COLUMBA_NODE_SHELL_MEMORY_PLAN_H
+#define COLUMBA_NODE_SHELL_MEMORY_PLAN_H
+
+#include "node/shell/config/config.h"
+
+/* Gives a value to every option that is `auto`. `available_bytes` is that of memory_limit. */
+void memory_plan_apply(struct config *config, uint64_t available_bytes);
+/* memory_limit, or more if explicit sizes do not fit in it. */
+uint64_t memory_plan_ceiling_bytes(const struct config *config);
+
+#endif

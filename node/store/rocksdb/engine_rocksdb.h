@@ -1,0 +1,10 @@
+/* What can be changed in an open RocksDB engine. node/store/engine/engine.h has the rest. */
+#ifndef COLUMBA_NODE_STORE_ENGINE_ROCKSDB_H
+#define COLUMBA_NODE_STORE_ENGINE_ROCKSDB_H
+
+#include "node/store/engine/engine.h"
+
+/* The rate of flushes and compactions. Does nothing to another engine, or one without a limit. */
+void engine_rocksdb_rate_set(struct engine *engine, uint64_t bytes_per_s);
+
+#endif

@@ -1,0 +1,102 @@
+#include <setjmp.h>
+#include <stdarg.h>
+#include <stddef.h>
+#include <stdint.h>
+#include <stdlib.h>
+#include <sys/stat.h>
+#include <unistd.h>
+
+#include <cmocka.h>
+
+#include "node/shell/config/machine_memory.h"
+#include "node/shell/config/memory_plan.h"
+
+#define MEBI (UINT64_C(1) << 20)
+
+static struct config parsed(const char *lines)
+{
+    char yaml[512];
+    struct config config;
+    struct config_problem problem;
+    (void)snprintf(yaml, sizeof yaml, "node_name: a\ndata_directory: d\n%s", lines);
+    assert_int_equal(config_parse(&config, "c", slice_of_text(yaml), &problem), COLUMBA_OK);
+    return config;
+}
+
+static void automatic_sizes_fit_every_limit(void **state)
+{
+    (void)state;
+    struct config config = parsed("");
+    for (uint64_t mib = 256; mib < 4000000; mib += 1 + mib / 100) {
+        memory_plan_apply(&config, mib * MEBI);
+        assert_int_equal(memory_plan_ceiling_bytes(&config), mib * MEBI);
+        assert_true(4 * config.peer_output_max_bytes <= config.peers_output_max_bytes);
+    }
+    memory_plan_apply(&config, 10 * MEBI);
+    assert_int_equal(config.memory_limit_bytes, 256 * MEBI);
+    config_clear(&config);
+}
+
+static void explicit_sizes_are_kept_and_raise_the_ceiling(void **state)
+{
+    (void)state;
+    struct config config = parsed("memory_limit: 512MiB\nblock_cache_size: 1GiB\n"
+                                  "memtable_size: auto\nlimits: {connection_output: 20MiB}\n");
+    assert_int_equal(config.block_cache_bytes, 1024 * MEBI);
+    assert_int_equal(config.memtable_bytes, 16 * MEBI);
+    assert_int_equal(config.connection_output_max_bytes, 20 * MEBI);
+    assert_in_range(memory_plan_ceiling_bytes(&config), 1300 * MEBI, 1536 * MEBI);
+    config_clear(&config);
+}
+
+/* Without a text it is a directory. */
+static const char *const tree[][2] = {
+    {"slice", NULL},
+    {"slice/memory.max", "3000\n"},
+    {"slice/a", NULL},
+    {"slice/a/memory.max", "max\n"},
+    {"slice/b", NULL},
+    {"slice/b/memory.high", "2000\n"},
+    {"memory", NULL},
+    {"memory/memory.limit_in_bytes", "1000\n"},
+    {"by_parent", "0::/slice/a\n"},
+    {"by_high", "0::/slice/b\n"},
+    {"v1_container", "5:cpu:/slice\n4:memory:/docker/1f\n0::/\n"},
+    {"unlimited", "nonsense\n\n0::/slice2"},
+};
+
+static void the_lowest_cgroup_limit_counts(void **state)
+{
+    (void)state;
+    const size_t count = sizeof tree / sizeof *tree;
+    char root[] = "/tmp/columba-cgroup-XXXXXX";
+    assert_non_null(mkdtemp(root));
+    assert_int_equal(chdir(root), 0);
+    for (size_t i = 0; i < count; i++) {
+        if (tree[i][1] == NULL) {
+            assert_int_equal(mkdir(tree[i][0], 0700), 0);
+            continue;
+        }
+        FILE *file = fopen(tree[i][0], "we");
+        assert_true(file != NULL && fputs(tree[i][1], file) >= 0 && fclose(file) == 0);
+    }
+    assert_int_equal(cgroup_memory_bytes("by_parent", root), 3000);
+    assert_int_equal(cgroup_memory_bytes("by_high", root), 2000);
+    assert_int_equal(cgroup_memory_bytes("v1_container", root), 1000);
+    assert_int_equal(cgroup_memory_bytes("unlimited", root), UINT64_MAX);
+    assert_int_equal(cgroup_memory_bytes("missing", root), UINT64_MAX);
+    for (size_t i = count; i-- > 0;) {
+        assert_int_equal(remove(tree[i][0]), 0);
+    }
+    assert_int_equal(remove(root), 0);
+}
+
+int main(void)
+{
+    const struct CMUnitTest tests[] = {
+        cmocka_unit_test(automatic_sizes_fit_every_limit),
+        cmocka_unit_test(explicit_sizes_are_kept_and_raise_the_ceiling),
+        cmocka_unit_test(the_lowest_cgroup_limit_counts),
+    };
+    return cmocka_run_group_tests(tests, NULL, NULL);
+}
