@@ -39,6 +39,7 @@ nav:
       - how-to/encryption.md
       - how-to/rows.md
       - how-to/import-export.md
+      - how-to/keyspace-data.md
   - Run a cluster:
       - how-to/install.md
       - how-to/deploy.md
@@ -52,6 +53,7 @@ nav:
       - how-to/upgrade.md
       - how-to/*.md
   - Reference:
+      - reference/records.md
       - reference/cassandra.md
       - reference/guarantees.md
       - reference/limits.md

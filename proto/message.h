@@ -13,6 +13,7 @@
 #include "base/cluster_format.h"
 #include "proto/message_admin.h"
 #include "proto/message_client.h"
+#include "proto/message_records.h"
 #include "proto/message_replica.h"
 #include "proto/message_session.h"
 #include "proto/message_sync.h"
@@ -24,7 +25,8 @@
  * below 64 come from clients, from 64 on from nodes. The answer to any request may be STATUS; a
  * STATUS with ERR_OK is the answer of requests that return nothing else. */
 #define MESSAGE_TYPES(X)                                                                           \
-    SESSION_MESSAGES(X) CLIENT_MESSAGES(X) ADMIN_MESSAGES(X) REPLICA_MESSAGES(X) SYNC_MESSAGES(X)
+    SESSION_MESSAGES(X)                                                                            \
+    CLIENT_MESSAGES(X) ADMIN_MESSAGES(X) REPLICA_MESSAGES(X) SYNC_MESSAGES(X) RECORDS_MESSAGES(X)
 
 enum message_type {
 #define X(name, number, member, Type) MESSAGE_##name = (number),

@@ -391,7 +391,7 @@ struct message_history_read {
 struct message_history_row {
     struct id message;
     struct slice content; /* as it was sent; empty: deleted, or undecided */
-    /* Of pages only. */
+    /* Of pages only, but for lifetime_s. */
     struct slice edited;         /* the newest edit's content; empty: none */
     uint64_t edit_number;        /* how often it was edited; edits that raced count once */
     bool is_deleted;             /* nothing is left of it but … */

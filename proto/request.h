@@ -32,6 +32,8 @@
     X(MARK_DELIVERED, mark_delivered, STATUS, USER, ID(user), WRITE)                               \
     X(HISTORY_IMPORT, history_import, STATUS, SERVICE, NOBODY, BULK)                               \
     X(INBOX_IMPORT, inbox_import, STATUS, SERVICE, NOBODY, BULK)                                   \
+    X(RECORDS_READ, records_read, RECORDS, SERVICE, NOBODY, READ)                                  \
+    X(RECORDS_MERGE, records_merge, STATUS, SERVICE, NOBODY, BULK)                                 \
     X(SYNC, sync, SYNC_EVENTS, USER, ID(user), READ)                                               \
     X(TYPING, typing, STATUS, SENDER, NAME(from), READ)                                            \
     X(PRESENCE_READ, presence_read, PRESENCE, ANYBODY, NOBODY, READ)                               \

@@ -73,7 +73,8 @@ static bool import_row(struct columba_future *future, struct slice conversation,
         future_refuse(future, ERR_INVALID, "a message id is not a version 7 UUID");
         return false;
     }
-    *out_row = (struct message_history_row){.message = content.message};
+    *out_row = (struct message_history_row){.message = content.message,
+                                            .lifetime_s = message->retention_s};
     return call_content_encode(future, &content, &out_row->content);
 }
 

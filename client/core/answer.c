@@ -3,6 +3,7 @@
 #include "base/limits.h"
 #include "base/name.h"
 #include "base/utf8.h"
+#include "proto/record.h"
 #include "proto/request.h"
 #include "proto/wide.h"
 
@@ -282,6 +283,41 @@ static const char *contacts_problem(const struct message_contacts_read *question
     return answer->more && id_compare(&answer->next, &question->after) <= 0 ? no_way : NULL;
 }
 
+static bool record_is_valid(const struct record *record, uint64_t types)
+{
+    struct reader fields = reader_of(record->fields);
+    struct record_field field;
+    const struct slice name = record_name(record);
+    while (record_field_next(&fields, &field)) {
+    }
+    return !fields.failed && record_type_find(record->type) != NULL &&
+           (record->is_context || types == 0 || (types >> record->type & 1) != 0) &&
+           (name.size == 0 || name_problem(name) == NULL);
+}
+
+static const char *records_problem(const struct message_records_read *question,
+                                   const struct message_records *answer)
+{
+    struct reader reader = reader_of(answer->packed);
+    struct record record;
+    uint32_t count = 0;
+    while (record_next(&reader, &record)) {
+        reader.failed = !record_is_valid(&record, question->types);
+        count += !record.is_context;
+    }
+    if (reader.failed) {
+        return "an invalid record";
+    }
+    if (count > RECORDS_MAX || count > limit_or(question->limit, RECORDS_MAX)) {
+        return too_many;
+    }
+    const bool advances =
+        question->is_stream ||
+        (answer->position.size <= RECORD_SCAN_POSITION_MAX_BYTES &&
+         (!answer->more || slice_compare(answer->position, question->position) > 0));
+    return answer->position.size > 0 && advances ? NULL : no_way;
+}
+
 const char *answer_problem(const struct message *question, const struct message *answer)
 {
     if (answer->type != answer_type(question->type)) {
@@ -298,6 +334,8 @@ const char *answer_problem(const struct message *question, const struct message 
         return inbox_problem(&question->inbox_read, &answer->inbox);
     case MESSAGE_CONTACTS:
         return contacts_problem(&question->contacts_read, &answer->contacts);
+    case MESSAGE_RECORDS:
+        return records_problem(&question->records_read, &answer->records);
     case MESSAGE_SYNC_EVENTS:
         return sync_problem(&question->sync, &answer->sync_events);
     case MESSAGE_REGISTER_STATE:

@@ -1009,7 +1009,8 @@ struct columba_import_message {
     uint8_t type;                            /* 0: COLUMBA_TYPE_TEXT */
     const char *media_url;                   /* NULL: none */
     const struct columba_envelope *envelope; /* NULL: nothing beside the text */
-    uint64_t reserved[1];                    /* zero */
+    uint32_t retention_s; /* it expires this long after its id's time at the latest; 0: no limit */
+    uint32_t reserved[1]; /* zero */
 };
 
 /* Stores messages as they are, sealed if a key is set, without telling anybody: no unread, no
@@ -1057,6 +1058,7 @@ COLUMBA_API const char *columba_future_json(const struct columba_future *future)
 #include "columba_cas.h"
 #include "columba_contact.h"
 #include "columba_identity.h"
+#include "columba_records.h"
 #include "columba_row.h"
 #include "columba_session.h"
 

@@ -28,6 +28,7 @@
     X(columba_message_pin, change)                                                                 \
     X(columba_message_react, change)                                                               \
     X(columba_message_send, to_user)                                                               \
+    X(columba_records_read, limit)                                                                 \
     X(columba_row_condition, lacks_count)                                                          \
     X(columba_row_range, column_count)                                                             \
     X(columba_row_read, is_serial)                                                                 \

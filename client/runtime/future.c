@@ -312,6 +312,16 @@ const struct columba_contact_page *columba_future_contacts(const struct columba_
     return has_result(future, RESULT_CONTACTS) ? &future->result.contacts : NULL;
 }
 
+const struct columba_record_page *columba_future_records(const struct columba_future *future)
+{
+    return has_result(future, RESULT_RECORDS) ? &future->result.records : NULL;
+}
+
+const struct columba_name_page *columba_future_names(const struct columba_future *future)
+{
+    return has_result(future, RESULT_NAMES) ? &future->result.names : NULL;
+}
+
 const struct columba_cas_value *columba_future_cas(const struct columba_future *future)
 {
     return has_result(future, RESULT_CAS) ? &future->result.cas : NULL;

@@ -99,6 +99,8 @@ enum result_kind {
     RESULT_RECEIPTS,
     RESULT_CAS,
     RESULT_CONTACTS,
+    RESULT_RECORDS,
+    RESULT_NAMES,
     RESULT_ROWS,
     RESULT_PERSON,
     RESULT_GROUP,
@@ -155,6 +157,8 @@ struct columba_future {
         struct columba_receipt_list receipts;
         struct columba_cas_value cas;
         struct columba_contact_page contacts;
+        struct columba_record_page records;
+        struct columba_name_page names;
         struct columba_row_page rows;
         struct columba_secure_user person;
         struct columba_secure_group group;

@@ -10,6 +10,9 @@ columba_optimisation_choose(columba_cli)
 target_link_libraries(columba_cli PRIVATE columba_options columba_tool PkgConfig::SMARTCOLS
     PkgConfig::QRENCODE)
 
+columba_library(columba_records FOLDERS records LIBS columba_tool columba_proto PkgConfig::SODIUM)
+target_link_libraries(columba_cli PRIVATE columba_records)
+
 # The terminal chat.
 target_link_libraries(columba_cli PRIVATE columba_chat PkgConfig::SODIUM)
 
@@ -44,7 +47,7 @@ columba_unit_sources(program_tests ${program_tests})
 columba_unit_test(programs LABELS threads
     SOURCES ${program_tests} $<TARGET_OBJECTS:columbactl>
             $<FILTER:$<TARGET_OBJECTS:columba_cli>,EXCLUDE,/columba[.]c[.]o>
-    LIBS columba_tool columba_chat columba_metrics columba_proto columba_trust PkgConfig::SMARTCOLS
+    LIBS columba_records columba_tool columba_chat columba_metrics columba_proto columba_trust PkgConfig::SMARTCOLS
          PkgConfig::SQLITE PkgConfig::QRENCODE ${COLUMBA_FAULTY_CALLS} ${stood_in_for})
 if(COLUMBA_TESTS)
     add_dependencies(test_programs columba_cli columbactl)

@@ -2,7 +2,7 @@
 columba_library(columba_core
     FOLDERS . machine replica replica/log replica/page replica/session
         coordinator coordinator/channel coordinator/members coordinator/messages coordinator/read
-        coordinator/rows coordinator/sync
+        coordinator/records coordinator/rows coordinator/sync
         task task/cleanup task/delivery task/repair task/streaming request
     LIBS columba_base columba_proto columba_ring columba_store PkgConfig::XXHASH)
 

@@ -15,6 +15,7 @@
 #include "node/core/replica/log/fanout.h"
 #include "node/core/replica/log/fold.h"
 #include "node/core/replica/ids_bound.h"
+#include "node/core/replica/keys.h"
 #include "node/core/replica/log/log_read.h"
 #include "node/core/replica/log/logs_read.h"
 #include "node/core/replica/log/log_recovery.h"
@@ -28,6 +29,7 @@
 #include "node/core/task/repair/hint_replay.h"
 #include "node/core/task/peer_change.h"
 #include "node/core/task/delivery/takeover.h"
+#include "node/core/task/cleanup/change_trim.h"
 #include "node/core/task/cleanup/trim.h"
 
 /* With nothing due, the core still wants to look this often. */
@@ -89,6 +91,9 @@ static void request_from_node(struct core *core, const struct message *message, 
         break;
     case MESSAGE_LOGS_READ:
         replica_logs_read(core, &message->logs_read, node, to);
+        break;
+    case MESSAGE_KEYS_READ:
+        replica_keys_read(core, &message->keys_read, to);
         break;
     case MESSAGE_BALLOT:
         replica_ballot(core, &message->ballot, to);
@@ -176,6 +181,7 @@ static void time_run(struct core *core)
     }
     clean_tick(core);
     garbage_tick(core);
+    change_trim_tick(core);
 }
 
 void core_step(struct core *core, const struct event *event)

@@ -35,6 +35,7 @@
 #include "base/memory.h"
 #include "node/core/effect.h"
 #include "node/core/event.h"
+#include "node/store/engine/change_log.h"
 #include "node/core/machine/quota.h"
 #include "node/store/engine/engine.h"
 #include "proto/message.h"
@@ -56,6 +57,8 @@ struct core_config {
     uint64_t ids_bound_ms;
     /* Names this directory's users' logs: of another directory it is another number. Not 0. */
     uint64_t log_incarnation;
+    uint64_t change_retention_ms; /* 0: no change log is written */
+    struct change_log_start change_log;
     uint32_t write_timeout_ms;
     uint32_t read_timeout_ms;
     /* A read that lacks an answer for this long asks one more replica. */

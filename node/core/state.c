@@ -16,6 +16,7 @@ static bool core_parts_init(struct core *core, const struct topology *topology)
     shared_reads_init(&core->shared_reads);
     list_init(&core->admissions);
     registers_init(&core->registers);
+    change_capture_init(&core->capture, config);
     sessions_init(&core->sessions, config->sessions_max);
     int failed = 0;
     failed |= cluster_view_init(&core->cluster, memory, topology, config->handles, config->self);

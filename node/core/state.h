@@ -13,6 +13,7 @@
 #include "node/core/coordinator/read/shared_read.h"
 #include "node/core/core.h"
 #include "node/core/machine/batch.h"
+#include "node/core/machine/change_capture.h"
 #include "node/core/machine/changes.h"
 #include "node/core/machine/clock.h"
 #include "node/core/machine/cluster.h"
@@ -77,6 +78,7 @@ struct core {
     struct latches latches;
     struct quota quota;
     struct tasks tasks;
+    struct change_capture capture;
     /* the replica */
     struct recent recent;
     struct outbox outbox;

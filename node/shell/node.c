@@ -195,6 +195,23 @@ static enum columba_error ids_bound_read(struct node *node, char *out_text)
     return error;
 }
 
+/* 0.1.0 would write past the log unnoticed, so it stays off while that release may return. */
+static enum columba_error change_log_prepare(struct node *node, struct core_config *core,
+                                             char *out_text)
+{
+    const struct formats *formats = &node->directory.formats;
+    if (formats->stored >= RECORDS_SINCE || formats->origin >= RECORDS_SINCE) {
+        core->change_retention_ms = node->config->change_retention_ms;
+    }
+    enum columba_error error = change_log_open(node->engine, core->change_retention_ms != 0,
+                                               core->start_count, &core->change_log);
+    if (error != COLUMBA_OK) {
+        snprintf(out_text, CONFIG_PROBLEM_BYTES, "%s: cannot write the change log: %s",
+                 node->directory.path, error_text(error));
+    }
+    return error;
+}
+
 /* One that is damaged is mended, as far as it can be read at all. */
 static enum columba_error store_open(struct node *node, bool mends, char *out_text)
 {
@@ -321,6 +338,10 @@ static enum columba_error state_open(struct node *node, const struct node_option
         return error;
     }
     struct core_config core_config = config_for_core(node);
+    error = change_log_prepare(node, &core_config, out_text);
+    if (error != COLUMBA_OK) {
+        return error;
+    }
     core_memory_init(&node->core_memory);
     node->core = core_create(&node->core_memory.memory, &core_config, node->topology);
     node->core_memory.has_tables = true;

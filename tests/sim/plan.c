@@ -333,6 +333,7 @@ void world_plan_draw(struct world *world)
     if (world_has(world, EXTRA_SHORT_LOGS)) {
         plan->core.log_retention_ms = SHORT_LOGS_MS;
     }
+    plan->core.change_retention_ms = world_has(world, EXTRA_STREAM) ? UINT32_MAX : 0;
     plan_short_hints(world);
     plan_pests(world);
     plan_circle(world);

@@ -25,6 +25,7 @@ enum random_stream {
     STREAM_PESTS = 12,
     STREAM_ORDERS = 13,
     STREAM_UPGRADES = 14,
+    STREAM_FOLLOWER = 30,
     STREAM_CIRCLE = 20,
     STREAM_KEYS = 21,
     STREAM_DECEIT = 22,

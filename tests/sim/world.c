@@ -8,6 +8,7 @@
 #include "tests/sim/host/host.h"
 #include "tests/sim/workload/circle.h"
 #include "tests/sim/workload/club.h"
+#include "tests/sim/workload/follower.h"
 #include "tests/sim/workload/importer.h"
 #include "tests/sim/workload/listener.h"
 #include "tests/sim/model/model.h"
@@ -169,7 +170,7 @@ static void world_create(struct world *world, const struct world_options *option
     world->lost_host = world->dead_host = NODE_NONE;
     uint32_t endpoints = world->plan.node_count + 2 * world->plan.actor_count + 4;
     uint32_t others = listener_count(world) + (world->plan.has_club ? CLUB_CALLERS : 0);
-    uint32_t all = endpoints + others + 2 + 2 * WORLD_KEYSPACES;
+    uint32_t all = endpoints + others + 2 + 2 * WORLD_KEYSPACES + world_has(world, EXTRA_STREAM);
     world->network = network_create(&world->schedule, &world->trace, options->seed,
                                     all + (world->plan.has_circle ? CIRCLE_DEVICES : 0));
     network_canary(world->network, slice_of_text(WORLD_CANARY));
@@ -205,6 +206,7 @@ static void world_create(struct world *world, const struct world_options *option
         world->listeners[i]->is_guest = true;
     }
     world->pests = pests_create(world, endpoints + others + 1 + 2 * WORLD_KEYSPACES);
+    world->follower = follower_create(world, all - 1);
     world->circle = circle_create(world, all);
     world->receipts = receipts_create(world, endpoints + others);
     for (uint16_t i = 0; i < WORLD_KEYSPACES; i++) {
@@ -215,6 +217,7 @@ static void world_create(struct world *world, const struct world_options *option
 
 static void world_destroy(struct world *world)
 {
+    follower_destroy(world->follower);
     importer_destroy(world->importer);
     for (uint32_t i = 0; i < listener_count(world); i++) {
         listener_destroy(world->listeners[i]);
@@ -628,6 +631,21 @@ static uint64_t pushes_dropped(const struct world *world)
     return dropped;
 }
 
+static void run_follower(struct world *world)
+{
+    uint64_t end_us = world_now_us(world) + AUDIT_MAX_US;
+    if (world->follower == NULL) {
+        return;
+    }
+    follower_finish(world->follower);
+    while (!follower_is_done(world->follower) && world_now_us(world) < end_us) {
+        run_until(world, world_now_us(world) + SETTLE_STEP_US);
+    }
+    if (!follower_is_done(world->follower)) {
+        findings_add(&world->findings, "the change stream's consumer does not catch up");
+    }
+}
+
 static void run_audit(struct world *world)
 {
     struct audit *audit = audit_create(world, audit_endpoint(world), AUDIT_END);
@@ -652,6 +670,7 @@ static void run_audit(struct world *world)
     if (world->plan.has_absence) {
         run_absence(world);
     }
+    run_follower(world);
     world->is_over = true;
     world->ended_us = world_now_us(world);
     for (uint16_t i = 0; i < world->plan.node_count; i++) {

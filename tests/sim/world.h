@@ -81,6 +81,7 @@ struct upgrades;
     X(IMPOSTORS, "impostors", false)        /* nodes answer what others were asked */              \
     X(CENTRES, "centres", false)            /* two data centres, far from each other */            \
     X(UPGRADE, "upgrade", false)            /* hosts run two releases, then finalize */            \
+    X(STREAM, "stream", false)              /* a consumer follows the change stream */             \
     X(SEVERAL, "several", false)            /* with ring: several at once in each seed */
 
 enum world_extra {
@@ -179,10 +180,11 @@ struct world {
     struct actor *actors[ACTORS_MAX];
     struct listener *listeners[LISTENERS + GUEST_LISTENERS];
     struct importer *importer;
-    struct pushes *pushes; /* NULL: no device is woken */
-    struct club *club;     /* NULL: not in this seed */
-    struct pests *pests;   /* the same */
-    struct circle *circle; /* the same */
+    struct follower *follower; /* NULL: the change stream is off */
+    struct pushes *pushes;     /* NULL: no device is woken */
+    struct club *club;         /* NULL: not in this seed */
+    struct pests *pests;       /* the same */
+    struct circle *circle;     /* the same */
     struct receipts *receipts;
     /* In either keyspace some players, who use the same names. NULL: not in this seed. */
     struct register_players *registers[WORLD_KEYSPACES];

@@ -159,6 +159,7 @@ What else may go wrong:
   ! columba: nothing to export: name conversations or pass --user USER
   ! usage: columba export CONVERSATION... [--user USER] [--output FILE]
   !        columba export --user USER [--output FILE]
+  !        columba export --all [--output FILE]
   !        columba --help lists commands and options
   [1]
   $ columba export nowhere garden

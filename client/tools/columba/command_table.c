@@ -1,5 +1,6 @@
 /* The commands of `columba`, with their help. */
 #include "client/tools/columba/columba_commands.h"
+#include "client/tools/records/records_commands.h"
 
 const struct tool_command command_table[] = {
     {
@@ -367,17 +368,44 @@ const struct tool_command command_table[] = {
         .run = export_command,
         .summary = "export conversations as JSON Lines",
         .usage = "CONVERSATION... [--user USER] [--output FILE]\n"
-                 "--user USER [--output FILE]",
-        .text = "Writes conversations in the format that 'columba import' reads. Importing an "
+                 "--user USER [--output FILE]\n"
+                 "--all [--output FILE]",
+        .text = "--all writes the whole keyspace as records, which 'columba import' restores with "
+                "roles, settings, reactions, pins, inboxes and deletions. Encrypted bodies stay "
+                "encrypted.\n"
+                "The other forms write a chat log that 'columba import' reads. Importing an "
                 "export into the same keyspace changes nothing. --user exports all of that user's "
                 "conversations, limited to what the user may read, and omits the members of "
                 "conversations that the user has left.\n"
-                "The export has each message's current text and each conversation's kind, title "
+                "A chat log has each message's current text and each conversation's kind, title "
                 "and --history setting. It omits reactions, columns, pins, roles, other settings "
                 "and when each member joined. After an import into a new keyspace, every member "
                 "can therefore read the whole history, even with --history joining.",
         .examples = "columba export garden --output garden.jsonl\n"
-                    "columba export --user ann",
+                    "columba export --user ann\n"
+                    "columba export --all --output everything.jsonl",
+    },
+    {
+        .name = "list",
+        .run = list_command,
+        .summary = "list the keyspace's conversations or users",
+        .usage = "conversations|users [--limit N] [--after NAME]",
+        .text = "Prints names in byte order. Users are the current and former members of all "
+                "conversations. Needs a service or operator identity.",
+        .examples = "columba list conversations\n"
+                    "columba list users --limit 100 --after ann",
+    },
+    {
+        .name = "changes",
+        .run = changes_command,
+        .summary = "print the keyspace's changes as JSON Lines",
+        .usage = "[--from POSITION] [--follow] [--types LIST]",
+        .text = "Prints the current state of each record that changed, at least once, in the "
+                "format of 'columba export --all'. A line with a position follows each batch. Save "
+                "it after you have processed the lines before it, and resume with --from.\n"
+                "Needs a service or operator identity, and change_retention in the configuration "
+                "of every node.",
+        .examples = "columba changes --types message,member",
     },
     {
         .heading = "Other",

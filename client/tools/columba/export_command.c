@@ -1,5 +1,6 @@
 /*
  * export CONVERSATION … [--user USER] [--output FILE]
+ * export --all [--output FILE]: client/tools/records/full_export.h
  *
  * JSON Lines, as import reads them. For each conversation one line with its members and what they
  * have read, then a line for each message, oldest first, with the id it has:
@@ -31,12 +32,14 @@
 #include "client/tools/columba/columba_commands.h"
 #include "client/tools/common/envelope.h"
 #include "client/tools/common/progress.h"
+#include "client/tools/records/full_export.h"
 
 struct export
 {
     struct tool *tool;
     const char *reader; /* NULL: whoever the identity is */
     FILE *out;
+    int is_full;           /* --all */
     char beside[PATH_MAX]; /* where it is written until it is whole; empty: in its place */
     uint64_t messages;
     uint64_t conversations;
@@ -50,6 +53,15 @@ static void write_line(struct export *export, json_t *object)
 {
     tool_json_line(export->out, object);
     json_decref(object);
+}
+
+/* Only where the conversation's retention ends the message before its own TTL does. */
+static void add_retention(json_t *object, const struct columba_message *message)
+{
+    uint64_t ttl_s = (message->expires_at_ms - columba_message_id_unix_ms(&message->id)) / 1000;
+    if (message->expires_at_ms != 0 && ttl_s != message->envelope->lifetime_s) {
+        json_object_set_new(object, "retention_s", json_integer((json_int_t)ttl_s));
+    }
 }
 
 static void write_message(struct export *export, const char *conversation,
@@ -82,6 +94,7 @@ static void write_message(struct export *export, const char *conversation,
     }
     command_add_media_url(object, message);
     envelope_add_json(object, message->envelope);
+    add_retention(object, message);
     write_line(export, object);
     export->messages++;
     progress_set(export->messages);
@@ -265,6 +278,17 @@ static enum tool_exit export_all(struct export *export, const char *user)
     return finish(export, is_good);
 }
 
+static enum tool_exit export_keyspace(struct export *export)
+{
+    struct record_counts counts = {0};
+    progress_begin("export", 0);
+    bool is_good = full_export_write(export->tool, export->out, &counts);
+    progress_end();
+    export->messages = counts.messages;
+    export->conversations = counts.conversations;
+    return is_good ? finish(export, true) : TOOL_FAILED;
+}
+
 /* What a signal that ends the program takes away; a handler has no other way to know. */
 static const char *volatile unfinished;
 
@@ -342,8 +366,14 @@ static enum tool_exit run(struct export *export, const char *user, const char *p
 {
     struct tool *tool = export->tool;
     enum tool_exit result;
-    if (tool->argument_count == 0 && !user) {
+    if (export->is_full && (tool->argument_count > 0 || user)) {
+        return tool_wrong(tool, "--all exports the whole keyspace: omit conversations and --user");
+    }
+    if (tool->argument_count == 0 && !user && !export->is_full) {
         return tool_wrong(tool, "nothing to export: name conversations or pass --user USER");
+    }
+    if (export->is_full && tool->timeout_ms == 0) {
+        tool->timeout_ms = FULL_EXPORT_TIMEOUT_MS;
     }
     if (!tool_connect(tool, &result)) {
         if (!path) {
@@ -356,7 +386,7 @@ static enum tool_exit run(struct export *export, const char *user, const char *p
         tool_say(tool, "%s: %s", path, strerror(errno));
         return TOOL_FAILED;
     }
-    result = export_all(export, user);
+    result = export->is_full ? export_keyspace(export) : export_all(export, user);
     if (result != TOOL_DONE) {
         write_failure(export);
     }
@@ -381,6 +411,8 @@ enum tool_exit export_command(struct tool *tool, int argc, const char **argv)
     const struct poptOption table[] = {
         {"user", 0, POPT_ARG_STRING, &user, 0,
          "export all of this user's conversations, limited to what the user may read", "USER"},
+        {"all", 0, POPT_ARG_NONE, &export.is_full, 0, "export the whole keyspace without loss",
+         NULL},
         {"output", 'o', POPT_ARG_STRING, &path, 0,
          "output file (default: standard output); a regular file appears only when it is complete",
          "FILE"},

@@ -31,6 +31,7 @@
 #include "client/tools/columba/live_import.h"
 #include "client/tools/common/printable.h"
 #include "client/tools/common/progress.h"
+#include "client/tools/records/full_export.h"
 
 /* Enough to keep three nodes busy while each waits for its disk. */
 #define CALLS_MAX 32u
@@ -550,6 +551,9 @@ static enum tool_exit run(struct import *import, struct chat_options *options,
     }
     if ((way->rate || way->devices) && !way->is_live) {
         return tool_wrong(tool, "%s applies only with --live", way->rate ? "--rate" : "--devices");
+    }
+    if (!way->is_live && full_import_applies(tool, options->formats)) {
+        return full_import(tool, tool->arguments[0], way->is_dry);
     }
     if (!chat_options_read(options, tool, tool->arguments[0], &import->log, &result)) {
         return result;

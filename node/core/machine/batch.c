@@ -31,6 +31,10 @@ bool batch_write(struct core *core, enum effect_type type, struct slice key, str
     COLUMBA_ASSERT((value.size == 0) == (type == EFFECT_REMOVE || type == EFFECT_DROP));
     COLUMBA_ASSERT((type != EFFECT_MERGE && type != EFFECT_DROP) ||
                    key.size >= KEY_PREFIX_BYTES); /* a row's */
+    if (core->config.change_retention_ms != 0 && type == EFFECT_MERGE &&
+        !change_capture_add(core, key)) {
+        return false;
+    }
     bool written = effects_write(&core->effects, type, key, value);
     core->batch.has_writes = core->batch.has_writes || written;
     if (type == EFFECT_MERGE || type == EFFECT_DROP) {

@@ -29,8 +29,9 @@ struct item {
     struct id message;
     struct slice content;
     uint8_t clustering[ID_BYTES];
-    uint64_t stamp; /* 0: none yet */
-    bool is_stored; /* or named twice */
+    uint32_t retention_s; /* that it had where it was exported; 0: none */
+    uint64_t stamp;       /* 0: none yet */
+    bool is_stored;       /* or named twice */
 };
 
 struct import {
@@ -49,6 +50,9 @@ static enum columba_error import_row_check(const struct core *core,
     enum columba_error error = content_decode_new(row->content, &content);
     if (error != COLUMBA_OK) {
         return error;
+    }
+    if (row->lifetime_s > CONTENT_LIFETIME_MAX_S) {
+        return ERR_INVALID;
     }
     struct id sender = id_of_name(ID_USER, content.sender);
     if (!message_id_is_of_sender(&row->message, &sender)) {
@@ -96,8 +100,10 @@ static struct slice import_pack(struct core *core, struct import *import,
     for (uint32_t i = 0; i < import->count; i++) {
         struct item *item = &import->items[i];
         if (!item->is_stored) {
+            struct admission own = *admission;
+            own.retention_s = lifetime_shorter(admission->retention_s, item->retention_s);
             struct slice packed =
-                fragment_message(core, &item->message, item->content, admission, &item->stamp);
+                fragment_message(core, &item->message, item->content, &own, &item->stamp);
             writer.failed = writer.failed || packed.size == 0;
             writer_bytes(&writer, packed);
         }
@@ -273,7 +279,8 @@ static bool items_keep(struct op *op, const struct message_history_import *reque
     import->count = request->row_count;
     for (uint32_t i = 0; i < request->row_count; i++) {
         struct item *item = &import->items[i];
-        *item = (struct item){.message = request->rows[i].message};
+        *item = (struct item){.message = request->rows[i].message,
+                              .retention_s = request->rows[i].lifetime_s};
         clustering_of_id(TABLE_MESSAGE, &item->message, item->clustering);
         if (!op_keep(op, request->rows[i].content, &item->content)) {
             return false;

@@ -95,6 +95,8 @@
       "Bytes of hints per second replayed to a node that is up again.")                             \
     X(DURATION, log_retention_ms, "log_retention", "720h", 1000, 315360000000, "",                  \
       "How long a user's events are kept for offline devices. Use the same value on every node.")   \
+    X(DURATION, change_retention_ms, "change_retention", "0s", 0, 30 * CONFIG_DAY_MS, "",            \
+      "How long a change stream position stays valid; 0s turns the stream off. Set on every node.") \
     X(DURATION, probe_interval_ms, "probe_interval", "1s", 20, 60000, "",                           \
       "Time between gossip probes. 200ms suits a cluster on one machine.")                          \
     X(DURATION, handshake_timeout_ms, "handshake_timeout", "5s", 10, 600000, "",                    \

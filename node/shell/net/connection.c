@@ -198,6 +198,7 @@ static enum asking asking_of(enum message_type type)
     case MESSAGE_COMPARE:
     case MESSAGE_COLLECT:
     case MESSAGE_LOGS_READ:
+    case MESSAGE_KEYS_READ:
     case MESSAGE_BALLOT:
         return ASKING_OF_NODE;
     case MESSAGE_PING:
@@ -332,6 +333,14 @@ static bool may_administer(const struct connection *connection, const struct mes
            id_equal(&asked, &connection->newcomer);
 }
 
+/* The origin is that high only where no older release has been heard of. */
+static bool needs_newer_format(const struct node *node, enum message_type type)
+{
+    const struct formats *formats = &node->directory.formats;
+    return (type == MESSAGE_RECORDS_READ || type == MESSAGE_RECORDS_MERGE) &&
+           formats->active < RECORDS_SINCE && formats->origin < RECORDS_SINCE;
+}
+
 static void request_handle(struct connection *connection, const struct frame *frame,
                            const struct message *message, const struct delegation *as)
 {
@@ -364,6 +373,11 @@ static void request_handle(struct connection *connection, const struct frame *fr
         if (node->mode != NODE_NORMAL || node->ring.keeper.is_out) {
             node->counters.requests_draining++;
             frame_refuse(connection, frame, ERR_SHUTTING_DOWN, "");
+            return;
+        }
+        if (needs_newer_format(node, message->type)) {
+            frame_refuse(connection, frame, ERR_NOT_SUPPORTED,
+                         "this needs cluster format 20: run `columbactl upgrade finalize`");
             return;
         }
         if (!passport_may(&connection->stream, message)) {

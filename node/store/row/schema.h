@@ -225,6 +225,7 @@ enum local_table {
     LOCAL_HINT = 6,    /* clustering: host id, sequence u64 */
     LOCAL_HINTED = 7,  /* clustering: host id; how much there is for it */
     LOCAL_TASK = 8,    /* clustering: its id, u64 (core/machine/tasks.h) */
+    LOCAL_CHANGES = 9, /* clustering: sequence, u64 (engine/change_log.h) */
 };
 
 #endif

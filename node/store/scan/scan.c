@@ -8,6 +8,7 @@
 #include "node/store/row/key.h"
 #include "node/store/row/message_end.h"
 #include "node/store/row/row.h"
+#include "node/store/scan/key_scan.h"
 #include "node/store/scan/summary.h"
 
 /* A row's envelope in the result: table, lengths, clustering or key. */
@@ -63,6 +64,9 @@ size_t scan_buffer_bytes(const struct read_query *query)
     }
     if (query->finds_garbage) {
         return (SCAN_GARBAGE_MAX + 1u) * (1u + KEY_MAX_BYTES);
+    }
+    if (query->lists_keys) {
+        return key_scan_bytes(query);
     }
     size_t most = query->limit_bytes > ROW_MAX_BYTES ? query->limit_bytes : ROW_MAX_BYTES;
     return most + ROOM_BYTES;
@@ -352,6 +356,9 @@ struct scan_result scan_run(struct engine *engine, const struct read_query *quer
     }
     if (query->finds_garbage) {
         return garbage_run(engine, query, tier, buffer);
+    }
+    if (query->lists_keys) {
+        return key_scan_run(engine, query, tier, buffer);
     }
     struct scan_state state = {.query = query, .out = writer_of(buffer, scan_buffer_bytes(query))};
     enum columba_error error = query->keys.size > 0

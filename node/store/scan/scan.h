@@ -43,7 +43,8 @@ struct read_query {
     bool finds_garbage;
     bool finds_all; /* … of all rows, whatever they are */
     struct garbage_times garbage;
-    bool is_chunk; /* the result is one (node/store/scan/chunk.h) */
+    bool lists_keys; /* of `tables` (node/store/scan/key_scan.h) */
+    bool is_chunk;   /* the result is one (node/store/scan/chunk.h) */
     /* Not 0: the result is the range's summary under this key (node/store/scan/summary.h), and the
      * limits are of the rows that are looked at. With bounds `keys` are those of its parts;
      * without, it has parts of its own. */
@@ -58,7 +59,7 @@ struct read_query {
 /* It goes through many rows, and no client waits for it: nothing for the core's own thread. */
 static inline bool read_query_is_long(const struct read_query *query)
 {
-    return query->summary_key != 0 || query->finds_garbage || query->is_chunk;
+    return query->summary_key != 0 || query->finds_garbage || query->is_chunk || query->lists_keys;
 }
 
 /* A query that outlives the bytes it points to: how many they are, and moves them to a place of

@@ -75,6 +75,10 @@ void host_start(struct host *host)
     config.start_count = host->disk->start_count;
     enum columba_error error = id_bound_get(host->engine, memory_system(), &config.ids_bound_ms);
     COLUMBA_ASSERT(error == COLUMBA_OK);
+    if (config.change_retention_ms != 0) {
+        error = change_log_open(host->engine, true, config.start_count, &config.change_log);
+        COLUMBA_ASSERT(error == COLUMBA_OK);
+    }
     config.log_incarnation = log_incarnation_of(&host->disk->identity);
     config.seed = random_next(&host->random);
     const struct topology *topology = rings_begin(host, &config);

@@ -1,0 +1,74 @@
+#include "node/core/coordinator/records/record_page.h"
+
+#include "node/core/coordinator/records/record_row.h"
+#include "node/core/machine/answer.h"
+#include "node/core/state.h"
+
+/* The library unpacks a page to several times its size. A single record may be larger. */
+#define RECORD_PAGE_BYTES ((size_t)256 * KIB)
+
+bool record_page_offer(struct op *op, struct slice key)
+{
+    const struct record_page *page = op->request;
+    return !record_key_is_wanted(key, page->keyspace, page->types) ||
+           row_fetch_add(op, key) != NULL;
+}
+
+static bool row_append(struct core *core, struct op *op, struct slice row)
+{
+    struct record_page *page = op->request;
+    const struct fetch_key *key = &page->fetch.keys[page->fetch.visited];
+    if (row_fetch_has_progress(&page->fetch) && page->bytes + row.size > RECORD_PAGE_BYTES) {
+        return false;
+    }
+    if (row.size > 0) {
+        struct record *record = &page->records[page->count];
+        if (!record_from_row(key->key, row, clock_message_ms(core), &op->arena, record)) {
+            op->status.error = ERR_NO_MEMORY;
+            return false;
+        }
+        record->is_context = key->is_context;
+        page->bytes += RECORD_HEAD_BYTES + record->key.size + record->fields.size;
+        page->count++;
+    }
+    return true;
+}
+
+static void page_respond(struct core *core, struct op *op)
+{
+    const struct record_page *page = op->request;
+    if (op->status.error != COLUMBA_OK && !row_fetch_has_progress(&page->fetch)) {
+        op_finish(core, op);
+        return;
+    }
+    struct message *response = effects_message(&core->effects, MESSAGE_RECORDS);
+    uint8_t *buffer = op_allocate(op, page->bytes + 1);
+    if (response == NULL || buffer == NULL || !page->position_write(core, op, &response->records)) {
+        op_refuse(core, op, ERR_NO_MEMORY, NULL);
+        return;
+    }
+    struct writer packed = writer_of(buffer, page->bytes);
+    for (uint32_t i = 0; i < page->count; i++) {
+        record_encode(&packed, &page->records[i]);
+    }
+    COLUMBA_ASSERT(!packed.failed);
+    response->records.packed = writer_done(&packed);
+    op_reply(core, op, response);
+    op_end(core, op);
+}
+
+void record_page_send(struct core *core, struct op *op)
+{
+    struct record_page *page = op->request;
+    op_deadline_clear(op);
+    op_phase_next(op);
+    page->records = op_allocate(op, (page->fetch.count + 1) * sizeof(*page->records));
+    if (page->records == NULL) {
+        op_refuse(core, op, ERR_NO_MEMORY, NULL);
+        return;
+    }
+    page->fetch.due_ms = core->now_ms + RECORD_PAGE_PHASE_MS;
+    page->fetch.visit = row_append;
+    page->fetch.done = page_respond;
+    row_fetch_run(core, op);
+}

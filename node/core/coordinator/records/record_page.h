@@ -1,0 +1,32 @@
+/*
+ * A page of records. A source (keyspace_scan.h, change_stream.h) lists keys; the page reads as
+ * many of them as fit; the source then says where the next page begins.
+ */
+#ifndef COLUMBA_NODE_CORE_COORDINATOR_RECORD_PAGE_H
+#define COLUMBA_NODE_CORE_COORDINATOR_RECORD_PAGE_H
+
+#include "node/core/coordinator/records/row_fetch.h"
+#include "proto/record.h"
+
+/* Listing keys, and reading them, each stop after this long, well before a client gives up. */
+#define RECORD_PAGE_PHASE_MS 500u
+
+/* It is op->request. */
+struct record_page {
+    struct row_fetch fetch;
+    uint16_t keyspace;
+    uint64_t types;
+    void *source;
+    /* Fills in all but the records, from fetch.visited. False: no memory. */
+    bool (*position_write)(struct core *core, struct op *op, struct message_records *response);
+    struct record *records;
+    uint32_t count;
+    size_t bytes;
+};
+
+/* Lists the key if the client wants it. False: no memory. */
+bool record_page_offer(struct op *op, struct slice key);
+/* Reads the listed keys, responds and ends the operation. */
+void record_page_send(struct core *core, struct op *op);
+
+#endif

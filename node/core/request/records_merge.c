@@ -1,0 +1,266 @@
+/*
+ * RECORDS_MERGE: merges records into a keyspace with their own write timestamps, as a repair
+ * would. So a later change wins, a deletion stays, and a repeat changes nothing.
+ *
+ *   all validated -> stored rows read and compared -> written, one mutation per partition
+ */
+#include "node/core/coordinator/levels.h"
+#include "node/core/coordinator/records/record_row.h"
+#include "node/core/coordinator/records/row_fetch.h"
+#include "node/core/coordinator/write.h"
+#include "node/core/machine/answer.h"
+#include "node/core/request/begin.h"
+#include "node/core/request/table.h"
+#include "node/core/state.h"
+#include "node/store/row/message_end.h"
+
+/* In flight for one request. */
+#define WRITES_MAX 64u
+#define VERSION_ROW_BYTES 32u
+
+struct merge_item {
+    struct slice row;        /* empty: nothing to write */
+    uint64_t stored_version; /* of a conversation that exists */
+    bool changes_members;
+};
+
+struct records_merge {
+    struct row_fetch fetch;
+    struct merge_item *items; /* beside fetch.keys */
+    struct parts parts;
+    uint32_t written;
+    uint32_t differing;
+    struct message_status failure;
+};
+
+static void write_done(struct core *core, struct op *part)
+{
+    struct op *op = part_whole(core, part);
+    if (op != NULL) {
+        op->may_be_applied |= part->status.error == COLUMBA_OK || part->status.outcome_unknown;
+        if (part->status.error != COLUMBA_OK) {
+            struct records_merge *merge = op->request;
+            merge->failure = part->status;
+            merge->failure.text = slice_of(NULL, 0);
+        }
+    }
+    part_end(core, part);
+}
+
+/* Coordinators cache members and settings until the membership version rises. */
+static void version_raise(struct core *core, struct writer *packed, uint64_t stored)
+{
+    uint8_t buffer[VERSION_ROW_BYTES];
+    uint8_t version[sizeof(uint64_t)];
+    struct row_writer row;
+    bytes_put_u64_be(version, clock_stamp_above(core, stored));
+    row_writer_init(&row, buffer, sizeof(buffer));
+    row_writer_cell(&row, &(struct cell){.column = COLUMN_CONVERSATION_MEMBERSHIP_VERSION,
+                                         .value = slice_of(version, sizeof(version))});
+    packed_row_write(
+        packed, &(struct packed_row){.table = TABLE_CONVERSATION, .row = row_writer_done(&row)});
+}
+
+static struct message_write mutation_make(struct core *core, const struct records_merge *merge,
+                                          uint32_t first, struct writer packed)
+{
+    struct message_write write = {.is_repair = true};
+    for (uint32_t i = first; i < merge->written; i++) {
+        const struct fetch_key *key = &merge->fetch.keys[i];
+        struct packed_row row = {.table = row_key_table(key->key), .row = merge->items[i].row};
+        if (row.row.size > 0 && row_key_clustering(key->key, &row.clustering)) {
+            packed_row_write(&packed, &row);
+        }
+        if (merge->items[i].changes_members) {
+            write.membership_version = merge->items[key->conversation].stored_version;
+        }
+    }
+    if (write.membership_version != 0) {
+        version_raise(core, &packed, write.membership_version);
+    }
+    COLUMBA_ASSERT(!packed.failed);
+    write.packed = writer_done(&packed);
+    return write;
+}
+
+/* Writes the next run of rows that share a partition. False: no capacity. */
+static bool partition_write(struct core *core, struct op *op)
+{
+    struct records_merge *merge = op->request;
+    const struct fetch_key *keys = merge->fetch.keys;
+    const uint32_t first = merge->written;
+    size_t size = VERSION_ROW_BYTES;
+    for (; merge->written < merge->fetch.count &&
+           memcmp(keys[merge->written].key.data, keys[first].key.data, KEY_PREFIX_BYTES - 1) == 0;
+         merge->written++) {
+        size += keys[merge->written].key.size + merge->items[merge->written].row.size;
+    }
+    struct row_key key;
+    uint8_t *buffer = effects_allocate(&core->effects, size);
+    if (buffer == NULL || !row_key_decode(keys[first].key, &key)) {
+        return false;
+    }
+    const struct message_write write = mutation_make(core, merge, first, writer_of(buffer, size));
+    const struct partition partition =
+        partition_of(&core->cluster, record_partition_kind(key.table), &key.partition);
+    struct op *part = part_begin(core, op, &merge->parts, 0, sizeof(struct part));
+    if (part != NULL) {
+        write_start(core, part, &partition, &write, level_for_writing(core, op, &key.partition),
+                    write_done);
+    }
+    return part != NULL;
+}
+
+static void writes_continue(struct core *core, struct op *op)
+{
+    struct records_merge *merge = op->request;
+    if (merge->failure.error != COLUMBA_OK) {
+        op->status = merge->failure;
+    }
+    if (op->status.error != COLUMBA_OK || merge->written == merge->fetch.count) {
+        op->status.differing = merge->differing;
+        op_finish(core, op);
+        return;
+    }
+    parts_begin(&merge->parts, writes_continue);
+    while (merge->parts.left <= WRITES_MAX && merge->written < merge->fetch.count &&
+           merge->failure.error == COLUMBA_OK) {
+        if (merge->items[merge->written].row.size == 0) {
+            merge->written++;
+        } else if (!partition_write(core, op)) {
+            merge->failure.error = ERR_OVERLOADED;
+        }
+    }
+    parts_wait(core, op, &merge->parts);
+}
+
+/* A stored body is never replaced, and an expired one does not return to the disk. */
+static bool message_stays(struct records_merge *merge, struct slice stored, struct slice row)
+{
+    struct cell ours;
+    struct cell theirs;
+    if (!row_find(row, COLUMN_MESSAGE_CONTENT, &theirs)) {
+        return false;
+    }
+    if (!row_find(stored, COLUMN_MESSAGE_CONTENT, &ours)) {
+        return message_is_left(stored) || row_find(stored, COLUMN_MESSAGE_DELETED, &ours);
+    }
+    const bool differs = !slice_equal(ours.value, theirs.value);
+    merge->differing += differs;
+    return differs;
+}
+
+static bool conversation_is_complete(struct slice row)
+{
+    struct cell cell;
+    return row_find(row, COLUMN_CONVERSATION_NAME, &cell) &&
+           row_find(row, COLUMN_CONVERSATION_KIND, &cell) &&
+           row_find(row, COLUMN_CONVERSATION_MEMBERSHIP_VERSION, &cell) &&
+           bytes_get_u64_be(cell.value.data) != 0;
+}
+
+static bool stored_compare(struct core *core, struct op *op, struct slice stored)
+{
+    (void)core;
+    struct records_merge *merge = op->request;
+    struct merge_item *item = &merge->items[merge->fetch.visited];
+    const uint8_t table = row_key_table(merge->fetch.keys[merge->fetch.visited].key);
+    struct cell cell;
+    if (table == TABLE_CONVERSATION &&
+        row_find(stored, COLUMN_CONVERSATION_MEMBERSHIP_VERSION, &cell)) {
+        item->stored_version = bytes_get_u64_be(cell.value.data);
+    }
+    if (item->row.size == 0 ||
+        (table == TABLE_MESSAGE && message_stays(merge, stored, item->row))) {
+        item->row.size = 0;
+        return true;
+    }
+    const struct slice versions[] = {item->row, stored};
+    struct slice merged = item->row;
+    op->status.error = row_merge(table, versions, stored.size > 0 ? 2 : 1, &op->arena, &merged);
+    if (merged.size > ROW_MAX_BYTES) {
+        op->status.error = ERR_TOO_LARGE;
+    }
+    if (table == TABLE_CONVERSATION && !conversation_is_complete(merged)) {
+        op->status = (struct message_status){
+            .error = ERR_INVALID,
+            .text =
+                slice_of_text("a new conversation needs its name, kind and membership_version")};
+    }
+    item->changes_members = table <= TABLE_MEMBER && !slice_equal(merged, stored);
+    return op->status.error == COLUMBA_OK;
+}
+
+static enum columba_error record_add(struct core *core, struct op *op, const struct record *record,
+                                     uint16_t keyspace, const char **problem)
+{
+    struct records_merge *merge = op->request;
+    struct key_bytes key;
+    struct slice row;
+    uint8_t *buffer = op_allocate(op, record_row_bytes(record));
+    if (buffer == NULL) {
+        return ERR_NO_MEMORY;
+    }
+    *problem = record_to_row(record, keyspace, core->unix_ms, buffer, &key, &row);
+    if (*problem != NULL) {
+        return ERR_INVALID;
+    }
+    const struct fetch_key *added = row_fetch_add(op, key_slice(&key));
+    if (added == NULL) {
+        return ERR_NO_MEMORY;
+    }
+    struct merge_item *item = &merge->items[added - merge->fetch.keys];
+    if (item->row.size > 0) {
+        *problem = "two records have the same key";
+        return ERR_INVALID;
+    }
+    item->row = row;
+    return COLUMBA_OK;
+}
+
+/* 0: malformed. */
+static uint32_t records_count(struct slice packed)
+{
+    struct reader reader = reader_of(packed);
+    struct record record;
+    uint32_t count = 0;
+    while (record_next(&reader, &record)) {
+        count++;
+    }
+    return reader.failed ? 0 : count;
+}
+
+void request_records_merge(struct core *core, const struct event *event)
+{
+    const struct message_records_merge *request = &event->request.message->records_merge;
+    const uint32_t count = records_count(request->packed);
+    if (count == 0 || count > RECORDS_MAX || request->packed.size > WRITE_MAX_BYTES) {
+        request_reject(core, event, ERR_INVALID,
+                       "a merge takes 1 to 500 records of at most 768 KiB together");
+        return;
+    }
+    struct op *op = request_begin(core, event, request->consistency, sizeof(struct records_merge));
+    if (op == NULL) {
+        return;
+    }
+    struct records_merge *merge = op->request;
+    merge->items = op_allocate(op, 2 * (size_t)count * sizeof(*merge->items));
+    enum columba_error error =
+        merge->items != NULL && row_fetch_init(op, count) ? COLUMBA_OK : ERR_NO_MEMORY;
+    const char *problem = NULL;
+    struct reader reader = reader_of(request->packed);
+    struct record record;
+    while (error == COLUMBA_OK && record_next(&reader, &record)) {
+        error = record_add(core, op, &record, event->request.keyspace, &problem);
+    }
+    if (error != COLUMBA_OK) {
+        op_refuse(core, op, error, problem);
+        return;
+    }
+    struct id in_keyspace = {{0}};
+    id_keyspace_set(&in_keyspace, event->request.keyspace);
+    merge->fetch.level = level_for_loading(core, op, &in_keyspace);
+    merge->fetch.visit = stored_compare;
+    merge->fetch.done = writes_continue;
+    row_fetch_run(core, op);
+}
