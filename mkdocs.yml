@@ -37,6 +37,8 @@ nav:
       - how-to/messaging.md
       - how-to/devices.md
       - how-to/encryption.md
+      - how-to/c-app.md
+      - how-to/python.md
       - how-to/rows.md
       - how-to/import-export.md
       - how-to/keyspace-data.md

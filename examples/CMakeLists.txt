@@ -3,6 +3,7 @@
 pkg_check_modules(GLIB IMPORTED_TARGET glib-2.0)
 pkg_check_modules(WEBSOCKETS IMPORTED_TARGET libwebsockets)
 columba_program(example_hello SOURCES hello.c LIBS libcolumba)
+columba_program(example_app SOURCES app.c LIBS libcolumba)
 columba_program(example_bot SOURCES bot.c LIBS libcolumba)
 columba_program(example_chat SOURCES chat.c LIBS libcolumba)
 columba_program(example_poll SOURCES poll.c LIBS libcolumba)

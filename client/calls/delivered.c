@@ -55,6 +55,7 @@ static void marks_told(struct columba_future *future, void *user)
                     request->mark_delivered.mark_count);
     }
     delivered->telling = NULL;
+    is_told = is_told && future->client != NULL; /* a session may outlive its client */
     columba_future_destroy(future);
     if (is_told) {
         marks_tell(delivered);

@@ -46,7 +46,7 @@
  * before it sends there. One process at a time has it open.
  *
  * Threads, processes and futures: as in columba.h. A device's calls are carried out one after the
- * other. It belongs to its client, and is closed before it.
+ * other. It keeps its client alive until it is closed.
  */
 #ifndef COLUMBA_SECURE_H
 #define COLUMBA_SECURE_H
@@ -84,7 +84,7 @@ COLUMBA_API struct columba_secure *columba_secure_open(struct columba_client *cl
                                                        const struct columba_secure_new *open,
                                                        struct columba_error_info *out_error);
 /* Futures that are not done become done with CANCELLED; what they had begun may have been carried
- * out. Takes NULL. */
+ * out. While a store uses the keys, all this waits until that is closed. Takes NULL. */
 COLUMBA_API void columba_secure_close(struct columba_secure *secure);
 
 /* What comes for the user, in all conversations, told to this device (columba_session.h); texts are

@@ -39,7 +39,8 @@
  * found. A list stands still until columba_list_update brings it up to date and says what is
  * different, as insertions, removals, moves and updates with positions.
  *
- * Threads. A store and its lists belong to the thread of their client. Close them before it.
+ * Threads. A store and its lists belong to the thread of their client. They, the keys and the
+ * client may be released in any order: each is freed with the last one that uses it.
  *
  * Processes. One process at a time has a store open; others may read along (is_read_only). After
  * fork() the store belongs to the parent: calls in the child are refused, columba_store_close frees
@@ -119,7 +120,7 @@ struct columba_store_new {
     uint32_t keep_days;
     uint64_t keep_bytes;
     /* The keys of the same user and device, on the same client: everything that is sent is
-     * encrypted from device to device, and what comes so is opened. Closed after the store; its
+     * encrypted from device to device, and what comes so is opened. Its
      * session is the store's. A file that was opened with them once is written with them only
      * (INVALID). NULL: none, and nothing is encrypted from device to device. */
     struct columba_secure *secure;
@@ -147,8 +148,8 @@ struct columba_store_new {
 COLUMBA_API struct columba_store *columba_store_open(struct columba_client *client,
                                                      const struct columba_store_new *open,
                                                      struct columba_error_info *out_error);
-/* What is under way is broken off, and goes on with the next columba_store_open. Lists of the store
- * are destroyed before. Takes NULL. */
+/* What is under way is broken off, and goes on with the next columba_store_open. While lists of the
+ * store remain, the file stays open, without a callback. Takes NULL. */
 COLUMBA_API void columba_store_close(struct columba_store *store);
 
 struct columba_file_reseal {
@@ -320,6 +321,15 @@ COLUMBA_API struct columba_list *columba_store_messages(struct columba_store *st
  * `text`, or the store is unsearchable. */
 COLUMBA_API struct columba_list *columba_store_search(struct columba_store *store, const char *text,
                                                       const char *conversation, uint32_t limit);
+/* For bots and notifications: the messages of other users that were delivered to this device and
+ * are not acknowledged yet, oldest first; at most `limit` (0: 50). History that a list has fetched
+ * is not among them. NULL: no memory, or no store. */
+COLUMBA_API struct columba_list *columba_store_incoming(struct columba_store *store,
+                                                        uint32_t limit);
+/* Removes a message from columba_store_incoming; the nodes and the read marker are not affected.
+ * A number that is not in the file is no error. Errors: as columba_store_send's. */
+COLUMBA_API enum columba_error_code columba_store_acknowledge(struct columba_store *store,
+                                                              uint64_t number);
 /* Takes NULL. */
 COLUMBA_API void columba_list_destroy(struct columba_list *list);
 

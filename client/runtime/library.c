@@ -210,6 +210,9 @@ static void futures_release(struct columba_client *client, struct list *due)
         struct columba_future *future = container_of(link, struct columba_future, link);
         if (!future->is_done) {
             future->is_done = true;
+            if (future->session != NULL) {
+                session_forget(future->session);
+            }
             future->session = NULL;
             error_fill(&future->error, ERR_CANCELLED, "the client was destroyed");
         }
@@ -252,7 +255,16 @@ void columba_client_drop_callbacks(struct columba_client *client)
 
 void columba_client_destroy(struct columba_client *client)
 {
-    if (client == NULL) {
+    if (client != NULL) {
+        client->log = NULL; /* the caller may free what it logs to */
+        library_release(client);
+    }
+}
+
+void library_release(struct columba_client *client)
+{
+    if (client->dependents > 0) {
+        client->dependents--;
         return;
     }
     struct list due;

@@ -208,6 +208,7 @@ struct columba_client {
     bool is_woken;
     bool is_dispatching;
     uint32_t done_count; /* futures, since the dispatch began */
+    uint32_t dependents; /* open stores and key files: the last of all to be closed frees it */
 
     struct list guards;    /* struct text_guard */
     struct list alarms;    /* that are set */
@@ -271,6 +272,8 @@ uint64_t library_now(struct columba_client *client); /* tells the core; returns 
 void library_effects(struct columba_client *client);
 /* Something was asked outside a dispatch: the descriptor has to become readable. */
 void library_wake(struct columba_client *client);
+/* Drops a reference, the application's or a dependent's. The last one frees the client. */
+void library_release(struct columba_client *client);
 
 /* clocks.c */
 uint64_t library_wall_ms(void);
@@ -493,6 +496,8 @@ bool session_row_set(struct columba_future *future, const struct columba_session
 bool secure_is_of(const struct columba_secure *secure, const struct columba_client *client,
                   const char *user, const char *device);
 bool secure_is_sealed(const struct columba_secure *secure);
+/* Adds a reference, which columba_secure_close drops. Accepts NULL. */
+void secure_retain(struct columba_secure *secure);
 /* Whether the device has written or read an encrypted message there. */
 bool secure_has_group(const struct columba_secure *secure, const struct id *conversation);
 /* A new session in the place of the device's, which goes on behind a cursor, and belongs to the

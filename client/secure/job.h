@@ -37,6 +37,7 @@ struct columba_secure {
     struct scrub scrub;
     bool has_tried_to_publish;
     bool is_published;
+    uint32_t dependents; /* open stores: the last of all to be closed frees it */
     struct list jobs;
     struct list transfers; /* of files */
 };

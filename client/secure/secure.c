@@ -474,6 +474,7 @@ struct columba_secure *columba_secure_open(struct columba_client *client,
     secure->opener.closed = page_confirmed;
     session_open_by(secure->session, &secure->opener);
     secure->guard.encrypts = guard_encrypts;
+    client->dependents++;
     list_init(&secure->guard.link);
     list_append(&client->guards, &secure->guard.link);
     publish(&secure->publishing);
@@ -486,6 +487,11 @@ void columba_secure_close(struct columba_secure *secure)
     if (secure == NULL) {
         return;
     }
+    if (secure->dependents > 0) {
+        secure->dependents--;
+        return;
+    }
+    struct columba_client *client = secure->client;
     scrub_end(&secure->scrub);
     list_remove(&secure->guard.link);
     columba_session_destroy(secure->session);
@@ -503,6 +509,7 @@ void columba_secure_close(struct columba_secure *secure)
     }
     device_close(secure->device);
     free(secure);
+    library_release(client);
 }
 
 /* ---- calls ---- */

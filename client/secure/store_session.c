@@ -11,6 +11,13 @@ bool secure_is_of(const struct columba_secure *secure, const struct columba_clie
            strcmp(secure->device->user, user) == 0 && strcmp(secure->device->name, device) == 0;
 }
 
+void secure_retain(struct columba_secure *secure)
+{
+    if (secure != NULL) {
+        secure->dependents++;
+    }
+}
+
 bool secure_is_sealed(const struct columba_secure *secure)
 {
     return secure->device->database.is_sealed;

@@ -109,6 +109,11 @@ static void message_keep(struct columba_store *store, const struct columba_futur
         spans_forget_untold(&store->database, &conversation); /* it may be a mention there */
     }
     if (event->type == COLUMBA_SESSION_MESSAGE && !event->is_own) {
+        const struct id message = id_in(&event->message.id);
+        database_do(&store->database,
+                    "UPDATE message SET incoming = 1"
+                    " WHERE conversation = ?1 AND id = ?2 AND incoming = 0",
+                    VALUES(of_id(&conversation), of_id(&message)));
         direct_heard(store, &conversation, event->name, event->message.from);
         unread_doubt(store, event);
     }

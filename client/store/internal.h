@@ -204,6 +204,7 @@ struct columba_store {
     columba_store_callback callback;
     void *callback_user;
 
+    bool is_closed; /* by the application: it is freed with its last list */
     bool is_stopped;
     struct columba_error_info trouble; /* columba_store_status */
     char error[COLUMBA_ERROR_TEXT_BYTES];

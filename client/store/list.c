@@ -12,7 +12,7 @@
 /* What people type into a search field. */
 #define SEARCH_MAX_BYTES 1000u
 
-enum list_kind { LIST_CONVERSATIONS, LIST_MESSAGES, LIST_FOUND };
+enum list_kind { LIST_CONVERSATIONS, LIST_MESSAGES, LIST_FOUND, LIST_INCOMING };
 
 /* What a list shows: one reading of the file. */
 struct view {
@@ -254,6 +254,22 @@ static void messages_read(struct columba_list *list, struct view *view, struct w
 
 /* ---- what was found ---- */
 
+/* Adds the messages that a query selects, each with its conversation. */
+static void matches_add(struct columba_list *list, struct view *view, sqlite3_stmt *next)
+{
+    struct columba_store *store = list->store;
+    while (database_row(&store->database, next)) {
+        struct post post = post_read(next);
+        view->has_more = view_is_full(list, view);
+        if (view->has_more || !message_add(list, view, &post)) {
+            break;
+        }
+        conversation_of(store, view->page, &post.conversation,
+                        &view->conversations[view->count - 1]);
+    }
+    database_enough(next);
+}
+
 static void found_read(struct columba_list *list, struct view *view)
 {
     struct columba_store *store = list->store;
@@ -275,17 +291,23 @@ static void found_read(struct columba_list *list, struct view *view)
                of_bytes(slice_of(list->conversation.bytes, is_any ? 0 : ID_BYTES)),
                of_number((uint64_t)list->limit + 1), of_text(edited), of_number(CHANGE_EDIT),
                of_number(CHANGE_DELETION), of_number(client_unix_ms(store->client->core))));
-    while (database_row(&store->database, next)) {
-        struct post post = post_read(next);
-        view->has_more = view_is_full(list, view);
-        if (view->has_more || !message_add(list, view, &post)) {
-            break;
-        }
-        conversation_of(store, view->page, &post.conversation,
-                        &view->conversations[view->count - 1]);
-    }
-    database_enough(next);
+    matches_add(list, view, next);
     free(edited);
+}
+
+/* A message waits for its body and its conversation's name, without which nobody can answer it. */
+static void incoming_read(struct columba_list *list, struct view *view)
+{
+    struct columba_store *store = list->store;
+    sqlite3_stmt *next = database_ask(
+        &store->database,
+        "SELECT" POST_COLUMNS "FROM message WHERE incoming = 1 AND countable AND NOT is_hidden"
+        " AND NOT is_undecided AND gone_ms NOT BETWEEN 1 AND ?2"
+        " AND (SELECT name != '' FROM conversation WHERE id = message.conversation)"
+        " ORDER BY message.id LIMIT ?1",
+        VALUES(of_number((uint64_t)list->limit + 1),
+               of_number(client_unix_ms(store->client->core))));
+    matches_add(list, view, next);
 }
 
 /* ---- update ---- */
@@ -302,6 +324,8 @@ static void view_read(struct columba_list *list, struct view *view, struct want 
         find_unloaded(list, want);
     } else if (list->kind == LIST_FOUND) {
         found_read(list, view);
+    } else if (list->kind == LIST_INCOMING) {
+        incoming_read(list, view);
     } else if (array_grow((void **)&view->conversations, 1, sizeof(view->conversations[0]))) {
         conversation_of(store, view->page, &list->conversation, view->conversations);
         if (store->database.error == COLUMBA_OK && view->conversations[0].name[0] == '\0') {
@@ -428,6 +452,11 @@ struct columba_list *columba_store_messages(struct columba_store *store, const c
     return list;
 }
 
+struct columba_list *columba_store_incoming(struct columba_store *store, uint32_t limit)
+{
+    return list_make(store, LIST_INCOMING, limit_of(limit, MESSAGES_DEFAULT));
+}
+
 struct columba_list *columba_store_search(struct columba_store *store, const char *text,
                                           const char *conversation, uint32_t limit)
 {
@@ -463,6 +492,9 @@ void columba_list_destroy(struct columba_list *list)
     free(list->changes);
     free(list->words);
     free(list->name);
+    if (list->store->is_closed) {
+        columba_store_close(list->store);
+    }
     free(list);
 }
 

@@ -404,6 +404,19 @@ enum columba_error_code columba_store_mark_read(struct columba_store *store,
     return code;
 }
 
+enum columba_error_code columba_store_acknowledge(struct columba_store *store, uint64_t number)
+{
+    enum columba_error_code code;
+    if (!is_writable(store, &code)) {
+        return code;
+    }
+    database_begin(&store->database, DATABASE_WRITE);
+    database_do(&store->database, "UPDATE message SET incoming = 2 WHERE number = ?1",
+                VALUES(of_number(number)));
+    const enum columba_error error = database_end(&store->database);
+    return call_over(store, error, store->database.text);
+}
+
 static bool choice_check(struct columba_store *store, const struct columba_inbox_choice *choice,
                          struct columba_inbox_choice *out_own, enum columba_error_code *out_code)
 {

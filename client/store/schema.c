@@ -83,6 +83,10 @@ static const char *const migrations[] = {
     [8] = "DROP TABLE IF EXISTS word;" WORDS_TABLE "; UPDATE owner SET old_words = 0;"
           "CREATE TABLE unindexed (number INTEGER PRIMARY KEY);"
           "INSERT INTO unindexed SELECT number FROM message, owner WHERE is_searchable",
+    /* `incoming`: 1 once the session has delivered another user's message, 2 once the application
+     * has acknowledged it. A repeated event therefore does not bring it back. */
+    [9] = "ALTER TABLE message ADD COLUMN incoming INTEGER NOT NULL DEFAULT 0;"
+          "CREATE INDEX message_incoming ON message (id) WHERE incoming = 1",
 };
 
 const struct file_format schema_format = {

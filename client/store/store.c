@@ -194,6 +194,8 @@ struct columba_store *columba_store_open(struct columba_client *client,
     } else if (file_make(store, error) && file_lock(store, error) &&
                database_ready(store, &open, error)) {
         error_fill(error, COLUMBA_OK, "%s", "");
+        client->dependents++;
+        secure_retain(store->secure);
         if (!store->is_read_only) {
             scrub_begin(&store->scrub, client, &store->database);
             trim_begin(store, &open);
@@ -219,6 +221,13 @@ void columba_store_close(struct columba_store *store)
     if (store == NULL) {
         return;
     }
+    store->is_closed = true;
+    store->callback = NULL;
+    if (!list_is_empty(&store->lists)) {
+        return;
+    }
+    struct columba_client *client = store->client;
+    struct columba_secure *secure = store->secure;
     if (!store->is_read_only) {
         follower_end(store);
         inbox_end(store);
@@ -234,6 +243,8 @@ void columba_store_close(struct columba_store *store)
     alarm_clear(&store->bell);
     alarm_clear(&store->typing.alarm);
     store_free(store);
+    columba_secure_close(secure);
+    library_release(client);
 }
 
 /* ---- status ---- */

@@ -343,9 +343,7 @@ static void ends_with_the_client(const struct errand *errand)
     ground.statements = 0;
     columba_client_destroy(client);
     EXPECT(ground.statements == 0);
-    /* Only so that its memory can be freed. */
-    store->client = world.reader->client = client = next;
-    session_forget(store->follower.session);
+    client = next; /* the old one is freed with its stores */
 }
 
 static void under_trouble(void **state)

@@ -383,10 +383,7 @@ static void a_program_may_end_while_its_store_seeks_a_node_or_makes_a_conversati
         assert_int_equal(ground.statements + store->follower.retry.failures +
                              store->senders[0].retry.failures,
                          0);
-        store->client = client = next; /* only so that its memory can be freed */
-        if (is_connected) {
-            session_forget(store->follower.session);
-        }
+        client = next; /* the old one is freed with its store */
         device_closes();
     }
 }

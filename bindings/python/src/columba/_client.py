@@ -1,0 +1,207 @@
+"""The stateless client, for backends and scripts."""
+
+import copy
+from collections.abc import AsyncIterator, Iterable
+from pathlib import Path
+from typing import Literal, Self
+from uuid import UUID
+
+from ._connection import Connection, create_client, envelope
+from ._interface import Async, Blocking, operation, stream
+from ._models import InboxEntry, Message, items, to_inbox_entry, to_message
+from ._native import (
+    CData,
+    FilePath,
+    c_body,
+    c_enum,
+    c_id,
+    c_required_id,
+    c_string,
+    ffi,
+    lib,
+    struct,
+    to_str,
+    to_uuid,
+)
+
+PAGE_ROWS = 200
+
+
+def copy_identity(future: CData) -> str:
+    return to_str(lib.columba_future_identity(future))
+
+
+class BaseClient(Connection):
+    def __init__(
+        self,
+        user: str | None = None,
+        *,
+        contacts: str | None = None,
+        identity_file: FilePath | None = None,
+        identity: str | None = None,
+        keyspace: str | None = None,
+        key_file: FilePath | None = None,
+        consistency: str = "default",
+        timeout: float = 10,
+    ) -> None:
+        """Sends and reads as `user`, with its identity's permissions. It connects when needed.
+
+        `contacts` is "HOST[:PORT],...", and `identity` the text of an identity file. Defaults come
+        from COLUMBA_CONTACT, COLUMBA_IDENTITY and COLUMBA_KEYSPACE. With `key_file`, bodies are
+        encrypted with that application key. `timeout` is per request, in seconds, with retries.
+        """
+        self._owner: BaseClient | None = None
+        self.user = user
+        self._call = struct("call", consistency=c_enum("CONSISTENCY", consistency))
+        self._driver = self._driver_type(create_client(
+            contacts, timeout, identity_file=identity_file, identity=identity, keyspace=keyspace,
+            key_file=key_file))
+        self._start()
+
+    def as_user(self, user: str, device: str | None = None) -> Self:
+        """For a service: a client with only this user's permissions, which the nodes enforce.
+
+        Its calls fail once `device` is unlinked. It shares this client's connections, so closing
+        either closes both.
+        """
+        if not user:  # a failed login must not turn into an administrator
+            raise ValueError(f"as_user needs a user's name, not {user!r}")
+        view = copy.copy(self)
+        view._owner = self._owner or self  # collecting the owner would close the connections
+        view.user = user
+        view._call = struct("call", consistency=self._call.consistency, as_user=user,
+                            as_device=device)
+        return view
+
+    def _sender(self) -> str:
+        if self.user is None:
+            raise ValueError("this call needs a user: use Client(user) or client.as_user(user)")
+        return self.user
+
+    @operation
+    async def connect(self) -> None:
+        """Reaches a node now, to report a wrong address or identity early."""
+        await self._request(lib.columba_connect)
+
+    @operation
+    async def send(
+        self,
+        body: str | bytes,
+        *,
+        to: str | None = None,
+        to_user: str | None = None,
+        reply_to: UUID | None = None,
+        mentions: Iterable[str] = (),
+        ttl: int | None = None,
+        media_url: str | None = None,
+        message_id: UUID | None = None,
+    ) -> UUID:
+        """Sends to the conversation `to`, or directly `to_user`, and returns the stored id.
+
+        The message expires after `ttl` seconds. To repeat a failed send, pass Error.message_id.
+        """
+        message = struct("message_send", from_=self._sender(), to=to, to_user=to_user,
+                         body=c_body(body), media_url=media_url, message=c_id(message_id),
+                         envelope=envelope(reply_to, mentions, ttl))
+        return await self._fetch(lambda future: to_uuid(lib.columba_future_message(future)),
+                                 lib.columba_send, message)
+
+    async def _modify(self, verb: str, conversation: str, message: UUID, **fields: object) -> None:
+        await self._request(getattr(lib, f"columba_{verb}"), struct(
+            f"message_{verb}", from_=self._sender(), conversation=conversation,
+            message=c_required_id(message)[0], **fields))
+
+    @operation
+    async def edit(self, conversation: str, message_id: UUID, body: str | bytes) -> None:
+        """Replaces the body of one of the user's messages."""
+        await self._modify("edit", conversation, message_id, body=c_body(body))
+
+    @operation
+    async def delete(self, conversation: str, message_id: UUID, *, for_me: bool = False) -> None:
+        """Deletes a message for everyone, or hides it from the user."""
+        await self._modify("delete", conversation, message_id, only_for_me=for_me)
+
+    @operation
+    async def react(self, conversation: str, message_id: UUID, reaction: str | None) -> None:
+        """Sets the user's one reaction to a message. None removes it."""
+        await self._modify("react", conversation, message_id, reaction=reaction)
+
+    @operation
+    async def mark_read(self, conversation: str, up_to: UUID | None = None) -> None:
+        """Moves the read position forward, by default to the newest message."""
+        await self._request(lib.columba_mark_read, c_string(self._sender()),
+                            c_string(conversation), c_id(up_to))
+
+    @stream
+    async def history(
+        self,
+        conversation: str,
+        *,
+        limit: int | None = None,
+        before: UUID | None = None,
+        after: UUID | None = None,
+        oldest_first: bool = False,
+    ) -> AsyncIterator[Message]:
+        """Iterates over messages, newest first, and fetches pages as needed."""
+
+        def copy_page(future: CData) -> tuple[list[Message], UUID | None]:
+            page = lib.columba_future_history(future)
+            rows = [to_message(row, conversation) for row in items(page.messages, page.count)]
+            return rows, to_uuid(page.next) if page.more else None
+
+        while limit != 0:
+            messages, following = await self._fetch(copy_page, lib.columba_history, struct(
+                "history_read", conversation=conversation, reader=self.user, before=c_id(before),
+                after=c_id(after), oldest_first=oldest_first,
+                limit=min(limit or PAGE_ROWS, PAGE_ROWS)))
+            for message in messages:
+                yield message
+            if following is None:
+                return
+            before, after = (before, following) if oldest_first else (following, after)
+            limit = None if limit is None else limit - len(messages)
+
+    @stream
+    async def inbox(
+        self, which: Literal["all", "unread", "main", "pinned", "archived", "requests"] = "all"
+    ) -> AsyncIterator[InboxEntry]:
+        """Iterates over the user's conversations, the most recently active first."""
+
+        def copy_page(future: CData) -> tuple[list[InboxEntry], CData]:
+            page = lib.columba_future_inbox(future)
+            rows = []
+            for row in items(page.entries, page.count):
+                preview = to_message(row.preview, to_str(row.name)) if row.preview else None
+                rows.append(to_inbox_entry(row, preview))
+            return rows, ffi.new("struct columba_inbox_cursor *", page.next) if page.more else None
+
+        cursor = ffi.NULL
+        while cursor is not None:
+            entries, cursor = await self._fetch(copy_page, lib.columba_inbox, struct(
+                "inbox_read", user=self._sender(), list=c_enum("INBOX", which), cursor=cursor,
+                with_previews=True, with_titles=True))
+            for entry in entries:
+                yield entry
+
+    @operation
+    async def create_token(
+        self, user: str, issuer_file: FilePath, *, minutes: int = 15, days: int | None = None
+    ) -> str:
+        """A sign-up token, usable once within `minutes`, for an identity that lasts `days`."""
+        return await self._fetch(copy_identity, lib.columba_token, struct(
+            "token_wish", issuer=Path(issuer_file).read_text("utf-8"), user=user, minutes=minutes,
+            days=days))
+
+    @operation
+    async def redeem_token(self) -> str:
+        """Exchanges the token that was given as `identity` for the text of a user's identity."""
+        future = lib.columba_token_use(self._driver.client, c_string(self.user), ffi.NULL)
+        return await self._driver.result(future, copy_identity)
+
+
+class Client(BaseClient, Blocking):
+    """A blocking, thread-safe client without local state or end-to-end encryption."""
+
+
+class AsyncClient(BaseClient, Async):
+    """Client for asyncio: await its methods, and iterate with `async for`."""

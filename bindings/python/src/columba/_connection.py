@@ -1,0 +1,169 @@
+"""What clients and devices share: the connection, conversations and members."""
+
+import os
+import weakref
+from collections.abc import Callable, Iterable
+from typing import Any, Literal, TypeVar
+from uuid import UUID
+
+from ._interface import Resource, operation
+from ._models import Member, ReceiptStatus, Role, enum_name, items, to_member, user_id
+from ._native import (
+    CData,
+    FilePath,
+    c_enum,
+    c_id,
+    c_string,
+    ffi,
+    lib,
+    make_error,
+    milliseconds,
+    open_handle,
+    struct,
+    to_error,
+    to_str,
+)
+
+T = TypeVar("T")
+RETENTION_FOREVER = 2**32 - 1
+
+
+def create_client(contacts: str | None, timeout: float, **settings: FilePath | None) -> CData:
+    """Each setting that is not None goes to the columba_options_set_ function of its name."""
+    settings["contacts"] = contacts or os.environ.get("COLUMBA_CONTACT") or None
+    if settings["keyspace"] is None:
+        settings["keyspace"] = os.environ.get("COLUMBA_KEYSPACE")
+    values = {name: c_string(value) for name, value in settings.items() if value is not None}
+    values["timeout_ms"] = milliseconds(timeout)
+    with ffi.gc(lib.columba_options_create(), lib.columba_options_destroy) as options:
+        for name, value in values.items():
+            if code := getattr(lib, f"columba_options_set_{name}")(options, value):
+                raise make_error(code, lib.columba_options_error(options))
+        return open_handle(lib.columba_client_create, options)
+
+
+def names(users: Iterable[str]) -> list[str]:
+    if isinstance(users, str):
+        raise TypeError(f"expected a list of users, such as [{users!r}]")
+    return list(users)
+
+
+def envelope(reply_to: UUID | None, mentions: Iterable[str], ttl: int | None) -> CData:
+    ids = [lib.columba_user_id(c_string(user)) for user in names(mentions)]
+    return struct("envelope", reply_to=c_id(reply_to)[0] if reply_to else None, lifetime_s=ttl,
+                  mentions=ffi.new("struct columba_id[]", ids), mention_count=len(ids))
+
+
+class Connection(Resource):
+    user: str | None
+    _call: CData = ffi.NULL
+    _secure: CData = ffi.NULL
+
+    def _start(self) -> None:
+        self._driver.start()
+        weakref.finalize(self, self._driver.finalize)
+
+    async def _fetch(self, copy: Callable[[CData], T], function: CData, *arguments: Any) -> T:
+        future = function(self._driver.client, *arguments, self._call)
+        return await self._driver.result(future, copy)
+
+    async def _request(self, function: CData, *arguments: Any) -> None:
+        await self._finish(function(self._driver.client, *arguments, self._call))
+
+    async def _finish(self, future: CData) -> None:
+        await self._driver.result(future, lambda _: None)
+
+    def _change(self, conversation: str, users: Iterable[str], role: Role | None = None) -> CData:
+        members = names(users)
+        return struct("members_change", by=self.user, conversation=conversation, members=members,
+                      member_count=len(members), role=role and c_enum("ROLE", role))
+
+    @operation
+    async def create_conversation(self, name: str, members: Iterable[str]) -> None:
+        """Creates a conversation that the user owns. An existing one gains the missing members."""
+        users = names(members)
+        await self._request(lib.columba_conversation_create, struct(
+            "conversation_new", name=name, members=users, member_count=len(users), by=self.user))
+
+    @operation
+    async def update_conversation(
+        self,
+        conversation: str,
+        *,
+        title: str | None = None,
+        may_send: Literal["all", "admins"] | None = None,
+        may_add: Literal["all", "admins"] | None = None,
+        history_from: Literal["start", "joining"] | None = None,
+        retention: int | None = None,
+    ) -> None:
+        """Changes the settings that are given. `retention` is in seconds; 0 keeps messages."""
+        await self._request(lib.columba_conversation_set, struct(
+            "conversation_change", by=self.user, conversation=conversation, title=title,
+            may_send=may_send and c_enum("WHO", may_send),
+            may_add=may_add and c_enum("WHO", may_add),
+            history=history_from and c_enum("HISTORY_FROM", history_from),
+            retention_s=RETENTION_FOREVER if retention == 0 else retention))
+
+    @operation
+    async def members(self, conversation: str) -> list[Member]:
+        """All members, sorted by name."""
+        found: list[Member] = []
+
+        def add_page(future: CData) -> bool:
+            page = lib.columba_future_members(future)
+            found.extend(map(to_member, items(page.members, page.count)))
+            return bool(page.more)
+
+        more = True
+        while more:
+            after = user_id(found[-1].name) if found else None
+            more = await self._fetch(add_page, lib.columba_members, struct(
+                "members_read", conversation=conversation, reader=self.user, after=c_id(after)))
+        return sorted(found, key=lambda member: member.name)
+
+    @operation
+    async def add_members(self, conversation: str, users: Iterable[str]) -> None:
+        """Adds users. Of encrypted messages, they can read those sent from now on."""
+        change = self._change(conversation, users)
+        if self._secure:
+            await self._finish(lib.columba_secure_add(self._secure, change, self._call))
+        else:
+            await self._request(lib.columba_members_add, change)
+
+    @operation
+    async def remove_members(self, conversation: str, users: Iterable[str]) -> None:
+        """Removes users. They can read nothing that is sent afterwards."""
+        change = self._change(conversation, users)
+        if self._secure:
+            await self._finish(lib.columba_secure_remove(self._secure, change, self._call))
+        else:
+            await self._request(lib.columba_members_remove, change)
+
+    @operation
+    async def set_role(self, conversation: str, user: str, role: Role) -> None:
+        """Changes a member's role, which owners may do."""
+        await self._request(lib.columba_members_set_role, self._change(conversation, [user], role))
+
+    @operation
+    async def typing(self, conversation: str) -> None:
+        """Shows the user as typing. Repeat it every five seconds."""
+        await self._request(lib.columba_typing, c_string(self.user), c_string(conversation))
+
+    @operation
+    async def receipts(self, conversation: str, message_id: UUID) -> dict[str, ReceiptStatus]:
+        """How far a message has got, by recipient."""
+
+        def copy(future: CData) -> dict[str, ReceiptStatus]:
+            result = lib.columba_future_receipts(future)
+            return {to_str(each.name): enum_name("receipt_status", each.status)
+                    for each in items(result.receipts, result.count)}
+
+        return await self._fetch(copy, lib.columba_receipts, c_string(conversation),
+                                 c_id(message_id))
+
+    @operation
+    async def renew_identity(self, identity: str) -> None:
+        """Reconnects with the text of a renewed identity, without saving it."""
+        info = ffi.new("struct columba_error_info *")
+        if lib.columba_client_set_identity(self._driver.client, c_string(identity), info):
+            raise to_error(info)

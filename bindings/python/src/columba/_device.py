@@ -1,0 +1,346 @@
+"""A user's device: identity, end-to-end encryption and the device store, in one folder."""
+
+import os
+import tempfile
+from collections.abc import AsyncIterator, Iterable
+from pathlib import Path
+from uuid import UUID
+
+from ._client import Client
+from ._connection import create_client, envelope
+from ._driver import log
+from ._encryption import Encryption
+from ._interface import Async, Blocking, operation, stream
+from ._models import (
+    InboxEntry,
+    Message,
+    Status,
+    StoredMessage,
+    direct,
+    to_inbox_entry,
+    to_status,
+    to_stored_message,
+)
+from ._native import (
+    CData,
+    Error,
+    FilePath,
+    c_body,
+    c_id,
+    c_string,
+    ffi,
+    lib,
+    make_error,
+    open_handle,
+    struct,
+    to_str,
+)
+
+
+def save_identity(client: Client, path: Path) -> None:
+    # A token works only once, so find out first whether the folder is writable.
+    with tempfile.NamedTemporaryFile(dir=path.parent, buffering=0) as file:
+        file.write(client.redeem_token().encode())
+        os.fsync(file.fileno())
+        os.link(file.name, path)
+
+
+def row_limit(limit: int) -> int:
+    if not 1 <= limit <= lib.COLUMBA_LIST_MAX_ROWS:
+        raise ValueError(f"limit must be from 1 to {lib.COLUMBA_LIST_MAX_ROWS}, not {limit}")
+    return limit
+
+
+class BaseDevice(Encryption):
+    user: str
+
+    def __init__(
+        self,
+        user: str,
+        folder: FilePath,
+        *,
+        name: str = "python",
+        token: str | None = None,
+        passphrase: str | None = None,
+        encrypted: bool = True,
+        contacts: str | None = None,
+        identity_file: FilePath | None = None,
+        keyspace: str | None = None,
+        timeout: float = 10,
+    ) -> None:
+        """Opens or creates the device `name` of `user` in `folder`. This works offline.
+
+        If the folder has no identity yet, `token` is exchanged for one, which blocks and needs a
+        node. `passphrase` encrypts the keys and messages in the folder. With `encrypted=False`
+        the nodes can read what the device sends. The other arguments are those of Client.
+        """
+        self.user = user
+        self.name = name
+        self._timeout = timeout
+        self._unflushed: dict[str, int] = {}  # by conversation, the first number since flush()
+        self._logged_code = ""
+        Path(folder).mkdir(mode=0o700, parents=True, exist_ok=True)
+        saved = Path(folder, "identity")
+        if token and not saved.exists():
+            with Client(user, contacts=contacts, identity=token, keyspace=keyspace,
+                        timeout=timeout) as client:
+                save_identity(client, saved)
+        if identity_file is None and saved.exists():
+            identity_file = saved
+        self._driver = self._driver_type(
+            create_client(contacts, timeout, identity_file=identity_file, keyspace=keyspace))
+        try:
+            self._open_files(Path(folder), passphrase, encrypted)
+        except BaseException:
+            self._driver.resources.close()
+            raise
+        self._start()
+
+    def _open_files(self, folder: Path, passphrase: str | None, encrypted: bool) -> None:
+        client, on_close = self._driver.client, self._driver.resources.callback
+        owner = {"user": self.user, "device": self.name, "passphrase": passphrase}
+        if encrypted:
+            self._secure = open_handle(lib.columba_secure_open, client, struct(
+                "secure_new", path=folder / "store.keys", **owner))
+            on_close(lib.columba_secure_close, self._secure)
+        self._store = open_handle(lib.columba_store_open, client, struct(
+            "store_new", path=folder / "store", secure=self._secure, **owner))
+        on_close(lib.columba_store_close, self._store)
+        self._incoming = lib.columba_store_incoming(self._store, 1)
+        on_close(lib.columba_list_destroy, self._incoming)
+
+    def _write(self, function: CData, *arguments: object) -> None:
+        if code := function(self._store, *arguments):
+            raise make_error(code, lib.columba_store_error(self._store))
+
+    def _list(self, function: CData, *arguments: object) -> CData:
+        """Creates a C list, for a `with` statement that destroys it."""
+        rows = function(self._store, *arguments)
+        if not rows:
+            raise Error("INVALID", to_str(lib.columba_store_error(self._store)))
+        return ffi.gc(rows, lib.columba_list_destroy)
+
+    def _update(self, rows: CData) -> range:
+        lib.columba_list_update(rows, ffi.NULL)
+        if problem := to_str(lib.columba_store_error(self._store)):
+            raise Error("IO", problem)
+        return range(lib.columba_list_count(rows))
+
+    def _messages(self, rows: CData) -> list[StoredMessage]:
+        return [
+            to_stored_message(lib.columba_list_message(rows, i),
+                              lib.columba_list_conversation(rows, i))
+            for i in self._update(rows)
+        ]
+
+    def _status(self) -> Status:
+        status = ffi.new("struct columba_store_status *")
+        lib.columba_store_status_get(self._store, status)
+        return to_status(status)
+
+    def _checked_status(self) -> Status:
+        """Raises errors that waiting will not cure, and logs the others once."""
+        status = self._status()
+        error = status.error
+        if error and (status.state == "stopped" or error.code == "UNTRUSTED"):
+            raise error
+        if error and error.code != self._logged_code:
+            log.warning("%s", error)
+        self._logged_code = error.code if error else ""
+        return status
+
+    @operation
+    async def status(self) -> Status:
+        """The state of the connection and of the outgoing queue."""
+        return self._status()
+
+    @operation
+    async def connect(self) -> None:
+        """Waits until the device has caught up. From then on, others can encrypt for it."""
+        await self._request(lib.columba_connect)
+        if not await self._driver.until(lambda: self._checked_status().state == "live",
+                                        self._timeout):
+            raise self._status().error or Error("TIMEOUT", "the device is still catching up")
+
+    def _enqueue(self, body: str | bytes, to: str | None, to_user: str | None,
+                 **fields: object) -> int:
+        number = ffi.new("uint64_t *")
+        message = struct("message_send", body=c_body(body), to=to, to_user=to_user, **fields)
+        self._write(lib.columba_store_send, message, number)
+        self._unflushed.setdefault(to or direct(self.user, to_user or ""), number[0])
+        return int(number[0])
+
+    @operation
+    async def send(
+        self,
+        body: str | bytes,
+        *,
+        to: str | None = None,
+        to_user: str | None = None,
+        reply_to: UUID | None = None,
+        mentions: Iterable[str] = (),
+        ttl: int | None = None,
+        media_url: str | None = None,
+    ) -> int:
+        """Queues a message on disk and returns its number. It is sent once, in the background."""
+        return self._enqueue(body, to, to_user, media_url=media_url,
+                             envelope=envelope(reply_to, mentions, ttl))
+
+    @operation
+    async def reply(self, message: Message, body: str | bytes) -> int:
+        """Queues a reply in the message's conversation."""
+        return self._enqueue(body, message.conversation, None,
+                             envelope=envelope(message.id, (), None))
+
+    @operation
+    async def edit(self, number: int, body: str | bytes) -> None:
+        """Queues a new body for one of the user's messages."""
+        encoded = c_body(body)
+        self._write(lib.columba_store_edit, number, encoded, len(encoded))
+
+    @operation
+    async def delete(self, number: int, *, for_me: bool = False) -> None:
+        """Queues the deletion of a message, for everyone or only for the user."""
+        self._write(lib.columba_store_delete, number, for_me)
+
+    @operation
+    async def react(self, number: int, reaction: str | None) -> None:
+        """Queues the user's one reaction to a message. None removes it."""
+        self._write(lib.columba_store_react, number, c_string(reaction))
+
+    @operation
+    async def retry(self, number: int) -> None:
+        """Queues a failed message or change again."""
+        self._write(lib.columba_store_retry, number)
+
+    @operation
+    async def cancel(self, number: int) -> None:
+        """Discards a message or change that has failed or was not sent yet."""
+        self._write(lib.columba_store_cancel, number)
+
+    @operation
+    async def mark_read(self, conversation: str, up_to: UUID | None = None) -> None:
+        """Moves the read position forward, by default to the newest message."""
+        self._write(lib.columba_store_mark_read, c_string(conversation), c_id(up_to))
+
+    @operation
+    async def flush(self, timeout: float | None = None) -> Status:
+        """Waits until the queue is empty. After TIMEOUT, the rest stays queued.
+
+        Raises the error of a message that was queued since the last flush and has failed.
+        """
+        timeout = self._timeout if timeout is None else timeout
+        if not await self._driver.until(lambda: not self._checked_status().queued, timeout):
+            raise Error("TIMEOUT", f"messages or changes still queued: {self._status().queued}")
+        if failures := self._take_failures():
+            raise failures[0]
+        return self._status()
+
+    def _take_failures(self) -> list[Error]:
+        unflushed, self._unflushed = self._unflushed, {}
+        failures = []
+        if self._status().failed:
+            for conversation, first in unflushed.items():
+                with self._list(lib.columba_store_messages, c_string(conversation),
+                                lib.COLUMBA_LIST_MAX_ROWS) as rows:
+                    failures += [each.failure for each in reversed(self._messages(rows))
+                                 if each.failure and each.state == "failed"
+                                 and each.number >= first]
+        return failures
+
+    def _is_disconnected(self) -> bool:
+        status = self._status()  # a device that is still connecting is offline without an error
+        return status.state in ("offline", "stopped") and status.error is not None
+
+    async def _drain(self) -> None:
+        await self._driver.until(lambda: not self._status().queued or self._is_disconnected(),
+                                 self._timeout)
+        if queued := self._status().queued:
+            log.warning("messages or changes queued until the device is next opened: %d", queued)
+        for failure in self._take_failures():
+            log.warning("a message was not sent: %s", failure)
+
+    def _next_incoming(self, allow_plain: bool) -> StoredMessage | None:
+        while messages := self._messages(self._incoming):
+            message = messages[0]
+            if not message.problem and (message.encrypted or allow_plain or not self._secure):
+                return message
+            log.warning("skipped a message from %r in %r: %s", message.sender, message.conversation,
+                        message.problem or "it is not encrypted; allow_plain=True accepts it")
+            self._write(lib.columba_store_acknowledge, message.number)
+        self._checked_status()
+        return None
+
+    async def _receive(self, timeout: float | None, allow_plain: bool) -> StoredMessage | None:
+        await self._driver.until(lambda: self._next_incoming(allow_plain), timeout)
+        return self._next_incoming(allow_plain)
+
+    @stream
+    async def incoming(
+        self, *, timeout: float | None = None, allow_plain: bool = False
+    ) -> AsyncIterator[StoredMessage]:
+        """Iterates over other users' new messages, until none comes for `timeout` seconds.
+
+        Asking for the next message acknowledges the previous one, so a message whose handler is
+        interrupted comes again. An encrypted device skips messages that it cannot decrypt and,
+        without `allow_plain`, unencrypted ones, which a node could have forged.
+        """
+        while message := await self._receive(timeout, allow_plain):
+            yield message
+            self._write(lib.columba_store_acknowledge, message.number)
+
+    @operation
+    async def receive(
+        self, timeout: float | None = None, *, allow_plain: bool = False
+    ) -> StoredMessage:
+        """Returns the next message of incoming(), already acknowledged, or raises TIMEOUT."""
+        message = await self._receive(timeout, allow_plain)
+        if message is None:
+            raise Error("TIMEOUT", f"no message arrived within {timeout} s")
+        self._write(lib.columba_store_acknowledge, message.number)
+        return message
+
+    def _has_gaps(self, rows: CData) -> bool:
+        indexes = self._update(rows)
+        if not indexes:
+            return bool(lib.columba_list_has_more(rows))
+        return any(lib.columba_list_message(rows, i).is_hole_before for i in indexes)
+
+    @operation
+    async def history(
+        self, conversation: str, *, limit: int = 50, fetch: bool = False
+    ) -> list[StoredMessage]:
+        """The newest messages on the device, newest first. `fetch` first loads missing ones."""
+        name = c_string(conversation)
+        if fetch:  # the store would retry an unknown conversation without saying so
+            await self._request(lib.columba_conversation_get, name)
+        with self._list(lib.columba_store_messages, name, row_limit(limit)) as rows:
+            if fetch and not await self._driver.until(lambda: not self._has_gaps(rows),
+                                                      self._timeout):
+                raise Error("TIMEOUT", f"could not fetch the history of {conversation!r}")
+            return self._messages(rows)
+
+    @operation
+    async def search(
+        self, text: str, *, conversation: str | None = None, limit: int = 50
+    ) -> list[StoredMessage]:
+        """The messages on the device that contain all words of `text`, newest first."""
+        with self._list(lib.columba_store_search, c_string(text), c_string(conversation),
+                        row_limit(limit)) as rows:
+            return self._messages(rows)
+
+    @operation
+    async def inbox(self, *, limit: int = 100) -> list[InboxEntry]:
+        """The conversations on the device, the most recently active first."""
+        with self._list(lib.columba_store_conversations, row_limit(limit)) as rows:
+            found = [lib.columba_list_conversation(rows, i) for i in self._update(rows)]
+            return [to_inbox_entry(row, to_stored_message(row.newest, row) if row.newest else None)
+                    for row in found]
+
+
+class Device(BaseDevice, Blocking):
+    """A blocking, thread-safe device. A background thread sends and receives for it."""
+
+
+class AsyncDevice(BaseDevice, Async):
+    """Device for asyncio: await its methods, and iterate with `async for`."""

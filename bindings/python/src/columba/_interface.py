@@ -1,0 +1,87 @@
+"""Gives each operation a blocking and an asyncio form, with exact types for both."""
+
+import functools
+from collections.abc import AsyncIterator, Callable, Coroutine, Iterator
+from typing import Any, Concatenate, ParamSpec, Protocol, Self, TypeVar, cast, overload
+
+from ._driver import Driver, LoopDriver, ThreadDriver
+
+P = ParamSpec("P")
+T = TypeVar("T")
+T_co = TypeVar("T_co", covariant=True)
+
+
+class Resource:
+    _driver_type: type[Driver]
+    _driver: Driver
+
+    async def _drain(self) -> None:
+        """Finishes pending work before closing."""
+
+
+class Blocking(Resource):
+    _driver_type: type[Driver] = ThreadDriver
+
+    def close(self) -> None:
+        """Closes connections and files. Calls that wait in other threads raise CANCELLED."""
+        try:
+            if self._driver.is_open:
+                self._driver.run(self._drain)
+        finally:
+            self._driver.close()
+
+    def __enter__(self) -> Self:
+        return self
+
+    def __exit__(self, *_: object) -> None:
+        self.close()
+
+
+class Async(Resource):
+    _driver_type: type[Driver] = LoopDriver
+
+    async def close(self) -> None:
+        """Closes connections and files. Calls that wait in other tasks raise CANCELLED."""
+        try:
+            if self._driver.is_open:
+                await self._driver.run(self._drain)
+        finally:
+            self._driver.close()
+
+    async def __aenter__(self) -> Self:
+        return self
+
+    async def __aexit__(self, *_: object) -> None:
+        await self.close()
+
+
+class Operation(Protocol[P, T_co]):
+    @overload
+    def __get__(self, instance: Blocking, owner: Any) -> Callable[P, T_co]: ...
+    @overload
+    def __get__(self, instance: Async, owner: Any) -> Callable[P, Coroutine[Any, Any, T_co]]: ...
+
+
+class Stream(Protocol[P, T_co]):
+    @overload
+    def __get__(self, instance: Blocking, owner: Any) -> Callable[P, Iterator[T_co]]: ...
+    @overload
+    def __get__(self, instance: Async, owner: Any) -> Callable[P, AsyncIterator[T_co]]: ...
+
+
+def operation(method: Callable[Concatenate[Any, P], Coroutine[Any, Any, T]]) -> Operation[P, T]:
+    @functools.wraps(method)
+    def call(self: Resource, *args: Any, **kwargs: Any) -> Any:
+        return self._driver.run(lambda: method(self, *args, **kwargs))
+
+    return cast("Operation[P, T]", call)
+
+
+def stream(method: Callable[Concatenate[Any, P], AsyncIterator[T]]) -> Stream[P, T]:
+    """The generator must not call the library in a `finally` around a yield: that runs unlocked."""
+
+    @functools.wraps(method)
+    def call(self: Resource, *args: Any, **kwargs: Any) -> Any:
+        return self._driver.iterate(method(self, *args, **kwargs))
+
+    return cast("Stream[P, T]", call)

@@ -1,0 +1,159 @@
+import asyncio
+import gc
+import socket
+from concurrent.futures import ThreadPoolExecutor
+
+import columba
+import pytest
+
+
+@pytest.fixture
+def unreachable():
+    with socket.socket() as reserved:
+        reserved.bind(("127.0.0.1", 0))
+        yield f"127.0.0.1:{reserved.getsockname()[1]}"
+
+
+def test_an_encrypted_group(cluster, eventually, tmp_path):
+    ada, bob, cyd = map(cluster.device, ["ada", "bob", "cyd"])
+    ada.create_conversation("plans", ["bob"])
+    photo = tmp_path / "heron.jpg"
+    photo.write_bytes(bytes(range(256)) * 100)
+    number = ada.send("secret heron", to="plans", media_url=ada.upload(photo, "plans"))
+    got = bob.receive(60)
+    assert (got.sender, got.text, got.encrypted) == ("ada", "secret heron", True)
+    stored = list(cluster.client().history("plans"))
+    assert stored and all(m.problem and not m.body for m in stored)
+    (tmp_path / "saved").mkdir()
+    assert bob.download(got, tmp_path / "saved").read_bytes() == photo.read_bytes()
+    assert [m.id for m in bob.search("HERON")] == [got.id]
+    eventually(lambda: [(e.conversation, e.unread) for e in bob.inbox()] == [("plans", 1)])
+    bob.mark_read("plans")
+    assert bob.inbox()[0].unread == 0
+
+    bob.react(got.number, "👍")
+    eventually(lambda: list(ada.history("plans")[0].reactions.values()) == ["👍"])
+    ada.edit(number, "secret stork")
+    eventually(lambda: bob.history("plans")[0].text == "secret stork")
+    ada.delete(number)
+    eventually(lambda: bob.history("plans")[0].deleted)
+
+    ada.add_members("plans", ["cyd"])
+    ada.remove_members("plans", ["bob"])
+    ada.send("welcome", to="plans")
+    assert cyd.receive(60).text == "welcome"
+    assert list(bob.incoming(timeout=0)) == []
+    ada.verify("cyd", cyd.person("ada").digits)
+    assert ada.person("cyd").verified
+
+
+def test_a_second_device_and_the_archive(cluster, eventually):
+    phone, max_ = cluster.device("lee", "phone"), cluster.device("max")
+    max_.send("earlier", to_user="lee")
+    conversation = phone.receive(60).conversation
+    key = phone.create_archive()
+    laptop = cluster.device("lee", "laptop")
+    assert not laptop.person().linked
+    phone.link("laptop", laptop.person().digits)
+    laptop.join_archive(key)
+    max_.send("later", to_user="lee")
+    assert laptop.receive(60).text == "later"
+    assert [m.text for m in laptop.history(conversation)] == ["later", "earlier"]
+    eventually(lambda: any(notice.user == "lee" for notice in max_.notices()))
+    phone.unlink("laptop")
+    with pytest.raises(columba.Error, match="UNLINKED|UNTRUSTED"):
+        laptop.receive(60)
+    cluster.device("lee", "new").reset_devices()
+    assert max_.person("lee").devices == ["new"]
+
+
+def test_restarts_lose_nothing(cluster, tmp_path, unreachable):
+    token, sam = cluster.token("rob"), cluster.device("sam")
+
+    def rob(**options):
+        return columba.Device("rob", tmp_path, token=token, **{"timeout": 60, **options})
+
+    with rob() as device:
+        device.connect()
+    assert (tmp_path / "identity").stat().st_mode & 0o077 == 0
+    for text in "123":
+        sam.send(text, to_user="rob")
+    sam.flush()
+    with rob() as device:
+        messages = device.incoming(timeout=60)
+        handled, interrupted = next(messages), next(messages)
+    with rob(contacts=unreachable, timeout=0.2) as device:
+        assert device.receive(0).id == interrupted.id
+        device.reply(interrupted, "written offline")
+        with pytest.raises(columba.Error, match="still queued: 1"):
+            device.flush()
+    with rob() as device:
+        assert {handled.text, interrupted.text, device.receive(60).text} == set("123")
+    answer = sam.receive(60)
+    assert (answer.text, answer.reply_to) == ("written offline", interrupted.id)
+
+
+def test_plain_messages_need_consent(cluster, eventually, caplog):
+    device, backend = cluster.device("pia"), cluster.client("pete")
+    backend.send("forged", to_user="pia")
+    eventually(lambda: device.search("forged"))
+    assert list(device.incoming(timeout=0)) == []
+    assert "not encrypted" in caplog.text
+    backend.send("wanted", to_user="pia")
+    assert device.receive(60, allow_plain=True).text == "wanted"
+
+
+def test_a_plain_device_fetches_history(cluster, tmp_path):
+    cluster.client("hal").send("old", to_user="hana")
+    with columba.Device("hana", tmp_path, encrypted=False, timeout=60) as device:
+        history = device.history(columba.direct("hal", "hana"), fetch=True)
+        assert [(m.text, m.state) for m in history] == [("old", "received")]
+        with pytest.raises(columba.Error, match="UNKNOWN_CONVERSATION"):
+            device.history("none", fetch=True)
+
+
+def test_flush_reports_rejected_messages(cluster):
+    device = cluster.device("fred")
+    kept, dropped = device.send("kept", to="not yet"), device.send("dropped", to="not yet")
+    with pytest.raises(columba.Error, match="UNKNOWN_CONVERSATION"):
+        device.flush()
+    device.create_conversation("not yet", ["fran"])
+    device.cancel(dropped)
+    device.retry(kept)
+    assert device.flush().failed == 0
+    assert [m.text for m in device.history("not yet")] == ["kept"]
+
+
+def test_files_are_guarded_and_released_by_the_collector(tmp_path, unreachable):
+    def device(passphrase="right"):
+        return columba.Device("gus", tmp_path, passphrase=passphrase, contacts=unreachable)
+
+    first = device()
+    first.cycle = first
+    with pytest.raises(columba.Error, match="IN_USE"):
+        device()
+    gc.disable()  # so that this thread collects it, and waits for the files to close
+    del first
+    gc.collect()
+    gc.enable()
+    with pytest.raises(columba.Error, match="WRONG_KEY"):
+        device(passphrase="wrong")
+    device().close()
+
+
+def test_closing_ends_waiting_threads_and_tasks(cluster, tmp_path):
+    with ThreadPoolExecutor() as pool, cluster.device("wim") as device:
+        waiting = pool.submit(device.receive, float("inf"))
+        device.person()
+    assert waiting.exception().code == "CANCELLED"
+
+    async def main():
+        async with columba.AsyncDevice("wes", tmp_path, timeout=60) as device:
+            task = asyncio.create_task(device.receive())
+            await device.connect()
+            with pytest.raises(columba.Error, match="TIMEOUT"):
+                await device.receive(0.01)
+        with pytest.raises(columba.Error, match="CANCELLED"):
+            await task
+
+    asyncio.run(main())
