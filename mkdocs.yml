@@ -45,6 +45,7 @@ nav:
   - Run a cluster:
       - how-to/install.md
       - how-to/deploy.md
+      - how-to/addresses.md
       - how-to/keys.md
       - how-to/monitor.md
       - how-to/runbook.md

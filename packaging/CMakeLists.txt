@@ -127,7 +127,13 @@ if(TARGET columbad)
         message(STATUS \"Installing: \$ENV{DESTDIR}\${unit}\")
         configure_file(${CMAKE_CURRENT_SOURCE_DIR}/columbad.service.in
             \"\$ENV{DESTDIR}\${unit}\" @ONLY)
-        list(APPEND CMAKE_INSTALL_MANIFEST_FILES \"\${unit}\")" COMPONENT program)
+        # columbad@NAME runs one of several nodes on a machine.
+        set(template \"\${CMAKE_INSTALL_PREFIX}/lib/systemd/system/columbad@.service\")
+        file(READ \"\$ENV{DESTDIR}\${unit}\" text)
+        string(REPLACE columbad.yaml %i.yaml text \"\${text}\")
+        file(WRITE \"\$ENV{DESTDIR}\${template}\" \"\${text}\")
+        file(CHMOD \"\$ENV{DESTDIR}\${template}\" PERMISSIONS OWNER_READ OWNER_WRITE GROUP_READ WORLD_READ)
+        list(APPEND CMAKE_INSTALL_MANIFEST_FILES \"\${unit}\" \"\${template}\")" COMPONENT program)
     install(FILES columba.sysusers DESTINATION lib/sysusers.d RENAME columba.conf
         COMPONENT program)
 endif()

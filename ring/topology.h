@@ -55,7 +55,7 @@ static inline bool member_is_going(enum member_state state)
 struct topology_node_spec {
     struct id host_id;
     struct slice name;
-    struct slice address; /* IPv4 or IPv6 literal */
+    struct slice address; /* IP address or host name */
     uint32_t port;        /* 1 to 65,535 */
     struct slice datacenter;
     struct slice rack;

@@ -1,10 +1,8 @@
 #include "ring/topology_check.h"
 
+#include "base/host_name.h"
 #include "base/utf8.h"
 #include "ring/problem.h"
-
-/* The longest literal: an IPv6 address whose last 32 bits are written as IPv4. */
-#define ADDRESS_MAX_BYTES 45u
 
 static bool name_is_valid(struct slice name)
 {
@@ -19,21 +17,21 @@ static bool name_is_valid(struct slice name)
     return utf8_is_valid(name); /* it goes into JSON */
 }
 
-static bool byte_is_of_literal(uint8_t byte)
+static bool byte_is_of_host(uint8_t byte)
 {
-    return (byte >= '0' && byte <= '9') || (byte >= 'a' && byte <= 'f') ||
-           (byte >= 'A' && byte <= 'F') || byte == '.' || byte == ':';
+    return (byte >= '0' && byte <= '9') || (byte >= 'a' && byte <= 'z') ||
+           (byte >= 'A' && byte <= 'Z') || byte == '.' || byte == ':' || byte == '-' || byte == '_';
 }
 
-/* Whether it is a literal that can be connected to is up to whoever connects; this keeps out host
- * names and what would garble a table. */
+/* Whether it can be connected to is up to whoever connects; this keeps out what would garble a
+ * table. */
 static bool address_is_valid(struct slice address)
 {
-    if (address.size == 0 || address.size > ADDRESS_MAX_BYTES) {
+    if (address.size == 0 || address.size > HOST_NAME_MAX_BYTES) {
         return false;
     }
     for (size_t i = 0; i < address.size; i++) {
-        if (!byte_is_of_literal(address.data[i])) {
+        if (!byte_is_of_host(address.data[i])) {
             return false;
         }
     }
@@ -58,7 +56,7 @@ static enum columba_error check_node(const struct topology_node_spec *node,
     }
     if (!address_is_valid(node->address)) {
         return problem_about(problem, "node", node->name,
-                             "needs an IPv4 or IPv6 address, not a host name");
+                             "needs an IPv4 or IPv6 address, or a host name");
     }
     if (node->port == 0 || node->port > UINT16_MAX) {
         return problem_about(problem, "node", node->name, "needs a port from 1 to 65535");

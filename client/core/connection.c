@@ -91,6 +91,9 @@ static void connection_ended(struct client *client, struct connection *connectio
     if (!node_is_ready(client, node)) {
         node_tell(client, node, false);
         node_choose_entry(client, node);
+        if (connection->failures >= 2) {
+            node_add_listed(client, node);
+        }
         aliases_want(client);
     }
     if (client->topology == NULL) {
@@ -238,7 +241,9 @@ static void answer_received(struct client *client, struct connection *connection
 {
     char reason[CLIENT_TEXT_BYTES];
     struct text problem = text_into(reason, sizeof(reason));
-    if (!request_answered(client, connection, request_id, message, &problem)) {
+    if (message->type == MESSAGE_WELCOME && request_id == 0) {
+        nodes_moved(client, &message->welcome);
+    } else if (!request_answered(client, connection, request_id, message, &problem)) {
         connection_break(client, connection, ERR_MALFORMED, reason);
     }
 }

@@ -202,6 +202,10 @@ struct client_node *node_add(struct client *client, struct slice host, uint16_t 
 void nodes_destroy(struct client *client);
 enum columba_error node_welcomed(struct client *client, struct client_node *node,
                                  const struct message_welcome *welcome, struct text *problem);
+/* A WELCOME on an open connection: some node has a new address. */
+void nodes_moved(struct client *client, const struct message_welcome *welcome);
+/* For a node known only by a contact address: makes its listed address an alias to fall back on. */
+void node_add_listed(struct client *client, const struct client_node *node);
 /* If the entry in use for this node is not connected and an alias is, they change roles. */
 void node_choose_entry(struct client *client, const struct client_node *node);
 void node_tell(struct client *client, struct client_node *node, bool is_up);

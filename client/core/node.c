@@ -147,6 +147,22 @@ static void nodes_mark_aliases(struct client *client)
     }
 }
 
+void node_add_listed(struct client *client, const struct client_node *node)
+{
+    if (node->topology_index == TOPOLOGY_NODE_NONE) {
+        return;
+    }
+    const struct topology_node *listed = &client->topology->nodes[node->topology_index];
+    struct client_node *alias = node_by_address(client, listed->address, listed->port);
+    if (alias == NULL) {
+        alias = node_add(client, listed->address, listed->port);
+    }
+    if (alias != NULL && id_is_zero(&alias->host_id)) {
+        alias->host_id = listed->host_id;
+        nodes_mark_aliases(client);
+    }
+}
+
 void node_choose_entry(struct client *client, const struct client_node *node)
 {
     if (node->topology_index == TOPOLOGY_NODE_NONE) {
@@ -318,6 +334,29 @@ static void home_set(struct client *client, const struct id *reached)
                        : topology_datacenter_by_name(topology, client->home_name);
 }
 
+static bool is_host_name(struct slice host)
+{
+    for (size_t i = 0; i < host.size; i++) {
+        if (host.data[i] > '9') {
+            return !is_literal_v6(host);
+        }
+    }
+    return false;
+}
+
+/* A stale DNS record may lead to a node that has taken over the IP address. A command meant for the
+ * named node must not run there. */
+static bool names_another(const struct client_node *node, const struct message_welcome *welcome)
+{
+    for (uint32_t i = 0; i < welcome->node_count; i++) {
+        const struct message_node *listed = &welcome->nodes[i];
+        if (listed->port == node->port && slice_equal(listed->address, node->host)) {
+            return is_host_name(node->host) && !id_equal(&listed->host_id, &welcome->host_id);
+        }
+    }
+    return false;
+}
+
 /* Checks who it is and takes over what it knows of the cluster. */
 enum columba_error node_welcomed(struct client *client, struct client_node *node,
                                  const struct message_welcome *welcome, struct text *problem)
@@ -333,6 +372,10 @@ enum columba_error node_welcomed(struct client *client, struct client_node *node
         text_add_slice(problem, expected);
         text_add(problem, "\"");
         return ERR_WRONG_CLUSTER;
+    }
+    if (names_another(node, welcome)) {
+        text_add(problem, "its name resolves to another node");
+        return ERR_NO_NODE;
     }
     bool is_new =
         client->topology == NULL || welcome->topology_version > client->topology->version ||
@@ -351,6 +394,22 @@ enum columba_error node_welcomed(struct client *client, struct client_node *node
         home_set(client, &node->host_id);
     }
     return COLUMBA_OK;
+}
+
+/* Also while the old address seems connected: its loss may go unnoticed for a while, and the update
+ * is not repeated. An update that cannot be used leaves the known ring. */
+void nodes_moved(struct client *client, const struct message_welcome *welcome)
+{
+    char ignored[CLIENT_TEXT_BYTES];
+    struct text problem = text_into(ignored, sizeof(ignored));
+    if (welcome->topology_version == client->topology->version &&
+        slice_equal(welcome->cluster_name, client->topology->cluster_name) &&
+        topology_take(client, welcome, &problem) == COLUMBA_OK) {
+        nodes_map(client);
+        nodes_keep_former(client);
+        nodes_mark_aliases(client);
+        home_set(client, &welcome->host_id);
+    }
 }
 
 /* --- what callers and people ask ------------------------------------------------------------- */
@@ -445,6 +504,20 @@ static bool name_is_address(const struct client_node *node, struct slice name)
     return node->port == CLIENT_PORT_DEFAULT && slice_equal(node->host, name);
 }
 
+/* The client may know the node under another address than the one that `status` shows. */
+static uint16_t listed_by_address(const struct topology *topology, struct slice address)
+{
+    for (uint16_t i = 0; i < topology->node_count; i++) {
+        struct client_node listed = {.host = topology->nodes[i].address,
+                                     .port = topology->nodes[i].port};
+        node_name(&listed);
+        if (name_is_address(&listed, address)) {
+            return i;
+        }
+    }
+    return TOPOLOGY_NODE_NONE;
+}
+
 bool client_node_find(const struct client *client, struct slice name, uint32_t *out_node)
 {
     for (uint32_t i = 0; i < client->node_count; i++) {
@@ -457,6 +530,9 @@ bool client_node_find(const struct client *client, struct slice name, uint32_t *
         return false;
     }
     uint16_t index = topology_node_by_name(client->topology, name);
+    if (index == TOPOLOGY_NODE_NONE) {
+        index = listed_by_address(client->topology, name);
+    }
     if (index == TOPOLOGY_NODE_NONE || client->node_of_topology[index] >= client->node_count) {
         return false;
     }

@@ -292,6 +292,9 @@ static int node_serve(struct config *config, const struct arguments *arguments)
     if (!keys_read(config)) { /* not before: the runner is to have none */
         return EXIT_USAGE;
     }
+    if (!listener_resolve(config, &log)) {
+        return EXIT_FAILED;
+    }
     reload_signal_block();
     memory_watch_start(config, &log);
     sandbox_enter(config, arguments->config_path, &log);

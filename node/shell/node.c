@@ -123,6 +123,7 @@ static const struct turn_table turn_table = {
 };
 
 static const struct gossiper_table gossiper_table = {
+    .address_heard = peer_gossiped_at,
     .alive_changed = peer_alive_set,
     .clock_due = clock_watch_tell,
     .clocks_compared = clock_watch_judge,
@@ -320,6 +321,9 @@ static enum columba_error state_open(struct node *node, const struct node_option
         error = ERR_CONFIGURATION;
     }
     if (error == COLUMBA_OK) {
+        error = address_book_open(node, out_text);
+    }
+    if (error == COLUMBA_OK) {
         error = admission_open(node, options->accepts_data_loss, out_text);
     }
     if (error == COLUMBA_OK && node->engine == NULL) {
@@ -387,6 +391,8 @@ static void sweep_fired(uv_timer_t *timer)
     memory_watch_poll(node);
     stream_sweep(&node->streams);
     listener_look(node);
+    address_book_save(node);
+    handshake_addresses_push(node);
     connections_sweep(node);
     passports_look(node);
     audit_look(node);
@@ -817,6 +823,7 @@ void node_destroy(struct node *node)
     }
     loop_end(node);
     progress_close(node);
+    address_book_close(node);
     pusher_clear(node);
     committer_stop(&node->committer);
     readers_stop(&node->readers);

@@ -28,6 +28,7 @@
 #include "node/shell/ring/cluster.h"
 #include "node/shell/storage/committer.h"
 #include "node/shell/config/config.h"
+#include "node/shell/net/address_book.h"
 #include "node/shell/net/budget.h"
 #include "node/shell/net/connection.h"
 #include "node/shell/os/core_memory.h"
@@ -123,6 +124,8 @@ struct node {
     uint64_t connections_max; /* of clients: what the limit of open files allows */
     uint64_t open_files_max;
     struct peer *peers; /* by the topology's index */
+    struct address_book addresses;
+    struct dns *dns; /* NULL until a host name is looked up */
     struct gossiper gossiper;
     struct clock_watch clock_watch;
     struct drain drain;

@@ -1,4 +1,4 @@
-# Three nodes on one machine. Their addresses are fixed, because nodes know each other by IP address.
+# Three nodes on one machine. Their addresses are fixed, so that programs on the host can reach them too.
 name: columba
 
 x-image: &image

@@ -50,7 +50,8 @@ static const char configuration_intro[] =
     "## Initial nodes and replication\n\n"
     "| Key | Meaning |\n|---|---|\n"
     "| `nodes` | The initial nodes of a new cluster, the same list on every node. Each entry has "
-    "`name` and `address` (an IP address and port), and optionally `datacenter` and `rack`. "
+    "`name` and `address` (a host name or IP address, and a port), and optionally `datacenter` and "
+    "`rack`. "
     "Without a list the node runs alone, or joins a running cluster if `join` is set. |\n"
     "| `keyspace.replication` | A map from data centre to number of replicas, such as "
     "`{dc1: 3, dc2: 2}`. It replaces `keyspace.replication_factor`. |\n";

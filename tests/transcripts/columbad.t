@@ -186,7 +186,8 @@ on what each option may be.
   >   elsif (/: /) { chomp; print "$_  # $may\n" } elsif (/\S/) { print }'
   cluster_name: columba  # 1 to 64 bytes
   node_name: "node1"  # 1 to 64 bytes
-  listen: ""  # 0 to 64 bytes
+  listen: ""  # 0 to 259 bytes
+  advertise: ""  # 0 to 259 bytes
   identity: ""  # 0 to 1024 bytes
   insecure_listen: false  # false, true
   revoked: ""  # 0 to 1024 bytes

@@ -3,6 +3,7 @@
 
 #include "client/tools/columbactl/columbactl_each.h"
 #include "client/tools/columbactl/columbactl_keys.h"
+#include "client/tools/columbactl/init.h"
 #include "client/tools/columbactl/columbactl_keyspace.h"
 #include "client/tools/columbactl/columbactl_upgrade.h"
 #include "client/tools/columbactl/operations.h"
@@ -331,6 +332,17 @@ const struct tool_command ctl_command_table[] = {
     },
     {
         .heading = "Keys and shell set-up",
+        .name = "init",
+        .run = init_run,
+        .summary = "write keys, configuration and units for a new cluster",
+        .usage = "[OPTION...] HOST...",
+        .text = "Creates a folder with the cluster's keys and, for each HOST, the files for its "
+                "/etc/columba, with hourly backups and revocation enabled. A HOST is a host name "
+                "or an IP address; none is contacted. Prints the commands that start the cluster.",
+        .examples = "columbactl init db1.example db2.example db3.example\n"
+                    "columbactl init --out large --nodes-per-host 4 --memory 64GiB db1 db2 db3",
+    },
+    {
         .name = "keys",
         .run = keys_run,
         .summary = "create, list, rotate or revoke keys and identities",

@@ -156,12 +156,23 @@ static void join(const struct call *call, const struct topology_node_spec *joini
     }
 }
 
+/* Without its data it knows only the ring's addresses, which all nodes may have left. */
+static void returner_expect(struct node *node, const struct topology_node_spec *joining)
+{
+    const uint16_t index = topology_node_by_host(node->topology, &joining->host_id);
+    struct address address;
+    if (address_of_host(joining->address, joining->port, &address)) {
+        const struct address ip = address.is_name ? node->addresses.entries[index].ip : address;
+        address_book_set(node, index, &address, &ip);
+    }
+}
+
 /* It has its place already, but not the data, nor who else is in the ring. */
 static void come_back(const struct call *call, const struct topology_node *known,
                       const struct topology_node_spec *joining)
 {
     struct node *node = call->node;
-    if (!is_at(known, joining)) {
+    if (!is_at(known, joining) && !address_book_allows_moves(node)) {
         char text[CONFIG_PROBLEM_BYTES];
         snprintf(text, sizeof text, "the ring lists node %s at %s, port %u: it must listen there",
                  (const char *)known->name.data, (const char *)known->address.data, known->port);
@@ -171,6 +182,9 @@ static void come_back(const struct call *call, const struct topology_node *known
                        "the ring still comes from the configuration: replace `join` with the list "
                        "of nodes that the other nodes have");
     } else {
+        if (!is_dry(call)) {
+            returner_expect(node, joining);
+        }
         ring_tell(call);
     }
 }
@@ -203,16 +217,6 @@ static void replace(const struct call *call, const struct topology_node_spec *jo
     }
 }
 
-/* No node would start by a ring with an address that it cannot read. */
-static bool can_be_called(struct slice host)
-{
-    char text[ADDRESS_TEXT_BYTES];
-    struct address address;
-    snprintf(text, sizeof text, "%.*s", (int)host.size, (const char *)host.data);
-    return address_parse(text, &address) && slice_equal(host, slice_of_text(address.host)) &&
-           !address_is_wildcard(&address);
-}
-
 /* join NAME HOST PORT DATACENTER RACK TOKENS [GONE [--accept-data-loss]]: in the place of one that
  * is gone for good, or in its own, if it has lost its data. */
 static void join_run(const struct call *call)
@@ -233,10 +237,17 @@ static void join_run(const struct call *call)
                                                .datacenter = given[4],
                                                .rack = given[5],
                                                .token_count = token_count};
-    if (!can_be_called(joining.address)) {
+    /* No node would start by a ring with an address that it cannot read. The ring checks the port.
+     */
+    struct address address;
+    if (!address_of_host(joining.address, ADDRESS_PORT_DEFAULT, &address)) {
+        request_refuse(call->node, call->request, ERR_INVALID,
+                       "a joining node needs an IP address that other nodes can reach, or a host "
+                       "name: set `advertise` or `listen`");
+    } else if (address.is_name && call->node->directory.formats.active < HOST_NAMES_SINCE) {
         request_refuse(
-            call->node, call->request, ERR_INVALID,
-            "a joining node needs an IP address that other nodes can reach: set `listen`");
+            call->node, call->request, ERR_UNAVAILABLE,
+            "a node can join under a host name only after `columbactl upgrade finalize`");
     } else if (count > 7) {
         replace(call, &joining, given[7], accepts_loss);
     } else {

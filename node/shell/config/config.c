@@ -49,10 +49,11 @@ static enum columba_error listen_parse(struct config_load *load)
     if (*config->listen == '\0') {
         return COLUMBA_OK;
     }
-    if (!address_parse(config->listen, &config->listen_address)) {
-        return config_fail(load, config->lines[CONFIG_listen],
-                           "listen: \"%s\" is not an IP address and port, as in 127.0.0.1:%u",
-                           config->listen, ADDRESS_PORT_DEFAULT);
+    if (!address_parse_host(config->listen, &config->listen_address)) {
+        return config_fail(
+            load, config->lines[CONFIG_listen],
+            "listen: \"%s\" is not an IP address or host name with a port, as in 127.0.0.1:%u",
+            config->listen, ADDRESS_PORT_DEFAULT);
     }
     return COLUMBA_OK;
 }
@@ -63,13 +64,40 @@ static enum columba_error http_listen_check(struct config_load *load)
     const char *colon = strrchr(text, ':');
     struct address address;
     if (*text == '\0' || strcmp(text, "off") == 0 ||
-        (colon != NULL && address_parse(text, &address) &&
+        (colon != NULL && address_parse_host(text, &address) &&
          (!address.is_ipv6 || colon[-1] == ']'))) {
         return COLUMBA_OK;
     }
     return config_fail(
         load, load->config->lines[CONFIG_http_listen],
         "http_listen: \"%s\" is not `off` or an address and port, as in 127.0.0.1:7410", text);
+}
+
+static enum columba_error advertise_parse(struct config_load *load)
+{
+    struct config *config = load->config;
+    const uint32_t line = config->lines[CONFIG_advertise];
+    if (*config->advertise == '\0') {
+        return COLUMBA_OK;
+    }
+    if (!address_parse_host(config->advertise, &config->advertise_address) ||
+        address_is_wildcard(&config->advertise_address)) {
+        return config_fail(load, line,
+                           "advertise: must be an IP address or host name that others can reach, "
+                           "and a port, as in db1.example:%u",
+                           ADDRESS_PORT_DEFAULT);
+    }
+    return *config->identity != '\0' ? COLUMBA_OK
+                                     : config_fail(load, line,
+                                                   "advertise: needs `identity`; without one, a "
+                                                   "node is known only by its listed address");
+}
+
+/* For the node itself, its host name may resolve late, to a former address or to loopback. */
+static struct address listen_default(const struct address *advertised)
+{
+    const struct address any = {.host = "0.0.0.0", .port = advertised->port};
+    return advertised->is_name && !address_is_loopback(advertised) ? any : *advertised;
 }
 
 /* Without a list the cluster is this node alone. */
@@ -83,7 +111,9 @@ static enum columba_error nodes_default(struct config_load *load)
     node->name = config->node_name;
     node->datacenter = *config->datacenter == '\0' ? DATACENTER_DEFAULT : config->datacenter;
     node->rack = *config->rack == '\0' ? RACK_DEFAULT : config->rack;
-    if (*config->listen == '\0') {
+    if (*config->advertise != '\0') {
+        node->address = config->advertise_address;
+    } else if (*config->listen == '\0') {
         address_parse("127.0.0.1", &node->address);
     } else {
         node->address = config->listen_address;
@@ -126,7 +156,10 @@ static enum columba_error place_resolve(struct config_load *load, enum config_op
 static enum columba_error nodes_resolve(struct config_load *load)
 {
     struct config *config = load->config;
-    enum columba_error error = config->has_nodes ? COLUMBA_OK : nodes_default(load);
+    enum columba_error error = advertise_parse(load);
+    if (error == COLUMBA_OK && !config->has_nodes) {
+        error = nodes_default(load);
+    }
     if (error == COLUMBA_OK) {
         error = self_find(load);
     }
@@ -134,8 +167,11 @@ static enum columba_error nodes_resolve(struct config_load *load)
         return error;
     }
     const struct config_node *self = &config->nodes[config->self];
+    if (*config->advertise == '\0') {
+        config->advertise_address = self->address;
+    }
     if (*config->listen == '\0') {
-        config->listen_address = self->address;
+        config->listen_address = listen_default(&config->advertise_address);
     }
     error = place_resolve(load, CONFIG_datacenter, &config->datacenter, self->datacenter);
     return error != COLUMBA_OK ? error

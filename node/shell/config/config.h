@@ -73,6 +73,7 @@ struct config {
     struct config_factor *factors; /* one for each data centre of the nodes */
     uint32_t factor_count;
     struct address listen_address;
+    struct address advertise_address;
     uint32_t lines[CONFIG_OPTION_COUNT]; /* where each was given; 0: it was not */
     bool is_auto[CONFIG_OPTION_COUNT];   /* its value is from memory_plan.h */
     bool has_nodes;

@@ -216,11 +216,11 @@ static enum columba_error node_address_read(struct file *file, const struct entr
     if (node->address.port != 0) {
         return config_fail(file->load, entry->line, "address: given twice");
     }
-    if (text == NULL || !address_parse(text, &node->address) ||
+    if (text == NULL || !address_parse_host(text, &node->address) ||
         address_is_wildcard(&node->address)) {
         return config_fail(file->load, entry->line,
-                           "address: must be an IP address that other nodes can reach, and a port, "
-                           "as in 127.0.0.1:%u",
+                           "address: must be an IP address or host name that other nodes can "
+                           "reach, and a port, as in 127.0.0.1:%u",
                            ADDRESS_PORT_DEFAULT);
     }
     return COLUMBA_OK;

@@ -27,8 +27,10 @@
       "Name of the cluster. Nodes and clients that name another cluster are rejected.")             \
     X(TEXT, node_name, "node_name", NULL, 1, NODE_NAME_MAX_BYTES, "",                               \
       "Name of this node, recorded in its data directory. It must appear in `nodes` if that list is given.") \
-    X(TEXT, listen, "listen", "", 0, 64, "",                                                        \
-      "Address and port to listen on, TCP and UDP. Empty: this node's address in `nodes`, or 127.0.0.1:7411.") \
+    X(TEXT, listen, "listen", "", 0, 259, "",                                                       \
+      "Address and port to listen on, TCP and UDP. Empty: `advertise`, this node's address in `nodes`, or 127.0.0.1:7411; where that is a host name, its port on all IPv4 interfaces.") \
+    X(TEXT, advertise, "advertise", "", 0, 259, "",                                                 \
+      "Host name or IP address, and port, at which nodes and clients reach this node. It may differ from one start to the next. Empty: this node's address in `nodes`, or `listen`.") \
     X(TEXT, identity, "identity", "", 0, 1024, "",                                                  \
       "This node's identity file, from `columbactl keys node`. Connections are then encrypted and authenticated. Empty: the node starts only with insecure_listen.") \
     X(CHOICE, insecure_listen, "insecure_listen", "false", 0, 0, "false|true",                      \

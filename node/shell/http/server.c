@@ -178,8 +178,10 @@ static bool configured_start(struct http_server *server, const struct config *co
     if (*config->http_listen == '\0') {
         default_start(server, config, log);
     } else if (strcmp(config->http_listen, "off") != 0 &&
-               address_parse(config->http_listen, &address)) {
-        problem = daemon_start(server, address);
+               address_parse_host(config->http_listen, &address)) {
+        struct address_list found;
+        problem = address_resolve(&address, &found);
+        problem = problem != NULL ? problem : daemon_start(server, found.at[0]);
     }
     if (problem != NULL) {
         log_error(log, "start_failed",

@@ -53,7 +53,8 @@ struct connection {
     uint8_t state;        /* enum connection_state */
     bool is_welcomed;     /* ahead of its HELLO */
     uint8_t protocol;     /* the version agreed on in the handshake */
-    uint8_t protocol_max; /* of a node: the newest that both know */
+    uint8_t protocol_max; /* the newest that both know */
+    uint32_t addresses_version; /* of the address book, at its last WELCOME */
 };
 
 #define CONNECTION_USER_BUCKETS 1024u

@@ -52,6 +52,58 @@ static void address_of_gossip(const struct gossip_address *address, union addres
     }
 }
 
+/* Packets carry IP addresses only. A node with a host name gossips an alias instead: the discard
+ * prefix 100::/64 (RFC 6666) and half of its host id. Senders look it up in their address book. */
+static const uint8_t alias_prefix[8] = {0x01};
+
+static struct gossip_address alias_of(const struct node *node, uint16_t index)
+{
+    struct gossip_address alias = {.family = 6, .port = node_address(node, index)->port};
+    memcpy(alias.bytes, alias_prefix, 8);
+    memcpy(alias.bytes + 8, node->topology->nodes[index].host_id.bytes, 8);
+    return alias;
+}
+
+static bool is_alias(const struct gossip_address *address)
+{
+    return address->family == 6 && memcmp(address->bytes, alias_prefix, 8) == 0;
+}
+
+static struct gossip_address advertised_of(const struct node *node, uint16_t index)
+{
+    const struct address *address = node_address(node, index);
+    return address->is_name ? alias_of(node, index) : address_to_gossip(address);
+}
+
+/* False: an alias of a node whose IP address is unknown. */
+static bool destination_of(const struct node *node, const struct gossip_address *address,
+                           union address_socket *out_socket)
+{
+    if (!is_alias(address)) {
+        address_of_gossip(address, out_socket);
+        return true;
+    }
+    for (uint16_t i = 0; i < node->topology->node_count; i++) {
+        const struct address *ip = &node->addresses.entries[i].ip;
+        if (memcmp(address->bytes + 8, node->topology->nodes[i].host_id.bytes, 8) == 0 &&
+            ip->port != 0) {
+            address_to_socket(ip, out_socket);
+            return true;
+        }
+    }
+    return false;
+}
+
+static void address_report(struct node *node, uint16_t index, const struct gossip_address *gossiped)
+{
+    struct address address = {.is_name = true, .port = gossiped->port};
+    union address_socket socket;
+    address_of_gossip(gossiped, &socket);
+    if (is_alias(gossiped) || address_of_socket(&socket.any, &address)) {
+        node->gossiper.table->address_heard(node, index, &address);
+    }
+}
+
 /* ---- what comes out ---- */
 
 static void packets_send(struct node *node)
@@ -67,8 +119,8 @@ static void packets_send(struct node *node)
             packet = slice_of(sealed, packet.size + DATAGRAM_OVERHEAD_BYTES);
         }
         uv_buf_t bytes = uv_buf_init((char *)(uintptr_t)packet.data, (unsigned)packet.size);
-        address_of_gossip(&to, &socket);
-        if (uv_udp_try_send(&gossiper->udp, &bytes, 1, &socket.any) >= 0) {
+        if (destination_of(node, &to, &socket) &&
+            uv_udp_try_send(&gossiper->udp, &bytes, 1, &socket.any) >= 0) {
             node->counters.gossip_sent++;
         } else {
             node->counters.gossip_unsent++;
@@ -129,6 +181,10 @@ static void change_handle(struct node *node, const struct gossip_change *change)
         member_log(node, index);
         node->gossiper.table->alive_changed(
             node, index, change->status == GOSSIP_ALIVE || change->status == GOSSIP_SUSPECT);
+    }
+    /* After the status: this may close a connection, which makes gossip report newer changes. */
+    if (change->status_changed && change->status == GOSSIP_ALIVE) {
+        address_report(node, index, &change->address);
     }
     if (change->state_changed) {
         tokens_compare(node, index, &change->host);
@@ -315,7 +371,8 @@ static enum columba_error gossip_make(struct node *node)
     struct gossip_config config;
     gossip_config_defaults(&config, (uint32_t)node->config->probe_interval_ms);
     for (uint16_t i = 0; i < node->topology->node_count && i < GOSSIP_SEEDS_MAX; i++) {
-        seeds[i] = address_to_gossip(node_address(node, i));
+        const bool may_move = i != node->self && address_book_allows_moves(node);
+        seeds[i] = may_move ? alias_of(node, i) : advertised_of(node, i);
         config.seeds_count++;
     }
     for (uint16_t i = 0; i < node->topology->node_count; i++) {
@@ -325,7 +382,7 @@ static enum columba_error gossip_make(struct node *node)
     config.hosts_count = node->topology->node_count;
     struct id cluster = id_of_name(ID_HOST, node->topology->cluster_name);
     config.host = node->topology->nodes[node->self].host_id;
-    config.address = address_to_gossip(node_address(node, node->self));
+    config.address = advertised_of(node, node->self);
     config.cluster_hash = bytes_get_u64_be(cluster.bytes);
     config.seeds = seeds;
     config.random_seed = random_next(&node->random);
@@ -579,8 +636,8 @@ static json_t *member_report(const struct node *node, const struct gossip_member
     char text[ADDRESS_TEXT_BYTES] = "";
     json_t *values = json_object();
     id_to_text(&member->host, host);
-    address_of_gossip(&member->address, &socket);
-    if (address_of_socket(&socket.any, &address)) {
+    if (destination_of(node, &member->address, &socket) &&
+        address_of_socket(&socket.any, &address)) {
         address_format(&address, text);
     }
     for (enum gossip_key key = 0; key < GOSSIP_KEY_COUNT; key++) {

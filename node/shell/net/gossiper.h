@@ -14,6 +14,7 @@
 #include "base/error.h"
 #include "base/slice.h"
 #include "gossip/gossip.h"
+#include "node/shell/config/address.h"
 #include "node/shell/os/log_limit.h"
 #include "ring/upgrade.h"
 #include "trust/datagram.h"
@@ -27,6 +28,8 @@ enum gossiper_view { VIEW_UNKNOWN, VIEW_UP, VIEW_SUSPECT, VIEW_DOWN, VIEW_LEFT }
 
 /* Those above. */
 struct gossiper_table {
+    /* The address that a node gossips. Of a host name, only `is_name` and the port are set. */
+    void (*address_heard)(struct node *node, uint16_t index, const struct address *address);
     /* What gossip says of a node has changed. */
     void (*alive_changed)(struct node *node, uint16_t index, bool is_alive);
     /* The others are to be told what time it is here. */

@@ -51,6 +51,19 @@ struct message greeting_welcome(const struct node *node, const struct topology_k
     };
 }
 
+void greeting_addresses_set(struct node *node, uint32_t protocol_max)
+{
+    /* Every node needs an address of its own. Connecting to this one fails without a packet. */
+    static const char unknown[] = "255.255.255.255";
+    const enum address_form form =
+        protocol_max >= HOST_NAMES_PROTOCOL ? ADDRESS_FORM_ADVERTISED : ADDRESS_FORM_IP;
+    for (uint16_t i = 0; i < node->topology->node_count; i++) {
+        const struct address *address = address_book_get(node, i, form);
+        node->greeting.nodes[i].address = slice_of_text(address != NULL ? address->host : unknown);
+        node->greeting.nodes[i].port = address != NULL ? address->port : i + 1u;
+    }
+}
+
 enum columba_error greeting_prepare(struct node *node)
 {
     const struct topology *topology = node->topology;

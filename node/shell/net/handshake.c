@@ -79,7 +79,7 @@ static bool comes_from(const struct connection *connection, uint16_t index)
         return false;
     }
     size_t skipped = strncmp(from.host, mapped, sizeof mapped - 1) == 0 ? sizeof mapped - 1 : 0;
-    return strcmp(from.host + skipped, node_address(connection->node, index)->host) == 0;
+    return strcmp(from.host + skipped, connection->node->addresses.entries[index].ip.host) == 0;
 }
 
 /* The index of a node that greets us; TOPOLOGY_NODE_NONE: the connection was refused. */
@@ -164,6 +164,12 @@ static const struct topology_keyspace *keyspace_of(const struct connection *conn
     return topology_keyspace_by_number(connection->node->topology, connection->keyspace);
 }
 
+static void addresses_prepare(struct connection *connection, uint32_t protocol_max)
+{
+    greeting_addresses_set(connection->node, protocol_max);
+    connection->addresses_version = connection->node->addresses.version;
+}
+
 static void settle(struct connection *connection, uint64_t asked_id, enum connection_state state,
                    uint16_t peer)
 {
@@ -175,6 +181,7 @@ static void settle(struct connection *connection, uint64_t asked_id, enum connec
         return;
     }
     if (!connection->is_welcomed) {
+        addresses_prepare(connection, connection->protocol_max);
         struct message welcome = greeting_welcome(node, keyspace_of(connection),
                                                   connection->protocol, state == CONNECTION_NODE);
         welcome.welcome.progress = state == CONNECTION_NODE ? node->progress.peers[peer].own : 0;
@@ -185,6 +192,7 @@ static void settle(struct connection *connection, uint64_t asked_id, enum connec
 /* It finds out from what the others have agreed on, and ends. */
 static void leaver_tell(struct connection *connection, uint64_t asked_id)
 {
+    addresses_prepare(connection, connection->protocol_max);
     struct message welcome =
         greeting_welcome(connection->node, keyspace_of(connection), connection->protocol, true);
     connection_answer(connection, asked_id, &welcome);
@@ -207,9 +215,6 @@ static void settle_node(struct connection *connection, uint64_t asked_id,
     if (index == TOPOLOGY_NODE_NONE || !hello_directory_check(connection, asked_id, hello, index)) {
         return;
     }
-    connection->protocol_max =
-        (uint8_t)(hello->protocol_max < PROTOCOL_VERSION_MAX ? hello->protocol_max
-                                                             : PROTOCOL_VERSION_MAX);
     const char *flaw = negotiation_accept(node, connection->protocol, connection->protocol_max);
     if (flaw != NULL) {
         connection_refuse(connection, asked_id, ERR_IO, flaw);
@@ -221,6 +226,7 @@ static void settle_node(struct connection *connection, uint64_t asked_id,
     }
     ring_heard(node, hello->topology_version);
     settle(connection, asked_id, CONNECTION_NODE, index);
+    peer_came_from(node, index, &connection->stream);
     peer_greeted(node, index);
 }
 
@@ -284,6 +290,9 @@ void handshake_hello(struct connection *connection, uint64_t asked_id,
     if (!hello_check(connection, asked_id, hello)) {
         return;
     }
+    connection->protocol_max =
+        (uint8_t)(hello->protocol_max < PROTOCOL_VERSION_MAX ? hello->protocol_max
+                                                             : PROTOCOL_VERSION_MAX);
     if (hello->role == ROLE_NODE) {
         settle_node(connection, asked_id, hello);
     } else if (hello->role == ROLE_NEWCOMER) {
@@ -305,9 +314,43 @@ void handshake_foretold(struct connection *connection, uint64_t asked_id,
         keyspace != NULL && is_in_scope(connection, hello) &&
         passport_flaw(node, &connection->stream, ROLE_CLIENT) == NULL &&
         intake_has_place(&node->intake, INTAKE_CLIENTS)) {
+        addresses_prepare(connection, hello->protocol_max);
         struct message welcome = greeting_welcome(node, keyspace, protocol, false);
         connection->is_welcomed =
             stream_send(&connection->stream, &welcome, asked_id) == COLUMBA_OK;
         node->counters.welcomes_early += connection->is_welcomed;
+    }
+}
+
+/* Of all WELCOMEs that one sweep pushes: about 4 MiB, at 16 tokens a node. */
+#define PUSHED_NODES_MAX 20000u
+
+void handshake_addresses_push(struct node *node)
+{
+    const uint32_t version = node->addresses.version;
+    uint32_t pushed = 0;
+    bool is_done = true;
+    if (node->greeting.pushed_version == version) {
+        return;
+    }
+    list_for_each_safe(at, &node->connections.all)
+    {
+        struct connection *connection = container_of(at, struct connection, link);
+        if (connection->addresses_version == version || connection->stream.state != STREAM_OPEN ||
+            connection->state == CONNECTION_NODE || !id_is_zero(&connection->newcomer)) {
+            continue;
+        }
+        if (connection->state == CONNECTION_HANDSHAKE || pushed >= PUSHED_NODES_MAX) {
+            is_done = false;
+        } else if (connection->protocol_max >= HOST_NAMES_PROTOCOL) {
+            addresses_prepare(connection, connection->protocol_max);
+            const struct message welcome =
+                greeting_welcome(node, keyspace_of(connection), connection->protocol, false);
+            connection_answer(connection, 0, &welcome);
+            pushed += node->topology->node_count;
+        }
+    }
+    if (is_done) {
+        node->greeting.pushed_version = version;
     }
 }

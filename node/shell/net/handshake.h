@@ -27,4 +27,9 @@ void handshake_hello(struct connection *connection, uint64_t asked_id,
 void handshake_foretold(struct connection *connection, uint64_t asked_id,
                         const struct message_hello *hello);
 
+struct node;
+
+/* With each sweep: after a node has moved, sends clients another WELCOME. */
+void handshake_addresses_push(struct node *node);
+
 #endif

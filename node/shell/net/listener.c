@@ -87,3 +87,19 @@ void listener_close(struct node *node)
         uv_close((uv_handle_t *)&node->listener.tcp, NULL);
     }
 }
+
+bool listener_resolve(struct config *config, struct log *log)
+{
+    struct address_list found;
+    const char *failure = address_resolve(&config->listen_address, &found);
+    if (failure == NULL && *config->identity == '\0' && !address_is_loopback(&found.at[0])) {
+        failure = "it is not a loopback address, and the node has no identity";
+    }
+    if (failure != NULL) {
+        log_error(log, "start_failed", "cannot listen on %s: %s; set `listen` to an IP address",
+                  config->listen_address.host, failure);
+        return false;
+    }
+    config->listen_address = found.at[0];
+    return true;
+}

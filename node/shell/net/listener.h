@@ -14,6 +14,8 @@
 /* What the system takes ahead of what it can send: enough to keep a fast reader busy meanwhile. */
 #define LISTENER_UNSENT_BYTES (256u * 1024u)
 
+struct config;
+struct log;
 struct node;
 
 struct listener {
@@ -28,5 +30,9 @@ enum columba_error listener_open(struct node *node, char *out_text);
 void listener_look(struct node *node);
 /* No further connections. May be called twice. */
 void listener_close(struct node *node);
+
+/* Replaces a host name in config->listen_address by its IP address, once for the process and before
+ * any node runs. False: logged. */
+bool listener_resolve(struct config *config, struct log *log);
 
 #endif

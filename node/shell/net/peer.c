@@ -65,7 +65,8 @@ static void retry_fired(uv_timer_t *timer);
  * not come back together. */
 static void retry_set(struct peer *peer)
 {
-    uint32_t half = peer->backoff_ms / 2;
+    uint32_t half =
+        (locator_has_more(&peer->locator) ? PEER_BACKOFF_FIRST_MS : peer->backoff_ms) / 2;
     uint64_t delay_ms = half + random_below(&peer->node->random, half + 1);
     sm_move(&peer->state, moves, PEER_WAITING);
     uv_timer_start(&peer->retry, retry_fired, delay_ms, 0);
@@ -81,7 +82,7 @@ static void peer_lost(struct peer *peer, const char *reason)
     if (peer->state == PEER_CLOSING) {
         return;
     }
-    peer->is_asked = true;
+    peer->is_asked = peer->is_asked || !locator_has_more(&peer->locator);
     sm_move(&peer->state, moves, PEER_CLOSING);
     stream_close(&peer->stream);
     if (peer->is_stopping) {
@@ -138,11 +139,29 @@ static void connected(uv_connect_t *connect, int status)
  * translates), the system chooses. */
 static void source_bind(struct peer *peer)
 {
-    struct address own = *node_address(peer->node, peer->node->self);
+    const struct address *advertised = node_address(peer->node, peer->node->self);
+    struct address own = advertised->is_name ? peer->node->config->listen_address : *advertised;
     union address_socket socket;
+    if (own.is_ipv6 != peer->locator.target.is_ipv6) {
+        return;
+    }
     own.port = 0;
     address_to_socket(&own, &socket);
     uv_tcp_bind(&peer->stream.tcp, &socket.any, 0);
+}
+
+/* A first lookup that is still pending is no failure yet. */
+static void unresolved_note(struct peer *peer)
+{
+    if (peer->locator.failure == NULL) {
+        return;
+    }
+    peer->is_asked = true;
+    if (peer->failures++ == 0) {
+        log_warning(peer->node->log, "peer_unreachable",
+                    "%s cannot be reached yet: cannot resolve %s: %s", peer_name(peer),
+                    node_address(peer->node, peer->index)->host, peer->locator.failure);
+    }
 }
 
 static void peer_connect(struct peer *peer)
@@ -150,17 +169,22 @@ static void peer_connect(struct peer *peer)
     struct node *node = peer->node;
     union address_socket socket;
     COLUMBA_ASSERT(peer->state == PEER_WAITING);
-    uv_timer_stop(&peer->retry);
+    if (!locator_next(&peer->locator)) {
+        unresolved_note(peer);
+        retry_set(peer);
+        return;
+    }
     if (stream_init(&peer->stream, &node->streams, &peer_table, INTAKE_NODES) != COLUMBA_OK) {
         retry_set(peer);
         return;
     }
     sm_move(&peer->state, moves, PEER_CONNECTING);
+    uv_timer_start(&peer->retry, retry_fired, PEER_ATTEMPT_MS, PEER_ATTEMPT_MS);
     /* Where packets are dropped the system would try for two minutes, ever more rarely. */
     stream_handshake_deadline(&peer->stream,
                               node_now_ms(node) + node->config->handshake_timeout_ms);
     source_bind(peer);
-    address_to_socket(node_address(node, peer->index), &socket);
+    address_to_socket(&peer->locator.target, &socket);
     int failed = uv_tcp_connect(&peer->connect, &peer->stream.tcp, &socket.any, connected);
     if (failed != 0) {
         peer_lost(peer, uv_strerror(failed));
@@ -173,6 +197,20 @@ static void retry_fired(uv_timer_t *timer)
     if (peer->state == PEER_WAITING) {
         turn_begin(peer->node);
         peer_connect(peer);
+    } else if (peer->state != PEER_CONNECTING) {
+        uv_timer_stop(timer);
+    } else if (locator_has_more(&peer->locator)) {
+        turn_begin(peer->node);
+        peer_lost(peer, uv_strerror(UV_ETIMEDOUT));
+    }
+}
+
+/* Through the timer, because a lookup may finish inside peer_connect. */
+static void name_resolved(struct locator *locator)
+{
+    struct peer *peer = container_of(locator, struct peer, locator);
+    if (peer->state == PEER_WAITING) {
+        uv_timer_start(&peer->retry, retry_fired, 0, 0);
     }
 }
 
@@ -181,6 +219,26 @@ static void peer_wake(struct peer *peer)
     peer->backoff_ms = PEER_BACKOFF_FIRST_MS;
     if (peer->state == PEER_WAITING && !peer->is_stopping) {
         peer_connect(peer);
+    } else if (peer->state == PEER_CONNECTING) {
+        locator_restart(&peer->locator);
+    }
+}
+
+/* A connection to an address that has vanished looks healthy until PEER_UNACKNOWLEDGED_MS. It is
+ * given up only if the last hint was right: behind NAT, hints may always be wrong. */
+static void hint_follow(struct peer *peer)
+{
+    struct locator *locator = &peer->locator;
+    const bool was_right = address_equal(&locator->hint, &locator->target);
+    if (!locator_hint_update(locator) || peer->is_stopping) {
+        return;
+    }
+    if (peer->state == PEER_WAITING) {
+        peer_wake(peer);
+    } else if (address_equal(&locator->hint, &locator->target)) {
+        locator_restart(locator);
+    } else if (was_right) {
+        peer_lost(peer, "it has moved to another address");
     }
 }
 
@@ -197,6 +255,10 @@ static void peer_welcomed(struct peer *peer)
     node->counters.peer_connects++;
     log_info(node->log, "peer_connected", "connected to %s", peer_name(peer));
     progress_welcomed(node, peer->index);
+    if (!peer->is_alive &&
+        !address_equal(&peer->locator.target, &node->addresses.entries[peer->index].in_ring)) {
+        gossiper_hurry(node); /* its packets may have gone to another address so far */
+    }
     connection_tell(peer);
 }
 
@@ -242,6 +304,7 @@ static void welcome_handle(struct peer *peer, const struct message *message)
                                  &why) != COLUMBA_OK) {
         peer_lost(peer, why);
     } else if (!peer->is_stopping) { /* what it has said may have ended this node */
+        locator_confirm(&peer->locator, &message->welcome, &peer->stream.tcp);
         peer_welcomed(peer);
     }
 }
@@ -324,6 +387,23 @@ enum columba_error peer_send(struct node *node, uint16_t index, uint64_t request
     return error;
 }
 
+void peer_came_from(struct node *node, uint16_t index, const struct stream *stream)
+{
+    struct peer *peer = &node->peers[index];
+    if (address_book_allows_moves(node) && stream_address(stream, &peer->locator.source)) {
+        address_unmap(&peer->locator.source);
+        hint_follow(peer);
+    }
+}
+
+void peer_gossiped_at(struct node *node, uint16_t index, const struct address *address)
+{
+    if (address_book_allows_moves(node)) {
+        node->peers[index].locator.gossiped = *address;
+        hint_follow(&node->peers[index]);
+    }
+}
+
 void peer_greeted(struct node *node, uint16_t index)
 {
     peer_wake(&node->peers[index]);
@@ -379,6 +459,7 @@ enum columba_error peers_start(struct node *node)
         peer->node = node;
         peer->index = i;
         peer->backoff_ms = PEER_BACKOFF_FIRST_MS;
+        locator_init(&peer->locator, node, i, name_resolved);
         uv_timer_init(&node->loop, &peer->retry);
         if (i != node->self) {
             peer_connect(peer);
@@ -392,6 +473,8 @@ void peers_stop(struct node *node)
     if (node->peers == NULL) {
         return;
     }
+    dns_destroy(node->dns);
+    node->dns = NULL;
     for (uint16_t i = 0; i < node->topology->node_count; i++) {
         struct peer *peer = &node->peers[i];
         bool has_stream = i != node->self && peer->state != PEER_WAITING;

@@ -4,11 +4,9 @@
  *
  *   WAITING     for the next attempt: after a failure ever longer, with jitter; at once when the
  *               peer greets us or gossip hears from it
- *   CONNECTING  for handshake_timeout at most
- *   GREETING    HELLO is sent, WELCOME is awaited for as long
- *   READY       requests go out, answers come in
- *   CLOSING     until the old handle is gone; then WAITING
- *   STOPPED
+ *   CONNECTING  for handshake_timeout at most, or PEER_ATTEMPT_MS if there is another address to
+ * try GREETING    HELLO is sent, WELCOME is awaited for as long READY       requests go out,
+ * answers come in CLOSING     until the old handle is gone; then WAITING STOPPED
  *
  * The core hears of every change between READY and the rest, and of what gossip says. A request to
  * a peer that is not READY, or has too much unsent, is refused and counted: a queue for a node that
@@ -17,10 +15,13 @@
 #ifndef COLUMBA_NODE_SHELL_PEER_H
 #define COLUMBA_NODE_SHELL_PEER_H
 
+#include "node/shell/net/locator.h"
 #include "node/shell/net/stream.h"
 
 #define PEER_BACKOFF_FIRST_MS 50u
 #define PEER_BACKOFF_MAX_MS 2000u
+/* An address that a node has left often drops packets instead of refusing them. */
+#define PEER_ATTEMPT_MS 1000u
 /* A connection whose data are not acknowledged for this long is given up: after a partition the
  * system itself would wait for minutes. */
 #define PEER_UNACKNOWLEDGED_MS 10000u
@@ -38,6 +39,7 @@ struct peer {
     struct stream stream;
     uv_connect_t connect;
     uv_timer_t retry;
+    struct locator locator;
     struct node *node;
     uint16_t index;
     uint8_t state; /* enum peer_state */
@@ -59,6 +61,9 @@ void peers_clear(struct node *node);
 /* ERR_UNAVAILABLE: it is not READY. ERR_OVERLOADED: too much is unsent. */
 enum columba_error peer_send(struct node *node, uint16_t index, uint64_t request_id,
                              const struct message *message);
+/* Hints at the peer's address: its connection to this node, and gossip. */
+void peer_came_from(struct node *node, uint16_t index, const struct stream *stream);
+void peer_gossiped_at(struct node *node, uint16_t index, const struct address *address);
 /* The peer has connected to us: it is there. */
 void peer_greeted(struct node *node, uint16_t index);
 /* What gossip says. */

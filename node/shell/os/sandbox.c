@@ -116,10 +116,8 @@ static void files_allow(int rules, const struct config *config, const char *conf
     target_allow(rules, config_path);
     target_allow(rules, config->identity);
     target_allow(rules, config->revoked);
-    if (*config->push_url != '\0') { /* nothing else looks up names */
-        target_allow(rules, "/etc/resolv.conf");
-        target_allow(rules, "/etc/hosts");
-    }
+    target_allow(rules, "/etc/resolv.conf");
+    target_allow(rules, "/etc/hosts");
     folder_allow(rules, config->audit_log,
                  READS | LANDLOCK_ACCESS_FS_WRITE_FILE | LANDLOCK_ACCESS_FS_MAKE_REG);
     /* Those that cannot be made are told of by whoever needs them. */

@@ -228,7 +228,7 @@ static enum columba_error agreed_fill(struct cluster *cluster, const struct conf
         char address[ADDRESS_TEXT_BYTES + 2];
         snprintf(address, sizeof address, strchr(host, ':') == NULL ? "%s:%u" : "[%s]:%u", host,
                  node->port);
-        if (!address_parse(address, &cluster->addresses[i])) {
+        if (!address_parse_host(address, &cluster->addresses[i])) {
             snprintf(out_text, CONFIG_PROBLEM_BYTES, "node %s has no usable address: %s",
                      (const char *)node->name.data, address);
             return ERR_CONFIGURATION;

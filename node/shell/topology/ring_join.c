@@ -280,12 +280,15 @@ static enum columba_error join_ask(struct talk *talk, struct ring_record *out_re
     const struct config_node *self = &config->nodes[config->self];
     char port[8];
     char tokens[8];
-    snprintf(port, sizeof port, "%u", self->address.port);
+    snprintf(port, sizeof port, "%u", config->advertise_address.port);
     snprintf(tokens, sizeof tokens, "%u", (unsigned)config->num_tokens);
-    struct slice arguments[10] = {
-        slice_of_text("join"), slice_of_text(config->node_name), slice_of_text(self->address.host),
-        slice_of_text(port),   slice_of_text(self->datacenter),  slice_of_text(self->rack),
-        slice_of_text(tokens)};
+    struct slice arguments[10] = {slice_of_text("join"),
+                                  slice_of_text(config->node_name),
+                                  slice_of_text(config->advertise_address.host),
+                                  slice_of_text(port),
+                                  slice_of_text(self->datacenter),
+                                  slice_of_text(self->rack),
+                                  slice_of_text(tokens)};
     uint32_t count = 7;
     if (*talk->gone != '\0') {
         arguments[count++] = slice_of_text(talk->gone);
@@ -343,6 +346,22 @@ static enum columba_error contact_ask(struct talk *talk, const struct address *a
     return error;
 }
 
+/* A host name may stand for several nodes. */
+static enum columba_error host_ask(struct talk *talk, const struct address *host,
+                                   struct ring_record *out_record)
+{
+    struct address_list found;
+    const char *failure = address_resolve(host, &found);
+    if (failure != NULL) {
+        return fail(talk, ERR_NO_NODE, failure);
+    }
+    enum columba_error error = ERR_NO_NODE;
+    for (unsigned i = 0; i < found.count && error_is_retryable(error) && !talk->has_said; i++) {
+        error = contact_ask(talk, &found.at[i], out_record);
+    }
+    return error;
+}
+
 /* Each of those that are named, until one takes the node in or says why it must not be. What
  * somebody said counts for more than that others cannot be reached. */
 static enum columba_error contacts_ask(struct talk *talk, struct ring_record *out_record)
@@ -358,13 +377,13 @@ static enum columba_error contacts_ask(struct talk *talk, struct ring_record *ou
         if (*contact == '\0') {
             continue;
         }
-        if (!address_parse(contact, &address)) {
+        if (!address_parse_host(contact, &address)) {
             snprintf(talk->text, CONFIG_PROBLEM_BYTES,
                      "join: \"%.64s\" is not an address and port, like 127.0.0.1:7411", contact);
             return ERR_CONFIGURATION;
         }
         talk->has_said = false;
-        error = contact_ask(talk, &address, out_record);
+        error = host_ask(talk, &address, out_record);
         if (error == COLUMBA_OK) {
             return error;
         }

@@ -1,4 +1,6 @@
 /* The ring at its edges: each limit, at it and one beyond, and each allocation that fails. */
+#include <ctype.h>
+
 #include "ring_bounds.h"
 #include "tests/unit/support/scarce_memory.h"
 
@@ -21,10 +23,11 @@ FAILING(arena_allocate_array, (struct arena * from, size_t count, size_t size), 
 static void a_node_may_reach_each_limit_and_pass_none(void **state)
 {
     (void)state;
-    static const char longest[] = "ffff:ffff:ffff:ffff:ffff:ffff:255.255.255.2550";
+    static char longest[254];
+    memset(longest, 'x', sizeof longest);
     struct topology_node_spec *node = &cluster->nodes[0];
     node->port = 65535;
-    node->address = slice_of(longest, 45);
+    node->address = slice_of(longest, 253);
     ring_cluster_tokens(cluster, 0, tokens + 256, 256);
     node->others = tokens + 512;
     node->other_count = 256;
@@ -33,7 +36,7 @@ static void a_node_may_reach_each_limit_and_pass_none(void **state)
     spec_judged(NULL);
     node->other_count++;
     spec_judged("must move to 1 to 256 tokens");
-    node->address.size = 46;
+    node->address.size = 254;
     spec_judged("needs an IPv4 or IPv6 address");
     node->address.size = 0;
     spec_judged("needs an IPv4 or IPv6 address");
@@ -378,7 +381,7 @@ static void each_byte_may_stand_in_an_address_or_a_name_or_not(void **state)
     for (unsigned number = 1; number < 256; number++) {
         const uint8_t byte = (uint8_t)number;
         node->address = slice_of(&byte, 1);
-        spec_judged(strchr("0123456789abcdefABCDEF.:", byte) ? NULL : "needs an IPv4 or IPv6");
+        spec_judged(isalnum(byte) || strchr(".:-_", byte) ? NULL : "needs an IPv4 or IPv6");
         node->address = slice_of_text("::1");
         node->datacenter = slice_of(&byte, 1);
         spec_judged(byte >= ' ' && byte < 0x7f ? NULL : "needs a data centre and a rack");

@@ -183,7 +183,7 @@ static void same_address(struct ring_cluster *cluster)
 
 static void host_name(struct ring_cluster *cluster)
 {
-    cluster->nodes[2].address = slice_of_text("example.org");
+    cluster->nodes[2].address = slice_of_text("example org");
 }
 
 static void port_zero(struct ring_cluster *cluster)
@@ -282,7 +282,7 @@ static const struct {
     {no_host, "node \"n2\" has no host id"},
     {same_name, "nodes \"n1\" and \"n1\" have the same name"},
     {same_address, "nodes \"n1\" and \"n2\" have the same address and port"},
-    {host_name, "node \"n2\" needs an IPv4 or IPv6 address, not a host name"},
+    {host_name, "node \"n2\" needs an IPv4 or IPv6 address, or a host name"},
     {port_zero, "node \"n2\" needs a port from 1 to 65535"},
     {port_large, "node \"n2\" needs a port from 1 to 65535"},
     {no_rack, "node \"n2\" needs a data centre and a rack, names of 1 to 64 bytes without control "

@@ -592,7 +592,7 @@ static void a_long_refusal_is_told_whole_and_a_great_plan_too(void **state)
 static void no_node_is_taken_in_at_an_address_at_which_nobody_can_call_it(void **state)
 {
     (void)state;
-    static const char *const hosts[] = {"0.0.0.0",     "::",    "node1.example",
+    static const char *const hosts[] = {"0.0.0.0",     "::",    "node1..example",
                                         "127.0.0.1:9", "[::1]", "1.2.3"};
     stepped_cluster(1, 1, "");
     for (size_t i = 0; i < sizeof hosts / sizeof *hosts; i++) {

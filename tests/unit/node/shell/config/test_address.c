@@ -63,6 +63,33 @@ static void what_names_no_place_is_refused(void **state)
     assert_false(address_of_socket(&other, &address));
 }
 
+static void host_names_are_checked_and_written_in_lower_case(void **state)
+{
+    (void)state;
+    static const char *const good[][2] = {{"DB-1.Example", "db-1.example:7411"},
+                                          {"app_db_1:9", "app_db_1:9"},
+                                          {"127.example.:9", "127.example.:9"}};
+    static const char *const bad[] = {".",   "a..b",       "-a",  "a-.b", "a b", "[a]:1",
+                                      "a:0", "10.0.0.256", "a/b", "a..",  "7411"};
+    struct address address;
+    char text[ADDRESS_TEXT_BYTES] = "";
+    for (size_t i = 0; i <= HOST_NAME_MAX_BYTES; i++) {
+        text[i] = i % 64 == 63 ? '.' : 'a';
+        assert_int_equal(address_parse_host(text, &address), i < HOST_NAME_MAX_BYTES);
+    }
+    memcpy(text + HOST_LABEL_MAX_BYTES, "a", 2);
+    assert_false(address_parse_host(text, &address));
+    for (size_t i = 0; i < sizeof good / sizeof *good; i++) {
+        assert_true(address_parse_host(good[i][0], &address));
+        assert_true(address.is_name && !address_is_loopback(&address));
+        address_format(&address, text);
+        assert_string_equal(text, good[i][1]);
+    }
+    for (size_t i = 0; i < sizeof bad / sizeof *bad; i++) {
+        assert_false(address_parse_host(bad[i], &address));
+    }
+}
+
 static void places_differ_by_host_and_port(void **state)
 {
     (void)state;
@@ -95,6 +122,7 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(what_is_written_is_told_in_one_way),
         cmocka_unit_test(what_names_no_place_is_refused),
+        cmocka_unit_test(host_names_are_checked_and_written_in_lower_case),
         cmocka_unit_test(places_differ_by_host_and_port),
         cmocka_unit_test(this_machine_and_every_machine_are_known),
     };

@@ -1,6 +1,7 @@
 /* The sandbox: what a node needs goes on, and what an attacker would want is refused. */
 #include <errno.h>
 #include <fcntl.h>
+#include <libgen.h>
 #include <linux/filter.h>
 #include <linux/landlock.h>
 #include <linux/sched.h>
@@ -324,6 +325,23 @@ static void assert_rights(const char *path, uint64_t expected)
     assert_int_equal(rights, expected);
 }
 
+/* On some systems the file is a link, and its target's folder may be read. */
+static void link_rule_drop(const char *path)
+{
+    char *target = realpath(path, NULL);
+    struct stat above;
+    if (target != NULL && stat(dirname(target), &above) == 0) {
+        for (size_t i = 0; i < kernel.rule_count; i++) {
+            if (kernel.rules[i].file.st_ino == above.st_ino &&
+                kernel.rules[i].file.st_dev == above.st_dev) {
+                assert_int_equal(kernel.rules[i].rights, 0xc);
+                kernel.rules[i--] = kernel.rules[--kernel.rule_count];
+            }
+        }
+    }
+    free(target);
+}
+
 static void the_target_of_a_linked_file_can_be_read(void **state)
 {
     (void)state;
@@ -369,6 +387,8 @@ static void each_folder_gets_the_rights_that_it_needs_and_no_other_gets_any(void
         for (size_t i = 0; i < sizeof systems / sizeof *systems; i++) {
             assert_rights(systems[i], READ | LIST);
         }
+        link_rule_drop("/etc/resolv.conf");
+        link_rule_drop("/etc/hosts");
         assert_int_equal(kernel.rule_count, 0);
     }
 }
