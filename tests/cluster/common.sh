@@ -14,11 +14,14 @@ sample=$root/examples/sample-chat.jsonl
 death_seconds=3
 
 # A port that nothing on this machine uses, below those the system gives out by itself.
+# A link to the test's folder claims it, because a cluster that is stopped leaves its port free.
 free_port() {
-    local port
+    local port claims=/tmp/columba-test-ports-$EUID
+    mkdir -p "$claims"
+    find "$claims" -xtype l -delete 2>/dev/null
     while true; do
-        port=$((10000 + RANDOM % 20000))
-        ss -Htuln 2>/dev/null | grep -q ":$port " || break
+        port=$((10000 + SRANDOM % 20000))
+        [[ -z $(ss -Htuln "sport = :$port") ]] && ln -sT "$work" "$claims/$port" 2>/dev/null && break
     done
     echo "$port"
 }
