@@ -138,6 +138,17 @@ gets() {
     must_equal "$3" "$(xargs -n 1 <<<"$came" | sort -V | xargs)" "what device $2 of $1 was told"
 }
 
+# settled: waits until the three nodes have finished every fan-out, which follows the acknowledgement.
+settled() {
+    local node
+    has_delivered() {
+        columbactl --format json info --node "$1" | jq -e '.counters.outbox_entries == 0' >/dev/null
+    }
+    for node in node1 node2 node3; do
+        eventually 30 has_delivered $node || fail "$node still has messages to deliver"
+    done
+}
+
 # Sends until it is told to stop; what was acknowledged stands in a file, and what was not as well.
 sender() {
     local n=0
