@@ -33,6 +33,7 @@ struct ask {
     uint32_t after_ms; /* a pause before it; shorter where the call has little time */
     bool renews_time;  /* a long task gets on: its call has all of its time again */
     enum columba_consistency consistency;
+    bool falls_back; /* after UNAVAILABLE it is repeated at the default level */
     union {
         const char *name;
         struct columba_cas_change cas;

@@ -91,7 +91,12 @@ static void secure_answered(struct columba_future *future, void *user)
 {
     struct columba_secure *secure = user;
     secure->asking = NULL;
-    if (future->client != NULL) {
+    if (future->client != NULL && future->error.code == COLUMBA_ERROR_UNAVAILABLE &&
+        secure->device->ask.falls_back) {
+        secure->device->ask.falls_back = false;
+        secure->device->ask.consistency = COLUMBA_CONSISTENCY_DEFAULT;
+        secure_go(secure);
+    } else if (future->client != NULL) {
         if (future->error.code == COLUMBA_ERROR_RATE_LIMITED && secure->device->ask.may_fail) {
             time_renew(secure); /* waiting for the allowance may have taken nearly all of it */
         }

@@ -34,7 +34,8 @@ static void mark_told(struct device *device, const struct answer *answer)
     if (group != NULL && !trail_bar(device, mark)) {
         return;
     }
-    if (group_is_ours(device)) {
+    /* One data centre may lack the mark, so the check is repeated until a quorum answers. */
+    if (group_is_ours(device) && device->ask.consistency == COLUMBA_CONSISTENCY_QUORUM) {
         group->checked_epoch = mls_group_epoch(group->mls);
         group->checked_connections = device->setback.connections;
     }
@@ -46,6 +47,7 @@ static void mark_ask(struct device *device)
     device_ask(device,
                &(struct ask){.type = ASK_GET,
                              .consistency = COLUMBA_CONSISTENCY_QUORUM,
+                             .falls_back = true,
                              .of.read = {.table = TABLE,
                                          .partition = device->conversation.bytes,
                                          .partition_bytes = ID_BYTES,

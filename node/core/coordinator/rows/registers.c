@@ -10,9 +10,12 @@
 #include "node/core/machine/mail.h"
 #include "node/core/machine/partition.h"
 #include "node/core/state.h"
+#include "ring/document.h"
 
 /* Two coordinators that each make the other's ballots too low end up apart after some pauses. */
 #define PAUSES_MAX 16u
+/* Half of fewer is a single disk, whose loss could take back what was read. */
+#define HALF_READ_REPLICAS_MIN 4u
 
 /* One round; its own operation asks the replicas. Bit i stands for the partition's i-th. */
 struct round {
@@ -21,6 +24,7 @@ struct round {
     struct partition partition;
     struct consistency_plan plan;
     bool is_taken_back; /* its only wish is such a one */
+    bool may_read_half;
     struct list wishes;
     struct list waiting; /* for the next one */
     uint32_t waiting_count;
@@ -170,6 +174,13 @@ static void round_timed_out(struct core *core, struct op *op)
 static void vote_heard(struct core *core, struct op *op, uint16_t node,
                        const struct message *message);
 
+/* Every quorum includes one of these replicas: see registers.h. */
+static bool half_suffices(const struct round *round, enum ballot_step step, uint16_t replicas)
+{
+    return step == BALLOT_READ && round->may_read_half &&
+           !consistency_is_met(&round->plan, (uint16_t)~replicas);
+}
+
 static void round_ask(struct core *core, struct round *round, enum ballot_step step,
                       uint64_t number, struct slice state)
 {
@@ -178,7 +189,8 @@ static void round_ask(struct core *core, struct round *round, enum ballot_step s
     COLUMBA_ASSERT((step == BALLOT_ACCEPT) == (state.size > 0));
     uint16_t alive = partition_alive(&core->cluster, &round->partition);
     op_phase_next(op);
-    if (!consistency_is_possible(&round->plan, alive, NULL, NULL)) {
+    if (!consistency_is_possible(&round->plan, alive, NULL, NULL) &&
+        !half_suffices(round, step, alive)) {
         core->counters.unavailable++;
         round_fail(core, round, ERR_UNAVAILABLE);
         return;
@@ -384,10 +396,12 @@ static void vote_heard(struct core *core, struct op *op, uint16_t node,
         round_fail(core, round, ERR_NO_MEMORY);
         return;
     }
-    uint16_t agreed = round->ballot.step == BALLOT_READ ? round->settled : round->granted;
-    if (consistency_is_met(&round->plan, agreed)) {
+    const enum ballot_step step = (enum ballot_step)round->ballot.step;
+    uint16_t agreed = step == BALLOT_READ ? round->settled : round->granted;
+    if (consistency_is_met(&round->plan, agreed) || half_suffices(round, step, agreed)) {
         quorum_reached(core, round);
-    } else if (!consistency_is_met(&round->plan, agreed | round->awaited)) {
+    } else if (!consistency_is_met(&round->plan, agreed | round->awaited) &&
+               !half_suffices(round, step, agreed | round->awaited)) {
         quorum_missed(core, round);
     }
 }
@@ -402,6 +416,11 @@ static void plan_make(const struct core *core, struct round *round)
     }
     consistency_plan_init(&round->plan, core->cluster.topology, &replicas, CONSISTENCY_SERIAL,
                           cluster_datacenter(&core->cluster));
+    static const struct id document = DOCUMENT_REGISTER;
+    round->may_read_half =
+        replicas.count >= HALF_READ_REPLICAS_MIN && !core->cluster.topology->is_changing &&
+        !id_equal(&round->partition.id, &document) &&
+        !consistency_is_met(&round->plan, partition_alive(&core->cluster, &round->partition));
 }
 
 static void round_start(struct core *core, const struct partition *partition, struct list *wishes)

@@ -12,6 +12,10 @@
  *   reads    READ -> a quorum has the same state, and has promised nothing above it -> answer
  *               '-> PREPARE: one may be half done, and is done first
  *
+ * With exactly half of the replicas alive, as when one of two data centres is lost, READ is still
+ * answered if they all agree. Every PREPARE quorum includes one of them, so no higher ballot has
+ * been prepared, and each later one builds on this state.
+ *
  * While its range moves, a register needs a quorum of before and one of afterwards. That it does
  * not move after all has to be possible without the second one, for it may be gone for good: see
  * `is_taken_back`.
