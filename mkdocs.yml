@@ -36,6 +36,7 @@ nav:
   - Build an application:
       - how-to/messaging.md
       - how-to/devices.md
+      - how-to/gateway.md
       - how-to/encryption.md
       - how-to/c-app.md
       - how-to/python.md

@@ -16,6 +16,8 @@ columba_library(columba_gateway_input
     LIBS columba_base PkgConfig::PROTOBUFC PkgConfig::JANSSON PkgConfig::SODIUM PkgConfig::GNUTLS)
 target_include_directories(columba_gateway_input
     PUBLIC ${PROJECT_SOURCE_DIR}/client/include ${PROJECT_BINARY_DIR}/include)
+columba_fuzz_target(gateway_codec LIBS columba_gateway_input)
+columba_fuzz_target(gateway_login LIBS columba_gateway_input)
 
 columba_program(columba-gateway
     SOURCES call.c command_serve.c command_token.c commands.c fields.c gateway.c http.c main.c
@@ -36,8 +38,12 @@ install(CODE "
 if(COLUMBA_TESTS AND COLUMBA_ROCKSDB)
     add_test(NAME cluster_gateway COMMAND ${PROJECT_SOURCE_DIR}/tests/gateway/run)
     add_test(NAME cluster_gateway_go COMMAND ${PROJECT_SOURCE_DIR}/tests/gateway/go/run)
+    # More waiting devices than one connection to each node can carry.
+    add_test(NAME cluster_gateway_listeners
+        COMMAND ${PROJECT_SOURCE_DIR}/bench/gateway listen --listeners 2000)
+    set_tests_properties(cluster_gateway_listeners PROPERTIES LABELS "cluster;heavy;released;slow")
     set_tests_properties(cluster_gateway PROPERTIES LABELS "cluster;once;sanitized")
     set_tests_properties(cluster_gateway_go PROPERTIES LABELS "cluster;heavy;released")
-    set_tests_properties(cluster_gateway cluster_gateway_go PROPERTIES
+    set_tests_properties(cluster_gateway cluster_gateway_go cluster_gateway_listeners PROPERTIES
         TIMEOUT 900 COST 30 ENVIRONMENT COLUMBA_BUILD_DIR=${PROJECT_BINARY_DIR})
 endif()

@@ -18,5 +18,6 @@ void seeds_of_the_core(void);
 void seeds_of_answers(void);
 void seeds_of_devices(void);
 void seeds_of_mls(void);
+void seeds_of_the_gateway(void);
 
 #endif

@@ -22,5 +22,6 @@ int main(int argc, char **argv)
     seeds_of_answers();
     seeds_of_devices();
     seeds_of_mls();
+    seeds_of_the_gateway();
     return 0;
 }

@@ -29,6 +29,7 @@ def unique(name):
 
 
 def uuid7(offset_s=0):
+    time.sleep(0.001)  # keys of different milliseconds have a defined order
     milliseconds = int((time.time() + offset_s) * 1000)
     return str(uuid.UUID(int=milliseconds << 80 | 7 << 76 | 2 << 62 | RANDOM.getrandbits(62)))
 
@@ -48,8 +49,11 @@ def eventually(condition):
 
 def fetch(path, body=None, headers=None, url=URL, method=None, tls=None):
     host = urlsplit(url).netloc
-    connection = (http.client.HTTPSConnection(host, timeout=PATIENCE_S, context=tls) if tls
-                  else http.client.HTTPConnection(host, timeout=PATIENCE_S))
+    connection = (
+        http.client.HTTPSConnection(host, timeout=PATIENCE_S, context=tls)
+        if tls
+        else http.client.HTTPConnection(host, timeout=PATIENCE_S)
+    )
     try:
         connection.request(method or ("GET" if body is None else "POST"), path, body, headers or {})
         response = connection.getresponse()
@@ -103,16 +107,23 @@ class User:
         eventually(lambda: self.sync(url).get("caughtUp"))
 
     def event(self, kind, url=URL):
-        return eventually(lambda: [event for event in self.sync(url).get("events", [])
-                                   if event["type"] == "EVENT_TYPE_" + kind])[0]
+        return eventually(
+            lambda: [
+                event
+                for event in self.sync(url).get("events", [])
+                if event["type"] == "EVENT_TYPE_" + kind
+            ]
+        )[0]
 
 
 class Case(unittest.TestCase):
     def gateway(self, *options):
         process = subprocess.Popen(
-            ["columba-gateway", "serve", "--listen", "127.0.0.1:0", *options], text=True,
+            ["columba-gateway", "serve", "--listen", "127.0.0.1:0", *options],
+            text=True,
             env=os.environ | {"COLUMBA_IDENTITY": str(CLUSTER / "gateway.identity")},
-            stdout=subprocess.PIPE)
+            stdout=subprocess.PIPE,
+        )
         self.addCleanup(self.stop, process)
         with process.stdout:
             process.url = process.stdout.readline().split()[-1]
@@ -125,8 +136,12 @@ class Case(unittest.TestCase):
 
     def group(self):
         ann, ben, room = User(unique("ann")), User(unique("bén")), unique("room")
-        ann.call("CreateConversation", conversation=room, members=[ben.name],
-                 kind="CONVERSATION_KIND_GROUP")
+        ann.call(
+            "CreateConversation",
+            conversation=room,
+            members=[ben.name],
+            kind="CONVERSATION_KIND_GROUP",
+        )
         return ann, ben, room
 
     def assert_error(self, response, status, code, words=""):

@@ -25,67 +25,101 @@ class Chat(Case):
     def test_keys_that_differ_in_the_last_bit_are_two_messages(self):
         ann, _, room = self.group()
         key = uuid7()[:-1]
-        self.assertNotEqual(*(ann.call("Send", conversation=room, text="x", idempotencyKey=key + bit)
-                              for bit in "01"))
+        self.assertNotEqual(
+            *(
+                ann.call("Send", conversation=room, text="x", idempotencyKey=key + bit)
+                for bit in "01"
+            )
+        )
 
     def test_messages_change(self):
         ann, ben, room = self.group()
         ben_id = ben.call("GetIdentity")["userId"]
-        first = ann.call("Send", conversation=room, data="AP8", type=3, mediaUrl="file:a",
-                         idempotencyKey=uuid7(-0.002))
-        second = ann.call("Send", conversation=room, text="helo", replyTo=first["messageId"],
-                          mentions=[ben.name], ttlSeconds=3600)
+        first = ann.call("Send", conversation=room, data="AP8", type=3, mediaUrl="file:a")
+        second = ann.call(
+            "Send",
+            conversation=room,
+            text="helo",
+            replyTo=first["messageId"],
+            mentions=[ben.name],
+            ttlSeconds=3600,
+        )
         ann.call("Edit", text='<b>"hello"\n🕊', **second)
         ben.call("React", reaction="👍", **second)
         ben.call("Pin", **second)
         page = ben.call("GetHistory", conversation=room, limit=1)
-        message, = page["messages"]
-        self.assert_has(message, text='<b>"hello"\n🕊', sender=ann.name, editNumber=1, pinned=True,
-                        replyTo=first["messageId"], mentionedUserIds=[ben_id],
-                        reactions=[{"userId": ben_id, "text": "👍"}],
-                        expiresAtMs=str(int(message["createdAtMs"]) + 3600000))
+        (message,) = page["messages"]
+        self.assert_has(
+            message,
+            text='<b>"hello"\n🕊',
+            sender=ann.name,
+            editNumber=1,
+            pinned=True,
+            replyTo=first["messageId"],
+            mentionedUserIds=[ben_id],
+            reactions=[{"userId": ben_id, "text": "👍"}],
+            expiresAtMs=str(int(message["createdAtMs"]) + 3600000),
+        )
         older = ben.call("GetHistory", conversation=room, before=page["next"])
         self.assert_has(older["messages"][0], data="AP8=", type=3, mediaUrl="file:a")
         self.assertNotIn("next", older)
         self.assertIn("hello", subprocess.check_output(["columba", "history", room], text=True))
         ann.call("Delete", **second)
         ben.call("Delete", onlyForMe=True, **first)
-        message, = ben.call("GetHistory", conversation=room)["messages"]
+        (message,) = ben.call("GetHistory", conversation=room)["messages"]
         self.assert_has(message, deleted=True, text=None)
 
     def test_the_largest_message_fits_even_if_escaped(self):
         ann, _, room = self.group()
         ann.call("Send", conversation=room, text="\1" * 65472)
         self.assert_has(ann.call("GetHistory", conversation=room)["messages"][0], text="\1" * 65472)
-        self.assert_error(ann.ask("Send", conversation=room, text="x" * 65473), 400, "invalid_argument")
+        self.assert_error(
+            ann.ask("Send", conversation=room, text="x" * 65473), 400, "invalid_argument"
+        )
 
     def test_inbox_and_receipts(self):
         ann, ben, room = self.group()
-        ann.call("Send", conversation=room, text="older", idempotencyKey=uuid7(-0.002))
+        ann.call("Send", conversation=room, text="older")
         sent = ann.call("Send", toUser=ben.name, text="hi")
-        eventually(lambda: len(ben.call("GetInbox", filter="INBOX_FILTER_UNREAD").get("entries", [])) == 2)
+        eventually(
+            lambda: len(ben.call("GetInbox", filter="INBOX_FILTER_UNREAD").get("entries", [])) == 2
+        )
         page = ben.call("GetInbox", withPreviews=True, limit=1)
-        self.assert_has(page["entries"][0], conversation=sent["conversation"], title=ann.name, unread=1)
+        self.assert_has(
+            page["entries"][0], conversation=sent["conversation"], title=ann.name, unread=1
+        )
         self.assert_has(page["entries"][0]["preview"], text="hi")
         self.assert_has(ben.call("GetInbox", cursor=page["next"])["entries"][0], conversation=room)
         ben.call("MarkRead", **sent)
         read = [{"user": ben.name, "status": "RECEIPT_STATUS_READ"}]
         eventually(lambda: ann.call("GetReceipts", **sent)["receipts"] == read)
-        settings = {"archived": True, "pinned": True, "markedUnread": True, "draft": "dear",
-                    "mutedUntilMs": "9999999999999"}
+        settings = {
+            "archived": True,
+            "pinned": True,
+            "markedUnread": True,
+            "draft": "dear",
+            "mutedUntilMs": "9999999999999",
+        }
         for name, value in settings.items():
             ben.call("UpdateInbox", conversation=room, **{name: value})
         self.assert_has(ben.call("GetInbox", conversation=room)["entries"][0], **settings)
 
     def test_members_and_settings(self):
         ann, ben, room = self.group()
-        settings = {"title": "Garden", "maySend": "PERMISSION_ADMINS", "mayAdd": "PERMISSION_ALL",
-                    "historyFrom": "HISTORY_FROM_JOINING", "retentionSeconds": 600}
+        settings = {
+            "title": "Garden",
+            "maySend": "PERMISSION_ADMINS",
+            "mayAdd": "PERMISSION_ALL",
+            "historyFrom": "HISTORY_FROM_JOINING",
+            "retentionSeconds": 600,
+        }
         ann.call("UpdateConversation", conversation=room, **settings)
         self.assert_has(ben.call("GetConversation", conversation=room), **settings)
         self.assert_error(ben.ask("Send", conversation=room, text="x"), 403, "permission_denied")
         ann.call("UpdateConversation", conversation=room, retentionSeconds=0)
-        self.assert_has(ben.call("GetConversation", conversation=room), title="Garden", retentionSeconds=None)
+        self.assert_has(
+            ben.call("GetConversation", conversation=room), title="Garden", retentionSeconds=None
+        )
         ann.call("AddMembers", conversation=room, members=["cat", "dan"])
         ann.call("SetRole", conversation=room, members=[ben.name], role="ROLE_ADMIN")
         ben.call("RemoveMembers", conversation=room, members=["dan"])
@@ -93,15 +127,28 @@ class Chat(Case):
         while "next" in page:
             page = ann.call("ListMembers", conversation=room, limit=1, after=page["next"])
             roles |= {member["user"]: member["role"] for member in page.get("members", [])}
-        self.assertEqual(roles, {ann.name: "ROLE_OWNER", ben.name: "ROLE_ADMIN", "cat": "ROLE_MEMBER"})
+        self.assertEqual(
+            roles, {ann.name: "ROLE_OWNER", ben.name: "ROLE_ADMIN", "cat": "ROLE_MEMBER"}
+        )
 
     def test_blocking(self):
         ann, ben, _ = self.group()
         rule = {"user": ben.name, "rule": "CONTACT_RULE_BLOCKED"}
         ann.call("SetContact", **rule)
         ann.call("SetContact", everyoneElse=True, rule="CONTACT_RULE_ASKS")
-        self.assertCountEqual(ann.call("ListContacts")["contacts"], [rule, {"rule": "CONTACT_RULE_ASKS"}])
+        self.assertCountEqual(
+            ann.call("ListContacts")["contacts"], [rule, {"rule": "CONTACT_RULE_ASKS"}]
+        )
         self.assert_error(ben.ask("Send", toUser=ann.name, text="x"), 403, "permission_denied")
+
+    def test_a_rate_limit_says_when_to_retry(self):
+        ann = User(unique("ann"))
+        for _ in range(40):
+            response = ann.ask("CreateConversation", conversation=unique("room"), members=["cat"])
+            if response.status != 200:
+                break
+        self.assert_error(response, 429, "resource_exhausted")
+        self.assertGreater(int(response.headers["Retry-After"]), 1)
 
     def test_a_non_member_can_do_nothing(self):
         ann, ben, room = self.group()
@@ -109,22 +156,35 @@ class Chat(Case):
         ann.call("GetConversation", conversation=room)
         eve = User(unique("eve"), scope="columba:administrator")
         attempts = {
-            "GetHistory": {}, "GetConversation": {}, "ListMembers": {}, "GetReceipts": sent,
-            "SendTyping": {}, "Send": {"text": "x"}, "Delete": sent, "Pin": sent,
-            "React": sent | {"reaction": "x"}, "Edit": sent | {"text": "x"},
-            "UpdateConversation": {"title": "x"}, "CreateConversation": {"members": [eve.name]},
-            "AddMembers": {"members": [eve.name]}, "RemoveMembers": {"members": [ben.name]},
+            "GetHistory": {},
+            "GetConversation": {},
+            "ListMembers": {},
+            "GetReceipts": sent,
+            "SendTyping": {},
+            "Send": {"text": "x"},
+            "Delete": sent,
+            "Pin": sent,
+            "React": sent | {"reaction": "x"},
+            "Edit": sent | {"text": "x"},
+            "UpdateConversation": {"title": "x"},
+            "CreateConversation": {"members": [eve.name]},
+            "AddMembers": {"members": [eve.name]},
+            "RemoveMembers": {"members": [ben.name]},
             "SetRole": {"members": [ben.name], "role": "ROLE_OWNER"},
         }
         for method, fields in attempts.items():
             with self.subTest(method):
-                self.assert_error(eve.ask(method, **fields | {"conversation": room}), 403, "permission_denied")
+                self.assert_error(
+                    eve.ask(method, **fields | {"conversation": room}), 403, "permission_denied"
+                )
 
     def test_an_administrator_manages_any_conversation(self):
         ann, ben, room = self.group()
         ann.call("Send", conversation=room, text="reported")
         backend = User("backend", scope="openid columba:admin")
-        self.assert_has(backend.call("GetHistory", conversation=room)["messages"][0], text="reported")
+        self.assert_has(
+            backend.call("GetHistory", conversation=room)["messages"][0], text="reported"
+        )
         backend.call("RemoveMembers", conversation=room, members=[ben.name])
         self.assert_error(ben.ask("Send", conversation=room, text="x"), 403, "permission_denied")
 

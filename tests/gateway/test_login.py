@@ -22,21 +22,36 @@ def public_file(key):
 
 class Login(Case):
     def assert_rejected(self, bearer, words, **options):
-        self.assert_error(post("GetIdentity", bearer=bearer, **options), 401, "unauthenticated", words)
+        self.assert_error(
+            post("GetIdentity", bearer=bearer, **options), 401, "unauthenticated", words
+        )
 
     def test_wrong_tokens_get_a_reason(self):
         header, payload, signature = token().split(".")
         for bearer, words in [
-            (token(None, "none"), "algorithm"), (token(algorithm="HS512"), "algorithm"),
-            (token("x" * 32), "signature"), (f"{header}.{payload}.", "signature"),
+            (token(None, "none"), "algorithm"),
+            (token(algorithm="HS512"), "algorithm"),
+            (token("x" * 32), "signature"),
+            (f"{header}.{payload}.", "signature"),
             (f"{header}.{token(sub='ben').split('.')[1]}.{signature}", "signature"),
-            (token(headers={"crit": ["x"]}), "crit"), (token(aud="other"), "aud"),
-            (token(aud=["a", 1]), "aud"), (token(aud=None), "aud"), (token(exp=1), "expired"),
-            (token(exp=None), "exp"), (token(exp=time.time() * 1000), "seconds"),
-            (token(nbf=time.time() + 3000), "not valid yet"), (token(nbf="0"), "nbf"),
-            (token(sub=None), "sub"), (token(sub=""), "sub"), (token(sub="a\nb"), "sub"),
-            (token(sub="a" * 513), "sub"), (token(sub="ann\0x"), "JWT"), (token(did=None), "did"),
-            ("..", "JWT"), ("word", "JWT"), (token(filler="x" * 4000), "4096"),
+            (token(headers={"crit": ["x"]}), "crit"),
+            (token(aud="other"), "aud"),
+            (token(aud=["a", 1]), "aud"),
+            (token(aud=None), "aud"),
+            (token(exp=1), "expired"),
+            (token(exp=None), "exp"),
+            (token(exp=time.time() * 1000), "seconds"),
+            (token(nbf=time.time() + 3000), "not valid yet"),
+            (token(nbf="0"), "nbf"),
+            (token(sub=None), "sub"),
+            (token(sub=""), "sub"),
+            (token(sub="a\nb"), "sub"),
+            (token(sub="a" * 513), "sub"),
+            (token(sub="ann\0x"), "JWT"),
+            (token(did=None), "did"),
+            ("..", "JWT"),
+            ("word", "JWT"),
+            (token(filler="x" * 4000), "4096"),
         ]:
             with self.subTest(bearer):
                 self.assert_rejected(bearer, words)
@@ -44,7 +59,9 @@ class Login(Case):
 
     def test_usual_variations_are_accepted(self):
         bearer = token(aud=["other", "columba"], nbf=time.time() + 5, headers={"typ": "at+jwt"})
-        self.assertEqual(post("GetIdentity", headers={"Authorization": f"bearer {bearer}"}).status, 200)
+        self.assertEqual(
+            post("GetIdentity", headers={"Authorization": f"bearer {bearer}"}).status, 200
+        )
 
     def test_a_cached_token_expires(self):
         bearer = token(exp=time.time() + 0.3)
@@ -52,12 +69,22 @@ class Login(Case):
         self.assert_rejected(bearer, "expired")
 
     def test_public_keys_and_their_rotation(self):
-        for algorithm, generate in {"RS256": lambda: rsa.generate_private_key(65537, 2048),
-                                    "ES256": lambda: ec.generate_private_key(ec.SECP256R1()),
-                                    "EdDSA": ed25519.Ed25519PrivateKey.generate}.items():
+        for algorithm, generate in {
+            "RS256": lambda: rsa.generate_private_key(65537, 2048),
+            "ES256": lambda: ec.generate_private_key(ec.SECP256R1()),
+            "EdDSA": ed25519.Ed25519PrivateKey.generate,
+        }.items():
             old, new = generate(), generate()
-            url = self.gateway("--jwt-algorithm", algorithm, "--jwt-audience", "chat",
-                               "--jwt-key", public_file(old), "--jwt-key", public_file(new)).url
+            url = self.gateway(
+                "--jwt-algorithm",
+                algorithm,
+                "--jwt-audience",
+                "chat",
+                "--jwt-key",
+                public_file(old),
+                "--jwt-key",
+                public_file(new),
+            ).url
             for key in [old, new] * 4:
                 bearer = token(key, algorithm, aud="chat")
                 self.assertEqual(post("GetIdentity", bearer=bearer, url=url).status, 200)
@@ -70,28 +97,44 @@ class Login(Case):
             text = subprocess.check_output(command, text=True).strip()
             return jwt.decode(text, SECRET, ["HS256"], audience="columba")
 
-        self.assert_has(claims(ROOT / "cluster-scripts/columba-cluster", "token", "zoë", "tv"),
-                        sub="zoë", did="tv", scope=None)
+        self.assert_has(
+            claims(ROOT / "cluster-scripts/columba-cluster", "token", "zoë", "tv"),
+            sub="zoë",
+            did="tv",
+            scope=None,
+        )
         from_windows = key_file(f"\ufeff{SECRET}\r\n".encode())
-        self.assert_has(claims("columba-gateway", "token", "--jwt-key", from_windows, "--admin", "x"),
-                        scope="columba:admin")
+        self.assert_has(
+            claims("columba-gateway", "token", "--jwt-key", from_windows, "--admin", "x"),
+            scope="columba:admin",
+        )
 
     def test_wrong_options_stop_the_start(self):
         public = public_file(ec.generate_private_key(ec.SECP384R1()))
         for *options, words in [
-            ("--jwt-key", key_file(b"short"), "32 bytes"), ("--jwt-key", public, "not an HS256"),
+            ("--jwt-key", key_file(b"short"), "32 bytes"),
+            ("--jwt-key", public, "not an HS256"),
             ("--jwt-key", key_file(SECRET.encode("utf-16")), "UTF-8"),
             ("--jwt-key", public, "--jwt-algorithm", "ES256", "P-256"),
-            ("--jwt-key", CLUSTER / "absent", "cannot read"), ("--jwt-algorithm", "none", "must be"),
-            ("--tls-cert", public, "together"), ("--tls-cert", public, "--tls-key", public, "PEM"),
+            ("--jwt-key", CLUSTER / "absent", "cannot read"),
+            ("--jwt-algorithm", "none", "must be"),
+            ("--tls-cert", public, "together"),
+            ("--tls-cert", public, "--tls-key", public, "PEM"),
             ("--cors-origin", "https://a.example/", "without a path"),
         ]:
-            result = subprocess.run(["columba-gateway", "serve", "--listen", "127.0.0.1:0", *options],
-                                    capture_output=True, text=True, check=False, timeout=90)
+            result = subprocess.run(
+                ["columba-gateway", "serve", "--listen", "127.0.0.1:0", *options],
+                capture_output=True,
+                text=True,
+                check=False,
+                timeout=90,
+            )
             self.assertIn(result.returncode, (1, 2))
             self.assertIn(words, result.stderr)
 
     def test_a_gateway_that_the_cluster_rejects_logs_nobody_out(self):
         url = self.gateway("--identity", CLUSTER / "keys/cluster.identity").url
         self.assert_error(User("ann").attempt("GetInbox", url), 503, "unavailable")
-        self.assertEqual([fetch(path, url=url).status for path in ("/livez", "/readyz")], [200, 503])
+        self.assertEqual(
+            [fetch(path, url=url).status for path in ("/livez", "/readyz")], [200, 503]
+        )

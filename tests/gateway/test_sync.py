@@ -16,6 +16,7 @@ class Sync(Case):
 
     def waiting(self, user, url):
         """A device that syncs until a call fails."""
+
         def first_error():
             while (response := user.attempt("Sync", url, cursor=user.cursor)).status == 200:
                 user.cursor = json.loads(response.body)["cursor"]
@@ -88,8 +89,13 @@ class Sync(Case):
         ann.call("Send", conversation=room, text="x")
         ben.event("MESSAGE")
         for _ in range(20):
-            response = post("Sync", json.dumps({"cursor": ben.cursor}), ben.token,
-                            {"Connect-Timeout-Ms": "500"}, url=next(urls))
+            response = post(
+                "Sync",
+                json.dumps({"cursor": ben.cursor}),
+                ben.token,
+                {"Connect-Timeout-Ms": "500"},
+                url=next(urls),
+            )
             if response.status != 200:
                 break
             ben.cursor = json.loads(response.body)["cursor"]

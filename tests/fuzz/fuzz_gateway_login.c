@@ -1,0 +1,46 @@
+/* The input as an Authorization header, which is never accepted, and as signed claims. */
+#include <stdlib.h>
+
+#include "base/assert.h"
+#include "base/name.h"
+#include "gateway/login.h"
+
+#define NOW_MS 1000000u
+
+int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);
+
+static void claims_try(struct login *login, const json_t *payload)
+{
+    char header[sizeof("Bearer ") + JWS_MAX_BYTES] = "Bearer ";
+    struct status status;
+    if (payload == NULL || !jws_sign(login->keys, payload, header + strlen(header))) {
+        return;
+    }
+    const struct claims *claims = login_check(login, header, NOW_MS, &status);
+    if (claims != NULL) {
+        COLUMBA_ASSERT(name_problem(slice_of_text(claims->user)) == NULL);
+        COLUMBA_ASSERT(strcmp(claims->user, json_string_value(json_object_get(payload, "sub"))) ==
+                       0);
+        COLUMBA_ASSERT(login_check(login, header, UINT64_MAX, &status) == NULL);
+    }
+}
+
+int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
+{
+    static struct jws_keys keys;
+    static struct login login;
+    if (keys.count == 0) {
+        COLUMBA_ASSERT(sodium_init() >= 0 && jws_keys_init(&keys, "HS256"));
+        COLUMBA_ASSERT(
+            jws_keys_add(&keys, slice_of_text("a secret of more than thirty-two bytes")) == NULL);
+        COLUMBA_ASSERT(login_init(&login, &keys, "columba"));
+    }
+    struct status status;
+    char *text = strndup((const char *)data, size);
+    COLUMBA_ASSERT(login_check(&login, text, NOW_MS, &status) == NULL);
+    json_t *payload = json_loads(text, 0, NULL);
+    claims_try(&login, payload);
+    json_decref(payload);
+    free(text);
+    return 0;
+}

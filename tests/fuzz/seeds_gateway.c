@@ -1,0 +1,59 @@
+/* For the gateway: each field of each request, in JSON and binary, and a token. */
+#include <stdio.h>
+#include <stdlib.h>
+
+#include "base/assert.h"
+#include "columba/v1/chat.pb-c.h"
+#include "gateway/codec.h"
+#include "tests/fuzz/seed.h"
+
+static const char *sample_of(const ProtobufCFieldDescriptor *field)
+{
+    switch (field->type) {
+    case PROTOBUF_C_TYPE_STRING:
+        return field->label == PROTOBUF_C_LABEL_REPEATED ? "[\"a\",\"\"]" : "\"h\\u00e9\\n\"";
+    case PROTOBUF_C_TYPE_BYTES:
+        return "\"AP8=\"";
+    case PROTOBUF_C_TYPE_BOOL:
+        return "true";
+    case PROTOBUF_C_TYPE_INT64:
+        return "\"-1.5e12\"";
+    default:
+        return "2";
+    }
+}
+
+static void field_seed(uint8_t method, const ProtobufCMessageDescriptor *type,
+                       const ProtobufCFieldDescriptor *field)
+{
+    char json[SEED_MAX_BYTES];
+    snprintf(json, sizeof(json), "{\"%s\":%s}", field->name, sample_of(field));
+    seed_of_kind("gateway_codec", method, slice_of_text(json));
+
+    struct arena arena;
+    struct status status;
+    size_t size = 0;
+    arena_init(&arena, memory_system(), SEED_MAX_BYTES);
+    const ProtobufCMessage *message = codec_decode_json(type, slice_of_text(json), &arena, &status);
+    COLUMBA_ASSERT(message != NULL);
+    char *binary = codec_encode_binary(message, &size);
+    seed_of_kind("gateway_codec", method | 0x80, slice_of(binary, size));
+    free(binary);
+    arena_clear(&arena);
+}
+
+void seeds_of_the_gateway(void)
+{
+    const ProtobufCServiceDescriptor *service = &columba__v1__chat_service__descriptor;
+    for (unsigned method = 0; method < service->n_methods; method++) {
+        const ProtobufCMessageDescriptor *type = service->methods[method].input;
+        for (unsigned i = 0; i < type->n_fields; i++) {
+            field_seed((uint8_t)method, type, &type->fields[i]);
+        }
+    }
+    seed("gateway_login",
+         slice_of_text(
+             "Bearer eyJhbGciOiJIUzI1NiJ9.e30.AAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAA"));
+    seed("gateway_login", slice_of_text("{\"sub\":\"ann\",\"did\":\"tv\",\"aud\":[\"columba\"],"
+                                        "\"exp\":2000,\"nbf\":1,\"scope\":\"a columba:admin\"}"));
+}
