@@ -40,6 +40,7 @@ nav:
       - how-to/encryption.md
       - how-to/c-app.md
       - how-to/python.md
+      - how-to/typescript.md
       - how-to/rows.md
       - how-to/import-export.md
       - how-to/keyspace-data.md

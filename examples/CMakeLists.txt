@@ -1,7 +1,6 @@
 # Built with the rest, so that they stay right, and run: against nobody, which they have to say;
 # mls_pair needs nobody.
 pkg_check_modules(GLIB IMPORTED_TARGET glib-2.0)
-pkg_check_modules(WEBSOCKETS IMPORTED_TARGET libwebsockets)
 columba_program(example_hello SOURCES hello.c LIBS libcolumba)
 columba_program(example_app SOURCES app.c LIBS libcolumba)
 columba_program(example_bot SOURCES bot.c LIBS libcolumba)
@@ -16,12 +15,6 @@ columba_program(example_threads SOURCES threads.c LIBS libcolumba)
 if(GLIB_FOUND)
     columba_program(example_glib SOURCES glib.c LIBS libcolumba PkgConfig::GLIB)
 endif()
-if(WEBSOCKETS_FOUND)
-    columba_program(example_web_chat SOURCES web_chat/server.c web_chat/browser.c web_chat/chat.c
-        web_chat/request.c web_chat/json.c
-        LIBS libcolumba PkgConfig::UV PkgConfig::JANSSON PkgConfig::WEBSOCKETS)
-endif()
-columba_unit_test(web_chat_json SOURCES web_chat/json.c LIBS libcolumba PkgConfig::JANSSON)
 if(COLUMBA_TESTS)
     add_test(NAME examples COMMAND ${CMAKE_SOURCE_DIR}/tests/package/examples ${CMAKE_BINARY_DIR})
     set_tests_properties(examples PROPERTIES TIMEOUT 120)

@@ -94,6 +94,10 @@ columba_cluster_test(live_channels SCRIPT real_live ARGUMENTS irc-channels 2000 
     1800)
 columba_cluster_test(live_channels_whole SCRIPT real_live ARGUMENTS irc-channels 236313 --devices 10
     LABELS slow TIMEOUT 3600)
+columba_cluster_test(console LABELS heavy TIMEOUT 400)
+columba_cluster_test(console_faults SCRIPT console ARGUMENTS faults LABELS heavy slow TIMEOUT 600)
+columba_cluster_test(web_chat LABELS heavy TIMEOUT 600)
+set_tests_properties(cluster_web_chat PROPERTIES FIXTURES_REQUIRED web)
 columba_cluster_test(periodic_sync)
 columba_cluster_test(repair)
 columba_cluster_test(together)

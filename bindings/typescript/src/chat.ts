@@ -1,0 +1,57 @@
+import { type CallOptions, type Client, Code, ConnectError, createClient } from "@connectrpc/connect";
+import { type EventOptions, pages } from "./events.js";
+import {
+  ChatService, type Event, type Message, type SendRequest, type SendResponse, type SyncResponse,
+} from "./gen/columba/v1/chat_pb.js";
+import { KeySource, withIdempotencyKeys } from "./idempotency.js";
+import { type Options, RetryingTransport } from "./transport.js";
+
+type Recipient = { conversation: string; toUser?: never } | { toUser: string; conversation?: never };
+type SendExtras = Pick<SendRequest, "idempotencyKey" | "replyTo" | "mentions" | "mentionsEverybody" | "ttlSeconds">;
+export type TextMessage = Recipient & { text: string } & Partial<SendExtras>;
+
+/** One device of one user: every call of ChatService, with retries, and the methods below. */
+export interface Chat extends Client<typeof ChatService> {
+  /** A shorter `send` for text. */
+  sendText(message: TextMessage, options?: CallOptions): Promise<SendResponse>;
+  /**
+   * The device's events: its backlog, then live ones. Reconnects without limit and drops repeats.
+   * An event is confirmed only after the loop's body has run for it. Run one loop per device.
+   */
+  events(options?: EventOptions): AsyncGenerator<Event, void>;
+  /** Like `events`, page by page, for applications that store the cursor or need `caughtUp`. */
+  pages(options?: EventOptions): AsyncGenerator<SyncResponse, void>;
+  /** A key to store with a queued message, so that sending it again after a restart counts once. */
+  newIdempotencyKey(options?: CallOptions): Promise<string>;
+}
+
+function recipientOf({ conversation, toUser }: Recipient): SendRequest["recipient"] {
+  if (conversation && !toUser) return { case: "conversation", value: conversation };
+  if (toUser && !conversation) return { case: "toUser", value: toUser };
+  throw new ConnectError("set either conversation or toUser", Code.InvalidArgument);
+}
+
+/** Creates a client. It contacts a gateway at its first call, and needs no closing. */
+export function connect(options: Options): Chat {
+  const transport = new RetryingTransport(options);
+  const keys = new KeySource(transport);
+  const client = createClient(ChatService, withIdempotencyKeys(transport, keys));
+  return {
+    ...client,
+    async sendText(message, call) {
+      if (typeof message.text !== "string") throw new ConnectError("text must be a string", Code.InvalidArgument);
+      const content = { case: "text", value: message.text } as const;
+      return client.send({ ...message, recipient: recipientOf(message), content }, call);
+    },
+    async *events(loop) {
+      for await (const page of pages(client, loop)) yield* page.events;
+    },
+    pages: (loop) => pages(client, loop),
+    newIdempotencyKey: (call) => keys.next(call),
+  };
+}
+
+/** A message's text, or undefined if it is deleted or binary. */
+export function textOf(message: Message | undefined): string | undefined {
+  return message?.content.case === "text" ? message.content.value : undefined;
+}

@@ -1,0 +1,64 @@
+import { ConnectError } from "@columba/client";
+import type { ComponentChildren, JSX } from "preact";
+import { useLayoutEffect, useRef, useState } from "preact/hooks";
+import type { App } from "./app.js";
+import { logIn } from "./login.js";
+
+type Fields = Record<string, string>;
+
+/** Is disabled while it submits, and keeps its input if that fails. */
+function Form(props: { submit: (fields: Fields) => Promise<void>; children: ComponentChildren }): JSX.Element {
+  const [status, setStatus] = useState({ busy: false, error: "" });
+  const onSubmit = (event: SubmitEvent) => {
+    event.preventDefault();
+    const fields = Object.fromEntries(new FormData(event.target as HTMLFormElement, event.submitter)) as Fields;
+    setStatus({ busy: true, error: "" });
+    props.submit(fields).catch((error) => setStatus({ busy: false, error: ConnectError.from(error).rawMessage }));
+  };
+  return (
+    <form onSubmit={onSubmit}>
+      <fieldset disabled={status.busy}>
+        {props.children}
+        {status.error && <p class="error" role="alert">{status.error}</p>}
+      </fieldset>
+    </form>
+  );
+}
+
+export function LoginForm(): JSX.Element {
+  return (
+    <div class="panel login">
+      <Form submit={logIn}>
+        <img src="logo.svg" alt="" width="48" height="48" />
+        <h1>Sign in to Columba chat</h1>
+        <label>Name <input name="user" autocomplete="username" required autofocus /></label>
+        <label>Password <input name="password" type="password" autocomplete="current-password" required /></label>
+        <button class="primary">Sign in</button>
+        <button name="create">Create account</button>
+      </Form>
+    </div>
+  );
+}
+
+export function NewChatDialog({ app, close }: { app: App; close: () => void }): JSX.Element {
+  const dialog = useRef<HTMLDialogElement>(null);
+  useLayoutEffect(() => dialog.current?.showModal(), []);
+  const submit = async ({ members = "", title = "", text = "" }: Fields) => {
+    const users = members.normalize("NFC").split(",").map((name) => name.trim()).filter(Boolean);
+    const conversation = await app.startConversation([...new Set(users)], title.trim(), text);
+    close();
+    await app.run(app.open(conversation));
+  };
+  return (
+    <dialog class="panel" ref={dialog} onClose={close}>
+      <Form submit={submit}>
+        <h1>New chat</h1>
+        <label>To <input name="members" placeholder="Names, separated by commas" required /></label>
+        <label>Group name <input name="title" placeholder="Optional" /></label>
+        <label>Message <input name="text" autocomplete="off" required /></label>
+        <button class="primary">Send</button>
+        <button type="button" onClick={close}>Cancel</button>
+      </Form>
+    </dialog>
+  );
+}

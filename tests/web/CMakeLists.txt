@@ -1,0 +1,17 @@
+# The TypeScript package, the public schema and all JavaScript. `web_build` downloads npm packages
+# and builds in the source tree, once, for the tests that require the fixture `web`. They do not
+# depend on the C compiler, so the label tidy keeps them to one build.
+add_test(NAME web_build COMMAND ${CMAKE_SOURCE_DIR}/bindings/typescript/build)
+add_test(NAME web_install COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/install ${CMAKE_BINARY_DIR})
+add_test(NAME web_schema COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/schema)
+add_test(NAME web_tsc COMMAND ${CMAKE_SOURCE_DIR}/node_modules/.bin/tsc)
+add_test(NAME web_eslint COMMAND ${CMAKE_SOURCE_DIR}/node_modules/.bin/eslint --max-warnings 0)
+add_test(NAME web_client COMMAND node tests/web/client.test.js)
+add_test(NAME web_backend COMMAND node tests/web/backend.test.js)
+
+set(checks web_install web_schema web_tsc web_eslint web_client web_backend)
+set_tests_properties(web_build ${checks} PROPERTIES
+    LABELS tidy TIMEOUT 600 WORKING_DIRECTORY ${CMAKE_SOURCE_DIR})
+set_tests_properties(web_build PROPERTIES FIXTURES_SETUP web)
+set_tests_properties(web_install PROPERTIES FIXTURES_SETUP npm_cache)
+set_tests_properties(${checks} PROPERTIES FIXTURES_REQUIRED web)
