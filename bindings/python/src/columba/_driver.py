@@ -107,7 +107,8 @@ class ThreadDriver(Driver):
 
     def __init__(self, client: CData) -> None:
         super().__init__(client)
-        self._lock = threading.Condition()
+        self._lock = threading.RLock()  # entered directly, so that Ctrl-C cannot leave it held
+        self._dispatched = threading.Condition(self._lock)
         self._callers: list[threading.Thread] = []
         self._thread = threading.Thread(target=self._serve, name="columba", daemon=True)
 
@@ -120,7 +121,7 @@ class ThreadDriver(Driver):
         while True:
             poller.poll()
             with self._lock:
-                self._lock.notify_all()
+                self._dispatched.notify_all()
                 if self._closed:
                     self.resources.close()
                     return
@@ -147,7 +148,7 @@ class ThreadDriver(Driver):
                 yield self.run(stream.__anext__)
 
     async def _wait(self, future: CData, timeout: float | None) -> None:
-        self._lock.wait(timeout and min(timeout, 3600))  # it rejects very long ones
+        self._dispatched.wait(timeout and min(timeout, 3600))  # it rejects very long ones
 
     def close(self) -> None:
         if not self.is_open:

@@ -136,4 +136,5 @@ def struct(kind: str, /, **fields: Any) -> CData:
             raise ValueError(f"{name} is out of range: {value}") from None
         except TypeError:
             raise TypeError(f"{name} cannot be of type {type(fields[name]).__name__}") from None
-    return ffi.gc(result, lambda _: referenced.clear())
+    # The destructor only holds the list. One written in Python could swallow a KeyboardInterrupt.
+    return ffi.gc(result, referenced.append)
