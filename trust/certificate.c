@@ -6,7 +6,7 @@
 #include "base/cursor.h"
 
 #define FORM 1u
-#define FORM_SCOPED 2u
+#define SCOPED_FORM 2u
 #define SCOPE_BYTES 6u
 #define BODY_BYTES (CERTIFICATE_BYTES - crypto_sign_BYTES)
 #define CONTEXT_BYTES (sizeof CERTIFICATE_CONTEXT - 1)
@@ -34,7 +34,7 @@ void certificate_sign(const struct certificate *certificate, const uint8_t *clus
 {
     uint8_t signed_bytes[SIGNED_BYTES];
     struct writer writer = writer_of(out, BODY_BYTES);
-    writer_u8(&writer, certificate->scope == 0 ? FORM : FORM_SCOPED);
+    writer_u8(&writer, certificate->scope == 0 ? FORM : SCOPED_FORM);
     writer_u8(&writer, (uint8_t)certificate->kind);
     writer_id(&writer, &certificate->subject);
     writer_bytes(&writer, slice_of(certificate->key, sizeof certificate->key));
@@ -59,14 +59,14 @@ bool certificate_view(const uint8_t *bytes, struct certificate *out_certificate)
     uint8_t body[BODY_BYTES];
     uint64_t scope = 0;
     memcpy(body, bytes, sizeof body);
-    for (unsigned i = 0; i < SCOPE_BYTES && body[0] == FORM_SCOPED; i++) {
+    for (unsigned i = 0; i < SCOPE_BYTES && body[0] == SCOPED_FORM; i++) {
         scope |= (uint64_t)body[scope_offsets[i]] << (8 * i);
         body[scope_offsets[i]] = 0;
     }
     struct reader reader = reader_of(slice_of(body, sizeof body));
     uint8_t form = reader_u8(&reader);
     uint8_t kind = reader_u8(&reader);
-    if (form != (scope == 0 ? FORM : FORM_SCOPED) || !kind_is_known(kind)) {
+    if (form != (scope == 0 ? FORM : SCOPED_FORM) || !kind_is_known(kind)) {
         return false;
     }
     *out_certificate = (struct certificate){.kind = (enum certificate_kind)kind, .scope = scope};
