@@ -5,7 +5,8 @@
  * names) before tokens are allocated.
  *
  * Once a node has joined or left it is what the document says that the nodes have agreed on
- * (ring/document.h), whatever stands in the configuration's list.
+ * (ring/document.h), whatever stands in the configuration's list. Only addresses change without
+ * agreement (net/address_book.h).
  */
 #ifndef COLUMBA_NODE_SHELL_CLUSTER_H
 #define COLUMBA_NODE_SHELL_CLUSTER_H
