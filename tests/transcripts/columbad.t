@@ -222,6 +222,7 @@ on what each option may be.
     max: 4GiB  # 1MiB to 1TiB
     rate: 4MiB  # 1KiB to 1GiB
   log_retention: 30d  # 1s to 3650d
+  change_retention: 0ms  # 0ms to 30d
   probe_interval: 1s  # 20ms to 1m
   handshake_timeout: 5s  # 10ms to 10m
   frame_timeout: 30s  # 10ms to 10m
@@ -257,7 +258,7 @@ on what each option may be.
     requests: 65536  # 1 to 1000000
     request_bytes: auto # 128MiB  # 2MiB to 64GiB
     connection_output: 2MiB  # 64KiB to 1GiB
-    connection_output_max: auto # 32MiB  # 2MiB to 4GiB
+    connection_output_max: 32MiB  # 2MiB to 4GiB
     peer_output_max: auto # 64MiB  # 2MiB to 4GiB
     output_max: auto # 128MiB  # 4MiB to 64GiB
     peers_output_max: auto # 256MiB  # 4MiB to 64GiB

@@ -22,6 +22,7 @@ int op_table_init(struct op_table *table, struct memory *memory, const struct co
     table->durations_ms[DEADLINE_PAUSE] = PAUSE_MS;
     table->ops = memory_allocate(memory, table->capacity * sizeof(struct op));
     list_init(&table->free);
+    list_init(&table->emptied);
     list_init(&table->ended);
     for (int class = 0; class < DEADLINE_CLASSES; class ++) {
         list_init(&table->deadlines[class]);
@@ -66,8 +67,9 @@ uint64_t op_table_next_due_ms(const struct op_table *table)
 
 static struct op *op_take(struct op_table *table)
 {
-    if (!list_is_empty(&table->free)) {
-        struct op *op = container_of(table->free.next, struct op, link);
+    struct list *idle = list_is_empty(&table->free) ? &table->emptied : &table->free;
+    if (!list_is_empty(idle)) {
+        struct op *op = container_of(idle->next, struct op, link);
         list_remove(&op->link);
         return op;
     }
@@ -87,12 +89,9 @@ static bool memory_make(struct op_table *table, unsigned quarters)
 {
     while (memory_budget_is_over(&table->arenas, quarters) && !list_is_empty(&table->free)) {
         struct op *op = container_of(table->free.previous, struct op, link);
-        if (op->arena.newest == NULL) {
-            break;
-        }
         arena_clear(&op->arena);
         list_remove(&op->link);
-        list_prepend(&table->free, &op->link);
+        list_prepend(&table->emptied, &op->link);
     }
     return !memory_budget_is_over(&table->arenas, quarters);
 }

@@ -155,7 +155,8 @@ struct op_table {
     uint64_t parting_bytes; /* … and what their arenas hold */
     uint32_t never_used;    /* ops[never_used …] were never touched */
     struct list free;
-    struct list ended;                       /* their arenas may still be pointed to by effects */
+    struct list emptied; /* free too, and their arenas have given all memory back */
+    struct list ended;   /* their arenas may still be pointed to by effects */
     struct list deadlines[DEADLINE_CLASSES]; /* each in order: one duration a class */
     uint32_t durations_ms[DEADLINE_CLASSES];
     struct memory *memory;

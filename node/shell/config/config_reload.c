@@ -35,6 +35,8 @@ static const bool reloadable[CONFIG_OPTION_COUNT] = {
     [CONFIG_identity_writes_per_s] = true,
     [CONFIG_identity_bytes_per_h] = true,
     [CONFIG_peer_requests_max] = true,
+    [CONFIG_connection_output_bytes] = true,
+    [CONFIG_connection_output_max_bytes] = true,
     [CONFIG_reads_queued_max] = true,
 };
 

@@ -167,7 +167,7 @@
       "Maximum total size of the requests in flight; more fail with OVERLOADED.")                   \
     X(BYTES, connection_output_bytes, "limits.connection_output", "2MiB", 64 * KIB, 1 * CONFIG_GIB, "", \
       "Unsent responses to one client above which the node stops reading from it.")                 \
-    X(BYTES, connection_output_max_bytes, "limits.connection_output_max", "auto", 2 * MIB, 4 * CONFIG_GIB, "",  \
+    X(BYTES, connection_output_max_bytes, "limits.connection_output_max", "32MiB", 2 * MIB, 4 * CONFIG_GIB, "", \
       "Unsent responses to one client above which the node disconnects it.")                        \
     X(BYTES, peer_output_max_bytes, "limits.peer_output_max", "auto", 2 * MIB, 4 * CONFIG_GIB, "",  \
       "Unsent messages to one node above which further ones are dropped.")                          \

@@ -21,11 +21,9 @@ static const struct share {
     {CONFIG_operations_bytes_max, 16, 1, 192},
     {CONFIG_request_bytes_max, 8, 0, 128},
     {CONFIG_input_max_bytes, 4, 1, 256},
-    /* One stalled client or node must leave most of the output memory to the others. */
     {CONFIG_output_max_bytes, 4, 1, 128},
-    {CONFIG_connection_output_max_bytes, 1, 0, 32},
     {CONFIG_peers_output_max_bytes, 8, 1, 256},
-    {CONFIG_peer_output_max_bytes, 2, 0, 64},
+    {CONFIG_peer_output_max_bytes, 2, 0, 64}, /* a frozen node leaves room for the others */
 };
 #define SHARE_COUNT (sizeof shares / sizeof *shares)
 
@@ -44,10 +42,6 @@ void memory_plan_apply(struct config *config, uint64_t available_bytes)
     for (const struct share *share = shares; share < shares + SHARE_COUNT; share++) {
         auto_set(config, share->option, MIN(share->parts * part, share->max_mib * (uint64_t)MIB));
     }
-    if (config->is_auto[CONFIG_connection_output_max_bytes]) {
-        config->connection_output_max_bytes =
-            MAX(config->connection_output_max_bytes, config->connection_output_bytes);
-    }
 }
 
 uint64_t memory_plan_ceiling_bytes(const struct config *config)
@@ -56,5 +50,8 @@ uint64_t memory_plan_ceiling_bytes(const struct config *config)
     for (const struct share *share = shares; share < shares + SHARE_COUNT; share++) {
         bytes += share->copies * option_number(&options[share->option], config);
     }
-    return MAX(bytes, config->memory_limit_bytes);
+    /* A full cache is the normal state, and must stay clear of os/memory_watch.h's thresholds. */
+    const uint64_t with_headroom = (FIXED_BYTES + config->block_cache_bytes) / 2 * 3;
+    const uint64_t needed = MAX(bytes, with_headroom);
+    return MAX(needed, config->memory_limit_bytes);
 }

@@ -87,8 +87,9 @@ struct stream {
     struct list watched; /* among the streams with a deadline */
     struct list stalled; /* among those whose socket did not take all, the longest first */
     uint64_t deadline_ms;
-    uint64_t stalled_ms; /* since when */
-    uint64_t held_bytes; /* memory of both outputs, as it was counted */
+    uint64_t stalled_ms;    /* since when */
+    uint64_t held_bytes;    /* memory of both outputs, as it was counted */
+    uint64_t closing_bytes; /* the same, once it is closed */
     enum intake_side side;
     struct channel *channel;    /* NULL: the connection is plain, and its end may be anybody */
     struct stream_input sealed; /* the begin of a record */
@@ -129,6 +130,9 @@ struct stream_shared {
     struct memo memo; /* both as in struct channel_setup; without an identity they have no rows */
     struct memo met;
     struct buffer_pool buffers;
+    /* Output of closed streams. It is freed only when the loop iteration ends, which may be late.
+     */
+    uint64_t closing_bytes[INTAKE_SIDES];
     struct list dirty;
     struct list watched;
     struct list swept; /* how far a sweep has come: in that list meanwhile */

@@ -25,7 +25,9 @@ static enum columba_error frame_append(struct stream *stream, const struct codec
 {
     struct stream_shared *shared = stream->shared;
     size_t size = FRAME_HEADER_BYTES + encoding->payload_bytes;
-    if (!intake_answer_fits(shared->options.intake, stream->side, size)) {
+    const uint64_t closing =
+        size > INTAKE_SMALL_ANSWER_BYTES ? shared->closing_bytes[stream->side] : 0;
+    if (!intake_answer_fits(shared->options.intake, stream->side, size + closing)) {
         return ERR_OVERLOADED;
     }
     uint8_t *bytes = buffer_reserve(&stream->output, &shared->buffers, size);

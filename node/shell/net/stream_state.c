@@ -77,6 +77,8 @@ bool stream_address(const struct stream *stream, struct address *out_address)
 void stream_side_set(struct stream *stream, enum intake_side side)
 {
     uint64_t bytes = stream->held_bytes;
+    stream->shared->closing_bytes[stream->side] -= stream->closing_bytes;
+    stream->shared->closing_bytes[side] += stream->closing_bytes;
     held_set(stream, 0);
     stream->side = side;
     held_set(stream, bytes);
@@ -120,6 +122,7 @@ static void handle_closed(uv_handle_t *handle)
     struct stream *stream = stream_of_handle(handle);
     struct buffer_pool *pool = &stream->shared->buffers;
     stream_counters(stream)->bytes_queued -= stream->output.size;
+    stream->shared->closing_bytes[stream->side] -= stream->closing_bytes;
     buffer_release(&stream->output, pool);
     buffer_release(&stream->writing, pool);
     stream_input_release(stream, &stream->input);
@@ -134,6 +137,8 @@ void stream_close(struct stream *stream)
         return;
     }
     stream_move(stream, STREAM_CLOSED);
+    stream->closing_bytes = stream->held_bytes;
+    stream->shared->closing_bytes[stream->side] += stream->closing_bytes;
     held_set(stream, 0);
     list_remove(&stream->dirty);
     list_remove(&stream->watched);

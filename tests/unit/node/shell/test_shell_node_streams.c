@@ -402,6 +402,21 @@ static void what_the_socket_does_not_take_leaves_later_and_in_order(void **state
     assert_string_equal(end->told, "");
 }
 
+static void output_of_a_closed_stream_counts_until_it_is_freed(void **state)
+{
+    (void)state;
+    const struct message large = {.type = MESSAGE_ADMIN_REPLY,
+                                  .admin_reply = {.json = slice_of(payload, LARGE_BYTES)}};
+    end_open(&ends[1], NULL);
+    intake.limits.sides[INTAKE_CLIENTS].unsent_bytes = LARGE_BYTES * 3 / 2;
+    send_from(&ends[1], LARGE_BYTES);
+    stream_close(&ends[1].stream);
+    assert_int_equal(stream_send(stream, &large, 1), ERR_OVERLOADED);
+    send_from(end, 100);
+    run();
+    assert_int_equal(stream_send(stream, &large, 1), COLUMBA_OK);
+}
+
 static void who_takes_nothing_in_time_is_reset(void **state)
 {
     (void)state;
@@ -768,6 +783,7 @@ int test_shell_node_streams(void)
         TEST(a_stream_that_cannot_get_through_its_handshake_ends),
         TEST(without_memory_there_are_no_streams),
         TEST(what_a_full_socket_takes_nothing_of_waits_whole_and_no_longer_than_it_may),
+        TEST(output_of_a_closed_stream_counts_until_it_is_freed),
         TEST(all_that_are_late_end_in_one_sweep),
         TEST(one_that_is_ending_is_neither_read_from_again_nor_given_more_time),
         TEST(without_memory_for_a_part_of_a_frame_it_is_refused),

@@ -417,10 +417,13 @@ static void what_idle_operations_have_kept_makes_room_for_the_next(void **state)
     size_t count = 0;
     solo.config.operations_bytes_max = 64 * KIB;
     solo_start();
+    struct op *without_memory = op_begin(solo.core);
+    arena_clear(&without_memory->arena);
     while (count < COUNT_OF(ops) && (ops[count] = op_begin(solo.core)) != NULL) {
         assert_non_null(op_allocate(ops[count++], KIB));
     }
     assert_in_range(count, 2, COUNT_OF(ops) - 1);
+    op_end(solo.core, without_memory); /* as the longest idle, it must not hide the others */
     while (count > 0) {
         op_end(solo.core, ops[--count]);
     }

@@ -87,6 +87,34 @@ static void a_scan_that_leaves_memory_between_two_tables_says_so(void **state)
     engine->table->close(engine);
 }
 
+static void an_index_that_left_the_cache_is_not_taken_for_an_empty_table(void **state)
+{
+    (void)state;
+    const struct engine_rocksdb_options options = {.directory = directory,
+                                                   .memtable_bytes = MIB,
+                                                   .block_cache_bytes = 1,
+                                                   .background_threads = 1,
+                                                   .open_files_max = 512};
+    const struct key_bytes key = arrival_key(TABLE_ROWS + 1);
+    const unsigned rows = 3 * TABLE_ROWS;
+    struct engine *engine = level_make(3);
+    struct arena arena;
+    struct slice value;
+    engine->table->close(engine);
+    assert_int_equal(engine_rocksdb_open(&options, &engine, text), COLUMBA_OK);
+    arena_init(&arena, memory_system(), MIB);
+    for (int backwards = 0; backwards < 2; backwards++) {
+        assert_int_equal(arrivals_see(engine, TIER_ALL, backwards, 0, rows).rows, rows);
+        assert_int_equal(arrivals_see(engine, TIER_MEMORY, backwards, 0, rows).error,
+                         ERR_OVERLOADED);
+    }
+    assert_int_equal(
+        engine->table->get(engine, SPACE_LOCAL, TIER_MEMORY, key_slice(&key), &arena, &value),
+        ERR_OVERLOADED);
+    arena_clear(&arena);
+    engine->table->close(engine);
+}
+
 static void damage_at_the_beginning_of_a_table_is_told_and_hides_no_other(void **state)
 {
     (void)state;
@@ -212,6 +240,7 @@ int main(void)
     const struct CMUnitTest tests[] = {
         TEST(a_scan_that_leaves_memory_between_two_tables_says_so),
         TEST(damage_at_the_beginning_of_a_table_is_told_and_hides_no_other),
+        TEST(an_index_that_left_the_cache_is_not_taken_for_an_empty_table),
         TEST(a_check_keeps_few_tables_open),
         TEST(every_scan_yields_what_the_engine_in_memory_does),
     };
