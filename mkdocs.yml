@@ -43,6 +43,7 @@ nav:
       - how-to/typescript.md
       - how-to/rows.md
       - how-to/import-export.md
+      - how-to/migrate-from-cassandra.md
       - how-to/keyspace-data.md
   - Run a cluster:
       - how-to/install.md

@@ -1,7 +1,21 @@
 # The programs of the command line, on top of the shared library as any other program.
 columba_library(columba_tool
-    FOLDERS common import
-    LIBS libcolumba columba_base PkgConfig::POPT PkgConfig::JANSSON PkgConfig::ZLIB PkgConfig::XXHASH)
+    FOLDERS common dates import
+    SOURCES ${CMAKE_CURRENT_BINARY_DIR}/locale_table.c
+    LIBS libcolumba columba_base PkgConfig::POPT PkgConfig::JANSSON PkgConfig::ZLIB PkgConfig::XXHASH
+         PkgConfig::SQLITE ${CMAKE_DL_LIBS})
+
+# Neither library is linked into the programs: libarchive is loaded on first use, and ICU only
+# supplies a table. Its generator is built without sanitizers.
+pkg_check_modules(ARCHIVE REQUIRED libarchive)
+pkg_check_modules(ICU REQUIRED IMPORTED_TARGET icu-i18n icu-uc)
+target_include_directories(columba_tool PRIVATE ${ARCHIVE_INCLUDE_DIRS})
+add_executable(locale_generator dates/generator/main.c)
+target_include_directories(locale_generator PRIVATE ${PROJECT_SOURCE_DIR})
+target_link_libraries(locale_generator PRIVATE PkgConfig::ICU ${UNISTRING_LIBRARY})
+set_target_properties(locale_generator PROPERTIES RUNTIME_OUTPUT_DIRECTORY ${CMAKE_CURRENT_BINARY_DIR})
+add_custom_command(OUTPUT locale_table.c COMMAND locale_generator > locale_table.c
+    DEPENDS locale_generator)
 
 columba_sources(commands columba)
 add_executable(columba_cli ${commands})
@@ -33,6 +47,12 @@ columba_unit_test(chat_formats LIBS columba_tool ${COLUMBA_FAULTY_CALLS} -Wl,--w
             ${CMAKE_SOURCE_DIR}/tests/unit/client/tools/import/test_chat_made.c
                 ${CMAKE_SOURCE_DIR}/tests/unit/support/leftovers.c)
 columba_fuzz_target(chat_log LIBS columba_tool)
+columba_fuzz_target(timestamp LIBS columba_tool)
+columba_unit_test(date_text LIBS columba_tool PkgConfig::ICU)
+foreach(noun chat_csv chat_exports chat_parts)
+    columba_unit_test(${noun} LIBS columba_tool
+        SOURCES ${CMAKE_SOURCE_DIR}/tests/unit/support/leftovers.c)
+endforeach()
 # It runs the programs, and has their commands in itself too (tests/unit/client/tools/commands_inside.h).
 set(stood_in_for main time nanosleep isatty getpass reallocarray strdup strndup access
     fclose gethostname poll columba_dispatch

@@ -1,6 +1,7 @@
 /*
- * Chat logs in every format: the first byte says which, the rest is the file. Whatever it holds,
- * what is read keeps the order of ids, and no name is one that nodes refuse.
+ * Chat logs in every format: the first byte says which (or that it is detected) and whether it is
+ * sorted on disk, the rest is the file. Whatever it holds, what is read keeps the order of ids, and
+ * no name is one that nodes refuse.
  */
 #include <stdint.h>
 #include <stdio.h>
@@ -34,7 +35,8 @@ static void check(const struct chat_conversation *conversation)
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 {
-    static const char *const formats[] = {"jsonl", "slack", "telegram", "whatsapp", "irc"};
+    static const char *const formats[] = {"jsonl", "slack", "telegram", "whatsapp",
+                                          "irc",   "csv",   NULL};
     int file = size > 0 ? memfd_create("chat", 0) : -1;
     char path[64];
     if (file < 0) {
@@ -47,12 +49,15 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
         .date = "2024-05-01",
         .conversation = "chat",
         .now_ms = UINT64_C(1800000000000),
+        .memory_bytes = data[0] >= 0xf0 ? 4096 : 0,
         .say = say};
     struct chat_log log = {0};
     if (write(file, data + 1, size - 1) == (ssize_t)(size - 1) && chat_log_read(&log, &options)) {
-        for (size_t i = 0; i < log.conversation_count; i++) {
-            check(&log.conversations[i]);
-        }
+        do {
+            for (size_t i = 0; i < log.conversation_count; i++) {
+                check(&log.conversations[i]);
+            }
+        } while (chat_log_next(&log));
     }
     chat_log_clear(&log);
     close(file);

@@ -108,7 +108,7 @@ static void seeds_of_rosters(void)
 
 static void seeds_of_chat_logs(void)
 {
-    enum { JSONL, SLACK, TELEGRAM, WHATSAPP, IRC };
+    enum { JSONL, SLACK, TELEGRAM, WHATSAPP, IRC, CSV, DETECTED };
     static const struct {
         uint8_t format;
         const char *text;
@@ -131,6 +131,11 @@ static void seeds_of_chat_logs(void)
                    "[31.12.23, 23:59:01] Ann: one\r\n"
                    "1/2/24, 1:05\u202fPM - Ann: IMG-1.jpg (file attached)\n"
                    "\u200e[2024-02-01, 08:00:00] Ann: <attached: a.opus>\n"},
+        {CSV,
+         "chat,id,from,to,text,time,reply_to\r\nc,1,a,b,\"x, \\\"y\\\"\\\\n\\\\xa0\",2024-03-15 "
+         "15:04:00.120+0000,\r\nc,2,b,a,\xe9,13/3/24 1:02,1\r\n"},
+        {DETECTED, "title\nsender;text;ts;type\na;\"x\n\"\"y\"\"\";1710515040;image\n"},
+        {DETECTED, "sender\ttext\tid\na\t\\N\t40ed3000-e2dd-11ee-8000-000000000001\n"},
         {IRC, "--- Log opened Wed May 01 00:00:00 2024\n"
               "00:01 <@ann> hello\n00:02  * ann waves\n[23:59:59] <ann> late\n"
               "2024-05-01 00:00:02\t@ann\thello\nMay 01 00:00:02 <ann>\thello\n12:00 -ben- x\n"},
@@ -148,4 +153,8 @@ void seeds_of_devices(void)
     seeds_of_parts();
     seeds_of_rosters();
     seeds_of_chat_logs();
+    seed_of_kind("timestamp", 0, slice_of_text("2024-03-15T20:34:00.12+05:30"));
+    seed_of_kind("timestamp", 0, slice_of_text("3:04 in the afternoon, 15 de marzo de 2567"));
+    seed_of_kind("timestamp", 0, slice_of_text("۱۴۰۲/۱۲/۲۵ 下午3:04"));
+    seed_of_kind("timestamp", 1, slice_of_text("20240315 15:04:00.5+0100"));
 }

@@ -35,10 +35,10 @@ Bad lines are named, twenty of them, and fail it. What is left out is said all t
   22:! columba: -: line 21: not JSON: '[' or '{' expected near '1' at column 1
   23:! columba: -: "mood" was skipped 1 times, first in line 1
   [2]
-  $ columba import --dry-run - <<<'12:00 <ann> hello'
+  $ columba import --dry-run - <<<'12:00 ann hello'
   0 messages in 0 conversations with 0 members; 1 bad lines, 0 conversations failed; nothing was written (--dry-run)
   ! columba: -: line 1: not JSON: '[' or '{' expected near '12' at column 2
-  ! columba: -: no line is a message; choose the format with --format slack, telegram, whatsapp or irc
+  ! columba: -: no line is a message; choose the format with --format csv, slack, telegram, whatsapp or irc
   [2]
   $ columba import --dry-run --format whatsapp - <<<'12:00 <ann> hello'
   0 messages in 0 conversations with 0 members; 1 bad lines, 0 conversations failed; nothing was written (--dry-run)
@@ -50,6 +50,7 @@ Bad lines are named, twenty of them, and fail it. What is left out is said all t
   [2]
   $ columba import --dry-run - </dev/null
   0 messages in 0 conversations with 0 members; 0 bad lines, 0 conversations failed; nothing was written (--dry-run)
+  ! columba: -: it contains no messages
   $ columba import nowhere; columba verify nowhere
   ! columba: nowhere: No such file or directory
   ! columba: nowhere: No such file or directory
@@ -69,8 +70,8 @@ Where the name of a file tells no conversation, and no folder is named that does
 Options are checked before the file is read.
 
   $ wrong() { columba import nowhere "$@" >shown; echo "$? $(head -n 1 shown)"; }
-  $ wrong --format csv; wrong more; columba import | head -n 1
-  1 ! columba: --format: there is no format 'csv'
+  $ wrong --format xml; wrong more; columba import | head -n 1
+  1 ! columba: --format: there is no format 'xml'
   1 ! columba: unexpected argument 'more' (quote text that contains spaces)
   ! columba: an argument is missing
   $ for day in 2024-02-30 2024-5-1 2024-05-01x today; do wrong --date $day; done

@@ -346,11 +346,13 @@ const struct tool_command command_table[] = {
         .run = import_command,
         .summary = "import a chat log",
         .usage = "FILE [--format FORMAT] [--dry-run] [--live]",
-        .text = "Imports the messages of a chat log. FILE may be gzip-compressed; - is standard "
-                "input. The formats are jsonl (one object per line, with conversation, sender, "
-                "ts_ms and text), slack (a folder), telegram (result.json), whatsapp and irc.\n"
-                "An import is safe to repeat: stored messages are kept. Import overlapping files "
-                "one after the other, not concurrently.",
+        .text =
+            "Imports the messages of a chat log of any size. FILE may be a folder, an archive or "
+            "compressed; - is standard input. The format is detected: jsonl (one object per line, "
+            "with conversation, sender, ts_ms and text), csv (a messages table), slack, telegram, "
+            "whatsapp or irc.\n"
+            "To resume an import, run it again: stored messages are kept. Import overlapping files "
+            "one after the other, not concurrently.",
         .examples = "columba import chat.jsonl\n"
                     "columba import --format whatsapp --timezone Europe/Berlin --dry-run Ann.txt",
     },

@@ -3,15 +3,16 @@
  * "dry_run" where nothing was to be written, and "names" of the first conversations then, or where
  * they were made of another program's file
  *
- * For the whole file, one step after the other, each with many calls under way:
+ * For each part of the file (chat_log.h), one step after the other, each with many calls under way:
  *   0. what is stored already at the times of the file (chat_alignment.h)
  *   1. every conversation with its senders as members, made at the time of its first message;
  *      one that was not there gets the kind, title and rule of history that the file says
  *   2. which conversations are channels, and which are set otherwise than the file says
- *   3. the messages
+ *   3. the messages, then those columns that a table's rows have (chat_columns.h)
  *   4. the members' inbox rows: newest message, everything read
  *
- * Each step may be repeated without an effect, so an import that broke off is simply run again.
+ * Each step may be repeated without an effect, so an import that broke off is simply run again;
+ * it then sends only the messages that step 0 did not find.
  * What one conversation is refused for is said, and the rest goes on; what is wrong with the
  * cluster itself ends the import.
  *
@@ -24,6 +25,7 @@
 #include <time.h>
 
 #include "client/tools/import/chat_alignment.h"
+#include "client/tools/import/chat_columns.h"
 #include "client/tools/import/chat_log.h"
 #include "client/tools/import/chat_options.h"
 #include "client/tools/columba/columba_commands.h"
@@ -53,10 +55,17 @@ struct import {
     bool *is_to_set;   /* of each conversation: it was not there, and the file has settings */
     uint64_t problems; /* said or not */
     uint64_t progress;
+    /* Of the parts so far: */
+    uint64_t messages;
+    uint64_t stored; /* before this run */
+    size_t conversations;
+    size_t failed;
+    char names[NAMES_SHOWN][COLUMBA_NAME_MAX_BYTES + 1];
     uint64_t members;
     uint64_t differing; /* messages that are stored otherwise, which was kept */
     bool is_aborted;
     bool tells_names;
+    bool is_step_shown; /* by the bar; a file in parts has one bar, for its messages */
     struct columba_import_inbox rows[BATCH_ROWS]; /* of step 4, not yet sent */
     size_t row_owners[BATCH_ROWS];
     size_t row_count;
@@ -142,7 +151,7 @@ static void job_landed(struct flight *flight, struct columba_future *future, voi
             columba_future_conversation(future)->is_channel;
         settings_compare(job, columba_future_conversation(future));
     }
-    job->import->progress += job->weight;
+    job->import->progress += job->import->is_step_shown ? job->weight : 0;
     progress_set(job->import->progress);
     free(job);
 }
@@ -213,14 +222,17 @@ static void submit(struct import *import, struct columba_future *future, size_t 
 
 static void step_begin(struct import *import, const char *label, uint64_t total)
 {
-    import->progress = 0;
-    progress_begin(label, total);
+    import->is_step_shown = !import->log.parts;
+    if (import->is_step_shown) {
+        import->progress = 0;
+        progress_begin(label, total);
+    }
 }
 
 static void step_end(struct import *import)
 {
     flight_wait_for_all(&import->flight);
-    progress_end();
+    progress_set(import->progress);
 }
 
 /* --- the four steps ----------------------------------------------------------------------------
@@ -256,7 +268,6 @@ static void create_conversation(struct import *import, size_t number, const char
         .kind = conversation->settings.kind,
         .created_at_ms = created_at(conversation),
     };
-    import->members += count;
     submit(import, columba_conversation_create(import->flight.client, &create, NULL),
            count * COLUMBA_ID_TEXT_BYTES, number, 1, create_landed);
 }
@@ -327,6 +338,7 @@ static size_t import_batch(struct import *import, size_t number,
     size_t bytes = 0;
     if (messages[0].is_stored) {
         import->progress++;
+        import->stored++;
         return 1;
     }
     while (taken < count && taken < BATCH_ROWS && !messages[taken].is_stored &&
@@ -339,7 +351,8 @@ static size_t import_batch(struct import *import, size_t number,
                                                         .created_at_ms = message->ts_ms,
                                                         .type = message->type,
                                                         .media_url = message->media_url,
-                                                        .envelope = message->envelope};
+                                                        .envelope = message->envelope,
+                                                        .retention_s = message->retention_s};
         bytes += message_bytes(message);
     }
     submit(import,
@@ -352,6 +365,7 @@ static size_t import_batch(struct import *import, size_t number,
 static void import_messages(struct import *import)
 {
     step_begin(import, "messages", import->log.message_count);
+    import->is_step_shown = true;
     for (size_t i = 0; i < import->log.conversation_count; i++) {
         const struct chat_conversation *conversation = &import->log.conversations[i];
         size_t done = 0;
@@ -359,6 +373,28 @@ static void import_messages(struct import *import)
                !import->is_aborted) {
             done += import_batch(import, i, &conversation->messages[done],
                                  conversation->message_count - done);
+        }
+    }
+    step_end(import);
+}
+
+static void import_columns(struct import *import)
+{
+    step_begin(import, "columns", import->log.message_count);
+    for (size_t i = 0; i < import->log.conversation_count; i++) {
+        const struct chat_conversation *conversation = &import->log.conversations[i];
+        size_t left = conversation->message_count;
+        while (left > 0 && !import->has_failed[i] && !import->is_aborted) {
+            const struct chat_message *first =
+                &conversation->messages[conversation->message_count - left];
+            size_t count = 1;
+            if (chat_columns_are_due(first)) {
+                count = left < COLUMBA_RECORDS_MAX ? left : COLUMBA_RECORDS_MAX;
+                submit(import,
+                       chat_columns_write(import->flight.client, conversation->name, first, count),
+                       count * ROW_OVERHEAD_BYTES, i, count, job_landed);
+            }
+            left -= count;
         }
     }
     step_end(import);
@@ -396,8 +432,8 @@ static void import_inboxes(struct import *import)
     step_begin(import, "inboxes", import->members);
     for (size_t i = 0; i < import->log.conversation_count && !import->is_aborted; i++) {
         const struct chat_conversation *conversation = &import->log.conversations[i];
-        bool is_empty = conversation->message_count == 0;
-        for (size_t m = 0; m < conversation->member_count && !import->has_failed[i] && !is_empty;
+        bool is_due = conversation->message_count > 0 && conversation->until_ms == 0;
+        for (size_t m = 0; m < conversation->member_count && !import->has_failed[i] && is_due;
              m++) {
             if (!conversation->members[m].has_left) {
                 add_inbox_row(import, i, &conversation->members[m]);
@@ -415,14 +451,14 @@ static size_t count_failed(const struct import *import)
 {
     size_t failed = 0;
     for (size_t i = 0; i < import->log.conversation_count; i++) {
-        failed += import->has_failed[i];
+        failed += import->has_failed[i] && import->log.conversations[i].until_ms == 0;
     }
     return failed;
 }
 
 static size_t count_named(const struct import *import)
 {
-    size_t count = import->tells_names ? import->log.conversation_count : 0;
+    size_t count = import->tells_names ? import->conversations : 0;
     return count < NAMES_SHOWN ? count : NAMES_SHOWN;
 }
 
@@ -430,7 +466,7 @@ static json_t *names_json(const struct import *import)
 {
     json_t *names = json_array();
     for (size_t i = 0; i < count_named(import); i++) {
-        json_array_append_new(names, json_string(import->log.conversations[i].name));
+        json_array_append_new(names, json_string(import->names[i]));
     }
     return names;
 }
@@ -440,22 +476,22 @@ static void print_names(const struct import *import)
     size_t count = count_named(import);
     for (size_t i = 0; i < count; i++) {
         fputs("  ", stdout);
-        printable_put(stdout, import->log.conversations[i].name);
+        printable_put(stdout, import->names[i]);
         putchar('\n');
     }
-    if (count > 0 && count < import->log.conversation_count) {
-        printf("  … %zu more\n", import->log.conversation_count - count);
+    if (count > 0 && count < import->conversations) {
+        printf("  … %zu more\n", import->conversations - count);
     }
 }
 
 static void print_outcome(struct import *import, size_t failed, bool is_dry)
 {
     if (import->tool->is_json) {
-        json_t *outcome = json_pack(
-            "{s:I, s:I, s:I, s:I, s:I, s:I}", "messages", (json_int_t)import->log.message_count,
-            "conversations", (json_int_t)import->log.conversation_count, "members",
-            (json_int_t)import->members, "bad_lines", (json_int_t)import->log.bad_lines, "failed",
-            (json_int_t)failed, "differing", (json_int_t)import->differing);
+        json_t *outcome =
+            json_pack("{s:I, s:I, s:I, s:I, s:I, s:I}", "messages", (json_int_t)import->messages,
+                      "conversations", (json_int_t)import->conversations, "members",
+                      (json_int_t)import->members, "bad_lines", (json_int_t)import->log.bad_lines,
+                      "failed", (json_int_t)failed, "differing", (json_int_t)import->differing);
         if (is_dry) {
             json_object_set_new(outcome, "dry_run", json_true());
         }
@@ -465,16 +501,16 @@ static void print_outcome(struct import *import, size_t failed, bool is_dry)
         tool_print_json(import->tool, outcome);
         return;
     }
-    printf("%zu messages in %zu conversations with %" PRIu64 " members; %" PRIu64
+    printf("%" PRIu64 " messages in %zu conversations with %" PRIu64 " members; %" PRIu64
            " bad lines, %zu conversations failed%s\n",
-           import->log.message_count, import->log.conversation_count, import->members,
-           import->log.bad_lines, failed, is_dry ? "; nothing was written (--dry-run)" : "");
+           import->messages, import->conversations, import->members, import->log.bad_lines, failed,
+           is_dry ? "; nothing was written (--dry-run)" : "");
     print_names(import);
 }
 
 static enum tool_exit finish(struct import *import)
 {
-    size_t failed = count_failed(import);
+    size_t failed = import->failed;
     if (import->problems > CHAT_PROBLEMS_SHOWN) {
         tool_say(import->tool, "… %" PRIu64 " more failures",
                  import->problems - CHAT_PROBLEMS_SHOWN);
@@ -484,6 +520,11 @@ static enum tool_exit finish(struct import *import)
             import->tool,
             "the import stopped early; what was imported is kept, and it is safe to run again");
         return TOOL_FAILED;
+    }
+    if (import->log.parts && import->stored > 0) {
+        tool_say(import->tool,
+                 "resumed: %" PRIu64 " messages were already stored and were not sent again",
+                 import->stored);
     }
     if (import->differing > 0) {
         tool_say(import->tool,
@@ -497,33 +538,76 @@ static enum tool_exit finish(struct import *import)
                                                                             : TOOL_DONE;
 }
 
-static enum tool_exit import_log(struct import *import)
+static void count_part(struct import *import)
 {
-    import->has_failed = calloc(import->log.conversation_count + 1, sizeof(bool));
-    import->is_channel = calloc(import->log.conversation_count + 1, sizeof(bool));
-    import->is_to_set = calloc(import->log.conversation_count + 1, sizeof(bool));
-    if (!import->has_failed || !import->is_channel || !import->is_to_set) {
+    import->messages += import->log.message_count;
+    for (size_t i = 0; i < chat_log_new_conversations(&import->log); i++) {
+        const struct chat_conversation *conversation = &import->log.conversations[i];
+        if (import->conversations < NAMES_SHOWN) {
+            snprintf(import->names[import->conversations], sizeof(import->names[0]), "%s",
+                     conversation->name);
+        }
+        import->conversations++;
+        for (size_t m = 0; m < conversation->member_count; m++) {
+            import->members += !conversation->members[m].has_left;
+        }
+    }
+}
+
+static bool flags_renew(bool **flags, size_t count)
+{
+    free(*flags);
+    *flags = calloc(count, sizeof(bool));
+    return *flags != NULL;
+}
+
+/* A part that continues a conversation keeps what is known of it. False: failed (said). */
+static bool import_part(struct import *import)
+{
+    size_t count = chat_log_new_conversations(&import->log);
+    if (count > 0 &&
+        !(flags_renew(&import->has_failed, count) && flags_renew(&import->is_channel, count) &&
+          flags_renew(&import->is_to_set, count))) {
         tool_say(import->tool, "out of memory");
-        return TOOL_FAILED;
+        return false;
     }
     if (!chat_align(&import->log, import->tool, &import->flight)) {
-        return TOOL_FAILED;
+        return false;
     }
-    find_new(import);
-    create_conversations(import);
-    find_channels(import);
+    count_part(import);
+    if (count > 0) {
+        find_new(import);
+        create_conversations(import);
+        find_channels(import);
+    }
     import_messages(import);
+    if (import->log.is_table) {
+        import_columns(import);
+    }
     import_inboxes(import);
-    return finish(import);
+    import->failed += count_failed(import);
+    return true;
+}
+
+static enum tool_exit import_log(struct import *import)
+{
+    bool is_done;
+    progress_begin("messages", import->log.total_messages);
+    do {
+        is_done = import_part(import);
+    } while (is_done && !import->is_aborted && chat_log_next(&import->log));
+    progress_end();
+    import->is_aborted |= !is_done || import->log.has_failed;
+    return is_done || import->conversations > 0 ? finish(import) : TOOL_FAILED;
 }
 
 static enum tool_exit tell_only(struct import *import)
 {
-    for (size_t i = 0; i < import->log.conversation_count; i++) {
-        const struct chat_conversation *conversation = &import->log.conversations[i];
-        for (size_t m = 0; m < conversation->member_count; m++) {
-            import->members += !conversation->members[m].has_left;
-        }
+    do {
+        count_part(import);
+    } while (chat_log_next(&import->log));
+    if (import->log.has_failed) {
+        return TOOL_FAILED;
     }
     print_outcome(import, 0, true);
     return import->log.bad_lines > 0 ? TOOL_FAILED : TOOL_DONE;
@@ -555,6 +639,7 @@ static enum tool_exit run(struct import *import, struct chat_options *options,
     if (!way->is_live && full_import_applies(tool, options->formats)) {
         return full_import(tool, tool->arguments[0], way->is_dry);
     }
+    options->needs_whole_log = way->is_live;
     if (!chat_options_read(options, tool, tool->arguments[0], &import->log, &result)) {
         return result;
     }

@@ -14,6 +14,7 @@
 #include <string.h>
 
 #include "client/tools/import/chat_alignment.h"
+#include "client/tools/import/chat_columns.h"
 #include "client/tools/import/chat_log.h"
 #include "client/tools/import/chat_options.h"
 #include "client/tools/columba/columba_commands.h"
@@ -27,6 +28,8 @@ struct verify {
     struct tool *tool;
     struct chat_log log;
     struct flight flight;
+    uint64_t messages; /* of the parts so far */
+    uint64_t conversations;
     uint64_t missing;
     uint64_t extra;
     uint64_t different;
@@ -95,6 +98,10 @@ static void compare(struct walk *walk, const struct columba_message *got)
         return;
     }
     const char *what = chat_message_difference(&conversation->messages[walk->next], got);
+    if (!what && verify->log.is_table &&
+        !chat_columns_match(&conversation->messages[walk->next], got)) {
+        what = "a source_ column is missing or different";
+    }
     if (what) {
         verify->different++;
         point_out(walk, &got->id, what);
@@ -112,10 +119,23 @@ static void compare(struct walk *walk, const struct columba_message *got)
 
 static void page_landed(struct flight *flight, struct columba_future *future, void *user);
 
+/* The last possible id before this time: the boundary between two parts of a conversation. */
+static struct columba_id id_before(uint64_t time_ms)
+{
+    enum { SENDER_AT = 12 };
+    const uint64_t bits = ((uint64_t)CHAT_PLACES_MAX << CHAT_HASH_BITS) - 1;
+    struct columba_id id = columba_message_id_make(time_ms > 0 ? time_ms - 1 : 0, bits, "-");
+    memset(id.bytes + SENDER_AT, 0xff, sizeof(id.bytes) - SENDER_AT);
+    return id;
+}
+
 static void read_page(struct walk *walk)
 {
+    const struct columba_id before = id_before(walk->conversation->until_ms);
     const struct columba_history_read read = {.conversation = walk->conversation->name,
                                               .after = walk->has_after ? &walk->after : NULL,
+                                              .before =
+                                                  walk->conversation->until_ms > 0 ? &before : NULL,
                                               .limit = COLUMBA_PAGE_MAX_ROWS,
                                               .oldest_first = true};
     struct flight *flight = &walk->verify->flight;
@@ -169,7 +189,6 @@ static void page_landed(struct flight *flight, struct columba_future *future, vo
 
 static void read_conversations(struct verify *verify)
 {
-    progress_begin("verify", verify->log.message_count);
     for (size_t i = 0; i < verify->log.conversation_count && !verify->is_aborted; i++) {
         struct walk *walk = calloc(1, sizeof(*walk));
         if (!walk) {
@@ -179,11 +198,28 @@ static void read_conversations(struct verify *verify)
         }
         walk->verify = verify;
         walk->conversation = &verify->log.conversations[i];
+        walk->has_after = walk->conversation->from_ms > 0;
+        walk->after = id_before(walk->conversation->from_ms);
         read_page(walk);
         flight_wait_for_room(&verify->flight);
     }
     flight_wait_for_all(&verify->flight);
-    progress_end();
+}
+
+/* After a failure of the cluster, the remaining parts are only counted. */
+static bool verify_part(struct verify *verify)
+{
+    struct chat_log *log = &verify->log;
+    if (!verify->is_aborted && !chat_align(log, verify->tool, &verify->flight)) {
+        return false;
+    }
+    if (verify->conversations == 0) {
+        progress_begin("verify", log->total_messages);
+    }
+    verify->messages += log->message_count;
+    verify->conversations += chat_log_new_conversations(log);
+    read_conversations(verify);
+    return true;
 }
 
 /* --- the outcome -------------------------------------------------------------------------------
@@ -192,7 +228,7 @@ static void read_conversations(struct verify *verify)
 static enum tool_exit finish(struct verify *verify)
 {
     struct tool *tool = verify->tool;
-    const uint64_t unchecked = verify->log.message_count - verify->checked;
+    const uint64_t unchecked = verify->messages - verify->checked;
     if (verify->problems > CHAT_PROBLEMS_SHOWN) {
         tool_say(tool, "… %" PRIu64 " more differences", verify->problems - CHAT_PROBLEMS_SHOWN);
     }
@@ -204,16 +240,17 @@ static enum tool_exit finish(struct verify *verify)
     }
     if (tool->is_json) {
         tool_print_json(
-            tool, json_pack("{s:I, s:I, s:I, s:I, s:I, s:I, s:I, s:I}", "messages",
-                            (json_int_t)verify->log.message_count, "missing",
-                            (json_int_t)verify->missing, "extra", (json_int_t)verify->extra,
-                            "different", (json_int_t)verify->different, "conversations",
-                            (json_int_t)verify->log.conversation_count, "bad_lines",
-                            (json_int_t)verify->log.bad_lines, "unsealed",
-                            (json_int_t)verify->unsealed, "unchecked", (json_int_t)unchecked));
+            tool,
+            json_pack("{s:I, s:I, s:I, s:I, s:I, s:I, s:I, s:I}", "messages",
+                      (json_int_t)verify->messages, "missing", (json_int_t)verify->missing, "extra",
+                      (json_int_t)verify->extra, "different", (json_int_t)verify->different,
+                      "conversations", (json_int_t)verify->conversations, "bad_lines",
+                      (json_int_t)verify->log.bad_lines, "unsealed", (json_int_t)verify->unsealed,
+                      "unchecked", (json_int_t)unchecked));
     } else {
-        printf("%zu messages, %" PRIu64 " missing, %" PRIu64 " extra, %" PRIu64 " different",
-               verify->log.message_count, verify->missing, verify->extra, verify->different);
+        printf("%" PRIu64 " messages, %" PRIu64 " missing, %" PRIu64 " extra, %" PRIu64
+               " different",
+               verify->messages, verify->missing, verify->extra, verify->different);
         if (unchecked > 0) {
             printf(", %" PRIu64 " unchecked", unchecked);
         }
@@ -234,11 +271,12 @@ static enum tool_exit run(struct verify *verify, struct chat_options *options)
     }
     verify->flight =
         (struct flight){.client = tool->client, .calls_max = CALLS_MAX, .bytes_max = SIZE_MAX};
-    if (!chat_align(&verify->log, tool, &verify->flight)) {
-        return TOOL_FAILED;
-    }
-    read_conversations(verify);
-    return finish(verify);
+    bool is_checked;
+    do {
+        is_checked = verify_part(verify);
+    } while (is_checked && chat_log_next(&verify->log));
+    progress_end();
+    return is_checked && !verify->log.has_failed ? finish(verify) : TOOL_FAILED;
 }
 
 enum tool_exit verify_command(struct tool *tool, int argc, const char **argv)

@@ -3,6 +3,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "client/tools/import/chat_columns.h"
 #include "client/tools/import/chat_places.h"
 #include "client/tools/common/progress.h"
 
@@ -13,6 +14,7 @@ struct alignment {
     struct flight *flight;
     uint64_t done;
     size_t displaced;
+    bool has_bar; /* a log in parts has one bar for everything */
     bool has_failed;
 };
 
@@ -104,9 +106,16 @@ static void sameness_note(const struct walk *walk, const struct columba_message 
     struct chat_message *message =
         bsearch(&stored->id, &conversation->messages[walk->next],
                 conversation->message_count - walk->next, sizeof(*message), message_order);
-    if (message) {
-        message->is_stored = chat_message_difference(message, stored) == NULL;
+    if (!message) {
+        return;
     }
+    message->has_stored_columns = stored->is_deleted || chat_columns_match(message, stored);
+    struct chat_message expected = *message;
+    expected.lacks_parent = message->source_reply_to != NULL; /* the link depends on the file */
+    /* Nodes report a message that is stored without the key's encryption. */
+    message->is_stored = chat_message_difference(&expected, stored) == NULL &&
+                         (stored->edit_number > 0 || stored->type == COLUMBA_TYPE_SECURE ||
+                          stored->is_encrypted == (walk->alignment->tool->key_file != NULL));
 }
 
 static bool page_take(struct walk *walk, const struct columba_history_page *page)
@@ -118,9 +127,7 @@ static bool page_take(struct walk *walk, const struct columba_history_page *page
             (time_at(walk, walk->next) == ts_ms && !stored_keep(walk, message))) {
             return false;
         }
-        if (message->edit_number > 0 || message->type == COLUMBA_TYPE_SECURE) {
-            sameness_note(walk, message);
-        }
+        sameness_note(walk, message);
     }
     return stamps_pass_before(walk,
                               page->more ? columba_message_id_unix_ms(&page->next) : UINT64_MAX);
@@ -128,7 +135,9 @@ static bool page_take(struct walk *walk, const struct columba_history_page *page
 
 static void walk_end(struct walk *walk)
 {
-    progress_set(++walk->alignment->done);
+    if (walk->alignment->has_bar) {
+        progress_set(++walk->alignment->done);
+    }
     free(walk->stored);
     free(walk);
 }
@@ -182,8 +191,10 @@ static void page_landed(struct flight *flight, struct columba_future *future, vo
 
 bool chat_align(struct chat_log *log, struct tool *tool, struct flight *flight)
 {
-    struct alignment alignment = {.tool = tool, .flight = flight};
-    progress_begin("stored already", log->conversation_count);
+    struct alignment alignment = {.tool = tool, .flight = flight, .has_bar = !log->parts};
+    if (alignment.has_bar) {
+        progress_begin("stored already", log->conversation_count);
+    }
     for (size_t i = 0; i < log->conversation_count && !alignment.has_failed; i++) {
         if (log->conversations[i].message_count == 0) {
             continue;
@@ -198,7 +209,10 @@ bool chat_align(struct chat_log *log, struct tool *tool, struct flight *flight)
         flight_wait_for_room(flight);
     }
     flight_wait_for_all(flight);
-    progress_end();
+    progress_hide();
+    if (!chat_log_link_replies(log)) {
+        out_of_memory(&alignment);
+    }
     for (size_t i = 0; i < log->conversation_count; i++) {
         chat_conversation_order(&log->conversations[i]);
     }

@@ -5,6 +5,7 @@
  *
  * Read is, for each conversation, what is stored at the times of its messages: page by page, each
  * from the next of those times on. Hashes of sender and text stand in the ids, so no key is needed.
+ * Messages that are stored as the file has them get is_stored, which is how an import resumes.
  */
 #ifndef COLUMBA_CLIENT_TOOLS_CHAT_ALIGNMENT_H
 #define COLUMBA_CLIENT_TOOLS_CHAT_ALIGNMENT_H

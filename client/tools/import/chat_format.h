@@ -1,10 +1,11 @@
 /*
- * The formats of chat logs, one file each. X(name, reader, what is counted)
+ * The formats of chat logs, one file each, and how they are recognised.
  *
  *   jsonl     {"conversation", "sender", "ts_ms", "text" or "text_hex"} and, where wanted, "id",
  *             "type", "media_url", "members"; a line with "members" and no "sender" only names
  *             members
- *   slack     a folder as Slack exports it, unpacked
+ *   csv       a messages table from a database or a spreadsheet
+ *   slack     the export of a workspace or an organisation
  *   telegram  result.json of Telegram Desktop, of one chat or of all
  *   whatsapp  the text file of one chat, in any of its date formats
  *   irc       a log of irssi, WeeChat, HexChat, ZNC, eggdrop
@@ -14,16 +15,22 @@
 
 #include "client/tools/import/chat_reading.h"
 
-#define CHAT_FORMATS(X)                                                                            \
-    X(jsonl, chat_jsonl_read, "line")                                                              \
-    X(slack, chat_slack_read, "message")                                                           \
-    X(telegram, chat_telegram_read, "message")                                                     \
-    X(whatsapp, chat_whatsapp_read, "line")                                                        \
-    X(irc, chat_irc_read, "line")
-
+bool chat_format_exists(const char *name);
 /* Reads options->path to its end. False: it cannot be read, or no memory (said). */
-#define X(name, reader, counted) bool reader(struct chat_reading *reading);
-CHAT_FORMATS(X)
-#undef X
+bool chat_format_read(struct chat_reading *reading);
+
+/* These read reading->file … */
+bool chat_jsonl_read(struct chat_reading *reading);
+bool chat_telegram_read(struct chat_reading *reading);
+bool chat_whatsapp_read(struct chat_reading *reading);
+bool chat_irc_read(struct chat_reading *reading);
+/* … and these all of reading->input. */
+bool chat_csv_read(struct chat_reading *reading);
+bool chat_slack_read(struct chat_reading *reading);
+
+/* Whether a line near the start of a file shows the format. */
+bool chat_csv_recognises(const char *line);
+bool chat_whatsapp_recognises(const char *line);
+bool chat_irc_recognises(const char *line);
 
 #endif

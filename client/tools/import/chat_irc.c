@@ -7,7 +7,7 @@
  * with a STAMP of HH:MM[:SS], in brackets or not, a date before it or not. Where it has no date,
  * the day is that of the last line that told one ("--- Day changed …"), of the file's name, or of
  * --date; a time that falls by half a day is of the day after. Joins, parts and other events are
- * left out. Lines that are not UTF-8 are taken for Latin-1.
+ * left out, and so are colour codes. Lines that are not UTF-8 are taken for Windows-1252.
  */
 #include <ctype.h>
 #include <fnmatch.h>
@@ -20,6 +20,7 @@
 #include "base/utf8.h"
 #include "client/tools/import/chat_format.h"
 #include "client/tools/import/chat_names.h"
+#include "client/tools/import/input.h"
 #include "client/tools/import/line_reader.h"
 
 #define DAY_SECONDS 86400
@@ -31,7 +32,13 @@ struct irc {
     struct chat_time day; /* year 0: not known yet */
     int last_second;
     int64_t last_ms;
-    char *converted; /* a line of Latin-1 as UTF-8 */
+    struct text_buffer converted;
+};
+
+struct irc_stamp {
+    struct chat_time time; /* year 0 where it tells no date */
+    bool has_zone;
+    long offset_s;
 };
 
 /* Digits, `least` to `most` of them. NULL: there are none. */
@@ -81,18 +88,23 @@ static const char *take_date(const char *text, struct chat_time *out_day)
     return text;
 }
 
+/* A month's name, in any language, and the spaces after it. */
+static const char *take_month(const char *text, int *out_month)
+{
+    size_t size = strcspn(text, " ");
+    *out_month = date_text_month(slice_of(text, size));
+    return *out_month > 0 ? text + size + strspn(text + size, " ") : NULL;
+}
+
 /* "Mon DD " before the clock, HexChat: the year is the log's, or the next where the month has
  * fallen by more than half of one. */
 static const char *take_month_day(const struct irc *irc, const char *text,
                                   struct chat_time *out_day)
 {
-    int month = chat_month(text);
+    int month;
     int day;
-    if (month == 0 || text[3] != ' ') {
-        return NULL;
-    }
-    text += 3 + strspn(text + 3, " ");
-    text = digits(text, 1, 2, &day);
+    text = take_month(text, &month);
+    text = text ? digits(text, 1, 2, &day) : NULL;
     if (!text || *text != ' ') {
         return NULL;
     }
@@ -101,12 +113,14 @@ static const char *take_month_day(const struct irc *irc, const char *text,
     return text + 1;
 }
 
-/* The stamp; what follows it. NULL: there is none. *out_day has year 0 where it tells no date. */
-static const char *take_stamp(const struct irc *irc, const char *text, struct chat_time *out_day)
+/* The stamp; what follows it. NULL: there is none. */
+static const char *take_stamp(const struct irc *irc, const char *text, struct irc_stamp *out_stamp)
 {
+    struct chat_time *out_day = &out_stamp->time;
+    struct tm zone = {0};
     bool is_bracketed = *text == '[' || *text == '(';
     text += is_bracketed;
-    *out_day = (struct chat_time){0};
+    *out_stamp = (struct irc_stamp){0};
     const char *dated = take_date(text, out_day);
     if (dated && (*dated == 'T' || *dated == ' ')) {
         text = dated + 1;
@@ -117,7 +131,10 @@ static const char *take_stamp(const struct irc *irc, const char *text, struct ch
     if (!text) {
         return NULL;
     }
-    text += *text == 'Z';
+    const char *zoned = *text && strchr("Z+-", *text) ? strptime(text, "%z", &zone) : NULL;
+    out_stamp->has_zone = zoned != NULL;
+    out_stamp->offset_s = zone.tm_gmtoff;
+    text = zoned ? zoned : text;
     if (is_bracketed) {
         return *text == ']' || *text == ')' ? text + 1 : NULL;
     }
@@ -127,14 +144,11 @@ static const char *take_stamp(const struct irc *irc, const char *text, struct ch
 /* "Tue Jan 02 [12:00:00] 2024" somewhere behind a mark. False: it is not there. */
 static bool take_long_date(const char *text, struct chat_time *out_day)
 {
-    for (; *text; text++) {
-        struct chat_time day = {.month = chat_month(text)};
+    for (; (text = strchr(text, ' ')) != NULL; text++) {
+        struct chat_time day = {0};
         int second = 0;
-        if (day.month == 0 || text[3] != ' ') {
-            continue;
-        }
-        const char *at = text + 3 + strspn(text + 3, " ");
-        at = digits(at, 1, 2, &day.day);
+        const char *at = take_month(text + 1, &day.month);
+        at = at ? digits(at, 1, 2, &day.day) : NULL;
         if (!at) {
             continue;
         }
@@ -177,8 +191,9 @@ static void next_day(struct chat_time *day)
 }
 
 /* The time of a line. False: its day is not known. */
-static bool find_time(struct irc *irc, const struct chat_time *stamp, int64_t *out_ms)
+static bool find_time(struct irc *irc, const struct irc_stamp *zoned, int64_t *out_ms)
 {
+    const struct chat_time *stamp = &zoned->time;
     if (stamp->year > 0) {
         irc->day = *stamp;
     } else if (stamp->second < irc->last_second - DAY_SECONDS / 2) {
@@ -189,6 +204,12 @@ static bool find_time(struct irc *irc, const struct chat_time *stamp, int64_t *o
     if (irc->day.year <= 0 || !chat_time_ms(&irc->day, irc->last_ms, out_ms)) {
         return false;
     }
+    if (zoned->has_zone) {
+        struct tm day = {
+            .tm_year = irc->day.year - 1900, .tm_mon = irc->day.month - 1, .tm_mday = irc->day.day};
+        *out_ms = ((int64_t)timegm(&day) + stamp->second - zoned->offset_s) * 1000;
+    }
+    irc->reading->has_local_times |= !zoned->has_zone;
     irc->last_ms = *out_ms;
     return true;
 }
@@ -237,6 +258,15 @@ static bool is_event(const char *text)
     return false;
 }
 
+/* Others are about nobody. `text` starts where the nick would. */
+static bool is_status(const char *text)
+{
+    return fnmatch("@(Now talking [io]n [#&]|Topic for [#&]|Topic is '|Set by * on |Channel "
+                   "[#&]|You are now known as |You have left channel |Disconnected [(]|Loaded log "
+                   "from |Joins: |Parts: |Quits: )*",
+                   text, FNM_EXTMATCH) == 0;
+}
+
 /* Nick and text of what stands behind a stamp; an action is "/me …". False: it is no message. */
 static bool take_message(const char *text, char *out_nick, const char **out_text, bool *out_action)
 {
@@ -252,7 +282,8 @@ static bool take_message(const char *text, char *out_nick, const char **out_text
         end = nick + strcspn(nick, " \t");
         *out_action = true;
         *out_text = *end ? end + 1 : end;
-        return !is_event(*out_text) && take_nick(nick, (size_t)(end - nick), out_nick);
+        return !is_event(*out_text) && !is_status(nick) &&
+               take_nick(nick, (size_t)(end - nick), out_nick);
     }
     if (*text == '-' && (end = strstr(text + 1, "- ")) != NULL) {
         const char *colon = memchr(text, ':', (size_t)(end - text)); /* -nick:#channel- */
@@ -284,7 +315,7 @@ static bool take_tabbed(const char *text, char *out_nick, const char **out_text,
 }
 
 /* False: no memory. */
-static bool take_stamped(struct irc *irc, uint64_t line, const struct chat_time *stamp,
+static bool take_stamped(struct irc *irc, uint64_t line, const struct irc_stamp *stamp,
                          const char *text)
 {
     struct chat_reading *reading = irc->reading;
@@ -293,6 +324,11 @@ static bool take_stamped(struct irc *irc, uint64_t line, const struct chat_time 
     const char *said;
     bool is_action;
     int64_t ts_ms;
+    if (fnmatch(" --- ??? ??? ?? ????", text, 0) == 0 &&
+        take_long_date(text, &irc->day)) { /* eggdrop */
+        irc->last_second = 0;
+        return true;
+    }
     bool is_known = find_time(irc, stamp, &ts_ms);
     bool is_tabbed = *text == '\t';
     text += strspn(text, " \t");
@@ -330,32 +366,50 @@ static const char *as_utf8(struct irc *irc, const char *line, size_t size, uint6
     if (utf8_is_valid(slice_of(line, size))) {
         return line;
     }
-    char *grown = realloc(irc->converted, 2 * size + 1);
-    if (!grown) {
-        return NULL;
+    if (irc->reading->converted_line == 0) {
+        irc->reading->converted_line = number;
     }
-    irc->converted = grown;
-    for (size_t i = 0; i < size; i++) {
-        unsigned char byte = (unsigned char)line[i];
-        if (byte >= 0x80) {
-            *grown++ = (char)(0xc0 | byte >> 6);
-            byte = 0x80 | (byte & 0x3f);
+    return text_from_windows_1252(slice_of(line, size), &irc->converted) ? irc->converted.bytes
+                                                                         : NULL;
+}
+
+/* Removes the codes for colour, bold and the like. Returns the new size. */
+static size_t formatting_strip(char *line)
+{
+    size_t size = 0;
+    for (const char *at = line; *at;) {
+        int colour;
+        const char *end = *at == '\x03' ? digits(at + 1, 1, 2, &colour) : NULL;
+        if (end) {
+            at = *end == ',' && isdigit((unsigned char)end[1]) ? digits(end + 1, 1, 2, &colour)
+                                                               : end;
+        } else if (strchr("\x02\x03\x0f\x11\x16\x1d\x1e\x1f", *at)) {
+            at++;
+        } else {
+            line[size++] = *at++;
         }
-        *grown++ = (char)byte;
     }
-    *grown = '\0';
-    chat_reading_leave_out(irc->reading, number,
-                           "the Latin-1 encoding of a line (its text is kept)");
-    return irc->converted;
+    line[size] = '\0';
+    return size;
+}
+
+bool chat_irc_recognises(const char *line)
+{
+    struct irc irc = {0};
+    struct irc_stamp stamp;
+    const char *rest = take_stamp(&irc, line, &stamp);
+    return tells_day(&irc, line) ||
+           (rest &&
+            (rest[0] == '\t' || fnmatch(" @(<*>|\\* |\\*\\*\\* |-!- )*", rest, FNM_EXTMATCH) == 0));
 }
 
 static bool take_line(struct irc *irc, uint64_t number, char *line, size_t size)
 {
-    struct chat_time stamp;
+    struct irc_stamp stamp;
     while (size > 0 && line[size - 1] == '\r') {
         line[--size] = '\0';
     }
-    const char *text = as_utf8(irc, line, size, number);
+    const char *text = as_utf8(irc, line, formatting_strip(line), number);
     if (!text) {
         return chat_reading_fail(irc->reading, "out of memory");
     }
@@ -378,9 +432,15 @@ static bool take_line(struct irc *irc, uint64_t number, char *line, size_t size)
 /* Where a day stands in a name; NULL: nowhere. */
 static const char *find_date(const char *name, struct chat_time *out_day)
 {
-    for (; *name; name++) {
+    for (const char *first = name; *name; name++) {
         struct chat_time day;
         const char *end = take_date(name, &day);
+        if (!end && (name == first || !isdigit((unsigned char)name[-1])) &&
+            fnmatch("[12][09][0-9][0-9][01][0-9][0-3][0-9]*", name, 0) == 0) {
+            digits(name, 4, 4, &day.year);
+            digits(name + 4, 2, 2, &day.month);
+            end = digits(name + 6, 2, 2, &day.day);
+        }
         if (end && !isdigit((unsigned char)*end)) {
             *out_day = day;
             return name;
@@ -412,7 +472,6 @@ static void keep_channel(char *name)
 static bool begin(struct irc *irc)
 {
     const struct chat_log_options *options = irc->reading->options;
-    const char *slash = strrchr(options->path, '/');
     if (!chat_conversation_name(irc->reading, irc->conversation)) {
         return false;
     }
@@ -421,8 +480,9 @@ static bool begin(struct irc *irc)
     }
     if (options->date) {
         take_date(options->date, &irc->day);
-    } else {
-        find_date(slash ? slash + 1 : options->path, &irc->day);
+    }
+    if (!options->date || irc->reading->input->count > 1) {
+        find_date(input_file_name(irc->reading->file), &irc->day);
     }
     return true;
 }
@@ -434,7 +494,7 @@ bool chat_irc_read(struct chat_reading *reading)
     if (!begin(&irc)) {
         return false;
     }
-    bool goes_on = line_reader_open(&lines, reading->options->path) == 0;
+    bool goes_on = line_reader_open_file(&lines, reading->file) == 0;
     bool is_failed = !goes_on;
     while (goes_on) {
         char *line;
@@ -446,15 +506,14 @@ bool chat_irc_read(struct chat_reading *reading)
             chat_reading_bad(reading, lines.number, "longer than 2 MiB, too long for a message");
         } else if (result == LINE_OK && !take_line(&irc, lines.number, line, size)) {
             line_reader_close(&lines);
-            free(irc.converted);
+            free(irc.converted.bytes);
             return false;
         }
     }
     if (is_failed) {
         chat_reading_fail(reading, "%s", lines.source.problem);
     }
-    chat_reading_tell_zone(reading);
     line_reader_close(&lines);
-    free(irc.converted);
+    free(irc.converted.bytes);
     return !is_failed;
 }

@@ -30,6 +30,7 @@ static const char *const known_keys[] = {"conversation",
                                          "media_bytes",
                                          "media_hash",
                                          "members_are_all",
+                                         "retention_s",
                                          "media_url_hex"};
 
 static struct slice slice_of_json(const json_t *text)
@@ -50,17 +51,65 @@ static bool take_text(struct chat_reading *reading, uint64_t line, const json_t 
     return true;
 }
 
+/* Scripts and databases also write it as 1710515040000.0 or "1710515040000". */
 static bool take_time(struct chat_reading *reading, uint64_t line, const json_t *object,
                       int64_t *out_ms)
 {
     const json_t *value = json_object_get(object, "ts_ms");
-    if (!json_is_integer(value)) {
+    const char *text = json_string_value(value);
+    double real = json_real_value(value);
+    if (json_is_integer(value)) {
+        *out_ms = json_integer_value(value);
+    } else if (text && text[0] && !text[strspn(text, "0123456789")]) {
+        *out_ms = strtoll(text, NULL, 10);
+    } else if (real > 0 && real < (double)COLUMBA_TIME_MAX_MS && real == (double)(int64_t)real) {
+        *out_ms = (int64_t)real;
+    } else {
         chat_reading_bad(reading, line, "\"ts_ms\" is %s",
                          value ? "not a whole number" : "missing");
         return false;
     }
-    *out_ms = json_integer_value(value);
     return true;
+}
+
+static bool take_retention(struct chat_reading *reading, const json_t *object,
+                           struct chat_entry *entry)
+{
+    const json_t *value = json_object_get(object, "retention_s");
+    json_int_t seconds = json_integer_value(value);
+    if (value && (!json_is_integer(value) || seconds < 0 || seconds > COLUMBA_LIFETIME_MAX_S)) {
+        chat_reading_bad(reading, entry->line,
+                         "\"retention_s\" must be a number of seconds, up to ten years");
+        return false;
+    }
+    entry->retention_s = (uint32_t)seconds;
+    return true;
+}
+
+/* Ids from a database are often numbers, and the text of a photo is null. */
+static void normalize(json_t *object)
+{
+    static const char *const ids[] = {"conversation", "sender", "id", "reply_to"};
+    json_t *members = json_object_get(object, "members");
+    const json_t *value;
+    size_t at;
+    for (size_t i = 0; i < sizeof(ids) / sizeof(ids[0]); i++) {
+        value = json_object_get(object, ids[i]);
+        if (json_is_integer(value)) {
+            json_object_set_new(object, ids[i],
+                                json_sprintf("%" JSON_INTEGER_FORMAT, json_integer_value(value)));
+        }
+    }
+    json_array_foreach(members, at, value)
+    {
+        if (json_is_integer(value)) {
+            json_array_set_new(members, at,
+                               json_sprintf("%" JSON_INTEGER_FORMAT, json_integer_value(value)));
+        }
+    }
+    if (json_is_null(json_object_get(object, "text"))) {
+        json_object_set_new(object, "text", json_string(""));
+    }
 }
 
 /* A name, or a number for what has none. */
@@ -85,17 +134,13 @@ static bool take_type(struct chat_reading *reading, uint64_t line, const json_t 
     return *out_type != 0;
 }
 
-/* An id may be a text or a number; both are taken as text. */
-static bool take_id(struct chat_reading *reading, uint64_t line, const json_t *object, char *number,
-                    size_t number_bytes, struct slice *out_id)
+static bool take_id(struct chat_reading *reading, uint64_t line, const json_t *object,
+                    struct slice *out_id)
 {
     const json_t *value = json_object_get(object, "id");
     *out_id = slice_of("", 0);
     if (json_is_string(value)) {
         *out_id = slice_of_json(value);
-    } else if (json_is_integer(value)) {
-        snprintf(number, number_bytes, "%" JSON_INTEGER_FORMAT, json_integer_value(value));
-        *out_id = slice_of_text(number);
     } else if (value && !json_is_null(value)) {
         chat_reading_bad(reading, line, "\"id\" must be a string or a whole number");
         return false;
@@ -234,20 +279,19 @@ static void tell_unknown(struct chat_reading *reading, uint64_t line, json_t *ob
     }
 }
 
-/* The id that a message had elsewhere is not kept, so nothing can point to it. */
-static void drop_foreign_reply(struct chat_reading *reading, uint64_t line, json_t *object)
+/* Takes a "reply_to" that names an "id" of another system out of the object. The caller owns it. */
+static json_t *foreign_reply_of(json_t *object)
 {
-    const json_t *value = json_object_get(object, "reply_to");
+    json_t *value = json_object_get(object, "reply_to");
     struct columba_id id;
     bool is_foreign =
-        json_is_integer(value) ||
-        (json_is_string(value) && !columba_id_from_text(json_string_value(value), &id));
-    if (is_foreign) {
-        chat_reading_leave_out(reading, line, "a \"reply_to\" that is not a Columba id");
-    }
+        json_is_string(value) &&
+        (!columba_id_from_text(json_string_value(value), &id) || id.bytes[6] >> 4 != 7);
+    json_t *foreign = is_foreign ? json_incref(value) : NULL;
     if (is_foreign || json_is_null(value)) {
         json_object_del(object, "reply_to");
     }
+    return foreign;
 }
 
 static bool take_envelope(struct chat_reading *reading, const json_t *object,
@@ -265,28 +309,31 @@ static bool take_envelope(struct chat_reading *reading, const json_t *object,
     return !problem;
 }
 
-static bool take_message(struct chat_reading *reading, uint64_t line, const json_t *object,
+static bool take_message(struct chat_reading *reading, uint64_t line, json_t *object,
                          struct slice conversation)
 {
-    struct chat_entry entry = {.conversation = conversation, .line = line};
+    struct chat_entry entry = {.conversation = conversation, .line = line, .may_be_seconds = true};
     struct envelope_read beside;
     uint8_t *bytes = NULL;
     uint8_t *url = NULL;
-    char number[32];
     if (json_object_get(object, "problem")) {
         chat_reading_bad(reading, line, "the message could not be decrypted when it was exported");
         return true;
     }
+    json_t *parent = foreign_reply_of(object);
+    entry.reply_to = slice_of_json(parent);
     bool is_good = take_url(reading, line, object, &url, &entry.media_url) &&
                    take_envelope(reading, object, &beside, &entry) &&
                    take_text(reading, line, object, "sender", &entry.sender) &&
                    take_time(reading, line, object, &entry.ts_ms) &&
                    take_body(reading, line, object, &bytes, &entry.text) &&
                    take_type(reading, line, object, &entry.type) &&
-                   take_id(reading, line, object, number, sizeof(number), &entry.id);
+                   take_id(reading, line, object, &entry.id) &&
+                   take_retention(reading, object, &entry);
     bool goes_on = !is_good || chat_reading_take(reading, &entry);
     free(bytes);
     free(url);
+    json_decref(parent);
     return goes_on;
 }
 
@@ -305,7 +352,6 @@ static bool take_object(struct chat_reading *reading, uint64_t line, json_t *obj
     }
     const struct chat_heading heading = heading_of(object);
     tell_unknown(reading, line, object, &heading);
-    drop_foreign_reply(reading, line, object);
     if (members && !take_members(reading, line, conversation, members)) {
         return false;
     }
@@ -336,16 +382,22 @@ static bool is_document(struct chat_reading *reading, uint64_t line, const char 
 static bool take_line(struct chat_reading *reading, uint64_t line, const char *bytes, size_t size)
 {
     json_error_t error;
-    json_t *object = json_loadb(bytes, size, JSON_REJECT_DUPLICATES | JSON_ALLOW_NUL, &error);
+    struct text_buffer converted = {0};
+    struct slice text = slice_of(bytes, size);
+    bool is_utf8 = chat_reading_decode(reading, line, &text, &converted);
+    json_t *object = json_parse_repaired(text, JSON_REJECT_DUPLICATES | JSON_ALLOW_NUL, &error);
     bool goes_on = true;
     if (json_is_object(object)) {
+        normalize(object);
         goes_on = take_object(reading, line, object);
     } else if (object) {
         chat_reading_bad(reading, line, "not a JSON object");
     } else {
-        chat_reading_bad(reading, line, "not JSON: %s at column %d", error.text, error.column);
+        chat_reading_bad(reading, line, "not JSON: %s at column %d%s", error.text, error.column,
+                         is_utf8 ? "" : " (see --encoding)");
     }
     json_decref(object);
+    free(converted.bytes);
     return goes_on;
 }
 
@@ -378,7 +430,7 @@ static bool read_lines(struct chat_reading *reading, struct line_reader *lines)
 bool chat_jsonl_read(struct chat_reading *reading)
 {
     struct line_reader lines;
-    bool is_read = line_reader_open(&lines, reading->options->path) == 0
+    bool is_read = line_reader_open_file(&lines, reading->file) == 0
                        ? read_lines(reading, &lines)
                        : chat_reading_fail(reading, "%s", lines.source.problem);
     line_reader_close(&lines);

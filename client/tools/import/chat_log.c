@@ -5,13 +5,13 @@
 #include <string.h>
 
 #include "base/assert.h"
-#include "base/memory.h"
 #include "client/tools/import/chat_draft.h"
-#include "client/tools/import/chat_format.h"
 #include "client/tools/common/envelope.h"
 
 /* One line fewer than this can be brought between two that are stored. */
 #define PLACE_STEP_MAX 256u
+/* Rows of one timestamp that are searched for a repetition: keeps the work linear. */
+#define REPEAT_DISTANCE_MAX 1000u
 
 /* ---- order -------------------------------------------------------------------------------------
  */
@@ -99,28 +99,37 @@ static void sort(struct chat_conversation *conversation)
           time_order);
 }
 
-static void tell_order(struct chat_reading *reading)
+static bool is_repeated(const struct chat_message *messages, size_t count,
+                        const struct chat_message *row)
 {
-    const struct chat_log *log = reading->log;
-    uint64_t messages = 0;
-    size_t conversations = 0;
-    uint64_t first_line = UINT64_MAX;
-    for (size_t i = 0; i < log->conversation_count; i++) {
-        const struct chat_conversation *conversation = &log->conversations[i];
-        messages += conversation->unordered;
-        conversations += conversation->unordered > 0;
-        if (conversation->unordered > 0 && conversation->unordered_line < first_line) {
-            first_line = conversation->unordered_line;
+    for (size_t back = 1; row->source_id && back <= count && back <= REPEAT_DISTANCE_MAX &&
+                          messages[count - back].ts_ms == row->ts_ms;
+         back++) {
+        const struct chat_message *earlier = &messages[count - back];
+        if (earlier->sender == row->sender && earlier->source_id &&
+            strcmp(earlier->source_id, row->source_id) == 0 &&
+            slice_equal(slice_of(earlier->text, earlier->text_bytes),
+                        slice_of(row->text, row->text_bytes))) {
+            return true;
         }
     }
-    if (messages > 0 && !reading->options->is_unordered) {
-        reading->options->say(reading->options->user, CHAT_NOTE, first_line,
-                              "this message is older than an earlier one in its conversation");
-        chat_reading_note(reading,
-                          "%" PRIu64 " messages in %zu conversations were out of time order and "
-                          "have been sorted (--sort hides this note)",
-                          messages, conversations);
+    return false;
+}
+
+/* An export tool that retries a token range writes its rows twice. */
+static void drop_repeated_rows(struct chat_reading *reading, struct chat_conversation *conversation)
+{
+    struct chat_message *messages = conversation->messages;
+    size_t count = 0;
+    for (size_t i = 0; i < conversation->message_count; i++) {
+        if (is_repeated(messages, count, &messages[i])) {
+            chat_reading_leave_out(reading, messages[i].line, "a repeated row");
+        } else {
+            messages[count++] = messages[i];
+        }
     }
+    reading->log->message_count -= conversation->message_count - count;
+    conversation->message_count = count;
 }
 
 /* ---- ids ---------------------------------------------------------------------------------------
@@ -254,7 +263,7 @@ static size_t gather_members(const struct chat_reading *reading, struct member_p
         const struct chat_draft_member *member = &reading->members[i];
         out_places[count++] = (struct member_place){.conversation = member->conversation,
                                                     .member = member->member,
-                                                    .is_named = true,
+                                                    .is_named = member->is_named,
                                                     .has_marker = member->has_marker,
                                                     .marker = member->marker};
     }
@@ -309,30 +318,15 @@ static bool find_members(struct chat_reading *reading)
     free(places);
     for (size_t i = reading->member_count; i-- > 0;) {
         const struct chat_draft_member *named = &reading->members[i];
-        log->conversations[named->conversation].owner = log->senders.names[named->member];
+        if (named->is_named) {
+            log->conversations[named->conversation].owner = log->senders.names[named->member];
+        }
     }
     return log->members != NULL;
 }
 
 /* ---- the whole ---------------------------------------------------------------------------------
  */
-
-static void tell_rest(struct chat_reading *reading)
-{
-    for (size_t i = 0; i < CHAT_LEFT_OUT_MAX && reading->left_out[i].count > 0; i++) {
-        const struct chat_left_out *left = &reading->left_out[i];
-        chat_reading_note(reading, "%s was skipped %" PRIu64 " times, first in %s %" PRIu64,
-                          left->what, left->count, reading->unit, left->line);
-    }
-    if (reading->seconds > 0) {
-        chat_reading_note(reading,
-                          "%" PRIu64
-                          " times are within three years of 1970, the first in %s %" PRIu64
-                          ": they may be seconds, but milliseconds are expected",
-                          reading->seconds, reading->unit, reading->seconds_line);
-    }
-    tell_order(reading);
-}
 
 static void settings_add(struct chat_settings *settings, const struct chat_settings *said)
 {
@@ -341,7 +335,7 @@ static void settings_add(struct chat_settings *settings, const struct chat_setti
     settings->title = said->title ? said->title : settings->title;
 }
 
-static bool finish(struct chat_reading *reading)
+bool chat_drafts_assemble(struct chat_reading *reading)
 {
     struct chat_log *log = reading->log;
     bool is_grouped = group(reading);
@@ -355,54 +349,21 @@ static bool finish(struct chat_reading *reading)
         settings_add(&conversation->settings, &said->settings);
     }
     if (!is_grouped || !find_members(reading)) {
-        return chat_reading_fail(reading, "out of memory: the whole file is held in memory");
+        return chat_reading_fail(reading, "out of memory");
     }
     for (size_t i = 0; i < log->conversation_count; i++) {
         sort(&log->conversations[i]);
+        chat_reading_unordered(reading, log->conversations[i].unordered,
+                               log->conversations[i].unordered_line);
+        if (log->is_table) {
+            drop_repeated_rows(reading, &log->conversations[i]);
+        }
         if (!number_messages(reading, &log->conversations[i])) {
             return false;
         }
         order_ids(reading, &log->conversations[i]);
     }
-    tell_rest(reading);
     return true;
-}
-
-static bool read_format(struct chat_reading *reading)
-{
-    const char *format = reading->options->format ? reading->options->format : "jsonl";
-#define X(name, reader, counted)                                                                   \
-    if (strcmp(format, #name) == 0) {                                                              \
-        reading->unit = counted;                                                                   \
-        return reader(reading);                                                                    \
-    }
-    CHAT_FORMATS(X)
-#undef X
-    return chat_reading_fail(reading, "there is no format '%s'", format);
-}
-
-bool chat_log_read(struct chat_log *log, const struct chat_log_options *options)
-{
-    *log = (struct chat_log){0};
-    arena_init(&log->arena, memory_system(), SIZE_MAX);
-    name_index_init(&log->names, &log->arena);
-    name_index_init(&log->senders, &log->arena);
-    struct chat_reading reading = {.log = log, .options = options};
-    bool is_read = read_format(&reading) && finish(&reading);
-    free(reading.drafts);
-    free(reading.members);
-    free(reading.created);
-    return is_read;
-}
-
-void chat_log_clear(struct chat_log *log)
-{
-    name_index_clear(&log->names);
-    name_index_clear(&log->senders);
-    free(log->conversations);
-    free(log->messages);
-    free(log->members);
-    arena_clear(&log->arena);
 }
 
 const char *chat_message_difference(const struct chat_message *expected,
@@ -430,8 +391,12 @@ const char *chat_message_difference(const struct chat_message *expected,
     if (strcmp(got->media_url, expected->media_url ? expected->media_url : "") != 0) {
         return "another media URL";
     }
-    static const struct columba_envelope nothing;
-    if (!envelope_is_same(got->envelope, expected->envelope ? expected->envelope : &nothing)) {
+    struct columba_envelope envelope =
+        expected->envelope ? *expected->envelope : (struct columba_envelope){0};
+    if (expected->lacks_parent) { /* a longer file may have had it */
+        envelope.reply_to = got->envelope->reply_to;
+    }
+    if (!envelope_is_same(got->envelope, &envelope)) {
         return "another reply, mention, lifetime or medium";
     }
     return NULL;

@@ -19,14 +19,14 @@ static long offset_at(time_t seconds)
     return parts.tm_gmtoff;
 }
 
-/* The other moment at which clocks show the same, around their being set back; else this one. */
-static time_t twin_of(time_t seconds)
+int64_t chat_local_time_ms(int64_t local_s, int64_t last_ms)
 {
-    long offset = offset_at(seconds);
-    long before = offset_at(seconds - DAY_SECONDS);
-    long other = before != offset ? before : offset_at(seconds + DAY_SECONDS);
-    time_t twin = seconds + offset - other;
-    return offset_at(twin) == other ? twin : seconds;
+    long before = offset_at(local_s - DAY_SECONDS);
+    long after = offset_at(local_s + DAY_SECONDS);
+    int64_t first_s = local_s - before;
+    bool is_after = before != after && offset_at(local_s - after) == after &&
+                    (offset_at(first_s) != before || first_s * 1000 < last_ms);
+    return (is_after ? local_s - after : first_s) * 1000;
 }
 
 bool chat_time_ms(const struct chat_time *time, int64_t last_ms, int64_t *out_ms)
@@ -36,33 +36,18 @@ bool chat_time_ms(const struct chat_time *time, int64_t last_ms, int64_t *out_ms
                        .tm_mday = time->day,
                        .tm_hour = time->second / 3600,
                        .tm_min = time->second / 60 % 60,
-                       .tm_sec = time->second % 60,
-                       .tm_isdst = -1};
+                       .tm_sec = time->second % 60};
     if (time->year < 1900 || time->year > 9999 || time->month < 1 || time->month > 12 ||
         time->day < 1 || time->day > 31 || time->second < 0 || time->second >= DAY_SECONDS) {
         return false;
     }
-    time_t seconds = mktime(&parts);
+    time_t seconds = timegm(&parts);
     /* The 31st of a month of 30 days became another one. */
     if (parts.tm_mon != time->month - 1) {
         return false;
     }
-    time_t twin = twin_of(seconds);
-    int64_t first_ms = (int64_t)(twin < seconds ? twin : seconds) * 1000;
-    int64_t second_ms = (int64_t)(twin < seconds ? seconds : twin) * 1000;
-    *out_ms = first_ms >= last_ms ? first_ms : second_ms;
+    *out_ms = chat_local_time_ms(seconds, last_ms);
     return true;
-}
-
-int chat_month(const char *name)
-{
-    static const char names[] = "JanFebMarAprMayJunJulAugSepOctNovDec";
-    for (int i = 0; i < 12; i++) {
-        if (strncmp(&names[3 * i], name, 3) == 0) {
-            return i + 1;
-        }
-    }
-    return 0;
 }
 
 /* How many bytes of a mark that is not seen begin here; *out_is_space: a space in its stead. */
@@ -120,7 +105,8 @@ void chat_name_clean(struct slice name, char *out_name)
 static void name_of_part(struct slice part, char *out_name)
 {
     static const char *const prefixes[] = {"WhatsApp Chat with ", "WhatsApp Chat - "};
-    static const char *const endings[] = {".gz", ".txt", ".log", ".weechatlog", ".json"};
+    static const char *const endings[] = {".gz",  ".xz",  ".zst", ".bz2",        ".tar",
+                                          ".zip", ".txt", ".log", ".weechatlog", ".json"};
     char name[COLUMBA_NAME_MAX_BYTES + 1];
     snprintf(name, sizeof(name), "%.*s", (int)part.size, (const char *)part.data);
     for (size_t i = 0; i < sizeof(endings) / sizeof(endings[0]); i++) {
@@ -158,7 +144,8 @@ static struct slice part_before(const char *path, const char *end)
 
 bool chat_conversation_name(struct chat_reading *reading, char *out_name)
 {
-    static const char *const streams[] = {"-", "/dev/stdin", "/dev/fd/*", "/proc/*/fd/*", NULL};
+    static const char *const streams[] = {
+        "-", "-/_chat*", "/dev/stdin", "/dev/stdin/_chat*", "/dev/fd/*", "/proc/*/fd/*", NULL};
     /* Files of different chats have these names, which would make one conversation of them. */
     static const char *const common[] = {"",
                                          ".",
@@ -168,7 +155,7 @@ bool chat_conversation_name(struct chat_reading *reading, char *out_name)
                                          "[12][0-9][0-9][0-9]-[01][0-9]-[0-3][0-9]",
                                          "[12][09][0-9][0-9][01][0-9][0-3][0-9]",
                                          NULL};
-    const char *path = reading->options->path;
+    const char *path = reading->file->path;
     if (reading->options->conversation) {
         chat_name_clean(slice_of_text(reading->options->conversation), out_name);
         return true;

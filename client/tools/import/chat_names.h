@@ -20,8 +20,8 @@ struct chat_time {
 /* Of a time that is there twice the first, unless that lies before `last_ms`, the time of the line
  * before (0: none). False: there is no such day. */
 bool chat_time_ms(const struct chat_time *time, int64_t last_ms, int64_t *out_ms);
-/* 1 to 12 for "Jan" to "Dec"; 0: none. */
-int chat_month(const char *name);
+/* The same, for seconds since 1970 on the local clock. */
+int64_t chat_local_time_ms(int64_t local_s, int64_t last_ms);
 
 /* Puts a name without marks of direction, byte order marks and space around it into `out_name`,
  * COLUMBA_NAME_MAX_BYTES + 1 bytes; spaces of every width are plain ones. A longer one is cut by a

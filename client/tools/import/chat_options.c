@@ -6,12 +6,16 @@
 #include <string.h>
 #include <time.h>
 
+#include "client/tools/common/progress.h"
 #include "client/tools/import/chat_format.h"
+#include "client/tools/import/csv_table.h"
 
 /* "YYYY-MM-DD" */
 #define DATE_BYTES 16u
 /* Of each call, without --timeout: a log takes long, and a node may restart meanwhile. */
 #define TIMEOUT_MS 30000u
+/* With the sort and the requests in flight, the process stays well below 256 MiB. */
+#define MEMORY_DEFAULT_MIB 64u
 
 static void say(void *user, enum chat_remark remark, uint64_t line, const char *what)
 {
@@ -20,22 +24,11 @@ static void say(void *user, enum chat_remark remark, uint64_t line, const char *
         return;
     }
     if (line > 0) {
-        tool_say(options->tool, "%s: %s %" PRIu64 ": %s", options->path, options->unit, line, what);
+        tool_say(options->tool, "%s: %s %" PRIu64 ": %s", options->path, options->log->unit, line,
+                 what);
     } else {
         tool_say(options->tool, "%s: %s", options->path, what);
     }
-}
-
-/* What is counted in files of that format; NULL: there is none. */
-static const char *unit_of(const char *name)
-{
-#define X(format, reader, counted)                                                                 \
-    if (strcmp(name, #format) == 0) {                                                              \
-        return counted;                                                                            \
-    }
-    CHAT_FORMATS(X)
-#undef X
-    return NULL;
 }
 
 /* One --format is the file's, one may be the output's. */
@@ -43,14 +36,12 @@ static bool choose_formats(struct chat_options *options, const char **out_format
 {
     struct tool *tool = options->tool;
     *out_format = NULL;
-    options->unit = "line";
     for (size_t i = 0; options->formats && options->formats[i]; i++) {
         const char *name = options->formats[i];
         if (strcmp(name, "json") == 0 || strcmp(name, "text") == 0) {
             tool->is_json = name[0] == 'j';
-        } else if (unit_of(name)) {
+        } else if (chat_format_exists(name)) {
             *out_format = name;
-            options->unit = unit_of(name);
         } else {
             tool_wrong(tool, "--format: there is no format '%s'", name);
             return false;
@@ -106,50 +97,131 @@ static bool check_date(struct chat_options *options)
     return false;
 }
 
+/* `is_valid` matters only if the option was given. */
+static bool check_value(struct tool *tool, const char *option, const char *value, bool is_valid,
+                        const char *expected)
+{
+    if (value && !is_valid) {
+        tool_wrong(tool, "%s must be %s, not '%s'", option, expected, value);
+    }
+    return !value || is_valid;
+}
+
+static bool check_csv(struct chat_options *options)
+{
+    static const char *const contents[] = {
+        [CSV_CONTENT_TEXT] = "text", [CSV_CONTENT_HEX] = "hex", [CSV_CONTENT_BASE64] = "base64"};
+    struct csv_options *csv = &options->csv;
+    struct tool *tool = options->tool;
+    const char *separator = options->separator ? options->separator : "";
+    separator = strcmp(separator, "tab") == 0 || strcmp(separator, "\\t") == 0 ? "\t" : separator;
+    csv->separator = separator[0];
+    for (enum csv_content i = CSV_CONTENT_TEXT;
+         options->content_encoding && i <= CSV_CONTENT_BASE64; i++) {
+        csv->content = strcmp(options->content_encoding, contents[i]) == 0 ? i : csv->content;
+    }
+    for (char **column = csv->columns; column && *column; column++) {
+        if (!check_value(
+                tool, "--column", *column, csv_mapping_field(*column) != FIELD_COUNT,
+                "FIELD=NAME, where FIELD is conversation_id, message_id, sender_id, recipient_id, "
+                "message_type, content, media_url, is_encrypted, status, created_at or reply_to")) {
+            return false;
+        }
+    }
+    return check_value(tool, "--separator", options->separator,
+                       strlen(separator) == 1 && (uint8_t)separator[0] < 0x80 &&
+                           !strpbrk(separator, "\"\\\r\n"),
+                       "one ASCII character, or tab") &&
+           check_value(tool, "--dialect", csv->dialect,
+                       csv->dialect && csv_dialect_of_name(csv->dialect) != CSV_DIALECT_COUNT,
+                       "standard, cqlsh, cqlsh-old, dsbulk or postgres-text") &&
+           check_value(tool, "--content-encoding", options->content_encoding,
+                       csv->content != CSV_CONTENT_UNSET, "text, hex or base64");
+}
+
+static bool check_all(struct chat_options *options, struct chat_log_options *how)
+{
+    struct tool *tool = options->tool;
+    uint64_t memory_mib = MEMORY_DEFAULT_MIB;
+    how->date_order = date_order_of_name(options->date_order ? options->date_order : "");
+    bool is_valid =
+        choose_formats(options, &how->format) && set_timezone(options) && check_date(options) &&
+        check_csv(options) &&
+        check_value(tool, "--date-order", options->date_order,
+                    how->date_order != DATE_ORDER_UNKNOWN, "dmy, mdy or ymd") &&
+        (!options->memory ||
+         tool_number(tool, "--sort-memory", options->memory, 1, 1000000, &memory_mib)) &&
+        (!options->expansion_max || tool_number(tool, "--max-expansion", options->expansion_max, 1,
+                                                1000000, &how->input.expansion_max));
+    how->csv = options->csv;
+    how->memory_bytes = options->needs_whole_log ? 0 : (size_t)memory_mib << 20;
+    return is_valid;
+}
+
 bool chat_options_read(struct chat_options *options, struct tool *tool, const char *path,
                        struct chat_log *log, enum tool_exit *out_exit)
 {
-    const char *format;
+    struct chat_log_options how = {.path = path,
+                                   .conversation = options->conversation,
+                                   .date = options->date,
+                                   .timezone = options->timezone,
+                                   .is_unordered = options->sort != 0,
+                                   .now_ms = (uint64_t)time(NULL) * 1000,
+                                   .input = {.encoding = options->encoding},
+                                   .say = say,
+                                   .user = options};
     options->tool = tool;
     options->path = path;
+    options->log = log;
     tool->timeout_ms = tool->timeout_ms > 0 ? tool->timeout_ms : TIMEOUT_MS;
     *out_exit = TOOL_USAGE;
     *log = (struct chat_log){0};
-    if (!choose_formats(options, &format) || !set_timezone(options) || !check_date(options)) {
+    if (!check_all(options, &how)) {
         return false;
     }
-    options->makes_names = format && strcmp(format, "jsonl") != 0;
-    const struct chat_log_options how = {.path = path,
-                                         .format = format,
-                                         .conversation = options->conversation,
-                                         .date = options->date,
-                                         .timezone = options->timezone,
-                                         .is_unordered = options->sort != 0,
-                                         .now_ms = (uint64_t)time(NULL) * 1000,
-                                         .say = say,
-                                         .user = options};
+    progress_begin("reading and sorting", 0);
     bool is_read = chat_log_read(log, &how);
+    progress_end();
+    options->makes_names = log->format && strcmp(log->format, "jsonl") != 0;
     if (options->bad_lines > CHAT_PROBLEMS_SHOWN) {
         tool_say(tool, "%s: … %" PRIu64 " more bad lines", path,
                  options->bad_lines - CHAT_PROBLEMS_SHOWN);
     }
-    if (!format && log->message_count == 0 && options->bad_lines > 0) {
+    if (!how.format && !options->makes_names && log->total_messages == 0 &&
+        options->bad_lines > 0) {
         tool_say(tool,
-                 "%s: no line is a message; choose the format with --format slack, telegram, "
+                 "%s: no line is a message; choose the format with --format csv, slack, telegram, "
                  "whatsapp or irc",
                  path);
+    } else if (is_read && log->conversation_count == 0 && options->bad_lines == 0) {
+        tool_say(tool, "%s: it contains no messages", path);
     }
     *out_exit = TOOL_FAILED;
     return is_read;
 }
 
+static void list_free(char **list)
+{
+    for (size_t i = 0; list && list[i]; i++) {
+        free(list[i]);
+    }
+    free((void *)list);
+}
+
 void chat_options_clear(struct chat_options *options)
 {
-    for (size_t i = 0; options->formats && options->formats[i]; i++) {
-        free(options->formats[i]);
-    }
-    free((void *)options->formats);
+    list_free(options->formats);
+    list_free(options->csv.columns);
     free(options->conversation);
     free(options->date);
     free(options->timezone);
+    free(options->date_order);
+    free(options->encoding);
+    free(options->expansion_max);
+    free(options->memory);
+    free(options->separator);
+    free(options->content_encoding);
+    free(options->csv.header);
+    free(options->csv.dialect);
+    free(options->csv.time_format);
 }

@@ -1,7 +1,6 @@
 #include "client/tools/import/chat_reading.h"
 
 #include <inttypes.h>
-#include <stdarg.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -10,9 +9,8 @@
 
 #include "base/name.h"
 #include "base/utf8.h"
-#include "client/tools/import/chat_draft.h"
-
-#define SENTENCE_BYTES 512
+#include "client/tools/common/progress.h"
+#include "client/tools/import/chat_spool.h"
 
 static const char *const type_names[] = {
     [COLUMBA_TYPE_TEXT] = "text",     [COLUMBA_TYPE_IMAGE] = "image",
@@ -44,76 +42,6 @@ const char *chat_kind_name(enum columba_kind kind)
                                         [COLUMBA_KIND_GROUP] = "group",
                                         [COLUMBA_KIND_BROADCAST] = "broadcast"};
     return (size_t)kind < sizeof(names) / sizeof(names[0]) ? names[kind] : "other";
-}
-
-/* ---- what is said ------------------------------------------------------------------------------
- */
-
-static void say(struct chat_reading *reading, enum chat_remark remark, uint64_t line,
-                const char *format, va_list arguments)
-{
-    char text[SENTENCE_BYTES];
-    vsnprintf(text, sizeof(text), format, arguments);
-    reading->options->say(reading->options->user, remark, line, text);
-}
-
-void chat_reading_bad(struct chat_reading *reading, uint64_t line, const char *format, ...)
-{
-    va_list arguments;
-    va_start(arguments, format);
-    reading->log->bad_lines++;
-    say(reading, CHAT_BAD_LINE, line, format, arguments);
-    va_end(arguments);
-}
-
-void chat_reading_note(struct chat_reading *reading, const char *format, ...)
-{
-    va_list arguments;
-    va_start(arguments, format);
-    say(reading, CHAT_NOTE, 0, format, arguments);
-    va_end(arguments);
-}
-
-void chat_reading_tell_zone(struct chat_reading *reading)
-{
-    if (!reading->options->timezone && reading->draft_count > 0) {
-        chat_reading_note(reading, "the file's times have no zone and are read as UTC; set one "
-                                   "with --timezone, such as Europe/Berlin");
-    }
-}
-
-bool chat_reading_fail(struct chat_reading *reading, const char *format, ...)
-{
-    va_list arguments;
-    va_start(arguments, format);
-    say(reading, CHAT_FAILED, 0, format, arguments);
-    va_end(arguments);
-    return false;
-}
-
-static bool out_of_memory(struct chat_reading *reading)
-{
-    if (!reading->has_no_memory) {
-        chat_reading_fail(reading, "out of memory: the whole file is held in memory");
-    }
-    reading->has_no_memory = true;
-    return false;
-}
-
-void chat_reading_leave_out(struct chat_reading *reading, uint64_t line, const char *what)
-{
-    for (size_t i = 0; i < CHAT_LEFT_OUT_MAX; i++) {
-        struct chat_left_out *left = &reading->left_out[i];
-        if (left->count == 0) {
-            snprintf(left->what, sizeof(left->what), "%s",
-                     i + 1 < CHAT_LEFT_OUT_MAX ? what : "other content");
-            left->line = line;
-        }
-        if (strncmp(left->what, what, sizeof(left->what) - 1) == 0 || i + 1 == CHAT_LEFT_OUT_MAX) {
-            left->count++;
-            return;
-        }
-    }
 }
 
 /* ---- entries -----------------------------------------------------------------------------------
@@ -168,10 +96,6 @@ static bool check_time(struct chat_reading *reading, const struct chat_entry *en
                          is_ahead ? id_ms : entry->ts_ms);
         return false;
     }
-    if (entry->ts_ms > CHAT_SECONDS_MAX / 1000 && entry->ts_ms < CHAT_SECONDS_MAX) {
-        reading->seconds_line = reading->seconds == 0 ? entry->line : reading->seconds_line;
-        reading->seconds++;
-    }
     return true;
 }
 
@@ -185,6 +109,12 @@ static bool check(struct chat_reading *reading, const struct chat_entry *entry, 
                          entry->text.size, COLUMBA_BODY_MAX_BYTES);
         return false;
     }
+    if (reading->log->is_table && (entry->id.size > COLUMBA_NAME_MAX_BYTES ||
+                                   entry->source_type.size > COLUMBA_NAME_MAX_BYTES)) {
+        chat_reading_bad(reading, entry->line, "the id or type has more than %d bytes",
+                         COLUMBA_NAME_MAX_BYTES);
+        return false;
+    }
     if (entry->media_url.size > COLUMBA_MEDIA_URL_MAX_BYTES ||
         (entry->media_url.size > 0 && memchr(entry->media_url.data, '\0', entry->media_url.size))) {
         chat_reading_bad(reading, entry->line,
@@ -193,43 +123,6 @@ static bool check(struct chat_reading *reading, const struct chat_entry *entry, 
         return false;
     }
     return true;
-}
-
-/* With a NUL behind it. NULL: no memory. */
-static char *copy_text(struct chat_reading *reading, struct slice text)
-{
-    char *copy = arena_allocate(&reading->log->arena, text.size + 1);
-    if (copy) {
-        if (text.size > 0) {
-            memcpy(copy, text.data, text.size);
-        }
-        copy[text.size] = '\0';
-    }
-    return copy;
-}
-
-/* With what it points to. NULL: no memory. */
-static struct columba_envelope *copy_envelope(struct chat_reading *reading,
-                                              const struct columba_envelope *envelope)
-{
-    struct arena *arena = &reading->log->arena;
-    struct columba_envelope *copy = arena_allocate(arena, sizeof(*copy));
-    size_t mentions_bytes = envelope->mention_count * sizeof(envelope->mentions[0]);
-    struct columba_id *mentions = arena_allocate(arena, mentions_bytes + 1);
-    uint8_t *hash = arena_allocate(arena, COLUMBA_MEDIA_HASH_BYTES);
-    if (!copy || !mentions || !hash) {
-        return NULL;
-    }
-    *copy = *envelope;
-    if (mentions_bytes > 0) {
-        memcpy(mentions, envelope->mentions, mentions_bytes);
-    }
-    copy->mentions = mentions;
-    if (envelope->media_hash) {
-        memcpy(hash, envelope->media_hash, COLUMBA_MEDIA_HASH_BYTES);
-        copy->media_hash = hash;
-    }
-    return copy;
 }
 
 /* Columba's own id, if it is one that serves this sender: it stays. */
@@ -260,139 +153,156 @@ static uint32_t hash_of(const struct chat_entry *entry, const char *name)
                       (64u - CHAT_HASH_BITS));
 }
 
-/* Room for one more; NULL: no memory, and what is there stays. */
-static void *grow(void *items, size_t count, size_t *capacity, size_t item_bytes)
+bool chat_reading_decode(struct chat_reading *reading, uint64_t line, struct slice *text,
+                         struct text_buffer *buffer)
 {
-    if (count < *capacity) {
-        return items;
+    if (utf8_is_valid(*text)) {
+        return true;
     }
-    size_t more = *capacity ? *capacity * 2 : 256;
-    void *grown = reallocarray(items, more, item_bytes);
-    *capacity = grown ? more : *capacity;
-    return grown;
+    if (!text_is_windows_1252(*text)) {
+        return false;
+    }
+    if (!text_from_windows_1252(*text, buffer)) {
+        return chat_reading_fail(reading, "out of memory");
+    }
+    reading->converted_line = reading->converted_line ? reading->converted_line : line;
+    *text = slice_of(buffer->bytes, buffer->size);
+    return true;
 }
 
-static struct chat_draft *draft_new(struct chat_reading *reading)
+static bool spool_if_full(struct chat_reading *reading)
 {
-    struct chat_draft *grown =
-        grow(reading->drafts, reading->draft_count, &reading->draft_capacity, sizeof(*grown));
-    if (!grown) {
+    size_t limit = reading->options->memory_bytes;
+    if (limit == 0 || chat_drafts_bytes(reading) <= limit) {
+        return true;
+    }
+    progress_set(reading->log->total_messages);
+    return chat_spool_flush(reading);
+}
+
+/* With a NUL after it, in `buffer`. NULL if it is empty or does not fit. */
+static const char *terminated(struct slice text, char *buffer, size_t buffer_bytes)
+{
+    if (text.size == 0 || text.size >= buffer_bytes) {
         return NULL;
     }
-    reading->drafts = grown;
-    return &reading->drafts[reading->draft_count];
+    buffer[text.size] = '\0';
+    return memcpy(buffer, text.data, text.size);
 }
 
-bool chat_reading_take(struct chat_reading *reading, const struct chat_entry *entry)
+/* `message` has its sender and id. */
+static bool entry_add(struct chat_reading *reading, const char *conversation,
+                      const struct chat_entry *entry, struct chat_message message)
 {
-    struct chat_log *log = reading->log;
+    static const struct columba_envelope for_reply;
+    char url[COLUMBA_MEDIA_URL_MAX_BYTES + 1];
+    char id[COLUMBA_NAME_MAX_BYTES + 1];
+    char parent[sizeof(id)];
+    char type[sizeof(id)];
+    message.text = (const char *)entry->text.data;
+    message.text_bytes = (uint32_t)entry->text.size;
+    message.media_url = terminated(entry->media_url, url, sizeof(url));
+    message.source_id = terminated(entry->id, id, sizeof(id));
+    message.source_reply_to = terminated(entry->reply_to, parent, sizeof(parent));
+    message.source_type = terminated(entry->source_type, type, sizeof(type));
+    message.envelope = message.source_reply_to && !entry->envelope ? &for_reply : entry->envelope;
+    message.ts_ms = (uint64_t)entry->ts_ms;
+    message.type = entry->type ? entry->type : COLUMBA_TYPE_TEXT;
+    message.line = entry->line;
+    message.hash = hash_of(entry, message.sender);
+    message.retention_s = entry->retention_s;
+    message.has_foreign_id = entry->id.size > 0 && !message.has_own_id;
+    message.is_ciphertext = entry->is_ciphertext;
+    reading->log->has_replies |= message.source_reply_to != NULL;
+    reading->log->total_messages++;
+    return chat_draft_add(reading, conversation, &message) && spool_if_full(reading);
+}
+
+static bool is_expired(const struct chat_reading *reading, int64_t id_ms, uint32_t lifetime_s)
+{
+    return lifetime_s > 0 &&
+           (uint64_t)id_ms + lifetime_s * UINT64_C(1000) <= reading->options->now_ms;
+}
+
+static void seconds_convert(struct chat_reading *reading, struct chat_entry *entry)
+{
+    if (entry->ts_ms > CHAT_SECONDS_MAX / 1000 &&
+        entry->ts_ms <= (int64_t)(reading->options->now_ms + CHAT_AHEAD_MAX_MS) / 1000) {
+        reading->seconds_line = reading->seconds == 0 ? entry->line : reading->seconds_line;
+        reading->seconds++;
+        entry->ts_ms *= 1000;
+    }
+}
+
+bool chat_reading_take(struct chat_reading *reading, const struct chat_entry *given)
+{
+    struct chat_entry entry = *given;
     char conversation[COLUMBA_NAME_MAX_BYTES + 1];
     char sender[COLUMBA_NAME_MAX_BYTES + 1];
-    if (!take_name(reading, entry->line, "conversation", entry->conversation, conversation) ||
-        !take_name(reading, entry->line, "sender", entry->sender, sender)) {
+    struct chat_message message = {.sender = sender};
+    if (!take_name(reading, entry.line, "conversation", entry.conversation, conversation) ||
+        !take_name(reading, entry.line, "sender", entry.sender, sender)) {
         return true;
     }
-    struct columba_id id = {{0}};
-    bool has_own_id = own_id(entry->id, sender, &id);
-    int64_t id_ms = has_own_id ? (int64_t)columba_message_id_unix_ms(&id) : entry->ts_ms;
-    if (!check(reading, entry, id_ms)) {
+    message.has_own_id = own_id(entry.id, sender, &message.id);
+    if (entry.may_be_seconds && !message.has_own_id) {
+        seconds_convert(reading, &entry);
+    }
+    int64_t id_ms =
+        message.has_own_id ? (int64_t)columba_message_id_unix_ms(&message.id) : entry.ts_ms;
+    if (!check(reading, &entry, id_ms)) {
         return true;
     }
-    const struct columba_envelope *envelope = entry->envelope;
-    if (envelope && envelope->lifetime_s > 0 &&
-        (uint64_t)id_ms + envelope->lifetime_s * UINT64_C(1000) <= reading->options->now_ms) {
-        chat_reading_leave_out(reading, entry->line, "an expired message");
+    if (is_expired(reading, id_ms, entry.retention_s) ||
+        (entry.envelope && is_expired(reading, id_ms, entry.envelope->lifetime_s))) {
+        chat_reading_leave_out(reading, entry.line, "an expired message");
         return true;
     }
-    struct chat_draft *draft = draft_new(reading);
-    if (!draft) {
-        return out_of_memory(reading);
+    return entry_add(reading, conversation, &entry, message);
+}
+
+static bool member_take(struct chat_reading *reading, struct slice conversation, struct slice user,
+                        struct chat_draft_member draft, uint64_t line)
+{
+    char name[COLUMBA_NAME_MAX_BYTES + 1];
+    char user_name[COLUMBA_NAME_MAX_BYTES + 1];
+    if (!take_name(reading, line, "conversation", conversation, name) ||
+        !take_name(reading, line, draft.is_named ? "members" : "recipient", user, user_name)) {
+        return true;
     }
-    struct chat_message *message = &draft->message;
-    *draft = (struct chat_draft){0};
-    message->text = copy_text(reading, entry->text);
-    message->media_url = entry->media_url.size > 0 ? copy_text(reading, entry->media_url) : NULL;
-    message->envelope = envelope ? copy_envelope(reading, envelope) : NULL;
-    if (!name_index_add(&log->names, conversation, &draft->conversation) ||
-        !name_index_add(&log->senders, sender, &message->sender_number) || !message->text ||
-        (entry->media_url.size > 0 && !message->media_url) || (envelope && !message->envelope)) {
-        return out_of_memory(reading);
-    }
-    message->sender = log->senders.names[message->sender_number];
-    message->text_bytes = (uint32_t)entry->text.size;
-    message->ts_ms = (uint64_t)entry->ts_ms;
-    message->type = entry->type ? entry->type : COLUMBA_TYPE_TEXT;
-    message->line = entry->line;
-    message->hash = hash_of(entry, sender);
-    message->id = id;
-    message->has_own_id = has_own_id;
-    message->has_foreign_id = entry->id.size > 0 && !message->has_own_id;
-    reading->draft_count++;
-    return true;
+    return chat_draft_add_member(reading, name, user_name, draft) && spool_if_full(reading);
 }
 
 bool chat_reading_member(struct chat_reading *reading, struct slice conversation,
                          struct slice member, const struct columba_id *marker, uint64_t line)
 {
-    struct chat_log *log = reading->log;
-    char name[COLUMBA_NAME_MAX_BYTES + 1];
-    char member_name[COLUMBA_NAME_MAX_BYTES + 1];
-    if (!take_name(reading, line, "conversation", conversation, name) ||
-        !take_name(reading, line, "members", member, member_name)) {
-        return true;
-    }
-    struct chat_draft_member *grown =
-        grow(reading->members, reading->member_count, &reading->member_capacity, sizeof(*grown));
-    if (!grown) {
-        return out_of_memory(reading);
-    }
-    reading->members = grown;
-    struct chat_draft_member *draft = &reading->members[reading->member_count];
-    *draft = (struct chat_draft_member){.has_marker = marker != NULL};
-    if (!name_index_add(&log->names, name, &draft->conversation) ||
-        !name_index_add(&log->senders, member_name, &draft->member)) {
-        return out_of_memory(reading);
-    }
+    struct chat_draft_member draft = {.has_marker = marker != NULL, .is_named = true};
     if (marker) {
-        draft->marker = *marker;
+        draft.marker = *marker;
     }
-    reading->member_count++;
-    return true;
+    return member_take(reading, conversation, member, draft, line);
 }
 
-/* A bad one is said and left out. False: no memory. */
-static bool keep_title(struct chat_reading *reading, uint64_t line, struct slice given,
-                       struct chat_settings *settings)
+bool chat_reading_recipient(struct chat_reading *reading, struct slice conversation,
+                            struct slice recipient, uint64_t line)
 {
-    char title[COLUMBA_NAME_MAX_BYTES + 1];
-    if (given.size == 0 || !take_name(reading, line, "title", given, title)) {
-        return true;
-    }
-    settings->title = copy_text(reading, slice_of_text(title));
-    return settings->title != NULL;
+    return member_take(reading, conversation, recipient, (struct chat_draft_member){0}, line);
 }
 
 bool chat_reading_created(struct chat_reading *reading, struct slice conversation,
                           const struct chat_heading *heading, uint64_t line)
 {
     char name[COLUMBA_NAME_MAX_BYTES + 1];
+    char title[COLUMBA_NAME_MAX_BYTES + 1];
+    struct chat_draft_created draft = {
+        .created_at_ms = heading->created_at_ms,
+        .members_are_all = heading->members_are_all,
+        .settings = {.kind = heading->kind, .history = heading->history}};
     if (!take_name(reading, line, "conversation", conversation, name)) {
         return true;
     }
-    struct chat_draft_created *grown =
-        grow(reading->created, reading->created_count, &reading->created_capacity, sizeof(*grown));
-    if (!grown) {
-        return out_of_memory(reading);
+    if (heading->title.size > 0 && take_name(reading, line, "title", heading->title, title)) {
+        draft.settings.title = title;
     }
-    reading->created = grown;
-    struct chat_draft_created *draft = &reading->created[reading->created_count];
-    draft->created_at_ms = heading->created_at_ms;
-    draft->members_are_all = heading->members_are_all;
-    draft->settings = (struct chat_settings){.kind = heading->kind, .history = heading->history};
-    if (!keep_title(reading, line, heading->title, &draft->settings) ||
-        !name_index_add(&reading->log->names, name, &draft->conversation)) {
-        return out_of_memory(reading);
-    }
-    reading->created_count++;
-    return true;
+    return chat_draft_add_created(reading, name, draft) && spool_if_full(reading);
 }

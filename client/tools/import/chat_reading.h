@@ -8,22 +8,30 @@
 
 #include "base/slice.h"
 #include "client/tools/import/chat_log.h"
+#include "client/tools/import/text_repair.h"
 
 /* A clock may be wrong by this much before a time counts as one of the future. */
 #define CHAT_AHEAD_MAX_MS 60000u
 /* Times below are those of 1973 in milliseconds, and look like seconds. */
 #define CHAT_SECONDS_MAX 100000000000
+#define CHAT_UNKNOWN_ENCODING                                                                      \
+    "the text is neither UTF-8 nor Windows-1252: name its encoding with --encoding"
 
 /* One message. The texts need to live during the call only. */
 struct chat_entry {
     struct slice conversation;
     struct slice sender;
     struct slice text;
-    struct slice media_url; /* size 0: none */
-    struct slice id;        /* what it was called where it comes from; size 0: nothing */
+    struct slice media_url;   /* size 0: none */
+    struct slice id;          /* what it was called where it comes from; size 0: nothing */
+    struct slice reply_to;    /* the `id` of the message that it answers; size 0: none */
+    struct slice source_type; /* the name of a type that Columba lacks */
     const struct columba_envelope *envelope; /* NULL: nothing beside the text */
     int64_t ts_ms;
     uint8_t type; /* 0: text */
+    bool is_ciphertext;
+    bool may_be_seconds; /* ts_ms is a number that somebody's script wrote */
+    uint32_t retention_s;
     uint64_t line;
 };
 
@@ -53,7 +61,9 @@ struct chat_draft_created;
 struct chat_reading {
     struct chat_log *log;
     const struct chat_log_options *options;
-    const char *unit; /* what lines are here: "line", "message" */
+    const struct input *input;
+    const struct input_file *file; /* that is being read; may be NULL */
+    struct chat_spool *spool;      /* NULL while everything fits in memory */
     struct chat_draft *drafts;
     size_t draft_count;
     size_t draft_capacity;
@@ -64,9 +74,13 @@ struct chat_reading {
     size_t created_count;
     size_t created_capacity;
     struct chat_left_out left_out[CHAT_LEFT_OUT_MAX];
-    uint64_t seconds; /* times that look like seconds */
+    uint64_t seconds; /* times that were read as seconds */
     uint64_t seconds_line;
-    bool has_no_memory;
+    uint64_t unordered;
+    uint64_t unordered_conversations;
+    uint64_t unordered_line;
+    uint64_t converted_line; /* the first one in Windows-1252 */
+    bool has_local_times;
 };
 
 /* False: no memory, the reading ends. A bad entry is said and left out. */
@@ -75,6 +89,9 @@ bool chat_reading_take(struct chat_reading *reading, const struct chat_entry *en
  * said. False: no memory. */
 bool chat_reading_member(struct chat_reading *reading, struct slice conversation,
                          struct slice member, const struct columba_id *marker, uint64_t line);
+/* A member who, unlike the first named one, does not become the owner. False: no memory. */
+bool chat_reading_recipient(struct chat_reading *reading, struct slice conversation,
+                            struct slice recipient, uint64_t line);
 /* False: no memory. */
 bool chat_reading_created(struct chat_reading *reading, struct slice conversation,
                           const struct chat_heading *heading, uint64_t line);
@@ -82,11 +99,19 @@ __attribute__((format(printf, 3, 4))) void chat_reading_bad(struct chat_reading 
                                                             uint64_t line, const char *format, ...);
 __attribute__((format(printf, 2, 3))) void chat_reading_note(struct chat_reading *reading,
                                                              const char *format, ...);
-/* Returns false. */
+/* Returns false. Only the first failure is said. */
 __attribute__((format(printf, 2, 3))) bool chat_reading_fail(struct chat_reading *reading,
                                                              const char *format, ...);
-/* Times of this format have no zone: says which one is taken, unless it was asked for. */
-void chat_reading_tell_zone(struct chat_reading *reading);
+/* Converts Windows-1252 into `buffer`. False: the text is neither that nor UTF-8, and stays. */
+bool chat_reading_decode(struct chat_reading *reading, uint64_t line, struct slice *text,
+                         struct text_buffer *buffer);
+/* False: the evidence does not decide (said). */
+bool chat_reading_date_order(struct chat_reading *reading, const struct date_evidence *evidence,
+                             enum date_order *out_order);
+/* Counts the messages of one conversation that were out of order. */
+void chat_reading_unordered(struct chat_reading *reading, size_t count, uint64_t first_line);
+/* Says what was counted since the last call. */
+void chat_reading_summarize(struct chat_reading *reading);
 /* "reactions": counted, and told at the end. */
 void chat_reading_leave_out(struct chat_reading *reading, uint64_t line, const char *what);
 /* A message type by name ("image"); 0: there is none. */

@@ -1,5 +1,6 @@
 /*
- * A folder as Slack exports it, unpacked:
+ * An export of Slack. That of an organisation has org_users.json, and the following again in
+ * teams/WORKSPACE/:
  *
  *     users.json                                  [{"id", "name", …}, …]
  *     channels.json, groups.json, mpims.json      [{"id", "name", "members": [id, …]}, …]
@@ -7,35 +8,36 @@
  *     CHANNEL/2024-05-01.json                     [{"type": "message", "user", "ts", "text",
  *                                                   "subtype", "files", …}, …]
  *
- * Conversations are called as their channel is, and a direct conversation by the names of its
- * members. People are called by their user name, which is theirs alone. Messages with a subtype of
- * Slack's own are of type system. Replies stand among the other messages, at their time. A single
- * day's file is taken too.
+ * Conversations are called as their channel is (WORKSPACE/CHANNEL in an organisation), and messages
+ * between two users go to their direct conversation. People are called by their user name, which
+ * is theirs alone. Messages with a subtype of Slack's own are of type system. Those of a thread
+ * are replies to its first. A single day's file is taken too.
  */
 #include <ctype.h>
-#include <dirent.h>
-#include <errno.h>
+#include <fnmatch.h>
 #include <inttypes.h>
+#include <limits.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
-#include <strings.h>
-#include <sys/stat.h>
 
 #include "client/tools/import/chat_format.h"
 #include "client/tools/import/chat_names.h"
+#include "client/tools/import/input.h"
 #include "client/tools/import/json_walk.h"
+#include "client/tools/import/slack_text.h"
 
 #define NAME_BYTES (COLUMBA_NAME_MAX_BYTES + 1)
-#define PATH_BYTES 4096
+#define USER_LISTS "?(org_)users.json"
+#define CHANNEL_LISTS "@(channels|groups|mpims|dms).json"
+#define DAYS "[0-9]*.json"
 
 struct slack {
     struct chat_reading *reading;
-    json_t *users;    /* id: name */
-    json_t *channels; /* folder: {"name", "members"}, until it is taken */
+    json_t *names;    /* id: name, of users and channels */
+    json_t *channels; /* path of the folder: conversation */
     char conversation[NAME_BYTES];
     uint64_t number; /* of the message in the whole */
-    char *text;      /* of one message, for people */
 };
 
 static const char *text_of(const json_t *object, const char *key)
@@ -44,55 +46,52 @@ static const char *text_of(const json_t *object, const char *key)
     return text ? text : "";
 }
 
-/* The document of a file. NULL: it is not there, or damaged (said). */
-static json_t *load(struct slack *slack, const char *path, bool is_needed)
+/* Takes each item of the current file. A damaged file is a bad line. False: failed (said). */
+static bool take_list(struct slack *slack, bool (*take)(struct slack *slack, json_t *item))
 {
-    json_error_t error;
-    struct stat about;
-    if (!is_needed && stat(path, &about) != 0) {
-        return NULL;
+    struct json_walk walk;
+    bool is_first = true;
+    bool goes_on = json_walk_open(&walk, slack->reading->file);
+    if (json_walk_peek(&walk) != '[' && !walk.has_failed) {
+        chat_reading_bad(slack->reading, 0, "not a JSON list, as a Slack export would have");
+        goes_on = false;
     }
-    json_t *document = json_load_file(path, JSON_ALLOW_NUL, &error);
-    if (!document) {
-        chat_reading_bad(slack->reading, 0, "%s: not JSON: %.150s in line %d", path, error.text,
-                         error.line);
-    } else if (!json_is_array(document)) {
-        chat_reading_bad(slack->reading, 0, "%s: not a JSON list, as a Slack export would have",
-                         path);
-        json_decref(document);
-        document = NULL;
+    goes_on = goes_on && json_walk_take(&walk, '[');
+    while (goes_on && json_walk_item(&walk, &is_first)) {
+        json_t *item = json_walk_value(&walk);
+        goes_on = item && take(slack, item);
+        json_decref(item);
     }
-    return document;
+    if (walk.is_invalid) {
+        chat_reading_bad(slack->reading, 0, "%s in line %" PRIu64, walk.source.problem, walk.line);
+    } else if (goes_on && json_walk_peek(&walk) >= 0) {
+        chat_reading_bad(slack->reading, 0, "text follows the list in line %" PRIu64, walk.line);
+    } else if (walk.has_failed) {
+        chat_reading_fail(slack->reading, "%s", walk.source.problem);
+    }
+    json_walk_close(&walk);
+    return !slack->reading->log->has_failed;
 }
 
 static void user_name(const struct slack *slack, const char *id, char *out_name)
 {
-    const char *name = json_string_value(json_object_get(slack->users, id));
-    chat_name_clean(slice_of_text(name ? name : id), out_name);
+    slack_name(slack->names, id ? id : "?", out_name);
 }
 
 /* ---- who and where -----------------------------------------------------------------------------
  */
 
-static void load_users(struct slack *slack, const char *folder)
+static bool take_name(struct slack *slack, json_t *user)
 {
-    char path[PATH_BYTES];
-    size_t i;
-    const json_t *user;
-    snprintf(path, sizeof(path), "%s/users.json", folder);
-    json_t *users = load(slack, path, false);
-    json_array_foreach(users, i, user)
-    {
-        const char *name = text_of(user, "name");
-        name = name[0] ? name : text_of(user, "real_name");
-        if (name[0]) {
-            json_object_set_new(slack->users, text_of(user, "id"), json_string(name));
-        }
+    const char *name = text_of(user, "name");
+    name = name[0] ? name : text_of(user, "real_name");
+    if (name[0] && text_of(user, "id")[0]) {
+        json_object_set_new(slack->names, text_of(user, "id"), json_string(name));
     }
-    json_decref(users);
+    return true;
 }
 
-/* "ann, ben": a direct conversation has no name of its own. */
+/* "ann, ben, cy", for a conversation without a name of its own. */
 static void name_of_members(const struct slack *slack, const json_t *members, char *out_name)
 {
     size_t used = 0;
@@ -103,7 +102,7 @@ static void name_of_members(const struct slack *slack, const json_t *members, ch
     {
         char name[NAME_BYTES];
         const char *id = json_string_value(member);
-        user_name(slack, id ? id : "?", name);
+        user_name(slack, id, name);
         size_t size = strlen(name);
         if (used + size + 3 < NAME_BYTES) {
             used +=
@@ -112,44 +111,75 @@ static void name_of_members(const struct slack *slack, const json_t *members, ch
     }
 }
 
-static void load_channels(struct slack *slack, const char *folder, const char *file)
+static bool direct_name(const struct slack *slack, const json_t *channel, char *out_name)
 {
-    char path[PATH_BYTES];
-    size_t i;
-    json_t *channel;
-    snprintf(path, sizeof(path), "%s/%s", folder, file);
-    json_t *channels = load(slack, path, false);
-    json_array_foreach(channels, i, channel)
-    {
-        const char *name = text_of(channel, "name");
-        char members[NAME_BYTES];
-        const char *place = name[0] ? name : text_of(channel, "id");
-        if (!name[0]) {
-            name_of_members(slack, json_object_get(channel, "members"), members);
-            json_object_set_new(channel, "name", json_string(members[0] ? members : place));
-        }
-        json_object_set(slack->channels, place, channel);
+    const json_t *members = json_object_get(channel, "members");
+    char users[2][NAME_BYTES];
+    for (size_t i = 0; i < 2; i++) {
+        user_name(slack, json_string_value(json_array_get(members, i)), users[i]);
     }
-    json_decref(channels);
+    return input_file_matches(slack->reading->file, "dms.json") && json_array_size(members) == 2 &&
+           columba_direct_name(users[0], users[1], out_name);
+}
+
+/* Every workspace of an organisation has a "general", and their members must not be merged. */
+static void name_of_folder(const struct slack *slack, const char *folder, char *out_name)
+{
+    const char *name = folder + strlen(folder);
+    size_t root_bytes = strlen(slack->reading->options->path);
+    const char *below = folder + strnlen(folder, root_bytes);
+    int parts = fnmatch("?(*/)teams/+([!/])/+([!/])", below, FNM_EXTMATCH) == 0 ? 2 : 1;
+    while (name > folder && (name[-1] != '/' || --parts > 0)) {
+        name--;
+    }
+    chat_name_clean(slice_of_text(name), out_name);
+}
+
+/* Of the current file's folder, with the slash. */
+static int folder_bytes(const struct slack *slack)
+{
+    return (int)(input_file_name(slack->reading->file) - slack->reading->file->path);
+}
+
+/* Sets slack->conversation. */
+static bool name_channel(struct slack *slack, json_t *channel)
+{
+    const char *name = text_of(channel, "name");
+    const json_t *members = json_object_get(channel, "members");
+    char folder[PATH_MAX];
+    snprintf(folder, sizeof(folder), "%.*s%s", folder_bytes(slack), slack->reading->file->path,
+             name[0] ? name : text_of(channel, "id"));
+    if (name[0] || json_array_size(members) == 0) {
+        name_of_folder(slack, folder, slack->conversation);
+    } else if (!direct_name(slack, channel, slack->conversation)) {
+        name_of_members(slack, members, slack->conversation);
+    }
+    json_object_set_new_nocheck(slack->channels, folder, json_string(slack->conversation));
+    return take_name(slack, channel);
 }
 
 static bool take_member(struct slack *slack, const json_t *member)
 {
     char name[NAME_BYTES];
     const char *id = json_string_value(member);
-    user_name(slack, id ? id : "?", name);
+    user_name(slack, id, name);
     return chat_reading_member(slack->reading, slice_of_text(slack->conversation),
                                slice_of_text(name), NULL, 0);
 }
 
 /* The first one becomes the owner: the creator, if still there. False: no memory. */
-static bool take_members(struct slack *slack, const json_t *channel)
+static bool take_members(struct slack *slack, json_t *channel)
 {
     const json_t *creator = json_object_get(channel, "creator");
     const json_t *members = json_object_get(channel, "members");
     const json_t *member;
     size_t i;
-    bool is_good = true;
+    bool is_good = name_channel(slack, channel);
+    if (direct_name(slack, channel,
+                    (char[NAME_BYTES]){""})) { /* a bot that wrote there is no member */
+        is_good = chat_reading_created(slack->reading, slice_of_text(slack->conversation),
+                                       &(struct chat_heading){.members_are_all = true}, 0);
+    }
     json_array_foreach(members, i, member)
     {
         is_good = is_good && (!json_equal(member, creator) || take_member(slack, member));
@@ -161,76 +191,6 @@ static bool take_members(struct slack *slack, const json_t *channel)
     return is_good;
 }
 
-/* ---- texts -------------------------------------------------------------------------------------
- */
-
-/* The first character, of which Slack escapes three. Returns how many bytes it was written in. */
-static size_t take_character(const char *text, char *out_character)
-{
-    static const char *const escapes[] = {"&amp;", "&lt;", "&gt;"};
-    for (size_t i = 0; i < sizeof(escapes) / sizeof(escapes[0]); i++) {
-        if (strncmp(text, escapes[i], strlen(escapes[i])) == 0) {
-            *out_character = "&<>"[i];
-            return strlen(escapes[i]);
-        }
-    }
-    *out_character = *text;
-    return 1;
-}
-
-/* What stands between < and >: "@U1", "#C1|garden", "!here", "https://x|label". */
-static void put_reference(const struct slack *slack, FILE *out, const char *begin, size_t size)
-{
-    char reference[1024];
-    if (size >= sizeof(reference)) {
-        fwrite(begin, 1, size, out);
-        return;
-    }
-    size_t used = 0;
-    for (size_t at = 0; at < size;) {
-        at += take_character(begin + at, &reference[used++]);
-    }
-    reference[used] = '\0';
-    char *label = strchr(reference, '|');
-    if (label) {
-        *label++ = '\0';
-    }
-    if (reference[0] == '@') {
-        char name[NAME_BYTES];
-        user_name(slack, reference + 1, name);
-        fprintf(out, "@%s", name);
-    } else if (reference[0] == '#') {
-        fprintf(out, "#%s", label ? label : reference + 1);
-    } else if (reference[0] == '!') {
-        fprintf(out, "@%s", label ? label + (label[0] == '@') : reference + 1);
-    } else if (label && strcmp(label, reference) != 0) {
-        fprintf(out, "%s (%s)", label, reference);
-    } else {
-        fputs(reference, out);
-    }
-}
-
-/* As it is shown: references by name, and the three characters that Slack escapes. */
-static bool make_text(struct slack *slack, const char *text)
-{
-    size_t size = 0;
-    free(slack->text);
-    slack->text = NULL;
-    FILE *out = open_memstream(&slack->text, &size);
-    while (out && *text) {
-        const char *end = *text == '<' ? strchr(text, '>') : NULL;
-        if (end) {
-            put_reference(slack, out, text + 1, (size_t)(end - text - 1));
-            text = end + 1;
-        } else {
-            char character;
-            text += take_character(text, &character);
-            fputc(character, out);
-        }
-    }
-    return out && fclose(out) == 0;
-}
-
 /* ---- messages ----------------------------------------------------------------------------------
  */
 
@@ -238,6 +198,7 @@ static void sender_of(const struct slack *slack, const json_t *message, char *ou
 {
     const char *user = text_of(message, "user");
     const char *name = text_of(message, "username");
+    user = user[0] ? user : text_of(json_object_get(message, "comment"), "user");
     if (user[0]) {
         user_name(slack, user, out_name);
         return;
@@ -301,153 +262,110 @@ static void take_file(struct slack *slack, const json_t *message, struct chat_en
     }
 }
 
-static void tell_left_out(struct slack *slack, const json_t *message)
-{
-    static const char *const kinds[] = {"reactions", "attachments", "thread_ts"};
-    for (size_t i = 0; i < sizeof(kinds) / sizeof(kinds[0]); i++) {
-        if (json_object_get(message, kinds[i])) {
-            char what[CHAT_LEFT_OUT_BYTES];
-            snprintf(what, sizeof(what), "\"%s\"", kinds[i]);
-            chat_reading_leave_out(slack->reading, slack->number, what);
-        }
-    }
-}
-
 /* False: no memory. */
-static bool take_message(struct slack *slack, const char *path, const json_t *message)
+static bool take_message(struct slack *slack, json_t *message)
 {
     struct chat_reading *reading = slack->reading;
     char sender[NAME_BYTES];
     const char *ts = text_of(message, "ts");
+    const char *thread = text_of(message, "thread_ts");
+    const char *subtype = text_of(message, "subtype");
     struct chat_entry entry = {.line = ++slack->number, .type = type_of(message)};
     if (!json_is_object(message) || !take_time(ts, &entry.ts_ms)) {
-        chat_reading_bad(reading, 0, "%s: message %" PRIu64 " of the export has no \"ts\"", path,
-                         entry.line);
+        chat_reading_bad(reading, 0, "message %" PRIu64 " of the export has no \"ts\"", entry.line);
         return true;
     }
-    if (!make_text(slack, text_of(message, "text"))) {
+    if (strcmp(subtype, "message_changed") == 0 || strcmp(subtype, "message_deleted") == 0) {
+        chat_reading_leave_out(reading, entry.line, "the record of an edit or a deletion");
+        return true;
+    }
+    char *text = slack_text_create(slack->names, message);
+    if (!text) {
         return chat_reading_fail(reading, "out of memory");
     }
     sender_of(slack, message, sender);
     take_file(slack, message, &entry);
-    tell_left_out(slack, message);
+    if (json_object_get(message, "reactions")) {
+        chat_reading_leave_out(reading, entry.line, "\"reactions\"");
+    }
     entry.conversation = slice_of_text(slack->conversation);
     entry.sender = slice_of_text(sender);
-    entry.text = slice_of_text(slack->text);
+    entry.text = slice_of_text(text);
     entry.id = slice_of_text(ts);
-    return chat_reading_take(reading, &entry);
-}
-
-static bool take_day(struct slack *slack, const char *path)
-{
-    size_t i;
-    const json_t *message;
-    json_t *messages = load(slack, path, true);
-    bool goes_on = true;
-    json_array_foreach(messages, i, message)
-    {
-        goes_on = goes_on && take_message(slack, path, message);
-    }
-    json_decref(messages);
+    entry.reply_to = slice_of_text(strcmp(thread, ts) != 0 ? thread : "");
+    bool goes_on = chat_reading_take(reading, &entry);
+    free(text);
     return goes_on;
 }
 
 /* ---- folders -----------------------------------------------------------------------------------
  */
 
-static int is_day(const struct dirent *entry)
+/* Sets slack->conversation for the current file. */
+static void name_day(struct slack *slack)
 {
-    size_t size = strlen(entry->d_name);
-    return size > 5 && strcmp(&entry->d_name[size - 5], ".json") == 0;
+    char folder[PATH_MAX];
+    snprintf(folder, sizeof(folder), "%.*s", folder_bytes(slack) - 1, slack->reading->file->path);
+    const char *listed = text_of(slack->channels, folder);
+    if (listed[0]) {
+        chat_name_clean(slice_of_text(listed), slack->conversation);
+    } else {
+        name_of_folder(slack, folder, slack->conversation);
+    }
 }
 
-static int is_visible(const struct dirent *entry)
+static bool take_files(struct slack *slack, const char *pattern,
+                       bool (*take)(struct slack *slack, json_t *item))
 {
-    return entry->d_name[0] != '.';
-}
-
-/* Names sort by day. False: it cannot be read, or no memory (said). */
-static bool take_channel(struct slack *slack, const char *path, const char *folder)
-{
-    const json_t *channel = json_object_get(slack->channels, folder);
-    const char *name = text_of(channel, "name");
-    struct dirent **days = NULL;
-    int count = scandir(path, &days, is_day, alphasort);
-    bool goes_on = count >= 0 || chat_reading_fail(slack->reading, "%s: %s", path, strerror(errno));
-    chat_name_clean(slice_of_text(name[0] ? name : folder), slack->conversation);
-    if (count > 0) {
-        goes_on = take_members(slack, channel);
-        json_object_del(slack->channels, folder);
+    struct chat_reading *reading = slack->reading;
+    bool goes_on = true;
+    for (size_t i = 0; goes_on && i < reading->input->count; i++) {
+        reading->file = &reading->input->files[i];
+        if (input_file_matches(reading->file, pattern)) {
+            name_day(slack);
+            goes_on = take_list(slack, take);
+        }
     }
-    for (int i = 0; i < count; i++) {
-        char day[PATH_BYTES];
-        snprintf(day, sizeof(day), "%.3000s/%.900s", path, days[i]->d_name);
-        goes_on = goes_on && take_day(slack, day);
-        free(days[i]);
-    }
-    free(days);
+    reading->file = NULL;
     return goes_on;
 }
 
-/* Those of the lists in which nothing was written. False: no memory. */
-static bool take_silent_channels(struct slack *slack)
+static void tell_other_files(struct chat_reading *reading)
 {
-    const char *folder;
-    const json_t *channel;
-    json_object_foreach(slack->channels, folder, channel)
-    {
-        chat_name_clean(slice_of_text(text_of(channel, "name")), slack->conversation);
-        if (!take_members(slack, channel)) {
-            return false;
+    const struct input_file *example = NULL;
+    size_t count = 0;
+    for (size_t i = 0; i < reading->input->count; i++) {
+        if (!input_file_matches(&reading->input->files[i],
+                                "@(" USER_LISTS "|" CHANNEL_LISTS "|" DAYS ")")) {
+            example = &reading->input->files[i];
+            count++;
         }
     }
-    return true;
-}
-
-static bool take_folder(struct slack *slack, const char *folder)
-{
-    static const char *const lists[] = {"channels.json", "groups.json", "mpims.json", "dms.json"};
-    struct dirent **entries = NULL;
-    int count = scandir(folder, &entries, is_visible, alphasort);
-    bool goes_on = count >= 0 || chat_reading_fail(slack->reading, "%s", strerror(errno));
-    load_users(slack, folder);
-    for (size_t i = 0; i < sizeof(lists) / sizeof(lists[0]); i++) {
-        load_channels(slack, folder, lists[i]);
+    if (example) {
+        chat_reading_note(reading,
+                          "%zu files that are not a day's messages were skipped, such as %s", count,
+                          input_file_name(example));
     }
-    for (int i = 0; i < count; i++) {
-        char path[PATH_BYTES];
-        struct stat about;
-        snprintf(path, sizeof(path), "%.3000s/%.900s", folder, entries[i]->d_name);
-        if (goes_on && stat(path, &about) == 0 && S_ISDIR(about.st_mode)) {
-            goes_on = take_channel(slack, path, entries[i]->d_name);
-        }
-        free(entries[i]);
-    }
-    free(entries);
-    return goes_on && take_silent_channels(slack);
 }
 
 bool chat_slack_read(struct chat_reading *reading)
 {
-    const char *path = reading->options->path;
-    struct slack slack = {.reading = reading, .users = json_object(), .channels = json_object()};
-    struct stat about;
-    bool is_read = stat(path, &about) == 0;
-    if (!is_read) {
-        chat_reading_fail(reading, "not found; a Slack export must be an unpacked folder");
-    } else if (S_ISDIR(about.st_mode)) {
-        is_read = take_folder(&slack, path);
-        if (is_read && slack.number == 0) {
-            is_read =
-                chat_reading_fail(reading, "not a Slack export: its folders contain no messages");
-        }
-    } else if (strlen(path) > 4 && strcasecmp(&path[strlen(path) - 4], ".zip") == 0) {
-        is_read = chat_reading_fail(reading, "unpack it first, and pass the folder");
+    struct slack slack = {.reading = reading, .names = json_object(), .channels = json_object()};
+    bool is_read;
+    if (reading->input->is_collection) {
+        tell_other_files(reading);
+        is_read =
+            take_files(&slack, USER_LISTS, take_name) &&
+            take_files(&slack, CHANNEL_LISTS, take_members) &&
+            take_files(&slack, DAYS, take_message) &&
+            (slack.number > 0 ||
+             chat_reading_fail(reading, "not a Slack export: its folders contain no messages"));
     } else {
-        is_read = chat_conversation_name(reading, slack.conversation) && take_day(&slack, path);
+        reading->file = &reading->input->files[0];
+        is_read =
+            chat_conversation_name(reading, slack.conversation) && take_list(&slack, take_message);
     }
-    json_decref(slack.users);
+    json_decref(slack.names);
     json_decref(slack.channels);
-    free(slack.text);
     return is_read;
 }

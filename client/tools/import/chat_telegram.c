@@ -8,7 +8,7 @@
  *
  * It is read message by message. People and chats are called by name and id, "Ann (user7)": names
  * alone are shared by strangers, who may stand in different files.
- * Service messages are of type system, their text is the action.
+ * Service messages are of type system, their text is the action with its title or members.
  * Older exports tell local times only.
  */
 #include <inttypes.h>
@@ -105,6 +105,34 @@ static bool text_collect(struct telegram *telegram, const json_t *text)
     return true;
 }
 
+/* What a service message or a sticker says outside its text: "invite_members: Ann, Ben". */
+static bool details_add(struct telegram *telegram, const json_t *message, bool is_service)
+{
+    const json_t *members = is_service ? json_object_get(message, "members") : NULL;
+    const char *separator = telegram->text_bytes > 0 ? ": " : "";
+    const char *detail = text_of(message, is_service ? "title" : "sticker_emoji");
+    for (size_t i = 0; i <= json_array_size(members); i++) {
+        if (detail && detail[0]) {
+            if (!text_add(telegram, separator, strlen(separator)) ||
+                !text_add(telegram, detail, strlen(detail))) {
+                return false;
+            }
+            separator = ", ";
+        }
+        detail = json_string_value(json_array_get(members, i));
+    }
+    return true;
+}
+
+/* With "reply_to_peer_id", the parent is in another chat. */
+static struct slice parent_of(const json_t *message, char *buffer, size_t buffer_bytes)
+{
+    const json_t *id = json_object_get(message, "reply_to_message_id");
+    snprintf(buffer, buffer_bytes, "%" JSON_INTEGER_FORMAT, json_integer_value(id));
+    return slice_of_text(
+        json_is_integer(id) && !json_object_get(message, "reply_to_peer_id") ? buffer : "");
+}
+
 static bool take_time(const json_t *message, int64_t last_ms, int64_t *out_ms)
 {
     const char *seconds = text_of(message, "date_unixtime");
@@ -148,7 +176,7 @@ static void tell_left_out(struct telegram *telegram, const json_t *message)
 {
     static const char *const kinds[] = {
         "reactions",           "poll",           "location_information",
-        "contact_information", "forwarded_from", "reply_to_message_id",
+        "contact_information", "forwarded_from", "reply_to_peer_id",
         "inline_bot_buttons"};
     for (size_t i = 0; i < sizeof(kinds) / sizeof(kinds[0]); i++) {
         if (json_object_get(message, kinds[i])) {
@@ -177,16 +205,22 @@ static bool take_message(struct telegram *telegram, const json_t *message)
     bool is_service = strcmp(text_of(message, "type"), "service") == 0;
     char sender[NAME_BYTES];
     char id[32];
+    char parent[sizeof(id)];
     const char *file = "";
     struct chat_entry entry = {.line = ++telegram->number};
+    if (strcmp(text_of(message, "type"), "unsupported") == 0) {
+        chat_reading_leave_out(reading, entry.line, "a message that Telegram could not export");
+        return true;
+    }
     if (!json_is_object(message) || !take_time(message, telegram->last_ms, &entry.ts_ms)) {
         chat_reading_bad(reading, entry.line, "not a message with a date");
         return true;
     }
     telegram->last_ms = entry.ts_ms;
+    reading->has_local_times |= !json_object_get(message, "date_unixtime");
     sender_of(message, is_service, sender);
     const json_t *text = json_object_get(message, is_service ? "action" : "text");
-    if (!text_collect(telegram, text)) {
+    if (!text_collect(telegram, text) || !details_add(telegram, message, is_service)) {
         return chat_reading_fail(reading, "out of memory");
     }
     snprintf(id, sizeof(id), "%" JSON_INTEGER_FORMAT,
@@ -195,6 +229,7 @@ static bool take_message(struct telegram *telegram, const json_t *message)
     entry.sender = slice_of_text(sender);
     entry.text = slice_of(telegram->text, telegram->text_bytes);
     entry.id = slice_of_text(id);
+    entry.reply_to = parent_of(message, parent, sizeof(parent));
     entry.type = is_service ? COLUMBA_TYPE_SYSTEM : media_type(message, &file);
     /* "(File not included. …)" stands where the export was made without media. */
     entry.media_url = slice_of_text(file[0] == '(' ? "" : file);
@@ -307,8 +342,7 @@ bool chat_telegram_read(struct chat_reading *reading)
         return chat_reading_fail(reading, "out of memory");
     }
     telegram->reading = reading;
-    bool is_read =
-        json_walk_open(&telegram->walk, reading->options->path) && take_object(telegram, 0);
+    bool is_read = json_walk_open(&telegram->walk, reading->file) && take_object(telegram, 0);
     if (telegram->walk.has_failed) {
         chat_reading_fail(reading, "%s", telegram->walk.source.problem);
     } else if (is_read && telegram->number == 0) {

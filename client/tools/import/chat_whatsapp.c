@@ -4,49 +4,57 @@
  *     31/12/2020, 23:59 - Ann: text              Android; also with dots or dashes, 11:59 pm
  *     [31.12.20, 23:59:59] Ann: text             iOS
  *
- * and goes on over the lines that begin with no stamp. Whether the day or the month comes first is
- * not told: it follows from numbers above 12, else from the order of the lines, else from am and
- * pm, which go with the month first. A line without "name:" is one of WhatsApp's own, and left
- * out; so is one whose colon stands within quotation marks, and on iOS a notice in the chat's name.
+ * with the date in any locale (date_text.h), and goes on over the lines that begin with no stamp.
+ * The file is read twice: first for the order of day and month, then for its messages. A line
+ * without "name:" is one of WhatsApp's own, and left out; so is one whose colon stands within
+ * quotation marks, and on iOS a notice in the name of the chat or of the member that it is about.
  */
 #include <ctype.h>
-#include <stdio.h>
+#include <fnmatch.h>
+#include <inttypes.h>
 #include <stdlib.h>
 #include <string.h>
-#include <strings.h>
 
-#include "base/assert.h"
+#include "base/utf8.h"
 #include "client/tools/import/chat_format.h"
 #include "client/tools/import/chat_names.h"
 #include "client/tools/import/line_reader.h"
 
-enum { PARTS = 3 };
-/* A time with seconds and a word for the half of the day, in any script. */
-#define CLOCK_MAX_BYTES 40
-
+#define NAME_BYTES (COLUMBA_NAME_MAX_BYTES + 1)
+#define FILE_NAME_BYTES 256
 /* iOS puts it before words of its own, and before the stamp too where they stand for a medium. */
 #define OWN_MARK "\u200e"
+/* In place of every space, in a chat that was copied from a web page. */
+#define NBSP "\u00a0"
 
-struct whatsapp_message {
-    int parts[PARTS]; /* of the date, as they stand */
-    int second;
-    bool is_year_first;
-    bool has_half;      /* am or pm */
+enum whatsapp_style { STYLE_NONE, STYLE_ANDROID, STYLE_IOS, STYLE_OLD_IOS };
+
+/* The line that starts a message. */
+struct whatsapp_head {
+    struct written_date date;
+    enum whatsapp_style style;
     bool may_be_notice; /* of iOS, and no medium */
     uint64_t line;
-    size_t name_end; /* of the sender in the text; 0: nobody's */
+    const char *text; /* the whole behind the stamp */
+    size_t name_end;  /* of the sender in the text; 0: nobody's */
     size_t body;
-    char *text; /* the whole behind the stamp */
-    size_t text_bytes;
 };
 
 struct whatsapp {
     struct chat_reading *reading;
-    struct whatsapp_message *messages;
-    size_t count;
-    size_t capacity;
+    struct date_evidence dates;
+    enum date_order order;
+    char conversation[NAME_BYTES];
+    char notice_sender[NAME_BYTES]; /* iOS begins with a notice in the name of the chat */
+    struct whatsapp_head head;      /* the last one */
+    struct text_buffer text;        /* of its message, so far */
+    struct text_buffer converted;
     int64_t last_ms;    /* of the last one that was handed over */
     bool is_in_message; /* a line without a stamp belongs to the last one */
+    bool has_crlf;
+    bool follows_bare_lf; /* iOS ends messages with CRLF, and lines within them with LF */
+    bool has_unknown_encoding;
+    bool has_mixed_forms;
 };
 
 /* ---- stamps ------------------------------------------------------------------------------------
@@ -65,131 +73,6 @@ static const char *skip_marks(const char *text)
     }
     return text;
 }
-
-static const char *take_number(const char *text, int most, int *out_number, int *out_digits)
-{
-    *out_number = 0;
-    *out_digits = 0;
-    while (*out_digits < most && isdigit((unsigned char)*text)) {
-        *out_number = *out_number * 10 + (*text++ - '0');
-        ++*out_digits;
-    }
-    return *out_digits > 0 ? text : NULL;
-}
-
-static const char *take_date(const char *text, struct whatsapp_message *message)
-{
-    char separator = 0;
-    for (int i = 0; i < PARTS; i++) {
-        int count;
-        text = take_number(text, 4, &message->parts[i], &count);
-        if (!text) {
-            return NULL;
-        }
-        message->is_year_first |= i == 0 && count == 4;
-        if (i == PARTS - 1) {
-            break;
-        }
-        separator = i == 0 ? *text : separator;
-        if (!strchr("/.-", separator) || separator == '\0' || *text != separator) {
-            return NULL;
-        }
-        text++;
-    }
-    text += *text == '.'; /* "31. 12. 2020." is not read, "31.12.20." is */
-    text += *text == ',';
-    return skip_marks(text);
-}
-
-/* am and pm in their spellings: "PM", "p.m.", "p. m.". */
-static const char *take_half(const char *text, struct whatsapp_message *message)
-{
-    const char *at = skip_marks(text);
-    char half = (char)tolower((unsigned char)*at);
-    if (half != 'a' && half != 'p') {
-        return text;
-    }
-    at += 1 + (at[1] == '.');
-    at = skip_marks(at);
-    if (tolower((unsigned char)*at) != 'm') {
-        return text;
-    }
-    at += 1 + (at[1] == '.');
-    int hour = message->second / 3600;
-    if (hour > 12) {
-        return text;
-    }
-    message->has_half = true;
-    message->second += (half == 'p' && hour < 12) ? 43200 : 0;
-    message->second -= (half == 'a' && hour == 12) ? 43200 : 0;
-    return at;
-}
-
-static const char *take_clock(const char *text, struct whatsapp_message *message)
-{
-    int hour;
-    int minute;
-    int second = 0;
-    int count;
-    if (strncmp(text, "klo ", 4) == 0) {
-        text += 4;
-    }
-    text = take_number(text, 2, &hour, &count);
-    if (!text || (*text != ':' && *text != '.')) {
-        return NULL;
-    }
-    char separator = *text;
-    text = take_number(text + 1, 2, &minute, &count);
-    if (text && *text == separator) {
-        text = take_number(text + 1, 2, &second, &count);
-    }
-    if (!text || hour > 23 || minute > 59 || second > 59) {
-        return NULL;
-    }
-    message->second = hour * 3600 + minute * 60 + second;
-    return take_half(text, message);
-}
-
-/* What stands behind the stamp; NULL: the line has none. */
-static const char *take_stamp(const char *line, struct whatsapp_message *message)
-{
-    const char *text = skip_marks(line);
-    bool is_bracketed = *text == '[';
-    message->may_be_notice =
-        is_bracketed && !memmem(line, (size_t)(text - line), OWN_MARK, strlen(OWN_MARK));
-    text = take_date(text + is_bracketed, message);
-    text = text ? take_clock(text, message) : NULL;
-    if (!text) {
-        return NULL;
-    }
-    if (is_bracketed) {
-        return *text == ']' ? skip_marks(text + 1) : NULL;
-    }
-    return strncmp(text, " - ", 3) == 0 ? text + 3 : NULL;
-}
-
-/* A date, something short with a time in it, the end of a stamp, and a name. */
-static bool looks_stamped(const char *line)
-{
-    struct whatsapp_message unused = {0};
-    const char *text = skip_marks(line);
-    bool is_bracketed = *text == '[';
-    text = take_date(text + is_bracketed, &unused);
-    const char *end = text ? strstr(text, is_bracketed ? "] " : " - ") : NULL;
-    if (!end || end - text > CLOCK_MAX_BYTES || !strstr(end, ": ")) {
-        return false;
-    }
-    for (; text < end; text++) {
-        if (isdigit((unsigned char)text[0]) && strchr(":.", text[1]) &&
-            isdigit((unsigned char)text[2])) {
-            return true;
-        }
-    }
-    return false;
-}
-
-/* ---- messages ----------------------------------------------------------------------------------
- */
 
 static size_t count_quotes(const char *text)
 {
@@ -210,248 +93,319 @@ static bool is_quoted(const char *text, const char *at)
     return behind % 2 == 1 && (count_quotes(text) - behind) % 2 == 1;
 }
 
-static bool message_begin(struct whatsapp *chat, struct whatsapp_message *message, const char *text)
+static void sender_find(struct whatsapp_head *head)
 {
-    if (chat->count == chat->capacity) {
-        size_t capacity = chat->capacity ? chat->capacity * 2 : 1024;
-        struct whatsapp_message *grown =
-            reallocarray(chat->messages, capacity, sizeof(*chat->messages));
-        if (!grown) {
-            return false;
-        }
-        chat->messages = grown;
-        chat->capacity = capacity;
-    }
+    const char *text = head->text;
     const char *colon = strstr(text, ": ");
+    colon = strchr(text, ' ') ? colon : strstr(text, ":" NBSP);
     size_t size = strlen(text);
     if (!colon && size > 1 && text[size - 1] == ':') {
         colon = &text[size - 1]; /* an empty message */
     }
     if (colon && !is_quoted(text, colon)) {
-        message->name_end = (size_t)(colon - text);
-        message->body = message->name_end + (colon[1] == ' ' ? 2 : 1);
+        head->name_end = (size_t)(colon - text);
+        head->body = head->name_end + 1 + utf8_length(slice_of_text(colon + 1));
     }
-    message->text = strdup(text);
-    message->text_bytes = size;
-    chat->messages[chat->count] = *message;
-    chat->count += message->text != NULL;
-    return message->text != NULL;
 }
 
-static bool message_go_on(struct whatsapp_message *message, const char *line)
+/* `known`: the style of the lines before. The old one of iOS is too like ordinary text to be
+ * accepted among others. */
+static enum date_parse_result head_parse(const char *line, enum whatsapp_style known,
+                                         struct whatsapp_head *head)
 {
-    size_t size = strlen(line);
-    if (message->text_bytes > COLUMBA_BODY_MAX_BYTES + COLUMBA_NAME_MAX_BYTES) {
-        return true; /* it is refused for its size, whatever else it has */
+    static const struct {
+        const char *text;
+        enum whatsapp_style style;
+    } ends[] = {{"]", STYLE_IOS},
+                {" - ", STYLE_ANDROID},
+                {" – ", STYLE_ANDROID},
+                {NBSP "-" NBSP, STYLE_ANDROID},
+                {": ", STYLE_OLD_IOS}};
+    const char *stamp = skip_marks(line);
+    bool is_bracketed = *stamp == '[';
+    head->may_be_notice =
+        is_bracketed && !memmem(line, (size_t)(stamp - line), OWN_MARK, strlen(OWN_MARK));
+    stamp += is_bracketed;
+    for (size_t i = 0; i < sizeof(ends) / sizeof(ends[0]); i++) {
+        const char *end = strstr(stamp, ends[i].text);
+        bool is_old = ends[i].style == STYLE_OLD_IOS;
+        if (!end || is_bracketed != (ends[i].style == STYLE_IOS) ||
+            (is_old && known && known != STYLE_OLD_IOS)) {
+            continue;
+        }
+        enum date_parse_result result =
+            date_text_parse(slice_of(stamp, (size_t)(end - stamp)), &head->date);
+        if (result == DATE_UNKNOWN_WORD ||
+            (result == DATE_PARSED && head->date.clock_fields >= (is_old ? 3 : 2))) {
+            head->style = ends[i].style;
+            head->text = end + strlen(ends[i].text);
+            head->text += is_bracketed && head->text[0] == ' ';
+            sender_find(head);
+            return result;
+        }
     }
-    char *grown = realloc(message->text, message->text_bytes + size + 2);
-    if (!grown) {
-        return false;
-    }
-    grown[message->text_bytes] = '\n';
-    memcpy(grown + message->text_bytes + 1, line, size + 1);
-    message->text = grown;
-    message->text_bytes += size + 1;
-    return true;
+    return DATE_INVALID;
 }
 
-static bool take_line(struct whatsapp *chat, uint64_t number, char *line, size_t size)
+bool chat_whatsapp_recognises(const char *line)
 {
-    struct whatsapp_message message = {.line = number};
-    if (size > 0 && line[size - 1] == '\r') {
-        line[size - 1] = '\0';
-    }
-    const char *text = take_stamp(line, &message);
-    chat->is_in_message = text || (chat->is_in_message && !looks_stamped(line));
-    if (text) {
-        return message_begin(chat, &message, text);
-    }
-    if (chat->is_in_message) {
-        return message_go_on(&chat->messages[chat->count - 1], line);
-    }
-    if (*skip_marks(line) != '\0') {
-        chat_reading_bad(chat->reading, number, "not the start of a WhatsApp message");
-    }
-    return true;
-}
-
-/* ---- the order of day and month ----------------------------------------------------------------
- */
-
-static struct chat_time time_of(const struct whatsapp_message *message, bool is_day_first)
-{
-    const int *parts = message->parts;
-    struct chat_time time = {.second = message->second};
-    if (message->is_year_first) {
-        time.year = parts[0];
-        time.month = parts[1];
-        time.day = parts[2];
-    } else {
-        time.day = parts[is_day_first ? 0 : 1];
-        time.month = parts[is_day_first ? 1 : 0];
-        time.year = parts[2] < 100 ? 2000 + parts[2] : parts[2];
-    }
-    return time;
-}
-
-/* How often the time falls if it is read that way. */
-static size_t count_falls(const struct whatsapp *chat, bool is_day_first)
-{
-    size_t falls = 0;
-    int64_t last_ms = INT64_MIN;
-    for (size_t i = 0; i < chat->count; i++) {
-        struct chat_time time = time_of(&chat->messages[i], is_day_first);
-        int64_t ms = 0;
-        falls += !chat_time_ms(&time, last_ms, &ms) || ms < last_ms;
-        last_ms = ms;
-    }
-    return falls;
-}
-
-static bool is_day_first(const struct whatsapp *chat)
-{
-    size_t day_first = count_falls(chat, true);
-    size_t month_first = count_falls(chat, false);
-    if (day_first != month_first) {
-        return day_first < month_first;
-    }
-    bool has_half = false;
-    bool is_clear = true;
-    for (size_t i = 0; i < chat->count; i++) {
-        has_half |= chat->messages[i].has_half;
-        is_clear &= chat->messages[i].is_year_first ||
-                    chat->messages[i].parts[0] == chat->messages[i].parts[1];
-    }
-    if (!is_clear) {
-        chat_reading_note(chat->reading,
-                          "cannot tell whether the day or the month comes first: assuming the %s",
-                          has_half ? "month" : "day");
-    }
-    return !has_half;
+    return head_parse(line, STYLE_NONE, &(struct whatsapp_head){0}) == DATE_PARSED;
 }
 
 /* ---- what is handed over -----------------------------------------------------------------------
  */
 
-/* The file of a message, if it has one: "IMG-1.jpg (file attached)", "<attached: 1-PHOTO.jpg>". */
-static bool find_file(const char *text, char *out_name, size_t out_bytes)
+/* iOS: "<attached: 1-PHOTO.jpg>". In other languages, the mark tells it from typed text. */
+static const char *ios_file(const char *body)
 {
-    const char *begin = skip_marks(text);
-    size_t size = strcspn(begin, " \n");
-    const char *bracket = strchr(begin, '<');
-    if (bracket && strncmp(bracket, "<attached: ", 11) == 0) {
-        begin = bracket + 11;
-        size = strcspn(begin, ">\n");
-    } else if (strncmp(begin + size, " (", 2) != 0 || size < 5 || begin[3] != '-' ||
-               !memchr(begin, '.', size) || !isupper((unsigned char)begin[0])) {
+    const char *bracket = strstr(body, OWN_MARK "<");
+    bracket = bracket ? bracket : strstr(body, "<attached: ");
+    const char *colon = bracket ? strpbrk(bracket, ":>\n") : NULL;
+    return colon && *colon == ':' ? skip_marks(colon + 1) : NULL;
+}
+
+/* Android: "NAME (file attached)". In other languages, NAME must be one that WhatsApp makes, be
+ * marked, or be repeated in the next line. Returns its size; 0: there is no file. */
+static size_t android_file_bytes(const char *name, bool is_marked)
+{
+    size_t line_bytes = strcspn(name, "\n");
+    const char *note = memrchr(name, '(', line_bytes);
+    const char *dot = note ? memrchr(name, '.', (size_t)(note - name)) : NULL;
+    if (!dot || dot == name || dot + strcspn(dot, " ") + 1 != note) {
+        return 0;
+    }
+    bool is_file =
+        is_marked || fnmatch("(file attached)*", note, 0) == 0 ||
+        (fnmatch("[A-Z][A-Z][A-Z]-*", name, 0) == 0 && strchr(name, ' ') + 1 == note) ||
+        (name[line_bytes] && strncmp(name + line_bytes + 1, name, (size_t)(dot - name)) == 0);
+    return is_file ? (size_t)(note - 1 - name) : 0;
+}
+
+static bool find_file(const char *body, char *out_name)
+{
+    const char *in_brackets = ios_file(body);
+    const char *name = in_brackets ? in_brackets : skip_marks(body);
+    size_t size = in_brackets
+                      ? strcspn(name, ">\n")
+                      : android_file_bytes(name, strncmp(body, OWN_MARK, strlen(OWN_MARK)) == 0);
+    while (size > 0 && name[size - 1] == ' ') {
+        size--;
+    }
+    if ((size == 0 && !in_brackets) || size >= FILE_NAME_BYTES) {
         return false;
     }
-    if (size >= out_bytes) {
-        return false;
-    }
-    memcpy(out_name, begin, size);
+    memcpy(out_name, name, size);
     out_name[size] = '\0';
     return true;
 }
 
 /* A place and a file are marked as notices are, but somebody has sent them. */
-static bool is_notice(const struct whatsapp_message *message)
+static bool is_notice(const struct whatsapp_head *head)
 {
-    const char *body = message->text + message->body;
-    return message->may_be_notice && strncmp(body, OWN_MARK, strlen(OWN_MARK)) == 0 &&
-           !strstr(body, "<attached: ") && !strstr(body, "://");
+    const char *body = head->text + head->body;
+    return head->may_be_notice && strncmp(body, OWN_MARK, strlen(OWN_MARK)) == 0 &&
+           !ios_file(body) && !strstr(body, "://");
 }
 
-/* iOS begins with a notice in the name of the chat, and gives more of them that name. */
-static bool is_own(const struct whatsapp *chat, const struct whatsapp_message *message)
+/* "Ann: Ann created this group". A poll is marked too, but has several lines. */
+static bool is_about(const char *body, const char *sender)
 {
-    const struct whatsapp_message *first = &chat->messages[0];
-    return message->name_end == 0 ||
-           (is_notice(message) && is_notice(first) && message->name_end == first->name_end &&
-            memcmp(message->text, first->text, first->name_end) == 0);
+    char notice[NAME_BYTES];
+    chat_name_clean(slice_of_text(body), notice);
+    const char *at = sender[0] && !strchr(body, '\n') ? strstr(notice, sender) : NULL;
+    return at && (at == notice || !isalnum((unsigned char)at[-1])) &&
+           !isalnum((unsigned char)at[strlen(sender)]);
 }
 
-/* False: no memory. */
-static bool hand_over(struct whatsapp *chat, const char *conversation,
-                      const struct whatsapp_message *message, bool day_first)
+static bool is_own(const struct whatsapp *chat, const char *sender)
+{
+    const struct whatsapp_head *head = &chat->head;
+    return head->name_end == 0 || (is_notice(head) && (strcmp(sender, chat->notice_sender) == 0 ||
+                                                       is_about(head->text + head->body, sender)));
+}
+
+/* Ends the current message, if there is one. False: failed (said). */
+static bool hand_over(struct whatsapp *chat)
 {
     struct chat_reading *reading = chat->reading;
-    struct chat_time time = time_of(message, day_first);
-    char sender[COLUMBA_NAME_MAX_BYTES + 1];
-    char file[256] = "";
-    struct chat_entry entry = {.conversation = slice_of_text(conversation), .line = message->line};
-    COLUMBA_ASSERT(message->body <= message->text_bytes);
-    if (is_own(chat, message)) {
-        chat_reading_leave_out(reading, message->line, "a WhatsApp system line");
+    struct whatsapp_head *head = &chat->head;
+    char sender[NAME_BYTES];
+    char file[FILE_NAME_BYTES];
+    int64_t local_s;
+    if (!chat->is_in_message) {
         return true;
     }
-    if (!chat_time_ms(&time, chat->last_ms, &entry.ts_ms)) {
-        chat_reading_bad(reading, message->line, "invalid date");
+    chat->is_in_message = false;
+    head->text = chat->text.bytes;
+    chat_name_clean(slice_of(head->text, head->name_end), sender);
+    if (is_own(chat, sender)) {
+        chat_reading_leave_out(reading, head->line, "a WhatsApp system line");
         return true;
     }
-    chat->last_ms = entry.ts_ms;
-    chat_name_clean(slice_of(message->text, message->name_end), sender);
-    entry.sender = slice_of_text(sender);
-    entry.text = slice_of_text(message->text + message->body);
-    if (find_file(message->text + message->body, file, sizeof(file))) {
+    if (!date_resolve(&head->date, chat->order, chat->dates.now_s, &local_s)) {
+        chat_reading_bad(reading, head->line, "invalid date");
+        return true;
+    }
+    chat->last_ms = chat_local_time_ms(local_s, chat->last_ms);
+    struct chat_entry entry = {.conversation = slice_of_text(chat->conversation),
+                               .sender = slice_of_text(sender[0] ? sender : "(no name)"),
+                               .text = slice_of_text(head->text + head->body),
+                               .ts_ms = chat->last_ms,
+                               .line = head->line};
+    if (find_file(head->text + head->body, file)) {
         entry.type = chat_type_of_file(file);
         entry.media_url = slice_of_text(file);
     }
     return chat_reading_take(reading, &entry);
 }
 
-static bool hand_over_all(struct whatsapp *chat)
+/* ---- lines -------------------------------------------------------------------------------------
+ */
+
+/* A phone writes all stamps in one form, which "1.5.24 at 10:00 - meeting" may not have. */
+static bool has_other_form(const struct whatsapp *chat, const struct whatsapp_head *head)
 {
-    char conversation[COLUMBA_NAME_MAX_BYTES + 1];
-    bool day_first = is_day_first(chat);
-    if (chat->count > 0 && !chat_conversation_name(chat->reading, conversation)) {
-        return false;
+    const struct written_date *last = &chat->head.date;
+    return head->date.has_filler != last->has_filler || !head->date.separator != !last->separator ||
+           (head->name_end == 0 && head->date.separator != last->separator);
+}
+
+/* Whether somebody typed or pasted this stamp into the current message. */
+static bool is_typed(const struct whatsapp *chat, const struct whatsapp_head *head)
+{
+    const struct written_date *last = &chat->head.date;
+    int64_t last_s;
+    int64_t this_s;
+    if (has_other_form(chat, head)) {
+        return true;
     }
-    for (size_t i = 0; i < chat->count; i++) {
-        if (!hand_over(chat, conversation, &chat->messages[i], day_first)) {
-            return false;
-        }
+    return chat->follows_bare_lf && chat->head.style == STYLE_IOS &&
+           (!date_resolve(last, chat->order, chat->dates.now_s, &last_s) ||
+            !date_resolve(&head->date, chat->order, chat->dates.now_s, &this_s) || this_s < last_s);
+}
+
+static bool survey_line(struct whatsapp *chat, uint64_t number, const char *line)
+{
+    struct whatsapp_head head = {.line = number};
+    if (line && head_parse(line, chat->head.style, &head) == DATE_PARSED &&
+        (!chat->head.style || !is_typed(chat, &head))) {
+        /* A notice is often dated when it was shown, long after the messages below it. */
+        date_evidence_add(&chat->dates, &head.date, head.name_end > 0 && !is_notice(&head));
+        chat->head = head;
     }
     return true;
 }
 
-static bool read_lines(struct whatsapp *chat, struct line_reader *lines)
+static bool text_add(struct whatsapp *chat, const char *text)
 {
-    while (true) {
-        char *line;
-        size_t size;
-        switch (line_reader_next(lines, &line, &size)) {
-        case LINE_OK:
-            if (!take_line(chat, lines->number, line, size)) {
-                return chat_reading_fail(chat->reading, "out of memory");
-            }
-            break;
-        case LINE_TOO_LONG:
-            chat->is_in_message = false; /* it may have begun another one */
-            chat_reading_bad(chat->reading, lines->number,
-                             "longer than 2 MiB, too long for a message");
-            break;
-        case LINE_END:
-            return true;
-        case LINE_FAILED:
-            return chat_reading_fail(chat->reading, "%s", lines->source.problem);
+    /* Beyond this it is refused for its size, whatever else it has. */
+    return chat->text.size > COLUMBA_BODY_MAX_BYTES + NAME_BYTES + 2 ||
+           text_buffer_append(&chat->text, slice_of_text(text)) ||
+           chat_reading_fail(chat->reading, "out of memory");
+}
+
+static bool message_begin(struct whatsapp *chat, const struct whatsapp_head *head)
+{
+    bool is_first = !chat->head.style;
+    if (is_first ? !chat_conversation_name(chat->reading, chat->conversation) : !hand_over(chat)) {
+        return false;
+    }
+    if (is_first && is_notice(head)) {
+        chat_name_clean(slice_of(head->text, head->name_end), chat->notice_sender);
+    }
+    chat->head = *head;
+    chat->is_in_message = true;
+    chat->text.size = 0;
+    return text_add(chat, head->text);
+}
+
+static bool take_line(struct whatsapp *chat, uint64_t number, const char *line)
+{
+    struct whatsapp_head head = {.line = number};
+    enum date_parse_result result = line ? head_parse(line, chat->head.style, &head) : DATE_INVALID;
+    if (result == DATE_PARSED && !(chat->is_in_message && is_typed(chat, &head))) {
+        return message_begin(chat, &head);
+    }
+    if (result == DATE_PARSED && head.name_end > 0 && has_other_form(chat, &head) &&
+        !chat->has_mixed_forms) {
+        chat->has_mixed_forms = true;
+        chat_reading_note(chat->reading,
+                          "lines with another date format are kept as text of the message above, "
+                          "first line %" PRIu64,
+                          number);
+    }
+    bool may_begin_message = !line || (result == DATE_UNKNOWN_WORD && head.name_end > 0);
+    if (chat->is_in_message && !may_begin_message) {
+        return text_add(chat, "\n") && text_add(chat, line);
+    }
+    bool goes_on = hand_over(chat);
+    if (!line || *skip_marks(line) != '\0') {
+        chat_reading_bad(chat->reading, number,
+                         line ? "not the start of a WhatsApp message"
+                              : "longer than 2 MiB, too long for a message");
+    }
+    return goes_on;
+}
+
+static const char *line_decode(struct whatsapp *chat, uint64_t number, const char *line)
+{
+    struct slice text = slice_of_text(line);
+    if (!chat_reading_decode(chat->reading, number, &text, &chat->converted) &&
+        !chat->has_unknown_encoding) {
+        chat->has_unknown_encoding = true;
+        chat_reading_note(chat->reading, "line %" PRIu64 ": " CHAT_UNKNOWN_ENCODING, number);
+    }
+    return (const char *)text.data;
+}
+
+/* `visit` gets NULL for a line that is too long. */
+static bool read_lines(struct whatsapp *chat,
+                       bool (*visit)(struct whatsapp *chat, uint64_t number, const char *line))
+{
+    struct line_reader lines;
+    bool goes_on = line_reader_open_file(&lines, chat->reading->file) == 0;
+    chat->head.style = STYLE_NONE;
+    chat->has_crlf = chat->follows_bare_lf = false;
+    while (goes_on) {
+        char *line = NULL;
+        size_t size = 0;
+        enum line_result result = line_reader_next(&lines, &line, &size);
+        bool ends_with_cr = size > 0 && line[size - 1] == '\r';
+        if (ends_with_cr) {
+            line[size - 1] = '\0';
         }
+        goes_on = (result == LINE_OK || result == LINE_TOO_LONG) &&
+                  visit(chat, lines.number, line ? line_decode(chat, lines.number, line) : NULL);
+        chat->has_crlf |= ends_with_cr;
+        chat->follows_bare_lf = chat->has_crlf && !ends_with_cr;
+    }
+    if (lines.source.problem[0]) {
+        chat_reading_fail(chat->reading, "%s", lines.source.problem);
+    }
+    line_reader_close(&lines);
+    return !chat->reading->log->has_failed;
+}
+
+/* Blank lines at the end of the file are an editor's. */
+static void blank_lines_cut(char *text)
+{
+    for (char *last; text && (last = strrchr(text, '\n')) != NULL && !*skip_marks(last + 1);) {
+        *last = '\0';
     }
 }
 
 bool chat_whatsapp_read(struct chat_reading *reading)
 {
-    struct whatsapp chat = {.reading = reading};
-    struct line_reader lines;
-    bool is_read = line_reader_open(&lines, reading->options->path) == 0
-                       ? read_lines(&chat, &lines)
-                       : chat_reading_fail(reading, "%s", lines.source.problem);
-    line_reader_close(&lines);
-    is_read = is_read && hand_over_all(&chat);
-    chat_reading_tell_zone(reading);
-    for (size_t i = 0; i < chat.count; i++) {
-        free(chat.messages[i].text);
-    }
-    free(chat.messages);
+    struct whatsapp chat = {.reading = reading,
+                            .dates = {.now_s = (int64_t)(reading->options->now_ms / 1000)},
+                            .order = reading->options->date_order};
+    bool is_read = (chat.order || (read_lines(&chat, survey_line) &&
+                                   chat_reading_date_order(reading, &chat.dates, &chat.order))) &&
+                   read_lines(&chat, take_line);
+    blank_lines_cut(chat.text.bytes);
+    is_read = is_read && hand_over(&chat);
+    reading->has_local_times = true;
+    free(chat.text.bytes);
+    free(chat.converted.bytes);
     return is_read;
 }

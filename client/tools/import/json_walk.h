@@ -10,19 +10,25 @@
 #include <stdint.h>
 
 #include "client/tools/import/byte_source.h"
+#include "client/tools/import/text_repair.h"
 
 #define JSON_WALK_BYTES (64u << 10)
+/* Of a value that is parsed whole: a message, a channel with its members, an address book. */
+#define JSON_WALK_VALUE_MAX_BYTES (8u << 20)
 
 struct json_walk {
     struct byte_source source;
     uint8_t buffer[JSON_WALK_BYTES];
     size_t begin;
     size_t end;
+    struct text_buffer value;
+    uint64_t line;
     bool has_failed; /* the reason stands in source.problem */
+    bool is_invalid; /* … and lies in the document */
 };
 
 /* False: the reason stands in source.problem. Either way json_walk_close. */
-bool json_walk_open(struct json_walk *walk, const char *path);
+bool json_walk_open(struct json_walk *walk, const struct input_file *file);
 void json_walk_close(struct json_walk *walk);
 /* The next byte that is no space, which stays; -1: the end, or failed. */
 int json_walk_peek(struct json_walk *walk);

@@ -5,13 +5,21 @@
 #include <stdlib.h>
 #include <string.h>
 
+/* byte_source_read needs space for a whole character, even at the end of a full buffer. */
+#define SPARE_BYTES 3u
+
 int line_reader_open(struct line_reader *reader, const char *path)
 {
-    *reader = (struct line_reader){0};
-    if (!byte_source_open(&reader->source, path)) {
+    return line_reader_open_file(reader, &(struct input_file){.path = path});
+}
+
+int line_reader_open_file(struct line_reader *reader, const struct input_file *file)
+{
+    *reader = (struct line_reader){.terminator = '\n'};
+    if (!byte_source_open_file(&reader->source, file)) {
         return -1;
     }
-    reader->buffer = malloc(LINE_MAX_BYTES + 1);
+    reader->buffer = malloc(LINE_MAX_BYTES + SPARE_BYTES + 1);
     if (!reader->buffer) {
         snprintf(reader->source.problem, sizeof(reader->source.problem), "out of memory");
     }
@@ -31,8 +39,9 @@ static int fill(struct line_reader *reader)
     memmove(reader->buffer, reader->buffer + reader->begin, reader->end - reader->begin);
     reader->end -= reader->begin;
     reader->begin = 0;
+    size_t space = LINE_MAX_BYTES - reader->end;
     ssize_t got = byte_source_read(&reader->source, reader->buffer + reader->end,
-                                   LINE_MAX_BYTES - reader->end);
+                                   space > SPARE_BYTES ? space : space + SPARE_BYTES);
     if (got < 0) {
         return -1;
     }
@@ -64,7 +73,7 @@ static enum line_result skip_line(struct line_reader *reader)
         if (fill(reader) != 0) {
             return LINE_FAILED;
         }
-        char *line_end = memchr(reader->buffer, '\n', reader->end);
+        char *line_end = memchr(reader->buffer, reader->terminator, reader->end);
         if (line_end) {
             reader->begin = (size_t)(line_end - reader->buffer) + 1;
             break;
@@ -79,16 +88,23 @@ enum line_result line_reader_next(struct line_reader *reader, char **out_line,
     size_t searched = 0;
     while (true) {
         size_t size = reader->end - reader->begin;
-        char *line_end = memchr(reader->buffer + reader->begin + searched, '\n', size - searched);
+        char *line_end =
+            memchr(reader->buffer + reader->begin + searched, reader->terminator, size - searched);
         if (line_end) {
             return hand_out(reader, line_end, out_line, out_line_bytes);
+        }
+        if (reader->number == 0 && (reader->at_end || size >= LINE_MAX_BYTES) &&
+            memchr(reader->buffer, '\r', size)) {
+            reader->terminator = '\r';
+            searched = 0;
+            continue;
         }
         if (reader->at_end) {
             return size == 0
                        ? LINE_END
                        : hand_out(reader, reader->buffer + reader->end, out_line, out_line_bytes);
         }
-        if (size == LINE_MAX_BYTES) {
+        if (size >= LINE_MAX_BYTES) {
             return skip_line(reader);
         }
         searched = size;

@@ -18,6 +18,7 @@ struct line_reader {
     size_t begin; /* of what was read and not yet handed out */
     size_t end;
     int at_end;
+    char terminator; /* a line feed, unless the first 2 MiB have only carriage returns */
     uint64_t number; /* of the line handed out last, from 1 */
 };
 
@@ -30,6 +31,7 @@ enum line_result {
 
 /* 0, or -1 with the reason in source.problem. Either way line_reader_close lets everything go. */
 int line_reader_open(struct line_reader *reader, const char *path);
+int line_reader_open_file(struct line_reader *reader, const struct input_file *file);
 void line_reader_close(struct line_reader *reader);
 /* The next line without its end, followed by a NUL; valid until the next call. */
 enum line_result line_reader_next(struct line_reader *reader, char **out_line,

@@ -39,20 +39,18 @@ struct full_import {
 static bool file_is_export(const char *path)
 {
     struct stat about;
-    struct line_reader lines;
-    char *line;
-    size_t size;
+    char line[1024]; /* the header is far shorter */
     json_t *first = NULL;
     if (strcmp(path, "-") == 0 || stat(path, &about) != 0 || !S_ISREG(about.st_mode)) {
         return false;
     }
-    if (line_reader_open(&lines, path) == 0 && line_reader_next(&lines, &line, &size) == LINE_OK &&
-        strstr(line, FULL_EXPORT_HEADER) != NULL) {
-        first = json_loadb(line, size, 0, NULL);
+    gzFile file = gzopen(path, "rbe");
+    if (file != NULL && gzgets(file, line, sizeof(line)) && strstr(line, FULL_EXPORT_HEADER)) {
+        first = json_loads(line + strcspn(line, "{"), 0, NULL); /* after a byte order mark */
     }
     const bool is_export = json_object_get(first, FULL_EXPORT_HEADER) != NULL;
     json_decref(first);
-    line_reader_close(&lines);
+    gzclose(file);
     return is_export;
 }
 

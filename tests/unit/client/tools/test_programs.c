@@ -119,7 +119,12 @@ static void what_is_wrong_with_the_cluster_ends_the_work_on_a_log_and_is_said_on
     node->inbox_count = COUNT;
     write_lines(conversations, COUNT);
     assert_int_equal(columba("import %s", file), 0);
+    const uint32_t stored = (uint32_t)fake_row_count(node);
     for (size_t i = 0; i < sizeof(rows) / sizeof(rows[0]); i++) {
+        /* What is stored would not be sent again. */
+        pthread_mutex_lock(&node->lock);
+        node->row_count = rows[i].refused == MESSAGE_HISTORY_IMPORT ? 0 : stored;
+        pthread_mutex_unlock(&node->lock);
         fake_refuse(node, (struct message_status){.error = rows[i].error});
         node->refused_type = rows[i].refused;
         node->script = rows[i].refused == VERIFYING ? refuse_verifying : NULL;

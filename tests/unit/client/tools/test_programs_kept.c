@@ -338,7 +338,7 @@ static void the_first_thing_that_is_wrong_is_said_and_ends_it(void **state)
         {"enrol a --token columba-token", "a token begins with"},
         {"import x --rate 0 --devices 0", "--rate must be a number"},
         {"import x --rate 1 --devices 1 --dry-run", "--rate applies only with --live"},
-        {"import x --format csv --format tsv --timezone no", "no format 'csv'"},
+        {"import x --format xml --format tsv --timezone no", "no format 'xml'"},
         {"verify x --timezone Europe/../UTC --date no", "no zone"},
         {"verify x --date 2023-02-29", "invalid date"},
         {"pin --from a --to c --message x --change y", "--message: 'x'"},

@@ -567,11 +567,12 @@ static void no_bar_stays_and_each_is_full_though_a_message_was_not_to_be_sent(vo
         LOCKED(id_to_text(&node->rows[i].message, id));
         ended(command("edit --from x --to a --message %s same", id), 0, "");
     }
+    log_add("a", "x", 4, "new");
     inside.is_terminal = true;
     node->asked[MESSAGE_HISTORY_IMPORT] = 0;
-    ended(command("import log"), 0, "#] 3/3 ");
+    ended(command("import log"), 0, "#] 4/4 ");
     assert_int_equal(node->asked[MESSAGE_HISTORY_IMPORT], 1);
-    ended(command("verify log"), 0, "#] 3/3 ");
+    ended(command("verify log"), 0, "#] 4/4 ");
     assert_string_equal(inside.err + strlen(inside.err) - 4, "\r\033[K");
     node->script = inboxes_break;
     ended(command("import log"), 2, "the import stopped early");

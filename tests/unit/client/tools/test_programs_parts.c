@@ -193,7 +193,7 @@ static const char *walk_compare(int spaces, const char *text)
     static struct json_walk walk;
     unlink("json");
     file_add("json", "%*s%s", spaces, "", text);
-    assert_true(json_walk_open(&walk, "json"));
+    assert_true(json_walk_open(&walk, &(struct input_file){.path = "json"}));
     json_t *found = walked(&walk),
            *expected = json_load_file("json", JSON_ALLOW_NUL | JSON_DISABLE_EOF_CHECK, NULL);
     if (expected != NULL ? !json_equal(found, expected) || walk.has_failed

@@ -74,7 +74,7 @@ static inline bool read_log(const char *format, const char *name, struct chat_lo
     assert_int_equal(files_open(), files);
     const char *failure = strstr(said, "f 0 ");
     assert_int_equal(is_read, failure == NULL);
-    assert_true(is_read || strstr(failure + 1, "f 0 ") == NULL);
+    assert_true(!failure || strstr(failure + 1, "f 0 ") == NULL);
     uint64_t bad_lines = said[0] == 'b';
     for (const char *at = said; (at = strstr(at, "\nb ")) != NULL; at++) {
         bad_lines++;
@@ -174,6 +174,13 @@ static inline void rows_are_read(const char *format, const char *frame, const st
 #define ROWS(format, frame, ...)                                                                   \
     rows_are_read(format, frame, (const struct row[]){__VA_ARGS__, {0}})
 #define ONCE(what, unit) "n 0 " what " was skipped 1 times, first in " unit " 1\n"
+#define WINDOWS_1252(line)                                                                         \
+    "n 0 text that is not UTF-8 was read as Windows-1252, first in line " line " (see "            \
+    "--encoding)\n"
+#define AMBIGUOUS                                                                                  \
+    "f 0 cannot tell whether dates start with the day, the month or the year: pass --date-order "  \
+    "dmy, mdy or ymd\n"
+#define NO_PARENT "a reply's link to a message outside the file"
 #define TOO_LONG "longer than 2 MiB, too long for a message\n"
 
 /* 2024-05-01 00:00:00 UTC */

@@ -43,9 +43,11 @@ static void the_order_of_day_and_month_follows_from_the_file(void **state)
               "1/2/24, 1:05\u202fPM - Ann: a\n"
               "1/13/24, 12:00 AM - Ann: b\n");
     has(0, "us", "Ann@1704200700:a|Ann@1705104000:b|");
-    read_text("whatsapp", "us2.txt", "1/2/24, 1:05 p. m. - Ann: a\n");
+    write_file("us2.txt", "1/2/24, 1:05 p. m. - Ann: a\n");
+    assert_false(read_log("whatsapp", "us2.txt", (struct chat_log_options){0}));
+    assert_string_equal(said, AMBIGUOUS);
+    assert_true(read_log("whatsapp", "us2.txt", (struct chat_log_options){.date_order = DATE_MDY}));
     has(0, "us2", "Ann@1704200700:a|");
-    assert_true(was_said("the month"));
     read_text("whatsapp", "eu.txt",
               "30.1.2024, 08:00 - Ann: a\n"
               "1.2.2024, 08:00 - Ann: b\n");
@@ -59,7 +61,6 @@ static void the_order_of_day_and_month_follows_from_the_file(void **state)
     has(0, "iso", "Ann@1706774400:a|");
     read_text("whatsapp", "fi.txt", "[1.2.2024 klo 8.00.05] Ann: a\n");
     has(0, "fi", "Ann@1706774405:a|");
-    assert_true(was_said("the day"));
 }
 
 #define NO_BEGIN "b 1 not the start of a WhatsApp message\n"
@@ -78,9 +79,7 @@ static void stamps_of_whatsapp_are_read_in_all_their_forms_and_no_others(void **
          {"2024-2-30 1:02 - b: y\n2024-5-1 1:02 -", "01:02:00 a: x|b 1 invalid date\n"},
          {"2/1/24 1:02 am - b: y\n1/2/24 1:02 am -",
           "2024-01-02 01:02:00 b: y|2024-02-01 01:02:00 a: x|"},
-         {"3/3/24 1:02 - b: y\n4/5/24 1:02 am -",
-          "2024-03-03 01:02:00 b: y|2024-04-05 01:02:00 a: x|n 0 cannot tell whether the day or "
-          "the month comes first: assuming the month\n"},
+         {"3/3/24 1:02 - b: y\n4/5/24 1:02 am -", AMBIGUOUS},
          {"3/3/24 1:02 - b: y\n4/4/24 1:02 - c: z\n2024-5-1 1:02 -",
           "2024-03-03 01:02:00 b: y|2024-04-04 01:02:00 c: z|01:02:00 a: x|"},
          {"2024-5-1 13:02 pm -", NO_BEGIN}, {"2024-5-1 1:02 xm -", NO_BEGIN},
@@ -92,9 +91,7 @@ static void stamps_of_whatsapp_are_read_in_all_their_forms_and_no_others(void **
          {"[2024-5-1 1:02 -", NO_BEGIN}, {"2024-5-1 1:02 +", NO_BEGIN},
          {"2024-2-30 1:02 -", "b 1 invalid date\n"},
          {"1969-12-31 23:59:59 -", "b 1 the time is before 1970 (-1000 ms) and cannot be stored\n"},
-         {"1/2/24 1:02 am - b: y\n3/3/24 1:02 -",
-          "2024-01-02 01:02:00 b: y|2024-03-03 01:02:00 a: x|n 0 cannot tell whether the day or "
-          "the month comes first: assuming the month\n"},
+         {"1/2/24 1:02 am - b: y\n3/3/24 1:02 -", AMBIGUOUS},
          {"13/1/24 1:02 am -", "2024-01-13 01:02:00 a: x|"},
          {"\b\n2024-5-1 1:02 -", "01:02:00 a: x|b 1 " TOO_LONG});
 }
@@ -107,7 +104,8 @@ static void a_message_of_whatsapp_may_be_empty_or_tell_of_a_file(void **state)
          {"a: b\r\n c\r\n\r\nd", "00:00:00 a: b\n c\n\nd|"},
          {"a: see <attached: b.png\nc>", "00:00:00 a: see <attached: b.png\nc> {image b.png}|"},
          {"a: IMG-1.jpg\nb (y)", "00:00:00 a: IMG-1.jpg\nb (y)|"},
-         {"a\xff: x", "b 1 the name in `sender` is not UTF-8\n"},
+         {"a\xff: x",
+          "n 0 line 1: " CHAT_UNKNOWN_ENCODING "\nb 1 the name in `sender` is not UTF-8\n"},
          {"a: <attached: b c.MOV> d", "00:00:00 a: <attached: b c.MOV> d {video b c.MOV}|"},
          {"a: \u200eDOC-1.x (y)", "00:00:00 a: \u200eDOC-1.x (y) {file DOC-1.x}|"},
          {"a: <attached b.jpg>", "00:00:00 a: <attached b.jpg>|"},
@@ -150,15 +148,15 @@ static void a_stamp_that_is_not_understood_is_no_part_of_the_message_before(void
 #define LOST(line) "b " line " not the start of a WhatsApp message\n"
     ROWS(
         "whatsapp", "2024-5-1 0:00 - a: x\n%s\n2024-5-1 0:01 - a: y\nz\n",
-        {"1.5.24, 10:00 nachm. - b: c\nd", "00:00:00 a: x|00:01:00 a: y\nz|" LOST("2") LOST("3")},
-        {"2024/5/1 下午10:00 - b: c", "00:00:00 a: x|00:01:00 a: y\nz|" LOST("2")},
-        {"[2024/5/1 下午10.00.01] b: c", "00:00:00 a: x|00:01:00 a: y\nz|" LOST("2")},
+        {"1.5.24, 10:00 xyz. - b: c\nd", "00:00:00 a: x|00:01:00 a: y\nz|" LOST("2") LOST("3")},
+        {"2024/5/1 某某10:00 - b: c", "00:00:00 a: x|00:01:00 a: y\nz|" LOST("2")},
+        {"[2024/5/1 某某10.00.01] b: c", "00:00:00 a: x|00:01:00 a: y\nz|" LOST("2")},
         {"1.5.24 from 10:00 - 12:00", "00:00:00 a: x\n1.5.24 from 10:00 - 12:00|00:01:00 a: y\nz|"},
         {"1.5.24 a.1 2.b 345 - b: c", "00:00:00 a: x\n1.5.24 a.1 2.b 345 - b: c|00:01:00 a: y\nz|"},
         {"1.5.24 at 10:00 we shall meet at the old harbour - b: c",
          "00:00:00 a: x\n1.5.24 at 10:00 we shall meet at the old harbour - b: c|00:01:00 a: "
          "y\nz|"},
-        {"\u200e[1.5.24 at 10:00] b: c", "00:00:00 a: x|00:01:00 a: y\nz|" LOST("2")},
+        {"\u200e[1.5.24 xyz 10:00] b: c", "00:00:00 a: x|00:01:00 a: y\nz|" LOST("2")},
         {"2024-5-1 0:00 - b: \b\nc", "00:00:00 a: x|00:01:00 a: y\nz|b 2 " TOO_LONG LOST("3")},
         {"1.5.24 - b: 10:00", "00:00:00 a: x\n1.5.24 - b: 10:00|00:01:00 a: y\nz|"});
 }
@@ -274,32 +272,32 @@ static void all_chats_of_telegram(void **state)
 static void messages_of_telegram_have_times_and_media(void **state)
 {
     (void)state;
-    ROWS(
-        "telegram", TELEGRAM_FRAME, {"`text`:[1,`x`,{},{`text`:`y`}]", "01:02:03 a: xy|"},
-        {"`date_unixtime`:`1714521607`", "00:00:07 a: |"},
-        {"`date_unixtime`:`1714521607s`", NO_DATE},
-        {"`date_unixtime`:`18446745788231152`", NO_DATE},
-        {"`date_unixtime`:`-18446742359187951`", NO_DATE}, {"`date`:`2024-05-01T01:02`", NO_DATE},
-        {"`date`:`2024-04-31T01:02:03`", NO_DATE}, {"`date`:`2024-05-01T24:00:00`", NO_DATE},
-        {"`date`:`2024-05-02T-1:59:59`", NO_DATE},
-        {"`file`:`f`,`media_type`:`audio_file`", "01:02:03 a:  {audio f}|"},
-        {"`file`:`f`,`media_type`:`video_message`", "01:02:03 a:  {video f}|"},
-        {"`file`:`f`,`media_type`:`animation`", "01:02:03 a:  {video f}|"},
-        {"`file`:`f.tgs`,`media_type`:`sticker`", "01:02:03 a:  {image f.tgs}|"},
-        {"`file`:`f.png`", "01:02:03 a:  {image f.png}|"}, {"`from_id`:7", "01:02:03 a (user7): |"},
-        {"`type`:`service`,`actor_id`:8,`from_id`:7,`text`:`x`", "01:02:03 user8:  {system -}|"},
-        {"`from`:` b\\u200e `", "01:02:03 b: |"},
-        {"`photo`:`p`,`file`:`f`", "01:02:03 a:  {image p}|"},
-        {"`media_type`:`sticker`", "01:02:03 a: |"},
-        {"`file`:`f (1).ogg`", "01:02:03 a:  {audio f (1).ogg}|"},
-        {"`file`:`f.pdf`", "01:02:03 a:  {file f.pdf}|"},
-        {"`type`:`service`,`actor_id`:`v`,`action`:`pin`,`photo`:`p`",
-         "01:02:03 v: pin {system -}|"},
-        {"`poll`:1,`location_information`:1,`contact_information`:1,`forwarded_from`:1,"
-         "`reply_to_message_id`:1,`inline_bot_buttons`:1",
-         "01:02:03 a: |" ONCE("`poll`", "message") ONCE("`location_information`", "message")
-             ONCE("`contact_information`", "message") ONCE("`forwarded_from`", "message")
-                 ONCE("`reply_to_message_id`", "message") ONCE("`inline_bot_buttons`", "message")});
+    ROWS("telegram", TELEGRAM_FRAME, {"`text`:[1,`x`,{},{`text`:`y`}]", "01:02:03 a: xy|"},
+         {"`date_unixtime`:`1714521607`", "00:00:07 a: |"},
+         {"`date_unixtime`:`1714521607s`", NO_DATE},
+         {"`date_unixtime`:`18446745788231152`", NO_DATE},
+         {"`date_unixtime`:`-18446742359187951`", NO_DATE}, {"`date`:`2024-05-01T01:02`", NO_DATE},
+         {"`date`:`2024-04-31T01:02:03`", NO_DATE}, {"`date`:`2024-05-01T24:00:00`", NO_DATE},
+         {"`date`:`2024-05-02T-1:59:59`", NO_DATE},
+         {"`file`:`f`,`media_type`:`audio_file`", "01:02:03 a:  {audio f}|"},
+         {"`file`:`f`,`media_type`:`video_message`", "01:02:03 a:  {video f}|"},
+         {"`file`:`f`,`media_type`:`animation`", "01:02:03 a:  {video f}|"},
+         {"`file`:`f.tgs`,`media_type`:`sticker`", "01:02:03 a:  {image f.tgs}|"},
+         {"`file`:`f.png`", "01:02:03 a:  {image f.png}|"},
+         {"`from_id`:7", "01:02:03 a (user7): |"},
+         {"`type`:`service`,`actor_id`:8,`from_id`:7,`text`:`x`", "01:02:03 user8:  {system -}|"},
+         {"`from`:` b\\u200e `", "01:02:03 b: |"},
+         {"`photo`:`p`,`file`:`f`", "01:02:03 a:  {image p}|"},
+         {"`media_type`:`sticker`", "01:02:03 a: |"},
+         {"`file`:`f (1).ogg`", "01:02:03 a:  {audio f (1).ogg}|"},
+         {"`file`:`f.pdf`", "01:02:03 a:  {file f.pdf}|"},
+         {"`type`:`service`,`actor_id`:`v`,`action`:`pin`,`photo`:`p`",
+          "01:02:03 v: pin {system -}|"},
+         {"`poll`:1,`location_information`:1,`contact_information`:1,`forwarded_from`:1,"
+          "`reply_to_message_id`:1,`inline_bot_buttons`:1",
+          "01:02:03 a: |" ONCE("`poll`", "message") ONCE("`location_information`", "message")
+              ONCE("`contact_information`", "message") ONCE("`forwarded_from`", "message")
+                  ONCE("`inline_bot_buttons`", "message") ONCE(NO_PARENT, "message")});
     read_text("telegram", "log", "{`messages`:[" SMALL("1", "a\\u0000b") "]}");
     assert_true(chat.message_count == 1 && chat.messages[0].text_bytes == 3);
 }
@@ -339,7 +337,7 @@ static void what_is_no_export_of_telegram_is_refused(void **state)
         {"{`a`:0.00000000000000000000000000000000000000000000000000000000000000000000001}", BROKEN},
         {"{`a`:nil}", DAMAGED "no such value\n"},
         {"{}", "f 0 not a Telegram export: it has no `messages`\n"},
-        {"PK\x03\x04", "f 0 this is a zip archive: unpack it first\n"});
+        {"PK\x03\x04", "f 0 cannot unpack the archive: it is corrupt or truncated\n"});
 }
 
 /* ---- Slack -------------------------------------------------------------------------------------
@@ -373,12 +371,12 @@ static void a_folder_of_slack(void **state)
         "slack/D1/2024-05-01.json",
         "[{\"type\":\"message\",\"user\":\"U2\",\"ts\":\"1714521600.000100\",\"text\":\"psst\"}]");
     assert_true(read_log("slack", "slack", (struct chat_log_options){0}));
-    has(0, "ann, ben", "ben@" MAY_1 ":psst|");
-    has(1, "general",
+    has(1, "direct:ann,ben", "ben@" MAY_1 ":psst|");
+    has(0, "general",
         "ann@" MAY_1 ":@ann has joined|"
         "ann@1714521601:1 < 2 & #general X (https://x) https://y @here|U9@1714521602:|"
         "robot@1714521603:beep|ben@1714608000:next|");
-    const struct chat_conversation *general = &chat.conversations[1];
+    const struct chat_conversation *general = &chat.conversations[0];
     assert_int_equal(general->messages[0].type, COLUMBA_TYPE_SYSTEM);
     assert_int_equal(general->messages[1].ts_ms, UINT64_C(1714521601123));
     assert_int_equal(general->messages[2].type, COLUMBA_TYPE_IMAGE);
@@ -386,7 +384,7 @@ static void a_folder_of_slack(void **state)
     assert_int_equal(general->member_count, 5); /* carol, who only reads, among them */
     assert_int_equal(chat.bad_lines, 1);
     assert_true(was_said("a second file of a message was skipped 1 times"));
-    assert_true(was_said("\"thread_ts\" was skipped 1 times"));
+    assert_memory_equal(&general->messages[4].envelope->reply_to, &general->messages[1].id, 16);
     assert_true(was_said("\"reactions\" was skipped 1 times"));
 }
 
@@ -397,12 +395,12 @@ static void what_is_no_folder_of_slack_is_refused(void **state)
     write_file("empty/users.json", "[]");
     assert_false(read_log("slack", "empty", (struct chat_log_options){0}));
     assert_true(was_said("not a Slack export"));
-    write_file("export.Zip", "PK");
+    write_file("export.Zip", "PK\3\4");
     assert_false(read_log("slack", "export.Zip", (struct chat_log_options){0}));
-    assert_true(was_said("unpack it first"));
+    assert_true(was_said("cannot unpack"));
     write_file("broken/general/2024-05-01.json", "[{]");
     assert_false(read_log("slack", "broken", (struct chat_log_options){0}));
-    assert_true(was_said("2024-05-01.json: not JSON"));
+    assert_true(was_said("2024-05-01.json: the JSON document is invalid"));
 }
 
 #define SLACK_FRAME "[{`ts`:`" MAY_1 "`,%s}]"
@@ -434,14 +432,13 @@ static void a_day_of_slack_has_senders_references_and_files(void **state)
          {"`subtype`:`file_comment`", "00:00:00 slack: |"},
          {"`subtype`:`me_message`", "00:00:00 slack: |"},
          {"`subtype`:`reply_broadcast`", "00:00:00 slack: |"},
-         {"`attachments`:[]", "00:00:00 slack: |" ONCE("`attachments`", "message")},
+         {"`attachments`:[]", "00:00:00 slack: |"},
          {"`ts`:`1900000000`",
           "b 1 the time 1900000000000 is in the future (milliseconds are expected)\n"});
     write_file("log", "[{`ts`:`-1`},{`ts`:`99999999999999999`},3]");
     assert_true(read_log("slack", "log", (struct chat_log_options){0}));
     assert_int_equal(chat.bad_lines, 3);
-    assert_true(was_said("/log: message 1 of the export has no \"ts\"") &&
-                was_said("message 2 of"));
+    assert_true(was_said("b 0 message 1 of the export has no \"ts\"") && was_said("message 2 of"));
 }
 
 static void slack_write(void)
@@ -465,15 +462,17 @@ static void what_has_days_or_members_in_slack_is_a_conversation(void **state)
     (void)state;
     slack_write();
     assert_true(read_log("slack", "team", (struct chat_log_options){0}));
-    assert_string_equal(outcome(),
-                        "[c, Ann A, U2] 00:00:00 c: @Ann A|[N] 00:00:00 c: @Ann A|"
-                        "[g] 00:00:00 c: @Ann A|[other] 00:00:00 c: @Ann A|[idle] [quiet] ");
-    assert_true(chat.conversations[4].member_count == 1 && chat.conversations[5].member_count == 2);
-    assert_int_equal(chat.conversations[2].member_count, 3);
-    assert_string_equal(chat.conversations[2].members[1].name, "Ann A");
+    assert_string_equal(
+        outcome(),
+        "[g] 00:00:00 c: @Ann A|[idle] [quiet] [c, Ann A, U2] 00:00:00 c: @Ann A|"
+        "[N] 00:00:00 c: @Ann A|[other] 00:00:00 c: @Ann A|"
+        "n 0 1 text files are not in the slack format and were skipped, such as 1.txt\n");
+    assert_true(chat.conversations[1].member_count == 1 && chat.conversations[2].member_count == 2);
+    assert_int_equal(chat.conversations[0].member_count, 3);
+    assert_string_equal(chat.conversations[0].members[0].name, "Ann A");
     write_file("odd/g/1.json", "{}");
     assert_false(read_log("slack", "odd", (struct chat_log_options){0}));
-    assert_true(was_said("odd/g/1.json: not a JSON list, as a Slack export would have"));
+    assert_true(was_said("b 0 g/1.json: not a JSON list, as a Slack export would have"));
 }
 
 static void who_made_a_channel_of_slack_owns_it_unless_they_have_left(void **state)
@@ -521,10 +520,11 @@ static void odd_lists_and_files_of_slack_cost_no_message(void **state)
     write_file("rare/D/2024-05-03.json", "[{`ts`:`2`}]");
     write_file("rare/D/2024-05-03.json.bak", "[{`ts`:`3`}]");
     assert_true(read_log("slack", "rare", (struct chat_log_options){0}));
-    assert_true(chat.message_count == 2 && chat.bad_lines == 3 && was_said("users.json: not JSON"));
-    assert_string_equal(chat.conversations[0].name + 299, "1, ?");
-    assert_int_equal(chat.conversations[0].member_count, 4);
-    assert_string_equal(chat.conversations[1].name, "idle");
+    assert_true(chat.message_count == 2 && chat.bad_lines == 3 &&
+                was_said("users.json: not a JSON list"));
+    assert_string_equal(chat.conversations[1].name + 299, "1, ?");
+    assert_int_equal(chat.conversations[1].member_count, 4);
+    assert_string_equal(chat.conversations[0].name, "idle");
     assert_true(read_log("slack", "rare/D/2024-05-03.json", (struct chat_log_options){0}));
     has(0, "D", "slack@2:|");
     assert_false(read_log("slack", "rare/D/./2024-05-03.json", (struct chat_log_options){0}));
@@ -641,7 +641,7 @@ static void a_log_is_read_whole_or_it_is_said_why_not(void **state)
         const char *calls;
         int error;
         const char *reason; /* NULL: it does no harm */
-    } faults[] = {{"malloc calloc realloc open_memstream", ENOMEM, "f 0 out of memory"},
+    } faults[] = {{"malloc calloc realloc open_memstream", ENOMEM, " out of memory\n"},
                   {"open read", EIO, "f 0 Input/output error\n"},
                   {"read", EINTR, NULL}};
     const struct chat_log_options options = {.timezone = "UTC"};

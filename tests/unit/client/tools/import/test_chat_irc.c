@@ -50,7 +50,7 @@ static void hexchat_logs_tell_the_year_once(void **state)
               "May 01 00:00:01 *\tNow talking on #garden\n"
               "May 01 00:00:02 <ann>\thello\n"
               "May 01 00:00:03 *\tben has quit (bye)\n");
-    has(0, "hexchat", "Now@1714521601:/me talking on #garden|ann@1714521602:hello|");
+    has(0, "hexchat", "ann@1714521602:hello|");
 }
 
 static void bracketed_times_take_the_day_from_the_files_name_and_go_past_midnight(void **state)
@@ -68,7 +68,7 @@ static void bracketed_times_take_the_day_from_the_files_name_and_go_past_midnigh
         "éve@1714608004:café|");
     assert_int_equal(chat.bad_lines, 1);
     assert_true(was_said("b 6 not an IRC log line"));
-    assert_true(was_said("Latin-1"));
+    assert_true(was_said("Windows-1252"));
 }
 
 static void a_time_without_a_day_needs_one(void **state)
@@ -101,7 +101,7 @@ static void stamps_of_irc_are_read_in_all_their_forms_and_no_others(void **state
          {"01:60", NO_TIME}, {"01:02:61", NO_TIME}, {"001:02", NO_TIME}, {"01:2", NO_TIME},
          {"01:02:3", NO_TIME}, {"01.02", NO_TIME}, {"[01:02", NO_TIME},
          {"2024/05-01 01:02", NO_TIME}, {"2024-05/01 01:02", NO_TIME},
-         {"2024-05-01_01:02", NO_TIME}, {"Mai 01 01:02", NO_TIME}, {"May01 01:02", NO_TIME},
+         {"2024-05-01_01:02", NO_TIME}, {"Mxy 01 01:02", NO_TIME}, {"May01 01:02", NO_TIME},
          {"May x 01:02", NO_TIME}, {"May 01,01:02", NO_TIME}, {"==", NO_TIME}, {"**", NO_TIME},
          {"--- Log", NO_TIME}, {"===", EVENT}, {"***", EVENT}, {"2024-04-31 01:02", NO_DAY},
          {"\b\n01:02", "01:02:00 a: x|b 1 " TOO_LONG});
@@ -131,9 +131,7 @@ static void lines_of_irc_are_messages_actions_notices_or_events(void **state)
          {" -a- x: y", "00:00:00 a: x: y|"}, {" <a>", "00:00:00 a: |"},
          {" <a@b!> x", "00:00:00 a@b!: x|"},
          {" <a> --- Day changed Jun 3 2024", "00:00:00 a: --- Day changed Jun 3 2024|"},
-         {" <a> \xe9\xe9\n00:01 <a> \xe8",
-          "00:00:00 a: éé|00:01:00 a: è|n 0 the Latin-1 encoding of a line (its text is kept) was "
-          "skipped 2 times, first in line 1\n"},
+         {" <a> \xe9\xe9\n00:01 <a> \xe8", "00:00:00 a: éé|00:01:00 a: è|" WINDOWS_1252("1")},
          {" * a has joined", EVENT}, {" * a has left", EVENT}, {" * a (b@c) has joined #d", EVENT},
          {" * a has left #d (e)", EVENT}, {" * a has quit (e)", EVENT},
          {" * a has changed the topic to: b", EVENT}, {" * a is now known as b", EVENT},
@@ -144,8 +142,7 @@ static void lines_of_irc_are_messages_actions_notices_or_events(void **state)
          {" * a has kicked a ball", "00:00:00 a: /me has kicked a ball|"},
          {" * a (sadly) has left", "00:00:00 a: /me (sadly) has left|"},
          {" * a thinks b has joined", "00:00:00 a: /me thinks b has joined|"},
-         {" <a> \xbf\x80\xff", "00:00:00 a: ¿\xc2\x80ÿ|" ONCE(
-                                   "the Latin-1 encoding of a line (its text is kept)", "line")},
+         {" <a> \xbf\x80\xff", "00:00:00 a: ¿€ÿ|" WINDOWS_1252("1")},
          {" <a\x01> x", "b 1 the name in `sender` contains a control character\n"});
 }
 

@@ -241,15 +241,16 @@ static void times_that_look_like_seconds_are_said(void **state)
         read_text(&log, LINE("c", "a", "0", "the first day") LINE("c", "a", "1600000000", "s")));
     assert_int_equal(log.message_count, 2);
     assert_int_equal(log.conversations[0].messages[0].ts_ms, 0);
-    assert_non_null(strstr(notes.text, "line 2: they may be seconds"));
+    assert_non_null(strstr(notes.text, "read as seconds, first in line 2"));
+    assert_int_equal(log.messages[1].ts_ms, 1600000000000);
     chat_log_clear(&log);
-    assert_true(read_text(&log,
-                          LINE("a", "a", "100000000", "") LINE("b", "a", "100000000000", "")
-                              LINE("c", "a", "100000001", "") LINE("d", "a", "99999999999", "")
-                                  LINE("e", "a", "1700000060000", "")));
+    assert_true(read_text(&log, LINE("a", "a", "100000000", "") LINE("b", "a", "100000000000", "")
+                                    LINE("c", "a", "100000001", "") LINE("d", "a", "1700000060", "")
+                                        LINE("e", "a", "1700000060000", "")));
     assert_int_equal(log.message_count, 5);
-    assert_string_equal(notes.text, "0: 2 times are within three years of 1970, the first in line "
-                                    "3: they may be seconds, but milliseconds are expected\n");
+    assert_string_equal(
+        notes.text,
+        "0: 2 times are too small for milliseconds and were read as seconds, first in line 3\n");
     chat_log_clear(&log);
 }
 
@@ -368,7 +369,7 @@ static void bad_lines_are_named_and_the_rest_goes_on(void **state)
         LINE("c", "a", "1",
              "good") "not json\n"
                      "[1]\n"
-                     "\n" LINE("c", "", "1", "no sender") LINE("c", "a", "\"1\"", "time is text")
+                     "\n" LINE("c", "", "1", "no sender") LINE("c", "a", "\"x\"", "time is text")
                          LINE("c", "a", "1700000060001",
                               "future") "{\"conversation\":\"c\",\"sender\":\"a\",\"ts_ms\":1}"
                                         "\n" LINE("c", "a\\u0000b", "1", "name with NUL")
@@ -453,11 +454,11 @@ static void each_bad_line_has_its_reason(void **state)
     static const char *const rows[][2] = {
         {"`sender`:`a`", "\"conversation\" is missing"},
         {"`conversation`:`c`", "\"sender\" is missing"},
-        {IN_C "`sender`:1", "\"sender\" is not a string"},
+        {IN_C "`sender`:true", "\"sender\" is not a string"},
         {IN_C "`members`:[],`sender`:`a`", "\"ts_ms\" is missing"},
         {IN_C "`members`:[],`text`:`x`", "\"sender\" is missing"},
         {IN_C "`members`:[],`ts_ms`:1", "\"sender\" is missing"},
-        {IN_C "`sender`:`a`,`ts_ms`:1.0", "\"ts_ms\" is not a whole number"},
+        {IN_C "`sender`:`a`,`ts_ms`:1.5", "\"ts_ms\" is not a whole number"},
         {BY_A "`text_hex`:`abc`", NO_HEX},
         {BY_A "`text_hex`:`g000`", NO_HEX},
         {BY_A "`text_hex`:`0\\u0000`", NO_HEX},
@@ -466,7 +467,7 @@ static void each_bad_line_has_its_reason(void **state)
         {SAYS "`type`:`ima`", NO_TYPE},
         {SAYS "`media_url_hex`:`7`",
          "\"media_url_hex\" must be an even number of hexadecimal digits"},
-        {BY_A "`text`:null,`text_hex`:null", "\"text\" is not a string"},
+        {BY_A "`text`:[],`text_hex`:null", "\"text\" is not a string"},
         {IN_C "`members`:[{}]", NO_MEMBER},
         {SAYS "`id`:1.5", "\"id\" must be a string or a whole number"},
         {SAYS "`problem`:`WRONG_KEY`", "the message could not be decrypted when it was exported"},
@@ -477,7 +478,7 @@ static void each_bad_line_has_its_reason(void **state)
          "the media URL has 2 bytes; it must have at most 2048, and no NUL"},
         {"`text`:1,`text`:2", "not JSON: duplicate object key near '\"text\"' at column 16"},
         {IN_C "`members`:`a`", "\"members\" is not a list"},
-        {IN_C "`members`:[1]", NO_MEMBER},
+        {IN_C "`members`:[true]", NO_MEMBER},
         {IN_C "`members`:[{`name`:`a`,`read_up_to`:`x`}]", NO_MEMBER},
         {IN_C "`members`:[``]", "\"members\" has 0 bytes; it must have 1 to 512"},
         {"`conversation`:``,`members`:[`a`]",
@@ -498,16 +499,17 @@ static void each_bad_line_has_its_reason(void **state)
     }
 }
 
-static void a_reply_by_an_id_of_the_file_is_a_message_without_that_link(void **state)
+static void a_reply_by_an_id_of_the_file_is_linked_to_that_message(void **state)
 {
     (void)state;
     struct chat_log log;
     read_made(&log, "{" SAYS "`id`:`1`,`reply_to`:null}\n{" SAYS "`reply_to`:`1`}\n{" SAYS
                     "`reply_to`:1}\n");
-    assert_true(log.message_count == 3 && log.bad_lines == 0 && !log.messages[1].envelope);
-    assert_string_equal(
-        notes.text,
-        "0: a \"reply_to\" that is not a Columba id was skipped 2 times, first in line 2\n");
+    assert_true(log.message_count == 3 && log.bad_lines == 0);
+    for (size_t i = 1; i < 3; i++) {
+        assert_memory_equal(&log.messages[i].envelope->reply_to, &log.messages[0].id, 16);
+    }
+    assert_string_equal(notes.text, "");
     chat_log_clear(&log);
 }
 
@@ -658,7 +660,8 @@ static void all_that_an_export_writes_is_read_without_a_remark(void **state)
     (void)state;
     struct chat_log log;
     read_made(&log,
-              "{" IN_C "`members`:[`b`,1,`a`],`members_are_all`:true,`created_at_ms`:1}\r\n \t\r\n"
+              "{" IN_C
+              "`members`:[`b`,true,`a`],`members_are_all`:true,`created_at_ms`:1}\r\n \t\r\n"
               "{" IN_C "`sender`:`a`,`ts_ms`:%llu,`text`:`a\\u0000b`,`type`:`secure`,`media_url`:`"
               "v`,`media_url_hex`:`75`,`media_bytes`:1," HASH
               ",`mentions`:[],`mentions_everybody`:true,`lifetime_s`:9,`reply_to`:" ID_ENDING(
@@ -712,7 +715,7 @@ int main(void)
         cmocka_unit_test(bad_lines_are_named_and_the_rest_goes_on),
         cmocka_unit_test(a_text_may_be_as_long_as_a_body_and_no_longer),
         cmocka_unit_test(each_bad_line_has_its_reason),
-        cmocka_unit_test(a_reply_by_an_id_of_the_file_is_a_message_without_that_link),
+        cmocka_unit_test(a_reply_by_an_id_of_the_file_is_linked_to_that_message),
         cmocka_unit_test(names_urls_and_lifetimes_have_their_limits),
         cmocka_unit_test(ids_are_the_same_in_every_version),
         cmocka_unit_test(many_messages_of_one_time_move_closer_and_many_names_stay_apart),

@@ -26,13 +26,13 @@ static void what_is_no_such_file_is_refused_with_the_way_out(void **state)
 {
     (void)state;
     static const char array[] = "[" LINE("c", "a", "1", "x") "]";
-    static const char document[] = "{\n \"messages\": []\n}\n";
+    static const char document[] = "{\n \"items\": []\n}\n";
     refused(array, strlen(array), "--format telegram");
     refused(document, strlen(document), "--format telegram");
     refused("PK\x03\x04xxxx", 8, "unpack");
     refused(" {\t\r\n}", 6, "--format telegram");
-    refused("\xfe\xff", 2, "UTF-16");
-    refused("\xff\xfe{\0\"\0", 6, "UTF-16");
+    refused("\xfe\xff\xdc\x01", 4, "UTF-16");
+    refused("\xff\xfe{\0\"\0", 5, "UTF-16");
 }
 
 static void a_byte_order_mark_costs_nothing(void **state)
@@ -105,8 +105,10 @@ static void a_file_that_is_not_there_or_breaks_off_is_said(void **state)
     assert_int_equal(said.lines[0], 0);
     assert_string_equal(said.texts[0], "No such file or directory");
     chat_log_clear(&log);
-    assert_false(read_path(&log, "/"));
-    assert_string_equal(said.texts[0], "this is a folder: use --format slack for a Slack export");
+    char empty[] = "/tmp/columba-chat-log-XXXXXX";
+    assert_false(read_path(&log, mkdtemp(empty)));
+    rmdir(empty);
+    assert_non_null(strstr(said.texts[0], "found no chat log here"));
     chat_log_clear(&log);
 
     const char text[] = LINE("c", "a", "1", "x");

@@ -23,7 +23,9 @@ static void read_put(const char *format)
 {
     used = 0;
     write_file("log", content);
-    assert_true(read_log(format, "log", (struct chat_log_options){.timezone = "given"}));
+    if (!read_log(format, "log", (struct chat_log_options){.timezone = "given"})) {
+        fail_msg("%s%.200s", said, content);
+    }
 }
 
 static void put_time(const char *form, time_t seconds)
@@ -59,7 +61,7 @@ static void any_local_time_comes_back_as_the_moment_that_it_was(void **state)
         {"irc", "**** BEGIN LOGGING AT %c\n", "%b %e %T <a> x\n", ""},
         {"irc", "", "--- Day changed %a %b %d %Y\n[%T] <a> x\n", ""},
         {"irc", "", "%F %T\ta\tx\n", ""},
-        {"whatsapp", "", "%-m/%-d/%y, %-I:%M:%S %p - a: x\n", ""},
+        {"whatsapp", "", "%b %-d, %Y, %-I:%M:%S %p - a: x\n", ""},
         {"whatsapp", "", "[%d.%m.%Y, %T] a: x\n", ""},
         {"telegram", "{`messages`:[", "{`from`:`a`,`date`:`%FT%T`}", "]}"}};
     /* Each with a moment at which its clocks were set back; the last by half an hour. */
@@ -221,9 +223,9 @@ static void names_and_paths_may_be_long_in_every_format(void **state)
     write_file(path, "[{`ts`:`1`,`user`:`U`,`text`:`<@U>`}]");
     path[250] = '\0';
     assert_true(read_log("slack", path, (struct chat_log_options){0}) && !said[0]);
-    assert_string_equal(chat.conversations[0].name + 99, "3");
-    assert_true(chat.messages[0].text_bytes == 501 && !chat.conversations[1].members->has_marker);
-    assert_ptr_equal(chat.conversations[1].owner, chat.messages[0].sender);
+    assert_string_equal(chat.conversations[1].name + 99, "3");
+    assert_true(chat.messages[0].text_bytes == 501 && !chat.conversations[0].members->has_marker);
+    assert_ptr_equal(chat.conversations[0].owner, chat.messages[0].sender);
     strcat(path, ".log");
     read_text("irc", path, "2024-05-01 00:00 <a> x");
     assert_string_equal(chat.conversations[0].name + 249, "1");
@@ -278,14 +280,13 @@ static void what_is_said_names_its_own_line_and_nothing_stays_of_the_line_before
         "b 11 the name in `sender` contains a control character\n"
         "b 12 longer than 2 MiB, too long for a message\n"
         "b 13 invalid date\n"
-        "n 0 an event (a join, a part, a mode) was skipped 2 times, first in line 6\n"
-        "n 0 the Latin-1 encoding of a line (its text is kept) was skipped 2 times, first in "
-        "line 7\n");
+        "n 0 an event (a join, a part, a mode) was skipped 2 times, first in line 6\n" WINDOWS_1252(
+            "7"));
     assert_string_equal(
         outcome_of(
             "whatsapp",
             "\r\n\u200e\nx\n1/5/24 0:00 - a: PTT-1.opus (x)\nand\n1/5/24 0:01 - b: x <y>\n"
-            "1/5/24 0:02 - c left\nfor good\n13/13/24 0:03 - a: x\n"
+            "13/5/24 0:02 - c left\nfor good\n13/13/24 0:03 - a: x\n"
             "[1/5/24 0:05:06 am] a:  x\n1/5/24 0:07 - : x\n1/5/24 0:08 - a `b` `c: d` e\n"
             "1/5/24 0:09 - a: <attached: >\n1/5/24 0:10 - a: VID-. (x)\n13/5/99 0:11 - a: x"),
         "00:00:00 a: PTT-1.opus (x)\n"
@@ -328,14 +329,12 @@ static void so_it_is_with_the_messages_of_telegram_and_slack(void **state)
                    "{`ts`:`1714521601.`,`subtype`:`bot_messages`,`reactions`:0,`thread_ts`:`1`},"
                    "{`ts`:`1714521602,5`,`user`:``,`username`:`n`,`files`:[{},{`permalink`:`p`}]},"
                    "{`ts`:`1714521603`,`text`:`<uv|u>`,`files`:[]},{`ts`:`1000000`}]"),
-        "1970-01-12 13:46:40 slack: |00:00:00.999 slack: a > b # @b@ <u> {image u.mp4}|00:00:01 "
+        "1970-01-12 13:46:40 slack: |00:00:00.999 slack: a > b #C @b@ <u> {image u.mp4}|00:00:01 "
         "slack:  {system -}|00:00:02 n: |00:00:03 slack: u (uv)|b 1 the time 4294967297000 is in "
         "the future (milliseconds are expected)\n"
         "n 0 `reactions` was skipped 1 times, first in message 3\n"
-        "n 0 `thread_ts` was skipped 1 times, first in message 3\n"
         "n 0 a second file of a message was skipped 1 times, first in message 4\n"
-        "n 0 1 times are within three years of 1970, the first in message 6: they may be seconds, "
-        "but milliseconds are expected\n"
+        "n 0 " NO_PARENT " was skipped 1 times, first in message 3\n"
         "n 6 this message is older than an earlier one in its conversation\n"
         "n 0 1 messages in 1 conversations were out of time order and have been sorted (--sort "
         "hides this note)\n");
@@ -355,7 +354,7 @@ static void so_it_is_with_json_lines(void **state)
             "`text`:`x`,`type`:4294967297}\n" BY_A "`text`:`x`} x\n" BY_A
             "`text_hex`:``,`id`:``,`a`:1}\n"
             "{`conversation`:`e\\u0301\\n`,`members`:[`a`]}\n{`conversation`:`log`,`members`:[`\\n`"
-            "]}\n" BY_A "`text`:`x`,`media_url`:`u`,`media_bytes`:1.5}\n{`conversation`:1}"),
+            "]}\n" BY_A "`text`:`x`,`media_url`:`u`,`media_bytes`:1.5}\n{`conversation`:true}"),
         "00:00:00 a: x {system u}|"
         "00:00:00 a: y|"
         "00:00:00 a: z|"
@@ -392,15 +391,15 @@ static void slack_is_read_in_the_order_of_its_names_and_tells_where_it_is_damage
     write_file("many/5/7.json", "[{`ts`:`x`}]");
     write_file("many/6/7.json", "[\n\n   x");
     assert_true(read_log("slack", "many", (struct chat_log_options){0}));
-    assert_true(chat.bad_lines == 3 && !was_said("order") && was_said("near 'x' in line 3\n"));
-    assert_true(was_said("many/5/7.json: message 13 of") &&
-                was_said("b 0 \"members\" has 0 bytes"));
+    assert_true(chat.bad_lines == 3 && !was_said("order") && was_said("no such value in line 3\n"));
+    assert_true(was_said("b 0 5/7.json: message 13 of") &&
+                was_said("b 0 channels.json: \"members\" has 0 bytes"));
     for (int c = 0; c < 7; c++) {
         assert_int_equal(atoi(chat.conversations[c].name), c);
     }
     assert_int_equal(chat.conversations[0].member_count, 2);
     assert_false(read_log("slack", "none.zip", (struct chat_log_options){0}));
-    assert_string_equal(said, "f 0 not found; a Slack export must be an unpacked folder\n");
+    assert_string_equal(said, "f 0 No such file or directory\n");
     assert_false(read_log("slacks", "many", (struct chat_log_options){0}));
     assert_string_equal(said, "f 0 there is no format 'slacks'\n");
 }
@@ -409,7 +408,7 @@ static void what_is_at_a_limit_is_told_from_what_is_beyond_it(void **state)
 {
     (void)state;
     for (int over = 0; over < 2; over++) {
-        put("1/1/24 0:00 - a: x\n1/1/24 %0*d:1 - b: y", 38 + over, 0);
+        put("1/1/24 0:00 - a: x\n1/1/24%*s xyz 0:01 - b: y", 145 + over, "");
         read_put("whatsapp");
         assert_int_equal(chat.bad_lines, !over);
         put("[1/1/24 0:00] ga: \u200eEncrypted.\n[1/1/24 0:01] g%c: \u200eCall", 'a' + over);

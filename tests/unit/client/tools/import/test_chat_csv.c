@@ -1,0 +1,137 @@
+/*
+ * Messages tables as CSV: dialects, headers, and what is rejected as ambiguous.
+ */
+#include "chat_files.h"
+
+#define HEADER "conversation_id,sender_id,created_at,content\n"
+#define CQLSH "log,a,2024-05-01 00:00:00.000+0000,"
+#define POSTGRES "log,a,2024-05-01 02:00:00+02,"
+#define ISO "log,a,2024-05-01T00:00:00Z,"
+#define SAYS(text) "00:00:00 a: " text "|"
+
+static const char *read_csv(const char *content, struct csv_options csv)
+{
+    write_file("table", content);
+    read_log("csv", "table", (struct chat_log_options){.csv = csv, .timezone = "UTC"});
+    return outcome();
+}
+
+static void each_writers_escapes_are_detected(void **state)
+{
+    (void)state;
+    ROWS(NULL, HEADER "%s\r\n", {CQLSH "say \\`hi\\`", SAYS("say `hi`")},
+         {CQLSH "`x,\\\\ny\\\\xa0C:\\\\\\\\new`", SAYS("x,\ny\u00a0C:\\new")},
+         {CQLSH "x\\\\ny", SAYS("x\ny")}, {CQLSH "x\\ny C:\\\\new", SAYS("x\ny C:\\new")},
+         {POSTGRES "`say ``hi``,\r\nC:\\`", SAYS("say `hi`,\r\nC:\\")},
+         {POSTGRES "x\\\\ny", SAYS("x\\\\ny")},
+         {ISO "`say \\`hi\\`\nC:\\\\new`\n" ISO "a\\\\b", SAYS("say `hi`\nC:\\new") SAYS("a\\\\b")},
+         {ISO "C:\\new is 6` tall", SAYS("C:\\new is 6` tall")});
+    ROWS(NULL, "chat\tfrom\tts\ttext\ttype\n%s",
+         {"log\ta\t" MAY_1 "\t`x`\\ny\\\\\t\\N", SAYS("`x`\ny\\")});
+}
+
+static void a_spreadsheet_may_have_any_layout(void **state)
+{
+    (void)state;
+    ROWS(NULL, "%s",
+         {"Content;Created At;SENDER_ID;Conversation ID;\rx,y;01.05.2024 00:00;a;log;\r;;;\r",
+          SAYS("x,y")},
+         {"chat, from, ts, text\nlog, a, 45413, `x, y`", SAYS("x, y")},
+         {"Report\n\n" HEADER ISO " x ",
+          SAYS(" x ") "n 0 the rows above the header in line 3 were skipped\n"},
+         {"mood," HEADER "fine," ISO "x",
+          SAYS("x") "n 0 these columns are not imported (see --column): mood\n"},
+         {HEADER ISO "5 \x80", SAYS("5 €") WINDOWS_1252("2")},
+         {HEADER "log,a,5/1/24 0:00,x\nlog,a,5/13/24 1:00 PM,y",
+          SAYS("x") "2024-05-13 13:00:00 a: y|"},
+         {"from,to,ts,text\nb,a," MAY_1 ",x", "[direct:a,b] 00:00:00 b: x|"},
+         {"chat,from,id,text\nlog,a,c232ab00-9414-11ec-b3c8-9f6bdeced846,x",
+          "2022-02-22 19:22:22 a: x|"});
+}
+
+static void an_ambiguous_file_is_rejected_with_the_option_that_settles_it(void **state)
+{
+    (void)state;
+    const struct {
+        const char *content;
+        const char *option;
+        struct csv_options settled;
+        const char *outcome;
+    } rows[] = {
+        {HEADER ISO "x\\\\ny", "--dialect", {.dialect = "cqlsh"}, SAYS("x\ny")},
+        {HEADER ISO "0x4142", "--content-encoding", {.content = CSV_CONTENT_HEX}, SAYS("AB")},
+        {HEADER "log,a,1/5/24,x", "--date-order", {.time_format = "%d/%m/%y"}, SAYS("x")},
+        {ISO "eA==",
+         "--header",
+         {.header = "chat,from,ts,text", .content = CSV_CONTENT_BASE64},
+         SAYS("x")},
+        {"chat~from~ts~text\nlog~a~" MAY_1 "~x", "--separator", {.separator = '~'}, SAYS("x")},
+        {"chat,who,ts,text\n" ISO "x",
+         "--column sender_id=",
+         {.columns = (char *[]){"sender_id=Who", NULL}},
+         SAYS("x")},
+        {"chat,from,ts,text,message\n" ISO "x,7",
+         "--column content=",
+         {.columns = (char *[]){"message_id=message", NULL}},
+         SAYS("x")},
+    };
+    for (size_t i = 0; i < sizeof(rows) / sizeof(rows[0]); i++) {
+        assert_non_null(strstr(read_csv(rows[i].content, (struct csv_options){0}), rows[i].option));
+        assert_true(chat.has_failed);
+        assert_string_equal(read_csv(rows[i].content, rows[i].settled), rows[i].outcome);
+    }
+}
+
+static void a_bad_row_is_named_by_its_line_and_costs_no_other(void **state)
+{
+    (void)state;
+    read_csv(HEADER ISO "`two\nlines`\n" ISO "x,y\nlog,a\nlog,a,soon,x\n" ISO "`x`y\n" ISO
+                        "\bx\n" ISO "\xcf\xf0\xe8\xe2\xe5\xf2\n" ISO "good\n" ISO "`cut",
+             (struct csv_options){0});
+    has(0, "log", "a@" MAY_1 ":two\nlines|a@" MAY_1 ":good|");
+    assert_true(was_said("b 4 the row has more") && was_said("b 5 the row has fewer") &&
+                was_said("b 6 'soon'") && was_said("b 7 text follows") &&
+                was_said("b 8 the row is longer") && was_said("b 9 the text is neither") &&
+                was_said("b 11 a quote is not closed"));
+}
+
+static void the_usual_table_needs_no_header_and_keeps_ciphertext(void **state)
+{
+    (void)state;
+    static const char *const tables[] = {
+        "log,7,a,b,Sticker, \xe9z ,u,t,read,2024-05-01 00:00:00+00\n",
+        "log,7, \xe9z ,2024-05-01 00:00:00.000+0000,True,u,Sticker,b,a,read\r\n"};
+    for (size_t i = 0; i < 2; i++) {
+        assert_non_null(strstr(read_csv(tables[i], (struct csv_options){0}),
+                               SAYS(" \xe9z  {file u}") "n 0 there is no header"));
+        assert_string_equal(chat.messages[0].source_id, "7");
+        assert_string_equal(chat.messages[0].source_type, "Sticker");
+        assert_true(chat.messages[0].is_ciphertext);
+        assert_string_equal(chat.conversations[0].members[1].name, "b");
+    }
+}
+
+static void a_folder_is_one_table_without_repeated_or_deleted_rows(void **state)
+{
+    (void)state;
+    write_file("unload/output-000001.csv", "id,status," HEADER "1,sent," ISO "`a,\\\\b`\n");
+    write_file("unload/output-000002.csv", "");
+    write_file("unload/output-000003.csv",
+               "status,id," HEADER ",2," ISO "x\n,3," ISO "x\n,2," ISO "x\nDELETED,4," ISO "y\n");
+    assert_true(read_log(NULL, "unload", (struct chat_log_options){0}));
+    has(0, "log", "a@" MAY_1 ":a,\\b|a@" MAY_1 ":x|a@" MAY_1 ":x|");
+    assert_true(was_said("a repeated row was skipped 1") && was_said("\"deleted\" was skipped 1"));
+}
+
+int main(void)
+{
+    const struct CMUnitTest tests[] = {
+        cmocka_unit_test(each_writers_escapes_are_detected),
+        cmocka_unit_test(a_spreadsheet_may_have_any_layout),
+        cmocka_unit_test(an_ambiguous_file_is_rejected_with_the_option_that_settles_it),
+        cmocka_unit_test(a_bad_row_is_named_by_its_line_and_costs_no_other),
+        cmocka_unit_test(the_usual_table_needs_no_header_and_keeps_ciphertext),
+        cmocka_unit_test(a_folder_is_one_table_without_repeated_or_deleted_rows),
+    };
+    return cmocka_run_group_tests(tests, make_folder, remove_folder);
+}
