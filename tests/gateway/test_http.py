@@ -7,7 +7,7 @@ import ssl
 import subprocess
 from urllib.parse import urlsplit
 
-from support import CLUSTER, PATIENCE_S, SERVICE, Case, eventually, fetch, metric, post
+from support import CLUSTER, PATIENCE_S, SERVICE, Case, eventually, fetch, metric, post, token
 
 HEAD = f"POST {SERVICE}Send HTTP/1.1\r\nHost: localhost\r\n".encode()
 
@@ -107,6 +107,18 @@ class Http(Case):
         self.assert_timed_out(in_headers)
         self.assertEqual(silent.recv(1), b"")
         eventually(lambda: metric("connections", url) == 1)
+
+    def test_clients_that_hang_up_leave_nothing_behind(self):
+        url = self.gateway("--read-timeout", "2000").url
+        request = (
+            f"POST {SERVICE}GetInbox HTTP/1.1\r\nHost: localhost\r\nContent-Length: 2\r\n"
+            f"Content-Type: application/json\r\nAuthorization: Bearer {token()}\r\n\r\n{{}}"
+        ).encode()
+        for sent in request[:10], request[:100], request[:-1], request, request * 3:
+            with self.connect(url) as connection:
+                connection.sendall(sent)
+        eventually(lambda: metric("connections", url) == 1)
+        self.assertEqual(metric("requests_in_flight", url), 0)
 
     def test_a_full_gateway_accepts_again(self):
         url = self.gateway("--max-connections", "2").url
