@@ -55,6 +55,7 @@ nav:
       - how-to/operate.md
       - how-to/scale.md
       - how-to/backup.md
+      - how-to/erase.md
       - how-to/recover.md
       - how-to/upgrade.md
       - how-to/*.md

@@ -39,6 +39,9 @@ enum change_kind {
 #undef X
 };
 
+/* In place of the sender's name in the tombstone of an erased message. */
+#define ERASED_SENDER "(erased)"
+
 struct change_record {
     uint8_t kind; /* enum change_kind */
     struct id message;

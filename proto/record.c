@@ -13,6 +13,7 @@ static const struct record_column columns[] = {
     {name, FORM_##key, FORM_##value, RECORD_##table, number},
     RECORD_COLUMNS(X)
 #undef X
+        {"is_erased", FORM_NONE, FORM_BOOL, 0, RECORD_ERASED},
 };
 
 #define TYPE_COUNT (sizeof(types) / sizeof(types[0]))
@@ -49,7 +50,8 @@ uint64_t record_types_all(void)
 
 static bool column_is_of(const struct record_column *column, uint8_t type)
 {
-    return column->type == (type == RECORD_RECENT ? RECORD_INBOX : type);
+    return column->number == RECORD_ERASED ||
+           column->type == (type == RECORD_RECENT ? RECORD_INBOX : type);
 }
 
 const struct record_column *record_column_find(uint8_t type, uint8_t number)

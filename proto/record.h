@@ -104,6 +104,9 @@ enum record_form {
     X(CONTACT, NAME, 1, "name", NONE, BYTES)                                                       \
     X(CONTACT, RULE, 2, "rule", NONE, U8)
 
+/* The only column of an erased record, of any type. */
+#define RECORD_ERASED 255u
+
 enum record_type_number {
 #define X(table, number, name, owner, key, form) RECORD_##table = (number),
     RECORD_TYPES(X)

@@ -208,7 +208,9 @@ static bool deleted_fill(struct columba_future *future, const struct message_his
     if (out->from == NULL) {
         return false;
     }
-    (void)is_of_sender(row, row->deleted_sender, out);
+    if (strcmp(out->from, ERASED_SENDER) != 0) {
+        (void)is_of_sender(row, row->deleted_sender, out);
+    }
     return true;
 }
 

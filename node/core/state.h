@@ -33,6 +33,7 @@
 #include "node/core/replica/version_cache.h"
 #include "node/core/task/cleanup/clean.h"
 #include "node/core/task/streaming/gain.h"
+#include "node/core/task/cleanup/erase.h"
 #include "node/core/task/cleanup/garbage.h"
 #include "node/core/task/streaming/logs_take.h"
 #include "node/core/task/streaming/rebuild.h"
@@ -105,6 +106,7 @@ struct core {
     struct streaming streaming;
     struct clean clean;
     struct garbage garbage;
+    struct erase erase;
     uint64_t digest_keys; /* made so far */
     uint64_t settle_ms;   /* Unix time of core_settle */
 

@@ -10,6 +10,7 @@
 #include "base/wall_clock.h"
 #include "node/core/retune.h"
 #include "node/shell/admin/admin.h"
+#include "node/shell/admin/admin_erase.h"
 #include "node/shell/net/handshake.h"
 #include "node/shell/maintenance/job.h"
 #include "node/shell/backup/snapshots.h"
@@ -402,6 +403,7 @@ static void sweep_fired(uv_timer_t *timer)
     mending_look(node);
     ring_proposal_look(node);
     ring_look(node);
+    erase_poll(node);
     jobs_look(node);
     rebuild_end(node);
     upgrade_look(node);

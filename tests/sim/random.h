@@ -26,6 +26,7 @@ enum random_stream {
     STREAM_ORDERS = 13,
     STREAM_UPGRADES = 14,
     STREAM_FOLLOWER = 30,
+    STREAM_ERASER = 31,
     STREAM_CIRCLE = 20,
     STREAM_KEYS = 21,
     STREAM_DECEIT = 22,

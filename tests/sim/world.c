@@ -8,6 +8,7 @@
 #include "tests/sim/host/host.h"
 #include "tests/sim/workload/circle.h"
 #include "tests/sim/workload/club.h"
+#include "tests/sim/workload/eraser.h"
 #include "tests/sim/workload/follower.h"
 #include "tests/sim/workload/importer.h"
 #include "tests/sim/workload/listener.h"
@@ -170,7 +171,8 @@ static void world_create(struct world *world, const struct world_options *option
     world->lost_host = world->dead_host = NODE_NONE;
     uint32_t endpoints = world->plan.node_count + 2 * world->plan.actor_count + 4;
     uint32_t others = listener_count(world) + (world->plan.has_club ? CLUB_CALLERS : 0);
-    uint32_t all = endpoints + others + 2 + 2 * WORLD_KEYSPACES + world_has(world, EXTRA_STREAM);
+    uint32_t all = endpoints + others + 2 + 2 * WORLD_KEYSPACES + world_has(world, EXTRA_STREAM) +
+                   world_has(world, EXTRA_ERASE);
     world->network = network_create(&world->schedule, &world->trace, options->seed,
                                     all + (world->plan.has_circle ? CIRCLE_DEVICES : 0));
     network_canary(world->network, slice_of_text(WORLD_CANARY));
@@ -206,6 +208,7 @@ static void world_create(struct world *world, const struct world_options *option
         world->listeners[i]->is_guest = true;
     }
     world->pests = pests_create(world, endpoints + others + 1 + 2 * WORLD_KEYSPACES);
+    world->eraser = eraser_create(world, endpoints + others + 2 + 2 * WORLD_KEYSPACES);
     world->follower = follower_create(world, all - 1);
     world->circle = circle_create(world, all);
     world->receipts = receipts_create(world, endpoints + others);
@@ -217,6 +220,7 @@ static void world_create(struct world *world, const struct world_options *option
 
 static void world_destroy(struct world *world)
 {
+    eraser_destroy(world->eraser);
     follower_destroy(world->follower);
     importer_destroy(world->importer);
     for (uint32_t i = 0; i < listener_count(world); i++) {
@@ -631,6 +635,19 @@ static uint64_t pushes_dropped(const struct world *world)
     return dropped;
 }
 
+static void run_eraser(struct world *world)
+{
+    uint64_t end_us = world_now_us(world) + AUDIT_MAX_US;
+    while (!eraser_finish(world->eraser)) {
+        if (world_now_us(world) >= end_us) {
+            findings_add(&world->findings, "an erasure does not finish");
+            return;
+        }
+        run_until(world, world_now_us(world) + SETTLE_STEP_US);
+    }
+    eraser_check(world->eraser);
+}
+
 static void run_follower(struct world *world)
 {
     uint64_t end_us = world_now_us(world) + AUDIT_MAX_US;
@@ -671,6 +688,7 @@ static void run_audit(struct world *world)
         run_absence(world);
     }
     run_follower(world);
+    eraser_check(world->eraser);
     world->is_over = true;
     world->ended_us = world_now_us(world);
     for (uint16_t i = 0; i < world->plan.node_count; i++) {
@@ -744,6 +762,7 @@ void world_run(const struct world_options *options, struct world_result *out_res
     }
     run_listeners(world);
     run_receipts(world);
+    run_eraser(world);
     run_repair(world);
     run_audit(world);
     fill_result(world, out_result);

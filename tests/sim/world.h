@@ -82,6 +82,7 @@ struct upgrades;
     X(CENTRES, "centres", false)            /* two data centres, far from each other */            \
     X(UPGRADE, "upgrade", false)            /* hosts run two releases, then finalize */            \
     X(STREAM, "stream", false)              /* a consumer follows the change stream */             \
+    X(ERASE, "erase", false)                /* a user or a conversation is erased */               \
     X(SEVERAL, "several", false)            /* with ring: several at once in each seed */
 
 enum world_extra {
@@ -181,6 +182,7 @@ struct world {
     struct listener *listeners[LISTENERS + GUEST_LISTENERS];
     struct importer *importer;
     struct follower *follower; /* NULL: the change stream is off */
+    struct eraser *eraser;     /* NULL: nothing is erased */
     struct pushes *pushes;     /* NULL: no device is woken */
     struct club *club;         /* NULL: not in this seed */
     struct pests *pests;       /* the same */

@@ -259,6 +259,19 @@ const struct tool_command ctl_command_table[] = {
         .examples = "columbactl compact --node node1",
     },
     {
+        .name = "erase",
+        .run = erase_command,
+        .summary = "erase a user or a conversation permanently",
+        .usage = "user NAME [--messages] --yes\n"
+                 "conversation NAME --yes",
+        .text = "Erases a user's memberships, inbox, devices, contact rules and reactions, or a "
+                "conversation with its messages, and prints counts. Each node in turn scans the "
+                "keyspace and compacts its files. Restoring an older backup repeats the erasure.\n"
+                "Exit code 2 means that the erasure is incomplete, for example because a node is "
+                "down. Repeat the command until it succeeds.",
+        .examples = "columbactl erase user mallory --messages --yes",
+    },
+    {
         .name = "directories",
         .run = ctl_run,
         .summary = "show the data directory recorded for each peer",

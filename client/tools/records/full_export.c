@@ -9,8 +9,10 @@
 void record_counts_add(struct record_counts *counts, const struct columba_record *record)
 {
     counts->records++;
-    counts->conversations += record->type == COLUMBA_RECORD_CONVERSATION;
     for (size_t i = 0; i < record->field_count; i++) {
+        counts->conversations += record->type == COLUMBA_RECORD_CONVERSATION &&
+                                 strcmp(record->fields[i].name, "name") == 0 &&
+                                 record->fields[i].value_bytes > 0;
         counts->messages += strcmp(record->fields[i].name, "content") == 0;
     }
 }

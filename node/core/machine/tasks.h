@@ -50,7 +50,8 @@ struct engine;
     X(BACKUP_CHECK, 7, "backup-verify", "bytes", true)                                             \
     X(REBUILD, 8, "rebuild", "pieces", true)                                                       \
     X(GAIN, 9, "gain", "pieces", true)                                                             \
-    X(CLEAN, 10, "clean", "rows", false)
+    X(CLEAN, 10, "clean", "rows", false)                                                           \
+    X(ERASE, 11, "erase", "thousandths", true)
 
 enum task_kind {
     TASK_NONE = 0,

@@ -79,6 +79,10 @@ static void contact_known(struct core *core, struct op *op)
         op_finish(core, op);
         return;
     }
+    if (contact_found(op, &set->other).is_erased) {
+        op_refuse(core, op, ERR_NOT_ALLOWED, "this user was erased: use a new name");
+        return;
+    }
     set->stamp = clock_stamp_above(core, contact_found(op, &set->other).stamp);
     const struct cell cells[] = {
         {.column = COLUMN_CONTACT_NAME, .timestamp = set->stamp, .value = set->name},

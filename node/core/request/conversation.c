@@ -66,7 +66,7 @@ static void conversation_loaded(struct core *core, struct op *op)
     const struct asked *asked = op->request;
     if (op->status.error != COLUMBA_OK) {
         op_finish(core, op);
-    } else if (!op->load->found) {
+    } else if (!op->load->found || op->load->is_erased) {
         op_refuse(core, op, ERR_UNKNOWN_CONVERSATION, NULL);
     } else if (op->load->title.size > 0 && !id_is_zero(&asked->user)) {
         reader_times_load(core, op, &asked->conversation, &asked->user, times_loaded);

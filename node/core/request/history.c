@@ -256,6 +256,12 @@ static void history_admitted(struct core *core, struct op *op)
     struct history *history = op->request;
     struct message_history_read *asked = &history->asked;
     struct id after, before;
+    /* A session looks up the messages of its pending events, and cannot get past an error. */
+    if (op->status.error == ERR_NOT_A_MEMBER && op->admission->is_erased) {
+        op_reply(core, op, effects_message(&core->effects, MESSAGE_HISTORY));
+        op_end(core, op);
+        return;
+    }
     if (op->status.error != COLUMBA_OK) {
         op_finish(core, op);
         return;

@@ -5,6 +5,7 @@
  *   all validated -> stored rows read and compared -> written, one mutation per partition
  */
 #include "node/core/coordinator/levels.h"
+#include "node/core/coordinator/members/version_row.h"
 #include "node/core/coordinator/records/record_row.h"
 #include "node/core/coordinator/records/row_fetch.h"
 #include "node/core/coordinator/write.h"
@@ -16,7 +17,6 @@
 
 /* In flight for one request. */
 #define WRITES_MAX 64u
-#define VERSION_ROW_BYTES 32u
 
 struct merge_item {
     struct slice row;        /* empty: nothing to write */
@@ -47,20 +47,6 @@ static void write_done(struct core *core, struct op *part)
     part_end(core, part);
 }
 
-/* Coordinators cache members and settings until the membership version rises. */
-static void version_raise(struct core *core, struct writer *packed, uint64_t stored)
-{
-    uint8_t buffer[VERSION_ROW_BYTES];
-    uint8_t version[sizeof(uint64_t)];
-    struct row_writer row;
-    bytes_put_u64_be(version, clock_stamp_above(core, stored));
-    row_writer_init(&row, buffer, sizeof(buffer));
-    row_writer_cell(&row, &(struct cell){.column = COLUMN_CONVERSATION_MEMBERSHIP_VERSION,
-                                         .value = slice_of(version, sizeof(version))});
-    packed_row_write(
-        packed, &(struct packed_row){.table = TABLE_CONVERSATION, .row = row_writer_done(&row)});
-}
-
 static struct message_write mutation_make(struct core *core, const struct records_merge *merge,
                                           uint32_t first, struct writer packed)
 {
@@ -76,7 +62,7 @@ static struct message_write mutation_make(struct core *core, const struct record
         }
     }
     if (write.membership_version != 0) {
-        version_raise(core, &packed, write.membership_version);
+        version_row_write(&packed, clock_stamp_above(core, write.membership_version));
     }
     COLUMBA_ASSERT(!packed.failed);
     write.packed = writer_done(&packed);

@@ -6,6 +6,7 @@
 #include <string.h>
 
 #include "base/name.h"
+#include "node/shell/admin/admin_erase.h"
 #include "node/shell/report/admin_call.h"
 #include "node/shell/maintenance/job.h"
 #include "node/shell/node.h"

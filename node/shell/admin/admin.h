@@ -269,6 +269,7 @@ struct request;
     X(upgrade, "upgrade status|finalize", "status")                                                \
     X(reload, "reload", "")                                                                        \
     X(flush, "flush", "")                                                                          \
+    X(erase, "erase conversation|user|user-and-messages ID [KEYSPACE] | erase result", "result")   \
     X(compact, "compact", "")                                                                      \
     X(drain, "drain", "")                                                                          \
     X(version, "version", "*")

@@ -19,6 +19,7 @@
 #include "node/core/core.h"
 #include "node/core/machine/recovery.h"
 #include "node/shell/backup/backup_set.h"
+#include "node/shell/backup/erasure_ledger.h"
 #include "node/shell/ring/cluster.h"
 #include "node/shell/storage/directory.h"
 #include "node/shell/backup/journal.h"
@@ -28,6 +29,7 @@
 #include "node/shell/storage/storage.h"
 #include "node/shell/os/tree.h"
 #include "node/store/engine/id_bound.h"
+#include "node/store/row/erased.h"
 #include "node/store/row/key.h"
 #include "node/store/row/row.h"
 #include "node/store/scan/union.h"
@@ -46,6 +48,8 @@ struct restore {
     char *text; /* out_text */
     struct cluster cluster;
     struct backup_set set;
+    struct erasure_ledger erasures; /* since the backup */
+    struct arena erased_row;
     struct directory directory;
     struct ring_record ring;   /* that it is to begin with; empty: the configuration's */
     struct topology *topology; /* … and what that says */
@@ -312,9 +316,23 @@ static bool is_old_ring(const struct restore *restore, struct slice key)
            id_equal(&row.partition, &ring);
 }
 
+/* The backup may hold the row only as pending events, which would recreate it. */
+static void inbox_erase(struct restore *restore, struct key_bytes key)
+{
+    if (is_ours(restore, bytes_get_u64_be(key.bytes))) {
+        restore->target->table->batch_merge(restore->batch, key_slice(&key), row_erased());
+        batch_write(restore, false);
+    }
+}
+
 static bool row_restore(void *context, struct slice key, struct slice row)
 {
     struct restore *restore = context;
+    restore->error = erasure_ledger_apply(&restore->erasures, key, &row, &restore->erased_row);
+    if (row_key_table(key) == TABLE_MEMBER && row_is_erased(row)) {
+        inbox_erase(restore, membership_key_in(TABLE_INBOX, key));
+        inbox_erase(restore, membership_key_in(TABLE_FOLLOWED, key));
+    }
     if (!is_old_ring(restore, key) && is_ours(restore, bytes_get_u64_be(key.data))) {
         restore->target->table->batch_merge(restore->batch, key, row);
         restore->rows++;
@@ -334,7 +352,9 @@ static enum columba_error rows_restore(struct restore *restore)
                                     .end = slice_of(end, sizeof end),
                                     .visit = row_restore,
                                     .context = restore};
+    arena_init(&restore->erased_row, memory_system(), BATCH_BYTES);
     enum columba_error error = union_run(memory_system(), &scan);
+    arena_clear(&restore->erased_row);
     return error == COLUMBA_OK ? restore->error : error;
 }
 
@@ -614,6 +634,9 @@ static enum columba_error formats_restore(struct restore *restore)
 {
     struct formats formats = formats_oldest(CLUSTER_FORMAT_MAX);
     formats.origin = formats.stored = (uint16_t)backup_format(restore);
+    if (restore->erasures.count > 0 && formats.stored < RECORDS_SINCE) {
+        formats.stored = RECORDS_SINCE; /* 0.1.0 cannot read erased rows */
+    }
     return directory_formats_set(&restore->directory, &formats, restore->text);
 }
 
@@ -746,6 +769,30 @@ static void choice_tell(const struct restore *restore)
     }
 }
 
+/* Only those that the backup may lack: the name may have been used again since an earlier one. */
+static enum columba_error erasures_load(struct restore *restore)
+{
+    const char *folders[] = {restore->root, restore->options->config->backup_directory};
+    uint64_t since_ms = UINT64_MAX;
+    size_t i;
+    const json_t *member;
+    json_array_foreach(restore->set.members, i, member)
+    {
+        uint64_t taken_ms = manifest_number(json_object_get(member, "manifest"), "taken_ms");
+        since_ms = taken_ms < since_ms ? taken_ms : since_ms;
+    }
+    since_ms = restore->options->until_ms != 0 ? restore->options->until_ms : since_ms;
+    for (i = 0; i < sizeof folders / sizeof *folders; i++) {
+        if (*folders[i] != '\0' && !erasure_ledger_load(&restore->erasures, folders[i], since_ms)) {
+            return io_fail(restore, "read the erasures in", folders[i]);
+        }
+    }
+    if (restore->erasures.count > 0) {
+        log_info(restore->options->log, "restoring", "omitting what was erased since this backup");
+    }
+    return COLUMBA_OK;
+}
+
 enum columba_error restore_run(const struct restore_options *options, char *out_text)
 {
     struct restore restore = {.options = options, .text = out_text, .directory = {.lock = -1}};
@@ -762,12 +809,16 @@ enum columba_error restore_run(const struct restore_options *options, char *out_
     choice_tell(&restore);
     error = options->rebuilds ? age_check(&restore) : COLUMBA_OK;
     if (error == COLUMBA_OK) {
+        error = erasures_load(&restore);
+    }
+    if (error == COLUMBA_OK) {
         error = cluster_init(&restore.cluster, options->config, slice_of(NULL, 0), out_text);
     }
     if (error == COLUMBA_OK) {
         error = data_make(&restore);
         cluster_clear(&restore.cluster);
     }
+    erasure_ledger_clear(&restore.erasures);
     backup_set_clear(&restore.set);
     ring_record_clear(&restore.ring);
     topology_destroy(restore.topology);

@@ -7,6 +7,7 @@
  */
 #include "base/assert.h"
 #include "node/store/row/cell.h"
+#include "node/store/row/erased.h"
 
 struct row_limits row_limits_of(uint8_t table)
 {
@@ -39,6 +40,9 @@ static enum columba_error cells_check(uint8_t table, struct slice row)
 static enum columba_error content_check(uint8_t table, struct slice row,
                                         const struct row_limits *limits)
 {
+    if (row_is_erased(row) && table_is_erasable(table)) {
+        return COLUMBA_OK;
+    }
     return is_inbox(table)         ? inbox_check(row, limits)
            : table == TABLE_NEWEST ? newest_check(row, limits)
                                    : cells_check(table, row);
@@ -237,6 +241,12 @@ static enum columba_error group_merge(uint8_t table, const struct slice *version
                                       const struct row_limits *limits, struct arena *arena,
                                       struct slice *out_row)
 {
+    for (size_t i = 0; i < count; i++) {
+        if (row_is_erased(versions[i]) && table_is_erasable(table)) {
+            *out_row = versions[i];
+            return COLUMBA_OK;
+        }
+    }
     if (all_alike(versions, count)) {
         enum columba_error error = content_check(table, versions[0], limits);
         if (error == COLUMBA_OK) {

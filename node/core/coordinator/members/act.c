@@ -161,7 +161,7 @@ static bool act_answer(struct core *core, struct op *op)
     if (error == ERR_STALE_MEMBERS && act_again(core, op)) {
         return false;
     }
-    if (op->ending != NULL) {
+    if (op->ending == turn_end) {
         turn_end(core, op);
     }
     op_reply_status(core, op);
@@ -706,6 +706,9 @@ static void conversation_loaded(struct core *core, struct op *op)
         op_finish(core, op);
     } else if (act->only_confirms) {
         act_confirm(core, op);
+    } else if (op->load->is_erased) {
+        op_refuse(core, op, ERR_UNKNOWN_CONVERSATION,
+                  "the conversation was erased, and its name cannot be used again");
     } else if (is_overtaken(core, op)) {
         op_refuse(core, op, ERR_TIMEOUT,
                   "the request was delayed and the conversation has changed since: try again");

@@ -51,6 +51,10 @@ static struct act_verdict subjects_judge(const struct act *act)
     struct act_verdict found = {.error = COLUMBA_OK, .changes = act->kind == ACT_SET};
     for (uint32_t i = 0; i < act->subject_count; i++) {
         const struct act_subject *subject = &act->subjects[i];
+        if (act->kind == ACT_ADD && subject->was.is_erased) {
+            return verdict(ERR_NOT_ALLOWED, "was erased and cannot rejoin this conversation",
+                           subject);
+        }
         bool is_there = act->kind == ACT_ADD ||
                         (act->kind == ACT_REMOVE ? subject->was.is_known : subject->was.is_in);
         if (!is_there) {

@@ -29,7 +29,7 @@ static void admission_end(struct core *core, struct op *op, enum columba_error e
     if (op->status.error == COLUMBA_OK) {
         op->status = (struct message_status){.error = error};
     }
-    if (op->status.error == ERR_NOT_A_MEMBER && admission->is_pair) {
+    if (op->status.error == ERR_NOT_A_MEMBER && admission->is_pair && !admission->is_erased) {
         op->status = (struct message_status){.error = ERR_UNKNOWN_CONVERSATION};
     }
     op_stage_enter(core, op, STAGE_QUEUE);
@@ -43,6 +43,7 @@ static enum columba_error member_judge(struct op *op, struct slice row)
     struct admission *admission = op->admission;
     COLUMBA_ASSERT(!is_anybody(admission));
     struct member_row member = member_row_read(row);
+    admission->is_erased = member.is_erased;
     if (admission->wants == ADMIT_READING && member.is_known) {
         return op_keep(op, member.reads, &admission->reads) ? COLUMBA_OK : ERR_NO_MEMORY;
     }
@@ -173,6 +174,12 @@ static void admission_loaded(struct core *core, struct op *op)
         return;
     }
     const struct members_load *load = op->load;
+    if (load->is_erased) { /* devices know how to go on after NOT_A_MEMBER */
+        admission->is_erased = true;
+        admission_end(core, op,
+                      is_anybody(admission) ? ERR_UNKNOWN_CONVERSATION : ERR_NOT_A_MEMBER);
+        return;
+    }
     bool is_in = load->found && load_includes(load, &admission->user);
     admission->is_channel = load->is_channel;
     admission->channel_since = load->channel_since;

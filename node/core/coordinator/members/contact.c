@@ -3,6 +3,7 @@
 #include "base/assert.h"
 #include "node/core/coordinator/read/read.h"
 #include "node/core/state.h"
+#include "node/store/row/erased.h"
 #include "node/store/row/row.h"
 
 void contact_read(struct core *core, struct op *op, const struct id *user, const struct id *other,
@@ -28,7 +29,7 @@ struct contact contact_of_row(struct slice row)
     struct cell cell;
     if (!row_find(row, COLUMN_CONTACT_RULE, &cell) || cell.value.size != 1 ||
         cell.value.data[0] > CONTACT_BLOCKED) {
-        return (struct contact){.rule = CONTACT_UNSET};
+        return (struct contact){.rule = CONTACT_UNSET, .is_erased = row_is_erased(row)};
     }
     return (struct contact){.rule = (enum contact_rule)cell.value.data[0], .stamp = cell.timestamp};
 }

@@ -11,6 +11,7 @@
 struct contact {
     enum contact_rule rule; /* the other's own, else that of strangers */
     bool is_stranger;       /* nothing is set for the other by name */
+    bool is_erased;         /* the row can never be set again */
     uint64_t stamp;         /* of the other's own; 0: there never was one */
 };
 

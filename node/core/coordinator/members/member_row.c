@@ -1,6 +1,7 @@
 #include "node/core/coordinator/members/member_row.h"
 
 #include "base/bytes.h"
+#include "node/store/row/erased.h"
 #include "proto/act.h"
 
 static uint64_t cell_u64(const struct cell *cell)
@@ -37,7 +38,7 @@ static void cell_take(struct member_row *member, const struct cell *cell)
 
 struct member_row member_row_read(struct slice row)
 {
-    struct member_row member = {.role = MEMBER_PLAIN};
+    struct member_row member = {.role = MEMBER_PLAIN, .is_erased = row_is_erased(row)};
     struct row_reader reader;
     struct cell cell;
     if (!row_reader_init(&reader, row)) {

@@ -13,6 +13,7 @@
 struct member_row {
     bool is_known; /* there is a row: it is in, or was */
     bool is_in;
+    bool is_erased;
     bool is_blocked; /* by the other user of a direct conversation */
     uint8_t role;    /* enum member_role */
     struct slice name;

@@ -106,6 +106,7 @@ static bool conversation_row_take(struct op *op, struct slice row)
             load->kind = cell.value.size == 1 ? cell.value.data[0] : 0;
             break;
         case COLUMN_CONVERSATION_NAME:
+            load->is_erased = cell.value.size == 0 && cell.timestamp == 0;
             is_kept = is_kept && op_keep(op, cell.value, &load->name);
             break;
         case COLUMN_CONVERSATION_CREATED_AT:
@@ -209,6 +210,8 @@ static void load_finish(struct core *core, struct op *op)
                        load->count > core->config.fanout_members_max;
     if (is_choice(load) || load->users_max == 0) {
         /* Not what the conversation has. */
+    } else if (load->is_erased) {
+        members_cache_drop(&core->members, &load->conversation);
     } else if (!load->found || load->differs) {
         /* A later version that one replica had, with the members of another one before an act that
          * was below it: whoever that one removed would be let in by these. */

@@ -29,6 +29,7 @@ struct members_load {
     op_next *next;
 
     bool found; /* the conversation's row */
+    bool is_erased;
     uint32_t kind;
     struct slice name;
     uint64_t created_at_ms;

@@ -1,6 +1,7 @@
 #include "node/core/coordinator/records/keyspace_scan.h"
 
 #include "node/core/machine/answer.h"
+#include "node/core/machine/keyspace_tokens.h"
 #include "node/core/machine/partition.h"
 #include "node/core/machine/peer_status.h"
 #include "node/core/state.h"
@@ -225,10 +226,8 @@ void keyspace_scan_begin(struct core *core, struct op *op, struct slice position
         op_refuse(core, op, ERR_NO_MEMORY, NULL);
         return;
     }
-    const unsigned stretch = token_stretch(page->keyspace);
-    const bool is_default = page->keyspace == 0;
-    scan->next = tokens_begin_key(is_default ? 0 : token_stretch_first(stretch));
-    scan->end = tokens_end_key(token_stretch_first(is_default ? 0 : stretch + 1) - 1);
+    scan->next = tokens_begin_key(token_keyspace_first(page->keyspace));
+    scan->end = tokens_end_key(token_keyspace_last(page->keyspace));
     scan->due_ms = core->now_ms + RECORD_PAGE_PHASE_MS;
     page->source = scan;
     page->position_write = position_write;

@@ -4,6 +4,7 @@
 #include "base/hlc.h"
 #include "base/name.h"
 #include "node/core/machine/clock.h"
+#include "node/store/row/erased.h"
 #include "node/store/row/message_end.h"
 #include "proto/change.h"
 #include "proto/content.h"
@@ -16,6 +17,7 @@ RECORD_TYPES(X)
     _Static_assert(COLUMN_##table##_##column == (number), name);
 RECORD_COLUMNS(X)
 #undef X
+_Static_assert(RECORD_ERASED == COLUMN_ERASED, "is_erased");
 
 /* Holds a field's key and value where the two forms differ. */
 struct field_buffers {
@@ -164,7 +166,10 @@ static bool is_choice(const struct record_column *column, struct slice value)
 static bool text_is_valid(const struct record *record, const struct record_field *field)
 {
     if (record->type == TABLE_CONVERSATION && field->column == COLUMN_CONVERSATION_NAME) {
-        return is_name_of(ID_CONVERSATION, field->value, slice_of(record->owner.bytes, ID_BYTES));
+        /* Only an erased name has timestamp 0, so that erasing wins. */
+        return field->stamp == 0 ? field->value.size == 0
+                                 : is_name_of(ID_CONVERSATION, field->value,
+                                              slice_of(record->owner.bytes, ID_BYTES));
     }
     if (field->value.size == 0 || record->type == TABLE_WIDE) {
         return true;

@@ -2,6 +2,7 @@
 
 #include "base/bytes.h"
 #include "base/cursor.h"
+#include "node/store/row/erased.h"
 #include "node/store/row/schema.h"
 
 static void cell_show(const struct cell *cell, struct device_row *row)
@@ -21,6 +22,9 @@ static void cell_show(const struct cell *cell, struct device_row *row)
         break;
     case COLUMN_POSITION_UNLINKED:
         row->unlinked_ms = reader_u64(&reader);
+        break;
+    case COLUMN_ERASED:
+        row->unlinked_ms = 1; /* the time is not kept */
         break;
     case COLUMN_POSITION_CAUGHT_UP:
         row->caught_up_ms = reader_u64(&reader);

@@ -8,6 +8,7 @@
 #include "node/core/machine/answer.h"
 #include "node/core/machine/partition.h"
 #include "node/core/state.h"
+#include "node/store/row/erased.h"
 
 void sessions_init(struct sessions *sessions, uint32_t sessions_max)
 {
@@ -198,7 +199,7 @@ void sessions_meet_row(struct core *core, const struct id *user, const struct pa
     struct id device;
     struct cell cell;
     if (!id_from_slice(row->clustering, &device) ||
-        !row_find(row->row, COLUMN_POSITION_UNLINKED, &cell)) {
+        !(row_find(row->row, COLUMN_POSITION_UNLINKED, &cell) || row_is_erased(row->row))) {
         return;
     }
     core->sessions.unlink_batch = core->batch.open;

@@ -10,6 +10,7 @@
 #include "node/core/state.h"
 #include "node/core/task/cleanup/garbage.h"
 #include "node/core/task/delivery/push.h"
+#include "node/store/row/erased.h"
 #include "node/store/row/key.h"
 #include "node/store/row/message_end.h"
 #include "node/store/row/row.h"
@@ -91,9 +92,21 @@ static bool is_gone_with_range(const struct core *core, const struct op *op)
            !others_may_be_late(core) && !partition_is_here(&core->cluster, &partition);
 }
 
+/* An erased record will never say what to deliver. */
+static bool record_is_erased(const struct op *op)
+{
+    struct packed_reader reader;
+    struct packed_row row;
+    if (op->status.error != COLUMBA_OK) {
+        return false;
+    }
+    packed_reader_init(&reader, op->read->packed);
+    return packed_reader_next(&reader, &row) && row.table == TABLE_CHANGE && row_is_erased(row.row);
+}
+
 static void takeover_give_up(struct core *core, struct op *op)
 {
-    if (is_gone_with_range(core, op)) {
+    if (is_gone_with_range(core, op) || record_is_erased(op)) {
         const struct fanout_order *order = op->request;
         outbox_done(core, &order->conversation, &order->message);
     }

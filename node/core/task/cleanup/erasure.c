@@ -1,0 +1,191 @@
+#include "node/core/task/cleanup/erasure.h"
+
+#include "base/assert.h"
+#include "node/store/row/erased.h"
+#include "proto/change.h"
+#include "proto/content.h"
+
+/* The cells that a mutation has beyond those of its row. */
+#define ADDED_BYTES 64u
+
+static const struct slice nothing = {0};
+
+int erasure_compare(const void *a, const void *b)
+{
+    const struct erasure *left = a;
+    const struct erasure *right = b;
+    const int order = id_compare(&left->subject, &right->subject);
+    return order != 0 ? order : left->scope - right->scope;
+}
+
+/* The widest scope in which the id is erased; 0: none. Users and conversations never share an id.
+ */
+static uint8_t scope_of(const struct erasures *erasures, const struct row_key *key,
+                        const uint8_t *id)
+{
+    struct id subject;
+    memcpy(subject.bytes, id, ID_BYTES);
+    id_keyspace_set(&subject, id_keyspace(&key->partition));
+    size_t low = 0;
+    for (size_t high = erasures->count; low < high;) {
+        const size_t middle = low + (high - low) / 2;
+        if (id_compare(&erasures->all[middle].subject, &subject) <= 0) {
+            low = middle + 1;
+        } else {
+            high = middle;
+        }
+    }
+    return low > 0 && id_equal(&erasures->all[low - 1].subject, &subject)
+               ? erasures->all[low - 1].scope
+               : 0;
+}
+
+static uint8_t scope_of_user(const struct erasures *erasures, const struct row_key *key,
+                             struct slice name)
+{
+    const struct id user = id_of_name(ID_USER, name);
+    return scope_of(erasures, key, user.bytes);
+}
+
+static uint64_t stamp_above(uint64_t stored, uint64_t stamp)
+{
+    return stored < stamp ? stamp : stored + 1;
+}
+
+static void conversation_erase(struct row_writer *out, struct slice row, uint64_t stamp)
+{
+    struct cell name;
+    struct cell title = {0};
+    struct cell version;
+    uint8_t raised[sizeof(uint64_t)];
+    (void)row_find(row, COLUMN_CONVERSATION_TITLE, &title);
+    if (row_find(row, COLUMN_CONVERSATION_NAME, &name) && name.value.size == 0 &&
+        title.value.size == 0) {
+        return;
+    }
+    if (row_find(row, COLUMN_CONVERSATION_MEMBERSHIP_VERSION, &version)) {
+        stamp = stamp_above(bytes_get_u64_be(version.value.data), stamp);
+    }
+    bytes_put_u64_be(raised, stamp);
+    row_writer_cell(out, &(struct cell){.column = COLUMN_CONVERSATION_NAME});
+    row_writer_cell(out, &(struct cell){.column = COLUMN_CONVERSATION_MEMBERSHIP_VERSION,
+                                        .value = slice_of(raised, sizeof(raised))});
+    row_writer_cell(out, &(struct cell){.column = COLUMN_CONVERSATION_TITLE,
+                                        .timestamp = stamp_above(title.timestamp, stamp)});
+}
+
+/* A replica may have an edit without its message. Empty: the row does not say. */
+static struct slice sender_of(struct slice row)
+{
+    struct cell cell;
+    struct edit edit = {0};
+    struct content content;
+    if (row_find(row, COLUMN_MESSAGE_DELETED, &cell)) {
+        return cell.value;
+    }
+    if (row_find(row, COLUMN_MESSAGE_CONTENT, &cell)) {
+        edit.content = cell.value;
+    } else if (!row_find(row, COLUMN_MESSAGE_EDITED, &cell) ||
+               edit_decode(cell.value, &edit) != COLUMBA_OK) {
+        return nothing;
+    }
+    return content_decode(edit.content, &content) == COLUMBA_OK ? content.sender : nothing;
+}
+
+static void message_erase(struct row_writer *out, const struct erasures *erasures,
+                          const struct row_key *key, struct slice row, uint64_t stamp)
+{
+    struct row_reader reader;
+    struct cell cell;
+    if (row_find(row, COLUMN_MESSAGE_DELETED, &cell) && cell.timestamp == 0) {
+        return;
+    }
+    if (scope_of(erasures, key, key->partition.bytes) != 0 ||
+        scope_of_user(erasures, key, sender_of(row)) == ERASE_USER_AND_MESSAGES) {
+        /* The lowest timestamp wins, so this also replaces a tombstone that has the name. */
+        row_writer_cell(out, &(struct cell){.column = COLUMN_MESSAGE_DELETED,
+                                            .value = slice_of_text(ERASED_SENDER)});
+        return;
+    }
+    (void)row_reader_init(&reader, row);
+    while (row_reader_next(&reader, &cell)) {
+        if (cell.column == COLUMN_MESSAGE_REACTION && cell.value.size > 0 &&
+            scope_of(erasures, key, cell.subkey.data) != 0) {
+            cell.value = nothing;
+            cell.timestamp = stamp_above(cell.timestamp, stamp);
+            row_writer_cell(out, &cell);
+        }
+    }
+}
+
+static bool row_is_covered(const struct erasures *erasures, const struct row_key *key,
+                           struct slice row)
+{
+    struct cell cell;
+    struct change_record record;
+    /* Without a name it is only a block, possibly in a conversation that does not exist. */
+    if (key->table == TABLE_MEMBER && !row_find(row, COLUMN_MEMBER_NAME, &cell)) {
+        return false;
+    }
+    if (scope_of(erasures, key, key->partition.bytes) != 0) {
+        return true;
+    }
+    if (key->table == TABLE_MEMBER || key->table == TABLE_INBOX || key->table == TABLE_FOLLOWED) {
+        return scope_of(erasures, key, key->clustering) != 0;
+    }
+    return key->table == TABLE_CHANGE && row_find(row, COLUMN_CHANGE_RECORD, &cell) &&
+           change_record_decode(cell.value, &record) == COLUMBA_OK &&
+           scope_of_user(erasures, key, record.actor) != 0;
+}
+
+size_t erasure_mutation_bytes(struct slice row)
+{
+    return 2 * row.size + ADDED_BYTES;
+}
+
+struct slice erasure_mutation(const struct erasures *erasures, const struct row_key *key,
+                              struct slice row, uint64_t stamp, uint8_t *buffer)
+{
+    if (table_is_erasable(key->table)) {
+        return !row_is_erased(row) && row_is_covered(erasures, key, row) ? row_erased() : nothing;
+    }
+    struct row_writer out;
+    row_writer_init(&out, buffer, erasure_mutation_bytes(row));
+    if (key->table == TABLE_MESSAGE) {
+        message_erase(&out, erasures, key, row, stamp);
+    } else if (key->table == TABLE_CONVERSATION &&
+               scope_of(erasures, key, key->partition.bytes) != 0) {
+        conversation_erase(&out, row, stamp);
+    }
+    COLUMBA_ASSERT(!out.writer.failed);
+    return out.cells > 0 ? row_writer_done(&out) : nothing;
+}
+
+struct slice erasure_unread_mutation(const struct id *sender, struct slice row, uint8_t *buffer)
+{
+    struct cell unread = {0};
+    struct cell deleted = {0};
+    struct writer ids = writer_of(buffer, row.size);
+    struct row_writer out;
+    size_t at = 0;
+    (void)row_find(row, COLUMN_INBOX_UNREAD, &unread);
+    (void)row_find(row, COLUMN_INBOX_DELETED, &deleted);
+    for (struct reader reader = reader_of(unread.value); reader_left(&reader) > 0;) {
+        const struct id id = reader_id(&reader);
+        while (at < deleted.value.size && id_bytes_compare(deleted.value.data + at, id.bytes) < 0) {
+            at += ID_BYTES;
+        }
+        const bool is_deleted =
+            at < deleted.value.size && id_bytes_compare(deleted.value.data + at, id.bytes) == 0;
+        if (!is_deleted && message_id_is_of_sender(&id, sender)) {
+            writer_id(&ids, &id);
+        }
+    }
+    if (writer_done(&ids).size == 0) {
+        return nothing;
+    }
+    row_writer_init(&out, buffer + row.size, row.size + ADDED_BYTES);
+    row_writer_cell(&out,
+                    &(struct cell){.column = COLUMN_INBOX_DELETED, .value = writer_done(&ids)});
+    return row_writer_done(&out);
+}

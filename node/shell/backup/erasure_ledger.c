@@ -1,0 +1,109 @@
+#include "node/shell/backup/erasure_ledger.h"
+
+#include <dirent.h>
+#include <errno.h>
+#include <inttypes.h>
+#include <stdlib.h>
+#include <unistd.h>
+
+#include "base/assert.h"
+#include "node/shell/os/path.h"
+#include "node/shell/storage/node_file.h"
+#include "node/store/row/row.h"
+#include "ring/token.h"
+
+#define LEDGER_FOLDER "%s/.erasures"
+
+bool erasure_ledger_record(const char *backups, const struct erasure *erasure, uint64_t unix_ms)
+{
+    char folder[PATH_MAX];
+    char path[PATH_MAX];
+    char subject[ID_TEXT_BYTES];
+    path_print(folder, LEDGER_FOLDER, backups);
+    if (!path_make(folder, path)) {
+        return false;
+    }
+    id_to_text(&erasure->subject, subject);
+    path_print(path, "%s/%s-%u-%" PRIu64, folder, subject, erasure->scope, unix_ms);
+    const int file = file_make(path);
+    return file >= 0 && close(file) == 0 && folder_sync(folder) && folder_sync(backups);
+}
+
+static bool name_parse(const char *name, struct erasure *out_erasure, uint64_t *out_unix_ms)
+{
+    char subject[ID_TEXT_BYTES] = {0};
+    char *end;
+    if (strlen(name) <= ID_TEXT_BYTES + 2) {
+        return false;
+    }
+    memcpy(subject, name, ID_TEXT_BYTES - 1);
+    out_erasure->scope = (uint8_t)(name[ID_TEXT_BYTES] - '0');
+    *out_unix_ms = strtoull(name + ID_TEXT_BYTES + 2, &end, 10);
+    return id_from_text(subject, &out_erasure->subject) && *end == '\0' &&
+           out_erasure->scope >= ERASE_CONVERSATION &&
+           out_erasure->scope <= ERASE_USER_AND_MESSAGES;
+}
+
+bool erasure_ledger_load(struct erasure_ledger *ledger, const char *backups, uint64_t since_ms)
+{
+    char folder[PATH_MAX];
+    struct dirent **entries;
+    path_print(folder, LEDGER_FOLDER, backups);
+    const int count = scandir(folder, &entries, NULL, NULL);
+    if (count < 0) {
+        return errno == ENOENT;
+    }
+    struct erasure *all =
+        reallocarray(ledger->all, ledger->count + (size_t)count + 1, sizeof(*all));
+    for (int i = 0; i < count; i++) {
+        uint64_t unix_ms;
+        if (all != NULL && name_parse(entries[i]->d_name, &all[ledger->count], &unix_ms) &&
+            unix_ms >= since_ms) {
+            ledger->count++;
+        }
+        free(entries[i]);
+    }
+    free(entries);
+    if (all != NULL) {
+        ledger->all = all;
+        qsort(all, ledger->count, sizeof(*all), erasure_compare);
+    }
+    return all != NULL;
+}
+
+enum columba_error erasure_ledger_apply(const struct erasure_ledger *ledger, struct slice key,
+                                        struct slice *row, struct arena *arena)
+{
+    struct row_key decoded;
+    if (ledger->count == 0 || !row_key_decode(key, &decoded)) {
+        return COLUMBA_OK;
+    }
+    arena_reset(arena);
+    uint8_t *buffer = arena_allocate(arena, erasure_mutation_bytes(*row));
+    if (buffer == NULL) {
+        return ERR_NO_MEMORY;
+    }
+    /* Without a clock, so that every restored replica gets the same bytes. */
+    const struct erasures erasures = {ledger->all, ledger->count};
+    const struct slice versions[] = {*row, erasure_mutation(&erasures, &decoded, *row, 0, buffer)};
+    return versions[1].size == 0 ? COLUMBA_OK : row_merge(decoded.table, versions, 2, arena, row);
+}
+
+struct key_bytes membership_key_in(enum table table, struct slice member_key)
+{
+    struct row_key member;
+    const bool is_key = row_key_decode(member_key, &member);
+    COLUMBA_ASSERT(is_key && member.table == TABLE_MEMBER);
+    struct row_key key = {.partition = clustering_to_id(TABLE_MEMBER, member.clustering),
+                          .table = (uint8_t)table,
+                          .clustering_size = (uint8_t)table_clustering_bytes((uint8_t)table)};
+    key.token = token_of_partition(PARTITION_USER, &key.partition);
+    memcpy(key.clustering, member.partition.bytes, ID_BYTES);
+    return row_key_encode(&key);
+}
+
+void erasure_ledger_clear(struct erasure_ledger *ledger)
+{
+    free(ledger->all);
+    *ledger = (struct erasure_ledger){0};
+}

@@ -1,0 +1,32 @@
+/*
+ * Erasures, recorded beside the backups so that restoring an older backup repeats them.
+ *
+ *   BACKUP_DIRECTORY/.erasures/SUBJECT-SCOPE-UNIX_MS     an empty file for each
+ *
+ * A name appears atomically, so nodes can share the directory without locks.
+ */
+#ifndef COLUMBA_NODE_SHELL_ERASURE_LEDGER_H
+#define COLUMBA_NODE_SHELL_ERASURE_LEDGER_H
+
+#include "base/arena.h"
+#include "base/error.h"
+#include "node/core/task/cleanup/erasure.h"
+
+/* Zero is an empty one. */
+struct erasure_ledger {
+    struct erasure *all;
+    size_t count;
+};
+
+/* Durably. False: errno. */
+bool erasure_ledger_record(const char *backups, const struct erasure *erasure, uint64_t unix_ms);
+/* Adds those that finished at `since_ms` or later. A missing ledger is empty. False: errno. */
+bool erasure_ledger_load(struct erasure_ledger *ledger, const char *backups, uint64_t since_ms);
+/* Replaces the row by what is left of it, which lives until the arena is next passed in. */
+enum columba_error erasure_ledger_apply(const struct erasure_ledger *ledger, struct slice key,
+                                        struct slice *row, struct arena *arena);
+/* The key of the member's row in `table`, INBOX or FOLLOWED. */
+struct key_bytes membership_key_in(enum table table, struct slice member_key);
+void erasure_ledger_clear(struct erasure_ledger *ledger);
+
+#endif

@@ -1,0 +1,21 @@
+/*
+ * Erasure under faults (--with erase). Two users write in two conversations of their own. Halfway
+ * through, hosts begin to erase one user with their messages, or one conversation, while the
+ * writes go on. In the end every host runs the task, as `columbactl erase` has them do.
+ *
+ * Then no row on any host may contain the erased name or texts, also after repair, and every other
+ * acknowledged message must still be stored.
+ */
+#ifndef COLUMBA_SIM_ERASER_H
+#define COLUMBA_SIM_ERASER_H
+
+#include "tests/sim/world.h"
+
+/* NULL without the option, which the other functions accept. */
+struct eraser *eraser_create(struct world *world, uint32_t endpoint);
+void eraser_destroy(struct eraser *eraser);
+/* Call repeatedly once the faults are over. True: every host has finished. */
+bool eraser_finish(struct eraser *eraser);
+void eraser_check(struct eraser *eraser);
+
+#endif
