@@ -4,7 +4,7 @@ import globals from "globals";
 import typescript from "typescript-eslint";
 
 export default defineConfig(
-  { ignores: ["build*/", "**/dist/", "**/gen/"] },
+  { ignores: ["build*/", "**/.*/", "**/dist/", "**/gen/"] },
   js.configs.recommended,
   {
     languageOptions: { globals: { ...globals.browser, ...globals.node } },

@@ -116,7 +116,7 @@ def main(url, gateway):
         everything_is_there_once((alice, bob), sent)
 
         print("- the same on what is left, and after a reload")
-        bob.shows(".unread", [])
+        alice.shows(".icon.sent, .icon.delivered", [])
         bob.driver.refresh()
         counts_typing_and_ticks(alice, bob, "after", 0)
         everything_is_there_once((alice, bob), [*sent, "after"])
