@@ -140,7 +140,7 @@ static void step(void *context, uint64_t argument)
 
 bool eraser_finish(struct eraser *eraser)
 {
-    for (; eraser != NULL && eraser->finishing_host < eraser->world->plan.node_count;
+    for (; eraser != NULL && eraser->finishing_host < (uint16_t)eraser->world->plan.node_count;
          eraser->finishing_host++) {
         struct host *host = eraser->world->hosts[eraser->finishing_host];
         eraser->is_finishing = true;
@@ -197,7 +197,7 @@ void eraser_check(struct eraser *eraser)
                                      .end = key_slice(&end),
                                      .visit = row_inspect,
                                      .context = eraser};
-    for (uint16_t i = 0; i < eraser->world->plan.node_count; i++) {
+    for (uint16_t i = 0; i < (uint16_t)eraser->world->plan.node_count; i++) {
         struct engine *engine = eraser->world->hosts[i]->engine;
         if (!world_is_lost(eraser->world, i)) {
             const enum columba_error error = engine->table->scan(engine, &scan);

@@ -114,7 +114,7 @@ static void hosts_compare(struct follower *follower)
                                      .end = key_slice(&end),
                                      .visit = row_compare,
                                      .context = follower};
-    for (uint16_t i = 0; i < follower->world->plan.node_count; i++) {
+    for (uint16_t i = 0; i < (uint16_t)follower->world->plan.node_count; i++) {
         struct engine *engine = follower->world->hosts[i]->engine;
         if (!world_is_lost(follower->world, i)) {
             const enum columba_error error = engine->table->scan(engine, &scan);
@@ -193,7 +193,7 @@ static void step(void *context, uint64_t argument)
     const uint16_t host = (uint16_t)random_under(random, world->plan.node_count);
     /* The world waits for the nodes to fall idle. */
     if ((world->is_calm && !follower->is_finishing) || world_is_lost(world, host)) {
-        step_after(follower, true);
+        step_after(follower, !world_is_lost(world, host));
         return;
     }
     const bool is_small = random_chance(random, SMALL_PAGE_PERMILLE);

@@ -99,6 +99,10 @@ static void reads_done(struct core *core, struct op *op)
     const struct row_fetch *fetch = op->request;
     for (uint32_t i = 0; i < fetch->read_count; i++) {
         const struct fetch_read *read = &fetch->reads[i];
+        /* The reads before it may have caused that, and they have finished now. */
+        if (i > 0 && read->status.error == ERR_OVERLOADED) {
+            break;
+        }
         op->status = read->status;
         if (op->status.error != COLUMBA_OK || !read_visit(core, op, read)) {
             fetch->done(core, op);
