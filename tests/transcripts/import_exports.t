@@ -99,6 +99,12 @@ Nothing is written if the sort runs out of disk space.
   ! columba: big.csv: cannot sort on disk: disk I/O error; set TMPDIR to a folder with more free space
   [2]
 
+Names that look alike stay apart, with a warning.
+
+  $ { said b cy 1 x; said yard ann 1 x; said ' Yard.' ANN 2 x; } | check - | grep '^!'
+  ! columba: -: 'yard' and ' Yard.' look alike, but are different conversations
+  ! columba: -: 'ann' and 'ANN' look alike, but are different users
+
 Wrong options.
 
   $ for option in --column=who=a --dialect=excel --separator=ab --date-order=dym --content-encoding=rot13 --encoding=none; do

@@ -10,6 +10,8 @@
 #define BUDDHIST_OFFSET 543
 /* A pasted line or a wrong clock also reverses time, so a small lead proves nothing. */
 #define REVERSAL_MAJORITY 4
+/* Read day first, 24/03/15 and 24/03/16 are a year apart instead of a day. */
+#define SPAN_RATIO 5
 
 static int gregorian_year(int year, int64_t now_s)
 {
@@ -53,6 +55,17 @@ bool date_resolve(const struct written_date *date, enum date_order order, int64_
     return true;
 }
 
+static void candidate_add(struct date_candidate *candidate, int64_t day, bool is_in_sequence)
+{
+    if (is_in_sequence) {
+        candidate->reversals += day < candidate->last_day;
+        candidate->last_day = day;
+    }
+    candidate->min_day =
+        candidate->max_day == 0 || day < candidate->min_day ? day : candidate->min_day;
+    candidate->max_day = day > candidate->max_day ? day : candidate->max_day;
+}
+
 void date_evidence_add(struct date_evidence *evidence, const struct written_date *date,
                        bool is_in_sequence)
 {
@@ -69,10 +82,7 @@ void date_evidence_add(struct date_evidence *evidence, const struct written_date
             continue;
         }
         is_possible = true;
-        if (is_in_sequence) {
-            candidate->reversals += local_s / DAY_S < candidate->last_day;
-            candidate->last_day = local_s / DAY_S;
-        }
+        candidate_add(candidate, local_s / DAY_S, is_in_sequence);
     }
     evidence->order_matters |= is_possible && date->fields[0] != date->fields[1];
     evidence->has_other_than_dots |= date->separator != '.';
@@ -90,7 +100,9 @@ enum date_order date_evidence_decide(const struct date_evidence *evidence)
     const struct date_candidate *mdy = &evidence->candidates[DATE_MDY];
     const struct date_candidate *ymd = &evidence->candidates[DATE_YMD];
     /* A leading two-digit year is rare enough that a few wrong dates are as likely a cause. */
-    if (beats(ymd, dmy) && beats(ymd, mdy)) {
+    bool is_denser = ymd->impossible == 0 &&
+                     (ymd->max_day - ymd->min_day) * SPAN_RATIO < dmy->max_day - dmy->min_day;
+    if ((beats(ymd, dmy) || is_denser) && beats(ymd, mdy)) {
         return DATE_ORDER_UNKNOWN;
     }
     if (beats(mdy, dmy)) {

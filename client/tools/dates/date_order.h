@@ -19,6 +19,8 @@ struct date_evidence {
         uint64_t impossible; /* dates that do not exist in this order, or are in the future */
         uint64_t reversals;  /* days that precede the day before them */
         int64_t last_day;
+        int64_t min_day;
+        int64_t max_day;
     } candidates[DATE_ORDER_COUNT];
     bool order_matters; /* swapping day and month changes some date */
     bool has_other_than_dots;

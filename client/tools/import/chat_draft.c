@@ -86,6 +86,12 @@ bool chat_draft_add_member(struct chat_reading *reading, const char *conversatio
     return true;
 }
 
+static bool has_only_time(const struct chat_draft_created *created)
+{
+    return created->created_at_ms > 0 && !created->members_are_all && !created->settings.kind &&
+           !created->settings.history && !created->settings.title;
+}
+
 bool chat_draft_add_created(struct chat_reading *reading, const char *conversation,
                             struct chat_draft_created created)
 {
@@ -97,7 +103,14 @@ bool chat_draft_add_created(struct chat_reading *reading, const char *conversati
         !name_index_add(&reading->log->names, conversation, &created.conversation)) {
         return chat_reading_fail(reading, "out of memory");
     }
-    reading->created[reading->created_count++] = created;
+    /* A file can have "created_at_ms" on every line of a conversation. */
+    struct chat_draft_created *next = &reading->created[reading->created_count];
+    if (reading->created_count > 0 && next[-1].conversation == created.conversation &&
+        has_only_time(&created)) {
+        next[-1].created_at_ms = created.created_at_ms;
+    } else {
+        reading->created[reading->created_count++] = created;
+    }
     return true;
 }
 

@@ -3,9 +3,11 @@
 #include <ctype.h>
 #include <fnmatch.h>
 #include <stdio.h>
+#include <stdlib.h>
 #include <string.h>
 #include <strings.h>
 #include <time.h>
+#include <unicase.h>
 
 #include "base/assert.h"
 #include "base/utf8.h"
@@ -176,6 +178,38 @@ bool chat_conversation_name(struct chat_reading *reading, char *out_name)
             "cannot derive a conversation name from the file name: pass --conversation NAME");
     }
     return true;
+}
+
+static bool folded_add(struct name_index *index, const char *name, uint32_t *out_number)
+{
+    name += strspn(name, " ");
+    size_t size = 0;
+    char *folded = (char *)u8_casefold((const uint8_t *)name, strlen(name) + 1, NULL, UNINORM_NFKC,
+                                       NULL, &size);
+    for (; folded && size > 1 && strchr(" .", folded[size - 2]); size--) {
+        folded[size - 2] = '\0';
+    }
+    bool is_added = folded && name_index_add(index, folded, out_number);
+    free(folded);
+    return is_added;
+}
+
+int chat_names_find_similar(const struct name_index *names, const char *out_pair[2])
+{
+    struct name_index folded;
+    int result = 0;
+    name_index_init(&folded, names->arena);
+    for (uint32_t i = 0, first; result == 0 && i < names->count; i++) {
+        if (!folded_add(&folded, names->names[i], &first)) {
+            result = -1;
+        } else if (first < i) {
+            out_pair[0] = names->names[first];
+            out_pair[1] = names->names[i];
+            result = 1;
+        }
+    }
+    name_index_clear(&folded);
+    return result;
 }
 
 uint8_t chat_type_of_file(const char *name)

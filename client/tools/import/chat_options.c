@@ -8,6 +8,7 @@
 
 #include "client/tools/common/progress.h"
 #include "client/tools/import/chat_format.h"
+#include "client/tools/import/chat_names.h"
 #include "client/tools/import/csv_table.h"
 
 /* "YYYY-MM-DD" */
@@ -158,6 +159,21 @@ static bool check_all(struct chat_options *options, struct chat_log_options *how
     return is_valid;
 }
 
+/* Names are exact, so a slip in a file that somebody has edited makes a second one. */
+static bool check_names(struct chat_options *options, const struct name_index *names,
+                        const char *kind)
+{
+    const char *pair[2] = {"", ""};
+    int result = chat_names_find_similar(names, pair);
+    if (result > 0) {
+        tool_say(options->tool, "%s: '%s' and '%s' look alike, but are different %s", options->path,
+                 pair[0], pair[1], kind);
+    } else if (result < 0) {
+        tool_say(options->tool, "out of memory");
+    }
+    return result >= 0;
+}
+
 bool chat_options_read(struct chat_options *options, struct tool *tool, const char *path,
                        struct chat_log *log, enum tool_exit *out_exit)
 {
@@ -197,7 +213,8 @@ bool chat_options_read(struct chat_options *options, struct tool *tool, const ch
         tool_say(tool, "%s: it contains no messages", path);
     }
     *out_exit = TOOL_FAILED;
-    return is_read;
+    return is_read && check_names(options, &log->names, "conversations") &&
+           check_names(options, &log->senders, "users");
 }
 
 static void list_free(char **list)

@@ -25,6 +25,7 @@ static void whatsapp_tells_messages_from_notices_pasted_lines_and_files(void **s
          {"1.5.24 9:00 - a: see example.org (new)", "09:00:00 a: see example.org (new)|"},
          {"1.5.24 9:00 - Zo\xeb: x", "09:00:00 Zoë: x|" WINDOWS_1252("1")},
          {"1/9/24 9:00 - Encrypted.\n2/5/24 9:00 - a: x\n3/5/24 9:00 - a: y", AMBIGUOUS},
+         {"24/04/15 9:00 - a: x\n24/04/16 9:00 - a: y", AMBIGUOUS},
          {"24/04/30 9:00 - a: x\n24/05/01 9:00 - a: y", AMBIGUOUS});
 }
 
