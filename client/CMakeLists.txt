@@ -69,7 +69,7 @@ add_subdirectory(chat)
 add_subdirectory(tools)
 
 # Against the shared library itself; the node it talks to is made of the codec.
-foreach(noun messages members envelope history futures nodes arguments rows session)
+foreach(noun messages members envelope history futures nodes arguments records rows session)
     columba_unit_test(library_${noun} LIBS libcolumba columba_proto PkgConfig::UV PkgConfig::CARES
         LABELS threads)
 endforeach()
