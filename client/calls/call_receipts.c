@@ -1,6 +1,7 @@
 #include <string.h>
 
 #include "client/runtime/library.h"
+#include "proto/pair.h"
 
 /* Only channels have more members. */
 #define RECIPIENTS_MAX FANOUT_MEMBERS_MAX
@@ -65,16 +66,18 @@ struct receipts_state {
     struct id message;
     struct columba_receipt *receipts;
     uint32_t count;
+    bool is_direct; /* its first message has an id from before the two users joined */
 };
 
 static void members_ask(struct columba_future *future, const struct id *after);
 
 /* Who came later than the message does not count, unless it was delivered to them all the same: the
  * clocks of nodes and senders are not quite one. */
-static bool is_recipient(const struct id *message, const struct message_member_row *row)
+static bool is_recipient(const struct receipts_state *state, const struct message_member_row *row)
 {
+    const struct id *message = &state->message;
     return !message_id_is_of_sender(message, &row->user) &&
-           (row->joined_at_ms <= message_id_unix_ms(message) ||
+           (state->is_direct || row->joined_at_ms <= message_id_unix_ms(message) ||
             id_compare(&row->delivered_up_to, message) >= 0);
 }
 
@@ -114,7 +117,7 @@ static bool receipts_add(struct columba_future *future, const struct message_mem
     state->receipts = grown;
     for (uint32_t i = 0; i < page->row_count; i++) {
         const struct message_member_row *row = &page->rows[i];
-        if (!is_recipient(&state->message, row)) {
+        if (!is_recipient(state, row)) {
             continue;
         }
         const char *name = call_copy(future, row->name);
@@ -238,7 +241,8 @@ struct columba_future *columba_receipts(struct columba_client *client, const cha
         state = call_allocate(future, 1, sizeof(*state));
     }
     if (state != NULL) {
-        *state = (struct receipts_state){.conversation = id};
+        *state = (struct receipts_state){.conversation = id,
+                                         .is_direct = pair_is_named(slice_of_text(conversation))};
         if (message != NULL) {
             state->message = id_in(message);
         }
