@@ -20,7 +20,7 @@ struct call *call_create(struct gateway *gateway, struct http_request *request,
         .descriptor = protobuf_c_service_descriptor_get_method_by_name(&CHAT_SERVICE, method->name),
         .started_ns = uv_hrtime(),
         .client = gateway->config->client,
-        .options = {.size = sizeof(call->options)}, /* without it, as_user would be ignored */
+        .options = COLUMBA_CALL_AS(NULL, NULL),
     };
     COLUMBA_ASSERT(call->descriptor != NULL);
     gateway->call_count++;

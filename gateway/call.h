@@ -18,7 +18,7 @@ struct call {
     struct columba_client *client;
     /* For every library call. `as_user` is NULL for an administrator, which is also what the
      * library's `by` and `reader` take for one. */
-    struct columba_call options;
+    struct columba_call_as options;
     struct columba_future *future;
     struct status status;
     union {

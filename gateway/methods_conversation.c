@@ -12,13 +12,13 @@ static struct columba_future *create_start(struct call *call, const void *input)
         .member_count = request->n_members,
         .kind = (enum columba_kind)request->kind,
     };
-    return columba_conversation_create(call->client, &create, &call->options);
+    return columba_conversation_create(call->client, &create, &call->options.call);
 }
 
 static struct columba_future *get_start(struct call *call, const void *input)
 {
     const Columba__V1__GetConversationRequest *request = input;
-    return columba_conversation_get(call->client, request->conversation, &call->options);
+    return columba_conversation_get(call->client, request->conversation, &call->options.call);
 }
 
 static void get_fill(struct call *call, void *output)
@@ -51,7 +51,7 @@ static struct columba_future *update_start(struct call *call, const void *input)
         .may_add = (enum columba_who)request->may_add,
         .retention_s = request->new_retention_case != 0 ? retention_s : 0,
     };
-    return columba_conversation_set(call->client, &change, &call->options);
+    return columba_conversation_set(call->client, &change, &call->options.call);
 }
 
 static struct columba_future *members_start(struct call *call, const void *input)
@@ -64,7 +64,7 @@ static struct columba_future *members_start(struct call *call, const void *input
         .after = input_optional_id(call, "after", request->after),
         .limit = request->limit,
     };
-    return input_is_valid(call) ? columba_members(call->client, &read, &call->options) : NULL;
+    return input_is_valid(call) ? columba_members(call->client, &read, &call->options.call) : NULL;
 }
 
 static void members_fill(struct call *call, void *output)
@@ -104,7 +104,7 @@ static struct columba_future *add_start(struct call *call, const void *input)
     struct columba_members_change change =
         change_of(call, request->conversation, request->members, request->n_members);
     change.role = (enum columba_role)request->role;
-    return columba_members_add(call->client, &change, &call->options);
+    return columba_members_add(call->client, &change, &call->options.call);
 }
 
 static struct columba_future *remove_start(struct call *call, const void *input)
@@ -112,7 +112,7 @@ static struct columba_future *remove_start(struct call *call, const void *input)
     const Columba__V1__RemoveMembersRequest *request = input;
     const struct columba_members_change change =
         change_of(call, request->conversation, request->members, request->n_members);
-    return columba_members_remove(call->client, &change, &call->options);
+    return columba_members_remove(call->client, &change, &call->options.call);
 }
 
 static struct columba_future *role_start(struct call *call, const void *input)
@@ -121,7 +121,7 @@ static struct columba_future *role_start(struct call *call, const void *input)
     struct columba_members_change change =
         change_of(call, request->conversation, request->members, request->n_members);
     change.role = (enum columba_role)request->role;
-    return columba_members_set_role(call->client, &change, &call->options);
+    return columba_members_set_role(call->client, &change, &call->options.call);
 }
 
 const struct method conversation_methods[] = {

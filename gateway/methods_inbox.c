@@ -17,7 +17,7 @@ static struct columba_future *inbox_start(struct call *call, const void *input)
         .with_titles = true,
         .conversation = input_optional(request->conversation),
     };
-    return input_is_valid(call) ? columba_inbox(call->client, &read, &call->options) : NULL;
+    return input_is_valid(call) ? columba_inbox(call->client, &read, &call->options.call) : NULL;
 }
 
 static void entry_fill(struct call *call, const struct columba_inbox_entry *entry,
@@ -89,16 +89,18 @@ static struct columba_future *update_start(struct call *call, const void *input)
     choice.set = setting_read(request, &choice);
     input_require(call, choice.set != 0,
                   "set one of archived, pinned, marked_unread, muted_until_ms, draft and accepted");
-    return input_is_valid(call) ? columba_inbox_set(call->client, &choice, &call->options) : NULL;
+    return input_is_valid(call) ? columba_inbox_set(call->client, &choice, &call->options.call)
+                                : NULL;
 }
 
 static struct columba_future *mark_read_start(struct call *call, const void *input)
 {
     const Columba__V1__MarkReadRequest *request = input;
     const struct columba_id *up_to = input_optional_id(call, "message_id", request->message_id);
-    return input_is_valid(call) ? columba_mark_read(call->client, call->claims.user,
-                                                    request->conversation, up_to, &call->options)
-                                : NULL;
+    return input_is_valid(call)
+               ? columba_mark_read(call->client, call->claims.user, request->conversation, up_to,
+                                   &call->options.call)
+               : NULL;
 }
 
 static struct columba_future *receipts_start(struct call *call, const void *input)
@@ -106,7 +108,7 @@ static struct columba_future *receipts_start(struct call *call, const void *inpu
     const Columba__V1__GetReceiptsRequest *request = input;
     const struct columba_id *message = input_optional_id(call, "message_id", request->message_id);
     return input_is_valid(call)
-               ? columba_receipts(call->client, request->conversation, message, &call->options)
+               ? columba_receipts(call->client, request->conversation, message, &call->options.call)
                : NULL;
 }
 
@@ -127,7 +129,8 @@ static void receipts_fill(struct call *call, void *output)
 static struct columba_future *typing_start(struct call *call, const void *input)
 {
     const Columba__V1__SendTypingRequest *request = input;
-    return columba_typing(call->client, call->claims.user, request->conversation, &call->options);
+    return columba_typing(call->client, call->claims.user, request->conversation,
+                          &call->options.call);
 }
 
 const struct method inbox_methods[] = {

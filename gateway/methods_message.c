@@ -64,7 +64,7 @@ static struct columba_future *send_start(struct call *call, const void *input)
     };
     recipient_read(call, request, &send);
     input_require(call, request->type <= UINT8_MAX, "type: at most 255");
-    return input_is_valid(call) ? columba_send(call->client, &send, &call->options) : NULL;
+    return input_is_valid(call) ? columba_send(call->client, &send, &call->options.call) : NULL;
 }
 
 static void send_fill(struct call *call, void *output)
@@ -93,7 +93,7 @@ static struct columba_future *edit_start(struct call *call, const void *input)
         .body_bytes = body.size,
         .change = input_idempotency_key(call, request->idempotency_key),
     };
-    return input_is_valid(call) ? columba_edit(call->client, &edit, &call->options) : NULL;
+    return input_is_valid(call) ? columba_edit(call->client, &edit, &call->options.call) : NULL;
 }
 
 static struct columba_future *delete_start(struct call *call, const void *input)
@@ -106,7 +106,8 @@ static struct columba_future *delete_start(struct call *call, const void *input)
         .message = input_id(call, "message_id", request->message_id),
         .only_for_me = request->only_for_me,
     };
-    return input_is_valid(call) ? columba_delete(call->client, &deletion, &call->options) : NULL;
+    return input_is_valid(call) ? columba_delete(call->client, &deletion, &call->options.call)
+                                : NULL;
 }
 
 static struct columba_future *react_start(struct call *call, const void *input)
@@ -120,7 +121,7 @@ static struct columba_future *react_start(struct call *call, const void *input)
         .reaction = request->reaction,
         .change = input_idempotency_key(call, request->idempotency_key),
     };
-    return input_is_valid(call) ? columba_react(call->client, &react, &call->options) : NULL;
+    return input_is_valid(call) ? columba_react(call->client, &react, &call->options.call) : NULL;
 }
 
 static struct columba_future *pin_start(struct call *call, const void *input)
@@ -134,7 +135,7 @@ static struct columba_future *pin_start(struct call *call, const void *input)
         .is_taken_down = request->unpin,
         .change = input_idempotency_key(call, request->idempotency_key),
     };
-    return input_is_valid(call) ? columba_pin(call->client, &pin, &call->options) : NULL;
+    return input_is_valid(call) ? columba_pin(call->client, &pin, &call->options.call) : NULL;
 }
 
 static struct columba_future *history_start(struct call *call, const void *input)
@@ -152,7 +153,7 @@ static struct columba_future *history_start(struct call *call, const void *input
         .without_deleted = request->without_deleted,
         .only_pinned = request->only_pinned,
     };
-    return input_is_valid(call) ? columba_history(call->client, &read, &call->options) : NULL;
+    return input_is_valid(call) ? columba_history(call->client, &read, &call->options.call) : NULL;
 }
 
 static void history_fill(struct call *call, void *output)

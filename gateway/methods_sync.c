@@ -85,10 +85,10 @@ static struct session *session_at(struct call *call, struct sync_cursor cursor)
 static struct columba_future *page_request(struct call *call, uint32_t timeout_ms)
 {
     /* Events are always one user's, also with an administrator's token. */
-    struct columba_call options = COLUMBA_CALL_AS(call->claims.user, call->claims.device);
-    options.timeout_ms = timeout_ms;
+    struct columba_call_as options = COLUMBA_CALL_AS(call->claims.user, call->claims.device);
+    options.call.timeout_ms = timeout_ms;
     call->session->waiting = call;
-    struct columba_future *future = columba_session_next(call->session->handle, &options);
+    struct columba_future *future = columba_session_next(call->session->handle, &options.call);
     if (future == NULL) {
         sessions_drop(&call->gateway->sessions, call->session);
     }
@@ -100,7 +100,7 @@ static struct columba_future *sync_start(struct call *call, const void *input)
     const Columba__V1__SyncRequest *request = input;
     const struct sync_cursor cursor = cursor_read(call, request->cursor);
     call->session = input_is_valid(call) ? session_at(call, cursor) : NULL;
-    return call->session == NULL ? NULL : page_request(call, call->options.timeout_ms);
+    return call->session == NULL ? NULL : page_request(call, call->options.call.timeout_ms);
 }
 
 static void sync_fail(struct call *call)
@@ -124,9 +124,10 @@ static void sync_done(struct call *call)
     struct session *session = call->session;
     const struct columba_session_page *page = columba_future_session(call->future);
     const uint64_t elapsed_ms = (uv_hrtime() - call->started_ns) / 1000000;
-    if (session->skips_empty_pages && page->count == 0 && elapsed_ms < call->options.timeout_ms) {
+    if (session->skips_empty_pages && page->count == 0 &&
+        elapsed_ms < call->options.call.timeout_ms) {
         session->skips_empty_pages = !page->is_complete;
-        call_await(call, page_request(call, call->options.timeout_ms - (uint32_t)elapsed_ms));
+        call_await(call, page_request(call, call->options.call.timeout_ms - (uint32_t)elapsed_ms));
         return;
     }
     /* The old tag is void from here on, even if the response cannot be built. */

@@ -14,7 +14,7 @@ static void identity_fill(struct call *call, void *output)
 static struct columba_future *devices_start(struct call *call, const void *input)
 {
     (void)input;
-    return columba_devices(call->client, call->claims.user, &call->options);
+    return columba_devices(call->client, call->claims.user, &call->options.call);
 }
 
 static void devices_fill(struct call *call, void *output)
@@ -33,20 +33,21 @@ static void devices_fill(struct call *call, void *output)
 static struct columba_future *unlink_start(struct call *call, const void *input)
 {
     const Columba__V1__UnlinkDeviceRequest *request = input;
-    return columba_device_unlink(call->client, call->claims.user, request->device, &call->options);
+    return columba_device_unlink(call->client, call->claims.user, request->device,
+                                 &call->options.call);
 }
 
 static struct columba_future *push_start(struct call *call, const void *input)
 {
     const Columba__V1__SetPushTokenRequest *request = input;
     return columba_device_set_push(call->client, call->claims.user, call->claims.device,
-                                   request->push_token, &call->options);
+                                   request->push_token, &call->options.call);
 }
 
 static struct columba_future *presence_start(struct call *call, const void *input)
 {
     const Columba__V1__GetPresenceRequest *request = input;
-    return columba_presence_get(call->client, request->user, &call->options);
+    return columba_presence_get(call->client, request->user, &call->options.call);
 }
 
 static void presence_fill(struct call *call, void *output)
@@ -63,12 +64,12 @@ static struct columba_future *contact_start(struct call *call, const void *input
     const enum columba_contact_rule rule = (enum columba_contact_rule)request->rule;
     if (request->target_case == COLUMBA__V1__SET_CONTACT_REQUEST__TARGET_USER) {
         return columba_contact_set(call->client, call->claims.user, request->user, rule,
-                                   &call->options);
+                                   &call->options.call);
     }
     input_require(call, request->target_case != 0 && request->everyone_else,
                   "set user or everyone_else");
     return input_is_valid(call)
-               ? columba_strangers_set(call->client, call->claims.user, rule, &call->options)
+               ? columba_strangers_set(call->client, call->claims.user, rule, &call->options.call)
                : NULL;
 }
 
@@ -79,7 +80,7 @@ static struct columba_future *contacts_start(struct call *call, const void *inpu
     if (*request->after != '\0') {
         read.after = input_id(call, "after", request->after);
     }
-    return input_is_valid(call) ? columba_contacts(call->client, &read, &call->options) : NULL;
+    return input_is_valid(call) ? columba_contacts(call->client, &read, &call->options.call) : NULL;
 }
 
 static void contacts_fill(struct call *call, void *output)

@@ -59,7 +59,7 @@ static bool protocol_check(struct call *call)
 static bool timeout_read(struct call *call)
 {
     const char *text = http_header(call->request, "Connect-Timeout-Ms");
-    call->options.timeout_ms =
+    call->options.call.timeout_ms =
         call->method->timeout_ms > 0 ? call->method->timeout_ms : call->gateway->config->timeout_ms;
     if (text == NULL) {
         return true;
@@ -70,8 +70,8 @@ static bool timeout_read(struct call *call)
                            "Connect-Timeout-Ms must be a number of at most ten digits");
     }
     const unsigned long long timeout_ms = strtoull(text, NULL, 10);
-    if (timeout_ms < call->options.timeout_ms) {
-        call->options.timeout_ms = (uint32_t)timeout_ms;
+    if (timeout_ms < call->options.call.timeout_ms) {
+        call->options.call.timeout_ms = (uint32_t)timeout_ms;
     }
     return timeout_ms > 0 ||
            status_fail(&call->status, STATUS_DEADLINE_EXCEEDED, "Connect-Timeout-Ms is 0");

@@ -10,7 +10,7 @@
 /* What a message takes beside its texts; for the count of bytes under way. */
 #define CALL_OVERHEAD_BYTES 256u
 
-static bool delegation_set(struct columba_future *future, const struct columba_call *call)
+static bool delegation_set(struct columba_future *future, const struct columba_call_as *call)
 {
     struct slice name;
     if (call->as_user == NULL && call->as_device == NULL) {
@@ -43,11 +43,13 @@ struct columba_future *call_begin(struct columba_client *client, const struct co
         future_refuse(future, ERR_INVALID, "%s", refusal);
         return future;
     }
-    struct columba_call own = {.size = 0};
+    struct columba_call_as as = {.as_user = NULL};
     enum consistency known;
-    if (call != NULL && !call_arguments(future, call, &own, sizeof(own))) {
+    if (call != NULL && !call_arguments(future, call, (struct columba_call *)&as,
+                                        call->size < sizeof(as) ? sizeof(as.call) : sizeof(as))) {
         return call_end(future);
     }
+    const struct columba_call own = as.call;
     if (own.consistency != COLUMBA_CONSISTENCY_DEFAULT &&
         (!consistency_from_number((uint32_t)own.consistency, &known) ||
          known == CONSISTENCY_SERIAL)) {
@@ -58,7 +60,7 @@ struct columba_future *call_begin(struct columba_client *client, const struct co
     future->deadline_ms =
         library_now(client) + (own.timeout_ms > 0 ? own.timeout_ms : client->timeout_ms);
     future->consistency = own.consistency != 0 ? (uint32_t)own.consistency : client->consistency;
-    return delegation_set(future, &own) ? future : call_end(future);
+    return delegation_set(future, &as) ? future : call_end(future);
 }
 
 struct columba_future *call_begin_own(struct columba_client *client,

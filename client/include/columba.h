@@ -381,14 +381,18 @@ struct columba_call {
     size_t size;                          /* 0, or sizeof */
     enum columba_consistency consistency; /* DEFAULT: the client's */
     uint32_t timeout_ms;                  /* 0: the client's */
-    /* For a service identity: the nodes check the call as if this user had made it, and reject it
-     * if that device was unlinked. Both are ignored while `size` is 0: use COLUMBA_CALL_AS. */
+};
+
+/* For a service identity: the nodes check the call as if this user had made it, and reject it if
+ * that device was unlinked. Initialise it with COLUMBA_CALL_AS, and pass the address of `call`. */
+struct columba_call_as {
+    struct columba_call call; /* its size is that of the whole struct */
     const char *as_user;
     const char *as_device; /* may be NULL */
 };
 #define COLUMBA_CALL_AS(user, device)                                                              \
     {                                                                                              \
-        sizeof(struct columba_call), COLUMBA_CONSISTENCY_DEFAULT, 0, (user), (device)              \
+        {sizeof(struct columba_call_as), COLUMBA_CONSISTENCY_DEFAULT, 0}, (user), (device)         \
     }
 
 /* Done when a first node has been reached and knows us: it tells early what is wrong, and from then

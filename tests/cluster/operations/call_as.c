@@ -19,14 +19,14 @@ static enum columba_error_code result_of(struct columba_future *future)
 }
 
 static enum columba_error_code burst(struct columba_client *client, const char *from,
-                                     const struct columba_call *call)
+                                     const struct columba_call_as *call)
 {
     const struct columba_message_send send = {
         .from = from, .to = "club", .body = "x", .body_bytes = 1};
     struct columba_future *futures[BURST];
     enum columba_error_code worst = COLUMBA_ERROR_OK;
     for (int i = 0; i < BURST; i++) {
-        futures[i] = columba_send(client, &send, call);
+        futures[i] = columba_send(client, &send, &call->call);
     }
     for (int i = 0; i < BURST; i++) {
         const enum columba_error_code code = result_of(futures[i]);
@@ -36,27 +36,27 @@ static enum columba_error_code burst(struct columba_client *client, const char *
 }
 
 static enum columba_error_code run(struct columba_client *client, const char *verb,
-                                   const char *object, const struct columba_call *call)
+                                   const char *object, const struct columba_call_as *call)
 {
     const struct columba_history_read read = {.conversation = object};
     if (strcmp(verb, "send-from") == 0) {
         return burst(client, object, call);
     }
     if (strcmp(verb, "unlink") == 0) {
-        return result_of(columba_device_unlink(client, call->as_user, object, call));
+        return result_of(columba_device_unlink(client, call->as_user, object, &call->call));
     }
     if (strcmp(verb, "sync") == 0) {
         const struct columba_session_new open = {.user = object, .device = call->as_device};
         struct columba_session *session = columba_session_open(client, &open, NULL);
-        const enum columba_error_code code = result_of(columba_session_next(session, call));
+        const enum columba_error_code code = result_of(columba_session_next(session, &call->call));
         columba_session_destroy(session);
         return code;
     }
-    enum columba_error_code code = result_of(columba_history(client, &read, call));
+    enum columba_error_code code = result_of(columba_history(client, &read, &call->call));
     for (int i = 0;
          strcmp(verb, "read-until-error") == 0 && code == COLUMBA_ERROR_OK && i < POLLS_MAX; i++) {
         usleep(100000);
-        code = result_of(columba_history(client, &read, call));
+        code = result_of(columba_history(client, &read, &call->call));
     }
     return code;
 }
@@ -73,7 +73,7 @@ int main(int argc, char **argv)
     columba_options_set_keyspace(options, getenv("COLUMBA_KEYSPACE"));
     struct columba_client *client = columba_client_create(options, NULL);
     columba_options_destroy(options);
-    struct columba_call call = COLUMBA_CALL_AS(name_of(argv[1]), name_of(argv[2]));
+    struct columba_call_as call = COLUMBA_CALL_AS(name_of(argv[1]), name_of(argv[2]));
     for (int i = 3; i + 1 < argc; i += 2) {
         if (strcmp(argv[i], "as") == 0) {
             call.as_user = name_of(argv[i + 1]);

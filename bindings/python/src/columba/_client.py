@@ -69,8 +69,10 @@ class BaseClient(Connection):
         view = copy.copy(self)
         view._owner = self._owner or self  # collecting the owner would close the connections
         view.user = user
-        view._call = struct("call", consistency=self._call.consistency, as_user=user,
-                            as_device=device)
+        view._call_as = struct("call_as", as_user=user, as_device=device)  # owns the memory
+        view._call = ffi.addressof(view._call_as, "call")
+        view._call.size = ffi.sizeof("struct columba_call_as")
+        view._call.consistency = self._call.consistency
         return view
 
     def _sender(self) -> str:

@@ -57,6 +57,7 @@ def envelope(reply_to: UUID | None, mentions: Iterable[str], ttl: int | None) ->
 class Connection(Resource):
     user: str | None
     _call: CData = ffi.NULL
+    _call_as: CData = ffi.NULL
     _secure: CData = ffi.NULL
 
     def _start(self) -> None:
