@@ -64,6 +64,9 @@ static struct columba_future *send_start(struct call *call, const void *input)
     };
     recipient_read(call, request, &send);
     input_require(call, request->type <= UINT8_MAX, "type: at most 255");
+    /* Admins cannot delete a message of this type, so plain text must not pass for one. */
+    input_require(call, request->type != COLUMBA_TYPE_SECURE,
+                  "type: 7 is reserved for the library's end-to-end encryption");
     return input_is_valid(call) ? columba_send(call->client, &send, &call->options.call) : NULL;
 }
 

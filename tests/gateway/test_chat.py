@@ -188,6 +188,17 @@ class Chat(Case):
         backend.call("RemoveMembers", conversation=room, members=[ben.name])
         self.assert_error(ben.ask("Send", conversation=room, text="x"), 403, "permission_denied")
 
+    def test_no_message_type_escapes_moderation(self):
+        _, ben, room = self.group()
+        disguised = ben.ask("Send", conversation=room, text="spam", type=7)
+        self.assert_error(disguised, 400, "invalid_argument")
+        sent = ben.call("Send", conversation=room, text="spam", type=8)
+        moderator = User("moderator", scope="columba:admin")
+        moderator.call("AddMembers", conversation=room, members=[moderator.name], role="ROLE_ADMIN")
+        moderator.call("Delete", **sent)
+        (message,) = ben.call("GetHistory", conversation=room)["messages"]
+        self.assert_has(message, deleted=True)
+
     def test_an_unlinked_device_is_logged_out(self):
         ann, ben, room = self.group()
         laptop = User(ann.name, did="laptop")

@@ -63,3 +63,10 @@ def test_both_bots_talk_with_the_terminal_chat(cluster, tmp_path, eventually, re
     assert all(message.encrypted and not message.body for message in stored)
     logs = b"".join(path.read_bytes() for path in cluster.folder.glob("cluster/node1/**/*.log"))
     assert b"juliet" in logs and b"good night" not in logs
+
+
+def test_the_bot_survives_a_message_too_long_to_echo(columba_cluster, tmp_path):
+    with running("bot.py", tmp_path, columba_cluster.token("bot")):
+        ada = columba_cluster.device("ada")
+        ada.send(b"\xff" * 30_000, to_user="bot")  # three times as long once decoded
+        assert ada.receive(timeout=60).text == "You said: " + "\ufffd" * 1000

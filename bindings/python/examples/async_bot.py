@@ -9,7 +9,7 @@ async def main() -> None:
         await bot.connect()
         print("ready", flush=True)
         async for message in bot.incoming():
-            await bot.reply(message, f"You said: {message.text}")
+            await bot.reply(message, f"You said: {message.text[:1000]}")
 
 
 asyncio.run(main())
