@@ -11,6 +11,7 @@ const ADVICE = new Map([
   ["clock_skew", "Check NTP. Beyond 5 s the node rejects client requests."],
   ["disk_low", "Free space or add a node before writes are rejected."],
   ["disk_full", "The node rejects writes until you free space."],
+  ["certificate_expiry", "Rotate its identity. Other nodes do not connect to a node whose certificate has expired."],
   ["hot_conversation", "Its replicas carry this load alone. See the top conversations and users."],
 ]);
 

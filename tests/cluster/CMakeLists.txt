@@ -128,7 +128,7 @@ columba_cluster_test(centres)
 columba_cluster_test(distance LABELS slow)
 columba_cluster_test(tasks)
 columba_cluster_test(reload)
-columba_cluster_test(doctor)
+columba_cluster_test(doctor LABELS heavy) # faketime preloads a library
 columba_cluster_test(backup_list)
 columba_cluster_test(examples)
 columba_cluster_test(chat)

@@ -30,6 +30,7 @@ static const char *const severity_names[SEVERITIES] = {"critical", "warning", "a
     X(disk_full, CRITICAL, "Free space, for example with 'columbactl snapshot delete'. Writes then resume.") \
     X(clock_wrong, CRITICAL, "Correct its clock and check NTP. The node then resumes.") \
     X(corruption, CRITICAL, "Run 'columbactl verify' and check its disk.") \
+    X(certificate_expired, CRITICAL, "Run 'columbactl keys rotate node NAME' and install the new file before you restart any node.") \
     X(no_response, WARNING, "Run this command again. If it persists, check the node's load and the route to it.") \
     X(drained, WARNING, "Restart it.") \
     X(rebuilding, WARNING, "Stop no other node until it is finished; see 'columbactl tasks list'.") \
@@ -153,7 +154,9 @@ static void upkeep_examine(struct doctor *doctor, const json_t *node)
     const double hints = number(node, "info.counters.hints");
     const double repair_days = number(node, "info.risk.repair_age_ms") / 1000 / DAY_S;
     const double backup_days = number(node, "info.risk.backup_age_ms") / 1000 / DAY_S;
-    if (expiry_s > 0 && valid_days < CERTIFICATE_MIN_DAYS) {
+    if (survey_certificate_has_expired(node)) {
+        report(doctor, KIND_certificate_expired, "has an expired certificate");
+    } else if (expiry_s > 0 && valid_days < CERTIFICATE_MIN_DAYS) {
         report(doctor, KIND_certificate_expiry, "has a certificate that expires in %.1f days",
                valid_days);
     }

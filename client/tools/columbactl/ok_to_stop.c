@@ -80,6 +80,24 @@ static bool stays_available(const struct survey *survey, const json_t *usable, j
     return is_available;
 }
 
+static bool can_reconnect(const struct survey *survey, json_t *reasons)
+{
+    bool are_valid = true;
+    const char *name;
+    const json_t *node;
+    json_object_foreach(survey->nodes, name, node)
+    {
+        if (survey_certificate_has_expired(node)) {
+            are_valid = false;
+            json_array_append_new(
+                reasons, json_sprintf("%s has an expired certificate and could not reconnect: "
+                                      "rotate it first",
+                                      name));
+        }
+    }
+    return are_valid;
+}
+
 static void lines_show(const json_t *lines)
 {
     for (size_t i = 0; i < json_array_size(lines); i++) {
@@ -101,7 +119,8 @@ static enum tool_exit verdict_give(struct tool *tool, const struct survey *surve
     json_t *reasons = json_array();
     json_t *notes = json_array();
     json_t *usable = usable_find(survey, stopping, notes);
-    const bool is_ok = stays_available(survey, usable, reasons);
+    const bool is_available = stays_available(survey, usable, reasons);
+    const bool is_ok = can_reconnect(survey, reasons) && is_available;
     json_decref(usable);
     json_t *verdict = json_pack("{s:b, s:o, s:o}", "ok", is_ok, "reasons", reasons, "notes", notes);
     return show_result(tool, verdict_show, verdict) && is_ok ? TOOL_DONE : TOOL_FAILED;

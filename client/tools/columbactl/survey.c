@@ -1,6 +1,7 @@
 #include "client/tools/columbactl/survey.h"
 
 #include <string.h>
+#include <time.h>
 
 #include "client/tools/columbactl/columbactl_tables.h"
 
@@ -125,6 +126,12 @@ void survey_clear(struct survey *survey)
 bool survey_is_serving(const json_t *node)
 {
     return strcmp(show_text(json_object_get(node, "info"), "mode"), "normal") == 0;
+}
+
+bool survey_certificate_has_expired(const json_t *node)
+{
+    const double expiry_s = json_number_value(survey_field(node, "info.shell.certificate_expiry"));
+    return expiry_s > 0 && expiry_s <= (double)time(NULL);
 }
 
 static bool reaches(const json_t *node, const char *name)

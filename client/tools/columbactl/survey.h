@@ -27,6 +27,8 @@ void survey_clear(struct survey *survey);
 json_t *survey_field(const json_t *object, const char *path);
 /* It responds, and is not draining. */
 bool survey_is_serving(const json_t *node);
+/* Such a node keeps its connections to other nodes, but cannot open new ones. */
+bool survey_certificate_has_expired(const json_t *node);
 /* A serving node that has no connection to `name` and is not a key of `ignored`, or NULL. */
 const char *survey_cut_off_from(const struct survey *survey, const char *name,
                                 const json_t *ignored);

@@ -14,7 +14,7 @@
 
 /* Below the node's own 7411, because several nodes on one address usually count upwards. */
 #define PORT_DEFAULT 7410U
-/* Half of OPEN_FILES_OTHER. Further clients wait in the listen backlog. */
+/* Half of OPEN_FILES_OTHER. */
 #define CONNECTIONS_MAX 32U
 #define IDLE_TIMEOUT_S 5U
 #define TOKEN_BYTES 16U
@@ -23,6 +23,8 @@ struct http_server {
     struct MHD_Daemon *daemon; /* NULL: HTTP is off */
     struct monitor *monitor;
     struct routes routes;
+    struct MHD_Connection *connections[CONNECTIONS_MAX]; /* oldest first; HTTP thread only */
+    unsigned connection_count;
     bool is_announced;
     char address[ADDRESS_TEXT_BYTES];
     char token[2 * TOKEN_BYTES + 1];
@@ -90,6 +92,44 @@ static enum MHD_Result request_handle(void *context, struct MHD_Connection *conn
     return respond(connection, routes_get(&server->routes, path, has_token(server, connection)));
 }
 
+/* Every byte restarts the library's timeout, so slow clients could hold all connections and lock
+ * the probes out. Taking the last free connection therefore ends the oldest. */
+static void connection_add(struct http_server *server, struct MHD_Connection *connection)
+{
+    if (server->connection_count < CONNECTIONS_MAX) {
+        server->connections[server->connection_count++] = connection;
+    }
+    if (server->connection_count == CONNECTIONS_MAX) {
+        const union MHD_ConnectionInfo *oldest =
+            MHD_get_connection_info(server->connections[0], MHD_CONNECTION_INFO_CONNECTION_FD);
+        if (oldest != NULL) {
+            shutdown(oldest->connect_fd, SHUT_RDWR); /* the library closes it */
+        }
+    }
+}
+
+static void connection_remove(struct http_server *server, const struct MHD_Connection *connection)
+{
+    unsigned kept = 0;
+    for (unsigned i = 0; i < server->connection_count; i++) {
+        if (server->connections[i] != connection) {
+            server->connections[kept++] = server->connections[i];
+        }
+    }
+    server->connection_count = kept;
+}
+
+static void connection_changed(void *context, struct MHD_Connection *connection, void **state,
+                               enum MHD_ConnectionNotificationCode code)
+{
+    (void)state;
+    if (code == MHD_CONNECTION_NOTIFY_STARTED) {
+        connection_add(context, connection);
+    } else {
+        connection_remove(context, connection);
+    }
+}
+
 /* Returns NULL, or why it failed. Port 0 takes any free port. */
 static const char *socket_listen(const struct address *address, int *out_socket)
 {
@@ -130,10 +170,11 @@ static const char *daemon_start(struct http_server *server, struct address addre
     if (address.port == 0 && getsockname(fd, &bound.any, &size) == 0) {
         address_of_socket(&bound.any, &address);
     }
-    server->daemon = MHD_start_daemon(
-        MHD_USE_POLL_INTERNAL_THREAD | MHD_USE_ITC, 0, NULL, NULL, request_handle, server,
-        MHD_OPTION_LISTEN_SOCKET, fd, MHD_OPTION_CONNECTION_LIMIT, CONNECTIONS_MAX,
-        MHD_OPTION_CONNECTION_TIMEOUT, IDLE_TIMEOUT_S, MHD_OPTION_END);
+    server->daemon =
+        MHD_start_daemon(MHD_USE_POLL_INTERNAL_THREAD | MHD_USE_ITC, 0, NULL, NULL, request_handle,
+                         server, MHD_OPTION_LISTEN_SOCKET, fd, MHD_OPTION_CONNECTION_LIMIT,
+                         CONNECTIONS_MAX, MHD_OPTION_CONNECTION_TIMEOUT, IDLE_TIMEOUT_S,
+                         MHD_OPTION_NOTIFY_CONNECTION, connection_changed, server, MHD_OPTION_END);
     if (server->daemon == NULL) {
         return "out of memory, threads or open files";
     }

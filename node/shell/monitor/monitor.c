@@ -125,7 +125,7 @@ static json_t *activity_report(struct node *node)
                   (json_int_t)report_resident_bytes(), "clients",
                   (json_int_t)node->intake.sides[INTAKE_CLIENTS].connections, "disk_free_bytes",
                   (json_int_t)disk.free_bytes, "disk_total_bytes", (json_int_t)disk.total_bytes,
-                  "problems", symptoms_report(monitor->symptoms), "tasks",
+                  "problems", symptoms_report(monitor->symptoms, node), "tasks",
                   recent_tasks_report(node), "top", top_report(&monitor->top, node), "slow",
                   slow_log_report(&monitor->slow, node, &monitor->names));
     json_object_update_new(report, traffic_recent_report(&monitor->traffic, node));

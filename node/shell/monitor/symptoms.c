@@ -14,6 +14,8 @@
 #define DISK_LOW_PERCENT 10U
 #define HOT_REQUESTS_PER_S 50
 #define HOT_SHARE 0.5
+#define CERTIFICATE_MIN_DAYS 14
+#define DAY_S 86400.0
 #define LOG_INTERVAL_MS 300000U
 
 static const char *const kinds[SYMPTOM_KINDS] = {"slow_disk", "disk_low", "hot_conversation"};
@@ -92,9 +94,26 @@ void symptoms_tick(struct symptom symptoms[SYMPTOM_KINDS], const struct node *no
     }
 }
 
-json_t *symptoms_report(const struct symptom symptoms[SYMPTOM_KINDS])
+/* Not logged here, because the code that loads the identity warns daily. */
+static void certificate_report(const struct node *node, json_t *problems)
+{
+    const double expiry_s = (double)node->counters.certificate_expiry;
+    const double days = (expiry_s - (double)node->turn.unix_ms / 1000) / DAY_S;
+    const char *name = node->config->node_name;
+    if (expiry_s > 0 && days < CERTIFICATE_MIN_DAYS) {
+        json_t *text =
+            days > 0 ? json_sprintf("%s has a certificate that expires in %.1f days", name, days)
+                     : json_sprintf("%s has an expired certificate", name);
+        json_array_append_new(problems, json_pack("{s:s, s:s, s:o}", "severity",
+                                                  days > 0 ? "warning" : "critical", "kind",
+                                                  "certificate_expiry", "text", text));
+    }
+}
+
+json_t *symptoms_report(const struct symptom symptoms[SYMPTOM_KINDS], const struct node *node)
 {
     json_t *problems = json_array();
+    certificate_report(node, problems);
     for (unsigned i = 0; i < SYMPTOM_KINDS; i++) {
         if (symptoms[i].text[0] != '\0') {
             json_array_append_new(

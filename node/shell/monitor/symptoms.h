@@ -29,7 +29,7 @@ struct disk_usage symptoms_disk_usage(const struct node *node);
 uint64_t symptoms_commit_age_ms(const struct node *node);
 void symptoms_tick(struct symptom symptoms[SYMPTOM_KINDS], const struct node *node,
                    const struct traffic *traffic, const struct top *top);
-/* [{"severity": "warning", "kind": text, "text": text}, …] */
-json_t *symptoms_report(const struct symptom symptoms[SYMPTOM_KINDS]);
+/* [{"severity": text, "kind": text, "text": text}, …], also for an expiring certificate. */
+json_t *symptoms_report(const struct symptom symptoms[SYMPTOM_KINDS], const struct node *node);
 
 #endif
