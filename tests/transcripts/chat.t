@@ -92,11 +92,11 @@ With --secure all is encrypted, with --plain nothing. What was begun is kept as 
   <now>  <id4>  ann: [secure] [end-to-end encrypted]
   <now>  <id5>  ann: Moles
 
-It tells when the nodes show other devices of somebody.
+It tells when the nodes show other devices of somebody. Any key clears the notice, so none is sent while waiting.
 
   $ quietly columba secure devices bob; chat ann; shows shed; keys shed Enter; shows Spades; keys Rakes Enter; shows 'Rakes ✓'
   $ quietly columba secure reset bob -d other; keys Hoes Enter
-  $ is_told() { sleep 0.1; terminal send-keys End \; capture-pane -p | grep "bob: this user's device list"; }; eventually is_told
+  $ shows "bob: this user's device list"
 
 It follows the terminal's size, and ends with the terminal, also where the signals for that do not come.
 

@@ -355,11 +355,11 @@ static bool only_asks(const char *asks, const struct message_admin *admin)
 static const char *change_refusal(enum certificate_kind kind, const char *command)
 {
     if (kind == CERTIFICATE_MONITOR) {
-        return "a monitor identity cannot change anything: use an operator identity";
+        return "a monitor identity may not run this command: use an operator identity";
     }
     if (kind == CERTIFICATE_BACKUP && strcmp(command, "backup") != 0 &&
         strcmp(command, "snapshot") != 0) {
-        return "a backup identity can change only backups and snapshots: use an operator identity";
+        return "a backup identity may not run this command: use an operator identity";
     }
     return NULL;
 }
