@@ -65,8 +65,8 @@ struct message_keys_read {
 #define KEYS_READ_FIELDS(F)                                                                        \
     F(U32, source)                                                                                 \
     F(U64, tables)                                                                                 \
-    F(U32, limit) F(U64, topology_version) F(BYTES, begin) F(BYTES, end) F(U64, incarnation)       \
-        F(U64, sequence)
+    F(U32, limit)                                                                                  \
+    F(U64, topology_version) F(BYTES, begin) F(BYTES, end) F(U64, incarnation) F(U64, sequence)
 
 struct message_keys {
     enum columba_error error;

@@ -130,11 +130,11 @@ COLUMBA_API struct columba_future *columba_secure_send(struct columba_secure *se
 
 /* As columba_edit, _react and _delete, with their errors and columba_secure_send's, for the devices
  * that can read the conversation now. `from` is NULL or the device's user, edited_at_ms is left
- * out. The nodes see who changes which message and when; of a reaction not even whether it was
- * taken back. A message has room for some hundred of these (TOO_LARGE). columba_future_change has
- * the change's id. Deletions by columba_delete are refused by the devices that have read the
- * message, also those only_for_me: these are signed.
- * Edits and reactions are refused by them if the message is plain. */
+ * out, and an edit drops an attachment that it does not repeat. The nodes see who changes which
+ * message and when; of a reaction not even whether it was taken back. A message has room for some
+ * hundred of these (TOO_LARGE). columba_future_change has the change's id. Deletions by
+ * columba_delete are refused by the devices that have read the message, also those only_for_me:
+ * these are signed. Edits and reactions are refused by them if the message is plain. */
 COLUMBA_API struct columba_future *columba_secure_edit(struct columba_secure *secure,
                                                        const struct columba_message_edit *edit,
                                                        const struct columba_call *call);
