@@ -30,7 +30,7 @@
 #include "node/store/rocksdb/rocksdb_snapshot.h"
 #include "node/store/rocksdb/rocksdb_status.h"
 #include "node/store/rocksdb/rocksdb_sums.h"
-#include "node/store/rocksdb/rocksdb_upkeep.h"
+#include "node/store/rocksdb/write_rate.h"
 #include "node/store/files/store_files.h"
 
 struct engine_batch {
@@ -393,8 +393,8 @@ static const struct engine_table rocksdb_table = {
 
 void engine_rocksdb_rate_set(struct engine *engine, uint64_t bytes_per_s)
 {
-    if (engine->table == &rocksdb_table) {
-        rocksdb_upkeep_rate_set(rocksdb_engine_of(engine)->setup.rows, bytes_per_s);
+    if (engine->table == &rocksdb_table && rocksdb_engine_of(engine)->setup.rate != NULL) {
+        write_rate_set(rocksdb_engine_of(engine)->setup.rate, bytes_per_s);
     }
 }
 

@@ -243,7 +243,7 @@ void rocksdb_setup_init(struct rocksdb_setup *setup, const struct engine_rocksdb
     /* Without it a flush takes a whole CPU for as long as it lasts, and the three nodes of a
      * cluster on one machine (or three engines on one disk) starve what users wait for. */
     if (options->background_bytes_per_s > 0) {
-        rocksdb_upkeep_limit(setup->rows, options->background_bytes_per_s);
+        setup->rate = rocksdb_upkeep_limit(setup->rows, options->background_bytes_per_s);
         rocksdb_upkeep_watch(setup->rows);
     }
     setup->rows = named_option_add(setup->rows, LOGS_KNOWN_OPTION);

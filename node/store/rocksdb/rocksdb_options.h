@@ -27,6 +27,7 @@ struct rocksdb_setup {
     rocksdb_options_t *local;
     rocksdb_cache_t *cache;
     rocksdb_env_t *env;
+    struct write_rate *rate;      /* NULL: no limit */
     const struct data_keys *keys; /* NULL: none */
     rocksdb_compactionfilter_t *filter;
     rocksdb_compactoptions_t *compaction; /* that an operator asks for */

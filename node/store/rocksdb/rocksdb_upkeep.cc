@@ -37,6 +37,11 @@ class Limiter : public RateLimiter
         write_rate_clear(&rate_);
     }
 
+    write_rate *Rate()
+    {
+        return &rate_;
+    }
+
     /* A compaction is low, unless commits wait for it. */
     using RateLimiter::Request;
     void Request(int64_t bytes, Env::IOPriority priority) override
@@ -133,16 +138,11 @@ constexpr std::chrono::milliseconds ASK_INTERVAL(100);
 
 } // namespace
 
-void rocksdb_upkeep_limit(rocksdb_options_t *options, uint64_t bytes_per_s)
+write_rate *rocksdb_upkeep_limit(rocksdb_options_t *options, uint64_t bytes_per_s)
 {
-    options->rep.rate_limiter = std::make_shared<Limiter>(bytes_per_s);
-}
-
-void rocksdb_upkeep_rate_set(const rocksdb_options_t *options, uint64_t bytes_per_s)
-{
-    if (options->rep.rate_limiter != nullptr) {
-        options->rep.rate_limiter->SetBytesPerSecond(static_cast<int64_t>(bytes_per_s));
-    }
+    const auto limiter = std::make_shared<Limiter>(bytes_per_s);
+    options->rep.rate_limiter = limiter;
+    return limiter->Rate();
 }
 
 void rocksdb_upkeep_watch(rocksdb_options_t *options)

@@ -8,10 +8,9 @@
 #include <rocksdb/c.h>
 #include <stdbool.h>
 
-/* A database with these options writes its tables at that rate (write_rate.h). */
-void rocksdb_upkeep_limit(rocksdb_options_t *options, uint64_t bytes_per_s);
-/* Changes that rate, if it has one, while it is open. */
-void rocksdb_upkeep_rate_set(const rocksdb_options_t *options, uint64_t bytes_per_s);
+/* A database with these options writes its tables at that rate (write_rate.h). The result lives
+ * as long as the options. */
+struct write_rate *rocksdb_upkeep_limit(rocksdb_options_t *options, uint64_t bytes_per_s);
 
 /* It knows what its tables take, and begins only compactions that are allowed (rocksdb_room.h). */
 void rocksdb_upkeep_watch(rocksdb_options_t *options);
