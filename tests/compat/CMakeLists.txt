@@ -11,7 +11,7 @@ function(columba_compat_test name script)
         ENVIRONMENT COLUMBA_BUILD_DIR=${CMAKE_BINARY_DIR})
 endfunction()
 
-foreach(name convert first_library first_programs released_library)
+foreach(name convert first_library first_programs released_import released_library)
     columba_compat_test(${name} ${name})
 endforeach()
 columba_compat_test(convert_chat convert_chat ARGUMENTS ncar-zulip)

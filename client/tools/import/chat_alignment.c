@@ -1,5 +1,6 @@
 #include "client/tools/import/chat_alignment.h"
 
+#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -79,7 +80,10 @@ static bool stored_keep(struct walk *walk, const struct columba_message *message
         walk->stored = grown;
         walk->stored_capacity = capacity;
     }
-    walk->stored[walk->stored_count++] = chat_stored_of(message);
+    struct chat_stored stored = chat_stored_of(message);
+    stored.has_other_key = message->problem != COLUMBA_ERROR_OK ||
+                           message->is_encrypted != (walk->alignment->tool->key_file != NULL);
+    walk->stored[walk->stored_count++] = stored;
     return true;
 }
 
@@ -189,9 +193,56 @@ static void page_landed(struct flight *flight, struct columba_future *future, vo
     walk_end(walk);
 }
 
+/* 0.1.0 names Slack's direct conversations "ann, ben", in the export's order. Where that one
+ * exists, the history continues there. False: failed (said). */
+static bool legacy_name_adopt(struct chat_log *log, struct tool *tool,
+                              struct chat_conversation *conversation)
+{
+    const char *other = NULL;
+    for (size_t i = 0; i < conversation->member_count; i++) {
+        const struct chat_member *member = &conversation->members[i];
+        other = member->has_left || member->name == conversation->owner ? other : member->name;
+    }
+    char name[COLUMBA_NAME_MAX_BYTES + 1];
+    int size = other ? snprintf(name, sizeof(name), "%s, %s", conversation->owner, other) : 0;
+    if (size <= 0 || (size_t)size >= sizeof(name)) {
+        return true;
+    }
+    struct columba_future *future = columba_conversation_get(tool->client, name, NULL);
+    bool is_absent = future && columba_future_wait(future) == COLUMBA_ERROR_UNKNOWN_CONVERSATION;
+    bool exists = !is_absent && tool_wait(tool, future, "looking for %s", name);
+    columba_future_destroy(future);
+    if (!exists) {
+        return is_absent;
+    }
+    char *kept = arena_allocate(&log->arena, (size_t)size + 1);
+    if (!kept) {
+        tool_say(tool, "out of memory");
+        return false;
+    }
+    conversation->name = memcpy(kept, name, (size_t)size + 1);
+    return true;
+}
+
+static bool legacy_names_adopt(struct chat_log *log, struct tool *tool)
+{
+    for (size_t i = 0; i < log->conversation_count; i++) {
+        struct chat_conversation *conversation = &log->conversations[i];
+        bool is_slack_direct = conversation->members_are_all && conversation->owner &&
+                               strcmp(log->format, "slack") == 0;
+        if (is_slack_direct && !legacy_name_adopt(log, tool, conversation)) {
+            return false;
+        }
+    }
+    return true;
+}
+
 bool chat_align(struct chat_log *log, struct tool *tool, struct flight *flight)
 {
     struct alignment alignment = {.tool = tool, .flight = flight, .has_bar = !log->parts};
+    if (!legacy_names_adopt(log, tool)) {
+        return false;
+    }
     if (alignment.has_bar) {
         progress_begin("stored already", log->conversation_count);
     }

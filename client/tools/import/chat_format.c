@@ -154,6 +154,11 @@ static bool input_read(struct chat_reading *reading, struct input *input)
 {
     const char *name = reading->options->format;
     enum format_id id = name ? format_named(name) : format_detect(reading);
+    if (input->skipped_archives > 0) {
+        chat_reading_note(
+            reading, "%zu archives inside it were skipped: import each one that holds messages",
+            input->skipped_archives);
+    }
     if (id != UNKNOWN && input->is_collection) {
         files_select(reading, input, id);
     }

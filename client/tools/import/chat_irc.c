@@ -16,6 +16,7 @@
 #include <stdlib.h>
 #include <string.h>
 #include <time.h>
+#include <unistr.h>
 
 #include "base/utf8.h"
 #include "client/tools/import/chat_format.h"
@@ -33,6 +34,7 @@ struct irc {
     int last_second;
     int64_t last_ms;
     struct text_buffer converted;
+    struct text_buffer legacy_text;
 };
 
 struct irc_stamp {
@@ -314,6 +316,38 @@ static bool take_tabbed(const char *text, char *out_nick, const char **out_text,
     return take_nick(text, size, out_nick);
 }
 
+static bool message_parse(const char *text, char *out_nick, const char **out_text, bool *out_action)
+{
+    bool is_tabbed = *text == '\t';
+    text += strspn(text, " \t");
+    return (is_tabbed && take_tabbed(text, out_nick, out_text, out_action)) ||
+           take_message(text, out_nick, out_text, out_action);
+}
+
+/* Sets irc->legacy_text: 0.1.0 keeps colour codes, and assumes Latin-1. False: no memory. */
+static bool legacy_text_find(struct irc *irc, const char *line)
+{
+    char nick[NICK_BYTES];
+    const char *said;
+    bool is_action;
+    const char *rest = take_stamp(irc, line, &(struct irc_stamp){0});
+    struct text_buffer *text = &irc->legacy_text;
+    text->size = 0;
+    if (!rest || !message_parse(rest, nick, &said, &is_action)) {
+        return true;
+    }
+    text_buffer_append(text, slice_of_text(is_action ? "/me " : ""));
+    if (utf8_is_valid(slice_of_text(line))) {
+        return text_buffer_append(text, slice_of_text(said));
+    }
+    for (; *said; said++) {
+        uint8_t bytes[2];
+        int size = u8_uctomb(bytes, (uint8_t)*said, sizeof(bytes));
+        text_buffer_append(text, slice_of(bytes, (size_t)size));
+    }
+    return !text->is_out_of_memory;
+}
+
 /* False: no memory. */
 static bool take_stamped(struct irc *irc, uint64_t line, const struct irc_stamp *stamp,
                          const char *text)
@@ -330,10 +364,7 @@ static bool take_stamped(struct irc *irc, uint64_t line, const struct irc_stamp 
         return true;
     }
     bool is_known = find_time(irc, stamp, &ts_ms);
-    bool is_tabbed = *text == '\t';
-    text += strspn(text, " \t");
-    if (!(is_tabbed && take_tabbed(text, nick, &said, &is_action)) &&
-        !take_message(text, nick, &said, &is_action)) {
+    if (!message_parse(text, nick, &said, &is_action)) {
         chat_reading_leave_out(reading, line, "an event (a join, a part, a mode)");
         return true;
     }
@@ -352,9 +383,11 @@ static bool take_stamped(struct irc *irc, uint64_t line, const struct irc_stamp 
         snprintf(action, sizeof(action), "/me %s", said);
         said = action;
     }
+    const char *legacy = irc->legacy_text.size > 0 ? irc->legacy_text.bytes : said;
     const struct chat_entry entry = {.conversation = slice_of_text(irc->conversation),
                                      .sender = slice_of_text(nick),
                                      .text = slice_of_text(said),
+                                     .legacy_text = slice_of_text(legacy),
                                      .ts_ms = ts_ms,
                                      .line = line};
     return chat_reading_take(reading, &entry);
@@ -409,7 +442,8 @@ static bool take_line(struct irc *irc, uint64_t number, char *line, size_t size)
     while (size > 0 && line[size - 1] == '\r') {
         line[--size] = '\0';
     }
-    const char *text = as_utf8(irc, line, formatting_strip(line), number);
+    const char *text =
+        legacy_text_find(irc, line) ? as_utf8(irc, line, formatting_strip(line), number) : NULL;
     if (!text) {
         return chat_reading_fail(irc->reading, "out of memory");
     }
@@ -507,6 +541,7 @@ bool chat_irc_read(struct chat_reading *reading)
         } else if (result == LINE_OK && !take_line(&irc, lines.number, line, size)) {
             line_reader_close(&lines);
             free(irc.converted.bytes);
+            free(irc.legacy_text.bytes);
             return false;
         }
     }
@@ -515,5 +550,6 @@ bool chat_irc_read(struct chat_reading *reading)
     }
     line_reader_close(&lines);
     free(irc.converted.bytes);
+    free(irc.legacy_text.bytes);
     return !is_failed;
 }

@@ -337,11 +337,15 @@ static bool take_message(struct chat_reading *reading, uint64_t line, json_t *ob
     return goes_on;
 }
 
-/* False: no memory. */
+/* False: failed (said). */
 static bool take_object(struct chat_reading *reading, uint64_t line, json_t *object)
 {
     struct slice conversation;
     const json_t *members = json_object_get(object, "members");
+    if (json_object_get(object, "columba_export")) {
+        return chat_reading_fail(reading, "this is from 'export --all': unpack it and pass "
+                                          "--format records to 'import'; 'verify' cannot check it");
+    }
     if (json_object_get(object, "error") && !json_object_get(object, "conversation")) {
         chat_reading_bad(reading, line,
                          "this file is from a failed export and is incomplete: export again");
@@ -378,7 +382,7 @@ static bool is_document(struct chat_reading *reading, uint64_t line, const char 
     return true;
 }
 
-/* False: no memory. */
+/* False: failed (said). */
 static bool take_line(struct chat_reading *reading, uint64_t line, const char *bytes, size_t size)
 {
     json_error_t error;

@@ -3,6 +3,7 @@
 #include <inttypes.h>
 #include <stdlib.h>
 #include <string.h>
+#include <xxhash.h>
 
 #include "base/assert.h"
 #include "client/tools/import/chat_draft.h"
@@ -381,8 +382,9 @@ const char *chat_message_difference(const struct chat_message *expected,
     if (got->created_at_ms != expected->ts_ms) {
         return "another time";
     }
-    if (got->body_bytes != expected->text_bytes ||
-        memcmp(got->body, expected->text, expected->text_bytes) != 0) {
+    if (!slice_equal(slice_of(got->body, got->body_bytes),
+                     slice_of(expected->text, expected->text_bytes)) &&
+        XXH3_64bits(got->body, got->body_bytes) != expected->legacy_text_hash) {
         return "another text";
     }
     if (got->type != expected->type) {

@@ -51,10 +51,12 @@ struct chat_message {
     /* No pointers from here on: chat_spool.c copies the rest. */
     uint64_t ts_ms;
     uint64_t line;
+    uint64_t legacy_text_hash; /* of the entry's legacy_text; 0: it has none */
     struct columba_id id;
     uint32_t text_bytes;
     uint32_t sender_number;
     uint32_t hash;
+    uint32_t legacy_hash; /* in the id that legacy_text gives */
     uint32_t place;       /* among those of its time */
     uint32_t retention_s; /* of the conversation that it was exported from; 0: none */
     uint8_t type;

@@ -107,15 +107,16 @@ static bool is_same(const struct chat_message *message, const struct chat_stored
         columba_message_id_make(message->ts_ms, chat_id_bits(&stored->id), message->sender);
     return stored_order(&id, stored) == 0 &&
            (message->has_foreign_id || !stored->has_text ||
+            stored->text_hash == message->legacy_text_hash ||
             stored->text_hash == XXH3_64bits(message->text, message->text_bytes));
 }
 
 /* The first stored message from `from` on that is this line and no other one; NONE. */
 static size_t equal_find(const struct placing *placing, const struct chat_message *message,
-                         size_t from)
+                         uint32_t hash, size_t from)
 {
-    for (size_t at = candidate_at(placing, (struct candidate){message->hash, from});
-         at < placing->candidate_count && placing->candidates[at].hash == message->hash; at++) {
+    for (size_t at = candidate_at(placing, (struct candidate){hash, from});
+         at < placing->candidate_count && placing->candidates[at].hash == hash; at++) {
         size_t stored = placing->candidates[at].stored;
         if (!placing->is_taken[stored] && is_same(message, &placing->stamp->stored[stored])) {
             return stored;
@@ -132,9 +133,14 @@ static void meet_by_text(struct placing *placing)
     for (size_t i = 0; i < stamp->count; i++) {
         struct chat_message *message = &stamp->messages[i];
         size_t met = placing->met[i];
+        if (met == NONE && message->legacy_text_hash != 0 && !message->has_foreign_id) {
+            met = equal_find(placing, message, message->legacy_hash, 0);
+            /* Nodes would report the new text as different. */
+            message->is_stored = met != NONE && !stamp->stored[met].has_other_key;
+        }
         if (met == NONE && !message->has_own_id) {
-            met = equal_find(placing, message, from);
-            met = met == NONE && from > 0 ? equal_find(placing, message, 0) : met;
+            met = equal_find(placing, message, message->hash, from);
+            met = met == NONE && from > 0 ? equal_find(placing, message, message->hash, 0) : met;
         }
         if (met != NONE) {
             placing->met[i] = met;

@@ -15,7 +15,8 @@
 struct chat_stored {
     struct columba_id id;
     uint64_t text_hash;
-    bool has_text; /* as it was sent: not edited, deleted, or sealed with another key */
+    bool has_text;      /* as it was sent: not edited, deleted, or sealed with another key */
+    bool has_other_key; /* than the import, or only one of them has a key */
 };
 
 struct chat_stamp {

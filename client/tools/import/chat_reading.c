@@ -144,10 +144,10 @@ static bool own_id(struct slice id, const char *sender, struct columba_id *out_i
     return memcmp(made.bytes, parsed.bytes, sizeof(made.bytes)) == 0;
 }
 
-static uint32_t hash_of(const struct chat_entry *entry, const char *name)
+static uint32_t hash_of(const struct chat_entry *entry, struct slice text, const char *name)
 {
     XXH64_hash_t sender = XXH3_64bits(name, strlen(name));
-    struct slice what = entry->id.size > 0 ? entry->id : entry->text;
+    struct slice what = entry->id.size > 0 ? entry->id : text;
     return (uint32_t)(XXH3_64bits_withSeed(what.size > 0 ? what.data : (const uint8_t *)"",
                                            what.size, sender) >>
                       (64u - CHAT_HASH_BITS));
@@ -209,7 +209,11 @@ static bool entry_add(struct chat_reading *reading, const char *conversation,
     message.ts_ms = (uint64_t)entry->ts_ms;
     message.type = entry->type ? entry->type : COLUMBA_TYPE_TEXT;
     message.line = entry->line;
-    message.hash = hash_of(entry, message.sender);
+    message.hash = hash_of(entry, entry->text, message.sender);
+    if (entry->legacy_text.data && !slice_equal(entry->legacy_text, entry->text)) {
+        message.legacy_hash = hash_of(entry, entry->legacy_text, message.sender);
+        message.legacy_text_hash = XXH3_64bits(entry->legacy_text.data, entry->legacy_text.size);
+    }
     message.retention_s = entry->retention_s;
     message.has_foreign_id = entry->id.size > 0 && !message.has_own_id;
     message.is_ciphertext = entry->is_ciphertext;

@@ -279,8 +279,10 @@ static bool take_message(struct slack *slack, json_t *message)
         chat_reading_leave_out(reading, entry.line, "the record of an edit or a deletion");
         return true;
     }
-    char *text = slack_text_create(slack->names, message);
-    if (!text) {
+    char *text = slack_text_create(slack->names, message, false);
+    char *legacy_text = text ? slack_text_create(slack->names, message, true) : NULL;
+    if (!legacy_text) {
+        free(text);
         return chat_reading_fail(reading, "out of memory");
     }
     sender_of(slack, message, sender);
@@ -291,10 +293,12 @@ static bool take_message(struct slack *slack, json_t *message)
     entry.conversation = slice_of_text(slack->conversation);
     entry.sender = slice_of_text(sender);
     entry.text = slice_of_text(text);
+    entry.legacy_text = slice_of_text(legacy_text);
     entry.id = slice_of_text(ts);
     entry.reply_to = slice_of_text(strcmp(thread, ts) != 0 ? thread : "");
     bool goes_on = chat_reading_take(reading, &entry);
     free(text);
+    free(legacy_text);
     return goes_on;
 }
 

@@ -220,7 +220,9 @@ static bool take_message(struct telegram *telegram, const json_t *message)
     reading->has_local_times |= !json_object_get(message, "date_unixtime");
     sender_of(message, is_service, sender);
     const json_t *text = json_object_get(message, is_service ? "action" : "text");
-    if (!text_collect(telegram, text) || !details_add(telegram, message, is_service)) {
+    bool has_text = text_collect(telegram, text);
+    size_t own_bytes = telegram->text_bytes;
+    if (!has_text || !details_add(telegram, message, is_service)) {
         return chat_reading_fail(reading, "out of memory");
     }
     snprintf(id, sizeof(id), "%" JSON_INTEGER_FORMAT,
@@ -228,6 +230,7 @@ static bool take_message(struct telegram *telegram, const json_t *message)
     entry.conversation = slice_of_text(telegram->chat);
     entry.sender = slice_of_text(sender);
     entry.text = slice_of(telegram->text, telegram->text_bytes);
+    entry.legacy_text = slice_of(telegram->text, own_bytes);
     entry.id = slice_of_text(id);
     entry.reply_to = parent_of(message, parent, sizeof(parent));
     entry.type = is_service ? COLUMBA_TYPE_SYSTEM : media_type(message, &file);

@@ -38,6 +38,7 @@ struct whatsapp_head {
     const char *text; /* the whole behind the stamp */
     size_t name_end;  /* of the sender in the text; 0: nobody's */
     size_t body;
+    size_t legacy_end; /* where 0.1.0 ends the text, at a pasted stamp; 0: at its end */
 };
 
 struct whatsapp {
@@ -51,6 +52,7 @@ struct whatsapp {
     struct text_buffer converted;
     int64_t last_ms;    /* of the last one that was handed over */
     bool is_in_message; /* a line without a stamp belongs to the last one */
+    bool is_at_end;
     bool has_crlf;
     bool follows_bare_lf; /* iOS ends messages with CRLF, and lines within them with LF */
     bool has_unknown_encoding;
@@ -207,12 +209,25 @@ static bool is_notice(const struct whatsapp_head *head)
            !ios_file(body) && !strstr(body, "://");
 }
 
+/* Blank lines at the end of the file are an editor's. */
+static struct slice without_blank_lines(const char *text)
+{
+    const char *end = text + strlen(text);
+    for (const char *last; (last = memrchr(text, '\n', (size_t)(end - text))) != NULL &&
+                           skip_marks(last + 1) == end;) {
+        end = last;
+    }
+    return slice_of(text, (size_t)(end - text));
+}
+
 /* "Ann: Ann created this group". A poll is marked too, but has several lines. */
 static bool is_about(const char *body, const char *sender)
 {
     char notice[NAME_BYTES];
     chat_name_clean(slice_of_text(body), notice);
-    const char *at = sender[0] && !strchr(body, '\n') ? strstr(notice, sender) : NULL;
+    const char *at = sender[0] && !memchr(body, '\n', without_blank_lines(body).size)
+                         ? strstr(notice, sender)
+                         : NULL;
     return at && (at == notice || !isalnum((unsigned char)at[-1])) &&
            !isalnum((unsigned char)at[strlen(sender)]);
 }
@@ -252,6 +267,9 @@ static bool hand_over(struct whatsapp *chat)
                                .text = slice_of_text(head->text + head->body),
                                .ts_ms = chat->last_ms,
                                .line = head->line};
+    entry.legacy_text =
+        head->legacy_end ? slice_of(entry.text.data, head->legacy_end - head->body) : entry.text;
+    entry.text = chat->is_at_end ? without_blank_lines(head->text + head->body) : entry.text;
     if (find_file(head->text + head->body, file)) {
         entry.type = chat_type_of_file(file);
         entry.media_url = slice_of_text(file);
@@ -334,6 +352,9 @@ static bool take_line(struct whatsapp *chat, uint64_t number, const char *line)
                           "first line %" PRIu64,
                           number);
     }
+    if (result == DATE_PARSED && !has_other_form(chat, &head) && chat->head.legacy_end == 0) {
+        chat->head.legacy_end = chat->text.size;
+    }
     bool may_begin_message = !line || (result == DATE_UNKNOWN_WORD && head.name_end > 0);
     if (chat->is_in_message && !may_begin_message) {
         return text_add(chat, "\n") && text_add(chat, line);
@@ -386,14 +407,6 @@ static bool read_lines(struct whatsapp *chat,
     return !chat->reading->log->has_failed;
 }
 
-/* Blank lines at the end of the file are an editor's. */
-static void blank_lines_cut(char *text)
-{
-    for (char *last; text && (last = strrchr(text, '\n')) != NULL && !*skip_marks(last + 1);) {
-        *last = '\0';
-    }
-}
-
 bool chat_whatsapp_read(struct chat_reading *reading)
 {
     struct whatsapp chat = {.reading = reading,
@@ -402,7 +415,7 @@ bool chat_whatsapp_read(struct chat_reading *reading)
     bool is_read = (chat.order || (read_lines(&chat, survey_line) &&
                                    chat_reading_date_order(reading, &chat.dates, &chat.order))) &&
                    read_lines(&chat, take_line);
-    blank_lines_cut(chat.text.bytes);
+    chat.is_at_end = true;
     is_read = is_read && hand_over(&chat);
     reading->has_local_times = true;
     free(chat.text.bytes);

@@ -54,6 +54,12 @@ static bool may_hold_messages(const char *path)
                               "[!.]*.@(json|jsonl|ndjson|txt|log|weechatlog|csv|tsv|csv.[0-9]*)");
 }
 
+static bool has_archive_name(const char *path)
+{
+    return input_file_matches(&(struct input_file){.path = path},
+                              "[!.]*.@(zip|7z|tar|tgz|xz|zst|bz2)");
+}
+
 static bool file_add(struct input *input, struct input_file file)
 {
     size_t path_bytes = strlen(file.path) + 1;
@@ -103,6 +109,8 @@ static bool folder_add(struct input *input, const char *folder, int depth)
             is_ok = is_ok && folder_add(input, path, depth + 1);
         } else if (S_ISREG(status.st_mode) && may_hold_messages(path)) {
             is_ok = is_ok && file_add(input, (struct input_file){.path = path});
+        } else {
+            input->skipped_archives += has_archive_name(path);
         }
     }
     free(entries);
@@ -189,6 +197,8 @@ static bool members_add(struct input *input, struct archive_reader *archive, con
         }
         if (!input->is_collection || may_hold_messages(member)) {
             is_ok = member_add(input, archive, member);
+        } else {
+            input->skipped_archives += has_archive_name(member);
         }
     }
     return is_ok;

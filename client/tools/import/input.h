@@ -19,6 +19,7 @@ struct input {
     size_t count;
     size_t capacity;
     size_t names_bytes;
+    size_t skipped_archives;
     bool is_collection; /* a folder or an archive */
     struct input_settings settings;
     int scratch_fd;

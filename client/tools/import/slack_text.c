@@ -12,6 +12,7 @@ struct rendering {
     const json_t *names;
     const char *text; /* of the message itself, which blocks often repeat */
     FILE *out;
+    bool is_legacy;
 };
 
 void slack_name(const json_t *names, const char *id, char *out_name)
@@ -35,8 +36,9 @@ static size_t take_character(const char *text, char *out_character)
 }
 
 /* What stands between < and >: "@U1", "#C1|garden", "!here", "https://x|label". */
-static void put_reference(const json_t *names, FILE *out, const char *begin, size_t size)
+static void put_reference(const struct rendering *rendering, const char *begin, size_t size)
 {
+    FILE *out = rendering->out;
     char reference[1024];
     if (size >= sizeof(reference)) {
         fwrite(begin, 1, size, out);
@@ -51,9 +53,11 @@ static void put_reference(const json_t *names, FILE *out, const char *begin, siz
     if (label) {
         *label++ = '\0';
     }
-    if (reference[0] == '@' || reference[0] == '#') {
+    if (reference[0] == '#' && rendering->is_legacy) {
+        fprintf(out, "#%s", label ? label : reference + 1);
+    } else if (reference[0] == '@' || reference[0] == '#') {
         char name[COLUMBA_NAME_MAX_BYTES + 1];
-        slack_name(names, reference + 1, name);
+        slack_name(rendering->names, reference + 1, name);
         fprintf(out, "%c%s", reference[0], reference[0] == '#' && label && label[0] ? label : name);
     } else if (reference[0] == '!') {
         fprintf(out, "@%s", label ? label + (label[0] == '@') : reference + 1);
@@ -73,7 +77,7 @@ static void put_paragraph(const struct rendering *rendering, const char *text)
     while (*text) {
         if (*text == '<' && last_bracket && text < last_bracket) {
             size_t size = strcspn(text + 1, ">");
-            put_reference(rendering->names, rendering->out, text + 1, size);
+            put_reference(rendering, text + 1, size);
             text += size + 2;
         } else {
             char character;
@@ -116,22 +120,22 @@ static bool put_part(const struct rendering *rendering, const json_t *part, int 
     return has_text || put_part(rendering, json_object_get(part, "fallback"), depth + 1);
 }
 
-char *slack_text_create(const json_t *names, const json_t *message)
+char *slack_text_create(const json_t *names, const json_t *message, bool is_legacy)
 {
-    const json_t *blocks = json_object_get(message, "blocks");
+    const json_t *blocks = is_legacy ? NULL : json_object_get(message, "blocks");
     const char *own = json_string_value(json_object_get(message, "text"));
     char *text = NULL;
     size_t size = 0;
     if (!own || (blocks && strcmp(own, "This content can't be displayed.") == 0)) {
         own = "";
     }
-    const struct rendering rendering = {names, own, open_memstream(&text, &size)};
+    const struct rendering rendering = {names, own, open_memstream(&text, &size), is_legacy};
     if (!rendering.out) {
         return NULL;
     }
     put_paragraph(&rendering, own);
     put_part(&rendering, blocks, 0);
-    put_part(&rendering, json_object_get(message, "attachments"), 0);
+    put_part(&rendering, is_legacy ? NULL : json_object_get(message, "attachments"), 0);
     if (fclose(rendering.out) != 0) {
         free(text);
         return NULL;

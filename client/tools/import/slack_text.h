@@ -6,10 +6,12 @@
 #define COLUMBA_CLIENT_TOOLS_SLACK_TEXT_H
 
 #include <jansson.h>
+#include <stdbool.h>
 
 /* Writes up to COLUMBA_NAME_MAX_BYTES + 1 bytes; the id itself if it is unknown. */
 void slack_name(const json_t *names, const char *id, char *out_name);
-/* The caller frees it. NULL: out of memory. */
-char *slack_text_create(const json_t *names, const json_t *message);
+/* The caller frees it. NULL: out of memory. `is_legacy`: as 0.1.0 stores it, without blocks,
+ * attachments and the names of unlabelled channels. */
+char *slack_text_create(const json_t *names, const json_t *message, bool is_legacy);
 
 #endif

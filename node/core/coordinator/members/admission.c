@@ -195,6 +195,11 @@ static void admission_loaded(struct core *core, struct op *op)
                      level_reads(core, &admission->conversation), admission_loaded);
     } else if (!load->found) {
         admission_end(core, op, ERR_UNKNOWN_CONVERSATION);
+    } else if (is_in && load->has_erased_peer && admission->wants == ADMIT_SENDING) {
+        op->status = (struct message_status){
+            .error = ERR_NOT_ALLOWED,
+            .text = slice_of_text("the other user was erased and cannot receive messages")};
+        admission_end(core, op, ERR_NOT_ALLOWED);
     } else {
         admission_decide(core, op, is_in);
     }

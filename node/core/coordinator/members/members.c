@@ -10,6 +10,7 @@
 #include "node/core/coordinator/read/read_page.h"
 #include "node/core/coordinator/members/reading.h"
 #include "node/core/state.h"
+#include "node/store/row/erased.h"
 #include "proto/content.h"
 #include "proto/pair.h"
 
@@ -184,6 +185,8 @@ static bool page_take(struct op *op)
             member_choose(load, &row);
             load->has_blocked = load->has_blocked ||
                                 (load->kind == KIND_DIRECT && member_row_read(row.row).is_blocked);
+        } else if (row_is_erased(row.row) && pair_is_named(load->name)) {
+            load->has_erased_peer = true;
         }
     }
     return is_kept;
@@ -210,7 +213,7 @@ static void load_finish(struct core *core, struct op *op)
                        load->count > core->config.fanout_members_max;
     if (is_choice(load) || load->users_max == 0) {
         /* Not what the conversation has. */
-    } else if (load->is_erased) {
+    } else if (load->is_erased || load->has_erased_peer) {
         members_cache_drop(&core->members, &load->conversation);
     } else if (!load->found || load->differs) {
         /* A later version that one replica had, with the members of another one before an act that

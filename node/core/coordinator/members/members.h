@@ -30,6 +30,7 @@ struct members_load {
 
     bool found; /* the conversation's row */
     bool is_erased;
+    bool has_erased_peer; /* one of a direct conversation's two users was erased */
     uint32_t kind;
     struct slice name;
     uint64_t created_at_ms;
