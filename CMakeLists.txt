@@ -48,7 +48,7 @@ elseif(COLUMBA_CLIENT_ONLY AND (COLUMBA_TESTS OR COLUMBA_FUZZ))
 endif()
 
 include(GNUInstallDirs)
-include(cmake/columba.cmake)
+include(packaging/cmake/columba.cmake)
 
 if(PROJECT_IS_TOP_LEVEL AND CCACHE AND NOT CMAKE_C_COMPILER_LAUNCHER)
     # One clone's objects serve the next one, wherever it lies; and what is not there yet is not
@@ -65,7 +65,7 @@ pkg_check_modules(CURL REQUIRED IMPORTED_TARGET libcurl)
 pkg_check_modules(XXHASH REQUIRED IMPORTED_TARGET libxxhash)
 find_library(UNISTRING_LIBRARY unistring REQUIRED)
 if(COLUMBA_CLIENT_ONLY)
-    foreach(part base noise trust proto ring client packaging)
+    foreach(part base trust proto ring client packaging)
         add_subdirectory(${part})
     endforeach()
     return()
@@ -97,7 +97,7 @@ if(COLUMBA_TESTS)
 endif()
 
 # The order is the direction of dependency: a folder sees only those above it.
-foreach(part base noise trust proto ring gossip node client gateway convert bench packaging examples tests)
+foreach(part base trust proto ring gossip node client tools gateway bench packaging examples tests)
     if(EXISTS ${CMAKE_SOURCE_DIR}/${part}/CMakeLists.txt)
         add_subdirectory(${part})
     endif()

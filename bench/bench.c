@@ -21,7 +21,7 @@
 #include "bench/rows.h"
 #include "bench/stalled.h"
 #include "bench/workload.h"
-#include "client/tools/common/tool.h"
+#include "tools/common/tool.h"
 
 #define CONVERSATIONS_DEFAULT 1000
 #define CONVERSATIONS_MAX 10000000

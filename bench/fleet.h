@@ -7,7 +7,7 @@
 
 #include <columba_secure.h>
 
-#include "client/tools/common/clients.h"
+#include "tools/common/clients.h"
 
 #define FLEET_NAME_BYTES 48u
 

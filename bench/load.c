@@ -1,5 +1,5 @@
 #include "bench/load.h"
-#include "client/tools/common/printable.h"
+#include "tools/common/printable.h"
 
 #include <inttypes.h>
 #include <poll.h>

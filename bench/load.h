@@ -20,7 +20,7 @@
 
 #include "base/histogram.h"
 #include "bench/node_cpu.h"
-#include "client/tools/common/clients.h"
+#include "tools/common/clients.h"
 
 /* Kinds of calls that are measured apart. */
 #define LOAD_KINDS_MAX 2u

@@ -1,5 +1,5 @@
 #include "bench/node_cpu.h"
-#include "client/tools/common/printable.h"
+#include "tools/common/printable.h"
 
 #include <jansson.h>
 #include <stdio.h>

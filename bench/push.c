@@ -4,7 +4,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "client/tools/common/progress.h"
+#include "tools/common/progress.h"
 
 #define NAME_BYTES 128
 /* Sessions that are being opened at once. */

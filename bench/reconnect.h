@@ -5,7 +5,7 @@
 #ifndef COLUMBA_BENCH_RECONNECT_H
 #define COLUMBA_BENCH_RECONNECT_H
 
-#include "client/tools/common/tool.h"
+#include "tools/common/tool.h"
 
 /* With tool->client. False: said. */
 bool reconnect_run(struct tool *tool, double seconds);

@@ -13,7 +13,7 @@
 #include <columba.h>
 
 #include "bench/load.h"
-#include "client/tools/common/tool.h"
+#include "tools/common/tool.h"
 
 struct workload {
     struct columba_client *client;

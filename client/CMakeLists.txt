@@ -38,7 +38,7 @@ file(GLOB public_headers CONFIGURE_DEPENDS include/*.h)
 
 # Its manual pages.
 if(NOT COLUMBA_CLIENT_ONLY)
-    include(${PROJECT_SOURCE_DIR}/cmake/library-manual.cmake)
+    include(${PROJECT_SOURCE_DIR}/packaging/cmake/library-manual.cmake)
     columba_library_manual(library_manual docs/reference/library library)
 endif()
 
@@ -64,9 +64,6 @@ install(FILES ${CMAKE_CURRENT_BINARY_DIR}/columba-config-version.cmake
 if(COLUMBA_CLIENT_ONLY)
     return()
 endif()
-add_subdirectory(screen)
-add_subdirectory(chat)
-add_subdirectory(tools)
 
 # Against the shared library itself; the node it talks to is made of the codec.
 foreach(noun messages members envelope history futures nodes arguments records rows session)

@@ -2,7 +2,7 @@
 #ifndef COLUMBA_GATEWAY_COMMANDS_H
 #define COLUMBA_GATEWAY_COMMANDS_H
 
-#include "client/tools/common/tool.h"
+#include "tools/common/tool.h"
 #include "gateway/jws.h"
 
 #define AUDIENCE_DEFAULT "columba"

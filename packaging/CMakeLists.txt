@@ -144,7 +144,7 @@ install(FILES ${PROJECT_SOURCE_DIR}/docs/how-to/runbook.md DESTINATION ${CMAKE_I
     COMPONENT program)
 
 # --- manual pages of the library of MLS
-include(${PROJECT_SOURCE_DIR}/cmake/library-manual.cmake)
+include(${PROJECT_SOURCE_DIR}/packaging/cmake/library-manual.cmake)
 columba_library_manual(mls_manual docs/reference/library/mls mls)
 
 if(COLUMBA_TESTS AND COLUMBA_ROCKSDB AND NOT COLUMBA_SANITIZE)

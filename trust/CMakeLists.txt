@@ -1,3 +1,5 @@
+add_subdirectory(noise)
+
 columba_library(columba_trust
     SOURCES authority.c certificate.c certify.c channel.c datagram.c identity.c revoked.c
         enrolment.c xeddsa.c

@@ -22,8 +22,8 @@
 #define COLUMBA_TRUST_CERTIFICATE_H
 
 #include "base/id.h"
-#include "noise/cipher.h"
-#include "noise/memo.h"
+#include "trust/noise/cipher.h"
+#include "trust/noise/memo.h"
 #include "trust/authority.h"
 
 #define CERTIFICATE_BYTES 130u

@@ -18,7 +18,7 @@
 
 #include "base/id.h"
 #include "base/limits.h"
-#include "noise/cipher.h"
+#include "trust/noise/cipher.h"
 
 #define DATAGRAM_NONCE_BYTES 24u
 #define DATAGRAM_OVERHEAD_BYTES (DATAGRAM_NONCE_BYTES + NOISE_TAG_BYTES)

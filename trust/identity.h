@@ -19,7 +19,7 @@
 #define COLUMBA_TRUST_IDENTITY_H
 
 #include "base/error.h"
-#include "noise/handshake.h"
+#include "trust/noise/handshake.h"
 #include "trust/certificate.h"
 
 /* Every line there is, and comments. */

@@ -11,7 +11,7 @@
 
 #include "base/assert.h"
 #include "base/name.h"
-#include "client/tools/import/chat_log.h"
+#include "tools/import/chat_log.h"
 
 static void say(void *user, enum chat_remark remark, uint64_t line, const char *what)
 {

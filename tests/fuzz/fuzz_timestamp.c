@@ -3,8 +3,8 @@
  * valid time of day, in every order of day, month and year.
  */
 #include "base/assert.h"
-#include "client/tools/dates/date_order.h"
-#include "client/tools/dates/timestamp.h"
+#include "tools/dates/date_order.h"
+#include "tools/dates/timestamp.h"
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)

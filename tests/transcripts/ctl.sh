@@ -28,7 +28,7 @@ traced() {
         s/^rename.*"(.*)".*/rename to \1/p' "$HOME/calls"
 }
 
-# ---- scripted/*.t: the node is that of tests/unit/client/tools/test_programs_ctl.c ----
+# ---- scripted/*.t: the node is that of tests/unit/tools/test_programs_ctl.c ----
 
 # answers ANSWER…: what the node says from now on, the last one again and again. It is JSON whose
 # keys need no quotes, or the name of an error and its text.

@@ -2,7 +2,7 @@
 #include "tests/unit/support/directory.h"
 #include "store_timed_world.h"
 
-#include "client/chat/chat.h"
+#include "tools/chat/chat.h"
 #include "columba_secure.h"
 
 static struct chat chat;

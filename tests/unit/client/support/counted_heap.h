@@ -1,7 +1,7 @@
 /*
  * The blocks that our own code takes from the C library, in a program of one thread: none may be
  * left when it ends, or be written past, and any may be refused. The linker puts counted_heap.c in
- * front of these calls (client/screen/CMakeLists.txt).
+ * front of these calls (tools/screen/CMakeLists.txt).
  */
 #ifndef COLUMBA_TESTS_UNIT_COUNTED_HEAP_H
 #define COLUMBA_TESTS_UNIT_COUNTED_HEAP_H

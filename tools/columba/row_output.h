@@ -1,0 +1,26 @@
+/*
+ * How `columba row` prints rows: a table for people, with a column for each name; for programs
+ *
+ *   {"row" or "row_hex", "columns": [{"name", "rule", "text" or "text_hex", "put_ts_ms",
+ *    "expires_at_ms"}, …]}
+ *
+ * What is not UTF-8 is null, and stands beside it in hexadecimal. A greatest value of 8 bytes has
+ * "number" as well: that is how `columba row put --greatest` writes one. Of a set each element is a
+ * column.
+ */
+#ifndef COLUMBA_CLIENT_TOOLS_ROW_OUTPUT_H
+#define COLUMBA_CLIENT_TOOLS_ROW_OUTPUT_H
+
+#include <columba.h>
+#include <jansson.h>
+
+#include "tools/common/tool.h"
+
+/* "last", "first", "greatest", "set". */
+const char *row_rule_name(enum columba_rule rule);
+/* NULL: no memory. */
+json_t *row_json(const struct columba_row *row);
+/* Of objects of row_json. That columns are left out is said. */
+void row_print_table(struct tool *tool, const json_t *rows);
+
+#endif

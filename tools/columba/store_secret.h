@@ -1,0 +1,40 @@
+/*
+ * What a device's files are sealed with, on the command line: a key in a file, or a passphrase from
+ * a file or the terminal. Never an argument, which every user of the machine can see.
+ */
+#ifndef COLUMBA_CLIENT_TOOLS_STORE_SECRET_H
+#define COLUMBA_CLIENT_TOOLS_STORE_SECRET_H
+
+#include <columba_store.h>
+
+#include "tools/common/tool.h"
+
+/* For the table of a command that opens such files. */
+#define STORE_KEY_OPTION(tool)                                                                     \
+    {                                                                                              \
+        "store-key-file", 0, POPT_ARG_STRING, &(tool)->secret.key_file, 0,                         \
+            "file with the key that encrypts this device's files (default: "                       \
+            "$COLUMBA_STORE_KEY_FILE)",                                                            \
+            "FILE"                                                                                 \
+    }
+#define PASSPHRASE_OPTION(tool)                                                                    \
+    {                                                                                              \
+        "passphrase-file", 0, POPT_ARG_STRING, &(tool)->secret.passphrase_file, 0,                 \
+            "file with their passphrase instead (default: $COLUMBA_PASSPHRASE_FILE, or prompt)",   \
+            "FILE"                                                                                 \
+    }
+
+/* Reads the file that it names, if any. False: said. */
+bool secret_read(struct tool *tool, struct tool_secret *secret);
+/* A passphrase, without echo. False: there is no terminal, or nothing was typed. */
+bool secret_ask(struct tool_secret *secret, const char *prompt);
+
+/* tool->secret, as options or variables say. False: said. */
+bool store_secret_read(struct tool *tool);
+/* After an open that failed: true if it lacked a passphrase, and one was typed now. */
+bool store_secret_ask(struct tool *tool, const struct columba_error_info *error);
+/* columba_store_open with tool->secret, which was read. */
+struct columba_store *store_secret_open(struct tool *tool, const struct columba_store_new *open,
+                                        struct columba_error_info *out_error);
+
+#endif

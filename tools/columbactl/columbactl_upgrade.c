@@ -1,0 +1,194 @@
+#include "tools/columbactl/columbactl_upgrade.h"
+
+#include <jansson.h>
+#include <libsmartcols/libsmartcols.h>
+#include <stdio.h>
+#include <string.h>
+#include <time.h>
+
+#include "base/cluster_format.h"
+#include "tools/columbactl/columbactl_tables.h"
+
+#define FINALIZE_TIMEOUT_MS 60000u
+#define ASK_INTERVAL_MS 200
+
+/* ---- showing ---- */
+
+static void number_set(struct libscols_line *line, size_t column, const json_t *value)
+{
+    char text[24] = "?";
+    if (json_is_integer(value)) {
+        snprintf(text, sizeof text, "%" JSON_INTEGER_FORMAT, json_integer_value(value));
+    }
+    scols_line_set_data(line, column, text);
+}
+
+static void upgrade_show(const json_t *answer)
+{
+    const json_t *nodes = json_object_get(answer, "nodes");
+    struct libscols_table *table = scols_new_table();
+    struct libscols_column *names = scols_table_new_column(table, "Node", 0, 0);
+    scols_column_set_cmpfunc(names, scols_cmpstr_cells, NULL);
+    scols_table_new_column(table, "State", 0, 0);
+    scols_table_new_column(table, "Release", 0, 0);
+    scols_table_new_column(table, "Supports", 0, SCOLS_FL_RIGHT);
+    scols_table_new_column(table, "Stored", 0, SCOLS_FL_RIGHT);
+    scols_table_new_column(table, "Active", 0, SCOLS_FL_RIGHT);
+    for (size_t i = 0; i < json_array_size(nodes); i++) {
+        const json_t *node = json_array_get(nodes, i);
+        struct libscols_line *line = scols_table_new_line(table, NULL);
+        scols_line_set_data(line, 0, show_text(node, "name"));
+        scols_line_set_data(line, 1, json_is_true(json_object_get(node, "up")) ? "up" : "down");
+        scols_line_set_data(line, 2, show_text(node, "release"));
+        number_set(line, 3, json_object_get(node, "supported_format"));
+        number_set(line, 4, json_object_get(node, "stored_format"));
+        number_set(line, 5, json_object_get(node, "active_format"));
+    }
+    printf("Cluster format: %" JSON_INTEGER_FORMAT "\nUpgrade: %s\n",
+           json_integer_value(json_object_get(answer, "active_format")),
+           show_text(answer, "state"));
+    scols_sort_table(table, names);
+    scols_print_table(table);
+    scols_unref_table(table);
+    printf("To do: %s\n", show_text(answer, "next"));
+}
+
+/* ---- asking ---- */
+
+/* NULL: it has failed, which is reported unless the caller takes the code. */
+static json_t *ask(struct tool *tool, const char *node, const char *command, const char *word,
+                   enum columba_error_code *out_code)
+{
+    struct columba_future *asked =
+        columba_admin(tool->client, node, command, &word, word != NULL, NULL);
+    if (out_code != NULL) {
+        *out_code = asked == NULL ? COLUMBA_ERROR_NO_MEMORY : columba_future_wait(asked);
+    }
+    const bool is_answered =
+        out_code != NULL ? *out_code == COLUMBA_ERROR_OK : tool_wait(tool, asked, "upgrade");
+    json_t *answer = is_answered ? json_loads(columba_future_json(asked), 0, NULL) : NULL;
+    columba_future_destroy(asked);
+    return answer;
+}
+
+static bool is_up(const json_t *node)
+{
+    return strcmp(show_text(node, "state"), "up") == 0;
+}
+
+/* The answer that the nodes of the oldest release would give, if they knew the command. */
+static json_t *unstarted_report(const json_t *members)
+{
+    json_t *nodes = json_array();
+    for (size_t i = 0; i < json_array_size(members); i++) {
+        const json_t *member = json_array_get(members, i);
+        json_array_append_new(
+            nodes, json_pack("{s:s, s:b, s:O?, s:i, s:i, s:i}", "name", show_text(member, "name"),
+                             "up", is_up(member), "release", json_object_get(member, "version"),
+                             "supported_format", CLUSTER_FORMAT_MIN, "stored_format",
+                             CLUSTER_FORMAT_MIN, "active_format", CLUSTER_FORMAT_MIN));
+    }
+    return json_pack("{s:s, s:i, s:i, s:s, s:o}", "state", "not started", "active_format",
+                     CLUSTER_FORMAT_MIN, "target_format", CLUSTER_FORMAT_MAX, "next",
+                     "restart the nodes with columba " COLUMBA_VERSION ", one at a time", "nodes",
+                     nodes);
+}
+
+/* The first node that knows the command. Else one that failed for another reason, so that its error
+ * is reported. NULL: all that are up run the oldest release. */
+static const char *node_choose(struct tool *tool, const json_t *members)
+{
+    const char *failed = NULL;
+    for (size_t i = 0; i < json_array_size(members); i++) {
+        const json_t *member = json_array_get(members, i);
+        const char *name = show_text(member, "name");
+        enum columba_error_code code = COLUMBA_ERROR_INVALID;
+        if (is_up(member)) {
+            json_decref(ask(tool, name, "upgrade", "status", &code));
+        }
+        if (code == COLUMBA_ERROR_OK) {
+            return name;
+        }
+        failed = code == COLUMBA_ERROR_INVALID ? failed : name;
+    }
+    return failed;
+}
+
+static bool is_done(const json_t *report)
+{
+    return strcmp(show_text(report, "state"), "done") == 0;
+}
+
+/* Takes the report, and gives the last one. */
+static json_t *finalize_follow(struct tool *tool, const char *node, json_t *report)
+{
+    const struct timespec pause = {.tv_nsec = ASK_INTERVAL_MS * 1000000L};
+    const time_t until = time(NULL) + (time_t)((tool->timeout_ms + 999) / 1000);
+    if (!is_done(report)) {
+        tool_say(tool, "waiting for all nodes to activate the new format");
+    }
+    while (!is_done(report) && time(NULL) < until) {
+        nanosleep(&pause, NULL);
+        enum columba_error_code ignored; /* the node may be restarting */
+        json_t *newer = ask(tool, node, "upgrade", "status", &ignored);
+        if (newer != NULL) {
+            json_decref(report);
+            report = newer;
+        }
+    }
+    if (!is_done(report)) {
+        tool_say(tool, "not all nodes have the new format yet. They continue by themselves; "
+                       "`columbactl upgrade status` shows how far they are");
+    }
+    return report;
+}
+
+static json_t *report_get(struct tool *tool, const json_t *members, bool finalizes)
+{
+    const char *node = node_choose(tool, members);
+    if (node == NULL && finalizes) {
+        tool_say(
+            tool,
+            "the upgrade cannot be finalized yet: restart the nodes with columba " COLUMBA_VERSION
+            ", one at a time");
+        return NULL;
+    }
+    if (node == NULL) {
+        return unstarted_report(members);
+    }
+    json_t *report = ask(tool, node, "upgrade", tool->arguments[0], NULL);
+    return report != NULL && finalizes ? finalize_follow(tool, node, report) : report;
+}
+
+enum tool_exit upgrade_command(struct tool *tool, int argc, const char **argv)
+{
+    const struct poptOption options[] = {POPT_TABLEEND};
+    enum tool_exit result;
+    if (!tool_parse(tool, argc, argv, options, 1, 1, &result)) {
+        return result;
+    }
+    const bool finalizes = strcmp(tool->arguments[0], "finalize") == 0;
+    if (!finalizes && strcmp(tool->arguments[0], "status") != 0) {
+        result = tool_wrong(tool, "use upgrade status, or upgrade finalize");
+        tool_suggest_subcommand(tool);
+        return result;
+    }
+    if (finalizes && tool->timeout_ms == 0) {
+        tool->timeout_ms = FINALIZE_TIMEOUT_MS;
+    }
+    if (!tool_connect(tool, &result)) {
+        return result;
+    }
+    json_t *status = ask(tool, NULL, "status", NULL, NULL);
+    json_t *report =
+        status == NULL ? NULL : report_get(tool, json_object_get(status, "nodes"), finalizes);
+    bool is_good = report != NULL && (!finalizes || is_done(report));
+    if (report != NULL && tool->is_json) {
+        tool_print_json(tool, json_incref(report));
+    } else if (report != NULL) {
+        is_good = show_answer(tool, upgrade_show, report) && is_good;
+    }
+    json_decref(report);
+    json_decref(status);
+    return is_good ? TOOL_DONE : TOOL_FAILED;
+}

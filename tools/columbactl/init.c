@@ -1,0 +1,299 @@
+#include "tools/columbactl/init.h"
+
+#include <arpa/inet.h>
+#include <ctype.h>
+#include <errno.h>
+#include <ftw.h>
+#include <limits.h>
+#include <sodium.h>
+#include <stdlib.h>
+#include <strings.h>
+#include <sys/stat.h>
+
+#include "base/limits.h"
+#include "base/utf8.h"
+#include "tools/columbactl/init_folder.h"
+#include "tools/common/folder.h"
+
+#define NODES_PER_HOST_MAX 64u
+/* A host's nodes count up from the port, and their HTTP ports down; none may be privileged. */
+#define PORT_MIN (1024u + NODES_PER_HOST_MAX)
+#define PORT_MAX (65536u - NODES_PER_HOST_MAX)
+/* The range of columbad's memory_limit. */
+#define NODE_MEMORY_MIN_MIB 256u
+#define NODE_MEMORY_MAX_MIB (UINT64_C(4096) * 1024)
+/* Leaves space for a host name in the 1,024 bytes that columbad allows a path. */
+#define FOLDER_MAX_BYTES 700u
+/* These need no quoting in a shell or a unit. */
+#define PLAIN "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789-_."
+
+struct init_options {
+    char *out;
+    char *name;
+    char *port;
+    char *replication;
+    char *nodes_per_host;
+    char *memory;
+    char *backup_directory;
+    int is_in_place;
+};
+
+/* ---- checking ---- */
+
+static bool host_is_valid(const char *host)
+{
+    struct in_addr ipv4;
+    struct in6_addr ipv6;
+    return host_name_is_valid(host) || (inet_pton(AF_INET, host, &ipv4) == 1 && ipv4.s_addr != 0) ||
+           (inet_pton(AF_INET6, host, &ipv6) == 1 && !IN6_IS_ADDR_UNSPECIFIED(&ipv6));
+}
+
+static bool hosts_equal(const char *a, const char *b)
+{
+    struct in6_addr first, second;
+    if (inet_pton(AF_INET6, a, &first) == 1 && inet_pton(AF_INET6, b, &second) == 1) {
+        return IN6_ARE_ADDR_EQUAL(&first, &second);
+    }
+    return strcasecmp(a, b) == 0;
+}
+
+static enum tool_exit hosts_check(struct tool *tool, const struct init_plan *plan)
+{
+    for (unsigned i = 0; i < plan->host_count; i++) {
+        if (!host_is_valid(plan->hosts[i])) {
+            return tool_wrong(tool,
+                              "'%s' is not the name or IP address of a host; separate hosts with "
+                              "spaces, and give a port with --port",
+                              plan->hosts[i]);
+        }
+        for (unsigned k = 0; k < i; k++) {
+            if (hosts_equal(plan->hosts[i], plan->hosts[k])) {
+                return tool_wrong(
+                    tool, "%s is given twice; for several nodes on a host, use --nodes-per-host",
+                    plan->hosts[i]);
+            }
+        }
+    }
+    return TOOL_DONE;
+}
+
+static bool is_made_of(const char *text, const char *allowed, size_t max_bytes)
+{
+    const size_t size = strspn(text, allowed);
+    return size > 0 && size <= max_bytes && text[size] == '\0';
+}
+
+static enum tool_exit plan_check(struct tool *tool, const struct init_plan *plan)
+{
+    const char *backups = plan->backup_directory;
+    if (init_node_count(plan) > NODES_MAX) {
+        return tool_wrong(tool, "that makes %u nodes; a cluster has at most %u",
+                          init_node_count(plan), NODES_MAX);
+    }
+    if (plan->replication > plan->host_count) {
+        return tool_wrong(tool,
+                          "--replication %u needs %u hosts, because replicas never share a host",
+                          plan->replication, plan->replication);
+    }
+    if (!is_made_of(plan->cluster_name, PLAIN, NODE_NAME_MAX_BYTES)) {
+        return tool_wrong(tool, "--name must be 1 to %u letters, digits, '-', '_' or '.'",
+                          NODE_NAME_MAX_BYTES);
+    }
+    if (backups != NULL && (backups[0] != '/' || backups[1] == '\0' ||
+                            !is_made_of(backups, PLAIN "/", FOLDER_MAX_BYTES))) {
+        return tool_wrong(tool, "--backup-directory must be an absolute path of letters, digits, "
+                                "'-', '_' and '.', as in /mnt/backup/columba");
+    }
+    return hosts_check(tool, plan);
+}
+
+static enum tool_exit memory_share(struct tool *tool, const char *text, struct init_plan *plan)
+{
+    if (text == NULL) {
+        return plan->nodes_per_host == 1
+                   ? TOOL_DONE
+                   : tool_wrong(tool, "--nodes-per-host needs --memory, which a host's nodes "
+                                      "share; half of the host's memory is a good choice");
+    }
+    char *unit;
+    const uint64_t number = strtoull(text, &unit, 10);
+    const bool is_gib = strcmp(unit, "GiB") == 0;
+    if (!isdigit((unsigned char)*text) || number > UINT32_MAX ||
+        (!is_gib && strcmp(unit, "MiB") != 0)) {
+        return tool_wrong(tool, "--memory: '%s' is not a size such as 512MiB or 64GiB", text);
+    }
+    plan->node_memory_mib = number * (is_gib ? 1024 : 1) / plan->nodes_per_host;
+    if (plan->node_memory_mib < NODE_MEMORY_MIN_MIB ||
+        plan->node_memory_mib > NODE_MEMORY_MAX_MIB) {
+        return tool_wrong(tool, "--memory %s must give each of a host's nodes 256MiB to 4096GiB",
+                          text);
+    }
+    return TOOL_DONE;
+}
+
+static bool number_read(struct tool *tool, const char *option, const char *text, unsigned min,
+                        unsigned max, unsigned *inout_number)
+{
+    uint64_t number = *inout_number;
+    if (text != NULL && !tool_number(tool, option, text, min, max, &number)) {
+        return false;
+    }
+    *inout_number = (unsigned)number;
+    return true;
+}
+
+static enum tool_exit plan_make(struct tool *tool, const struct init_options *options,
+                                struct init_plan *plan)
+{
+    const unsigned hosts = (unsigned)tool->argument_count;
+    *plan = (struct init_plan){.cluster_name = options->name ? options->name : "columba",
+                               .backup_directory = options->backup_directory,
+                               .hosts = tool->arguments,
+                               .host_count = hosts,
+                               .nodes_per_host = 1,
+                               .replication = hosts < 3 ? hosts : 3,
+                               .port = 7411,
+                               .is_in_place = options->is_in_place != 0};
+    if (plan->backup_directory == NULL && !plan->is_in_place) {
+        plan->backup_directory = "/var/backups/columba";
+    }
+    if (!number_read(tool, "--port", options->port, PORT_MIN, PORT_MAX, &plan->port) ||
+        !number_read(tool, "--replication", options->replication, 1, REPLICAS_MAX,
+                     &plan->replication) ||
+        !number_read(tool, "--nodes-per-host", options->nodes_per_host, 1, NODES_PER_HOST_MAX,
+                     &plan->nodes_per_host)) {
+        return TOOL_USAGE;
+    }
+    const enum tool_exit result = plan_check(tool, plan);
+    return result == TOOL_DONE ? memory_share(tool, options->memory, plan) : result;
+}
+
+/* ---- the result ---- */
+
+static void json_print(struct tool *tool, const struct init_plan *plan)
+{
+    json_t *nodes = json_array();
+    for (unsigned i = 0; i < init_node_count(plan); i++) {
+        const struct init_node node = init_node_at(plan, i);
+        json_array_append_new(nodes, json_pack("{s:s, s:s, s:s, s:o}", "name", node.name, "host",
+                                               node.host, "address", node.address, "config",
+                                               json_sprintf("%s/hosts/%s/%s", plan->directory,
+                                                            node.host, node.config)));
+    }
+    tool_print_json(tool, json_pack("{s:s, s:i, s:o}", "directory", plan->directory, "replication",
+                                    (int)plan->replication, "nodes", nodes));
+}
+
+static void steps_print(const struct init_plan *plan)
+{
+    printf("Created %s (hosts: %u, nodes: %u, replicas: %u).\n"
+           "Keep its keys folder safe and off the hosts.\n",
+           plan->directory, plan->host_count, init_node_count(plan), plan->replication);
+    if (plan->replication < 3) {
+        puts("With fewer than 3 replicas, requests fail while a host is down.");
+    }
+    if (!plan->is_in_place) {
+        printf("Hourly backups go to %s: mount shared storage there.\n", plan->backup_directory);
+    }
+    fputs("\nTo start and check the cluster:\n\n  cd ", stdout);
+    init_word_print(stdout, plan->directory);
+    puts(plan->is_in_place
+             ? "\n  for f in hosts/*/*.yaml; do columbad --config $f 2>$f.log & done"
+             : "\n  for h in $(ls hosts); do\n"
+               "    scp hosts/$h/* \"root@[$h]:/etc/columba/\" && ssh root@$h /etc/columba/start\n"
+               "  done");
+    puts("  . ./env && columbactl status");
+}
+
+/* ---- the folder ---- */
+
+static int entry_remove(const char *path, const struct stat *status, int type, struct FTW *walk)
+{
+    (void)status;
+    (void)type;
+    (void)walk;
+    return remove(path);
+}
+
+/* The path goes into YAML and JSON. */
+static bool directory_resolve(struct tool *tool, const char *out, char *out_path)
+{
+    if (realpath(out, out_path) == NULL) {
+        tool_say(tool, "%s: %s", out, strerror(errno));
+        return false;
+    }
+    bool is_valid = strlen(out_path) <= FOLDER_MAX_BYTES && utf8_is_valid(slice_of_text(out_path));
+    for (const char *at = out_path; *at != '\0'; at++) {
+        is_valid = is_valid && !iscntrl((unsigned char)*at);
+    }
+    if (!is_valid) {
+        tool_say(
+            tool,
+            "--out: the full path must be UTF-8 of at most %u bytes, without control characters",
+            FOLDER_MAX_BYTES);
+    }
+    return is_valid;
+}
+
+static enum tool_exit cluster_create(struct tool *tool, const struct init_options *options)
+{
+    char directory[PATH_MAX];
+    struct init_plan plan;
+    const enum tool_exit result = plan_make(tool, options, &plan);
+    if (result != TOOL_DONE) {
+        return result;
+    }
+    const char *out = options->out ? options->out : "cluster";
+    if (mkdir(out, 0700) != 0) {
+        tool_say(tool, "cannot create %s: %s; name a new folder with --out", out, strerror(errno));
+        return TOOL_FAILED;
+    }
+    plan.directory = directory;
+    if (!directory_resolve(tool, out, directory) || !init_folder_fill(tool, &plan)) {
+        nftw(out, entry_remove, 4, FTW_DEPTH | FTW_PHYS);
+        return TOOL_FAILED;
+    }
+    folder_sync_for(tool, directory);
+    if (tool->is_json) {
+        json_print(tool, &plan);
+    } else {
+        steps_print(&plan);
+    }
+    return TOOL_DONE;
+}
+
+enum tool_exit init_run(struct tool *tool, int argc, const char **argv)
+{
+    struct init_options options = {0};
+    const struct poptOption table[] = {
+        {"out", 0, POPT_ARG_STRING, &options.out, 0, "the folder to create (default: cluster)",
+         "DIR"},
+        {"name", 0, POPT_ARG_STRING, &options.name, 0, "name of the cluster (default: columba)",
+         "NAME"},
+        {"port", 0, POPT_ARG_STRING, &options.port, 0,
+         "port of each host's first node (default 7411)", "N"},
+        {"replication", 0, POPT_ARG_STRING, &options.replication, 0,
+         "replicas, at most one per host (default 3, or the number of hosts if lower)", "N"},
+        {"nodes-per-host", 0, POPT_ARG_STRING, &options.nodes_per_host, 0,
+         "nodes on each host, on consecutive ports (default 1); needs --memory", "N"},
+        {"memory", 0, POPT_ARG_STRING, &options.memory, 0,
+         "memory that a host's nodes share, in MiB or GiB", "SIZE"},
+        {"backup-directory", 0, POPT_ARG_STRING, &options.backup_directory, 0,
+         "where the hosts store backups (default: /var/backups/columba)", "DIR"},
+        {"in-place", 0, POPT_ARG_NONE, &options.is_in_place, 0,
+         "for a trial: keep data and backups in the new folder, and write no systemd files", NULL},
+        POPT_TABLEEND,
+    };
+    enum tool_exit result;
+    if (tool_parse(tool, argc, argv, table, 1, NODES_MAX, &result)) {
+        result = sodium_init() < 0 ? TOOL_FAILED : cluster_create(tool, &options);
+    }
+    free(options.out);
+    free(options.name);
+    free(options.port);
+    free(options.replication);
+    free(options.nodes_per_host);
+    free(options.memory);
+    free(options.backup_directory);
+    return result;
+}

@@ -1,0 +1,197 @@
+#include "tools/columbactl/init_files.h"
+
+#include <inttypes.h>
+#include <string.h>
+
+/* So many hosts take turns at starting the hourly backup, so that it survives a host's failure. */
+#define BACKUP_HOSTS_MAX 3u
+/* Clients learn the other nodes from whichever of these responds. */
+#define CONTACTS_MAX 5u
+
+unsigned init_node_count(const struct init_plan *plan)
+{
+    return plan->host_count * plan->nodes_per_host;
+}
+
+struct init_node init_node_at(const struct init_plan *plan, unsigned index)
+{
+    struct init_node node = {.plan = plan,
+                             .host = plan->hosts[index / plan->nodes_per_host],
+                             .host_index = index / plan->nodes_per_host,
+                             .slot = index % plan->nodes_per_host,
+                             .config = "columbad.yaml",
+                             .unit = "columbad"};
+    snprintf(node.name, sizeof node.name, "node%u", index + 1);
+    snprintf(node.address, sizeof node.address, strchr(node.host, ':') ? "[%s]:%u" : "%s:%u",
+             node.host, plan->port + node.slot);
+    if (plan->nodes_per_host > 1) {
+        snprintf(node.config, sizeof node.config, "node%u.yaml", index + 1);
+        snprintf(node.unit, sizeof node.unit, "columbad@node%u", index + 1);
+    }
+    return node;
+}
+
+bool init_runs_backups(const struct init_node *node)
+{
+    return node->host_index < BACKUP_HOSTS_MAX;
+}
+
+/* The inside of single quotes; `quote` stands for a single quote there. */
+static void quoted_print(FILE *out, const char *text, const char *quote)
+{
+    for (; *text != '\0'; text++) {
+        if (*text == '\'') {
+            fputs(quote, out);
+        } else {
+            fputc(*text, out);
+        }
+    }
+}
+
+void init_word_print(FILE *out, const char *word)
+{
+    fputc('\'', out);
+    quoted_print(out, word, "'\\''");
+    fputc('\'', out);
+}
+
+/* ---- the configuration ---- */
+
+static void path_print(FILE *out, const struct init_node *node, const char *key, const char *name,
+                       const char *ending)
+{
+    fprintf(out, "%s: '", key);
+    if (node->plan->is_in_place) {
+        quoted_print(out, node->plan->directory, "''");
+        fprintf(out, "/hosts/%s", node->host);
+    } else {
+        fputs("/etc/columba", out);
+    }
+    fprintf(out, "/%s.%s'\n", name, ending);
+}
+
+static void paths_print(FILE *out, const struct init_node *node)
+{
+    const struct init_plan *plan = node->plan;
+    path_print(out, node, "identity", node->name, "node");
+    path_print(out, node, "revoked", "cluster", "revoked");
+    if (plan->is_in_place) {
+        path_print(out, node, "data_directory", node->name, "data");
+    } else {
+        fprintf(out, "data_directory: '/var/lib/columba/%s'\n", node->name);
+    }
+    /* Two levels down, because the node's sandbox also opens the parent for writing. */
+    fputs("backup_directory: '", out);
+    quoted_print(out, plan->backup_directory ? plan->backup_directory : plan->directory, "''");
+    fputs(plan->backup_directory ? "'\n" : "/backups/columba'\n", out);
+}
+
+void init_config_print(FILE *out, const struct init_node *node)
+{
+    const struct init_plan *plan = node->plan;
+    fprintf(out,
+            "# `columbad --config FILE --print-config` explains every option.\n"
+            "cluster_name: '%s'\nnode_name: %s\n",
+            plan->cluster_name, node->name);
+    paths_print(out, node);
+    if (plan->node_memory_mib != 0) {
+        fprintf(out, "memory_limit: %" PRIu64 "MiB\n", plan->node_memory_mib);
+    }
+    if (!plan->is_in_place) {
+        fprintf(out, "http_listen: '127.0.0.1:%u'\n", plan->port - 1 - node->slot);
+    }
+    fprintf(out,
+            "limits: {identity_writes_per_s: 200, identity_bytes_per_h: 2GiB}\n"
+            "keyspace:\n  replication: {dc1: %u}\n"
+            "# The same on every node. Each host is a rack, so replicas do not share a host.\n"
+            "nodes:\n",
+            plan->replication);
+    for (unsigned i = 0; i < init_node_count(plan); i++) {
+        const struct init_node listed = init_node_at(plan, i);
+        fprintf(out, "  - {name: %s, address: '%s', datacenter: dc1, rack: host%u}\n", listed.name,
+                listed.address, listed.host_index + 1);
+    }
+}
+
+static void contacts_print(FILE *out, const struct init_plan *plan)
+{
+    for (unsigned i = 0; i < plan->host_count && i < CONTACTS_MAX; i++) {
+        const struct init_node contact = init_node_at(plan, i * plan->nodes_per_host);
+        fprintf(out, "%s%s", i > 0 ? "," : "", contact.address);
+    }
+}
+
+void init_env_print(FILE *out, const struct init_node *node)
+{
+    fputs("export COLUMBA_CONTACT='", out);
+    contacts_print(out, node->plan);
+    fputs("'\nexport COLUMBA_IDENTITY=", out);
+    init_word_print(out, node->plan->directory);
+    fputs("/keys/ops.operator\n", out);
+}
+
+/* ---- systemd ---- */
+
+/* The units themselves come with the package, so that upgrades keep them current. */
+void init_drop_in_print(FILE *out, const struct init_node *node)
+{
+    fprintf(out,
+            "[Unit]\nAfter=time-sync.target remote-fs.target\n\n"
+            "[Service]\nReadWritePaths=-%s\n",
+            node->plan->backup_directory);
+}
+
+void init_backup_service_print(FILE *out, const struct init_node *node)
+{
+    fputs("[Unit]\nDescription=Backup of the Columba cluster\n\n"
+          "[Service]\nType=oneshot\nUser=columba\n"
+          "NoNewPrivileges=yes\nProtectSystem=strict\nProtectHome=yes\n"
+          "ExecStart=columbactl --identity /etc/columba/timer.backup --contact ",
+          out);
+    contacts_print(out, node->plan);
+    fputs(" backup --keep 48\n", out);
+}
+
+void init_backup_timer_print(FILE *out, const struct init_node *node)
+{
+    const unsigned hosts = node->plan->host_count;
+    fprintf(out,
+            "[Unit]\nDescription=This host's turns at the hourly Columba backup\n\n"
+            "[Timer]\nOnCalendar=*-*-* %02u/%u:00:00 UTC\n\n"
+            "[Install]\nWantedBy=timers.target\n",
+            node->host_index, hosts < BACKUP_HOSTS_MAX ? hosts : BACKUP_HOSTS_MAX);
+}
+
+void init_start_print(FILE *out, const struct init_node *node)
+{
+    const struct init_plan *plan = node->plan;
+    const unsigned first = node->host_index * plan->nodes_per_host;
+    fprintf(out,
+            "#!/bin/sh\n"
+            "# Run as root on %s, after copying this folder's files to /etc/columba.\n"
+            "# It can be run again, and does not restart running nodes.\n"
+            "set -eu\ncd /etc/columba\n"
+            "id columba >/dev/null 2>&1 || systemd-sysusers\n"
+            "[ -d %s ] || install -d -m 750 -o columba -g columba %s\n"
+            "chmod 644 cluster.revoked\n",
+            node->host, plan->backup_directory, plan->backup_directory);
+    for (unsigned i = 0; i < plan->nodes_per_host; i++) {
+        const struct init_node own = init_node_at(plan, first + i);
+        fprintf(out,
+                "\nchown columba: %s.node\nchmod 600 %s.node\nchmod 644 %s\n"
+                "columbad --config %s --check-config\n"
+                "install -D -m 644 columbad.conf /etc/systemd/system/%s.service.d/init.conf\n",
+                own.name, own.name, own.config, own.config, own.unit);
+    }
+    if (init_runs_backups(node)) {
+        fputs("\nchown columba: timer.backup\nchmod 600 timer.backup\n"
+              "install -m 644 columba-backup.service columba-backup.timer /etc/systemd/system\n",
+              out);
+    }
+    fputs("\nsystemctl daemon-reload\nsystemctl enable --now", out);
+    for (unsigned i = 0; i < plan->nodes_per_host; i++) {
+        const struct init_node own = init_node_at(plan, first + i);
+        fprintf(out, " %s", own.unit);
+    }
+    fputs(init_runs_backups(node) ? " columba-backup.timer\n" : "\n", out);
+}

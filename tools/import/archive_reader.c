@@ -1,0 +1,163 @@
+#include "tools/import/archive_reader.h"
+
+#include <archive.h>
+#include <archive_entry.h>
+#include <dlfcn.h>
+#include <stdio.h>
+#include <string.h>
+#include <unistd.h>
+
+#define BLOCK_BYTES (64u << 10)
+
+#define ARCHIVE_FUNCTIONS(X)                                                                       \
+    X(read_new)                                                                                    \
+    X(read_free)                                                                                   \
+    X(read_support_filter_gzip)                                                                    \
+    X(read_support_filter_bzip2)                                                                   \
+    X(read_support_filter_xz)                                                                      \
+    X(read_support_filter_zstd)                                                                    \
+    X(read_support_format_zip_seekable)                                                            \
+    X(read_support_format_7zip)                                                                    \
+    X(read_support_format_tar)                                                                     \
+    X(read_support_format_raw)                                                                     \
+    X(read_open_fd)                                                                                \
+    X(read_next_header)                                                                            \
+    X(read_data)                                                                                   \
+    X(format)                                                                                      \
+    X(filter_code)                                                                                 \
+    X(error_string)                                                                                \
+    X(entry_pathname)                                                                              \
+    X(entry_filetype)                                                                              \
+    X(entry_size)
+
+static struct {
+#define X(name) __typeof__(archive_##name) *(name);
+    ARCHIVE_FUNCTIONS(X)
+#undef X
+} library;
+
+static bool library_load(void)
+{
+    void *handle = dlopen("libarchive.so.13", RTLD_NOW);
+    void *symbol = handle;
+#define X(name)                                                                                    \
+    symbol = symbol ? dlsym(handle, "archive_" #name) : NULL;                                      \
+    memcpy(&library.name, &symbol, sizeof(symbol));
+    ARCHIVE_FUNCTIONS(X)
+#undef X
+    return symbol != NULL;
+}
+
+bool archive_is_recognised(const char *head, size_t size)
+{
+    static const struct {
+        size_t offset;
+        size_t size;
+        const char *bytes;
+    } magics[] = {{0, 4, "PK\3\4"},    {0, 4, "PK\5\6"},           {0, 4, "7z\xbc\xaf"},
+                  {0, 5, "\3757zXZ"},  {0, 4, "\x28\xb5\x2f\xfd"}, {4, 6, "1AY&SY"},
+                  {257, 6, "ustar\0"}, {257, 8, "ustar  \0"}};
+    for (size_t i = 0; i < sizeof(magics) / sizeof(magics[0]); i++) {
+        if (size >= magics[i].offset + magics[i].size &&
+            memcmp(head + magics[i].offset, magics[i].bytes, magics[i].size) == 0) {
+            return true;
+        }
+    }
+    return false;
+}
+
+static bool fail(struct archive_reader *reader, const char *reason)
+{
+    reason = reason ? reason : "it is corrupt or truncated";
+    snprintf(reader->problem, sizeof(reader->problem), "cannot unpack the archive: %.*s",
+             (int)strcspn(reason, "\n"), reason);
+    return false;
+}
+
+static bool bytes_count(struct archive_reader *reader, uint64_t *total, uint64_t more)
+{
+    if (more > reader->bytes_max - *total) {
+        return fail(reader, BYTE_SOURCE_EXPANDS);
+    }
+    *total += more;
+    return true;
+}
+
+bool archive_reader_open(struct archive_reader *reader, int fd,
+                         const struct input_settings *settings)
+{
+    if (!library_load()) {
+        return fail(reader, "install libarchive13, or unpack it yourself");
+    }
+    reader->bytes_max = byte_source_expansion_max(settings, (uint64_t)lseek(fd, 0, SEEK_END));
+    lseek(fd, 0, SEEK_SET);
+    reader->utf8 = newlocale(LC_CTYPE_MASK, "C.UTF-8", (locale_t)0);
+    struct archive *archive = reader->archive = library.read_new();
+    if (!archive) {
+        return fail(reader, "out of memory");
+    }
+    library.read_support_filter_gzip(archive);
+    library.read_support_filter_bzip2(archive);
+    library.read_support_filter_xz(archive);
+    library.read_support_filter_zstd(archive);
+    /* The streaming zip reader would accept a download that broke off between two members. */
+    library.read_support_format_zip_seekable(archive);
+    library.read_support_format_7zip(archive);
+    library.read_support_format_tar(archive);
+    library.read_support_format_raw(archive);
+    return library.read_open_fd(archive, fd, BLOCK_BYTES) == ARCHIVE_OK ||
+           fail(reader, library.error_string(archive));
+}
+
+void archive_reader_close(struct archive_reader *reader)
+{
+    if (reader->archive) {
+        library.read_free(reader->archive);
+    }
+    if (reader->utf8) {
+        freelocale(reader->utf8);
+    }
+}
+
+static const char *entry_name(struct archive_reader *reader, struct archive_entry *entry)
+{
+    const char *name = library.entry_pathname(entry);
+    if (library.format(reader->archive) == ARCHIVE_FORMAT_RAW) {
+        name = library.filter_code(reader->archive, 0) == ARCHIVE_FILTER_NONE ? NULL : "";
+    } else if (name && !name[0]) {
+        name = NULL;
+    }
+    if (!name) {
+        fail(reader, NULL);
+    }
+    return name;
+}
+
+const char *archive_reader_next(struct archive_reader *reader)
+{
+    /* libarchive converts names to the thread's locale, and drops those that it cannot. */
+    locale_t previous = uselocale(reader->utf8);
+    const char *name = NULL;
+    struct archive_entry *entry;
+    int status;
+    while (!name && !reader->problem[0] &&
+           (status = library.read_next_header(reader->archive, &entry)) != ARCHIVE_EOF) {
+        if (status != ARCHIVE_OK && status != ARCHIVE_WARN) {
+            fail(reader, library.error_string(reader->archive));
+        } else if (bytes_count(reader, &reader->declared_bytes,
+                               (uint64_t)library.entry_size(entry) + ARCHIVE_HEAD_BYTES) &&
+                   library.entry_filetype(entry) == AE_IFREG) {
+            name = entry_name(reader, entry);
+        }
+    }
+    uselocale(previous);
+    return name;
+}
+
+ssize_t archive_reader_read(struct archive_reader *reader, void *out_bytes, size_t size)
+{
+    ssize_t got = library.read_data(reader->archive, out_bytes, size);
+    bool is_ok = got >= 0 ? bytes_count(reader, &reader->read_bytes, (uint64_t)got)
+                          : fail(reader, library.error_string(reader->archive));
+    return is_ok ? got : -1;
+}

@@ -1,0 +1,290 @@
+/*
+ * A messages table as CSV, in one file or many. Before any row is taken, the dialect is detected
+ * and a survey decides the order of day and month and notices binary content.
+ */
+#include <inttypes.h>
+#include <sodium.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <xxhash.h>
+
+#include "tools/dates/timestamp.h"
+#include "tools/import/chat_format.h"
+#include "tools/import/chat_names.h"
+#include "tools/import/csv_table.h"
+#include "tools/import/input.h"
+
+/* The survey ends after this many rows, unless their dates depend on the order. */
+#define SURVEY_ROWS 1000u
+#define RECIPIENT_CACHE_SIZE (1u << 16)
+#define VALUE_SHOWN_BYTES 60
+
+struct csv {
+    struct chat_reading *reading;
+    enum csv_dialect dialect;
+    enum date_order date_order;
+    struct date_evidence dates;
+    bool needs_date_order;
+    uint64_t surveyed_rows;
+    bool has_hex_content;
+    bool has_text_content;
+    struct slice values[FIELD_COUNT]; /* of the current row, in UTF-8 */
+    struct text_buffer converted[FIELD_COUNT];
+    uint64_t recipients[RECIPIENT_CACHE_SIZE]; /* hashes of memberships that were handed over */
+    uint8_t body[CSV_ROW_MAX_BYTES];
+    struct csv_table table;
+};
+
+/* Returns false. */
+static bool reject(struct csv *csv, struct slice value, const char *problem)
+{
+    chat_reading_bad(csv->reading, csv->table.reader.row.line, "'%.*s' %s",
+                     value.size < VALUE_SHOWN_BYTES ? (int)value.size : VALUE_SHOWN_BYTES,
+                     (const char *)value.data, problem);
+    return false;
+}
+
+/* cqlsh writes a blob as 0x…, and PostgreSQL a bytea as \x…. */
+static size_t hex_prefix_bytes(struct slice text)
+{
+    return text.size >= 2 && (text.data[0] == '0' || text.data[0] == '\\') && text.data[1] == 'x'
+               ? 2
+               : 0;
+}
+
+static bool body_decode(struct csv *csv, enum csv_content encoding, struct slice *text)
+{
+    const char *digits = (const char *)text->data;
+    size_t prefix = hex_prefix_bytes(*text);
+    size_t size;
+    int status = encoding == CSV_CONTENT_HEX
+                     ? sodium_hex2bin(csv->body, sizeof(csv->body), digits + prefix,
+                                      text->size - prefix, NULL, &size, NULL)
+                     : sodium_base642bin(csv->body, sizeof(csv->body), digits, text->size, "\r\n",
+                                         &size, NULL, sodium_base64_VARIANT_ORIGINAL);
+    if (status == 0) {
+        *text = slice_of(csv->body, size);
+    }
+    return status == 0;
+}
+
+static bool row_survey(struct csv *csv)
+{
+    const struct chat_log_options *options = csv->reading->options;
+    struct slice content = csv_table_field(&csv->table, FIELD_CONTENT);
+    struct timestamp time;
+    if (content.size > 0 && !csv->has_text_content) {
+        csv->has_hex_content =
+            hex_prefix_bytes(content) > 0 && body_decode(csv, CSV_CONTENT_HEX, &content);
+        csv->has_text_content = !csv->has_hex_content;
+    }
+    if (!options->date_order &&
+        timestamp_parse(csv_table_field(&csv->table, FIELD_TIME), options->csv.time_format,
+                        &time) &&
+        time.has_date && !time.date.order) {
+        csv->needs_date_order = true;
+        date_evidence_add(&csv->dates, &time.date, false);
+    }
+    return ++csv->surveyed_rows < SURVEY_ROWS || csv->needs_date_order;
+}
+
+static bool time_read(struct csv *csv, int64_t *out_ms)
+{
+    struct slice text = csv->values[FIELD_TIME];
+    struct timestamp time;
+    int64_t date_s = 0;
+    if (text.size == 0 && !timestamp_of_uuid(csv->values[FIELD_ID], &time)) {
+        return reject(csv, csv->values[FIELD_ID],
+                      "is not a TIMEUUID, and the row has no created_at (see --column)");
+    }
+    if (text.size > 0 && !timestamp_parse(text, csv->reading->options->csv.time_format, &time)) {
+        return reject(csv, text, "is not a time in a known format; describe it with --time-format");
+    }
+    if (time.has_date && !date_resolve(&time.date, csv->date_order, csv->dates.now_s, &date_s)) {
+        return reject(csv, text, "is not a valid date; check --date-order");
+    }
+    *out_ms = date_s * 1000 + time.ms;
+    if (!time.is_utc) {
+        csv->reading->has_local_times = true;
+        *out_ms = chat_local_time_ms(*out_ms / 1000, 0) + *out_ms % 1000;
+    }
+    return true;
+}
+
+static void type_read(const struct csv *csv, struct chat_entry *entry)
+{
+    struct slice name = csv->values[FIELD_TYPE];
+    for (uint8_t type = COLUMBA_TYPE_TEXT; type <= COLUMBA_TYPE_SYSTEM; type++) {
+        if (csv_name_is(name, chat_type_name(type))) {
+            entry->type = type;
+            return;
+        }
+    }
+    entry->source_type = name;
+    char url[COLUMBA_MEDIA_URL_MAX_BYTES + 1];
+    snprintf(url, sizeof(url), "%.*s", (int)entry->media_url.size,
+             (const char *)entry->media_url.data);
+    entry->type = url[0] ? chat_type_of_file(url) : COLUMBA_TYPE_TEXT;
+}
+
+static bool values_read(struct csv *csv, struct chat_entry *entry)
+{
+    const enum csv_content encoding = csv->reading->options->csv.content;
+    struct slice flag = csv_table_field(&csv->table, FIELD_IS_ENCRYPTED);
+    entry->is_ciphertext = csv_name_is(flag, "true t 1 yes y");
+    if (!entry->is_ciphertext && flag.size > 0 && !csv_name_is(flag, "false f 0 no n")) {
+        return reject(csv, flag, "in is_encrypted is neither true nor false");
+    }
+    for (enum csv_field field = 0; field < FIELD_COUNT; field++) {
+        csv->values[field] = csv_table_field(&csv->table, field);
+        if ((field != FIELD_CONTENT || !entry->is_ciphertext) &&
+            !chat_reading_decode(csv->reading, entry->line, &csv->values[field],
+                                 &csv->converted[field])) {
+            chat_reading_bad(csv->reading, entry->line, CHAT_UNKNOWN_ENCODING);
+            return false;
+        }
+    }
+    entry->sender = csv->values[FIELD_SENDER];
+    entry->text = csv->values[FIELD_CONTENT];
+    entry->media_url = csv->values[FIELD_MEDIA_URL];
+    entry->id = csv->values[FIELD_ID];
+    entry->reply_to = csv->values[FIELD_REPLY_TO];
+    type_read(csv, entry);
+    return encoding <= CSV_CONTENT_TEXT || body_decode(csv, encoding, &entry->text) ||
+           reject(csv, entry->text, "does not match --content-encoding");
+}
+
+/* Without a conversation, a row belongs to the direct conversation of its two users. */
+static struct slice conversation_of(const struct csv *csv, char *direct_name)
+{
+    char sender[COLUMBA_NAME_MAX_BYTES + 1];
+    char recipient[COLUMBA_NAME_MAX_BYTES + 1];
+    if (csv->values[FIELD_CONVERSATION].size > 0) {
+        return csv->values[FIELD_CONVERSATION];
+    }
+    if (csv->reading->options->conversation) {
+        return slice_of_text(csv->reading->options->conversation);
+    }
+    chat_name_clean(csv->values[FIELD_SENDER], sender);
+    chat_name_clean(csv->values[FIELD_RECIPIENT], recipient);
+    return slice_of_text(columba_direct_name(sender, recipient, direct_name) ? direct_name : "");
+}
+
+/* Tables often put the UUID of a group in the recipient column. Serial numbers match by chance. */
+static bool recipient_take(struct csv *csv, const struct chat_entry *entry)
+{
+    struct slice recipient = csv->values[FIELD_RECIPIENT];
+    uint64_t hash =
+        XXH3_64bits_withSeed(recipient.data, recipient.size,
+                             XXH3_64bits(entry->conversation.data, entry->conversation.size));
+    uint64_t *cached = &csv->recipients[hash % RECIPIENT_CACHE_SIZE];
+    bool is_group =
+        slice_equal(recipient, entry->conversation) && recipient.size == COLUMBA_ID_TEXT_BYTES - 1;
+    if (recipient.size == 0 || is_group || *cached == hash) {
+        return true;
+    }
+    *cached = hash;
+    return chat_reading_recipient(csv->reading, entry->conversation, recipient, entry->line);
+}
+
+static bool row_take(struct csv *csv)
+{
+    struct chat_reading *reading = csv->reading;
+    const struct csv_row *row = &csv->table.reader.row;
+    struct chat_entry entry = {.line = row->line};
+    char direct_name[COLUMBA_NAME_MAX_BYTES + 1];
+    if (row->problem) {
+        chat_reading_bad(reading, row->line, "%s", row->problem);
+        return true;
+    }
+    if (!values_read(csv, &entry) || !time_read(csv, &entry.ts_ms)) {
+        return true;
+    }
+    if (csv_name_is(csv->values[FIELD_STATUS], "deleted")) {
+        chat_reading_leave_out(reading, row->line, "a message with the status \"deleted\"");
+        return true;
+    }
+    entry.conversation = conversation_of(csv, direct_name);
+    uint64_t bad_lines = reading->log->bad_lines;
+    return chat_reading_take(reading, &entry) &&
+           (reading->log->bad_lines > bad_lines || recipient_take(csv, &entry));
+}
+
+static void columns_report(const struct csv_table *table)
+{
+    if (table->assumed_header) {
+        chat_reading_note(table->reading, "there is no header; reading it as --header %s",
+                          table->assumed_header);
+    }
+    if (table->unused[0]) {
+        chat_reading_note(table->reading, "these columns are not imported (see --column): %s",
+                          table->unused);
+    }
+}
+
+/* Visits the rows of all files until `visit` returns false. */
+static bool rows_visit(struct csv *csv, bool (*visit)(struct csv *csv))
+{
+    struct chat_reading *reading = csv->reading;
+    bool goes_on = true;
+    for (size_t i = 0; goes_on && i < reading->input->count; i++) {
+        reading->file = &reading->input->files[i];
+        bool has_columns = goes_on = csv_table_open(&csv->table, csv->dialect);
+        if (has_columns && visit == row_take && i == 0) {
+            columns_report(&csv->table);
+        }
+        if (visit == row_take && csv->table.title_rows > 0) {
+            chat_reading_note(reading, "the rows above the header in line %" PRIu64 " were skipped",
+                              csv->table.header_line);
+        }
+        while (goes_on && csv_table_next(&csv->table)) {
+            goes_on = visit(csv);
+        }
+        if (!csv_table_close(&csv->table) || !has_columns) {
+            return chat_reading_fail(
+                reading, "cannot find the columns conversation_id, sender_id, content and "
+                         "created_at: map the file's names with --column sender_id=NAME, list all "
+                         "columns of a file without a header with --header, or pass --separator");
+        }
+    }
+    reading->file = NULL;
+    return true;
+}
+
+static bool survey(struct csv *csv)
+{
+    const struct chat_log_options *options = csv->reading->options;
+    if (options->csv.dialect) {
+        csv->dialect = csv_dialect_of_name(options->csv.dialect);
+    } else if (!csv_dialect_detect(&csv->table, &csv->dialect)) {
+        return false;
+    }
+    csv->dates.now_s = (int64_t)(options->now_ms / 1000);
+    csv->date_order = options->date_order;
+    if (!rows_visit(csv, row_survey)) {
+        return false;
+    }
+    if (csv->has_hex_content && options->csv.content == CSV_CONTENT_UNSET) {
+        return chat_reading_fail(csv->reading,
+                                 "the content looks like a binary column: pass --content-encoding "
+                                 "hex to store its bytes, or text to store its digits");
+    }
+    return !csv->needs_date_order ||
+           chat_reading_date_order(csv->reading, &csv->dates, &csv->date_order);
+}
+
+bool chat_csv_read(struct chat_reading *reading)
+{
+    struct csv *csv = calloc(1, sizeof(*csv));
+    if (!csv) {
+        return chat_reading_fail(reading, "out of memory");
+    }
+    csv->reading = csv->table.reading = reading;
+    reading->log->is_table = true;
+    bool is_read = survey(csv) && rows_visit(csv, row_take);
+    for (enum csv_field field = 0; field < FIELD_COUNT; field++) {
+        free(csv->converted[field].bytes);
+    }
+    free(csv);
+    return is_read;
+}

@@ -1,0 +1,199 @@
+#include "tools/import/chat_format.h"
+
+#include <stdlib.h>
+
+#include "tools/import/input.h"
+
+/* Telegram starts with a paragraph, and a spreadsheet may start with a title. */
+#define HEAD_BYTES (16u << 10)
+
+enum format_id { JSONL, CSV, SLACK, TELEGRAM, WHATSAPP, IRC, UNKNOWN };
+
+static const struct format {
+    const char *name;
+    const char *unit;
+    bool (*read)(struct chat_reading *reading);
+    const char *files;    /* which files of a folder it reads */
+    const char *landmark; /* a file that only its exports have */
+    bool reads_all_files; /* in one call */
+    bool has_attachments; /* which can have the same extension as the chat */
+} formats[] = {
+    [JSONL] = {"jsonl", "line", chat_jsonl_read, "*.@(jsonl|ndjson|json)", "", false, false},
+    [CSV] = {"csv", "line", chat_csv_read, "*.@(csv|tsv|csv.[0-9]*)", "", true, false},
+    [SLACK] = {"slack", "message", chat_slack_read, "*.json", "@(channels|dms|org_users).json",
+               true, false},
+    [TELEGRAM] = {"telegram", "message", chat_telegram_read, "*.json", "result.json", false, true},
+    [WHATSAPP] = {"whatsapp", "line", chat_whatsapp_read, "*.txt", "@(_chat|*WhatsApp*).txt", false,
+                  true},
+    [IRC] = {"irc", "line", chat_irc_read, "*.@(log|txt|weechatlog)", "", false, false},
+};
+
+static enum format_id format_named(const char *name)
+{
+    enum format_id id = JSONL;
+    while (id < UNKNOWN && strcmp(formats[id].name, name) != 0) {
+        id++;
+    }
+    return id;
+}
+
+bool chat_format_exists(const char *name)
+{
+    return format_named(name) != UNKNOWN;
+}
+
+static bool has_key(const char *json, const char *quoted_key)
+{
+    for (const char *at = json; (at = strstr(at, quoted_key)) != NULL;) {
+        at += strlen(quoted_key);
+        if (at[strspn(at, " \t")] == ':') {
+            return true;
+        }
+    }
+    return false;
+}
+
+static enum format_id format_of_json(const char *head)
+{
+    if (has_key(head, "\"conversation\"")) {
+        return JSONL;
+    }
+    if (head[0] == '[') {
+        return has_key(head, "\"ts\"") ? SLACK : UNKNOWN;
+    }
+    bool is_telegram = has_key(head, "\"messages\"") || has_key(head, "\"chats\"") ||
+                       has_key(head, "\"personal_information\"");
+    return is_telegram ? TELEGRAM : UNKNOWN;
+}
+
+static enum format_id format_of_text(char *head)
+{
+    for (char *rest = head; rest;) {
+        rest += strspn(rest, " \t\r\n");
+        if (rest[0] == '{' || (rest[0] == '[' && rest[1 + strspn(rest + 1, " \t\r\n")] == '{')) {
+            return format_of_json(rest);
+        }
+        const char *line = strsep(&rest, "\r\n");
+        if (chat_irc_recognises(line)) {
+            return IRC;
+        }
+        if (chat_whatsapp_recognises(line)) {
+            return WHATSAPP;
+        }
+        if (chat_csv_recognises(line)) {
+            return CSV;
+        }
+    }
+    return UNKNOWN;
+}
+
+/* A file that cannot be read fails the reading. */
+static enum format_id format_of_file(struct chat_reading *reading, const struct input_file *file)
+{
+    char head[HEAD_BYTES + 1];
+    char problem[BYTE_SOURCE_PROBLEM_BYTES];
+    if (input_file_matches(file, formats[CSV].files)) {
+        return CSV;
+    }
+    ssize_t size = byte_source_head(file, head, HEAD_BYTES, problem);
+    if (size < 0) {
+        reading->file = file;
+        chat_reading_fail(reading, "%s", problem);
+        return UNKNOWN;
+    }
+    head[size] = '\0';
+    return format_of_text(head);
+}
+
+static enum format_id format_detect(struct chat_reading *reading)
+{
+    const struct input *input = reading->input;
+    const struct csv_options *csv = &reading->options->csv;
+    enum format_id found = UNKNOWN;
+    if (csv->columns || csv->header || csv->separator || csv->dialect) {
+        return CSV;
+    }
+    for (enum format_id id = WHATSAPP; input->is_collection && id >= SLACK; id--) {
+        for (size_t i = 0; i < input->count; i++) {
+            if (input_file_matches(&input->files[i], formats[id].landmark) &&
+                (id == SLACK || format_of_file(reading, &input->files[i]) == id)) {
+                return id;
+            }
+        }
+    }
+    for (size_t i = 0; i < input->count && found == UNKNOWN; i++) {
+        found = format_of_file(reading, &input->files[i]);
+    }
+    return found == UNKNOWN && !input->is_collection ? JSONL : found;
+}
+
+/* Drops the files of a folder or archive that are not in this format. */
+static void files_select(struct chat_reading *reading, struct input *input, enum format_id id)
+{
+    size_t kept = 0;
+    for (size_t i = 0; i < input->count; i++) {
+        const struct input_file file = input->files[i];
+        if (input_file_matches(&file, formats[id].files) &&
+            (!formats[id].has_attachments || input_file_matches(&file, formats[id].landmark) ||
+             format_of_file(reading, &input->files[i]) == id)) {
+            input->files[i] = input->files[kept];
+            input->files[kept++] = file;
+        }
+    }
+    if (kept > 0 && kept < input->count) {
+        chat_reading_note(
+            reading, "%zu text files are not in the %s format and were skipped, such as %s",
+            input->count - kept, formats[id].name, input_file_name(&input->files[kept]));
+    }
+    while (input->count > kept) {
+        free((void *)input->files[--input->count].path);
+    }
+}
+
+static bool input_read(struct chat_reading *reading, struct input *input)
+{
+    const char *name = reading->options->format;
+    enum format_id id = name ? format_named(name) : format_detect(reading);
+    if (input->skipped_archives > 0) {
+        chat_reading_note(
+            reading, "%zu archives inside it were skipped: import each one that holds messages",
+            input->skipped_archives);
+    }
+    if (id != UNKNOWN && input->is_collection) {
+        files_select(reading, input, id);
+    }
+    if (id == UNKNOWN || input->count == 0 || reading->log->has_failed) {
+        return chat_reading_fail(reading,
+                                 "found no %s log here; export Telegram as JSON, and save a "
+                                 "spreadsheet as CSV",
+                                 name ? name : "chat");
+    }
+    reading->log->format = formats[id].name;
+    reading->log->unit = formats[id].unit;
+    if (formats[id].reads_all_files) {
+        return formats[id].read(reading);
+    }
+    bool is_read = true;
+    for (size_t i = 0; is_read && i < input->count; i++) {
+        reading->file = &input->files[i];
+        is_read = formats[id].read(reading);
+    }
+    return is_read;
+}
+
+bool chat_format_read(struct chat_reading *reading)
+{
+    const struct chat_log_options *options = reading->options;
+    struct input input;
+    if (options->format && !chat_format_exists(options->format)) {
+        return chat_reading_fail(reading, "there is no format '%s'", options->format);
+    }
+    reading->input = &input;
+    bool is_read = input_open(&input, options->path, options->input)
+                       ? input_read(reading, &input)
+                       : chat_reading_fail(reading, "%s", input.problem);
+    reading->input = NULL;
+    reading->file = NULL;
+    input_close(&input);
+    return is_read && !reading->log->has_failed;
+}

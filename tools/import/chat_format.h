@@ -1,0 +1,36 @@
+/*
+ * The formats of chat logs, one file each, and how they are recognised.
+ *
+ *   jsonl     {"conversation", "sender", "ts_ms", "text" or "text_hex"} and, where wanted, "id",
+ *             "type", "media_url", "members"; a line with "members" and no "sender" only names
+ *             members
+ *   csv       a messages table from a database or a spreadsheet
+ *   slack     the export of a workspace or an organisation
+ *   telegram  result.json of Telegram Desktop, of one chat or of all
+ *   whatsapp  the text file of one chat, in any of its date formats
+ *   irc       a log of irssi, WeeChat, HexChat, ZNC, eggdrop
+ */
+#ifndef COLUMBA_CLIENT_TOOLS_CHAT_FORMAT_H
+#define COLUMBA_CLIENT_TOOLS_CHAT_FORMAT_H
+
+#include "tools/import/chat_reading.h"
+
+bool chat_format_exists(const char *name);
+/* Reads options->path to its end. False: it cannot be read, or no memory (said). */
+bool chat_format_read(struct chat_reading *reading);
+
+/* These read reading->file … */
+bool chat_jsonl_read(struct chat_reading *reading);
+bool chat_telegram_read(struct chat_reading *reading);
+bool chat_whatsapp_read(struct chat_reading *reading);
+bool chat_irc_read(struct chat_reading *reading);
+/* … and these all of reading->input. */
+bool chat_csv_read(struct chat_reading *reading);
+bool chat_slack_read(struct chat_reading *reading);
+
+/* Whether a line near the start of a file shows the format. */
+bool chat_csv_recognises(const char *line);
+bool chat_whatsapp_recognises(const char *line);
+bool chat_irc_recognises(const char *line);
+
+#endif

@@ -1,0 +1,405 @@
+#include "tools/import/chat_log.h"
+
+#include <inttypes.h>
+#include <stdlib.h>
+#include <string.h>
+#include <xxhash.h>
+
+#include "base/assert.h"
+#include "tools/import/chat_draft.h"
+#include "tools/common/envelope.h"
+
+/* One line fewer than this can be brought between two that are stored. */
+#define PLACE_STEP_MAX 256u
+/* Rows of one timestamp that are searched for a repetition: keeps the work linear. */
+#define REPEAT_DISTANCE_MAX 1000u
+
+/* ---- order -------------------------------------------------------------------------------------
+ */
+
+/* Puts the drafts in the order of conversations, without changing it within one. */
+static bool group(struct chat_reading *reading)
+{
+    struct chat_log *log = reading->log;
+    log->conversation_count = log->names.count;
+    log->message_count = reading->draft_count;
+    log->conversations = calloc(log->conversation_count + 1, sizeof(*log->conversations));
+    log->messages = calloc(log->message_count + 1, sizeof(*log->messages));
+    size_t *places = calloc(log->conversation_count + 1, sizeof(*places));
+    if (!log->conversations || !log->messages || !places) {
+        free(places);
+        return false;
+    }
+    for (size_t i = 0; i < reading->draft_count; i++) {
+        log->conversations[reading->drafts[i].conversation].message_count++;
+    }
+    size_t place = 0;
+    for (size_t c = 0; c < log->conversation_count; c++) {
+        log->conversations[c].name = log->names.names[c];
+        log->conversations[c].messages = &log->messages[place];
+        places[c] = place;
+        place += log->conversations[c].message_count;
+    }
+    for (size_t i = 0; i < reading->draft_count; i++) {
+        log->messages[places[reading->drafts[i].conversation]++] = reading->drafts[i].message;
+    }
+    free(places);
+    return true;
+}
+
+/* How many stand behind a later one, and whether any stands behind an earlier one. */
+static size_t count_unordered(struct chat_conversation *conversation, bool *out_rises)
+{
+    uint64_t newest_ms = 0;
+    *out_rises = false;
+    for (size_t i = 0; i < conversation->message_count; i++) {
+        const struct chat_message *message = &conversation->messages[i];
+        *out_rises |= i > 0 && message->ts_ms > conversation->messages[i - 1].ts_ms;
+        if (message->ts_ms < newest_ms && conversation->unordered++ == 0) {
+            conversation->unordered_line = message->line;
+        }
+        newest_ms = message->ts_ms > newest_ms ? message->ts_ms : newest_ms;
+    }
+    return conversation->unordered;
+}
+
+static void reverse(struct chat_conversation *conversation)
+{
+    struct chat_message *messages = conversation->messages;
+    for (size_t i = 0, j = conversation->message_count; i + 1 < j; i++) {
+        struct chat_message message = messages[i];
+        messages[i] = messages[--j];
+        messages[j] = message;
+    }
+}
+
+static int time_order(const void *left, const void *right)
+{
+    const struct chat_message *a = left;
+    const struct chat_message *b = right;
+    if (a->ts_ms != b->ts_ms) {
+        return a->ts_ms < b->ts_ms ? -1 : 1;
+    }
+    return a->place < b->place ? -1 : a->place > b->place;
+}
+
+static void sort(struct chat_conversation *conversation)
+{
+    bool rises = false;
+    if (count_unordered(conversation, &rises) == 0) {
+        return;
+    }
+    if (!rises) {
+        reverse(conversation);
+        return;
+    }
+    for (size_t i = 0; i < conversation->message_count; i++) {
+        conversation->messages[i].place = (uint32_t)i;
+    }
+    qsort(conversation->messages, conversation->message_count, sizeof(struct chat_message),
+          time_order);
+}
+
+static bool is_repeated(const struct chat_message *messages, size_t count,
+                        const struct chat_message *row)
+{
+    for (size_t back = 1; row->source_id && back <= count && back <= REPEAT_DISTANCE_MAX &&
+                          messages[count - back].ts_ms == row->ts_ms;
+         back++) {
+        const struct chat_message *earlier = &messages[count - back];
+        if (earlier->sender == row->sender && earlier->source_id &&
+            strcmp(earlier->source_id, row->source_id) == 0 &&
+            slice_equal(slice_of(earlier->text, earlier->text_bytes),
+                        slice_of(row->text, row->text_bytes))) {
+            return true;
+        }
+    }
+    return false;
+}
+
+/* An export tool that retries a token range writes its rows twice. */
+static void drop_repeated_rows(struct chat_reading *reading, struct chat_conversation *conversation)
+{
+    struct chat_message *messages = conversation->messages;
+    size_t count = 0;
+    for (size_t i = 0; i < conversation->message_count; i++) {
+        if (is_repeated(messages, count, &messages[i])) {
+            chat_reading_leave_out(reading, messages[i].line, "a repeated row");
+        } else {
+            messages[count++] = messages[i];
+        }
+    }
+    reading->log->message_count -= conversation->message_count - count;
+    conversation->message_count = count;
+}
+
+/* ---- ids ---------------------------------------------------------------------------------------
+ */
+
+/* A file takes a sixteenth of the places behind the middle, if it can: others may go on there. */
+uint32_t chat_place_step(size_t count)
+{
+    size_t step = CHAT_PLACE_FIRST / 16 / count;
+    return step > PLACE_STEP_MAX ? PLACE_STEP_MAX : step < 1 ? 1 : (uint32_t)step;
+}
+
+/* The 12 bits after the version, then the 30 after the variant. */
+uint64_t chat_id_bits(const struct columba_id *id)
+{
+    const uint8_t *bytes = id->bytes;
+    return (uint64_t)(bytes[6] & 0x0fu) << 38 | (uint64_t)bytes[7] << 30 |
+           (uint64_t)(bytes[8] & 0x3fu) << 24 | (uint64_t)bytes[9] << 16 |
+           (uint64_t)bytes[10] << 8 | bytes[11];
+}
+
+void chat_message_make_id(struct chat_message *message)
+{
+    COLUMBA_ASSERT(message->place < CHAT_PLACES_MAX);
+    if (!message->has_own_id) {
+        message->id = columba_message_id_make(
+            message->ts_ms, (uint64_t)message->place << CHAT_HASH_BITS | message->hash,
+            message->sender);
+    }
+}
+
+static size_t count_of_time(const struct chat_conversation *conversation, size_t first)
+{
+    size_t end = first;
+    while (end < conversation->message_count &&
+           conversation->messages[end].ts_ms == conversation->messages[first].ts_ms) {
+        end++;
+    }
+    return end - first;
+}
+
+/* False: more messages of one time than there are places (said). */
+static bool number_messages(struct chat_reading *reading, struct chat_conversation *conversation)
+{
+    uint32_t place = CHAT_PLACE_FIRST;
+    uint32_t step = 1;
+    for (size_t i = 0; i < conversation->message_count; i++) {
+        struct chat_message *message = &conversation->messages[i];
+        bool is_next = i > 0 && message->ts_ms == message[-1].ts_ms;
+        step = is_next ? step : chat_place_step(count_of_time(conversation, i));
+        place = is_next ? place + step : CHAT_PLACE_FIRST;
+        if (place == CHAT_PLACES_MAX) {
+            return chat_reading_fail(
+                reading,
+                "%u messages of one conversation have the same time as line %" PRIu64
+                ": too many to give each an id",
+                CHAT_PLACES_MAX - CHAT_PLACE_FIRST, message->line);
+        }
+        message->place = place;
+        chat_message_make_id(message);
+    }
+    return true;
+}
+
+static int id_order(const void *left, const void *right)
+{
+    const struct chat_message *a = left;
+    const struct chat_message *b = right;
+    return memcmp(a->id.bytes, b->id.bytes, sizeof(a->id.bytes));
+}
+
+void chat_conversation_order(struct chat_conversation *conversation)
+{
+    qsort(conversation->messages, conversation->message_count, sizeof(struct chat_message),
+          id_order);
+}
+
+/* In the order of ids, as they will be read; one id twice is one message too many. */
+static void order_ids(struct chat_reading *reading, struct chat_conversation *conversation)
+{
+    struct chat_message *messages = conversation->messages;
+    size_t count = 0;
+    chat_conversation_order(conversation);
+    for (size_t i = 0; i < conversation->message_count; i++) {
+        if (count > 0 && id_order(&messages[count - 1], &messages[i]) == 0) {
+            chat_reading_bad(reading, messages[i].line, "duplicate of the id in line %" PRIu64,
+                             messages[count - 1].line);
+        } else {
+            messages[count++] = messages[i];
+        }
+    }
+    reading->log->message_count -= conversation->message_count - count;
+    conversation->message_count = count;
+}
+
+/* ---- members -----------------------------------------------------------------------------------
+ */
+
+struct member_place {
+    uint32_t conversation;
+    uint32_t member;
+    bool is_named; /* as a member, not as a sender */
+    bool has_marker;
+    struct columba_id marker;
+};
+
+static int place_order(const void *left, const void *right)
+{
+    const struct member_place *a = left;
+    const struct member_place *b = right;
+    if (a->conversation != b->conversation) {
+        return a->conversation < b->conversation ? -1 : 1;
+    }
+    if (a->member != b->member) {
+        return a->member < b->member ? -1 : 1;
+    }
+    /* The one that says more first. */
+    return (b->is_named + b->has_marker) - (a->is_named + a->has_marker);
+}
+
+/* Senders, then those the file names, of all conversations. `out_places` has room for each. */
+static size_t gather_members(const struct chat_reading *reading, struct member_place *out_places)
+{
+    size_t count = 0;
+    for (size_t i = 0; i < reading->draft_count; i++) {
+        out_places[count++] =
+            (struct member_place){.conversation = reading->drafts[i].conversation,
+                                  .member = reading->drafts[i].message.sender_number};
+    }
+    for (size_t i = 0; i < reading->member_count; i++) {
+        const struct chat_draft_member *member = &reading->members[i];
+        out_places[count++] = (struct member_place){.conversation = member->conversation,
+                                                    .member = member->member,
+                                                    .is_named = member->is_named,
+                                                    .has_marker = member->has_marker,
+                                                    .marker = member->marker};
+    }
+    return count;
+}
+
+static void place_members(struct chat_log *log, const struct member_place *places, size_t count)
+{
+    size_t used = 0;
+    for (size_t i = 0; i < count; i++) {
+        if (i > 0 && places[i].conversation == places[i - 1].conversation &&
+            places[i].member == places[i - 1].member) {
+            continue;
+        }
+        struct chat_conversation *conversation = &log->conversations[places[i].conversation];
+        if (conversation->member_count++ == 0) {
+            conversation->members = &log->members[used];
+        }
+        log->members[used++] =
+            (struct chat_member){.name = log->senders.names[places[i].member],
+                                 .number = places[i].member,
+                                 .marker = places[i].marker,
+                                 .has_marker = places[i].has_marker,
+                                 .has_left = conversation->members_are_all && !places[i].is_named};
+    }
+}
+
+static size_t count_members(const struct member_place *places, size_t count)
+{
+    size_t members = 0;
+    for (size_t i = 0; i < count; i++) {
+        members += i == 0 || places[i].conversation != places[i - 1].conversation ||
+                   places[i].member != places[i - 1].member;
+    }
+    return members;
+}
+
+static bool find_members(struct chat_reading *reading)
+{
+    struct chat_log *log = reading->log;
+    size_t most = reading->draft_count + reading->member_count;
+    struct member_place *places = calloc(most + 1, sizeof(*places));
+    if (places) {
+        size_t count = gather_members(reading, places);
+        COLUMBA_ASSERT(count == most);
+        qsort(places, count, sizeof(*places), place_order);
+        log->members = calloc(count_members(places, count) + 1, sizeof(*log->members));
+        if (log->members) {
+            place_members(log, places, count);
+        }
+    }
+    free(places);
+    for (size_t i = reading->member_count; i-- > 0;) {
+        const struct chat_draft_member *named = &reading->members[i];
+        if (named->is_named) {
+            log->conversations[named->conversation].owner = log->senders.names[named->member];
+        }
+    }
+    return log->members != NULL;
+}
+
+/* ---- the whole ---------------------------------------------------------------------------------
+ */
+
+static void settings_add(struct chat_settings *settings, const struct chat_settings *said)
+{
+    settings->kind = said->kind ? said->kind : settings->kind;
+    settings->history = said->history ? said->history : settings->history;
+    settings->title = said->title ? said->title : settings->title;
+}
+
+bool chat_drafts_assemble(struct chat_reading *reading)
+{
+    struct chat_log *log = reading->log;
+    bool is_grouped = group(reading);
+    for (size_t i = 0; is_grouped && i < reading->created_count; i++) {
+        const struct chat_draft_created *said = &reading->created[i];
+        struct chat_conversation *conversation = &log->conversations[said->conversation];
+        if (said->created_at_ms > 0) {
+            conversation->created_at_ms = said->created_at_ms;
+        }
+        conversation->members_are_all |= said->members_are_all;
+        settings_add(&conversation->settings, &said->settings);
+    }
+    if (!is_grouped || !find_members(reading)) {
+        return chat_reading_fail(reading, "out of memory");
+    }
+    for (size_t i = 0; i < log->conversation_count; i++) {
+        sort(&log->conversations[i]);
+        chat_reading_unordered(reading, log->conversations[i].unordered,
+                               log->conversations[i].unordered_line);
+        if (log->is_table) {
+            drop_repeated_rows(reading, &log->conversations[i]);
+        }
+        if (!number_messages(reading, &log->conversations[i])) {
+            return false;
+        }
+        order_ids(reading, &log->conversations[i]);
+    }
+    return true;
+}
+
+const char *chat_message_difference(const struct chat_message *expected,
+                                    const struct columba_message *got)
+{
+    if (got->problem != COLUMBA_ERROR_OK) {
+        return got->problem_text[0] ? got->problem_text : columba_error_text(got->problem);
+    }
+    if (got->is_deleted) {
+        return "deleted since";
+    }
+    if (strcmp(got->from, expected->sender) != 0) {
+        return "another sender";
+    }
+    if (got->created_at_ms != expected->ts_ms) {
+        return "another time";
+    }
+    if (!slice_equal(slice_of(got->body, got->body_bytes),
+                     slice_of(expected->text, expected->text_bytes)) &&
+        XXH3_64bits(got->body, got->body_bytes) != expected->legacy_text_hash) {
+        return "another text";
+    }
+    if (got->type != expected->type) {
+        return "another type";
+    }
+    if (strcmp(got->media_url, expected->media_url ? expected->media_url : "") != 0) {
+        return "another media URL";
+    }
+    struct columba_envelope envelope =
+        expected->envelope ? *expected->envelope : (struct columba_envelope){0};
+    if (expected->lacks_parent) { /* a longer file may have had it */
+        envelope.reply_to = got->envelope->reply_to;
+    }
+    if (!envelope_is_same(got->envelope, &envelope)) {
+        return "another reply, mention, lifetime or medium";
+    }
+    return NULL;
+}

@@ -1,0 +1,78 @@
+/*
+ * The options of the commands that read a chat log, and how the log is read by them: what is wrong
+ * with it is said, the first of many.
+ */
+#ifndef COLUMBA_CLIENT_TOOLS_CHAT_OPTIONS_H
+#define COLUMBA_CLIENT_TOOLS_CHAT_OPTIONS_H
+
+#include "tools/import/chat_log.h"
+#include "tools/common/tool.h"
+
+/* Bad lines, differences and failures that are said; the rest is counted. */
+#define CHAT_PROBLEMS_SHOWN 20u
+
+struct chat_options {
+    char **formats; /* --format is the output's too: text, json */
+    char *conversation;
+    char *date;
+    char *timezone;
+    int sort;
+    char *date_order;
+    char *encoding;
+    char *expansion_max;
+    char *memory;
+    char *separator;
+    char *content_encoding;
+    struct csv_options csv;
+    bool needs_whole_log; /* in memory, whatever its size */
+    /* Set by chat_options_read. */
+    struct tool *tool;
+    const char *path;
+    const struct chat_log *log;
+    uint64_t bad_lines;
+    bool makes_names; /* the file is another program's: what is what here is our choice */
+};
+
+/* clang-format off */
+#define CHAT_OPTIONS(options) \
+    {"format", 0, POPT_ARG_ARGV, &(options)->formats, 0, \
+     "format of FILE: jsonl, csv, slack, telegram, whatsapp, irc or records (default: " \
+     "detected); or of the output: text or json", "FORMAT"}, \
+    {"conversation", 0, POPT_ARG_STRING, &(options)->conversation, 0, \
+     "conversation name for whatsapp and irc (default: the file's name, or its folder's for " \
+     "_chat.txt or a date), and for csv rows without one", "NAME"}, \
+    {"date", 0, POPT_ARG_STRING, &(options)->date, 0, \
+     "date of the first line of an IRC log that has only times", "YYYY-MM-DD"}, \
+    {"date-order", 0, POPT_ARG_STRING, &(options)->date_order, 0, \
+     "dmy, mdy or ymd, for dates such as 04/03/24 (default: detected)", "ORDER"}, \
+    {"timezone", 0, POPT_ARG_STRING, &(options)->timezone, 0, \
+     "time zone of times without one, such as Europe/Berlin (default UTC)", "ZONE"}, \
+    {"encoding", 0, POPT_ARG_STRING, &(options)->encoding, 0, \
+     "text encoding, such as CP1251 (default: UTF-8, UTF-16 or Windows-1252)", "NAME"}, \
+    {"column", 0, POPT_ARG_ARGV, &(options)->csv.columns, 0, \
+     "csv: read FIELD from this column, as in sender_id=author; repeatable", "FIELD=NAME"}, \
+    {"header", 0, POPT_ARG_STRING, &(options)->csv.header, 0, \
+     "csv: names of all columns, for a file without a header", "NAME,..."}, \
+    {"separator", 0, POPT_ARG_STRING, &(options)->separator, 0, \
+     "csv: field separator, or tab (default: detected)", "CHAR"}, \
+    {"dialect", 0, POPT_ARG_STRING, &(options)->csv.dialect, 0, \
+     "csv: standard, cqlsh, cqlsh-old, dsbulk or postgres-text (default: detected)", "NAME"}, \
+    {"time-format", 0, POPT_ARG_STRING, &(options)->csv.time_format, 0, \
+     "csv: strptime pattern of created_at (default: detected)", "PATTERN"}, \
+    {"content-encoding", 0, POPT_ARG_STRING, &(options)->content_encoding, 0, \
+     "csv: text (default), or hex or base64 for a binary content column", "NAME"}, \
+    {"sort-memory", 0, POPT_ARG_STRING, &(options)->memory, 0, \
+     "memory for messages; larger input is sorted in TMPDIR (default 64)", "MIB"}, \
+    {"max-expansion", 0, POPT_ARG_STRING, &(options)->expansion_max, 0, \
+     "reject compressed input that expands more than N times, plus 64 MiB (default 200)", "N"}, \
+    {"sort", 0, POPT_ARG_NONE, &(options)->sort, 0, \
+     "sort out-of-order messages without a warning", NULL}
+/* clang-format on */
+
+/* Reads the file, with messages, and gives the tool more time for its calls unless --timeout has
+ * told it. False: the file cannot be read, or an option is wrong: *out_exit. */
+bool chat_options_read(struct chat_options *options, struct tool *tool, const char *path,
+                       struct chat_log *log, enum tool_exit *out_exit);
+void chat_options_clear(struct chat_options *options);
+
+#endif

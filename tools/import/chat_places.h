@@ -1,0 +1,36 @@
+/*
+ * The places of a file's messages within one stamp, when something is stored at that time already.
+ *
+ * A line that says what a stored message says is that message, and gets its id; of equal lines as
+ * many are stored ones as there are. So no message is made twice, whatever a file leaves out. The
+ * others are new: each run of them goes in front of the stored line that follows it in the file,
+ * and behind all that is stored where none follows.
+ */
+#ifndef COLUMBA_CLIENT_TOOLS_CHAT_PLACES_H
+#define COLUMBA_CLIENT_TOOLS_CHAT_PLACES_H
+
+#include "tools/import/chat_log.h"
+
+/* What is kept of a stored message. */
+struct chat_stored {
+    struct columba_id id;
+    uint64_t text_hash;
+    bool has_text;      /* as it was sent: not edited, deleted, or sealed with another key */
+    bool has_other_key; /* than the import, or only one of them has a key */
+};
+
+struct chat_stamp {
+    struct chat_message *messages; /* of the file, in its order */
+    size_t count;
+    const struct chat_stored *stored; /* in the order of ids */
+    size_t stored_count;
+    bool ends_file; /* and does not begin it: where nothing meets, its lines come first */
+};
+
+struct chat_stored chat_stored_of(const struct columba_message *message);
+
+/* Gives the messages their places and ids. `out_displaced`: new ones for which there was no room
+ * where the file has them. False: no memory. */
+bool chat_places_find(const struct chat_stamp *stamp, size_t *out_displaced);
+
+#endif

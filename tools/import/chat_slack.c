@@ -1,0 +1,375 @@
+/*
+ * An export of Slack. That of an organisation has org_users.json, and the following again in
+ * teams/WORKSPACE/:
+ *
+ *     users.json                                  [{"id", "name", …}, …]
+ *     channels.json, groups.json, mpims.json      [{"id", "name", "members": [id, …]}, …]
+ *     dms.json                                    [{"id", "members"}, …]
+ *     CHANNEL/2024-05-01.json                     [{"type": "message", "user", "ts", "text",
+ *                                                   "subtype", "files", …}, …]
+ *
+ * Conversations are called as their channel is (WORKSPACE/CHANNEL in an organisation), and messages
+ * between two users go to their direct conversation. People are called by their user name, which
+ * is theirs alone. Messages with a subtype of Slack's own are of type system. Those of a thread
+ * are replies to its first. A single day's file is taken too.
+ */
+#include <ctype.h>
+#include <fnmatch.h>
+#include <inttypes.h>
+#include <limits.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "tools/import/chat_format.h"
+#include "tools/import/chat_names.h"
+#include "tools/import/input.h"
+#include "tools/import/json_walk.h"
+#include "tools/import/slack_text.h"
+
+#define NAME_BYTES (COLUMBA_NAME_MAX_BYTES + 1)
+#define USER_LISTS "?(org_)users.json"
+#define CHANNEL_LISTS "@(channels|groups|mpims|dms).json"
+#define DAYS "[0-9]*.json"
+
+struct slack {
+    struct chat_reading *reading;
+    json_t *names;    /* id: name, of users and channels */
+    json_t *channels; /* path of the folder: conversation */
+    char conversation[NAME_BYTES];
+    uint64_t number; /* of the message in the whole */
+};
+
+static const char *text_of(const json_t *object, const char *key)
+{
+    const char *text = json_string_value(json_object_get(object, key));
+    return text ? text : "";
+}
+
+/* Takes each item of the current file. A damaged file is a bad line. False: failed (said). */
+static bool take_list(struct slack *slack, bool (*take)(struct slack *slack, json_t *item))
+{
+    struct json_walk walk;
+    bool is_first = true;
+    bool goes_on = json_walk_open(&walk, slack->reading->file);
+    if (json_walk_peek(&walk) != '[' && !walk.has_failed) {
+        chat_reading_bad(slack->reading, 0, "not a JSON list, as a Slack export would have");
+        goes_on = false;
+    }
+    goes_on = goes_on && json_walk_take(&walk, '[');
+    while (goes_on && json_walk_item(&walk, &is_first)) {
+        json_t *item = json_walk_value(&walk);
+        goes_on = item && take(slack, item);
+        json_decref(item);
+    }
+    if (walk.is_invalid) {
+        chat_reading_bad(slack->reading, 0, "%s in line %" PRIu64, walk.source.problem, walk.line);
+    } else if (goes_on && json_walk_peek(&walk) >= 0) {
+        chat_reading_bad(slack->reading, 0, "text follows the list in line %" PRIu64, walk.line);
+    } else if (walk.has_failed) {
+        chat_reading_fail(slack->reading, "%s", walk.source.problem);
+    }
+    json_walk_close(&walk);
+    return !slack->reading->log->has_failed;
+}
+
+static void user_name(const struct slack *slack, const char *id, char *out_name)
+{
+    slack_name(slack->names, id ? id : "?", out_name);
+}
+
+/* ---- who and where -----------------------------------------------------------------------------
+ */
+
+static bool take_name(struct slack *slack, json_t *user)
+{
+    const char *name = text_of(user, "name");
+    name = name[0] ? name : text_of(user, "real_name");
+    if (name[0] && text_of(user, "id")[0]) {
+        json_object_set_new(slack->names, text_of(user, "id"), json_string(name));
+    }
+    return true;
+}
+
+/* "ann, ben, cy", for a conversation without a name of its own. */
+static void name_of_members(const struct slack *slack, const json_t *members, char *out_name)
+{
+    size_t used = 0;
+    size_t i;
+    const json_t *member;
+    out_name[0] = '\0';
+    json_array_foreach(members, i, member)
+    {
+        char name[NAME_BYTES];
+        const char *id = json_string_value(member);
+        user_name(slack, id, name);
+        size_t size = strlen(name);
+        if (used + size + 3 < NAME_BYTES) {
+            used +=
+                (size_t)snprintf(out_name + used, NAME_BYTES - used, "%s%s", i ? ", " : "", name);
+        }
+    }
+}
+
+static bool direct_name(const struct slack *slack, const json_t *channel, char *out_name)
+{
+    const json_t *members = json_object_get(channel, "members");
+    char users[2][NAME_BYTES];
+    for (size_t i = 0; i < 2; i++) {
+        user_name(slack, json_string_value(json_array_get(members, i)), users[i]);
+    }
+    return input_file_matches(slack->reading->file, "dms.json") && json_array_size(members) == 2 &&
+           columba_direct_name(users[0], users[1], out_name);
+}
+
+/* Every workspace of an organisation has a "general", and their members must not be merged. */
+static void name_of_folder(const struct slack *slack, const char *folder, char *out_name)
+{
+    const char *name = folder + strlen(folder);
+    size_t root_bytes = strlen(slack->reading->options->path);
+    const char *below = folder + strnlen(folder, root_bytes);
+    int parts = fnmatch("?(*/)teams/+([!/])/+([!/])", below, FNM_EXTMATCH) == 0 ? 2 : 1;
+    while (name > folder && (name[-1] != '/' || --parts > 0)) {
+        name--;
+    }
+    chat_name_clean(slice_of_text(name), out_name);
+}
+
+/* Of the current file's folder, with the slash. */
+static int folder_bytes(const struct slack *slack)
+{
+    return (int)(input_file_name(slack->reading->file) - slack->reading->file->path);
+}
+
+/* Sets slack->conversation. */
+static bool name_channel(struct slack *slack, json_t *channel)
+{
+    const char *name = text_of(channel, "name");
+    const json_t *members = json_object_get(channel, "members");
+    char folder[PATH_MAX];
+    snprintf(folder, sizeof(folder), "%.*s%s", folder_bytes(slack), slack->reading->file->path,
+             name[0] ? name : text_of(channel, "id"));
+    if (name[0] || json_array_size(members) == 0) {
+        name_of_folder(slack, folder, slack->conversation);
+    } else if (!direct_name(slack, channel, slack->conversation)) {
+        name_of_members(slack, members, slack->conversation);
+    }
+    json_object_set_new_nocheck(slack->channels, folder, json_string(slack->conversation));
+    return take_name(slack, channel);
+}
+
+static bool take_member(struct slack *slack, const json_t *member)
+{
+    char name[NAME_BYTES];
+    const char *id = json_string_value(member);
+    user_name(slack, id, name);
+    return chat_reading_member(slack->reading, slice_of_text(slack->conversation),
+                               slice_of_text(name), NULL, 0);
+}
+
+/* The first one becomes the owner: the creator, if still there. False: no memory. */
+static bool take_members(struct slack *slack, json_t *channel)
+{
+    const json_t *creator = json_object_get(channel, "creator");
+    const json_t *members = json_object_get(channel, "members");
+    const json_t *member;
+    size_t i;
+    bool is_good = name_channel(slack, channel);
+    if (direct_name(slack, channel,
+                    (char[NAME_BYTES]){""})) { /* a bot that wrote there is no member */
+        is_good = chat_reading_created(slack->reading, slice_of_text(slack->conversation),
+                                       &(struct chat_heading){.members_are_all = true}, 0);
+    }
+    json_array_foreach(members, i, member)
+    {
+        is_good = is_good && (!json_equal(member, creator) || take_member(slack, member));
+    }
+    json_array_foreach(members, i, member)
+    {
+        is_good = is_good && (json_equal(member, creator) || take_member(slack, member));
+    }
+    return is_good;
+}
+
+/* ---- messages ----------------------------------------------------------------------------------
+ */
+
+static void sender_of(const struct slack *slack, const json_t *message, char *out_name)
+{
+    const char *user = text_of(message, "user");
+    const char *name = text_of(message, "username");
+    user = user[0] ? user : text_of(json_object_get(message, "comment"), "user");
+    if (user[0]) {
+        user_name(slack, user, out_name);
+        return;
+    }
+    name = name[0] ? name : text_of(json_object_get(message, "bot_profile"), "name");
+    name = name[0] ? name : text_of(message, "bot_id");
+    chat_name_clean(slice_of_text(name[0] ? name : "slack"), out_name);
+}
+
+/* Seconds and microseconds; the whole is unique in its channel. */
+static bool take_time(const char *ts, int64_t *out_ms)
+{
+    char *end;
+    long long seconds = strtoll(ts, &end, 10);
+    long long fraction = 0;
+    int count = 0;
+    if (end == ts || seconds < 0 || seconds > INT32_MAX * 16LL) {
+        return false;
+    }
+    if (*end == '.') {
+        for (end++; count < 3 && isdigit((unsigned char)*end); end++, count++) {
+            fraction = fraction * 10 + (*end - '0');
+        }
+    }
+    for (; count < 3; count++) {
+        fraction *= 10;
+    }
+    *out_ms = seconds * 1000 + fraction;
+    return true;
+}
+
+static uint8_t type_of(const json_t *message)
+{
+    static const char *const written[] = {"bot_message",  "thread_broadcast", "file_share",
+                                          "file_comment", "me_message",       "reply_broadcast"};
+    const char *subtype = text_of(message, "subtype");
+    for (size_t i = 0; i < sizeof(written) / sizeof(written[0]); i++) {
+        if (strcmp(subtype, written[i]) == 0) {
+            return COLUMBA_TYPE_TEXT;
+        }
+    }
+    return subtype[0] ? COLUMBA_TYPE_SYSTEM : COLUMBA_TYPE_TEXT;
+}
+
+static void take_file(struct slack *slack, const json_t *message, struct chat_entry *entry)
+{
+    const json_t *files = json_object_get(message, "files");
+    const json_t *file =
+        json_is_array(files) ? json_array_get(files, 0) : json_object_get(message, "file");
+    const char *url = text_of(file, "url_private");
+    if (!json_is_object(file)) {
+        return;
+    }
+    url = url[0] ? url : text_of(file, "permalink");
+    entry->media_url = slice_of_text(url);
+    if (url[0] && entry->type == COLUMBA_TYPE_TEXT) {
+        entry->type = chat_type_of_file(text_of(file, "name"));
+    }
+    for (size_t i = 1; i < json_array_size(files); i++) {
+        chat_reading_leave_out(slack->reading, slack->number, "a second file of a message");
+    }
+}
+
+/* False: no memory. */
+static bool take_message(struct slack *slack, json_t *message)
+{
+    struct chat_reading *reading = slack->reading;
+    char sender[NAME_BYTES];
+    const char *ts = text_of(message, "ts");
+    const char *thread = text_of(message, "thread_ts");
+    const char *subtype = text_of(message, "subtype");
+    struct chat_entry entry = {.line = ++slack->number, .type = type_of(message)};
+    if (!json_is_object(message) || !take_time(ts, &entry.ts_ms)) {
+        chat_reading_bad(reading, 0, "message %" PRIu64 " of the export has no \"ts\"", entry.line);
+        return true;
+    }
+    if (strcmp(subtype, "message_changed") == 0 || strcmp(subtype, "message_deleted") == 0) {
+        chat_reading_leave_out(reading, entry.line, "the record of an edit or a deletion");
+        return true;
+    }
+    char *text = slack_text_create(slack->names, message, false);
+    char *legacy_text = text ? slack_text_create(slack->names, message, true) : NULL;
+    if (!legacy_text) {
+        free(text);
+        return chat_reading_fail(reading, "out of memory");
+    }
+    sender_of(slack, message, sender);
+    take_file(slack, message, &entry);
+    if (json_object_get(message, "reactions")) {
+        chat_reading_leave_out(reading, entry.line, "\"reactions\"");
+    }
+    entry.conversation = slice_of_text(slack->conversation);
+    entry.sender = slice_of_text(sender);
+    entry.text = slice_of_text(text);
+    entry.legacy_text = slice_of_text(legacy_text);
+    entry.id = slice_of_text(ts);
+    entry.reply_to = slice_of_text(strcmp(thread, ts) != 0 ? thread : "");
+    bool goes_on = chat_reading_take(reading, &entry);
+    free(text);
+    free(legacy_text);
+    return goes_on;
+}
+
+/* ---- folders -----------------------------------------------------------------------------------
+ */
+
+/* Sets slack->conversation for the current file. */
+static void name_day(struct slack *slack)
+{
+    char folder[PATH_MAX];
+    snprintf(folder, sizeof(folder), "%.*s", folder_bytes(slack) - 1, slack->reading->file->path);
+    const char *listed = text_of(slack->channels, folder);
+    if (listed[0]) {
+        chat_name_clean(slice_of_text(listed), slack->conversation);
+    } else {
+        name_of_folder(slack, folder, slack->conversation);
+    }
+}
+
+static bool take_files(struct slack *slack, const char *pattern,
+                       bool (*take)(struct slack *slack, json_t *item))
+{
+    struct chat_reading *reading = slack->reading;
+    bool goes_on = true;
+    for (size_t i = 0; goes_on && i < reading->input->count; i++) {
+        reading->file = &reading->input->files[i];
+        if (input_file_matches(reading->file, pattern)) {
+            name_day(slack);
+            goes_on = take_list(slack, take);
+        }
+    }
+    reading->file = NULL;
+    return goes_on;
+}
+
+static void tell_other_files(struct chat_reading *reading)
+{
+    const struct input_file *example = NULL;
+    size_t count = 0;
+    for (size_t i = 0; i < reading->input->count; i++) {
+        if (!input_file_matches(&reading->input->files[i],
+                                "@(" USER_LISTS "|" CHANNEL_LISTS "|" DAYS ")")) {
+            example = &reading->input->files[i];
+            count++;
+        }
+    }
+    if (example) {
+        chat_reading_note(reading,
+                          "%zu files that are not a day's messages were skipped, such as %s", count,
+                          input_file_name(example));
+    }
+}
+
+bool chat_slack_read(struct chat_reading *reading)
+{
+    struct slack slack = {.reading = reading, .names = json_object(), .channels = json_object()};
+    bool is_read;
+    if (reading->input->is_collection) {
+        tell_other_files(reading);
+        is_read =
+            take_files(&slack, USER_LISTS, take_name) &&
+            take_files(&slack, CHANNEL_LISTS, take_members) &&
+            take_files(&slack, DAYS, take_message) &&
+            (slack.number > 0 ||
+             chat_reading_fail(reading, "not a Slack export: its folders contain no messages"));
+    } else {
+        reading->file = &reading->input->files[0];
+        is_read =
+            chat_conversation_name(reading, slack.conversation) && take_list(&slack, take_message);
+    }
+    json_decref(slack.names);
+    json_decref(slack.channels);
+    return is_read;
+}

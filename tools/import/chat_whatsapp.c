@@ -1,0 +1,424 @@
+/*
+ * The text file that WhatsApp exports for one chat. A message begins with
+ *
+ *     31/12/2020, 23:59 - Ann: text              Android; also with dots or dashes, 11:59 pm
+ *     [31.12.20, 23:59:59] Ann: text             iOS
+ *
+ * with the date in any locale (date_text.h), and goes on over the lines that begin with no stamp.
+ * The file is read twice: first for the order of day and month, then for its messages. A line
+ * without "name:" is one of WhatsApp's own, and left out; so is one whose colon stands within
+ * quotation marks, and on iOS a notice in the name of the chat or of the member that it is about.
+ */
+#include <ctype.h>
+#include <fnmatch.h>
+#include <inttypes.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "base/utf8.h"
+#include "tools/import/chat_format.h"
+#include "tools/import/chat_names.h"
+#include "tools/import/line_reader.h"
+
+#define NAME_BYTES (COLUMBA_NAME_MAX_BYTES + 1)
+#define FILE_NAME_BYTES 256
+/* iOS puts it before words of its own, and before the stamp too where they stand for a medium. */
+#define OWN_MARK "\u200e"
+/* In place of every space, in a chat that was copied from a web page. */
+#define NBSP "\u00a0"
+
+enum whatsapp_style { STYLE_NONE, STYLE_ANDROID, STYLE_IOS, STYLE_OLD_IOS };
+
+/* The line that starts a message. */
+struct whatsapp_head {
+    struct written_date date;
+    enum whatsapp_style style;
+    bool may_be_notice; /* of iOS, and no medium */
+    uint64_t line;
+    const char *text; /* the whole behind the stamp */
+    size_t name_end;  /* of the sender in the text; 0: nobody's */
+    size_t body;
+    size_t legacy_end; /* where 0.1.0 ends the text, at a pasted stamp; 0: at its end */
+};
+
+struct whatsapp {
+    struct chat_reading *reading;
+    struct date_evidence dates;
+    enum date_order order;
+    char conversation[NAME_BYTES];
+    char notice_sender[NAME_BYTES]; /* iOS begins with a notice in the name of the chat */
+    struct whatsapp_head head;      /* the last one */
+    struct text_buffer text;        /* of its message, so far */
+    struct text_buffer converted;
+    int64_t last_ms;    /* of the last one that was handed over */
+    bool is_in_message; /* a line without a stamp belongs to the last one */
+    bool is_at_end;
+    bool has_crlf;
+    bool follows_bare_lf; /* iOS ends messages with CRLF, and lines within them with LF */
+    bool has_unknown_encoding;
+    bool has_mixed_forms;
+};
+
+/* ---- stamps ------------------------------------------------------------------------------------
+ */
+
+/* Behind marks of direction, a byte order mark, and spaces of any width. */
+static const char *skip_marks(const char *text)
+{
+    static const char *const marks[] = {"\u200e", "\u200f", "\u202a", "\u202c",
+                                        "\ufeff", "\u202f", "\u00a0", " "};
+    for (size_t i = 0; i < sizeof(marks) / sizeof(marks[0]);) {
+        size_t size = strlen(marks[i]);
+        bool is_there = strncmp(text, marks[i], size) == 0;
+        text += is_there ? size : 0;
+        i = is_there ? 0 : i + 1;
+    }
+    return text;
+}
+
+static size_t count_quotes(const char *text)
+{
+    static const char *const quotes[] = {"\"", "“", "”", "„", "«", "»", "「", "」"};
+    size_t count = 0;
+    for (size_t i = 0; i < sizeof(quotes) / sizeof(quotes[0]); i++) {
+        for (const char *at = text; (at = strstr(at, quotes[i])) != NULL; at++) {
+            count++;
+        }
+    }
+    return count;
+}
+
+/* Ann changed the subject to "Trip: Rome". The words differ by language, the marks hardly. */
+static bool is_quoted(const char *text, const char *at)
+{
+    size_t behind = count_quotes(at);
+    return behind % 2 == 1 && (count_quotes(text) - behind) % 2 == 1;
+}
+
+static void sender_find(struct whatsapp_head *head)
+{
+    const char *text = head->text;
+    const char *colon = strstr(text, ": ");
+    colon = strchr(text, ' ') ? colon : strstr(text, ":" NBSP);
+    size_t size = strlen(text);
+    if (!colon && size > 1 && text[size - 1] == ':') {
+        colon = &text[size - 1]; /* an empty message */
+    }
+    if (colon && !is_quoted(text, colon)) {
+        head->name_end = (size_t)(colon - text);
+        head->body = head->name_end + 1 + utf8_length(slice_of_text(colon + 1));
+    }
+}
+
+/* `known`: the style of the lines before. The old one of iOS is too like ordinary text to be
+ * accepted among others. */
+static enum date_parse_result head_parse(const char *line, enum whatsapp_style known,
+                                         struct whatsapp_head *head)
+{
+    static const struct {
+        const char *text;
+        enum whatsapp_style style;
+    } ends[] = {{"]", STYLE_IOS},
+                {" - ", STYLE_ANDROID},
+                {" – ", STYLE_ANDROID},
+                {NBSP "-" NBSP, STYLE_ANDROID},
+                {": ", STYLE_OLD_IOS}};
+    const char *stamp = skip_marks(line);
+    bool is_bracketed = *stamp == '[';
+    head->may_be_notice =
+        is_bracketed && !memmem(line, (size_t)(stamp - line), OWN_MARK, strlen(OWN_MARK));
+    stamp += is_bracketed;
+    for (size_t i = 0; i < sizeof(ends) / sizeof(ends[0]); i++) {
+        const char *end = strstr(stamp, ends[i].text);
+        bool is_old = ends[i].style == STYLE_OLD_IOS;
+        if (!end || is_bracketed != (ends[i].style == STYLE_IOS) ||
+            (is_old && known && known != STYLE_OLD_IOS)) {
+            continue;
+        }
+        enum date_parse_result result =
+            date_text_parse(slice_of(stamp, (size_t)(end - stamp)), &head->date);
+        if (result == DATE_UNKNOWN_WORD ||
+            (result == DATE_PARSED && head->date.clock_fields >= (is_old ? 3 : 2))) {
+            head->style = ends[i].style;
+            head->text = end + strlen(ends[i].text);
+            head->text += is_bracketed && head->text[0] == ' ';
+            sender_find(head);
+            return result;
+        }
+    }
+    return DATE_INVALID;
+}
+
+bool chat_whatsapp_recognises(const char *line)
+{
+    return head_parse(line, STYLE_NONE, &(struct whatsapp_head){0}) == DATE_PARSED;
+}
+
+/* ---- what is handed over -----------------------------------------------------------------------
+ */
+
+/* iOS: "<attached: 1-PHOTO.jpg>". In other languages, the mark tells it from typed text. */
+static const char *ios_file(const char *body)
+{
+    const char *bracket = strstr(body, OWN_MARK "<");
+    bracket = bracket ? bracket : strstr(body, "<attached: ");
+    const char *colon = bracket ? strpbrk(bracket, ":>\n") : NULL;
+    return colon && *colon == ':' ? skip_marks(colon + 1) : NULL;
+}
+
+/* Android: "NAME (file attached)". In other languages, NAME must be one that WhatsApp makes, be
+ * marked, or be repeated in the next line. Returns its size; 0: there is no file. */
+static size_t android_file_bytes(const char *name, bool is_marked)
+{
+    size_t line_bytes = strcspn(name, "\n");
+    const char *note = memrchr(name, '(', line_bytes);
+    const char *dot = note ? memrchr(name, '.', (size_t)(note - name)) : NULL;
+    if (!dot || dot == name || dot + strcspn(dot, " ") + 1 != note) {
+        return 0;
+    }
+    bool is_file =
+        is_marked || fnmatch("(file attached)*", note, 0) == 0 ||
+        (fnmatch("[A-Z][A-Z][A-Z]-*", name, 0) == 0 && strchr(name, ' ') + 1 == note) ||
+        (name[line_bytes] && strncmp(name + line_bytes + 1, name, (size_t)(dot - name)) == 0);
+    return is_file ? (size_t)(note - 1 - name) : 0;
+}
+
+static bool find_file(const char *body, char *out_name)
+{
+    const char *in_brackets = ios_file(body);
+    const char *name = in_brackets ? in_brackets : skip_marks(body);
+    size_t size = in_brackets
+                      ? strcspn(name, ">\n")
+                      : android_file_bytes(name, strncmp(body, OWN_MARK, strlen(OWN_MARK)) == 0);
+    while (size > 0 && name[size - 1] == ' ') {
+        size--;
+    }
+    if ((size == 0 && !in_brackets) || size >= FILE_NAME_BYTES) {
+        return false;
+    }
+    memcpy(out_name, name, size);
+    out_name[size] = '\0';
+    return true;
+}
+
+/* A place and a file are marked as notices are, but somebody has sent them. */
+static bool is_notice(const struct whatsapp_head *head)
+{
+    const char *body = head->text + head->body;
+    return head->may_be_notice && strncmp(body, OWN_MARK, strlen(OWN_MARK)) == 0 &&
+           !ios_file(body) && !strstr(body, "://");
+}
+
+/* Blank lines at the end of the file are an editor's. */
+static struct slice without_blank_lines(const char *text)
+{
+    const char *end = text + strlen(text);
+    for (const char *last; (last = memrchr(text, '\n', (size_t)(end - text))) != NULL &&
+                           skip_marks(last + 1) == end;) {
+        end = last;
+    }
+    return slice_of(text, (size_t)(end - text));
+}
+
+/* "Ann: Ann created this group". A poll is marked too, but has several lines. */
+static bool is_about(const char *body, const char *sender)
+{
+    char notice[NAME_BYTES];
+    chat_name_clean(slice_of_text(body), notice);
+    const char *at = sender[0] && !memchr(body, '\n', without_blank_lines(body).size)
+                         ? strstr(notice, sender)
+                         : NULL;
+    return at && (at == notice || !isalnum((unsigned char)at[-1])) &&
+           !isalnum((unsigned char)at[strlen(sender)]);
+}
+
+static bool is_own(const struct whatsapp *chat, const char *sender)
+{
+    const struct whatsapp_head *head = &chat->head;
+    return head->name_end == 0 || (is_notice(head) && (strcmp(sender, chat->notice_sender) == 0 ||
+                                                       is_about(head->text + head->body, sender)));
+}
+
+/* Ends the current message, if there is one. False: failed (said). */
+static bool hand_over(struct whatsapp *chat)
+{
+    struct chat_reading *reading = chat->reading;
+    struct whatsapp_head *head = &chat->head;
+    char sender[NAME_BYTES];
+    char file[FILE_NAME_BYTES];
+    int64_t local_s;
+    if (!chat->is_in_message) {
+        return true;
+    }
+    chat->is_in_message = false;
+    head->text = chat->text.bytes;
+    chat_name_clean(slice_of(head->text, head->name_end), sender);
+    if (is_own(chat, sender)) {
+        chat_reading_leave_out(reading, head->line, "a WhatsApp system line");
+        return true;
+    }
+    if (!date_resolve(&head->date, chat->order, chat->dates.now_s, &local_s)) {
+        chat_reading_bad(reading, head->line, "invalid date");
+        return true;
+    }
+    chat->last_ms = chat_local_time_ms(local_s, chat->last_ms);
+    struct chat_entry entry = {.conversation = slice_of_text(chat->conversation),
+                               .sender = slice_of_text(sender[0] ? sender : "(no name)"),
+                               .text = slice_of_text(head->text + head->body),
+                               .ts_ms = chat->last_ms,
+                               .line = head->line};
+    entry.legacy_text =
+        head->legacy_end ? slice_of(entry.text.data, head->legacy_end - head->body) : entry.text;
+    entry.text = chat->is_at_end ? without_blank_lines(head->text + head->body) : entry.text;
+    if (find_file(head->text + head->body, file)) {
+        entry.type = chat_type_of_file(file);
+        entry.media_url = slice_of_text(file);
+    }
+    return chat_reading_take(reading, &entry);
+}
+
+/* ---- lines -------------------------------------------------------------------------------------
+ */
+
+/* A phone writes all stamps in one form, which "1.5.24 at 10:00 - meeting" may not have. */
+static bool has_other_form(const struct whatsapp *chat, const struct whatsapp_head *head)
+{
+    const struct written_date *last = &chat->head.date;
+    return head->date.has_filler != last->has_filler || !head->date.separator != !last->separator ||
+           (head->name_end == 0 && head->date.separator != last->separator);
+}
+
+/* Whether somebody typed or pasted this stamp into the current message. */
+static bool is_typed(const struct whatsapp *chat, const struct whatsapp_head *head)
+{
+    const struct written_date *last = &chat->head.date;
+    int64_t last_s;
+    int64_t this_s;
+    if (has_other_form(chat, head)) {
+        return true;
+    }
+    return chat->follows_bare_lf && chat->head.style == STYLE_IOS &&
+           (!date_resolve(last, chat->order, chat->dates.now_s, &last_s) ||
+            !date_resolve(&head->date, chat->order, chat->dates.now_s, &this_s) || this_s < last_s);
+}
+
+static bool survey_line(struct whatsapp *chat, uint64_t number, const char *line)
+{
+    struct whatsapp_head head = {.line = number};
+    if (line && head_parse(line, chat->head.style, &head) == DATE_PARSED &&
+        (!chat->head.style || !is_typed(chat, &head))) {
+        /* A notice is often dated when it was shown, long after the messages below it. */
+        date_evidence_add(&chat->dates, &head.date, head.name_end > 0 && !is_notice(&head));
+        chat->head = head;
+    }
+    return true;
+}
+
+static bool text_add(struct whatsapp *chat, const char *text)
+{
+    /* Beyond this it is refused for its size, whatever else it has. */
+    return chat->text.size > COLUMBA_BODY_MAX_BYTES + NAME_BYTES + 2 ||
+           text_buffer_append(&chat->text, slice_of_text(text)) ||
+           chat_reading_fail(chat->reading, "out of memory");
+}
+
+static bool message_begin(struct whatsapp *chat, const struct whatsapp_head *head)
+{
+    bool is_first = !chat->head.style;
+    if (is_first ? !chat_conversation_name(chat->reading, chat->conversation) : !hand_over(chat)) {
+        return false;
+    }
+    if (is_first && is_notice(head)) {
+        chat_name_clean(slice_of(head->text, head->name_end), chat->notice_sender);
+    }
+    chat->head = *head;
+    chat->is_in_message = true;
+    chat->text.size = 0;
+    return text_add(chat, head->text);
+}
+
+static bool take_line(struct whatsapp *chat, uint64_t number, const char *line)
+{
+    struct whatsapp_head head = {.line = number};
+    enum date_parse_result result = line ? head_parse(line, chat->head.style, &head) : DATE_INVALID;
+    if (result == DATE_PARSED && !(chat->is_in_message && is_typed(chat, &head))) {
+        return message_begin(chat, &head);
+    }
+    if (result == DATE_PARSED && head.name_end > 0 && has_other_form(chat, &head) &&
+        !chat->has_mixed_forms) {
+        chat->has_mixed_forms = true;
+        chat_reading_note(chat->reading,
+                          "lines with another date format are kept as text of the message above, "
+                          "first line %" PRIu64,
+                          number);
+    }
+    if (result == DATE_PARSED && !has_other_form(chat, &head) && chat->head.legacy_end == 0) {
+        chat->head.legacy_end = chat->text.size;
+    }
+    bool may_begin_message = !line || (result == DATE_UNKNOWN_WORD && head.name_end > 0);
+    if (chat->is_in_message && !may_begin_message) {
+        return text_add(chat, "\n") && text_add(chat, line);
+    }
+    bool goes_on = hand_over(chat);
+    if (!line || *skip_marks(line) != '\0') {
+        chat_reading_bad(chat->reading, number,
+                         line ? "not the start of a WhatsApp message"
+                              : "longer than 2 MiB, too long for a message");
+    }
+    return goes_on;
+}
+
+static const char *line_decode(struct whatsapp *chat, uint64_t number, const char *line)
+{
+    struct slice text = slice_of_text(line);
+    if (!chat_reading_decode(chat->reading, number, &text, &chat->converted) &&
+        !chat->has_unknown_encoding) {
+        chat->has_unknown_encoding = true;
+        chat_reading_note(chat->reading, "line %" PRIu64 ": " CHAT_UNKNOWN_ENCODING, number);
+    }
+    return (const char *)text.data;
+}
+
+/* `visit` gets NULL for a line that is too long. */
+static bool read_lines(struct whatsapp *chat,
+                       bool (*visit)(struct whatsapp *chat, uint64_t number, const char *line))
+{
+    struct line_reader lines;
+    bool goes_on = line_reader_open_file(&lines, chat->reading->file) == 0;
+    chat->head.style = STYLE_NONE;
+    chat->has_crlf = chat->follows_bare_lf = false;
+    while (goes_on) {
+        char *line = NULL;
+        size_t size = 0;
+        enum line_result result = line_reader_next(&lines, &line, &size);
+        bool ends_with_cr = size > 0 && line[size - 1] == '\r';
+        if (ends_with_cr) {
+            line[size - 1] = '\0';
+        }
+        goes_on = (result == LINE_OK || result == LINE_TOO_LONG) &&
+                  visit(chat, lines.number, line ? line_decode(chat, lines.number, line) : NULL);
+        chat->has_crlf |= ends_with_cr;
+        chat->follows_bare_lf = chat->has_crlf && !ends_with_cr;
+    }
+    if (lines.source.problem[0]) {
+        chat_reading_fail(chat->reading, "%s", lines.source.problem);
+    }
+    line_reader_close(&lines);
+    return !chat->reading->log->has_failed;
+}
+
+bool chat_whatsapp_read(struct chat_reading *reading)
+{
+    struct whatsapp chat = {.reading = reading,
+                            .dates = {.now_s = (int64_t)(reading->options->now_ms / 1000)},
+                            .order = reading->options->date_order};
+    bool is_read = (chat.order || (read_lines(&chat, survey_line) &&
+                                   chat_reading_date_order(reading, &chat.dates, &chat.order))) &&
+                   read_lines(&chat, take_line);
+    chat.is_at_end = true;
+    is_read = is_read && hand_over(&chat);
+    reading->has_local_times = true;
+    free(chat.text.bytes);
+    free(chat.converted.bytes);
+    return is_read;
+}

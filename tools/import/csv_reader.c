@@ -1,0 +1,219 @@
+#include "tools/import/csv_reader.h"
+
+#include <sodium.h>
+#include <stdio.h>
+
+const char *csv_dialect_name(enum csv_dialect dialect)
+{
+    static const char *const names[] = {"standard", "dsbulk", "cqlsh", "cqlsh-old",
+                                        "postgres-text"};
+    return names[dialect];
+}
+
+enum csv_dialect csv_dialect_of_name(const char *name)
+{
+    enum csv_dialect dialect = CSV_STANDARD;
+    while (dialect < CSV_DIALECT_COUNT && strcmp(csv_dialect_name(dialect), name) != 0) {
+        dialect++;
+    }
+    return dialect;
+}
+
+struct slice csv_trim(struct slice field)
+{
+    while (field.size > 0 && field.data[0] == ' ') {
+        field = slice_of(field.data + 1, field.size - 1);
+    }
+    while (field.size > 0 && field.data[field.size - 1] == ' ') {
+        field.size--;
+    }
+    return field;
+}
+
+void csv_reader_open(struct csv_reader *reader, const struct input_file *file,
+                     struct csv_syntax syntax)
+{
+    reader->syntax = syntax;
+    reader->line = 1;
+    reader->begin = reader->end = 0;
+    byte_source_open_file(&reader->source, file);
+}
+
+void csv_reader_close(struct csv_reader *reader)
+{
+    byte_source_close(&reader->source);
+}
+
+static int peek(struct csv_reader *reader)
+{
+    if (reader->begin == reader->end && !reader->source.problem[0]) {
+        ssize_t got = byte_source_read(&reader->source, reader->input, sizeof(reader->input));
+        reader->begin = 0;
+        reader->end = got > 0 ? (size_t)got : 0;
+    }
+    return reader->begin < reader->end ? reader->input[reader->begin] : EOF;
+}
+
+static bool consume(struct csv_reader *reader, int byte)
+{
+    bool is_next = peek(reader) == byte;
+    reader->begin += is_next;
+    return is_next;
+}
+
+static void put(struct csv_reader *reader, int byte)
+{
+    if (reader->used < sizeof(reader->text)) {
+        reader->text[reader->used++] = (uint8_t)byte;
+    } else {
+        reader->row.problem = "the row is longer than 2 MiB; a closing quote may be missing";
+    }
+}
+
+/* Removes the CSV writer's layer of escapes, after a backslash. */
+static void escape_read(struct csv_reader *reader, bool is_quoted)
+{
+    enum csv_dialect dialect = reader->syntax.dialect;
+    if (dialect == CSV_STANDARD || (dialect == CSV_DSBULK && !is_quoted)) {
+        put(reader, '\\');
+    } else if (consume(reader, '\\')) {
+        put(reader, '\\');
+        if (dialect >= CSV_CQLSH_OLD) {
+            put(reader, '\\');
+        }
+    } else if (dialect == CSV_POSTGRES_TEXT && consume(reader, reader->syntax.separator)) {
+        put(reader, reader->syntax.separator);
+    } else if (dialect != CSV_POSTGRES_TEXT && consume(reader, '"')) {
+        put(reader, '"');
+    } else {
+        put(reader, '\\');
+        reader->row.is_unusual |= dialect < CSV_CQLSH_OLD;
+    }
+}
+
+static void quoted_read(struct csv_reader *reader)
+{
+    for (int byte; (byte = peek(reader)) != EOF;) {
+        reader->begin++;
+        if (byte == '"' && (reader->syntax.dialect != CSV_STANDARD || !consume(reader, '"'))) {
+            return;
+        }
+        if (byte == '\n') {
+            reader->line++;
+            reader->row.is_unusual |= reader->syntax.dialect >= CSV_CQLSH;
+        }
+        if (byte == '\\') {
+            escape_read(reader, true);
+        } else {
+            put(reader, byte);
+        }
+    }
+    reader->row.problem = "a quote is not closed before the end of the file";
+}
+
+static void unquoted_read(struct csv_reader *reader)
+{
+    const struct csv_syntax syntax = reader->syntax;
+    for (int byte; (byte = peek(reader)) != EOF && byte != syntax.separator && byte != '\n' &&
+                   byte != '\r';) {
+        reader->begin++;
+        /* cqlsh escapes every quote, and the standard none with a backslash. */
+        if (syntax.dialect == CSV_STANDARD ? byte == '\\' && peek(reader) == '"'
+                                           : byte == '"' && syntax.dialect != CSV_POSTGRES_TEXT) {
+            reader->row.is_unusual = true;
+        }
+        if (byte == '\\') {
+            escape_read(reader, false);
+        } else {
+            put(reader, byte);
+        }
+    }
+}
+
+/* Decodes \n, \xa0 and the like in place, in the field that starts at `begin`. */
+static void field_unescape(struct csv_reader *reader, size_t begin)
+{
+    static const char letters[] = "\\nrtbfv";
+    const bool is_postgres = reader->syntax.dialect == CSV_POSTGRES_TEXT;
+    const uint8_t *at = memchr(reader->text + begin, '\\', reader->used - begin);
+    const uint8_t *end = reader->text + reader->used;
+    if (!at) {
+        return;
+    }
+    for (reader->used = (size_t)(at - reader->text); at < end; at++) {
+        int next = at[0] == '\\' && at + 1 < end ? at[1] : 0;
+        const char *letter = memchr(letters, next, is_postgres ? 7 : 4);
+        uint8_t code = 0;
+        if (letter) {
+            put(reader, "\\\n\r\t\b\f\v"[letter - letters]);
+            at++;
+        } else if (is_postgres && next == 'N' && reader->used == begin && at + 2 == end) {
+            reader->row.has_null_mark = true;
+            at++;
+        } else if (!is_postgres && next == 'x' && end - at >= 4 &&
+                   sodium_hex2bin(&code, 1, (const char *)at + 2, 2, NULL, NULL, NULL) == 0 &&
+                   code <= 0xa0) {
+            if (code >= 0x80) {
+                put(reader, 0xc2); /* it is a code point, not a byte */
+            }
+            put(reader, code);
+            at += 3;
+        } else {
+            reader->row.is_unusual |= at[0] == '\\';
+            put(reader, at[0]);
+        }
+    }
+}
+
+static struct slice field_read(struct csv_reader *reader)
+{
+    size_t begin = reader->used;
+    if (reader->syntax.dialect != CSV_POSTGRES_TEXT && consume(reader, '"')) {
+        quoted_read(reader);
+        size_t end = reader->used;
+        unquoted_read(reader);
+        if (csv_trim(slice_of(reader->text + end, reader->used - end)).size > 0) {
+            reader->row.problem = "text follows a closing quote; check --dialect";
+        }
+        reader->used = end;
+    } else {
+        unquoted_read(reader);
+    }
+    if (reader->syntax.dialect >= CSV_CQLSH) {
+        field_unescape(reader, begin);
+    }
+    return slice_of(reader->text + begin, reader->used - begin);
+}
+
+static void row_read(struct csv_reader *reader)
+{
+    struct csv_row *row = &reader->row;
+    row->count = reader->used = 0;
+    row->problem = NULL;
+    row->is_unusual = row->has_null_mark = false;
+    row->line = reader->line++;
+    do {
+        if (reader->syntax.is_padded && row->count > 0) {
+            consume(reader, ' ');
+        }
+        struct slice field = field_read(reader);
+        if (row->count < CSV_FIELDS_MAX) {
+            row->fields[row->count++] = field;
+        } else if (field.size > 0) {
+            row->problem = "the row has more than 256 fields";
+        }
+    } while (consume(reader, reader->syntax.separator));
+    consume(reader, '\r');
+    consume(reader, '\n');
+}
+
+bool csv_reader_next(struct csv_reader *reader)
+{
+    while (peek(reader) != EOF) {
+        row_read(reader);
+        if (reader->row.problem || csv_trim(slice_of(reader->text, reader->used)).size > 0) {
+            return !reader->source.problem[0];
+        }
+    }
+    return false;
+}

@@ -1,0 +1,361 @@
+#include "tools/import/csv_table.h"
+
+#include <ctype.h>
+#include <stdio.h>
+#include <stdlib.h>
+
+#include "tools/dates/timestamp.h"
+#include "tools/import/chat_format.h"
+#include "tools/import/input.h"
+
+/* A spreadsheet can have a title and notes above its header. */
+#define HEADER_ROWS_MAX 20
+/* Fewer known names could be ordinary values, such as "text". */
+#define HEADER_NAMES_MIN 3
+#define USUAL_WIDTH 10
+
+static const struct {
+    const char *name;
+    const char *synonyms;
+} fields[] = {
+    {"conversation_id", "conversation chat_id chat channel_id channel room_id room"},
+    {"message_id", "id msg_id"},
+    {"sender_id", "sender from from_id author author_id user user_id"},
+    {"recipient_id", "recipient to to_id receiver receiver_id"},
+    {"message_type", "type"},
+    {"content", "text body message"},
+    {"media_url", "attachment_url"},
+    {"is_encrypted", "encrypted"},
+    {"status", ""},
+    {"created_at", "timestamp ts ts_ms sent_at datetime date time"},
+    {"reply_to", "reply_to_id reply_to_message_id parent_id"},
+};
+
+/* Neither cqlsh nor PostgreSQL writes a header by default. Cassandra sorts non-key columns. */
+static const struct {
+    const char *header;
+    size_t time;
+    size_t is_encrypted;
+} usual_orders[] = {
+    {"conversation_id,message_id,sender_id,recipient_id,message_type,content,media_url,"
+     "is_encrypted,status,created_at",
+     9, 7},
+    {"conversation_id,message_id,content,created_at,is_encrypted,media_url,message_type,"
+     "recipient_id,sender_id,status",
+     3, 4},
+    {"conversation_id,created_at,message_id,content,is_encrypted,media_url,message_type,"
+     "recipient_id,sender_id,status",
+     1, 4},
+};
+
+/* The next letter or digit, in lower case; 0 at the end. */
+static int letter_next(struct slice *text)
+{
+    while (text->size > 0) {
+        uint8_t byte = text->data[0];
+        *text = slice_of(text->data + 1, text->size - 1);
+        if (byte >= 0x80 || isalnum(byte)) {
+            return tolower(byte);
+        }
+    }
+    return 0;
+}
+
+static bool names_equal(struct slice a, struct slice b)
+{
+    for (int letter; (letter = letter_next(&a)) == letter_next(&b);) {
+        if (letter == 0) {
+            return true;
+        }
+    }
+    return false;
+}
+
+bool csv_name_is(struct slice text, const char *names)
+{
+    for (size_t size; (size = strcspn(names, " ")) > 0; names += size + (names[size] == ' ')) {
+        if (names_equal(text, slice_of(names, size))) {
+            return true;
+        }
+    }
+    return false;
+}
+
+static enum csv_field field_named(struct slice name)
+{
+    enum csv_field field = 0;
+    while (field < FIELD_COUNT && !csv_name_is(name, fields[field].name) &&
+           !csv_name_is(name, fields[field].synonyms)) {
+        field++;
+    }
+    return field;
+}
+
+enum csv_field csv_mapping_field(const char *mapping)
+{
+    const char *equals = strchr(mapping, '=');
+    return equals ? field_named(slice_of(mapping, (size_t)(equals - mapping))) : FIELD_COUNT;
+}
+
+static void names_split(const char *line, const char *separators, struct csv_row *out_row)
+{
+    out_row->count = 0;
+    do {
+        size_t size = strcspn(line, separators);
+        out_row->fields[out_row->count++] = slice_of(line, size);
+        line += size;
+    } while (*line++ && out_row->count < CSV_FIELDS_MAX);
+}
+
+/* What --column gives for the field; NULL: nothing. */
+static const char *mapping_of(char *const *mappings, enum csv_field field)
+{
+    for (; mappings && *mappings; mappings++) {
+        if (csv_mapping_field(*mappings) == field) {
+            return strchr(*mappings, '=') + 1;
+        }
+    }
+    return NULL;
+}
+
+enum match { NO_MATCH, BY_SYNONYM, BY_NAME };
+
+/* --column overrides the names, both of its field and of its column. */
+static enum match column_match(char *const *mappings, struct slice name, enum csv_field field)
+{
+    const char *mapped = mapping_of(mappings, field);
+    if (mapped) {
+        return mapped[0] && names_equal(name, slice_of_text(mapped)) ? BY_NAME : NO_MATCH;
+    }
+    if (csv_name_is(name, fields[field].name)) {
+        return BY_NAME;
+    }
+    for (; mappings && *mappings; mappings++) {
+        if (names_equal(name, slice_of_text(strchr(*mappings, '=') + 1))) {
+            return NO_MATCH;
+        }
+    }
+    return csv_name_is(name, fields[field].synonyms) ? BY_SYNONYM : NO_MATCH;
+}
+
+static size_t known_names_count(char *const *mappings, const struct csv_row *row)
+{
+    size_t count = 0;
+    for (enum csv_field field = 0; field < FIELD_COUNT; field++) {
+        bool is_there = false;
+        for (size_t i = 0; i < row->count && !is_there; i++) {
+            is_there = column_match(mappings, row->fields[i], field) != NO_MATCH;
+        }
+        count += is_there;
+    }
+    return count;
+}
+
+bool chat_csv_recognises(const char *line)
+{
+    struct csv_row row;
+    struct timestamp time;
+    names_split(line, CSV_SEPARATORS, &row);
+    return known_names_count(NULL, &row) >= HEADER_NAMES_MIN ||
+           (row.count >= USUAL_WIDTH && timestamp_of_uuid(row.fields[1], &time));
+}
+
+static bool field_map(struct csv_table *table, const struct csv_row *header, enum csv_field field)
+{
+    char *const *mappings = table->reading->options->csv.columns;
+    const char *mapped = mapping_of(mappings, field);
+    size_t *column = &table->columns[field];
+    for (enum match wanted = BY_NAME; wanted != NO_MATCH && *column == 0; wanted--) {
+        for (size_t i = 0; i < header->count; i++) {
+            if (column_match(mappings, header->fields[i], field) != wanted) {
+                continue;
+            }
+            if (*column > 0) {
+                return chat_reading_fail(
+                    table->reading,
+                    "columns %zu and %zu could both be %s: choose one with --column %s=NAME",
+                    *column, i + 1, fields[field].name, fields[field].name);
+            }
+            *column = i + 1;
+        }
+    }
+    return *column > 0 || !mapped || !mapped[0] ||
+           chat_reading_fail(table->reading, "--column: the file has no column '%s'", mapped);
+}
+
+static void unused_list(struct csv_table *table, const struct csv_row *header)
+{
+    bool is_used[CSV_FIELDS_MAX + 1] = {false};
+    for (enum csv_field field = 0; field < FIELD_COUNT; field++) {
+        is_used[table->columns[field]] = true;
+    }
+    for (size_t i = 0; i < header->count; i++) {
+        struct slice name = csv_trim(header->fields[i]);
+        size_t used = strlen(table->unused);
+        if (!is_used[i + 1] && name.size > 0) {
+            snprintf(table->unused + used, sizeof(table->unused) - used, "%s%.*s", used ? ", " : "",
+                     (int)name.size, (const char *)name.data);
+        }
+    }
+}
+
+static bool require(struct csv_table *table, enum csv_field field, bool has_substitute)
+{
+    return table->columns[field] > 0 || has_substitute ||
+           chat_reading_fail(table->reading, "no column is %s: name it with --column %s=NAME%s%s%s",
+                             fields[field].name, fields[field].name,
+                             field == FIELD_CONVERSATION ? ", or pass --conversation" : "",
+                             table->unused[0] ? "; the unused columns are " : "", table->unused);
+}
+
+static bool header_map(struct csv_table *table, const struct csv_row *header)
+{
+    table->width = header->count;
+    while (table->header_line > 0 && csv_trim(header->fields[table->width - 1]).size == 0 &&
+           table->width > 1) {
+        table->width--;
+    }
+    for (enum csv_field field = 0; field < FIELD_COUNT; field++) {
+        if (!field_map(table, header, field)) {
+            return false;
+        }
+    }
+    unused_list(table, header);
+    return require(table, FIELD_SENDER, false) && require(table, FIELD_CONTENT, false) &&
+           require(table, FIELD_TIME, table->columns[FIELD_ID] > 0) &&
+           require(table, FIELD_CONVERSATION,
+                   table->columns[FIELD_RECIPIENT] > 0 || table->reading->options->conversation);
+}
+
+static const char *usual_header_of(const struct csv_row *row)
+{
+    for (size_t i = 0;
+         row->count == USUAL_WIDTH && i < sizeof(usual_orders) / sizeof(*usual_orders); i++) {
+        struct timestamp time;
+        if (timestamp_parse(row->fields[usual_orders[i].time], NULL, &time) && time.has_date &&
+            csv_name_is(row->fields[usual_orders[i].is_encrypted], "true false t f 1 0")) {
+            return usual_orders[i].header;
+        }
+    }
+    return NULL;
+}
+
+static bool is_padded(const struct csv_row *header)
+{
+    bool is_padded = true;
+    for (size_t i = 1; i < header->count; i++) {
+        is_padded &= header->fields[i].size > 0 && header->fields[i].data[0] == ' ';
+    }
+    return is_padded;
+}
+
+static void reopen(struct csv_table *table, struct csv_syntax syntax)
+{
+    csv_table_close(table);
+    csv_reader_open(&table->reader, table->reading->file, syntax);
+}
+
+/* Whether the first rows show the columns under the reader's syntax. If so, maps them and leaves
+ * the reader before the first data row. */
+static bool header_find(struct csv_table *table)
+{
+    const struct csv_options *options = &table->reading->options->csv;
+    const struct csv_row *row = &table->reader.row;
+    struct csv_row given;
+    names_split(options->header ? options->header : "", ",", &given);
+    for (size_t i = 0; i < HEADER_ROWS_MAX && csv_reader_next(&table->reader); i++) {
+        if (known_names_count(options->columns, row) >= HEADER_NAMES_MIN) {
+            table->header_line = row->line;
+            table->title_rows = i;
+            table->reader.syntax.is_padded = is_padded(row);
+            return header_map(table, options->header ? &given : row);
+        }
+        table->assumed_header = options->header ? NULL : usual_header_of(row);
+        if (table->assumed_header) {
+            names_split(table->assumed_header, ",", &given);
+        }
+        if (given.count > 1 && row->count == given.count) {
+            reopen(table, table->reader.syntax);
+            return header_map(table, &given);
+        }
+    }
+    return false;
+}
+
+/* cqlsh splits its output into m.csv, m.csv.1 and so on, with a header in the first only. */
+static bool continues_previous_file(const struct csv_table *table)
+{
+    const struct input_file *file = table->reading->file;
+    return file > table->reading->input->files && table->width > 0 &&
+           input_file_matches(file, "*.csv.[0-9]*") &&
+           strncmp(file[-1].path, file->path, (size_t)(strrchr(file->path, '.') - file->path)) == 0;
+}
+
+bool csv_table_open(struct csv_table *table, enum csv_dialect dialect)
+{
+    struct chat_reading *reading = table->reading;
+    const char given[] = {reading->options->csv.separator, '\0'};
+    if (continues_previous_file(table)) {
+        csv_reader_open(&table->reader, reading->file, table->reader.syntax);
+        return true;
+    }
+    memset(table, 0, offsetof(struct csv_table, reader));
+    table->reading = reading;
+    csv_reader_open(&table->reader, reading->file, (struct csv_syntax){.separator = ','});
+    if (!csv_reader_next(&table->reader)) {
+        return true; /* an empty table */
+    }
+    for (const char *separator = given[0] ? given : CSV_SEPARATORS;
+         *separator && !reading->log->has_failed; separator++) {
+        reopen(table, (struct csv_syntax){.dialect = dialect, .separator = *separator});
+        if (header_find(table)) {
+            return true;
+        }
+    }
+    return false;
+}
+
+bool csv_table_close(struct csv_table *table)
+{
+    if (table->reader.source.problem[0]) {
+        chat_reading_fail(table->reading, "%s", table->reader.source.problem);
+    }
+    csv_reader_close(&table->reader);
+    return !table->reading->log->has_failed;
+}
+
+bool csv_table_next(struct csv_table *table)
+{
+    struct csv_row *row = &table->reader.row;
+    if (!csv_reader_next(&table->reader)) {
+        return false;
+    }
+    while (row->count > table->width && csv_trim(row->fields[row->count - 1]).size == 0) {
+        row->count--;
+    }
+    if (row->count != table->width && !row->problem) {
+        row->problem = row->count < table->width
+                           ? "the row has fewer fields than the table has columns"
+                           : "the row has more fields than the table has columns; put quotes "
+                             "around text that contains the separator";
+    }
+    return true;
+}
+
+struct slice csv_table_field(const struct csv_table *table, enum csv_field field)
+{
+    size_t column = table->columns[field];
+    if (column == 0 || column > table->reader.row.count) {
+        return slice_of("", 0);
+    }
+    struct slice value = table->reader.row.fields[column - 1];
+    if (field == FIELD_CONTENT) {
+        return value;
+    }
+    value = csv_trim(value);
+    bool is_null =
+        field != FIELD_SENDER && field != FIELD_CONVERSATION &&
+        (slice_equal(value, slice_of("NULL", 4)) || slice_equal(value, slice_of("null", 4)) ||
+         slice_equal(value, slice_of("\\N", 2)));
+    return slice_of(value.data, is_null ? 0 : value.size);
+}

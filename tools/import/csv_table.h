@@ -1,0 +1,56 @@
+/*
+ * A CSV file as a messages table: finds the separator and the header, and which column holds what.
+ */
+#ifndef COLUMBA_CLIENT_TOOLS_CSV_TABLE_H
+#define COLUMBA_CLIENT_TOOLS_CSV_TABLE_H
+
+#include "tools/import/chat_reading.h"
+#include "tools/import/csv_reader.h"
+
+/* In the order of the usual table. */
+enum csv_field {
+    FIELD_CONVERSATION,
+    FIELD_ID,
+    FIELD_SENDER,
+    FIELD_RECIPIENT,
+    FIELD_TYPE,
+    FIELD_CONTENT,
+    FIELD_MEDIA_URL,
+    FIELD_IS_ENCRYPTED,
+    FIELD_STATUS,
+    FIELD_TIME,
+    FIELD_REPLY_TO,
+    FIELD_COUNT
+};
+
+#define CSV_NAMES_BYTES 200
+
+struct csv_table {
+    struct chat_reading *reading;
+    size_t columns[FIELD_COUNT]; /* from 1; 0: the file has none */
+    size_t width;
+    uint64_t header_line;         /* 0: it has no header */
+    size_t title_rows;            /* above the header */
+    const char *assumed_header;   /* if the columns were recognised by their values */
+    char unused[CSV_NAMES_BYTES]; /* names of the other columns */
+    struct csv_reader reader;
+};
+
+/* Opens reading->file. False: its columns were not found. Call csv_table_close either way. */
+bool csv_table_open(struct csv_table *table, enum csv_dialect dialect);
+/* False: the reading has failed (reported). */
+bool csv_table_close(struct csv_table *table);
+/* Reads the next data row into reader.row. One of the wrong width gets a `problem`. */
+bool csv_table_next(struct csv_table *table);
+/* Of the current row; empty if there is no such column. Only the content keeps its spaces. */
+struct slice csv_table_field(const struct csv_table *table, enum csv_field field);
+
+/* Whether `text` is one of the space-separated `names`, ignoring case and punctuation. */
+bool csv_name_is(struct slice text, const char *names);
+/* The FIELD of a "FIELD=COLUMN" option; FIELD_COUNT if that is malformed. */
+enum csv_field csv_mapping_field(const char *mapping);
+
+/* csv_dialect.c: decides how all files of the input escape text. False: failed (reported). */
+bool csv_dialect_detect(struct csv_table *table, enum csv_dialect *out_dialect);
+
+#endif

@@ -1,0 +1,274 @@
+#include "tools/import/input.h"
+
+#include <dirent.h>
+#include <errno.h>
+#include <fcntl.h>
+#include <fnmatch.h>
+#include <limits.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <strings.h>
+#include <sys/stat.h>
+#include <unistd.h>
+
+#include "tools/import/archive_reader.h"
+
+#define COPY_BYTES (64u << 10)
+/* Exports are four folders deep. Many more indicate a cycle of symbolic links. */
+#define DEPTH_MAX 16
+
+static bool fail(struct input *input, const char *problem)
+{
+    snprintf(input->problem, sizeof(input->problem), "%s", problem);
+    return false;
+}
+
+static bool fail_at(struct input *input, const char *where)
+{
+    snprintf(input->problem, sizeof(input->problem), "%.180s: %.60s", where, strerror(errno));
+    return false;
+}
+
+const char *input_file_name(const struct input_file *file)
+{
+    const char *slash = strrchr(file->path, '/');
+    return slash ? slash + 1 : file->path;
+}
+
+bool input_file_matches(const struct input_file *file, const char *pattern)
+{
+    char name[PATH_MAX];
+    snprintf(name, sizeof(name), "%s", input_file_name(file));
+    char *extension = strrchr(name, '.');
+    if (extension && strcasecmp(extension, ".gz") == 0) {
+        *extension = '\0';
+    }
+    return fnmatch(pattern, name, FNM_EXTMATCH | FNM_CASEFOLD) == 0;
+}
+
+/* cqlsh numbers its files "messages.csv.1". */
+static bool may_hold_messages(const char *path)
+{
+    return input_file_matches(&(struct input_file){.path = path},
+                              "[!.]*.@(json|jsonl|ndjson|txt|log|weechatlog|csv|tsv|csv.[0-9]*)");
+}
+
+static bool has_archive_name(const char *path)
+{
+    return input_file_matches(&(struct input_file){.path = path},
+                              "[!.]*.@(zip|7z|tar|tgz|xz|zst|bz2)");
+}
+
+static bool file_add(struct input *input, struct input_file file)
+{
+    size_t path_bytes = strlen(file.path) + 1;
+    input->names_bytes += path_bytes;
+    if (input->count == INPUT_FILES_MAX || input->names_bytes > INPUT_NAMES_MAX_BYTES) {
+        return fail(input, "too many files; the limit is a million, or 96 MiB of paths");
+    }
+    if (input->count == input->capacity) {
+        size_t capacity = input->capacity * 2 + 1;
+        struct input_file *grown = reallocarray(input->files, capacity, sizeof(*grown));
+        if (!grown) {
+            return fail(input, "out of memory");
+        }
+        input->files = grown;
+        input->capacity = capacity;
+    }
+    char *path = malloc(path_bytes);
+    if (!path) {
+        return fail(input, "out of memory");
+    }
+    file.path = memcpy(path, file.path, path_bytes);
+    file.settings = &input->settings;
+    input->files[input->count++] = file;
+    return true;
+}
+
+static int is_visible(const struct dirent *entry)
+{
+    return entry->d_name[0] != '.';
+}
+
+static bool folder_add(struct input *input, const char *folder, int depth)
+{
+    struct dirent **entries = NULL;
+    errno = ELOOP;
+    int count = depth < DEPTH_MAX ? scandir(folder, &entries, is_visible, NULL) : -1;
+    bool is_ok = count >= 0 || fail_at(input, folder);
+    const char *slash = folder[strlen(folder) - 1] == '/' ? "" : "/";
+    for (int i = 0; i < count; i++) {
+        char path[PATH_MAX + sizeof(entries[i]->d_name) + 1];
+        struct stat status;
+        snprintf(path, sizeof(path), "%.*s%s%s", PATH_MAX, folder, slash, entries[i]->d_name);
+        free(entries[i]);
+        if (stat(path, &status) != 0) {
+            is_ok = is_ok && fail_at(input, path);
+        } else if (S_ISDIR(status.st_mode)) {
+            is_ok = is_ok && folder_add(input, path, depth + 1);
+        } else if (S_ISREG(status.st_mode) && may_hold_messages(path)) {
+            is_ok = is_ok && file_add(input, (struct input_file){.path = path});
+        } else {
+            input->skipped_archives += has_archive_name(path);
+        }
+    }
+    free(entries);
+    return is_ok;
+}
+
+/* Not /tmp, which is often in memory. */
+static bool scratch_create(struct input *input)
+{
+    const char *folder = getenv("TMPDIR");
+    char path[PATH_MAX];
+    if (!folder || !folder[0]) {
+        folder = access("/var/tmp", W_OK) == 0 ? "/var/tmp" : "/tmp";
+    }
+    snprintf(path, sizeof(path), "%s/columba-import-XXXXXX", folder);
+    input->scratch_bytes = 0;
+    input->scratch_fd = mkostemp(path, O_CLOEXEC);
+    return (input->scratch_fd >= 0 && unlink(path) == 0) ||
+           fail_at(input, "cannot create a temporary file (TMPDIR sets its folder)");
+}
+
+static bool scratch_append(struct input *input, const char *bytes, ssize_t size)
+{
+    for (ssize_t done = 0, written; done < size; done += written) {
+        written = write(input->scratch_fd, bytes + done, (size_t)(size - done));
+        if (written <= 0) {
+            return fail_at(input, "cannot write a temporary file (TMPDIR sets its folder)");
+        }
+        input->scratch_bytes += (uint64_t)written;
+    }
+    return true;
+}
+
+/* The scratch file from `offset` to its end. */
+static struct input_file scratch_range(const struct input *input, const char *path, uint64_t offset)
+{
+    return (struct input_file){.path = path,
+                               .is_copy = true,
+                               .is_member = input->is_collection,
+                               .fd = input->scratch_fd,
+                               .offset = offset,
+                               .size = input->scratch_bytes - offset};
+}
+
+static bool stream_copy(struct input *input, const char *path)
+{
+    char bytes[COPY_BYTES];
+    int fd = strcmp(path, "-") == 0 ? dup(STDIN_FILENO) : open(path, O_RDONLY | O_CLOEXEC);
+    if (fd < 0) {
+        return fail(input, strerror(errno));
+    }
+    bool is_ok = scratch_create(input);
+    for (ssize_t got; is_ok && (got = read(fd, bytes, sizeof(bytes))) != 0;) {
+        is_ok = got > 0 ? scratch_append(input, bytes, got)
+                        : errno == EINTR || fail(input, strerror(errno));
+    }
+    close(fd);
+    return is_ok;
+}
+
+static bool member_add(struct input *input, struct archive_reader *archive, const char *path)
+{
+    char bytes[COPY_BYTES];
+    uint64_t offset = input->scratch_bytes;
+    ssize_t got;
+    while ((got = archive_reader_read(archive, bytes, sizeof(bytes))) > 0) {
+        if (!scratch_append(input, bytes, got)) {
+            return false;
+        }
+    }
+    return got == 0 && file_add(input, scratch_range(input, path, offset));
+}
+
+static bool members_add(struct input *input, struct archive_reader *archive, const char *path)
+{
+    bool is_ok = true;
+    for (const char *name; is_ok && (name = archive_reader_next(archive)) != NULL;) {
+        char member[PATH_MAX];
+        input->is_collection = name[0] != '\0';
+        name += strncmp(name, "./", 2) == 0 ? 2 : 0;
+        if (snprintf(member, sizeof(member), "%s%s%s", path, name[0] ? "/" : "", name) >=
+            PATH_MAX) {
+            return fail(input, "a name in the archive is too long");
+        }
+        if (!input->is_collection || may_hold_messages(member)) {
+            is_ok = member_add(input, archive, member);
+        } else {
+            input->skipped_archives += has_archive_name(member);
+        }
+    }
+    return is_ok;
+}
+
+static bool archive_add(struct input *input, const struct input_file *file)
+{
+    struct archive_reader archive = {0};
+    int fd = file->is_copy ? file->fd : open(file->path, O_RDONLY | O_CLOEXEC);
+    if (fd < 0) {
+        return fail(input, strerror(errno));
+    }
+    input->is_collection = true;
+    bool is_ok = scratch_create(input) && archive_reader_open(&archive, fd, &input->settings) &&
+                 members_add(input, &archive, file->path);
+    if (archive.problem[0]) {
+        is_ok = fail(input, archive.problem);
+    }
+    archive_reader_close(&archive);
+    close(fd);
+    return is_ok;
+}
+
+static bool file_or_archive_add(struct input *input, struct input_file file)
+{
+    char head[ARCHIVE_HEAD_BYTES];
+    ssize_t size = byte_source_head(&file, head, sizeof(head), input->problem);
+    if (size < 0) {
+        return false;
+    }
+    return archive_is_recognised(head, (size_t)size) ? archive_add(input, &file)
+                                                     : file_add(input, file);
+}
+
+static int path_compare(const void *left, const void *right)
+{
+    return strcmp(((const struct input_file *)left)->path,
+                  ((const struct input_file *)right)->path);
+}
+
+bool input_open(struct input *input, const char *path, struct input_settings settings)
+{
+    struct stat status = {0};
+    *input = (struct input){.settings = settings, .scratch_fd = -1};
+    if (strcmp(path, "-") != 0 && stat(path, &status) != 0) {
+        return fail(input, strerror(errno));
+    }
+    bool is_ok;
+    if (S_ISDIR(status.st_mode)) {
+        input->is_collection = true;
+        is_ok = folder_add(input, path, 0);
+    } else if (S_ISREG(status.st_mode)) {
+        is_ok = file_or_archive_add(input, (struct input_file){.path = path});
+    } else {
+        is_ok =
+            stream_copy(input, path) && file_or_archive_add(input, scratch_range(input, path, 0));
+    }
+    if (input->count > 1) {
+        qsort(input->files, input->count, sizeof(input->files[0]), path_compare);
+    }
+    return is_ok;
+}
+
+void input_close(struct input *input)
+{
+    for (size_t i = 0; i < input->count; i++) {
+        free((void *)input->files[i].path);
+    }
+    free(input->files);
+    if (input->scratch_fd >= 0) {
+        close(input->scratch_fd);
+    }
+}
