@@ -41,20 +41,22 @@ static const struct {
 
 static const char configuration_intro[] =
     "`columbad --config FILE` reads one YAML file at startup. Only `node_name` and\n"
-    "`data_directory` have no default, but a node also needs `identity` or `insecure_listen`.\n"
+    "`data_directory` are required, but a node also needs `identity` or `insecure_listen`.\n"
     "`columbad --config FILE --check-config` validates a file, and `--print-config` prints every\n"
-    "option with its effective value. **Reload** says whether a running node can\n"
-    "[apply a change](../how-to/operate.md#change-the-configuration).\n\n"
+    "option with its effective value. A change needs a restart unless the key is\n"
+    "[reloadable](../how-to/operate.md#change-the-configuration).\n\n"
     "A dot in a key stands for a nested map: `hints.window` is `window` under `hints:`.\n"
+    "A key that shows no default is empty.\n"
     "Sizes need a unit (" UNITS_SIZES "), as do durations\n(" UNITS_DURATIONS ").\n\n"
     "## Initial nodes and replication\n\n"
-    "| Key | Meaning |\n|---|---|\n"
-    "| `nodes` | The initial nodes of a new cluster, the same list on every node. Each entry has "
+    "### `nodes`\n\n"
+    "The initial nodes of a new cluster, the same list on every node. Each entry has "
     "`name` and `address` (a host name or IP address, and a port), and optionally `datacenter` and "
     "`rack`. "
-    "Without a list the node runs alone, or joins a running cluster if `join` is set. |\n"
-    "| `keyspace.replication` | A map from data centre to number of replicas, such as "
-    "`{dc1: 3, dc2: 2}`. It replaces `keyspace.replication_factor`. |\n";
+    "Without a list the node runs alone, or joins a running cluster if `join` is set.\n\n"
+    "### `keyspace.replication`\n\n"
+    "A map from data centre to number of replicas, such as "
+    "`{dc1: 3, dc2: 2}`. It replaces `keyspace.replication_factor`.\n";
 
 static void range_print(const struct option *option, FILE *out)
 {
@@ -62,25 +64,29 @@ static void range_print(const struct option *option, FILE *out)
     char max[UNITS_TEXT_BYTES];
     switch (option->kind) {
     case OPTION_TEXT:
-        fprintf(out, "text | %llu to %llu bytes", (unsigned long long)option->min,
-                (unsigned long long)option->max);
+        if (option->min > 0) {
+            fprintf(out, "Text of %llu–%llu bytes", (unsigned long long)option->min,
+                    (unsigned long long)option->max);
+        } else {
+            fprintf(out, "At most %llu bytes", (unsigned long long)option->max);
+        }
         break;
     case OPTION_NUMBER:
-        fprintf(out, "integer | %llu to %llu", (unsigned long long)option->min,
+        fprintf(out, "Range: %llu–%llu", (unsigned long long)option->min,
                 (unsigned long long)option->max);
         break;
     case OPTION_BYTES:
         units_format_bytes(option->min, min);
         units_format_bytes(option->max, max);
-        fprintf(out, "size | %s to %s", min, max);
+        fprintf(out, "Range: %s–%s", min, max);
         break;
     case OPTION_DURATION:
         units_format_duration(option->min, min);
         units_format_duration(option->max, max);
-        fprintf(out, "duration | %s to %s", min, max);
+        fprintf(out, "Range: %s–%s", min, max);
         break;
     case OPTION_CHOICE:
-        fputs("choice | ", out);
+        fputs("Values: ", out);
         for (const char *at = option->choices; *at != '\0'; at++) {
             fprintf(out, *at == '|' ? ", " : "%c", *at);
         }
@@ -90,18 +96,15 @@ static void range_print(const struct option *option, FILE *out)
 
 static void option_print(const struct option *option, FILE *out)
 {
-    fprintf(out, "| `%s` | ", option->key);
-    range_print(option, out);
+    fprintf(out, "\n### `%s`\n\n%s\n\n", option->key, option->text);
     if (option->initial == NULL) {
-        fputs(" | required", out);
-    } else if (*option->initial == '\0') {
-        fputs(" | empty", out);
-    } else {
-        fprintf(out, " | `%s`", option->initial);
+        fputs("Required. ", out);
+    } else if (*option->initial != '\0') {
+        fprintf(out, "Default: `%s`. ", option->initial);
     }
-    fprintf(out, " | %s | %s |\n",
-            config_is_reloadable((enum config_option)(option - options)) ? "yes" : "no",
-            option->text);
+    range_print(option, out);
+    fputs(config_is_reloadable((enum config_option)(option - options)) ? ". Reloadable.\n" : ".\n",
+          out);
 }
 
 static bool configuration_print(FILE *out)
@@ -113,9 +116,7 @@ static bool configuration_print(FILE *out)
     fputs(configuration_intro, out);
     for (unsigned i = 0; i < CONFIG_OPTION_COUNT; i++) {
         if (next < section_count && strcmp(options[i].key, sections[next].first_key) == 0) {
-            fprintf(out, "\n## %s\n\n| Key | Type | Range | Default | Reload | Meaning |\n",
-                    sections[next++].title);
-            fputs("|---|---|---|---|---|---|\n", out);
+            fprintf(out, "\n## %s\n", sections[next++].title);
         }
         option_print(&options[i], out);
     }
@@ -131,15 +132,20 @@ static bool configuration_print(FILE *out)
  * Not a column of the error table: that header is installed, and applications expand it. An error
  * without advice here does not compile.
  */
+#define UNLESS_CONDITIONAL                                                                         \
+    ", unless it is a [conditional write](../how-to/rows.md#write-conditionally)."
 #define ADVICE_OK "Nothing."
 #define ADVICE_UNAVAILABLE                                                                         \
     "Bring the nodes back (`columbactl status`), or use a lower consistency level."
-#define ADVICE_TIMEOUT "Repeat the call. If it persists, check the nodes' load and disks."
+#define ADVICE_TIMEOUT                                                                             \
+    "Repeat the call" UNLESS_CONDITIONAL " If it persists, check the nodes' load and disks."
 #define ADVICE_OVERLOADED "Back off, and keep fewer calls in flight."
-#define ADVICE_OUTCOME_UNKNOWN "Repeat the call with the same message or change id."
+#define ADVICE_OUTCOME_UNKNOWN                                                                     \
+    "Repeat the call with the same message or change id" UNLESS_CONDITIONAL
 #define ADVICE_SHUTTING_DOWN "Repeat the call; another node will serve it."
 #define ADVICE_NO_NODE "Check the contact addresses, the network and that the nodes are running."
-#define ADVICE_DISCONNECTED "Repeat the call. A write may have been applied, so keep its id."
+#define ADVICE_DISCONNECTED                                                                        \
+    "Repeat the call" UNLESS_CONDITIONAL " A write may have been applied, so keep its id."
 #define ADVICE_STALE_TOPOLOGY "Repeat the call; the ring has just changed."
 #define ADVICE_DISK_FULL "Free disk space on the node, or on the device for a local store."
 #define ADVICE_CLOCK_WRONG "Correct the node's clock. It resumes automatically."
