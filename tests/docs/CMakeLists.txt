@@ -21,7 +21,7 @@ foreach(page IN LISTS pages)
     cmake_path(GET page STEM name)
     columba_docs_test(page_${name} ${CMAKE_CURRENT_SOURCE_DIR}/run ${page})
 endforeach()
-set_property(TEST docs_page_README docs_page_typescript APPEND PROPERTY FIXTURES_REQUIRED npm_cache)
+set_property(TEST docs_page_typescript APPEND PROPERTY FIXTURES_REQUIRED npm_cache)
 
 columba_program(columba-reference-pages SOURCES reference_pages.c LIBS columba_shell)
 foreach(page configuration errors)
