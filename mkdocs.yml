@@ -9,6 +9,8 @@ theme:
   font: false
   features: [navigation.top, search.highlight]
 
+extra_css: [site.css]
+
 plugins:
   - search
   - literate-nav # expands the wildcards in nav
@@ -17,12 +19,7 @@ markdown_extensions:
   - tables
   - sane_lists # numbered steps keep their numbers across a code block
   - pymdownx.highlight
-  - pymdownx.superfences:
-      # The theme draws these in the browser, with a script that it loads from a CDN.
-      custom_fences:
-        - name: mermaid
-          class: mermaid
-          format: !!python/name:pymdownx.superfences.fence_code_format
+  - pymdownx.superfences
   - toc:
       permalink: true
       toc_depth: 3
@@ -60,11 +57,10 @@ nav:
       - how-to/upgrade.md
       - how-to/*.md
   - Reference:
-      - reference/records.md
-      - reference/cassandra.md
       - reference/guarantees.md
       - reference/limits.md
       - reference/security.md
+      - reference/cassandra.md
       - reference/performance.md
       - reference/comparison.md
       - reference/sizing.md
