@@ -4,10 +4,10 @@
 add_test(NAME web_build COMMAND ${CMAKE_SOURCE_DIR}/bindings/typescript/build)
 add_test(NAME web_install COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/install ${CMAKE_BINARY_DIR})
 add_test(NAME web_schema COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/schema)
-add_test(NAME web_tsc COMMAND ${CMAKE_SOURCE_DIR}/node_modules/.bin/tsc)
-add_test(NAME web_eslint COMMAND ${CMAKE_SOURCE_DIR}/node_modules/.bin/eslint --max-warnings 0)
-add_test(NAME web_client COMMAND node tests/web/client.test.js)
-add_test(NAME web_backend COMMAND node tests/web/backend.test.js)
+add_test(NAME web_tsc COMMAND npm run --prefix bindings types)
+add_test(NAME web_eslint COMMAND npm run --prefix bindings lint)
+add_test(NAME web_client COMMAND node tests/web/client.test.mjs)
+add_test(NAME web_backend COMMAND node tests/web/backend.test.mjs)
 
 set(checks web_install web_schema web_tsc web_eslint web_client web_backend)
 set_tests_properties(web_build ${checks} PROPERTIES

@@ -3,6 +3,7 @@ import { defineConfig } from "eslint/config";
 import globals from "globals";
 import typescript from "typescript-eslint";
 
+// Paths start at the repository's root, where `npm run lint` runs eslint.
 export default defineConfig(
   { ignores: ["build*/", "**/.*/", "**/dist/", "**/gen/"] },
   js.configs.recommended,
@@ -18,6 +19,6 @@ export default defineConfig(
   {
     files: ["**/*.ts", "**/*.tsx", "node/console/*.js"],
     extends: [typescript.configs.recommendedTypeChecked],
-    languageOptions: { parserOptions: { project: "tsconfig.json", tsconfigRootDir: process.cwd() } },
+    languageOptions: { parserOptions: { project: "bindings/tsconfig.json", tsconfigRootDir: process.cwd() } },
   },
 );
