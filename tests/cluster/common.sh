@@ -89,6 +89,13 @@ must_equal() {
     [[ $1 == "$2" ]] || fail "$3: expected '$1', got '$2'"
 }
 
+# must_print_nothing WHAT COMMAND…: it succeeds, with nothing on standard output.
+must_print_nothing() {
+    local output
+    output=$("${@:2}") || fail "$1: exit $? of: ${*:2}"
+    must_equal '' "$output" "$1"
+}
+
 # eventually SECONDS COMMAND…: it succeeds within that time.
 eventually() {
     local deadline=$((SECONDS + $1))
