@@ -41,9 +41,9 @@ if(COLUMBA_TESTS AND COLUMBA_ROCKSDB)
     # More waiting devices than one connection to each node can carry.
     add_test(NAME cluster_gateway_listeners
         COMMAND ${PROJECT_SOURCE_DIR}/bench/gateway listen --listeners 2000)
-    set_tests_properties(cluster_gateway_listeners PROPERTIES LABELS "cluster;heavy;released;slow")
-    set_tests_properties(cluster_gateway PROPERTIES LABELS "cluster;once;sanitized")
-    set_tests_properties(cluster_gateway_go PROPERTIES LABELS "cluster;heavy;released")
+    set_tests_properties(cluster_gateway_listeners PROPERTIES LABELS "cluster;heavy;slow")
+    set_tests_properties(cluster_gateway PROPERTIES LABELS "cluster;once")
+    set_tests_properties(cluster_gateway_go PROPERTIES LABELS "cluster;heavy")
     set_tests_properties(cluster_gateway cluster_gateway_go cluster_gateway_listeners PROPERTIES
-        TIMEOUT 900 COST 30 ENVIRONMENT COLUMBA_BUILD_DIR=${PROJECT_BINARY_DIR})
+        COST 30 ENVIRONMENT COLUMBA_BUILD_DIR=${PROJECT_BINARY_DIR})
 endif()

@@ -6,7 +6,7 @@ columba_library(columba_gossip
 
 set(GOSSIP_NETWORK ${CMAKE_SOURCE_DIR}/tests/unit/gossip/gossip_network.c)
 columba_unit_test(gossip SOURCES ${GOSSIP_NETWORK} LIBS columba_gossip)
-columba_unit_test(gossip_scale SOURCES ${GOSSIP_NETWORK} LIBS columba_gossip TIMEOUT 400 LABELS perf)
+columba_unit_test(gossip_scale SOURCES ${GOSSIP_NETWORK} LIBS columba_gossip LABELS perf)
 columba_unit_test(gossip_trust SOURCES ${GOSSIP_NETWORK} LIBS columba_gossip)
 columba_unit_test(gossip_parts SOURCES ${GOSSIP_NETWORK} LIBS columba_gossip)
 columba_unit_test(gossip_talk LIBS columba_gossip

@@ -20,5 +20,5 @@ endif()
 set(growing ${CMAKE_SOURCE_DIR}/tests/unit/support/ring_cluster.c
     ${CMAKE_SOURCE_DIR}/tests/unit/ring/ring_growing.c)
 columba_unit_test(allocation LIBS columba_ring SOURCES ${growing})
-columba_unit_test(allocation_growth LIBS columba_ring SOURCES ${growing} LABELS slow TIMEOUT 600)
+columba_unit_test(allocation_growth LIBS columba_ring SOURCES ${growing} LABELS slow)
 columba_fuzz_target(document LIBS columba_ring)

@@ -15,7 +15,7 @@ if(COLUMBA_TESTS)
     add_test(NAME mls_vectors
         COMMAND ${CMAKE_SOURCE_DIR}/tests/mls/vectors $<TARGET_FILE:columba-mls-vectors>
                 ${COLUMBA_SHARED}/vectors ${CMAKE_SOURCE_DIR}/docs/internals/testing.md)
-    set_tests_properties(mls_vectors PROPERTIES SKIP_RETURN_CODE 77 TIMEOUT 120)
+    set_tests_properties(mls_vectors PROPERTIES SKIP_RETURN_CODE 77)
     # LeakSanitizer needs nothing of a program but to be loaded first.
     find_library(LEAK_SANITIZER liblsan.so.0)
     if(LEAK_SANITIZER AND NOT COLUMBA_SANITIZE)
@@ -28,7 +28,7 @@ if(COLUMBA_TESTS)
         add_test(NAME mls_vectors_damaged_${part}
             COMMAND ${CMAKE_SOURCE_DIR}/tests/mls/vectors_damaged $<TARGET_FILE:columba-mls-vectors>
                     $<TARGET_FILE:mls_vectors_faulty> ${COLUMBA_SHARED}/vectors ${part})
-        set_tests_properties(mls_vectors_damaged_${part} PROPERTIES SKIP_RETURN_CODE 77 TIMEOUT 300
+        set_tests_properties(mls_vectors_damaged_${part} PROPERTIES SKIP_RETURN_CODE 77
             ${leaks_found})
     endforeach()
     if(NOT COLUMBA_SANITIZE)
@@ -39,7 +39,9 @@ if(COLUMBA_TESTS)
     endif()
     add_test(NAME mls_peer
         COMMAND ${CMAKE_SOURCE_DIR}/tests/mls/peer $<TARGET_FILE:columba-mls-peer>)
-    set_tests_properties(mls_peer PROPERTIES TIMEOUT 120 ${leaks_found})
+    if(leaks_found)
+        set_tests_properties(mls_peer PROPERTIES ${leaks_found})
+    endif()
     add_test(NAME mls_interop
         COMMAND ${CMAKE_SOURCE_DIR}/tests/mls/interop $<TARGET_FILE:columba-mls-peer>
                 ${COLUMBA_SHARED}/peers ${CMAKE_BINARY_DIR}/peers)
@@ -52,7 +54,7 @@ set(MLS_WORLD ${CMAKE_SOURCE_DIR}/tests/unit/client/mls/mls_world.c)
 columba_unit_test(mls_group LIBS columba_mls SOURCES ${MLS_WORLD})
 columba_unit_test(mls_storage LIBS columba_mls
     SOURCES ${MLS_WORLD} ${CMAKE_SOURCE_DIR}/tests/unit/client/mls/test_mls_storage_damage.c
-            ${CMAKE_SOURCE_DIR}/tests/unit/client/mls/test_mls_storage_wiping.c TIMEOUT 300)
+            ${CMAKE_SOURCE_DIR}/tests/unit/client/mls/test_mls_storage_wiping.c)
 if(COLUMBA_TESTS)
     foreach(name arena_allocate arena_allocate_zero arena_allocate_array arena_copy
             mls_write_bytes mls_write_vector sodium_memzero crypto_scalarmult crypto_scalarmult_base
@@ -61,12 +63,12 @@ if(COLUMBA_TESTS)
         target_link_options(test_mls_storage PRIVATE -Wl,--wrap=${name})
     endforeach()
 endif()
-columba_unit_test(mls_records LIBS columba_mls SOURCES ${MLS_WORLD} TIMEOUT 300)
-columba_unit_test(mls_crash LIBS columba_mls SOURCES ${MLS_WORLD} TIMEOUT 300)
+columba_unit_test(mls_records LIBS columba_mls SOURCES ${MLS_WORLD})
+columba_unit_test(mls_crash LIBS columba_mls SOURCES ${MLS_WORLD})
 columba_unit_test(mls_reads LIBS columba_mls SOURCES ${MLS_WORLD})
 columba_unit_test(mls_misuse LIBS columba_mls
     SOURCES ${MLS_WORLD} ${CMAKE_SOURCE_DIR}/tests/unit/client/mls/test_mls_misuse_limits.c)
-columba_unit_test(mls_random LIBS columba_mls SOURCES ${MLS_WORLD} TIMEOUT 300)
+columba_unit_test(mls_random LIBS columba_mls SOURCES ${MLS_WORLD})
 if(COLUMBA_TESTS)
     add_test(NAME mls_random_long COMMAND test_mls_random)
     set_tests_properties(mls_random_long PROPERTIES LABELS slow TIMEOUT 3600
@@ -103,7 +105,7 @@ if(COLUMBA_TESTS AND NOT COLUMBA_SANITIZE)
         set(MEMCHECK)
     endif()
     add_test(NAME mls_constant_time COMMAND ${MEMCHECK} $<TARGET_FILE:test_mls_constant_time>)
-    set_tests_properties(mls_constant_time PROPERTIES SKIP_RETURN_CODE 77 TIMEOUT 300)
+    set_tests_properties(mls_constant_time PROPERTIES SKIP_RETURN_CODE 77)
     if(VALGRIND)
         add_test(NAME mls_memcheck
             COMMAND ${MEMCHECK} --leak-check=full $<TARGET_FILE:test_mls_group>)

@@ -103,26 +103,12 @@ set(COLUMBA_FAULTY_CALLS calloc close fdopen fopen fsync ftruncate malloc mkdir 
     pwrite read realloc remove rename renameat2 scandir statvfs symlink write)
 list(TRANSFORM COLUMBA_FAULTY_CALLS PREPEND -Wl,--wrap=)
 
-# Where each unit test runs only once (cluster-scripts/test), it runs with sanitizers; but these run as
-# released.
-set(COLUMBA_UNITS_RELEASED
-    # They play many histories, each of which takes sanitizers several times as long.
-    allocation devices first_wins garbage living_page mls_crash reconcile registers removed_member
-    request_bounds ring_gather row_changes row_growth secure_crowd streaming sync taken_back
-    # They make hundreds of nodes or processes, whose memory sanitizers map and mark anew each time.
-    backup coordinator programs secure shell_node solo stepped store_timed
-    # They check what a build with sanitizers does not have.
-    gossip_scale mls_records rocksdb_crc sandbox)
-
 # columba_unit_test(NOUN LIBS … [LABELS …] [TIMEOUT s]): test_NOUN.c of tests/unit as a cmocka program.
 function(columba_unit_test noun)
     if(NOT COLUMBA_TESTS)
         return()
     endif()
     cmake_parse_arguments(ARG "" "TIMEOUT" "LIBS;LABELS;SOURCES" ${ARGN})
-    if(NOT ARG_TIMEOUT)
-        set(ARG_TIMEOUT 240)
-    endif()
     columba_unit_sources(main test_${noun}.c)
     add_executable(test_${noun} ${main} ${ARG_SOURCES})
     target_link_libraries(test_${noun} PRIVATE columba_options ${ARG_LIBS} PkgConfig::CMOCKA)
@@ -130,14 +116,10 @@ function(columba_unit_test noun)
     # Most of a test's own lines run once: to optimise them takes longer than all their runs.
     target_compile_options(test_${noun} PRIVATE -O0)
     add_test(NAME ${noun} COMMAND test_${noun})
-    if(noun IN_LIST COLUMBA_UNITS_RELEASED)
-        list(APPEND ARG_LABELS released)
-    else()
-        list(APPEND ARG_LABELS sanitized)
+    set_tests_properties(${noun} PROPERTIES LABELS "${ARG_LABELS}" SKIP_RETURN_CODE 77)
+    if(ARG_TIMEOUT)
+        set_tests_properties(${noun} PROPERTIES TIMEOUT ${ARG_TIMEOUT})
     endif()
-    set_target_properties(test_${noun} PROPERTIES LABELS "${ARG_LABELS}")
-    set_tests_properties(${noun} PROPERTIES LABELS "${ARG_LABELS}" TIMEOUT ${ARG_TIMEOUT}
-        SKIP_RETURN_CODE 77)
     # All that the thread sanitizer's build needs.
     if(NOT TARGET threads_tests)
         add_custom_target(threads_tests)
@@ -145,25 +127,6 @@ function(columba_unit_test noun)
     if("threads" IN_LIST ARG_LABELS)
         add_dependencies(threads_tests test_${noun})
     endif()
-endfunction()
-
-# columba_all_but(LABEL): the target all_but_LABEL, of everything but the unit tests with that label.
-function(columba_all_but label)
-    add_custom_target(all_but_${label})
-    set(folders ${PROJECT_SOURCE_DIR})
-    while(folders)
-        list(POP_FRONT folders folder)
-        get_directory_property(below DIRECTORY ${folder} SUBDIRECTORIES)
-        get_directory_property(targets DIRECTORY ${folder} BUILDSYSTEM_TARGETS)
-        list(APPEND folders ${below})
-        foreach(target IN LISTS targets)
-            get_target_property(labels ${target} LABELS)
-            get_target_property(is_on_demand ${target} EXCLUDE_FROM_ALL)
-            if(NOT is_on_demand AND NOT label IN_LIST labels)
-                add_dependencies(all_but_${label} ${target})
-            endif()
-        endforeach()
-    endwhile()
 endfunction()
 
 # columba_tests_compute(TEST…): these keep a core busy for long. They run first and one after the

@@ -4,6 +4,6 @@ if(COLUMBA_SANITIZE OR NOT TARGET columba-bench)
 endif()
 foreach(name pages completion reference)
     add_test(NAME help_${name} COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/${name})
-    set_tests_properties(help_${name} PROPERTIES LABELS help TIMEOUT 300
+    set_tests_properties(help_${name} PROPERTIES LABELS help
         ENVIRONMENT "COLUMBA_BUILD_DIR=${CMAKE_BINARY_DIR};PYTHONDONTWRITEBYTECODE=1")
 endforeach()

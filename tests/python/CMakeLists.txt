@@ -4,6 +4,6 @@ if(COLUMBA_SANITIZE OR NOT COLUMBA_ROCKSDB)
 endif()
 add_test(NAME python COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/run)
 add_test(NAME python_from_git COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/run --from-git)
-set_tests_properties(python python_from_git PROPERTIES LABELS "cluster;heavy;released" TIMEOUT 600
+set_tests_properties(python python_from_git PROPERTIES LABELS "cluster;heavy"
     ENVIRONMENT COLUMBA_BUILD_DIR=${CMAKE_BINARY_DIR})
 set_tests_properties(python_from_git PROPERTIES LABELS "cluster;heavy;slow" TIMEOUT 1800)

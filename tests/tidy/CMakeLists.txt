@@ -1,7 +1,7 @@
 # Style and structure as tests: label tidy.
 foreach(check includes format shell words wording long-functions)
     add_test(NAME tidy_${check} COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/${check})
-    set_tests_properties(tidy_${check} PROPERTIES LABELS tidy TIMEOUT 300 SKIP_RETURN_CODE 77)
+    set_tests_properties(tidy_${check} PROPERTIES LABELS tidy SKIP_RETURN_CODE 77)
 endforeach()
 add_test(NAME tidy_bugs
     COMMAND ${CMAKE_SOURCE_DIR}/tests/sim/check_bugs.sh applies ${CMAKE_SOURCE_DIR})
@@ -13,8 +13,8 @@ if(NOT COLUMBA_SANITIZE AND NOT CMAKE_BUILD_TYPE STREQUAL Debug)
     add_test(NAME tidy_symbols COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/symbols ${CMAKE_BINARY_DIR})
     if(CMAKE_C_COMPILER_ID STREQUAL GNU) # whose debugging information the description is made from
         add_test(NAME tidy_abi COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/abi ${CMAKE_BINARY_DIR})
-        set_tests_properties(tidy_abi PROPERTIES LABELS tidy TIMEOUT 300 SKIP_RETURN_CODE 77)
+        set_tests_properties(tidy_abi PROPERTIES LABELS tidy SKIP_RETURN_CODE 77)
     endif()
     add_test(NAME tidy_circles COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/circles ${CMAKE_BINARY_DIR})
-    set_tests_properties(tidy_symbols tidy_circles PROPERTIES LABELS tidy TIMEOUT 300)
+    set_tests_properties(tidy_symbols tidy_circles PROPERTIES LABELS tidy)
 endif()

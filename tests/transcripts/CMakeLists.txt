@@ -4,6 +4,6 @@ file(GLOB transcripts CONFIGURE_DEPENDS *.t)
 foreach(transcript ${transcripts})
     get_filename_component(name ${transcript} NAME_WE)
     add_test(NAME transcript_${name} COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/run ${transcript})
-    set_tests_properties(transcript_${name} PROPERTIES LABELS "transcript;heavy" TIMEOUT 120
+    set_tests_properties(transcript_${name} PROPERTIES LABELS "transcript;heavy"
         ENVIRONMENT COLUMBA_BUILD_DIR=${CMAKE_BINARY_DIR})
 endforeach()

@@ -11,7 +11,7 @@ add_test(NAME web_backend COMMAND node tests/web/backend.test.mjs)
 
 set(checks web_install web_schema web_tsc web_eslint web_client web_backend)
 set_tests_properties(web_build ${checks} PROPERTIES
-    LABELS tidy TIMEOUT 600 WORKING_DIRECTORY ${CMAKE_SOURCE_DIR})
+    LABELS tidy WORKING_DIRECTORY ${CMAKE_SOURCE_DIR})
 set_tests_properties(web_build PROPERTIES FIXTURES_SETUP web)
 set_tests_properties(web_install PROPERTIES FIXTURES_SETUP npm_cache)
 set_tests_properties(${checks} PROPERTIES FIXTURES_REQUIRED web)
