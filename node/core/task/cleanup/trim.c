@@ -11,10 +11,15 @@
 #include "node/core/state.h"
 #include "node/store/row/key.h"
 
-/* Between two users: a million of them take a day. */
+/* Between two users at the start of a round: a million of them take a day. */
 #define TRIM_STEP_MS 90u
 #define TRIM_ROWS 256u
 #define TRIM_BYTES (64u * KIB)
+/* The pace doubles after each period, up to 200 quorum reads a second. */
+#define PERIODS_PER_RETENTION 32u
+#define DOUBLINGS_MAX 4u
+/* A late round reads pages this many times as large, to outrun the busiest node's writes. */
+#define LATE_PAGES 4u
 
 struct trim_row {
     uint64_t sequence;
@@ -28,7 +33,9 @@ struct trimming {
     bool is_cut;           /* a limit ended the page, of rows or of bytes: the user may have more */
     uint64_t newest_id_ms; /* of the events in rows without a time */
     uint32_t count;
-    struct trim_row rows[TRIM_ROWS];
+    struct trim_row rows[LATE_PAGES * TRIM_ROWS];
+    struct reader rest; /* of the page: the following users' rows */
+    bool has_more;      /* behind the page */
 };
 
 static void trim_end(struct core *core, struct op *op, uint32_t pause_ms)
@@ -87,29 +94,31 @@ static bool may_go(const struct core *core, const struct trim_row *row, uint64_t
     return row->sequence <= confirmed || (row->unix_ms != 0 && is_long_ago(core, row->unix_ms));
 }
 
-static void devices_read(struct core *core, struct op *op)
+/* Rounds have missed it for a quarter of the retention, as when restarts keep cutting them short.
+ */
+static bool is_overdue(const struct core *core, const struct trim_row *row)
 {
-    const struct trimming *trimming = op->request;
-    COLUMBA_ASSERT(trimming->count > 0 && trimming->count <= TRIM_ROWS);
+    return row->unix_ms != 0 && is_long_ago(core, row->unix_ms + core->config.log_retention_ms / 4);
+}
+
+static uint32_t rows_remove(struct core *core, const struct trimming *trimming, uint64_t confirmed)
+{
+    COLUMBA_ASSERT(trimming->count > 0 && id_equal(&trimming->user, &core->trim.user));
     uint32_t gone = 0;
-    if (op->status.error == COLUMBA_OK && core->mode == NODE_SERVING &&
-        batch_has_room(&core->batch)) {
-        bool is_channel = trimming->is_channel;
-        uint64_t confirmed = is_channel ? 0 : confirmed_by_all(core, op, &trimming->user);
-        while (gone < trimming->count && may_go(core, &trimming->rows[gone], confirmed)) {
-            struct key_bytes key =
-                local_log_key(core->trim.token, &trimming->user, trimming->rows[gone].sequence);
-            if (!batch_write(core, EFFECT_REMOVE, key_slice(&key), slice_of(NULL, 0))) {
-                break;
-            }
-            gone++;
+    while (gone < trimming->count && may_go(core, &trimming->rows[gone], confirmed)) {
+        struct key_bytes key =
+            local_log_key(core->trim.token, &trimming->user, trimming->rows[gone].sequence);
+        if (!batch_write(core, EFFECT_REMOVE, key_slice(&key), slice_of(NULL, 0))) {
+            break;
         }
-        core->counters.log_rows_trimmed += gone;
+        gone++;
     }
+    core->counters.log_rows_trimmed += gone;
     /* The first that stays keeps all behind it: then the next user's. */
-    const bool goes_on = trimming->is_cut && gone == trimming->count;
-    core->trim.after = goes_on ? trimming->rows[gone - 1].sequence : UINT64_MAX;
-    trim_end(core, op, TRIM_STEP_MS);
+    if (trimming->is_cut && gone == trimming->count) {
+        core->trim.after = trimming->rows[gone - 1].sequence;
+    }
+    return gone;
 }
 
 /* ---- which rows there are ---- */
@@ -130,7 +139,7 @@ static void ids_note(struct trimming *trimming, struct slice row)
  * have a whole page of them, which no device's word takes away: that is as old as its newest id. */
 static void times_complete(struct trimming *trimming)
 {
-    COLUMBA_ASSERT(trimming->count > 0 && trimming->count <= TRIM_ROWS);
+    COLUMBA_ASSERT(trimming->count > 0);
     struct trim_row *last = &trimming->rows[trimming->count - 1];
     if (trimming->is_channel && trimming->is_cut && last->unix_ms == 0) {
         last->unix_ms = trimming->newest_id_ms;
@@ -142,12 +151,12 @@ static void times_complete(struct trimming *trimming)
     }
 }
 
-/* The page's first user, and its rows. */
-static void rows_take(struct trimming *trimming, struct slice packed)
+/* The page's next user, and its rows. */
+static void rows_take(struct trimming *trimming)
 {
     COLUMBA_ASSERT(trimming->count == 0);
-    struct reader reader = reader_of(packed);
-    while (reader_left(&reader) > 0 && trimming->count < TRIM_ROWS) {
+    struct reader reader = trimming->rest;
+    while (reader_left(&reader) > 0) {
         struct slice key = reader_sized(&reader);
         struct slice value = reader_sized(&reader);
         struct trim_row row = {.unix_ms = log_row_unix_ms(value)};
@@ -164,30 +173,101 @@ static void rows_take(struct trimming *trimming, struct slice packed)
         if (row.unix_ms == 0) {
             ids_note(trimming, value);
         }
+        COLUMBA_ASSERT(trimming->count < LATE_PAGES * TRIM_ROWS);
         trimming->rows[trimming->count++] = row;
+        trimming->rest = reader;
     }
+}
+
+/* False at the end of the page. */
+static bool user_take(struct trimming *trimming)
+{
+    trimming->count = 0;
+    trimming->newest_id_ms = 0;
+    rows_take(trimming);
+    if (trimming->count == 0) {
+        return false;
+    }
+    trimming->is_cut = trimming->has_more && reader_left(&trimming->rest) == 0;
+    times_complete(trimming);
+    return true;
+}
+
+/* ---- a step ---- */
+
+static void user_pass(struct trim *trim, const struct id *user)
+{
+    trim->token = token_of_partition(PARTITION_USER, user);
+    trim->user = *user;
+    trim->after = UINT64_MAX;
+}
+
+static void step_end(struct core *core, struct op *op)
+{
+    struct trim *trim = &core->trim;
+    COLUMBA_ASSERT(core->now_ms >= trim->begun_ms);
+    const uint64_t period_ms = core->config.log_retention_ms / PERIODS_PER_RETENTION + 1;
+    const uint64_t doublings = (core->now_ms - trim->begun_ms) / period_ms;
+    trim->is_late |= doublings > DOUBLINGS_MAX;
+    trim_end(core, op, TRIM_STEP_MS >> (trim->is_late ? DOUBLINGS_MAX : doublings));
+}
+
+/* A user whose rows the page cuts off is left to the next step, which sees more of them. */
+static uint32_t rest_remove(struct core *core, struct trimming *trimming)
+{
+    uint32_t gone = 0;
+    while (user_take(trimming) && !trimming->is_cut) {
+        user_pass(&core->trim, &trimming->user);
+        gone += rows_remove(core, trimming, 0);
+    }
+    return gone;
+}
+
+static void devices_read(struct core *core, struct op *op)
+{
+    struct trimming *trimming = op->request;
+    uint32_t gone = 0;
+    if (op->status.error == COLUMBA_OK && core->mode == NODE_SERVING &&
+        batch_has_room(&core->batch)) {
+        bool is_channel = trimming->is_channel;
+        uint64_t confirmed = is_channel ? 0 : confirmed_by_all(core, op, &trimming->user);
+        core->trim.is_late |= is_overdue(core, &trimming->rows[0]);
+        gone = rows_remove(core, trimming, confirmed);
+        gone += rest_remove(core, trimming);
+    }
+    if (core->trim.is_late && gone > 0) {
+        batch_wait_op(&core->batch, op, step_end); /* or removals could pile up on a slow disk */
+    } else {
+        step_end(core, op);
+    }
+}
+
+static void round_end(struct core *core, struct op *op)
+{
+    trim_end(core, op, core->config.trim_round_ms);
+    const uint64_t due_ms = core->trim.due_ms;
+    core->trim = (struct trim){.due_ms = due_ms, .begun_ms = due_ms};
 }
 
 static void rows_scanned(struct core *core, struct op *op, const struct event *event)
 {
     struct trimming *trimming = op->request;
-    if (event->read_done.error != COLUMBA_OK) {
+    struct slice page = event->read_done.packed;
+    if (event->read_done.error != COLUMBA_OK || (core->trim.is_late && !op_keep(op, page, &page))) {
         trim_end(core, op, core->config.trim_round_ms);
         return;
     }
-    rows_take(trimming, event->read_done.packed);
-    if (trimming->count == 0) {
-        core->trim.token = 0;
-        core->trim.user = (struct id){{0}};
-        core->trim.after = 0;
-        trim_end(core, op, core->config.trim_round_ms);
+    trimming->rest = reader_of(page);
+    trimming->has_more = event->read_done.more;
+    if (!user_take(trimming)) {
+        round_end(core, op);
         return;
     }
-    trimming->is_cut = event->read_done.more && trimming->count == event->read_done.row_count;
-    times_complete(trimming);
+    if (!core->trim.is_late) {
+        trimming->rest = reader_of(slice_of_text("")); /* each user gets a step */
+    }
+    user_pass(&core->trim, &trimming->user);
     struct partition user = partition_user(&core->cluster, &trimming->user);
-    core->trim.token = user.token;
-    core->trim.user = trimming->user;
     struct message_read query = {
         .table = TABLE_POSITION, .limit_rows = PAGE_MAX_ROWS, .limit_bytes = PAGE_MAX_BYTES};
     read_start(core, op, &user, &query, CONSISTENCY_QUORUM, devices_read);
@@ -208,11 +288,12 @@ static void trim_begin(struct core *core)
     COLUMBA_ASSERT(last.size < sizeof(last.bytes));
     last.bytes[last.size++] = 0; /* the first key behind it */
     uint8_t end = LOCAL_LOG + 1;
+    const uint32_t pages = trim->is_late ? LATE_PAGES : 1;
     struct read_query scan = {.space = SPACE_LOCAL,
                               .begin = key_slice(&last),
                               .end = slice_of(&end, 1),
-                              .limit_rows = TRIM_ROWS,
-                              .limit_bytes = TRIM_BYTES};
+                              .limit_rows = pages * TRIM_ROWS,
+                              .limit_bytes = pages * TRIM_BYTES};
     op->request = trimming;
     op->read_done = rows_scanned;
     if (trimming == NULL || !effects_read(&core->effects, op_reference(op), &scan)) {
@@ -228,6 +309,7 @@ void trim_tick(struct core *core)
         trim->due_ms =
             core->now_ms + (config->trim_first_ms < config->trim_round_ms ? config->trim_first_ms
                                                                           : config->trim_round_ms);
+        trim->begun_ms = trim->due_ms;
     }
     if (!trim->is_running && core->now_ms >= trim->due_ms && core->mode == NODE_SERVING) {
         trim_begin(core);

@@ -6,6 +6,11 @@
  * Which devices there are is a quorum's word, never this replica's alone: it may have missed the
  * one that still needs the row. A device that comes back after the retention is told of the gap
  * (coordinator/sync_store.c).
+ *
+ * A round starts slowly and doubles its pace for each 32nd of the retention that it has lasted, so
+ * it adapts to any number of users without counting them. A round that is still too slow is *late*:
+ * each step then covers a whole page of users, and trims all but the first by age alone. The step's
+ * one quorum read keeps an isolated node with a wrong clock from emptying its logs.
  */
 #ifndef COLUMBA_NODE_CORE_TASK_TRIM_H
 #define COLUMBA_NODE_CORE_TASK_TRIM_H
@@ -23,7 +28,9 @@ struct trim {
     struct id user;
     uint64_t after; /* a sequence of that user's */
     uint64_t due_ms;
+    uint64_t begun_ms; /* when the round's first step was due */
     bool is_running;
+    bool is_late;
 };
 
 void trim_tick(struct core *core);

@@ -372,6 +372,67 @@ static void a_channels_page_is_as_young_as_its_last_row_however_old_the_ids_in_f
     assert_int_equal(trimmed_in_a_round(), 0);
 }
 
+/* ---- many users ---- */
+
+static void a_long_round_speeds_up_and_the_next_one_starts_slowly(void **state)
+{
+    (void)state;
+    const unsigned users = 3000;
+    solo.config.log_retention_ms = 32 * ROUND_MS;
+    trimming_start();
+    for (unsigned i = 0; i < users; i++) {
+        user_row_put(id_of_name(ID_USER, u64_bytes(i)), 1, solo.unix_ms);
+    }
+    solo_wait(2 * ROUND_MS);
+    assert_in_range(solo_counters().log_rows_trimmed, 100, 120);
+    solo_wait(4 * ROUND_MS);
+    assert_int_equal(solo_counters().log_rows_trimmed, users);
+    for (unsigned i = 0; i < users; i++) {
+        user_row_put(id_of_name(ID_USER, u64_bytes(i)), 2, solo.unix_ms);
+    }
+    assert_in_range(trimmed_in_a_round(), 1, 120);
+}
+
+/* Each has two overdue rows, of which one has no time, and a row that a device needs. */
+static void overdue_logs_put(unsigned users)
+{
+    const uint64_t long_ago_ms = settled_start();
+    for (unsigned i = 0; i < users; i++) {
+        const struct id user = id_of_name(ID_USER, u64_bytes(i));
+        device_link(user);
+        user_row_put(user, 1, 0);
+        user_row_put(user, 2, long_ago_ms);
+        user_row_put(user, 3, solo.unix_ms);
+    }
+}
+
+static void a_late_round_trims_pages_of_users_by_age_and_waits_for_the_disk(void **state)
+{
+    (void)state;
+    const unsigned users = 2000;
+    overdue_logs_put(users);
+    solo.reads = 0;
+    solo.holds_commits = true;
+    assert_int_equal(trimmed_in_a_round(), 2);
+    solo.holds_commits = false;
+    solo_wait(SECOND_MS);
+    assert_int_equal(solo_counters().log_rows_trimmed, 2 * users);
+    assert_in_range(solo.reads, 1, users / 100);
+    assert_false(solo.core->trim.is_late);
+}
+
+static void a_late_round_trims_nothing_without_a_quorum(void **state)
+{
+    (void)state;
+    solo_reopen(3, 3);
+    overdue_logs_put(10);
+    solo.core->trim.is_late = true;
+    assert_int_equal(trimmed_in_a_round() + trimmed_in_a_round(), 0);
+    solo.peers = peers_alike;
+    solo_wait(3 * ROUND_MS);
+    assert_int_equal(solo_counters().log_rows_trimmed, 20);
+}
+
 int test_solo_trim(void)
 {
     const struct CMUnitTest tests[] = {
@@ -393,6 +454,9 @@ int test_solo_trim(void)
         TEST(long_rows_go_a_few_a_step_and_all_in_one_round_until_the_disk_breaks),
         TEST(behind_a_row_that_stays_comes_the_next_user_however_long_the_devices_rows_are),
         TEST(a_channels_page_is_as_young_as_its_last_row_however_old_the_ids_in_front),
+        TEST(a_long_round_speeds_up_and_the_next_one_starts_slowly),
+        TEST(a_late_round_trims_pages_of_users_by_age_and_waits_for_the_disk),
+        TEST(a_late_round_trims_nothing_without_a_quorum),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
