@@ -292,6 +292,7 @@ uint64_t core_next_deadline_ms(const struct core *core)
     due_ms = earlier(due_ms, log_recovered_due_ms(core));
     due_ms = earlier(due_ms, tombstone_probe_due_ms(core));
     due_ms = earlier(due_ms, trim_next_due_ms(core));
+    due_ms = earlier(due_ms, garbage_next_due_ms(core));
     due_ms = earlier(due_ms, erase_next_due_ms(core));
     due_ms = earlier(due_ms, hint_replay_next_due_ms(core));
     due_ms = core->logs_take.is_begun ? earlier(due_ms, logs_take_next_due_ms(core)) : due_ms;

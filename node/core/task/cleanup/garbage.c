@@ -12,6 +12,9 @@
 
 /* Rows that are looked at for one answer. */
 #define LOOK_ROWS 2048u
+/* The least pause after a full page. A keyspace, or a node of a large ring, has all its rows in a
+ * small share of the round, and would otherwise be scanned as fast as the disk allows. */
+#define PAGE_PAUSE_MS 20u
 
 /* ---- what is to go ---- */
 
@@ -192,6 +195,9 @@ static void rows_found(struct core *core, struct op *op, const struct event *eve
         memcpy(place->bytes, key.data, key.size);
     }
     from_set(core, next, first);
+    if (event->read_done.more && garbage->due_ms < core->now_ms + PAGE_PAUSE_MS) {
+        garbage->due_ms = core->now_ms + PAGE_PAUSE_MS;
+    }
     step_end(core, op);
     removal_begin(core);
 }
@@ -275,15 +281,25 @@ static void garbage_begin(struct core *core)
     garbage->due_ms = core->now_ms + 2 * core->config.repair_pause_ms;
 }
 
-void garbage_tick(struct core *core)
+static bool may_run(const struct core *core)
+{
+    return core->config.garbage_round_ms != 0 && core->config.repair_bytes_per_s != 0 &&
+           core->mode == NODE_SERVING && !core->clock_is_wrong && !core->is_rebuilding;
+}
+
+uint64_t garbage_next_due_ms(const struct core *core)
 {
     const struct garbage *garbage = &core->garbage;
-    bool may_run = core->config.garbage_round_ms != 0 && core->config.repair_bytes_per_s != 0 &&
-                   core->mode == NODE_SERVING && !core->clock_is_wrong && !core->is_rebuilding;
-    if (may_run && garbage->due_ms == 0) {
+    const bool is_waiting = may_run(core) && !garbage->is_running && garbage->due_ms != 0;
+    return is_waiting ? garbage->due_ms : UINT64_MAX;
+}
+
+void garbage_tick(struct core *core)
+{
+    if (may_run(core) && core->garbage.due_ms == 0) {
         garbage_begin(core);
     }
-    if (may_run && !garbage->is_running && core->now_ms >= garbage->due_ms) {
+    if (core->now_ms >= garbage_next_due_ms(core)) {
         garbage_step(core);
     }
 }

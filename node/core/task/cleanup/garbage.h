@@ -43,6 +43,7 @@ struct garbage {
 };
 
 void garbage_tick(struct core *core);
+uint64_t garbage_next_due_ms(const struct core *core);
 /* Records of changes that were made by then may be gone. */
 uint64_t garbage_recorded_ms(const struct core *core);
 

@@ -473,6 +473,17 @@ static void garbage_is_found_behind_more_rows_of_its_partition_than_one_look_tak
     assert_int_equal(solo_counters().garbage, 3);
 }
 
+static void pages_of_garbage_follow_each_other_after_a_pause_on_an_idle_node(void **state)
+{
+    (void)state;
+    garbage_start(3 * 2048);
+    for (unsigned i = 0; i < 30 * SECOND_MS && solo.core->garbage.from.size <= 8; i++) {
+        solo_wait(1);
+    }
+    solo_wait(solo.core->garbage.due_ms - solo.now_ms);
+    assert_int_equal(core_next_deadline_ms(solo.core) - solo.now_ms, 20);
+}
+
 static void a_replica_that_is_silent_about_garbage_is_waited_for_as_for_a_write(void **state)
 {
     (void)state;
@@ -781,6 +792,7 @@ int test_solo_pace(void)
         TEST(who_gives_logs_is_heard_until_it_is_silent_and_the_next_from_the_begin),
         TEST(who_gave_no_logs_of_one_range_is_asked_for_those_of_the_next),
         TEST(garbage_is_found_behind_more_rows_of_its_partition_than_one_look_takes),
+        TEST(pages_of_garbage_follow_each_other_after_a_pause_on_an_idle_node),
         TEST(a_replica_that_is_silent_about_garbage_is_waited_for_as_for_a_write),
         TEST(no_garbage_goes_while_the_last_replica_is_away_or_there_is_no_room_for_it),
         TEST(the_peer_with_the_first_handle_gives_and_is_waited_for_like_any_other),
