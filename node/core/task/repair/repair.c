@@ -15,6 +15,9 @@
 #define SCRUB_MS (UINT64_C(7) * 24 * 3600 * 1000)
 /* So much slower while one of the two is busy. */
 #define BUSY_FACTOR 16u
+/* A round this old no longer yields. Purging waits for rounds, and on a node of terabytes that is
+ * always busy, remnants would pile up faster than they are compared. */
+#define OVERDUE_S (UINT64_C(7) * 24 * 3600)
 /* As long as a replica counts for nothing, another one that fails is one too many. */
 #define REBUILD_FACTOR 4u
 /* … and summing a byte up costs a small part of what bringing it does. */
@@ -249,11 +252,20 @@ uint64_t repair_rate(const struct core *core, bool is_busy)
     return is_busy ? (rate + BUSY_FACTOR - 1) / BUSY_FACTOR : rate;
 }
 
+static bool round_is_overdue(const struct core *core)
+{
+    const struct repair *repair = &core->repair;
+    const uint64_t begun_s = repair->map.rounds[piece_of(repair->stretch.first)].begun_s;
+    return repair->stretch.tables == 0 && begun_s != 0 &&
+           core->unix_ms / 1000 > begun_s + OVERDUE_S;
+}
+
 /* By the bytes that were looked at. */
 static void pause_take(struct core *core, uint64_t bytes)
 {
     struct repair *repair = &core->repair;
-    uint64_t rate = repair_rate(core, repair->is_other_busy || compare_is_in_the_way(core));
+    const bool is_busy = repair->is_other_busy || compare_is_in_the_way(core);
+    uint64_t rate = repair_rate(core, is_busy && !round_is_overdue(core));
     rate = rate == 0 ? 1 : rate;
     repair->looked += bytes;
     uint64_t pause_ms = repair->looked * 1000 / rate;

@@ -22,7 +22,7 @@
  *
  * One question at a time, while the rows that earlier ones found are mended; and a pause by the
  * bytes that were looked at: so many a second, and a small part of it while writes wait for their
- * commit, on either side.
+ * commit, on either side, unless the round is a week old.
  */
 #ifndef COLUMBA_NODE_CORE_TASK_REPAIR_H
 #define COLUMBA_NODE_CORE_TASK_REPAIR_H

@@ -202,6 +202,25 @@ static void questions_keep_to_the_rate_and_to_a_part_of_it_where_the_other_is_bu
     assert_int_equal(repair_rate(solo.core, true), RATE / 16);
 }
 
+static void a_round_that_is_a_week_old_no_longer_yields(void **state)
+{
+    (void)state;
+    for (unsigned days = 6; days <= 8; days += 2) {
+        ring_open(2);
+        solo_start();
+        peers.claimed_bytes = RATE / 2;
+        peers.is_busy = true;
+        all_order();
+        solo_wait(SECOND_MS);
+        solo.now_ms += days * DAY_MS;
+        solo.unix_ms += days * DAY_MS;
+        solo_wait(20 * SECOND_MS);
+        const uint64_t pause_ms = days < 7 ? 8000 : 500;
+        assert_in_range(peers.questions[2].at_ms - peers.questions[1].at_ms, pause_ms,
+                        pause_ms + 3);
+    }
+}
+
 static void rows_that_are_mended_count_against_the_rate_and_show_in_the_task(void **state)
 {
     (void)state;
@@ -760,6 +779,7 @@ int test_solo_repair(void)
     const struct CMUnitTest tests[] = {
         TEST(each_comparison_has_a_key_of_its_own_and_says_what_is_over),
         TEST(questions_keep_to_the_rate_and_to_a_part_of_it_where_the_other_is_busy),
+        TEST(a_round_that_is_a_week_old_no_longer_yields),
         TEST(rows_that_are_mended_count_against_the_rate_and_show_in_the_task),
         TEST(what_is_no_answer_is_counted_and_after_any_failure_there_is_a_pause),
         TEST(a_range_in_which_too_many_differences_are_none_is_left_for_later),
