@@ -173,6 +173,7 @@ int test_solo_pushes(void);
 int test_solo_repair(void);
 int test_solo_mending(void);
 int test_solo_trim(void);
+int test_solo_upkeep(void);
 int test_solo_hints(void);
 int test_solo_tasks(void);
 int test_solo_mishaps(void);
