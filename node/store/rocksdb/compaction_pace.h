@@ -10,7 +10,7 @@
 /* Of one column family. */
 struct compaction_backlog {
     int64_t extra_tables;     /* in level 0, beyond the trigger */
-    uint64_t pending_batches; /* bytes waiting to be compacted, in units of a full level 0 */
+    uint64_t pending_batches; /* by which deeper levels exceed their targets, in full levels 0 */
 };
 
 struct compaction_backlog compaction_backlog_of(rocksdb_t *database,
@@ -18,5 +18,7 @@ struct compaction_backlog compaction_backlog_of(rocksdb_t *database,
                                                 rocksdb_options_t *options);
 /* For write_rate_slow_down. */
 uint64_t compaction_slowdown(struct compaction_backlog backlog);
+/* Before opening: keeps RocksDB from delaying the commits of a large store that has no backlog. */
+void compaction_limits_set(rocksdb_options_t *options);
 
 #endif

@@ -19,6 +19,7 @@
 #include "base/limits.h"
 #include "node/store/files/data_format.h"
 #include "node/store/rocksdb/compaction_pace.h"
+#include "node/store/rocksdb/daily_flush.h"
 #include "node/store/rocksdb/durable_mark.h"
 #include "node/store/engine/engine.h"
 #include "node/store/rocksdb/engine_rocksdb.h"
@@ -49,6 +50,7 @@ struct rocksdb_engine {
     rocksdb_writeoptions_t *write_options[2]; /* by sync */
     char directory[PATH_MAX];
     struct rocksdb_room room;
+    struct daily_flush daily_flush;
     bool dates_commits;
     atomic_bool is_full;
     struct durable_mark mark; /* the committing thread's */
@@ -266,7 +268,11 @@ static enum columba_error rocksdb_engine_compact(struct engine *engine,
 
 static void rocksdb_engine_forget(struct engine *engine, uint64_t unix_ms)
 {
-    atomic_store(&rocksdb_engine_of(engine)->setup.forget_ms, unix_ms);
+    struct rocksdb_engine *rocksdb = rocksdb_engine_of(engine);
+    atomic_store(&rocksdb->setup.forget_ms, unix_ms);
+    if (!atomic_load(&rocksdb->is_failed)) {
+        daily_flush_tick(&rocksdb->daily_flush, unix_ms, atomic_load(&rocksdb->is_full));
+    }
 }
 
 static uint64_t property(void *context, const char *name)
@@ -348,6 +354,7 @@ static enum columba_error log_apply(struct engine *engine, const struct engine_c
 static void database_close(struct rocksdb_engine *rocksdb)
 {
     rocksdb_cancel_all_background_work(rocksdb->database, 1);
+    daily_flush_join(&rocksdb->daily_flush);
     for (unsigned i = 0; i < SPACES; i++) {
         rocksdb_column_family_handle_destroy(rocksdb->families[i]);
     }
@@ -439,6 +446,8 @@ static struct rocksdb_engine *rocksdb_engine_create(const struct engine_rocksdb_
     rocksdb->dates_commits = options->log_kept_s > 0;
     snprintf(rocksdb->directory, sizeof(rocksdb->directory), "%s", options->directory);
     rocksdb_setup_init(&rocksdb->setup, options);
+    compaction_limits_set(rocksdb->setup.rows);
+    compaction_limits_set(rocksdb->setup.local);
     rocksdb_room_init(&rocksdb->room, &rocksdb->setup, rocksdb->directory, options);
     rocksdb->room.property = property;
     rocksdb->room.context = rocksdb;
@@ -464,6 +473,8 @@ static enum columba_error database_open(struct rocksdb_engine *rocksdb, const ch
                                                            rocksdb->families, &errptr);
     rocksdb->reader.database = rocksdb->database;
     rocksdb->reader.families = rocksdb->families;
+    rocksdb->daily_flush.database = rocksdb->database;
+    rocksdb->daily_flush.families = rocksdb->families;
     enum columba_error error = rocksdb_status_take(errptr, said);
     if (error != COLUMBA_OK) {
         rocksdb_open_failure_tell(error, directory, said, out_text);

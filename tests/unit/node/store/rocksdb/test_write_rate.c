@@ -52,7 +52,7 @@ static void compaction_yields_until_it_falls_behind_and_a_flush_never_does(void 
     static const struct {
         struct compaction_backlog backlog;
         uint64_t piece_ms;
-    } cases[] = {{{-16, 0}, 4}, {{2, 3}, 4}, {{3, 2}, 3}, {{9, 2}, 1}, {{40, 2}, 1}, {{-9, 4}, 1}};
+    } cases[] = {{{-16, 0}, 4}, {{2, 1}, 4}, {{3, 1}, 3}, {{9, 1}, 1}, {{40, 1}, 1}, {{-9, 2}, 1}};
     for (size_t i = 0; i < sizeof cases / sizeof *cases; i++) {
         struct write_rate rate;
         write_rate_init(&rate, 1000 * PIECE_BYTES);

@@ -1,0 +1,99 @@
+/* The backlog of a store with several levels, as RocksDB itself reports their sizes. */
+#include "engine_disk.h"
+
+#include "node/store/rocksdb/compaction_pace.h"
+#include "node/store/rocksdb/rocksdb_options.h"
+
+#define BATCH_MIB 1u
+
+/* Tables overlap, so each one lands in the level above the one before. */
+static void level_add(rocksdb_t *database, const rocksdb_options_t *options, unsigned mib)
+{
+    static const char value[MIB];
+    char path[4096];
+    char *errptr = NULL;
+    snprintf(path, sizeof path, "%s/ingested", directory);
+    rocksdb_envoptions_t *env = rocksdb_envoptions_create();
+    rocksdb_sstfilewriter_t *writer = rocksdb_sstfilewriter_create(env, options);
+    rocksdb_sstfilewriter_open(writer, path, &errptr);
+    for (unsigned i = 0; i < mib; i++) {
+        const char key = (char)i;
+        rocksdb_sstfilewriter_put(writer, &key, 1, value, sizeof value, &errptr);
+    }
+    rocksdb_sstfilewriter_finish(writer, &errptr);
+    rocksdb_ingestexternalfileoptions_t *ingest = rocksdb_ingestexternalfileoptions_create();
+    rocksdb_ingestexternalfileoptions_set_move_files(ingest, 1);
+    rocksdb_ingest_external_file(database, (const char *[]){path}, 1, ingest, &errptr);
+    assert_null(errptr);
+    rocksdb_ingestexternalfileoptions_destroy(ingest);
+    rocksdb_sstfilewriter_destroy(writer);
+    rocksdb_envoptions_destroy(env);
+}
+
+static rocksdb_options_t *options_create(void)
+{
+    rocksdb_options_t *options = rocksdb_options_create();
+    rocksdb_options_set_create_if_missing(options, 1);
+    rocksdb_options_set_disable_auto_compactions(options, 1);
+    rocksdb_options_set_compression(options, rocksdb_no_compression);
+    rocksdb_options_set_num_levels(options, 4);
+    rocksdb_options_set_level0_file_num_compaction_trigger(options, 1);
+    rocksdb_options_set_max_bytes_for_level_base(options, BATCH_MIB * MIB);
+    rocksdb_options_set_max_bytes_for_level_multiplier(options, 5);
+    rocksdb_options_set_soft_pending_compaction_bytes_limit(options, BATCH_MIB * MIB);
+    compaction_limits_set(options);
+    return options;
+}
+
+/* Of a store whose level 0 is full, and whose level 2 is so many batches above its target. */
+static uint64_t slowdown_with(unsigned excess)
+{
+    char *errptr = NULL;
+    rocksdb_options_t *options = options_create();
+    rocksdb_column_family_handle_t *family;
+    rocksdb_t *database =
+        rocksdb_open_column_families(options, directory, 1, rocksdb_family_names,
+                                     (const rocksdb_options_t *[]){options}, &family, &errptr);
+    assert_null(errptr);
+    level_add(database, options, 25 * BATCH_MIB);
+    level_add(database, options, (5 + excess) * BATCH_MIB);
+    level_add(database, options, BATCH_MIB);
+    level_add(database, options, BATCH_MIB);
+
+    const struct compaction_backlog backlog = compaction_backlog_of(database, family, options);
+    assert_int_equal(backlog.extra_tables, 0);
+    assert_int_equal(backlog.pending_batches, excess);
+    /* RocksDB's estimate is many batches, but must not delay commits. */
+    uint64_t estimate = 0;
+    rocksdb_property_int(database, "rocksdb.estimate-pending-compaction-bytes", &estimate);
+    assert_in_range(estimate, 8 * BATCH_MIB * MIB,
+                    rocksdb_options_get_soft_pending_compaction_bytes_limit(options));
+
+    rocksdb_column_family_handle_destroy(family);
+    rocksdb_close(database);
+    rocksdb_options_destroy(options);
+    return compaction_slowdown(backlog);
+}
+
+static void a_deep_store_without_a_backlog_yields_to_clients(void **state)
+{
+    (void)state;
+    assert_int_equal(slowdown_with(0), 4);
+}
+
+static void a_level_far_above_its_target_is_compacted_at_the_full_rate(void **state)
+{
+    (void)state;
+    assert_int_equal(slowdown_with(2), 1);
+}
+
+int main(void)
+{
+    const struct CMUnitTest tests[] = {
+        cmocka_unit_test_setup_teardown(a_deep_store_without_a_backlog_yields_to_clients,
+                                        make_directory, remove_directory),
+        cmocka_unit_test_setup_teardown(a_level_far_above_its_target_is_compacted_at_the_full_rate,
+                                        make_directory, remove_directory),
+    };
+    return cmocka_run_group_tests(tests, NULL, NULL);
+}
