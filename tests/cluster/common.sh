@@ -125,6 +125,21 @@ process() {
     echo "$pid"
 }
 
+# seen_dead I NODE…: waits until each of these nodes holds node I to be dead.
+seen_dead() {
+    local node
+    shows_dead() { grep -qE "^DN .*\bnode$1\b" <(columbactl --contact "$(address "$2")" status); }
+    for node in "${@:2}"; do
+        eventually 60 shows_dead "$1" "$node" || fail "node $node does not see that node $1 is dead"
+    done
+}
+
+# unavailable ARGUMENT…: columba fails for lack of replicas, without waiting for its timeout.
+unavailable() {
+    must_exit 2 timeout 30 columba --timeout 3600000 "$@"
+    must_say UNAVAILABLE
+}
+
 # verified FILE [OPTION…]: nothing missing, extra or different.
 verified() {
     local result
