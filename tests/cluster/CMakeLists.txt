@@ -53,7 +53,6 @@ if(NOT COLUMBA_SANITIZE)
 endif()
 columba_cluster_test(script_ring)
 columba_cluster_test(container LABELS heavy)
-columba_cluster_test(upgrade LABELS heavy TIMEOUT 1200) # its first run builds the old release
 columba_cluster_test(formats)
 columba_cluster_test(contacts)
 columba_cluster_test(residue)

@@ -2,17 +2,30 @@
 if(NOT COLUMBA_ROCKSDB OR COLUMBA_SANITIZE)
     return()
 endif()
+
+add_test(NAME compat_frozen COMMAND sha256sum --check --quiet SHA256SUMS
+    WORKING_DIRECTORY ${CMAKE_CURRENT_SOURCE_DIR}/interfaces)
+set_tests_properties(compat_frozen PROPERTIES LABELS tidy)
+
 function(columba_compat_test name script)
     cmake_parse_arguments(ARG "" "" "ARGUMENTS;LABELS" ${ARGN})
     add_test(NAME compat_${name} COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/${script} ${ARG_ARGUMENTS})
     # The first test that needs a release waits for its build.
     set_tests_properties(compat_${name} PROPERTIES
-        LABELS "cluster;heavy;released;${ARG_LABELS}" TIMEOUT 1200 SKIP_RETURN_CODE 77 COST 10
+        LABELS "cluster;heavy;${ARG_LABELS}" TIMEOUT 1200 SKIP_RETURN_CODE 77 COST 10
         ENVIRONMENT COLUMBA_BUILD_DIR=${CMAKE_BINARY_DIR})
 endfunction()
 
-foreach(name convert first_library first_programs released_import released_library)
-    columba_compat_test(${name} ${name})
+columba_compat_test(convert convert)
+
+# These build a release, so only CI runs them.
+foreach(name first_library first_programs released_import)
+    columba_compat_test(${name} ${name} LABELS twice)
 endforeach()
-columba_compat_test(convert_chat convert_chat ARGUMENTS ncar-zulip)
+foreach(commit 3381cf42 a2d93daa)
+    columba_compat_test(library_${commit} released_library ARGUMENTS ${commit} LABELS twice)
+    columba_compat_test(upgrade_${commit} ../cluster/operations/upgrade ARGUMENTS ${commit} LABELS twice)
+endforeach()
+columba_compat_test(bindings_a2d93daa released_bindings ARGUMENTS a2d93daa LABELS twice)
+columba_compat_test(convert_chat convert_chat ARGUMENTS ncar-zulip LABELS twice)
 columba_compat_test(convert_irc convert_chat ARGUMENTS irc-channels irc-threads LABELS slow)
