@@ -10,10 +10,12 @@
 
 #include "bench/backlog.h"
 #include "bench/channel.h"
+#include "bench/chat.h"
 #include "bench/counter.h"
 #include "bench/floor.h"
 #include "bench/idle.h"
 #include "bench/mls.h"
+#include "bench/population.h"
 #include "bench/push.h"
 #include "bench/reconnect.h"
 #include "bench/secure.h"
@@ -43,6 +45,7 @@
 #define LIVE_DEFAULT 2000
 #define CHANNEL_DEFAULT_PER_S 1.0
 #define GROUP_DEFAULT_MEMBERS 1000
+#define CHAT_CONVERSATIONS_DEFAULT 1000000
 #define BACKLOG_DEFAULT 10000
 #define BACKLOG_CONVERSATIONS 10
 
@@ -56,7 +59,8 @@
     X(messages, "messages", 1, 100000000, "messages per conversation to read from (default 60)")   \
     X(read_percent, "reads", 0, 100, "percentage of requests that are reads (default 50)")         \
     X(followers, "followers", 2, 10000000, "followers of the channel (default 100000)")            \
-    X(live, "live", 0, 30000, "connected followers or group members (default 2000)")               \
+    X(live, "live", 0, 30000, "connected followers or members (default 2000)")                     \
+    X(requests, "requests", 1, UINT32_MAX, "stop measuring after this many requests")              \
     X(in_flight, "in-flight", 1, IN_FLIGHT_MAX,                                                    \
       "maximum requests in flight (default 512; 16384 with --rate)")                               \
     X(connections, "connections", 1, 60000,                                                        \
@@ -75,6 +79,7 @@ struct options {
     int is_prepared;
     char *prefix;
     char *directory;
+    char *stop_file;
 };
 
 static struct options defaults(void)
@@ -99,6 +104,7 @@ static void options_clear(struct options *options)
 #undef X
     free(options->prefix);
     free(options->directory);
+    free(options->stop_file);
 }
 
 static bool are_good(struct tool *tool, struct options *options)
@@ -135,7 +141,9 @@ static bool parse(struct tool *tool, int argc, const char **argv, struct options
             {"prefix", 0, POPT_ARG_STRING, &options->prefix, 0,
              "prefix of generated names (default bench)", "NAME"},
         {"prepared", 0, POPT_ARG_NONE, &options->is_prepared, 0,
-         "send, read: start at once, on the conversations of an earlier run", NULL},
+         "chat, send, read: start at once, on the conversations of an earlier run", NULL},
+        {"until", 0, POPT_ARG_STRING, &options->stop_file, 0,
+         "stop measuring once this file exists", "FILE"},
         {"without-cpu", 0, POPT_ARG_NONE, &options->is_without_cpu, 0,
          "do not ask nodes for their CPU time, so that a node may be killed during the run", NULL},
         {"directory", 0, POPT_ARG_STRING, &options->directory, 0,
@@ -177,6 +185,17 @@ static bool connect_client(struct tool *tool, const struct options *options,
     return tool->client != NULL;
 }
 
+static struct load_options load_options_of(const struct options *options)
+{
+    return (struct load_options){.rate_per_s = options->rate,
+                                 .warmup_s = options->warmup,
+                                 .seconds = options->seconds,
+                                 .is_without_cpu = options->is_without_cpu != 0,
+                                 .in_flight_max = (uint32_t)options->in_flight,
+                                 .requests_max = options->requests,
+                                 .stop_file = options->stop_file};
+}
+
 static enum tool_exit measure(struct tool *tool, const struct options *options,
                               struct workload *workload, struct load *load)
 {
@@ -190,11 +209,7 @@ static enum tool_exit measure(struct tool *tool, const struct options *options,
     }
     *load = (struct load){
         .client = tool->client,
-        .options = {.rate_per_s = options->rate,
-                    .warmup_s = options->warmup,
-                    .seconds = options->seconds,
-                    .is_without_cpu = options->is_without_cpu != 0,
-                    .in_flight_max = (uint32_t)options->in_flight},
+        .options = load_options_of(options),
         .issue = is_send     ? workload_send
                  : is_read   ? workload_read
                  : is_around ? workload_around
@@ -269,11 +284,7 @@ static enum tool_exit push_measure(struct tool *tool, const struct options *opti
     }
     *load = (struct load){.client = tool->client,
                           .others = &push->clients,
-                          .options = {.rate_per_s = options->rate,
-                                      .warmup_s = options->warmup,
-                                      .seconds = options->seconds,
-                                      .is_without_cpu = options->is_without_cpu != 0,
-                                      .in_flight_max = (uint32_t)options->in_flight},
+                          .options = load_options_of(options),
                           .issue = push_send,
                           .context = push,
                           .program = tool->program,
@@ -399,6 +410,45 @@ static enum tool_exit run_sync(struct tool *tool, int argc, const char **argv)
     return result;
 }
 
+static enum tool_exit chat_with(struct tool *tool, const struct options *options)
+{
+    enum tool_exit result;
+    if (options->conversations < POPULATION_LONG_ONE_IN || options->body_bytes < 16) {
+        return tool_wrong(tool, "chat needs at least --conversations %u and --body 16",
+                          POPULATION_LONG_ONE_IN);
+    }
+    if (!connect_client(tool, options, &result)) {
+        return result;
+    }
+    struct workload workload = {.tool = tool,
+                                .client = tool->client,
+                                .prefix = options->prefix ? options->prefix : "chat",
+                                .conversations = (uint32_t)options->conversations,
+                                .body_bytes = (uint32_t)options->body_bytes,
+                                .page_rows = (uint32_t)options->page_rows,
+                                .random = load_now_us() | 1u};
+    const struct load_options load = load_options_of(options);
+    const uint64_t devices =
+        options->live < options->conversations ? options->live : options->conversations;
+    const bool is_good = workload_init(&workload) &&
+                         (options->is_prepared || chat_prepare(&workload)) &&
+                         chat_measure(&workload, &load, (uint32_t)devices);
+    workload_clear(&workload);
+    return is_good ? TOOL_DONE : TOOL_FAILED;
+}
+
+static enum tool_exit run_chat(struct tool *tool, int argc, const char **argv)
+{
+    struct options options = defaults();
+    enum tool_exit result;
+    options.conversations = CHAT_CONVERSATIONS_DEFAULT;
+    if (parse(tool, argc, argv, &options, &result)) {
+        result = chat_with(tool, &options);
+    }
+    options_clear(&options);
+    return result;
+}
+
 static enum tool_exit run_load(struct tool *tool, int argc, const char **argv)
 {
     return run_with(tool, argc, argv, defaults(), false);
@@ -513,6 +563,16 @@ static enum tool_exit run_mls(struct tool *tool, int argc, const char **argv)
 static const struct tool_command commands[] = {
     {
         .heading = "Throughput and latency",
+        .name = "chat",
+        .run = run_chat,
+        .summary = "run the mixed workload of a chat service",
+        .usage = "[--conversations N] [--live N] [OPTION...]",
+        .text =
+            "Creates conversations with history (default: a million, which takes minutes). Then it "
+            "measures sends, pages, inbox loads and read markers together, while devices listen.",
+        .examples = "columba-bench chat --conversations 10000 --seconds 10",
+    },
+    {
         .name = "send",
         .run = run_load,
         .summary = "send messages",

@@ -57,6 +57,10 @@ static void op_done(struct columba_future *future, void *user)
     uint64_t now_us = load_now_us();
     if (columba_future_code(future) != COLUMBA_ERROR_OK) {
         count_error(load, op, columba_future_error(future));
+    } else if (load->is_empty && load->is_empty(future)) {
+        count_error(load, op,
+                    &(struct columba_error_info){.code = COLUMBA_ERROR_NOT_FOUND,
+                                                 .text = "a response lacks the prepared data"});
     } else {
         if (is_measured(load, op->due_us)) {
             histogram_add(&load->latencies[op->kind], now_us - op->due_us);
@@ -130,6 +134,13 @@ static void draw(struct load *load, uint64_t now_us)
             (double)histogram_quantile(&load->latencies[0], 0.99) / 1000, load->errors);
 }
 
+static bool should_stop(const struct load *load)
+{
+    const struct load_options *options = &load->options;
+    return (options->requests_max > 0 && load->done >= options->requests_max) ||
+           (options->stop_file && access(options->stop_file, F_OK) == 0);
+}
+
 /* Issues and waits until `until_us`. */
 static bool drive(struct load *load, uint64_t until_us)
 {
@@ -145,6 +156,11 @@ static bool drive(struct load *load, uint64_t until_us)
             now_us = load_now_us();
         }
         draw(load, now_us);
+        if (now_us > load->measure_from_us && now_us < until_us && should_stop(load)) {
+            load->measure_to_us = now_us;
+            load->options.seconds = (double)(now_us - load->measure_from_us) / 1e6;
+            break;
+        }
     }
     return true;
 }

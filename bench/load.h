@@ -39,6 +39,9 @@ struct load_options {
     double seconds;
     uint32_t in_flight_max;
     bool is_without_cpu; /* no node is asked: theirs counts as 0 */
+    /* Either ends the window early, and `seconds` becomes its real length. */
+    uint64_t requests_max; /* 0: no limit */
+    const char *stop_file; /* once it exists; NULL: none */
 };
 
 struct load_op {
@@ -53,6 +56,7 @@ struct load {
     struct clients *others; /* served beside it; NULL: none */
     struct load_options options;
     load_issue issue;
+    bool (*is_empty)(const struct columba_future *future); /* true is an error; may be NULL */
     void *context;
     const char *program; /* for messages */
     const char *label;   /* for the progress line */

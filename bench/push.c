@@ -190,8 +190,12 @@ bool push_is_newest(const struct push *push, const struct columba_message *messa
 
 uint64_t push_finish(struct push *push)
 {
+    return push_await(push, push->load->total * (push->is_of_one ? push->device_count : 1));
+}
+
+uint64_t push_await(struct push *push, uint64_t due)
+{
     uint64_t end_us = load_now_us() + ARRIVAL_US;
-    uint64_t due = push->load->total * (push->is_of_one ? push->device_count : 1);
     while (push->came < due && load_now_us() < end_us) {
         clients_dispatch(&push->clients, 100);
     }

@@ -38,6 +38,8 @@ struct columba_future *push_send(struct load *load, void *context, uint64_t numb
 bool push_is_newest(const struct push *push, const struct columba_message *message);
 /* After the load: waits for what is still on its way. How many acknowledged messages never came. */
 uint64_t push_finish(struct push *push);
+/* The same, for a load that counts the deliveries that are due itself. */
+uint64_t push_await(struct push *push, uint64_t due);
 void push_clear(struct push *push);
 
 #endif

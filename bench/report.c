@@ -71,6 +71,9 @@ static void print_json(const struct report *report, const struct load *load)
         json_object_update(object, devices);
         json_decref(devices);
     }
+    if (report->delivered_p99_us > 0) {
+        json_object_set_new(object, "delivered_p99_us", json_real(report->delivered_p99_us));
+    }
     if (has_two_kinds(load)) {
         json_object_set_new(object, "send",
                             kind_json(&load->latencies[WORKLOAD_SEND], report->seconds));
@@ -107,6 +110,9 @@ void report_print(const struct report *report, const struct load *load, bool is_
                "sends were acknowledged after p50 %.2f ms, p99 %.2f ms\n",
                report->devices, report->served, report->device_bytes / 1024,
                report->sent_p50_us / 1e3, report->sent_p99_us / 1e3);
+    }
+    if (report->delivered_p99_us > 0) {
+        printf("  delivery to devices p99 %.2f ms\n", report->delivered_p99_us / 1e3);
     }
     if (has_two_kinds(load)) {
         print_kind("send", &load->latencies[WORKLOAD_SEND]);

@@ -29,6 +29,7 @@ struct report {
     double device_bytes; /* of the nodes' memory, for each */
     double sent_p50_us;  /* until the send itself was acknowledged */
     double sent_p99_us;
+    double delivered_p99_us; /* where the latencies above are those of requests; 0: none */
 };
 
 struct report report_of_load(const char *mode, const struct load *load);

@@ -13,21 +13,21 @@
 #define POOL_BYTES (1u << 20)
 #define NAME_BYTES 128
 #define MEMBERS_MAX 1000u
-#define PREPARE_CALLS_MAX 64u
+#define PREPARE_CALLS_MAX 256u
 #define PREPARE_BYTES_MAX (8u << 20)
 /* An import call takes this many bodies of any size. */
 #define IMPORT_ROWS_MAX 10u
 /* The messages to be read were written from this moment on, a second apart. */
 #define HISTORY_BEGIN_MS UINT64_C(1700000000000)
 
-static uint32_t any_below(struct workload *workload, uint32_t bound)
+uint32_t workload_below(struct workload *workload, uint32_t bound)
 {
     return (uint32_t)((random_split(&workload->random) >> 32) * bound >> 32);
 }
 
-static const uint8_t *random_body(struct workload *workload)
+const uint8_t *workload_body(struct workload *workload)
 {
-    return workload->pool + any_below(workload, POOL_BYTES - workload->body_bytes);
+    return workload->pool + workload_below(workload, POOL_BYTES - workload->body_bytes);
 }
 
 static void conversation_name(const struct workload *workload, uint32_t number, char *out_name)
@@ -56,7 +56,7 @@ static struct columba_future *send_in(struct workload *workload, uint32_t conver
     return columba_send(workload->client,
                         &(struct columba_message_send){.from = sender,
                                                        .to = name,
-                                                       .body = random_body(workload),
+                                                       .body = workload_body(workload),
                                                        .body_bytes = workload->body_bytes},
                         NULL);
 }
@@ -215,7 +215,7 @@ struct columba_future *workload_send(struct load *load, void *context, uint64_t 
     struct workload *workload = context;
     (void)load;
     *out_kind = WORKLOAD_SEND;
-    return send_in(workload, any_below(workload, workload->conversations),
+    return send_in(workload, workload_below(workload, workload->conversations),
                    (uint32_t)(number % workload->members));
 }
 
@@ -226,7 +226,7 @@ struct columba_future *workload_read(struct load *load, void *context, uint64_t 
     char name[NAME_BYTES];
     (void)load;
     (void)number;
-    conversation_name(workload, any_below(workload, workload->conversations), name);
+    conversation_name(workload, workload_below(workload, workload->conversations), name);
     *out_kind = WORKLOAD_READ;
     return columba_history(
         workload->client,
@@ -240,9 +240,10 @@ struct columba_future *workload_around(struct load *load, void *context, uint64_
     char name[NAME_BYTES];
     (void)load;
     (void)number;
-    conversation_name(workload, any_below(workload, workload->conversations), name);
+    conversation_name(workload, workload_below(workload, workload->conversations), name);
     *out_kind = WORKLOAD_READ;
-    uint64_t at_ms = HISTORY_BEGIN_MS + 1000u * (uint64_t)any_below(workload, workload->messages);
+    uint64_t at_ms =
+        HISTORY_BEGIN_MS + 1000u * (uint64_t)workload_below(workload, workload->messages);
     return columba_history(workload->client,
                            &(struct columba_history_read){
                                .conversation = name, .limit = workload->page_rows, .at_ms = at_ms},
@@ -268,6 +269,6 @@ struct columba_future *workload_mixed(struct load *load, void *context, uint64_t
                                       uint32_t *out_kind)
 {
     struct workload *workload = context;
-    bool is_read = any_below(workload, 100) < workload->read_percent;
+    bool is_read = workload_below(workload, 100) < workload->read_percent;
     return (is_read ? workload_read : workload_send)(load, context, number, out_kind);
 }

@@ -35,6 +35,9 @@ enum workload_kind { WORKLOAD_SEND = 0, WORKLOAD_READ = 1 };
 /* False: no memory (said). */
 bool workload_init(struct workload *workload);
 void workload_clear(struct workload *workload);
+/* A random number below the bound, and a random body. */
+uint32_t workload_below(struct workload *workload, uint32_t bound);
+const uint8_t *workload_body(struct workload *workload);
 /* Makes the conversations; with `with_messages`, what is to be read: a history each, or for a
  * reader's inbox a message that was sent. May be run again. */
 bool workload_prepare(struct workload *workload, bool with_messages);
