@@ -1,16 +1,18 @@
 import com.datastax.oss.driver.api.core.CqlSession;
 import com.datastax.oss.driver.api.core.config.DriverConfigLoader;
 import java.net.InetSocketAddress;
+import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Locale;
 import java.util.Scanner;
 
 /**
- * Generator PORT CONVERSATIONS BODY_BYTES PAGE_MESSAGES NODE_PID...
+ * Generator PORT CONVERSATIONS BODY_BYTES PAGE_MESSAGES (NODE_PID JMX_PORT)...
  *
- * <p>Reads commands from standard input and answers each with a line of JSON: "reset MESSAGES" or
- * "send|read SECONDS WARMUP RATE". One process serves a whole turn, so that its code stays compiled.
+ * <p>Reads commands from standard input and answers each with a line of JSON: "flush",
+ * "compactions" or "chat SECONDS WARMUP RATE IN_FLIGHT". One process serves a whole turn, so that
+ * its code stays compiled.
  */
 final class Generator {
     // The driver's default policy routes prepared statements by token.
@@ -21,28 +23,39 @@ final class Generator {
               advanced.connection.max-requests-per-connection = 4096
             }""";
 
-    public static void main(String[] arguments) {
+    public static void main(String[] arguments) throws Exception {
         int[] numbers = Arrays.stream(arguments).mapToInt(Integer::parseInt).toArray();
-        List<ProcessHandle> nodes = Arrays.stream(numbers).skip(4)
-                .mapToObj(pid -> ProcessHandle.of(pid).orElseThrow()).toList();
+        List<ProcessHandle> nodes = new ArrayList<>();
+        List<Management> managed = new ArrayList<>();
+        for (int i = 4; i < numbers.length; i += 2) {
+            nodes.add(ProcessHandle.of(numbers[i]).orElseThrow());
+            managed.add(new Management(numbers[i + 1]));
+        }
         try (CqlSession session = CqlSession.builder()
                 .addContactPoint(new InetSocketAddress("127.0.0.1", numbers[0]))
                 .withConfigLoader(DriverConfigLoader.fromString(DRIVER)).build()) {
             Chat chat = new Chat(session, numbers[1], numbers[2], numbers[3]);
             Scanner input = new Scanner(System.in).useLocale(Locale.ROOT);
             while (input.hasNext()) {
-                System.out.println(execute(input, chat, nodes));
+                System.out.println(execute(input, chat, nodes, managed));
             }
         }
     }
 
-    private static String execute(Scanner input, Chat chat, List<ProcessHandle> nodes) {
-        String mode = input.next();
-        if (mode.equals("reset")) {
-            chat.reset(input.nextInt());
-            return "{}";
+    private static String execute(Scanner input, Chat chat, List<ProcessHandle> nodes,
+            List<Management> managed) throws Exception {
+        String command = input.next();
+        if (command.equals("chat")) {
+            return new Load(chat::request, input.nextDouble(), input.nextDouble(),
+                    input.nextDouble(), input.nextInt()).run(command, nodes);
         }
-        return new Load(mode.equals("send") ? chat::send : chat::read,
-                input.nextDouble(), input.nextDouble(), input.nextDouble()).run(mode, nodes);
+        int pending = 0;
+        for (Management node : managed) {
+            if (command.equals("flush")) {
+                node.flush();
+            }
+            pending += node.compactions();
+        }
+        return "{\"pending\":" + pending + "}";
     }
 }

@@ -13,14 +13,14 @@ import org.HdrHistogram.Histogram;
  * a stall shows in every call that it delays.
  */
 final class Load {
-    private static final int IN_FLIGHT = 512;
     private static final int ERRORS_SHOWN = 3;
     private static final long QUANTUM_NS = 250_000;
 
     private final Supplier<CompletableFuture<?>> operation;
     private final double seconds;
     private final double rate;
-    private final Semaphore slots = new Semaphore(IN_FLIGHT);
+    private final int inFlight;
+    private final Semaphore slots;
     private final Histogram latenciesUs = new ConcurrentHistogram(3);
     private final AtomicLong done = new AtomicLong();
     private final AtomicLong errors = new AtomicLong();
@@ -29,10 +29,13 @@ final class Load {
     private final long toNs;
     private long issued;
 
-    Load(Supplier<CompletableFuture<?>> operation, double seconds, double warmup, double rate) {
+    Load(Supplier<CompletableFuture<?>> operation, double seconds, double warmup, double rate,
+            int inFlight) {
         this.operation = operation;
         this.seconds = seconds;
         this.rate = rate;
+        this.inFlight = inFlight;
+        slots = new Semaphore(inFlight);
         fromNs = (long) (warmup * 1e9);
         toNs = fromNs + (long) (seconds * 1e9);
     }
@@ -46,7 +49,7 @@ final class Load {
         drive(toNs);
         double nodesUs = cpuUs(nodes) - nodesBeforeUs;
         double selfUs = cpuUs(self) - selfBeforeUs;
-        slots.acquireUninterruptibly(IN_FLIGHT);
+        slots.acquireUninterruptibly(inFlight);
         long ops = done.get();
         return String.format(Locale.ROOT, """
                 {"mode":"%s","ops_per_s":%f,"p50_us":%d,"p99_us":%d,"p999_us":%d,"max_us":%d,\
@@ -55,7 +58,7 @@ final class Load {
                 mode, ops / seconds, latenciesUs.getValueAtPercentile(50),
                 latenciesUs.getValueAtPercentile(99), latenciesUs.getValueAtPercentile(99.9),
                 latenciesUs.getMaxValue(), errors.get(), nodesUs / Math.max(ops, 1),
-                selfUs / Math.max(ops, 1), ops, seconds, rate, IN_FLIGHT);
+                selfUs / Math.max(ops, 1), ops, seconds, rate, inFlight);
     }
 
     private long nowNs() {

@@ -23,6 +23,10 @@ compaction_throughput: 0MiB/s
 internode_compression: none
 read_request_timeout: 10s
 write_request_timeout: 10s
+file_cache_enabled: true
+file_cache_size: ${memory}MiB
+batch_size_warn_threshold: 50KiB
+unlogged_batch_across_partitions_warn_threshold: 200
 
 # The storage features that cassandra_latest.yaml turns on.
 storage_compatibility_mode: NONE

@@ -2,25 +2,26 @@
 
 import contextlib
 import json
-import os
 import re
 import shutil
 import socket
 import string
 import subprocess
-import tempfile
 import time
 from collections.abc import Iterator
 from pathlib import Path
 
-from .cluster import BODY_BYTES, FRESH_MESSAGES, NODES, PAGE_MESSAGES, Phase, first_port, size_of
+from . import stores
+from .cluster import BODY_BYTES, NODES, PAGE_MESSAGES, Phase, Plan, first_port, wait_for
 from .command import ROOT, Failure, run, say
 
 VERSIONS = {"cassandra": "5.0.9", "driver": "4.19.4"}
 FILES = ROOT / "bench/cassandra"
 HEAP = ("-Xms3g", "-Xmx3g", "-XX:+AlwaysPreTouch")
-WARMUP_STEPS = 8
-START_MAX_S = 300
+IN_FLIGHT = 512
+# Under full load, hundreds of request threads would starve the compiler's thread.
+WARMUP_IN_FLIGHT = (4, 16, 4, 64, 4, 64, 4, 4)
+START_MAX_S = 600
 INSTALL = "cluster-scripts/packages --cassandra installs Java 17 and Maven"
 
 
@@ -35,8 +36,7 @@ def java_version() -> str:
 
 
 def jars_of(profile: str) -> Path:
-    cache = Path(os.environ.get("XDG_CACHE_HOME") or Path.home() / ".cache").resolve()
-    folder = cache / "columba/cassandra" / "-".join(VERSIONS.values()) / profile
+    folder = stores.CACHE / "cassandra" / "-".join(VERSIONS.values()) / profile
     if not (folder / "complete").exists():
         say(f"fetching Cassandra's {profile} into {folder}")
         shutil.rmtree(folder, ignore_errors=True)
@@ -56,6 +56,11 @@ def jars_of(profile: str) -> Path:
     return folder
 
 
+def compile_java(name: str, jars: Path, folder: Path) -> None:
+    paths = ("-cp", f"{jars}/*", "-sourcepath", FILES, "-d", folder)
+    run("javac", "-proc:none", *paths, FILES / f"{name}.java")
+
+
 def require_free(port: int) -> None:
     try:
         socket.create_server(("127.0.0.1", port)).close()
@@ -64,28 +69,46 @@ def require_free(port: int) -> None:
 
 
 class Cassandra:
-    def __init__(self, warmup_s: float) -> None:
+    def __init__(self) -> None:
         if not first_port().isdecimal():
             raise Failure(f"COLUMBA_CLUSTER_PORT: '{first_port()}' is not a number")
-        self.warmup_s = warmup_s
         self.java = java_version()
         self.server = jars_of("server")
         self.driver = jars_of("driver")
+        sources = (FILES / f"{name}.java" for name in ("Population", "Prepare", "Table"))
+        self.digest = f"{VERSIONS['cassandra']}-{stores.digest_of(*sources)}"
+
+    def server_options(self, classes: Path) -> list[str]:
+        return [
+            f"@{FILES}/jvm.options",
+            "-cp",
+            f"{self.server}/*:{classes}",
+            f"-Dlogback.configurationFile={FILES}/logback.xml",
+        ]
+
+    def chat_store(self, plan: Plan) -> Path:
+        def make(store: Path) -> None:
+            compile_java("Prepare", self.server, store.parent)
+            options = self.server_options(store.parent)
+            run("java", "-Xmx3g", *options, "Prepare", store, plan.conversations, BODY_BYTES)
+
+        return stores.kept(f"cassandra-{self.digest}-{plan.conversations}", make)
 
     @contextlib.contextmanager
-    def start(self) -> Iterator["Nodes"]:
-        with (
-            tempfile.TemporaryDirectory(prefix="columba-bench-") as folder,
-            contextlib.ExitStack() as processes,
-        ):
-            yield Nodes(self, Path(folder), processes)
+    def start_chat(self, plan: Plan) -> Iterator["Nodes"]:
+        store = self.chat_store(plan)
+        with stores.scratch() as folder, contextlib.ExitStack() as processes:
+            for i in range(NODES):
+                stores.copy(store, folder / f"node{i}")
+            yield Nodes(self, plan, folder, processes)
 
 
 class Nodes:
-    generator: subprocess.Popen[bytes]
-
-    def __init__(self, cassandra: Cassandra, folder: Path, processes: contextlib.ExitStack) -> None:
+    def __init__(
+        self, cassandra: Cassandra, plan: Plan, folder: Path, processes: contextlib.ExitStack
+    ) -> None:
         self.cassandra = cassandra
+        self.plan = plan
         self.folder = folder
         self.processes = processes
         ports = [int(first_port()) + i for i in range(2 + NODES)]
@@ -94,6 +117,8 @@ class Nodes:
         self.port, self.storage_port, *self.jmx_ports = ports
         self.nodes = [self.start_node(i) for i in range(NODES)]
         self.wait_until_up()
+        self.generator = self.start_generator()
+        self.request("compactions")  # answered once the schema exists
 
     def spawn(
         self, name: str, *arguments: object, is_piped: bool = False
@@ -123,19 +148,12 @@ class Nodes:
         errors = [line for line in lines if re.search(r" ERROR |Exception\b", line)]
         return "\n".join(errors[:3] or lines[-5:])
 
-    def server_options(self) -> list[str]:
-        return [
-            f"@{FILES}/jvm.options",
-            "-cp",
-            f"{self.cassandra.server}/*",
-            f"-Dlogback.configurationFile={FILES}/logback.xml",
-        ]
-
     def start_node(self, i: int) -> subprocess.Popen[bytes]:
         settings = self.folder / f"node{i}.yaml"
         settings.write_text(
             string.Template((FILES / "cassandra.yaml").read_text()).substitute(
                 address=f"127.0.0.{i + 1}",
+                memory=self.plan.memory,
                 client_port=self.port,
                 storage_port=self.storage_port,
                 token=2**64 * i // NODES - 2**63 + 1,
@@ -144,7 +162,7 @@ class Nodes:
         return self.spawn(
             f"node{i}",
             *HEAP,
-            *self.server_options(),
+            *self.cassandra.server_options(self.folder),
             f"-javaagent:{next(self.cassandra.server.glob('jamm-*.jar'))}",
             f"-Dcassandra.config={settings.as_uri()}",
             f"-Dcassandra.storagedir={self.folder}/node{i}",
@@ -167,7 +185,7 @@ class Nodes:
     def describe(self) -> str:
         return (
             f"Apache Cassandra {VERSIONS['cassandra']}, Java {self.cassandra.java}, "
-            f"Java driver {VERSIONS['driver']}, {self.cassandra.warmup_s:g} s of JIT warm-up"
+            f"Java driver {VERSIONS['driver']}, {self.plan.jit_warmup:g} s of JIT warm-up"
         )
 
     def pids(self) -> list[int]:
@@ -185,59 +203,29 @@ class Nodes:
             say(self.log("generator").splitlines()[-1])
         return phase
 
-    def prepare(self, conversations: int) -> None:
-        classes = f"{self.cassandra.driver}/*:{self.folder}"
-        run("javac", "-cp", classes, "-d", self.folder, *FILES.glob("*.java"))
-        self.generator = self.spawn(
+    def start_generator(self) -> subprocess.Popen[bytes]:
+        compile_java("Generator", self.cassandra.driver, self.folder)
+        return self.spawn(
             "generator",
-            "-Xms1g",
-            "-Xmx1g",
-            "-XX:+UseParallelGC",
-            "-cp",
-            classes,
-            "Generator",
-            self.port,
-            conversations,
-            BODY_BYTES,
-            PAGE_MESSAGES,
-            *self.pids(),
+            *("-Xms1g", "-Xmx1g", "-XX:+UseParallelGC"),
+            *("-cp", f"{self.cassandra.driver}/*:{self.folder}", "Generator"),
+            *(self.port, self.plan.conversations, BODY_BYTES, PAGE_MESSAGES),
+            *(each for node in zip(self.pids(), self.jmx_ports, strict=True) for each in node),
             is_piped=True,
         )
-        self.request(f"reset {FRESH_MESSAGES}")
-        self.warm_up()
-        self.request(f"reset {FRESH_MESSAGES}")
 
-    def warm_up(self) -> None:
-        step_s = self.cassandra.warmup_s / WARMUP_STEPS
-        for _ in range(WARMUP_STEPS):
-            sends = self.load("send", 0.5 * step_s, 0, 0)["ops_per_s"]
-            pages = self.load("read", 0.3 * step_s, 0, 0)["ops_per_s"]
-            say(f"  JIT warm-up: {sends:,.0f} sends/s, {pages:,.0f} pages/s")
-            # Under load, hundreds of request threads starve the compiler's thread.
-            time.sleep(0.2 * step_s)
+    def warm_up(self, plan: Plan) -> float:
+        step_s = plan.jit_warmup / len(WARMUP_IN_FLIGHT)
+        requests = 0.0
+        for in_flight in WARMUP_IN_FLIGHT:
+            phase = self.request(f"chat {step_s} 0 0 {in_flight}")
+            requests += phase["ops"]
+            say(f"  JIT warm-up: {phase['ops_per_s']:,.0f} requests/s, {in_flight} in flight")
+        return requests
 
-    def load(self, mode: str, seconds: float, warmup_s: float, rate: int) -> Phase:
-        return self.request(f"{mode} {seconds} {warmup_s} {rate}")
+    def chat(self, plan: Plan, seconds: float, warmup_s: float, rate: int) -> Phase:
+        return self.request(f"chat {seconds} {warmup_s} {rate} {IN_FLIGHT}")
 
-    def end_pauses(self) -> None:
-        """Its generator stays connected, and never pauses."""
-
-    def restart_uncached(self) -> float | None:
-        """Not done: its row cache is off anyway, and a restart would undo the JIT warm-up."""
-        return None
-
-    def table_bytes(self) -> float:
-        for port in self.jmx_ports:
-            run(
-                "java",
-                *self.server_options(),
-                f"-Duser.home={self.folder}",
-                "org.apache.cassandra.tools.NodeTool",
-                "-h",
-                "127.0.0.1",
-                "-p",
-                port,
-                "flush",
-                "chat",
-            )
-        return size_of(self.folder.glob("node*/data/chat/*/*.db")) / NODES
+    def finish(self, plan: Plan) -> None:
+        self.request("flush")
+        wait_for("compaction", lambda: not self.request("compactions")["pending"], plan.patience)

@@ -1,19 +1,20 @@
 """A build of Columba, and three nodes of it in a temporary folder."""
 
 import contextlib
-import hashlib
 import json
 import os
 import re
-import tempfile
-import time
 from collections.abc import Iterator
+from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
+from typing import Any
 
-from .cluster import BODY_BYTES, FRESH_MESSAGES, NODES, PAGE_MESSAGES, Phase, first_port
+from . import stores
+from .cluster import NODES, Phase, Plan, counters, first_port, wait_for
 from .command import ROOT, Failure, attempt, run, say
 
 SCRIPT = "cluster-scripts/columba-cluster"
+MAINTENANCE_MAX_S = 1200
 
 
 def build_folder(name: str) -> Path:
@@ -40,21 +41,85 @@ class Build:
                     f"{self.folder}/bin/{program} not found: build first, with "
                     "cmake --preset release && cmake --build --preset release"
                 )
+        self.preparer = self
+        self.digest = stores.digest_of(self.folder / "bin/columbad")
+        head = attempt("git", "-C", self.folder, "describe", "--always", "--dirty", "--abbrev=8")
+        self.commit = head.stdout.strip()
 
     def environment(self) -> dict[str, str]:
         # A copied build would otherwise load the library from where it was built.
         return {"COLUMBA_BUILD_DIR": str(self.folder), "LD_LIBRARY_PATH": str(self.folder / "lib")}
 
     @contextlib.contextmanager
-    def start(self) -> Iterator["Nodes"]:
-        with tempfile.TemporaryDirectory(prefix="columba-bench-") as folder:
-            nodes = Nodes(self, Path(folder, "cluster"))
+    def cluster(self) -> Iterator["Nodes"]:
+        with stores.scratch() as folder:
+            nodes = Nodes(self, folder / "cluster")
             try:
-                nodes.control("up", NODES)
                 yield nodes
             finally:
                 if (nodes.folder / "cluster").exists():
                     nodes.control("destroy")
+
+    @contextlib.contextmanager
+    def start(self) -> Iterator["Nodes"]:
+        with self.cluster() as nodes:
+            nodes.control("up", NODES)
+            yield nodes
+
+    def store(self, conversations: int, preparation: tuple[object, ...]) -> Path:
+        """A stopped and compacted cluster, after columba-bench has run with these arguments."""
+
+        def make(store: Path) -> None:
+            with self.preparer.start() as nodes:
+                nodes.bench(
+                    *preparation,
+                    *("--conversations", conversations, "--live", 0, "--timeout", 120_000),
+                    *("--warmup", 0, "--seconds", 0.01, "--rate", 1),
+                )
+                nodes.materialise(MAINTENANCE_MAX_S)
+                nodes.on_each("compact")
+                nodes.control("down")
+                (nodes.folder / "origin").write_text(str(nodes.folder))
+                nodes.folder.rename(store)
+
+        # The port is stored in the ring.
+        words = ("columba", self.preparer.digest, first_port(), conversations, *preparation)
+        return stores.kept("-".join(str(word).lstrip("-") for word in words), make)
+
+    @contextlib.contextmanager
+    def start_prepared(
+        self, conversations: int, preparation: tuple[object, ...], memory_mib: int = 0
+    ) -> Iterator["Nodes"]:
+        store = self.store(conversations, preparation)
+        with self.cluster() as nodes:
+            nodes.conversations, nodes.shape = conversations, preparation[1:]
+            stores.copy(store, nodes.folder)
+            origin = (store / "origin").read_text()
+            for file in nodes.folder.glob("node*/columbad.yaml"):
+                file.write_text(file.read_text().replace(origin, str(nodes.folder)))
+            if memory_mib:
+                nodes.configure("memory_limit", f"{memory_mib}MiB")
+            nodes.control("up")
+            if self.preparer.digest != self.digest:
+                nodes.finalize()
+            yield nodes
+
+    def chat_store(self, plan: Plan) -> Path:
+        return self.store(plan.conversations, ("chat",))
+
+    def start_chat(self, plan: Plan) -> contextlib.AbstractContextManager["Nodes"]:
+        return self.start_prepared(plan.conversations, ("chat",), plan.memory)
+
+
+def numbers_of(report: dict[str, Any], prefix: str = "") -> Phase:
+    """Flattens a report: {"put": {"errors": 0}} becomes {"put_errors": 0}."""
+    phase: Phase = {}
+    for key, value in report.items():
+        if isinstance(value, dict):
+            phase |= numbers_of(value, f"{prefix}{key}_")
+        elif isinstance(value, int | float):
+            phase[prefix + key] = value
+    return phase
 
 
 class Nodes:
@@ -62,8 +127,7 @@ class Nodes:
         self.build = build
         self.folder = folder
         self.conversations = 0
-        self.generator = build
-        self.generator_flags = ["--messages", "1"]
+        self.shape: tuple[object, ...] = ()
         self.addresses = [f"127.0.0.{i + 1}:{first_port()}" for i in range(NODES)]
         self.env = (
             os.environ
@@ -77,22 +141,42 @@ class Nodes:
         )
         self.env.pop("COLUMBA_KEYSPACE", None)
 
-    def control(self, *arguments: object) -> None:
-        run(self.build.source / SCRIPT, *arguments, env=self.env)
+    def control(self, *arguments: object, timeout_s: float | None = None) -> None:
+        run(self.build.source / SCRIPT, *arguments, env=self.env, timeout_s=timeout_s)
 
     def call(self, program: str, *arguments: object) -> str:
         return run(self.build.folder / "bin" / program, *arguments, env=self.env)
 
-    def on_each(self, command: str) -> None:
-        for address in self.addresses:
-            self.call("columbactl", "--timeout", 600_000, command, "--node", address)
+    def on_each(self, command: str) -> list[str]:
+        words = ("--timeout", 1000 * MAINTENANCE_MAX_S, "--format", "json", command, "--node")
+        with ThreadPoolExecutor() as pool:
+            return [*pool.map(lambda node: self.call("columbactl", *words, node), self.addresses)]
+
+    def total(self, *fields: str) -> float:
+        reports = [numbers_of(json.loads(text)) for text in self.on_each("info")]
+        return sum(report[field] for report in reports for field in fields)
+
+    def configure(self, key: str, value: object) -> None:
+        """Does nothing for a build that lacks the key."""
+        for file in self.folder.glob("node*/columbad.yaml"):
+            if key in self.call("columbad", "--config", file, "--print-config"):
+                others = re.sub(rf"(?m)^{key}:.*", "", file.read_text())
+                file.write_text(f"{others}\n{key}: {value}\n")
+
+    def finalize(self) -> None:
+        """Retries, because the nodes refuse until gossip has spread each other's release."""
+        command = (self.build.folder / "bin/columbactl", "upgrade", "finalize")
+        wait_for(
+            "`columbactl upgrade finalize` to succeed",
+            lambda: attempt(*command, env=self.env).returncode == 0,
+            30,
+        )
 
     def pids(self) -> list[int]:
         return [int(file.read_text().split()[0]) for file in self.folder.glob("node*/pid")]
 
     def describe(self) -> str:
         program = self.build.folder / "bin/columbad"
-        digest = hashlib.sha256(program.read_bytes()).hexdigest()[:8]
         options = b"".join(file.read_bytes() for file in self.folder.glob("node1/**/OPTIONS-*"))
         version = re.search(rb"rocksdb_version=(\S+)", options)
         shared = re.search(r"=> (/.*librocksdb\S*)", attempt("ldd", program, env=self.env).stdout)
@@ -101,70 +185,70 @@ class Nodes:
             b"util/autovector.h\0" in Path(shared[1] if shared else program).read_bytes()
         )
         return (
-            f"{self.call('columbad', '--version').splitlines()[0]} (SHA-256 {digest}), "
+            f"{self.call('columbad', '--version').splitlines()[0]} (SHA-256 {self.build.digest}), "
             f"RocksDB {version[1].decode() if version else 'of unknown version'}, "
             f"{'shared' if shared else 'static'}, "
             f"assertions {'on' if has_assertions else 'off'}"
         )
 
     def bench(self, *arguments: object) -> Phase:
+        generator = build_folder("this").resolve()
         result = attempt(
-            self.generator.folder / "bin/columba-bench",
-            "--format",
-            "json",
-            *arguments,
-            "--conversations",
-            self.conversations,
-            "--body",
-            BODY_BYTES,
-            "--page",
-            PAGE_MESSAGES,
-            env=self.env | self.generator.environment(),
+            *("env", "-C", self.folder, f"LD_LIBRARY_PATH={generator}/lib"),
+            *(generator / "bin/columba-bench", "--format", "json", *arguments),
+            env=self.env,
         )
+        phase = numbers_of(json.loads(result.stdout or "{}"))
         # Failed requests make it exit with 2, but they are a result.
-        if '"ops_per_s"' not in result.stdout:
-            raise Failure(f"columba-bench: {(result.stderr or result.stdout).strip()}")
+        if result.returncode != 0 and not phase.get("errors"):
+            problem = (result.stderr or result.stdout).strip()
+            raise Failure(f"columba-bench exited with {result.returncode}: {problem}")
         if result.stderr:
             say(result.stderr.strip())
-        return {key: value for key, value in json.loads(result.stdout).items() if key != "mode"}
+        return phase
 
-    def prepare(self, conversations: int) -> None:
-        self.conversations = conversations
-        self.bench("read", "--messages", FRESH_MESSAGES, "--warmup", 0, "--seconds", 0.1)
-
-    def load(self, mode: str, seconds: float, warmup_s: float, rate: int) -> Phase:
-        return self.bench(
-            mode, *self.generator_flags, "--seconds", seconds, "--warmup", warmup_s, "--rate", rate
+    def load(self, mode: str, seconds: float, *flags: object, warmup_s: float = 0) -> Phase:
+        """Measures a command of columba-bench on the prepared conversations."""
+        pids = self.pids()
+        before = counters(pids)
+        phase = self.bench(
+            *(mode, "--prepared", "--conversations", self.conversations, *self.shape),
+            *("--seconds", seconds, "--warmup", warmup_s, *flags),
         )
+        for name, after in counters(pids).items():
+            # The kernel would count a warm-up too.
+            if after > before[name] and phase["ops"] and not warmup_s:
+                phase[f"{name}_bytes_per_op"] = (after - before[name]) / phase["ops"]
+        return phase
 
-    def end_pauses(self) -> None:
-        # Older generators lack the flag, and the newest one cannot talk to the oldest nodes.
-        for name in (str(self.build.folder), "this"):
-            with contextlib.suppress(Failure):
-                self.generator = Build(name)
-                self.bench("read", "--prepared", "--warmup", 0, "--seconds", 0.1)
-                self.generator_flags = ["--prepared"]
-                return
-        self.generator = self.build
-        say("  this generator pauses before each phase: see setup_s in the results")
+    def warm_up(self, plan: Plan) -> float:
+        return self.chat(plan, plan.warmup, 0, 0)["ops"]
 
-    def restart_uncached(self) -> float | None:
-        key = "history_cache_size"
-        for node in range(1, NODES + 1):
-            self.control("kill", node)
-        for file in self.folder.glob("node*/columbad.yaml"):
-            if key in self.call("columbad", "--config", file, "--print-config"):
-                others = re.sub(rf"(?m)^{key}:.*", "", file.read_text())
-                file.write_text(f"{others}\n{key}: 0\n")
-        start = time.monotonic()
+    def chat(self, plan: Plan, seconds: float, warmup_s: float, rate: int) -> Phase:
+        return self.load("chat", seconds, "--live", plan.devices, "--rate", rate, warmup_s=warmup_s)
+
+    def wait_for_inboxes(self, seconds: float) -> None:
+        """After a start, which materialises all pending events."""
+        wait_for("the inboxes", lambda: not self.total("counters_log_unfolded"), seconds)
+
+    def materialise(self, seconds: float) -> None:
+        """Brings every message into its inboxes and into table files."""
+        queues = ("counters_outbox_entries", "counters_hints")
+        wait_for("fan-out and hints", lambda: not self.total(*queues), seconds)
+        # A running node keeps pending events in memory for as long as it has room.
+        self.on_each("flush")
+        self.control("down")
         self.control("up")
-        return time.monotonic() - start
+        self.wait_for_inboxes(seconds)
+        self.on_each("flush")
+
+    def finish(self, plan: Plan) -> None:
+        self.materialise(plan.patience)
+        pending = "engine_compaction_pending_bytes"
+        wait_for("compaction", lambda: not self.total(pending), plan.patience)
 
     def table_bytes(self) -> float:
+        """Flushes, and returns the mean size of a node's table files."""
         self.on_each("flush")
         # The directory also holds the output of compactions that are under way.
-        reports = (
-            json.loads(self.call("columbactl", "--format", "json", "info", "--node", address))
-            for address in self.addresses
-        )
-        return sum(int(report["engine"]["bytes_on_disk"]) for report in reports) / NODES
+        return self.total("engine_bytes_on_disk") / NODES

@@ -1,6 +1,7 @@
 """What the benchmark scripts share: arguments, child programs, errors and interrupts."""
 
 import argparse
+import contextlib
 import io
 import math
 import os
@@ -23,7 +24,7 @@ def say(text: str) -> None:
 
 
 def attempt(
-    *command: object, env: Mapping[str, str] | None = None
+    *command: object, env: Mapping[str, str] | None = None, timeout_s: float | None = None
 ) -> subprocess.CompletedProcess[str]:
     """Runs a program to its end. An interrupt also ends the program's children."""
     words = [str(word) for word in command]
@@ -37,16 +38,26 @@ def attempt(
         start_new_session=True,
     ) as child:
         try:
-            output, errors = child.communicate()
+            output, errors = child.communicate(timeout=timeout_s)
+        except subprocess.TimeoutExpired as error:
+            name = " ".join([Path(words[0]).name, *words[1:2]])
+            raise Failure(f"`{name}` had not finished after {timeout_s:g} s") from error
         finally:
             if child.poll() is None:
-                os.killpg(child.pid, signal.SIGKILL)
+                # A script gets the chance to destroy its cluster.
+                os.killpg(child.pid, signal.SIGINT)
+                with contextlib.suppress(subprocess.TimeoutExpired):
+                    child.wait(5)
+                with contextlib.suppress(ProcessLookupError):
+                    os.killpg(child.pid, signal.SIGKILL)
     return subprocess.CompletedProcess(words, child.returncode, output, errors)
 
 
-def run(*command: object, env: Mapping[str, str] | None = None) -> str:
+def run(
+    *command: object, env: Mapping[str, str] | None = None, timeout_s: float | None = None
+) -> str:
     """The output of a program that must succeed."""
-    result = attempt(*command, env=env)
+    result = attempt(*command, env=env, timeout_s=timeout_s)
     if result.returncode != 0:
         text = (result.stdout + result.stderr).strip()[-2000:]
         raise Failure(f"{Path(str(command[0])).name} exited with {result.returncode}: {text}")

@@ -1,14 +1,13 @@
-"""An SVG plot of send latency against throughput, on logarithmic axes."""
+"""An SVG plot of latency against throughput, on logarithmic axes."""
 
 import html
 import itertools
 import math
-import statistics
 from collections.abc import Iterator
 from typing import NamedTuple
 
 from .markdown import figure
-from .results import Turn, by_contender, fixed_rates, is_reached
+from .results import Turn, by_contender, is_reached
 
 WIDTH, HEIGHT = 860, 440
 LEFT, RIGHT, TOP, BOTTOM = 70, 640, 60, 385
@@ -40,14 +39,12 @@ class Axis:
 
 
 def points_of(turns: list[Turn]) -> Iterator[Point]:
-    for rate in fixed_rates(turns):
-        phases = [phase for turn in turns if (phase := turn.phases.get(f"rate_{rate}"))]
-        is_clean = all(is_reached(phase) and not phase["errors"] for phase in phases)
-        done, p50, p99 = (
-            max(1, statistics.median(phase[key] for phase in phases))
-            for key in ("ops_per_s", "p50_us", "p99_us")
-        )
-        yield Point(done, p50 / 1000, p99 / 1000, is_clean)
+    probes = [
+        phase for turn in turns for name, phase in turn.phases.items() if name.startswith("rate_")
+    ]
+    for phase in sorted(probes, key=lambda each: each["rate_per_s"]):
+        rate, p50, p99 = (max(1, phase[key]) for key in ("rate_per_s", "p50_us", "p99_us"))
+        yield Point(rate, p50 / 1000, p99 / 1000, is_reached(phase))
 
 
 def text(x: float, y: float, words: str, anchor: str = "middle", more: str = "") -> str:
@@ -67,8 +64,8 @@ def grid(x: Axis, y: Axis) -> Iterator[str]:
         yield line([(LEFT, y.at(tick)), (RIGHT, y.at(tick))], "#ddd")
         yield text(LEFT - 8, y.at(tick) + 4, figure(tick), "end")
     yield line([(LEFT, TOP), (LEFT, BOTTOM), (RIGHT, BOTTOM)], "#444")
-    yield text(LEFT, 24, "Send latency after sustained load", "start", 'font-weight="bold"')
-    yield text((LEFT + RIGHT) / 2, HEIGHT - 12, "Sends completed per second")
+    yield text(LEFT, 24, "Latency in the chat workload", "start", 'font-weight="bold"')
+    yield text((LEFT + RIGHT) / 2, HEIGHT - 12, "Requests offered per second")
     yield text(-(TOP + BOTTOM) / 2, 18, "Latency, ms", more='transform="rotate(-90)"')
 
 

@@ -1,127 +1,125 @@
 """The Markdown report: medians, and the first contender's ratio to each of the others."""
 
 import statistics
-from collections.abc import Iterator
+from collections.abc import Iterable, Iterator
 from typing import NamedTuple
 
+from . import operations
 from .markdown import figure, table
-from .results import Turn, by_contender, fixed_rates, is_reached
+from .results import Turn, by_contender, errors_note, of_scenario
 
 
 class Row(NamedTuple):
+    scenario: str
     title: str
     phase: str
-    field: str
+    field: str = "ops_per_s"
     unit: float = 1
-    relative_to: str = ""  # another phase of the same turn
 
 
-ROWS = [
-    Row("Sends/s, fresh", "fresh_sends", "ops_per_s"),
-    Row("Sends/s, sustained", "sustained", "ops_per_s"),
-    Row("Messages sent in that phase, millions", "sustained", "ops", 1e6),
-    Row("Node CPU per send, µs", "sustained", "node_cpu_us_per_op"),
-    Row("Bytes written to the device per send", "sustained", "device_bytes_per_op"),
-    Row("Network bytes per send", "sustained", "network_bytes_per_op"),
-    Row("Table bytes per message and replica", "sustained", "table_bytes_per_message"),
-    Row("Pages/s, fresh", "fresh_pages", "ops_per_s"),
-    Row("Pages/s, after sustained sends", "pages_after", "ops_per_s"),
-    Row("Node CPU per page, fresh, µs", "fresh_pages", "node_cpu_us_per_op"),
-    Row("Node CPU per page, after, µs", "pages_after", "node_cpu_us_per_op"),
-    Row("Node CPU per page, after ÷ fresh", "pages_after", "node_cpu_us_per_op", 1, "fresh_pages"),
-    Row("Start after kill -9 of all nodes, s", "pages_uncached", "restart_s"),
-    Row("Pages/s then, without the history cache", "pages_uncached", "ops_per_s"),
-    Row("Node CPU per page then, µs", "pages_uncached", "node_cpu_us_per_op"),
-    Row("Network bytes per page", "fresh_pages", "network_bytes_per_op"),
+CPU = "node_cpu_us_per_op"
+HEADLINE = [
+    Row("chat", "Requests/s with p99 under 100 ms", "timely"),
+    Row("chat", "Maximum requests/s, counting deferred work", "finished"),
+]
+CHAT = [
+    *HEADLINE,
+    Row("chat", "Maximum requests/s as clients see it", "sustained"),
+    Row("chat", "Node CPU per request, µs", "sustained", CPU),
+    Row("chat", "Prepared data per node, MB", "finished", "stored_bytes", 1e6),
+    Row("chat", "Tables compacted per node, MB", "finished", "compacted_bytes", 1e6),
+]
+UNIFORM = [
+    Row("wide", "sends/s", "sustained"),
+    Row("wide", "node CPU per send, µs", "sustained", CPU),
+    Row("grown", "sends/s", "sustained"),
+    Row("grown", "pages/s straight after the sends", "pages_after"),
+    Row("groups", "sends/s", "sustained"),
+    Row("cached", "sends/s", "sustained"),
+    Row("cached", "pages/s after the sends", "pages_after"),
+    Row("cached", "peak memory per node, MiB", "memory", "peak_bytes", 2**20),
+    Row("cached", "start after `kill -9`, s", "pages_uncached", "restart_s"),
+    Row("cached", "pages/s with the history cache disabled", "pages_uncached"),
+    Row("inbox", "loads/s, one at a time", "loads"),
+    Row("join", "p99 of sends at half load, ms", "before", "p99_us", 1000),
+    Row("join", "the same during the join, ms", "during", "p99_us", 1000),
 ]
 
 
-def values(row: Row, turns: list[Turn]) -> dict[tuple[str, int], float]:
-    """By run and round."""
-    found = {}
-    for turn in turns:
-        phase = turn.phases.get(row.phase, {})
-        unit = turn.phases.get(row.relative_to, {}).get(row.field) if row.relative_to else row.unit
-        if row.field in phase and unit and not is_missed(row, turn):
-            found[turn.run, turn.round] = phase[row.field] / unit
-    return found
-
-
-def is_missed(row: Row, turn: Turn) -> bool:
-    phase = turn.phases.get(row.phase)
-    return phase is not None and phase["rate_per_s"] > 0 and not is_reached(phase)
-
-
-def spread(numbers: list[float]) -> str:
-    if not numbers:
-        return "–"
-    extremes = f" ({figure(min(numbers))}–{figure(max(numbers))})" if len(numbers) > 1 else ""
-    return figure(statistics.median(numbers)) + extremes
+def values(row: Row, turns: list[Turn]) -> list[float]:
+    phases = (turn.phases.get(row.phase, {}) for turn in of_scenario(turns, row.scenario))
+    return [phase[row.field] / row.unit for phase in phases if row.field in phase]
 
 
 def cell(row: Row, turns: list[Turn]) -> str:
-    measured = [*values(row, turns).values()]
-    missed = [turn.phases[row.phase]["ops_per_s"] for turn in turns if is_missed(row, turn)]
-    errors = sum(turn.phases.get(row.phase, {}).get("errors", 0) for turn in turns)
-    parts = [spread(measured)] if measured or not missed else []
-    if missed:
-        share = f" in {len(missed)} of {len(missed) + len(measured)}" if measured else ""
-        parts.append(f"not reached{share}: {figure(statistics.median(missed))}/s")
-    if errors:
-        parts.append(f"**{errors:,.0f} errors**")
-    return "; ".join(parts)
+    numbers = values(row, turns)
+    if not numbers:
+        return "–"
+    extremes = f" ({figure(min(numbers))}–{figure(max(numbers))})" if len(numbers) > 1 else ""
+    phases = [turn.phases.get(row.phase, {}) for turn in of_scenario(turns, row.scenario)]
+    middle = statistics.median(numbers)
+    text = "none found" if row.phase == "timely" and not middle else figure(middle)
+    return text + extremes + ("" if row.field.endswith("_bytes") else errors_note(phases))
 
 
 def ratio(row: Row, first: list[Turn], other: list[Turn]) -> str:
-    """Within a round where possible, because the speed of a shared machine drifts."""
+    """Of the medians, so that it follows from the columns beside it."""
     ours, theirs = values(row, first), values(row, other)
-    if paired := [ours[key] / theirs[key] for key in ours if theirs.get(key)]:
-        return spread(paired)
-    crossed = [a / b for a in ours.values() for b in theirs.values() if b]
-    return spread(crossed) + (" †" if crossed else "")
+    if not ours or not theirs or not statistics.median(theirs):
+        return "–"
+    return figure(statistics.median(ours) / statistics.median(theirs))
 
 
-def distinct(texts: Iterator[str]) -> str:
-    return "; ".join(dict.fromkeys(filter(None, texts)))
-
-
-def notes(groups: dict[str, list[Turn]]) -> Iterator[str]:
-    for name, turns in groups.items():
-        errors = sum(phase["errors"] for turn in turns for phase in turn.phases.values())
-        yield (
-            f"- **{name}**: {distinct(turn.build for turn in turns) or 'did not start'}. "
-            f"Rounds: {len(turns)}. Failed requests: {errors:,.0f}."
-        )
-        for turn in turns:
-            if failure := " ".join(turn.failure.split()):
-                yield f"  **Round {turn.round} is incomplete:** {failure[:300]}"
-
-
-def report(turns: list[Turn]) -> str:
-    groups = by_contender(turns)
+def figures(rows: list[Row], turns: list[Turn]) -> str:
+    groups = by_contender(of_scenario(turns, *(row.scenario for row in rows)))
+    if not groups:
+        return ""
     first, *others = groups
-    rows = ROWS + [
-        Row(f"{name} at {rate:,} sends/s, ms", f"rate_{rate}", f"{name}_us", 1000)
-        for rate in fixed_rates(turns)
-        for name in ("p50", "p99")
-    ]
-    figures = table(
-        ["Median (lowest–highest)", *groups, *(f"{first} ÷ {other}" for other in others)],
+    return table(
+        ["Median", *groups, *(f"{first} ÷ {other}" for other in others)],
         [
             [
-                row.title,
+                row.title if row in CHAT else f"`{row.scenario}`: {row.title}",
                 *(cell(row, group) for group in groups.values()),
                 *(ratio(row, groups[first], groups[other]) for other in others),
             ]
             for row in rows
+            if values(row, turns)
         ],
     )
-    parts = [
-        f"Measured on {distinct(turn.run[:10] for turn in turns)} with "
-        f"{distinct(turn.machine for turn in turns)}.\nWorkload: {turns[0].workload}.",
-        figures,
-        "\n".join(notes(groups)),
-    ]
-    if "†" in figures:
-        parts.append("† No round has both figures, so the ratio compares different rounds.")
-    return "\n\n".join(parts)
+
+
+def distinct(texts: Iterable[str]) -> str:
+    return "; ".join(dict.fromkeys(filter(None, texts)))
+
+
+def notes(turns: list[Turn]) -> Iterator[str]:
+    runs = len({turn.run for turn in turns})
+    yield (
+        f"Measured on {distinct(turn.run[:10] for turn in turns)}"
+        f"{f', in {runs} separate runs,' if runs > 1 else ''} with "
+        f"{distinct(turn.machine for turn in turns)}.\n"
+    )
+    for name, own in by_contender(turns).items():
+        commit = next((f", commit `{turn.commit}`" for turn in own if turn.commit), "")
+        yield f"- **{name}**: {distinct(turn.build for turn in own) or 'did not start'}{commit}."
+    for scenario in dict.fromkeys(turn.scenario for turn in turns):
+        own = of_scenario(turns, scenario)
+        rounds = distinct(str(len(group)) for group in by_contender(own).values())
+        yield f"- `{scenario}`: {distinct(turn.workload for turn in own)}. Rounds: {rounds}."
+        for turn in own:
+            if failure := " ".join(turn.failure.split()):
+                yield f"  **Round {turn.round} of {turn.contender} is incomplete:** {failure[:300]}"
+
+
+def comparison(turns: list[Turn]) -> str:
+    turns = [turn for turn in turns if turn.scenario != "operations"]
+    if not turns:
+        return ""
+    parts = (figures(CHAT, turns), figures(UNIFORM, turns), "\n".join(notes(turns)))
+    return "\n\n".join(filter(None, parts))
+
+
+def performance(turns: list[Turn]) -> str:
+    turns = of_scenario(turns, "operations")
+    return "\n".join([operations.report(turns), "", *notes(turns)]) if turns else ""

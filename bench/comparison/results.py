@@ -3,13 +3,17 @@
 import dataclasses
 import json
 import math
+from collections.abc import Callable
 from pathlib import Path
 
 from .cluster import Phase
 from .command import ROOT, Failure
 
 PUBLISHED = ROOT / "docs/reference/comparison.json"
-FIELDS = {"ops", "ops_per_s", "rate_per_s", "p50_us", "p99_us", "errors", "node_cpu_us_per_op"}
+P99_MAX_US = 100_000
+
+# Records a phase under a name.
+Note = Callable[[str, Phase], None]
 
 
 @dataclasses.dataclass
@@ -21,8 +25,18 @@ class Turn:
     workload: str
     build: str = ""
     failure: str = ""
-    # fresh_pages, fresh_sends, sustained, pages_after, rate_N for each fixed rate, pages_uncached
     phases: dict[str, Phase] = dataclasses.field(default_factory=dict)
+    scenario: str = "cached"
+    digest: str = ""  # changes with the server's program, or with how it is run
+    commit: str = ""
+
+    def key(self) -> tuple[str, str, str, int]:
+        return self.contender, self.scenario, self.run, self.round
+
+    def is_clean(self) -> bool:
+        """Errors at an offered rate only show that the rate is too high."""
+        phases = [phase for name, phase in self.phases.items() if not name.startswith("rate_")]
+        return not self.failure and not errors_note(phases)
 
 
 def save(turns: list[Turn], path: Path) -> None:
@@ -35,12 +49,9 @@ def save(turns: list[Turn], path: Path) -> None:
 def is_valid(turn: Turn) -> bool:
     texts = (turn.contender, turn.run, turn.machine, turn.workload, turn.build, turn.failure)
     return (
-        all(isinstance(text, str) for text in texts)
+        all(isinstance(text, str) for text in (*texts, turn.scenario))
         and isinstance(turn.round, int)
-        and all(
-            phase.keys() >= FIELDS and all(map(math.isfinite, phase.values()))
-            for phase in turn.phases.values()
-        )
+        and all(all(map(math.isfinite, phase.values())) for phase in turn.phases.values())
     )
 
 
@@ -70,12 +81,29 @@ def by_contender(turns: list[Turn]) -> dict[str, list[Turn]]:
     return groups
 
 
-def fixed_rates(turns: list[Turn]) -> list[int]:
-    return sorted(
-        {int(phase["rate_per_s"]) for turn in turns for phase in turn.phases.values()} - {0}
+def of_scenario(turns: list[Turn], *names: str) -> list[Turn]:
+    return [turn for turn in turns if turn.scenario in names]
+
+
+def require_comparable(turns: list[Turn]) -> None:
+    for name in {turn.scenario for turn in turns}:
+        workloads = {turn.workload for turn in of_scenario(turns, name)}
+        if len(workloads) > 1:
+            raise Failure(f"cannot compare different workloads: {' and '.join(sorted(workloads))}")
+
+
+def errors_note(phases: list[Phase]) -> str:
+    errors = sum(
+        value for phase in phases for key, value in phase.items() if key.endswith("errors")
     )
+    return f"; **{errors:,.0f} errors**" if errors else ""
 
 
 def is_reached(phase: Phase) -> bool:
     """Behind its rate, a phase's latency only says how long the phase was."""
-    return phase["ops_per_s"] >= 0.95 * phase["rate_per_s"] and phase["p99_us"] > 0
+    is_on_pace = phase["ops_per_s"] >= 0.9 * phase["rate_per_s"]
+    return is_on_pace and phase["p99_us"] > 0 and not phase["errors"]
+
+
+def is_timely(phase: Phase) -> bool:
+    return is_reached(phase) and phase["p99_us"] < P99_MAX_US

@@ -7,7 +7,7 @@ from typing import NamedTuple
 from .cluster import BODY_BYTES, NODES
 from .command import ROOT, Failure
 from .markdown import figure, table, with_part
-from .results import Turn, by_contender
+from .results import Turn, by_contender, of_scenario
 
 PAGE = ROOT / "docs/reference/sizing.md"
 CPU_USE = 0.5
@@ -17,7 +17,7 @@ USABLE_CORES_MAX = 2
 RING_NODES_MAX = 1024
 # Beyond this size, each doubling of a node's store rewrites every message once more.
 LEVEL0_BYTES = 4 * 2**30
-# The compaction threads wrote 80 MB per CPU second in the published run.
+# An assumption: compaction writes 80 MB per CPU second.
 REWRITE_CPU_US_PER_BYTE = 0.0125
 
 
@@ -62,22 +62,24 @@ def costs_of(turns: list[Turn]) -> Costs:
     """The medians of the first contender."""
     name, own = next(iter(by_contender(turns).items()))
 
-    def median(phase: str, field: str) -> float:
-        found = [turn.phases[phase][field] for turn in own if field in turn.phases.get(phase, {})]
+    def median(phase: str, field: str, scenario: str = "cached") -> float:
+        phases = (turn.phases.get(phase, {}) for turn in of_scenario(own, scenario))
+        found = [each[field] for each in phases if field in each]
         if not found:
             raise Failure(
                 f"the results of '{name}' lack {field} in phase {phase}: "
-                "let cluster-scripts/compare finish a turn of Columba, as the first contender "
-                "and with TMPDIR on a disk"
+                f"let cluster-scripts/compare finish the scenario '{scenario}', with Columba as "
+                "the first contender and with TMPDIR on a disk"
             )
         return statistics.median(found)
 
+    sends = "wide" if of_scenario(own, "wide") else "cached"
     return Costs(
-        send_cpu_us=median("sustained", "node_cpu_us_per_op"),
+        send_cpu_us=median("sustained", "node_cpu_us_per_op", sends),
         page_cpu_us=median("pages_after", "node_cpu_us_per_op"),
         table_bytes=median("sustained", "table_bytes_per_message"),
-        device_bytes=median("sustained", "device_bytes_per_op"),
-        send_network_bytes=median("sustained", "network_bytes_per_op"),
+        device_bytes=median("sustained", "device_bytes_per_op", sends),
+        send_network_bytes=median("sustained", "network_bytes_per_op", sends),
         page_network_bytes=median("fresh_pages", "network_bytes_per_op"),
         uncached_page_cpu_us=median("pages_uncached", "node_cpu_us_per_op"),
     )
@@ -161,4 +163,4 @@ def estimate(demand: Demand, costs: Costs) -> str:
 
 
 def page_for(turns: list[Turn]) -> str:
-    return with_part(PAGE, "example", estimate(Demand(100e9), costs_of(turns)))
+    return with_part(PAGE, "example", estimate(Demand(100e6, retention_days=180), costs_of(turns)))

@@ -1,39 +1,36 @@
-"""One contender's turn: the phases in order, on one new cluster."""
+"""Turns: one contender in one scenario, on a cluster of its own."""
 
-import dataclasses
+import datetime
 import os
 import platform
 import re
 import shutil
 import tempfile
 import time
+import traceback
+from collections.abc import Iterator
 from pathlib import Path
+from typing import NamedTuple
 
-from .cluster import FRESH_MESSAGES, Cluster, Phase, counters
+from . import chat, operations, results
+from .cassandra import Cassandra
+from .cluster import Phase, Plan
+from .columba import Build
 from .command import Failure, run, say
-from .results import Turn, is_reached
+from .markdown import figure
+from .postgresql import PostgreSQL
+from .results import Note, Turn
+from .scenarios import SCENARIOS
 
-WARMUP_SHARE = 1 / 8
+NAMES = ("chat", *SCENARIOS, "operations")
+SHOWN = ("ops_per_s", "p99_us", "node_cpu_us_per_op", "errors", "finish_s", "restart_s")
+System = Build | Cassandra | PostgreSQL
 
 
-@dataclasses.dataclass(frozen=True)
-class Plan:
-    conversations: int
-    seconds: float
-    sustain_s: float
-    sustain_messages: int | None
-    rates: list[int]
-
-    def describe(self) -> str:
-        length = (
-            f"{self.sustain_messages:,} messages"
-            if self.sustain_messages
-            else f"{self.sustain_s:g} s"
-        )
-        return (
-            f"{self.conversations:,} conversations, sustained sends for {length}, "
-            f"other phases {self.seconds:g} s"
-        )
+class Contender(NamedTuple):
+    label: str
+    system: System
+    rounds: int
 
 
 def machine() -> str:
@@ -47,72 +44,103 @@ def machine() -> str:
     )
 
 
-def measure(cluster: Cluster, mode: str, seconds: float, warmup_s: float, rate: int = 0) -> Phase:
-    before, start = counters(cluster.pids()), time.monotonic()
-    phase = cluster.load(mode, seconds, warmup_s, rate)
-    phase["setup_s"] = time.monotonic() - start - seconds - warmup_s
-    # The generators do not count their warm-up, but the kernel does.
-    phase["ops_with_warmup"] = phase["ops"] * (1 + warmup_s / seconds)
-    for name, after in counters(cluster.pids()).items():
-        if after > before.get(name, after) and phase["ops"]:
-            phase[f"{name}_bytes_per_op"] = (after - before[name]) / phase["ops_with_warmup"]
-    return phase
-
-
-def joined(windows: list[Phase]) -> Phase:
-    """Consecutive windows as one phase. Percentiles cannot be merged: the worst one stays."""
-    whole = {key: max(window.get(key, 0) for window in windows) for key in windows[0]}
-    for key in ("ops", "ops_with_warmup", "seconds", "setup_s", "errors"):
-        whole[key] = sum(window[key] for window in windows)
-    for key in whole:
-        if key.endswith("_per_op"):
-            whole[key] = (
-                sum(window.get(key, 0) * window["ops"] for window in windows) / whole["ops"]
-            )
-    return whole | {"ops_per_s": whole["ops"] / whole["seconds"]}
-
-
-def sustain(cluster: Cluster, plan: Plan, latest: Phase) -> Phase:
-    if not plan.sustain_messages:
-        return measure(cluster, "send", plan.sustain_s, 0)
-    # The generators stop at a time, not at a count, so each window aims just past what is left.
-    windows: list[Phase] = []
-    while (left := plan.sustain_messages - sum(window["ops"] for window in windows)) > 0:
-        if not latest["ops"]:
-            raise Failure(f"no send succeeded, with {left:,.0f} messages to go")
-        say(f"  {left:,.0f} messages to go")
-        latest = measure(cluster, "send", max(plan.seconds, 1.03 * left / latest["ops_per_s"]), 0)
-        windows.append(latest)
-    return joined(windows)
-
-
-def take_turn(cluster: Cluster, plan: Plan, turn: Turn) -> None:
-    """Fills in `turn` phase by phase, so that a failure keeps what was measured."""
-
-    def note(name: str, phase: Phase) -> None:
-        turn.phases[name] = phase
-        latency = f"p99 {phase['p99_us'] / 1000:,.1f} ms" if is_reached(phase) else "not reached"
-        say(
-            f"  {name}: {phase['ops_per_s']:,.0f}/s, {latency}, "
-            f"node CPU {phase['node_cpu_us_per_op']:,.0f} µs, {phase['errors']} errors"
-        )
-
-    short = (plan.seconds, plan.seconds * WARMUP_SHARE)
-    turn.build = cluster.describe()
-    cluster.prepare(plan.conversations)
-    note("fresh_pages", measure(cluster, "read", *short))
-    note("fresh_sends", measure(cluster, "send", *short))
-    cluster.end_pauses()
-    note("sustained", sustain(cluster, plan, turn.phases["fresh_sends"]))
-    note("pages_after", measure(cluster, "read", *short))
-    for rate in plan.rates:
-        note(f"rate_{rate}", measure(cluster, "send", *short, rate))
-    if restart_s := cluster.restart_uncached():
-        # A longer warm-up, because the block cache is empty too.
-        phase = measure(cluster, "read", plan.seconds, plan.seconds)
-        note("pages_uncached", phase | {"restart_s": restart_s})
-    sent = sum(
-        phase["ops_with_warmup"] for name, phase in turn.phases.items() if "pages" not in name
+def workload(name: str, plan: Plan) -> str:
+    if scenario := SCENARIOS.get(name):
+        return f"{scenario.conversations(plan):,} {scenario.text.format(plan=plan)}"
+    if name == "operations":
+        return f"timed commands run for {plan.seconds:g} s"
+    cache = f"evicted every {plan.evict} s" if plan.evict else "unlimited"
+    rates = f"rates {plan.rates}" if plan.rates else f"at least {plan.probes} rates"
+    return (
+        f"{plan.conversations:,} conversations, {plan.devices:,} devices, {plan.memory} MiB per "
+        f"node, page cache {cache}; {plan.warmup:g} s of warm-up, {plan.sustain:g} s at the "
+        f"maximum, {rates} for {plan.seconds:g} s each"
     )
-    stored = plan.conversations * FRESH_MESSAGES + sent
-    turn.phases["sustained"]["table_bytes_per_message"] = cluster.table_bytes() / stored
+
+
+def entrants(name: str, contenders: list[Contender]) -> list[Contender]:
+    builds = [each for each in contenders if isinstance(each.system, Build)]
+    return {"chat": contenders, "operations": builds[:1]}.get(name, builds)
+
+
+def schedule(names: list[str], contenders: list[Contender]) -> Iterator[tuple[str, int, Contender]]:
+    for index in range(max((each.rounds for each in contenders), default=0)):
+        for name in names:
+            # Alternating the order cancels a steady drift in the machine's speed.
+            for contender in entrants(name, contenders)[:: -1 if index % 2 else 1]:
+                if index < contender.rounds:
+                    yield name, index + 1, contender
+
+
+def prepare(name: str, system: System, plan: Plan) -> None:
+    if name == "chat":
+        system.chat_store(plan)
+    elif scenario := SCENARIOS.get(name):
+        assert isinstance(system, Build)
+        system.store(scenario.conversations(plan), scenario.preparation)
+
+
+def play(system: System, plan: Plan, turn: Turn, note: Note) -> None:
+    if turn.scenario == "chat":
+        with system.start_chat(plan) as cluster:
+            turn.build = cluster.describe()
+            chat.measure(cluster, plan, note)
+        return
+    assert isinstance(system, Build)
+    if scenario := SCENARIOS.get(turn.scenario):
+        with system.start_prepared(scenario.conversations(plan), scenario.preparation) as nodes:
+            turn.build = nodes.describe()
+            scenario.measure(nodes, plan, note)
+    else:
+        with system.start() as nodes:
+            turn.build = nodes.describe()
+        operations.measure(system, plan, note)
+
+
+class Run:
+    """The results in one file. A turn that is complete there is not repeated."""
+
+    def __init__(self, file: Path) -> None:
+        self.file = file
+        self.turns = results.load(file) if file.exists() else []
+        self.began = self.turns[0].run if self.turns else datetime.datetime.now().isoformat()
+        self.machine = self.turns[0].machine if self.turns else machine()
+
+    def enter(self, turn: Turn) -> bool:
+        """Puts the turn in the place of an earlier attempt. False: that attempt stands."""
+        for i, old in enumerate(self.turns):
+            if old.key() == turn.key():
+                if old.is_clean() and (old.workload, old.digest) == (turn.workload, turn.digest):
+                    return False
+                self.turns[i] = turn
+                return True
+        self.turns.append(turn)
+        return True
+
+    def take_turn(self, name: str, number: int, contender: Contender, plan: Plan) -> None:
+        system = contender.system
+        turn = Turn(contender.label, self.began, number, self.machine, workload(name, plan))
+        turn.scenario, turn.digest, turn.failure = name, system.digest, "interrupted"
+        turn.commit = system.commit if isinstance(system, Build) else ""
+        if isinstance(system, Cassandra):
+            turn.digest += f"-{plan.jit_warmup:g}"
+        if not self.enter(turn):
+            return
+        say(f"{name}, round {number}: {contender.label}")
+        start = time.monotonic()
+
+        def note(title: str, phase: Phase) -> None:
+            turn.phases[title] = phase
+            results.save(self.turns, self.file)
+            shown = [key for key in SHOWN if key in phase] or [*phase][:3]
+            text = ", ".join(f"{key} {figure(phase[key])}" for key in shown)
+            say(f"  {time.monotonic() - start:4.0f} s  {title}: {text}")
+
+        try:
+            play(system, plan, turn, note)
+            turn.failure = ""
+        except Exception as error:  # whatever it is, the other turns are still worth having
+            turn.failure = str(error) or repr(error)
+            say(turn.failure if isinstance(error, Failure | OSError) else traceback.format_exc())
+        finally:
+            results.save(self.turns, self.file)

@@ -1,0 +1,63 @@
+"""The parts of the README and the manual that are written from the results of one run."""
+
+from pathlib import Path
+
+from . import report, results, sizing
+from .command import ROOT, Failure
+from .markdown import table, with_part
+from .plot import plot
+from .results import Turn, by_contender, of_scenario
+
+README = ROOT / "README.md"
+COMPARISON = ROOT / "docs/reference/comparison.md"
+PERFORMANCE = ROOT / "docs/reference/performance.md"
+PICTURE = ROOT / "docs/pictures/comparison.svg"
+CONVERSATIONS = 1_000_000
+
+
+def headline(turns: list[Turn]) -> str:
+    """The first contender and the other databases."""
+    groups = {
+        name: own
+        for i, (name, own) in enumerate(by_contender(turns).items())
+        if i == 0 or not own[0].build.startswith("columbad")
+    }
+    rows = [
+        [row.title, *(report.cell(row, own) for own in groups.values())] for row in report.HEADLINE
+    ]
+    return table(["Sends, pages, inboxes and markers in a million conversations", *groups], rows)
+
+
+def pages(turns: list[Turn]) -> dict[Path, str]:
+    """The new content of each file for which there are results."""
+    texts = {sizing.PAGE: sizing.page_for(turns)}
+    part = report.comparison(turns)
+    if chat := of_scenario(turns, "chat"):
+        part = f"![Latency against throughput](../pictures/{PICTURE.name})\n\n{part}"
+        texts[PICTURE] = plot(chat)
+        texts[README] = with_part(README, "figures", headline(chat))
+    texts[COMPARISON] = with_part(COMPARISON, "comparison", part)
+    if part := report.performance(turns):
+        texts[PERFORMANCE] = with_part(PERFORMANCE, "figures", part)
+    return texts
+
+
+def require_fair(turns: list[Turn]) -> None:
+    chat = of_scenario(turns, "chat")
+    if not chat or not all(turn.workload.startswith(f"{CONVERSATIONS:,} ") for turn in chat):
+        raise Failure(f"--update needs the chat scenario with {CONVERSATIONS:,} conversations")
+    if len({turn.run for turn in turns}) > 1:
+        raise Failure("--update needs one run: add to a run by repeating its --output")
+    if by_contender(turns).keys() != {turn.contender for turn in turns}:
+        raise Failure("a build changed during the run: repeat its earlier scenarios")
+    for scenario in {turn.scenario for turn in turns}:
+        own = of_scenario(turns, scenario)
+        if len({len(group) for group in by_contender(own).values()}) > 1:
+            raise Failure(f"--update needs equal rounds for all contenders in '{scenario}'")
+
+
+def publish(turns: list[Turn]) -> None:
+    require_fair(turns)
+    for path, text in pages(turns).items():
+        path.write_text(text)
+    results.save(turns, results.PUBLISHED)
