@@ -16,7 +16,10 @@ death_seconds=3
 # A port that nothing on this machine uses, below those the system gives out by itself.
 # A link to the test's folder claims it, because a cluster that is stopped leaves its port free.
 free_port() {
-    local port claims=/tmp/columba-test-ports-$EUID
+    local port claims outer=0
+    # Root of a user namespace cannot write to the real root's folder.
+    [[ ! -r /proc/self/uid_map ]] || read -r _ outer _ </proc/self/uid_map
+    claims=/tmp/columba-test-ports-$((EUID + outer))
     mkdir -p "$claims"
     find "$claims" -xtype l -delete 2>/dev/null
     while true; do

@@ -22,6 +22,8 @@ foreach(page IN LISTS pages)
     columba_docs_test(page_${name} ${CMAKE_CURRENT_SOURCE_DIR}/run ${page})
 endforeach()
 set_property(TEST docs_page_typescript APPEND PROPERTY FIXTURES_REQUIRED npm_cache)
+set_property(TEST docs_page_typescript PROPERTY
+    ENVIRONMENT_MODIFICATION PATH=path_list_prepend:${CMAKE_SOURCE_DIR}/tests/web/pinned)
 
 columba_program(columba-reference-pages SOURCES reference_pages.c LIBS columba_shell)
 foreach(page configuration errors)
