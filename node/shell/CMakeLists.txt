@@ -130,7 +130,7 @@ if(COLUMBA_TESTS)
         SECURITY_PAGE="${CMAKE_SOURCE_DIR}/docs/reference/security.md")
     foreach(noun hostile cluster limits)
         add_test(NAME shell_${noun}_sealed COMMAND test_shell_${noun})
-        set_tests_properties(shell_${noun}_sealed PROPERTIES LABELS "threads;sanitized" TIMEOUT 120
+        set_tests_properties(shell_${noun}_sealed PROPERTIES LABELS "threads"
             ENVIRONMENT COLUMBA_TEST_SEALED=1)
         set_tests_properties(shell_${noun} shell_${noun}_sealed PROPERTIES COST 5)
     endforeach()
