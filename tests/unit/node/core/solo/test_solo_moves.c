@@ -319,6 +319,24 @@ static void enough_are_heard_of_its_own_data_centre_and_of_each_where_replicas_g
     assert_false(are_enough(placement_replicas(solo.topology, UINT64_MAX / 2 + 1), ""));
 }
 
+/* The two are a quorum, so they may be alone with an acknowledged write. */
+static void streaming_waits_for_one_of_two_leaving_replicas_that_are_down(void **state)
+{
+    (void)state;
+    const struct slice also = TEXT("n2");
+    const struct ring_change leave = {RING_LEAVE, TEXT("n1"), &also, .other_count = 1};
+    solo_reopen(5, 3);
+    ring_is(ring_cluster_next(solo.topology, &leave, &solo.arena));
+    solo_start();
+    const struct replica_set *replicas = placement_replicas(solo.topology, UINT64_MAX / 4);
+    assert_true(givers_gains(&solo.core->cluster, replicas));
+    solo_peer_is(1, false);
+    solo_peer_is(2, false);
+    assert_false(are_enough(replicas, "3"));
+    solo_peer_is(2, true);
+    assert_true(are_enough(replicas, "23"));
+}
+
 static void a_gain_waits_for_who_gives_the_range_up_unless_that_one_is_away(void **state)
 {
     (void)state;
@@ -741,6 +759,7 @@ int test_solo_moves(void)
         TEST(a_leap_ends_with_the_ring_and_what_it_passes_is_compared),
         TEST(others_fold_their_logs_anew_for_each_directory_and_each_step_of_a_change),
         TEST(enough_are_heard_of_its_own_data_centre_and_of_each_where_replicas_get_fewer),
+        TEST(streaming_waits_for_one_of_two_leaving_replicas_that_are_down),
         TEST(a_gain_waits_for_who_gives_the_range_up_unless_that_one_is_away),
         TEST(a_rebuild_names_who_is_missed_for_any_of_its_ranges),
         TEST(tasks_count_the_rows_since_they_began_and_a_gain_outlives_a_start),
