@@ -22,6 +22,7 @@ columba_program(columba-sim
     LIBS columba_sim_parts columba_client columba_client_core columba_core columba_gossip columba_store
          columba_proto columba_ring columba_base PkgConfig::POPT PkgConfig::JANSSON
          PkgConfig::SODIUM)
+target_link_options(columba-sim PRIVATE ${COLUMBA_TEST_LINKER})
 
 # Code that is slowed down by checks gets through fewer seeds in the same time. What only the logic
 # decides needs no sanitizer: the seeds that once found something, and that a seed is one run.
@@ -42,10 +43,9 @@ function(columba_sim_test name first seeds slowed_seeds)
         set(seeds ${slowed_seeds})
     endif()
     add_test(NAME ${name} COMMAND columba-sim --seed ${first} --seeds ${seeds} ${ARGN})
-    set_tests_properties(${name} PROPERTIES LABELS "sim;released" TIMEOUT 600)
+    set_tests_properties(${name} PROPERTIES LABELS sim TIMEOUT 600)
 endfunction()
 columba_sim_test(sim 1 30 2)
-set_tests_properties(sim PROPERTIES LABELS sim) # with sanitizers in the ordinary run too
 columba_sim_test(sim_more 31 70 4)
 set_tests_properties(sim_more PROPERTIES LABELS "sim;twice")
 columba_sim_test(sim_ring 9 4 2 --with ring)
@@ -71,6 +71,13 @@ columba_sim_test(sim_unlinking 1 4 1 --with unlinking)
 add_test(NAME sim_usage COMMAND columba-sim --seeds none)
 columba_tests_compute(sim sim_more sim_seeds sim_healing)
 set_tests_properties(sim_usage PROPERTIES WILL_FAIL TRUE)
-add_test(NAME sim_bugs COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/check_bugs.sh
-    ${CMAKE_SOURCE_DIR} ${CMAKE_BINARY_DIR}/bugs)
-set_tests_properties(sim_bugs PROPERTIES LABELS slow TIMEOUT 3600)
+# The check repeats Ninja's commands, and one of the known bugs is in the RocksDB engine.
+if(NOT is_slowed AND COLUMBA_ROCKSDB AND CMAKE_GENERATOR STREQUAL Ninja)
+    set(check_bugs ${CMAKE_CURRENT_SOURCE_DIR}/check_bugs.sh)
+    add_test(NAME sim_bugs COMMAND ${check_bugs} ${CMAKE_SOURCE_DIR} ${CMAKE_BINARY_DIR})
+    add_test(NAME sim_bugs_sample
+        COMMAND ${check_bugs} sample ${CMAKE_SOURCE_DIR} ${CMAKE_BINARY_DIR} 12)
+    set_tests_properties(sim_bugs PROPERTIES LABELS slow TIMEOUT 3600)
+    set_tests_properties(sim_bugs_sample PROPERTIES LABELS twice TIMEOUT 3600 ENVIRONMENT JOBS=1)
+    columba_tests_compute(sim_bugs sim_bugs_sample)
+endif()

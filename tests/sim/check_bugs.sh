@@ -1,110 +1,159 @@
-#!/bin/sh
-# Checks the checker. Each file in bugs/ is a patch that puts one known bug into a copy of the
-# sources; its line "Found-by:" names the test that must then fail:
+#!/usr/bin/env bash
+# Checks the checker. Each file in bugs/ is a patch that puts one known bug into C files; its line
+# "Found-by:" names the test that must pass without the patch and fail with it:
 #
-#     sim SEEDS NODES   the simulator, within so many seeds (0 nodes: the seed decides)
-#     with EXTRA        the simulator with that option
-#     race NAME         a unit test that tries every order of a few messages
-#     scene NAME        a scene of tests/golden
-#     unit NAME         a unit test, for what the simulator lacks (days, one certain token)
-#     rocksdb NAME      a unit test that needs RocksDB
+#     sim [OPTION…]   the simulator, within $SEEDS seeds (1000) from $SEED (1)
+#     scene NAME      a scene of tests/golden
+#     unit NAME       a unit test
 #
-#     check_bugs.sh SOURCE_DIR BUILD_DIR [BUG …]
-#     check_bugs.sh applies SOURCE_DIR              only checks that every patch still applies
-set -eu
+# Only the patched files are compiled, and linked with the rest of a finished release build. A bug
+# that was found is not tried again until its patch or its test program changes, so an interrupted
+# run resumes. Logs are in BUILD_DIR/bugs. Exit codes: 0 all found, 1 usage, 2 not all found.
+set -euo pipefail
 
-if [ "$1" = applies ]; then
-    failed=0
-    for file in "$2"/tests/sim/bugs/*.patch; do
-        if ! grep -qE '^Found-by: (sim [0-9]+|with|race|scene|unit|rocksdb) [^ ]+$' "$file" ||
-            ! patch --dry-run --quiet --force --fuzz=0 -p1 -d "$2" <"$file"; then
-            echo "$file no longer applies, or names no test: update it to today's source"
-            failed=1
-        fi
+usage() {
+    cat >&2 <<'END'
+usage: check_bugs.sh SOURCE_DIR BUILD_DIR [BUG…]     these bugs, or all; $JOBS at a time
+       check_bugs.sh sample SOURCE_DIR BUILD_DIR N   N bugs, chosen by the commit's hash
+       check_bugs.sh applies SOURCE_DIR              only checks that every patch applies
+END
+    exit 1
+}
+
+# A bug may make its test spin. Processor time does not run out sooner on a busy machine.
+readonly CPU_MAX_S=1800
+
+bugs_list() {
+    basename -s .patch "$source_dir"/tests/sim/bugs/*.patch
+}
+
+# A source archive has no commit, and always gets the same sample.
+bugs_sample() {
+    local commit name
+    commit=$(git -C "$source_dir" rev-parse HEAD 2>/dev/null) || commit=none
+    for name in $(bugs_list); do
+        echo "$(sha256sum <<<"$commit $name") $name"
+    done | sort | awk -v count="$1" 'NR <= count { print $NF }'
+}
+
+patch_files() {
+    sed -n 's|^+++ b/||p' "$patch"
+}
+
+fail() {
+    echo "$bug: $*"
+    exit 2
+}
+
+# Sets patch, kind, target and arguments.
+bug_read() {
+    local rest
+    patch=$source_dir/tests/sim/bugs/$bug.patch
+    [ -f "$patch" ] || fail "there is no $patch"
+    read -r kind rest <<<"$(sed -n 's/^Found-by: //p' "$patch")"
+    case "$kind $rest" in
+    'sim ' | 'sim --'*)
+        target=columba-sim
+        read -r -a arguments <<<"$rest"
+        ;;
+    'scene '?*) target=columba-golden arguments=("$source_dir/tests/golden/scenes/$rest.txt") ;;
+    'unit '?*) target=test_$rest arguments=() ;;
+    *) fail "its Found-by line must be 'sim [OPTION…]', 'scene NAME' or 'unit NAME'" ;;
+    esac
+    ! patch_files | grep -v '\.c$' || fail "a patch may change only .c files"
+    patch --dry-run --quiet --force --fuzz=0 -p1 -d "$source_dir" -i "$patch" ||
+        fail "no longer applies: update it to today's source"
+}
+
+# Repeats the build's own commands. An object that precedes the libraries replaces their member.
+bug_build() {
+    local commands link file compile object
+    commands=$(ninja -t commands "$target") || return
+    link=$(grep -F -- " -o bin/$target " <<<"$commands") || return
+    patch_files | (cd "$source_dir" && xargs cp --parents -t "$build_dir/$scratch") || return
+    patch --quiet --force --fuzz=0 -p1 -d "$scratch" -i "$patch" || return
+    for file in $(patch_files); do
+        compile=$(grep -m 1 -E -- " -c .*/$file\"?\$" <<<"$commands") || {
+            echo "$file is no part of $target"
+            return 1
+        }
+        object=${compile##* -o }
+        sh -c "${compile%% -MD *} -g0 -w -o $scratch/$file.o -c $scratch/$file" || return
+        link=${link/" ${object%% *} "/ }
+        link=${link/" -o bin/"/" $scratch/$file.o -o bin/"}
     done
-    exit "$failed"
-fi
-
-# As xargs calls it, for one that was built: run PROGRAMS BUG FINDER….
-if [ "$1" = run ]; then
-    program=$2/$3
-    code=0
-    found=2
-    case $4 in
-    race)
-        found=1
-        "$program" 1 6000 >"$program.out" 2>&1 || code=$?
-        ;;
-    unit | rocksdb)
-        "$program" >"$program.out" 2>&1 || code=$?
-        if grep -q -F '[  FAILED  ]' "$program.out"; then
-            echo "$3: found, $(sed -n 's/^\[  FAILED  \] //p' "$program.out" | head -n 1)"
-            exit 0
-        fi
-        ;;
-    scene) "$program" "$5" >"$program.out" 2>&1 || code=$? ;;
-    with) "$program" --seed 1 --seeds 1500 --with "$5" --stop >"$program.out" 2>&1 || code=$? ;;
-    sim) "$program" --seed 1 --seeds "$5" --nodes "$6" --stop >"$program.out" 2>&1 || code=$? ;;
-    esac
-    if [ "$code" -eq "$found" ]; then
-        echo "$3: found, $(grep -m 1 -E 'seed|expected' "$program.out")"
-    elif [ "$code" -eq 134 ] || [ "$code" -eq 139 ]; then # not what another process has killed
-        echo "$3: found, it crashes"
-    else
-        echo "$3: NOT found by $4 $5 ${6:-} (exit code $code)"
-        exit 1
-    fi
-    exit 0
-fi
-
-source_dir=$(cd "$1" && pwd)
-mkdir -p "$2"
-work=$(cd "$2" && pwd)
-shift 2
-copy=$work/source
-programs=$work/programs
-failed=0
-
-bug_patch() {
-    patch --quiet --force --fuzz=0 --no-backup-if-mismatch -p1 -d "$copy" "$@"
+    sh -c "${link/" -o bin/$target "/" -Wl,--strip-debug -o $scratch/$target "}"
 }
 
-# build BUG FINDER…: a bug changes few files, so one build folder serves all.
-build() {
-    bug=$1
+# test_run FOLDER SEED SEEDS
+test_run() {
+    local seeds=()
+    [ "$kind" != sim ] || seeds=(--seed "$2" --seeds "$3" --stop)
+    CMOCKA_TEST_ABORT=1 "$1/$target" "${arguments[@]}" "${seeds[@]}"
+}
+
+bug_check() {
+    local log=$build_dir/bugs/$bug.log found=bugs/$bug.found code=0 inputs seed where
+    bug_read
+    cd "$build_dir"
+    [ -x "bin/$target" ] || fail "build $target in $build_dir first"
+    inputs=$(cat "$patch" "bin/$target" - <<<"${SEED:-1}" | cksum)
+    # A scene is not part of its program, and takes no time.
+    if [[ $kind != scene && -f $found && $(tail -n 1 "$found") == "$inputs" ]]; then
+        echo "$(head -n 1 "$found") (earlier run)"
+        return
+    fi
+    scratch=bugs/$bug
+    trap 'rm -rf "$scratch"' EXIT
+    mkdir -p "$scratch"
+    bug_build >"$log" 2>&1 || fail "does not build into $target, see $log"
+    ulimit -c 0 -t "$CPU_MAX_S"
+    test_run "$scratch" "${SEED:-1}" "${SEEDS:-1000}" >"$log" 2>&1 || code=$?
+    # A finding, an assertion or a bad address; not a signal from another process.
+    [[ $code =~ ^(2|134|139)$ ]] || fail "NOT found by $target (exit code $code), see $log"
+    seed=$(sed -n 's/^seed \([0-9]*\):.*/\1/p' "$log")
+    test_run bin "$seed" 1 >"$scratch/log" 2>&1 || fail "$target fails without the bug too, see $log"
+    case $kind in
+    sim) where="seed $seed" ;;
+    scene) where=${arguments[0]##*/} ;;
+    unit) where=$(sed -n 's/^\[ RUN *\] //p' "$log" | tail -n 1) ;;
+    esac
+    echo "$bug: found by $target, $where" | tee "$found"
+    echo "$inputs" >>"$found"
+}
+
+mode=all
+if [[ ${1:-} =~ ^(applies|sample|one)$ ]]; then
+    mode=$1
     shift
-    finder=$*
-    case $1 in
-    race | unit | rocksdb) target=test_$2 ;;
-    scene)
-        target=columba-golden
-        finder="scene $source_dir/tests/golden/scenes/$2.txt"
-        ;;
-    *) target=columba-sim ;;
-    esac
-    bug_patch -i "$source_dir/tests/sim/bugs/$bug.patch"
-    if cmake --build "$copy/build" --target "$target" >"$work/$bug.log" 2>&1; then
-        cp "$copy/build/bin/$target" "$programs/$bug"
-        echo "$programs $bug $finder" >>"$programs/list"
-    else
-        echo "$bug: does not build, see $work/$bug.log" >&2
-        failed=1
-    fi
-    bug_patch -R -i "$source_dir/tests/sim/bugs/$bug.patch"
-}
-
-rm -rf "$copy" "$programs"
-mkdir "$copy" "$programs"
-git -C "$source_dir" ls-files -z --cached --others --exclude-standard |
-    tar -C "$source_dir" --null -T - -cf - | tar -C "$copy" -xf -
-cmake -S "$copy" --preset release >"$work/configure.log"
-
-: >"$programs/list"
-[ $# -gt 0 ] || set -- "$source_dir"/tests/sim/bugs/*.patch
-for wanted; do
-    name=$(basename "$wanted" .patch)
-    # shellcheck disable=SC2046  # the finder is several words
-    build "$name" $(sed -n 's/^Found-by: //p' "$source_dir/tests/sim/bugs/$name.patch")
-done
-xargs -r -P "$(nproc)" -L 1 "$0" run <"$programs/list" || failed=1
-exit $((failed * 2))
+fi
+[ -d "${1:-}/tests/sim/bugs" ] || usage
+source_dir=$(realpath "$1")
+if [ "$mode" = applies ]; then
+    code=0
+    for bug in $(bugs_list); do
+        (bug_read) || code=1
+    done
+    exit "$code"
+fi
+[ $# -ge 2 ] || usage
+if [ ! -f "$2/build.ninja" ]; then
+    echo "$2 is not a Ninja build folder: build the release preset, and name its folder" >&2
+    exit 1
+fi
+build_dir=$(realpath "$2")
+shift 2
+case $mode in
+one) # as xargs calls it
+    bug=$(basename "$1" .patch)
+    bug_check
+    exit
+    ;;
+sample)
+    [[ $* =~ ^[1-9][0-9]*$ ]] || usage
+    bugs=$(bugs_sample "$1")
+    ;;
+all) bugs=${*:-$(bugs_list)} ;;
+esac
+xargs -P "${JOBS:-$(nproc)}" -n 1 "$0" one "$source_dir" "$build_dir" <<<"$bugs" || exit 2
+echo "all $(wc -w <<<"$bugs") found"
