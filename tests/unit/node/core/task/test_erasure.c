@@ -1,0 +1,314 @@
+/* What each scope of erasure does to a row of each table, and what it leaves alone. */
+#include "tests/unit/support/rows.h"
+
+#include <stdlib.h>
+
+#include "node/core/task/cleanup/erasure.h"
+#include "node/store/row/erased.h"
+#include "proto/change.h"
+#include "proto/content.h"
+
+#define KEYSPACE 7u
+#define STORED_STAMP 500u
+#define ROW(...)                                                                                   \
+    row_build(&arena, (struct cell[]){__VA_ARGS__}, COUNT_OF(((struct cell[]){__VA_ARGS__})))
+
+/* Sets of scopes. The erased conversation is "garden", and the erased user is "mallory". */
+enum {
+    NEVER = 0,
+    BY_CONVERSATION = 1 << ERASE_CONVERSATION,
+    BY_MESSAGES = 1 << ERASE_USER_AND_MESSAGES,
+    BY_USER = 1 << ERASE_USER | BY_MESSAGES,
+};
+
+struct example {
+    uint8_t table;
+    unsigned scopes; /* that change the row */
+    struct id partition;
+    struct id clustering;
+    struct slice row;
+    struct slice erased; /* the row afterwards */
+};
+
+static struct arena arena;
+static struct id garden, lunch, mallory, ann;
+static const struct id none;
+
+static struct id id_in(uint16_t keyspace, struct id id)
+{
+    id_keyspace_set(&id, keyspace);
+    return id;
+}
+
+static int set_up(void **state)
+{
+    (void)state;
+    arena_init(&arena, memory_system(), (size_t)MIB);
+    garden = id_of_name(ID_CONVERSATION, slice_of_text("garden"));
+    lunch = id_of_name(ID_CONVERSATION, slice_of_text("lunch"));
+    mallory = id_of_name(ID_USER, slice_of_text("mallory"));
+    ann = id_of_name(ID_USER, slice_of_text("ann"));
+    return 0;
+}
+
+static int tear_down(void **state)
+{
+    (void)state;
+    arena_clear(&arena);
+    return 0;
+}
+
+static uint8_t *bytes_create(size_t size)
+{
+    uint8_t *bytes = arena_allocate_zero(&arena, size);
+    assert_non_null(bytes);
+    return bytes;
+}
+
+static struct cell stored(uint8_t column, struct slice value)
+{
+    return (struct cell){.column = column, .timestamp = STORED_STAMP, .value = value};
+}
+
+static struct cell text(uint8_t column, const char *value)
+{
+    return stored(column, slice_of_text(value));
+}
+
+/* For the rules that take no timestamp. */
+static struct cell number(uint8_t column, uint64_t value, size_t size)
+{
+    uint8_t *bytes = bytes_create(size);
+    bytes_put_u64_be(bytes, value);
+    return (struct cell){.column = column, .value = slice_of(bytes, size)};
+}
+
+static struct cell content_by(const char *sender)
+{
+    const struct content content = {
+        .type = CONTENT_TYPE_TEXT, .sender = slice_of_text(sender), .body = slice_of_text("soup?")};
+    uint8_t *bytes = bytes_create(content_size(&content));
+    content_encode(&content, bytes);
+    return stored(COLUMN_MESSAGE_CONTENT, slice_of(bytes, content_size(&content)));
+}
+
+static struct cell edit_by(const char *sender)
+{
+    const struct edit edit = {.number = 1, .content = content_by(sender).value};
+    uint8_t *bytes = bytes_create(edit_size(&edit));
+    edit_encode(&edit, bytes);
+    return stored(COLUMN_MESSAGE_EDITED, slice_of(bytes, edit_size(&edit)));
+}
+
+static struct cell record_by(const char *actor)
+{
+    const struct change_record record = {
+        .kind = CHANGE_EDIT, .message = message_id_make(1, 1, &ann), .actor = slice_of_text(actor)};
+    uint8_t *bytes = bytes_create(change_record_size(&record));
+    change_record_encode(&record, bytes);
+    return stored(COLUMN_CHANGE_RECORD, slice_of(bytes, change_record_size(&record)));
+}
+
+static struct cell reaction_by(const struct id *user, const char *value, uint64_t stamp)
+{
+    return (struct cell){.column = COLUMN_MESSAGE_REACTION,
+                         .subkey = slice_of(user->bytes, ID_BYTES),
+                         .timestamp = stamp,
+                         .value = slice_of_text(value)};
+}
+
+static struct slice message_erased(void)
+{
+    return ROW({.column = COLUMN_MESSAGE_DELETED, .value = slice_of_text(ERASED_SENDER)});
+}
+
+static struct slice merged(uint8_t table, struct slice first, struct slice second)
+{
+    struct slice row;
+    assert_int_equal(row_merge(table, (struct slice[]){first, second}, 2, &arena, &row),
+                     COLUMBA_OK);
+    return row;
+}
+
+static struct slice mutation_of(const struct erasures *erasures, const struct example *example,
+                                struct slice row, uint64_t stamp)
+{
+    struct row_key key = {.partition = id_in(KEYSPACE, example->partition),
+                          .table = example->table,
+                          .clustering_size = (uint8_t)table_clustering_bytes(example->table)};
+    memcpy(key.clustering, id_in(KEYSPACE, example->clustering).bytes, ID_BYTES);
+    return erasure_mutation(erasures, &key, row, stamp, bytes_create(erasure_mutation_bytes(row)));
+}
+
+/* NULL: the scope does to the row what the example says. */
+static const char *example_problem(const struct example *example, uint8_t scope, uint64_t stamp)
+{
+    const struct id subject = scope == ERASE_CONVERSATION ? garden : mallory;
+    const struct erasures here = {&(struct erasure){id_in(KEYSPACE, subject), scope}, 1};
+    const struct erasures elsewhere = {&(struct erasure){subject, scope}, 1};
+    if (mutation_of(&elsewhere, example, example->row, stamp).size > 0) {
+        return "another keyspace's erasure changes the row";
+    }
+    const struct slice mutation = mutation_of(&here, example, example->row, stamp);
+    if ((example->scopes & 1u << scope) == 0) {
+        return mutation.size > 0 ? "the row must stay" : NULL;
+    }
+    if (mutation.size == 0 || row_check(example->table, mutation) != COLUMBA_OK) {
+        return "no valid mutation";
+    }
+    if (!slice_equal(merged(example->table, example->row, mutation), example->erased)) {
+        return "the wrong cells are left";
+    }
+    if (!slice_equal(merged(example->table, example->erased, example->row), example->erased)) {
+        return "an old copy brings the row back";
+    }
+    /* The task sweeps until a pass finds nothing. */
+    return mutation_of(&here, example, example->erased, stamp).size > 0 ? "erased again" : NULL;
+}
+
+/* An erasure at `stamp` must write timestamps of `written`. */
+static void examples_check(uint64_t stamp, uint64_t written)
+{
+    const struct slice gone = row_erased();
+    const struct slice deleted = message_erased();
+    const struct slice named = ROW(text(COLUMN_CONVERSATION_NAME, "garden"),
+                                   number(COLUMN_CONVERSATION_MEMBERSHIP_VERSION, STORED_STAMP, 8),
+                                   text(COLUMN_CONVERSATION_TITLE, "Roses"));
+    const struct slice retitled =
+        ROW({.column = COLUMN_CONVERSATION_NAME},
+            number(COLUMN_CONVERSATION_MEMBERSHIP_VERSION, STORED_STAMP, 8),
+            text(COLUMN_CONVERSATION_TITLE, "Roses"));
+    const struct slice nameless = ROW({.column = COLUMN_CONVERSATION_NAME},
+                                      number(COLUMN_CONVERSATION_MEMBERSHIP_VERSION, written, 8),
+                                      {.column = COLUMN_CONVERSATION_TITLE, .timestamp = written});
+    const struct slice liked = ROW(content_by("ann"), reaction_by(&ann, "+1", STORED_STAMP));
+    const struct slice disliked =
+        merged(TABLE_MESSAGE, liked, ROW(reaction_by(&mallory, "-1", STORED_STAMP)));
+    const struct slice withdrawn =
+        merged(TABLE_MESSAGE, liked, ROW(reaction_by(&mallory, "", written)));
+    const struct slice member = ROW(text(COLUMN_MEMBER_NAME, "name"));
+    const struct slice pin = ROW(text(COLUMN_PIN_PINNED, ""));
+    const struct slice device = ROW(text(COLUMN_DEVICE_PUSH, "token"));
+    const struct slice inbox = ROW(number(COLUMN_INBOX_LAST, 1, ID_BYTES));
+    const struct slice position = ROW(text(COLUMN_POSITION_NAME, "phone"));
+    const struct slice followed = ROW(text(COLUMN_FOLLOWED_MEMBERSHIP, "\2"));
+    const struct slice contact = ROW(text(COLUMN_CONTACT_NAME, "name"));
+    const struct example examples[] = {
+        {TABLE_CONVERSATION, BY_CONVERSATION, garden, none, named, nameless},
+        {TABLE_CONVERSATION, BY_CONVERSATION, garden, none, retitled, nameless},
+        {TABLE_CONVERSATION, NEVER, lunch, none, named, {0}},
+        {TABLE_MEMBER, BY_CONVERSATION, garden, ann, member, gone},
+        {TABLE_MEMBER, BY_USER, lunch, mallory, member, gone},
+        {TABLE_MEMBER, NEVER, garden, mallory, ROW(text(COLUMN_MEMBER_BLOCKED, "\1")), {0}},
+        {TABLE_MESSAGE, BY_CONVERSATION, garden, none, liked, deleted},
+        {TABLE_MESSAGE, BY_MESSAGES, lunch, none, ROW(content_by("mallory")), deleted},
+        {TABLE_MESSAGE, BY_MESSAGES, lunch, none, ROW(edit_by("mallory")), deleted},
+        {TABLE_MESSAGE, BY_MESSAGES, lunch, none, ROW(text(COLUMN_MESSAGE_DELETED, "mallory")),
+         deleted},
+        {TABLE_MESSAGE, BY_USER, lunch, none, disliked, withdrawn},
+        {TABLE_MESSAGE, NEVER, lunch, none, ROW(edit_by("ann")), {0}},
+        {TABLE_MESSAGE, NEVER, lunch, none, ROW(text(COLUMN_MESSAGE_DELETED, "ann")), {0}},
+        {TABLE_MESSAGE, NEVER, lunch, none, ROW(text(COLUMN_MESSAGE_CONTENT, "malformed")), {0}},
+        {TABLE_CHANGE, BY_CONVERSATION, garden, none, ROW(record_by("ann")), gone},
+        {TABLE_CHANGE, BY_CONVERSATION, garden, none, ROW(text(COLUMN_CHANGE_ACT, "act")), gone},
+        {TABLE_CHANGE, BY_USER, lunch, none, ROW(record_by("mallory")), gone},
+        {TABLE_PIN, BY_CONVERSATION, garden, none, pin, gone},
+        {TABLE_PIN, NEVER, lunch, none, pin, {0}},
+        {TABLE_RECENT, BY_CONVERSATION, garden, none, inbox, gone},
+        {TABLE_RECENT, NEVER, lunch, none, inbox, {0}},
+        {TABLE_DEVICE, BY_USER, mallory, none, device, gone},
+        {TABLE_DEVICE, NEVER, ann, none, device, {0}},
+        {TABLE_POSITION, BY_USER, mallory, none, position, gone},
+        {TABLE_POSITION, NEVER, ann, none, position, {0}},
+        {TABLE_INBOX, BY_USER, mallory, lunch, inbox, gone},
+        {TABLE_INBOX, BY_CONVERSATION, ann, garden, inbox, gone},
+        {TABLE_FOLLOWED, BY_USER, mallory, lunch, followed, gone},
+        {TABLE_FOLLOWED, BY_CONVERSATION, ann, garden, followed, gone},
+        {TABLE_CONTACT, BY_USER, mallory, ann, contact, gone},
+        /* These remain, as docs/how-to/erase.md says. */
+        {TABLE_CONTACT, NEVER, ann, mallory, contact, {0}},
+        {TABLE_HANDSHAKE, NEVER, garden, none, ROW(text(COLUMN_HANDSHAKE_COMMIT, "commit")), {0}},
+        {TABLE_KEY_PACKAGE, NEVER, mallory, none, ROW(text(COLUMN_KEY_PACKAGE_PACKAGE, "k")), {0}},
+        {TABLE_NEWEST, NEVER, mallory, none, ROW(number(COLUMN_NEWEST_PLACES, 1, 32)), {0}},
+        {TABLE_REGISTER, NEVER, garden, none, ROW(text(COLUMN_REGISTER_STATE, "value")), {0}},
+        {TABLE_WIDE, NEVER, mallory, none, ROW(text(COLUMN_WIDE_DELETED, "")), {0}},
+        /* No request writes this table. */
+        {TABLE_USER, NEVER, mallory, none, ROW(text(COLUMN_USER_NAME, "name")), {0}},
+    };
+    uint64_t tables = 0;
+    for (size_t i = 0; i < COUNT_OF(examples); i++) {
+        tables |= table_bit(examples[i].table);
+        for (unsigned scope = ERASE_CONVERSATION; scope <= ERASE_USER_AND_MESSAGES; scope++) {
+            const char *problem = example_problem(&examples[i], (uint8_t)scope, stamp);
+            if (problem != NULL) {
+                fail_msg("example %zu, table %u, scope %u: %s", i, examples[i].table, scope,
+                         problem);
+            }
+        }
+    }
+    /* A new table needs a decision. */
+    for (uint8_t table = 0; table < UINT8_MAX; table++) {
+        assert_int_equal((tables & table_bit(table)) != 0, schema_table_is_known(table));
+    }
+}
+
+static void each_scope_erases_its_rows_and_no_others(void **state)
+{
+    (void)state;
+    examples_check(STORED_STAMP + 100, STORED_STAMP + 100);
+}
+
+static void an_erasure_wins_over_cells_from_a_faster_clock(void **state)
+{
+    (void)state;
+    examples_check(STORED_STAMP - 100, STORED_STAMP + 1);
+    examples_check(STORED_STAMP, STORED_STAMP + 1);
+}
+
+/* A restore applies all recorded erasures at once. */
+static void of_many_erasures_each_applies_in_its_widest_scope(void **state)
+{
+    (void)state;
+    struct erasure all[] = {
+        {id_in(KEYSPACE, mallory), ERASE_USER_AND_MESSAGES}, {id_in(KEYSPACE, mallory), ERASE_USER},
+        {id_in(KEYSPACE, garden), ERASE_CONVERSATION},       {id_in(KEYSPACE, ann), ERASE_USER},
+        {id_in(KEYSPACE + 1, ann), ERASE_USER_AND_MESSAGES},
+    };
+    qsort(all, COUNT_OF(all), sizeof all[0], erasure_compare);
+    const struct erasures erasures = {all, COUNT_OF(all)};
+    const struct example in_lunch = {.table = TABLE_MESSAGE, .partition = lunch};
+    const struct example in_garden = {.table = TABLE_MESSAGE, .partition = garden};
+    const struct slice by_ann = ROW(content_by("ann"));
+    const struct slice by_mallory = ROW(content_by("mallory"));
+    assert_bytes_equal(mutation_of(&erasures, &in_lunch, by_mallory, 1), message_erased());
+    assert_bytes_equal(mutation_of(&erasures, &in_garden, by_ann, 1), message_erased());
+    assert_int_equal(mutation_of(&erasures, &in_lunch, by_ann, 1).size, 0);
+    assert_int_equal(mutation_of(&(struct erasures){0}, &in_garden, by_mallory, 1).size, 0);
+}
+
+static void an_inbox_stops_counting_only_the_erased_senders_messages(void **state)
+{
+    (void)state;
+    const struct id unread[] = {message_id_make(1, 0, &mallory), message_id_make(2, 0, &ann),
+                                message_id_make(3, 0, &mallory)};
+    const struct slice row =
+        ROW({.column = COLUMN_INBOX_UNREAD, .value = slice_of(unread, sizeof unread)},
+            {.column = COLUMN_INBOX_DELETED, .value = slice_of(&unread[0], ID_BYTES)});
+    const struct slice expected =
+        ROW({.column = COLUMN_INBOX_DELETED, .value = slice_of(&unread[2], ID_BYTES)});
+    const struct slice after = merged(TABLE_INBOX, row, expected);
+    uint8_t *buffer = bytes_create(erasure_mutation_bytes(after));
+    assert_bytes_equal(erasure_unread_mutation(&mallory, row, buffer), expected);
+    assert_int_equal(erasure_unread_mutation(&mallory, after, buffer).size, 0);
+}
+
+int main(void)
+{
+    const struct CMUnitTest tests[] = {
+        cmocka_unit_test(each_scope_erases_its_rows_and_no_others),
+        cmocka_unit_test(an_erasure_wins_over_cells_from_a_faster_clock),
+        cmocka_unit_test(of_many_erasures_each_applies_in_its_widest_scope),
+        cmocka_unit_test(an_inbox_stops_counting_only_the_erased_senders_messages),
+    };
+    return cmocka_run_group_tests(tests, set_up, tear_down);
+}
