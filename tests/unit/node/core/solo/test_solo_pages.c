@@ -328,9 +328,40 @@ static void a_mention_in_a_channel_counts_behind_any_number_of_messages(void **s
     assert_int_equal(INBOX(.user = user_of("ann"))->rows[0].mentions, 1);
 }
 
+static const struct message_records *changes_since(struct slice position)
+{
+    const struct message *response =
+        ask(MESSAGE(RECORDS_READ, .records_read = {.position = position, .is_stream = true}));
+    assert_int_equal(response->type, MESSAGE_RECORDS);
+    return &response->records;
+}
+
+/* The edits fill one read of the log, but are only one record, so they do not fill the page. */
+static void the_change_stream_continues_in_a_log_that_was_read_in_part(void **state)
+{
+    (void)state;
+    solo_reopen(1, 1);
+    solo.config.change_retention_ms = DAY_MS;
+    solo_start();
+    const struct id lunch = conversation_make("lunch", "ann", NULL);
+    const struct id edited = send_text(lunch, "ann", "soup");
+    const struct slice start = changes_since(NOTHING)->position;
+    for (unsigned i = 0; i < PAGE_MAX_ROWS; i++) {
+        assert_asked(change_of(lunch, edited, "ann", CHANGE_EDIT, text_of("ann", "rice")),
+                     COLUMBA_OK);
+    }
+    send_text(lunch, "ann", "dessert");
+    const struct message_records *page = changes_since(start);
+    assert_true(page->more);
+    page = changes_since(page->position);
+    assert_false(page->more);
+    assert_non_null(memmem(page->packed.data, page->packed.size, "dessert", strlen("dessert")));
+}
+
 int test_solo_pages(void)
 {
     const struct CMUnitTest tests[] = {
+        TEST(the_change_stream_continues_in_a_log_that_was_read_in_part),
         TEST(messages_are_found_by_sender_and_by_the_type_of_their_newest_edit),
         TEST(pinned_messages_come_page_by_page),
         TEST(messages_that_are_over_cost_no_second_read_where_the_living_are_asked_for),
