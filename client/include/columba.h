@@ -51,11 +51,12 @@
  * the child's descriptors, without a callback and without a word to the nodes. A child that wants
  * to talk to the cluster makes a client of its own.
  *
- * Retries. Every call but columba_admin is idempotent, and the library repeats it on another node
- * when a connection breaks, a node does not answer, or the error is one that passes (with
- * exponential backoff and jitter) until the call's timeout is over. UNAVAILABLE (too few replicas
- * are alive) is asked of one more node and then reported at once. A call that ends in an error may
- * be repeated by the caller: a send with the id of the first attempt, so that there is one message.
+ * Retries. Every call but columba_admin and the conditional row writes is idempotent, and the
+ * library repeats it on another node when a connection breaks, a node does not answer, or the error
+ * is one that passes (with exponential backoff and jitter) until the call's timeout is over.
+ * UNAVAILABLE (too few replicas are alive) is asked of one more node and then reported at once. An
+ * idempotent call that ends in an error may be repeated by the caller: a send with the id of the
+ * first attempt, so that there is one message.
  *
  * Names of users and conversations are UTF-8 in Unicode's Normalization Form C, 1 to
  * COLUMBA_NAME_MAX_BYTES bytes, without control characters, line separators and marks that override

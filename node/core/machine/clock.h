@@ -1,6 +1,6 @@
 /*
  * This node's wall clock, as far as it may be believed. The shell compares it with the other nodes'
- * (gossip/clock.h) and tells the outcome (EVENT_CLOCK). A node whose clock is wrong coordinates
+ * (gossip/clocks.h) and tells the outcome (EVENT_CLOCK). A node whose clock is wrong coordinates
  * nothing: it would refuse the ids of healthy clients, or stamp what it writes with a wrong time.
  * It stays a replica, for that takes no clock.
  */
