@@ -25,11 +25,6 @@ __attribute__((format(printf, 2, 3))) static bool fail(struct byte_source *sourc
     return false;
 }
 
-bool byte_source_open(struct byte_source *source, const char *path)
-{
-    return byte_source_open_file(source, &(struct input_file){.path = path});
-}
-
 bool byte_source_open_file(struct byte_source *source, const struct input_file *file)
 {
     const char *path = file->path;

@@ -61,7 +61,6 @@ struct byte_source {
 };
 
 /* False: the reason stands in `problem`. Either way byte_source_close lets everything go. */
-bool byte_source_open(struct byte_source *source, const char *path);
 bool byte_source_open_file(struct byte_source *source, const struct input_file *file);
 void byte_source_close(struct byte_source *source);
 /* Up to `size` bytes, which must hold a character (4); 0 at the end; -1: failed, the reason stands

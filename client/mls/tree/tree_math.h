@@ -74,12 +74,6 @@ static inline uint32_t mls_node_at_level(uint32_t leaf, uint32_t level)
     return (leaf >> level << (level + 1)) + ((1u << level) - 1);
 }
 
-/* The level of the lowest common ancestor of two leaves. */
-static inline uint32_t mls_common_level(uint32_t a, uint32_t b)
-{
-    return a == b ? 0 : 32u - (uint32_t)__builtin_clz(a ^ b);
-}
-
 /* The smallest width that holds a leaf of this index. */
 static inline uint32_t mls_leaf_width_for(uint32_t last_leaf)
 {

@@ -11,9 +11,6 @@
 #include "base/slice.h"
 #include "node/store/row/schema.h"
 
-/* The start counter is in a sequence's high bits, a count in this many low ones. */
-#define SEQUENCE_COUNT_BITS 40
-
 struct core;
 struct op;
 

@@ -5,6 +5,7 @@
 #include <stdlib.h>
 
 #include "node/shell/report/report.h"
+#include "node/store/row/key.h"
 
 #define NUMBER_MASK ((UINT64_C(1) << SEQUENCE_COUNT_BITS) - 1)
 

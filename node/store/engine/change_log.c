@@ -1,8 +1,5 @@
 #include "node/store/engine/change_log.h"
 
-/* As in the outbox and the users' logs. */
-#define START_COUNT_SHIFT 40u
-
 struct probe {
     bool is_found;
     bool is_floor;
@@ -11,7 +8,7 @@ struct probe {
 
 uint64_t change_log_first_sequence(uint64_t start_count)
 {
-    return start_count << START_COUNT_SHIFT;
+    return start_count << SEQUENCE_COUNT_BITS;
 }
 
 struct key_bytes change_floor_key(void)

@@ -76,6 +76,9 @@ uint32_t clusterings_count(uint8_t table, struct slice sized);
 void clustering_of_id(enum table table, const struct id *id, uint8_t out_clustering[ID_BYTES]);
 struct id clustering_to_id(enum table table, const uint8_t clustering[ID_BYTES]);
 
+/* The start counter is in a sequence's high bits, a count in this many low ones. */
+#define SEQUENCE_COUNT_BITS 40
+
 /* LOCAL_OUTBOX, LOCAL_ARRIVAL, LOCAL_RUNS, LOCAL_TASK and LOCAL_CHANGES. */
 struct key_bytes local_sequence_key(enum local_table table, uint64_t sequence);
 /* False: not a key of the table. */

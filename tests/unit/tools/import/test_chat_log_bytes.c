@@ -135,7 +135,7 @@ static const char *read_in_pieces(const void *bytes, size_t size, size_t piece)
     }
     assert_true(dup2(ends[0], STDIN_FILENO) == 0 && close(ends[0]) == 0);
     assert_true(breaks_off || shutdown(ends[1], SHUT_WR) == 0);
-    assert_true(byte_source_open(&source, "-"));
+    assert_true(byte_source_open_file(&source, &(struct input_file){.path = "-"}));
     memset(text, '?', sizeof(text));
     size_t used = 0;
     ssize_t got;
