@@ -5,6 +5,7 @@ columba_library(columba_store
     SOURCES engine/batch_memory.c engine/damage.c engine/engine_memory.c engine/id_bound.c
             engine/change_log.c
             engine/sorted_map.c files/data_identity.c files/file_header.c rocksdb/memtable.c
+            rocksdb/prefix_tree.c
     LIBS columba_base)
 columba_library(columba_store_locked
     SOURCES engine/engine_locked.c

@@ -1,23 +1,22 @@
 /*
  * A record's links lie in front of it, the lowest level last, so its address is all there is to
- * know of it. A list begins with links that no record follows: its head. A prefix is a record too,
- * whose rest is the head of its list; that list is never empty.
+ * know of it. A list begins with links that no record follows: its head. Prefixes form one sorted
+ * chain, which the tree indexes; each has at least one record.
  */
 #include "node/store/rocksdb/memtable.h"
 
 #include <endian.h>
 #include <stdalign.h>
 #include <stdatomic.h>
-#include <xxhash.h>
 
 #include "base/assert.h"
+#include "base/list.h"
 #include "base/prefetch.h"
 #include "base/random.h"
+#include "node/store/rocksdb/prefix_tree.h"
 
 /* A quarter of each level is in the next: enough for 16 million records. */
 #define LEVELS 12u
-/* Beyond this many a search is quicker, and users can choose names that collide. */
-#define COLLISIONS_MAX 4u
 #define VERSION_BYTES 8u
 #define CACHE_LINE_BYTES 64u
 /* A usual message, with its link and key. */
@@ -25,20 +24,22 @@
 
 typedef _Atomic(const uint8_t *) record_link;
 
+_Static_assert(MEMTABLE_PREFIX_BYTES == PREFIX_MAX_BYTES, "the tree holds whole prefixes");
+
+/* With many users most prefixes get one record, so the head of a list comes with the second. */
 struct prefix {
-    uint8_t size;
-    uint8_t versioned[MEMTABLE_PREFIX_BYTES + VERSION_BYTES];
-    const uint8_t *collision; /* the next older prefix with the same shortcut */
-    uint64_t least_rank;      /* of its records; the inserting thread's */
-    record_link records[LEVELS];
+    struct prefix_key key;
+    _Atomic(struct prefix *) next;
+    record_link head;
+    const uint8_t *only; /* while there is no head; NULL in the sentinel */
+    uint64_t least_rank; /* of its records; the inserting thread's */
 };
 
 struct memtable {
     struct memtable_options options;
-    record_link prefixes[LEVELS];
+    struct prefix_tree tree;
+    struct prefix sentinel;
     uint64_t random;
-    /* By hash, the newest prefix. */
-    record_link shortcuts[];
 };
 
 /* Where a key belongs in a list. */
@@ -161,65 +162,52 @@ static const uint8_t *record_before(const uint8_t *head, const struct memtable_k
 
 /* ---- prefixes ---- */
 
-static const uint8_t *prefixes_head(const struct memtable *table)
+static void *aligned_allocate(const struct memtable_options *options, size_t size)
 {
-    return (const uint8_t *)(table->prefixes + LEVELS);
+    uint8_t *room = options->allocate(options->context, size + alignof(record_link) - 1);
+    return room + -(uintptr_t)room % alignof(record_link);
 }
 
-static const uint8_t *records_head(const uint8_t *prefix)
+static void *tree_allocate(struct prefix_tree *tree, size_t size)
 {
-    return (const uint8_t *)(((const struct prefix *)prefix)->records + LEVELS);
+    return aligned_allocate(&container_of(tree, struct memtable, tree)->options, size);
 }
 
-static struct memtable_key prefix_key_of(struct memtable_key key)
+static struct slice prefix_of(struct memtable_key key)
 {
     size_t size = key.bytes.size < MEMTABLE_PREFIX_BYTES ? key.bytes.size : MEMTABLE_PREFIX_BYTES;
-    return (struct memtable_key){.bytes = slice_of(key.bytes.data, size)};
+    return slice_of(key.bytes.data, size);
 }
 
-static uint32_t shortcut_of(const struct memtable *table, const struct memtable_key *key)
+static struct prefix *prefix_floor(const struct memtable *table, struct slice bytes,
+                                   enum prefix_bound bound)
 {
-    return (uint32_t)XXH3_64bits(key->bytes.data, key->bytes.size) % table->options.shortcuts;
+    return container_of(prefix_tree_floor(&table->tree, bytes, bound), struct prefix, key);
 }
 
-/* NULL: it is not there; only then is its place told. */
-static const uint8_t *prefix_find(const struct memtable *table, const struct memtable_key *key,
-                                  uint32_t shortcut, struct place *out_place)
+static int prefix_compare(const struct prefix *prefix, struct slice bytes)
 {
-    const uint8_t *prefix = atomic_load_explicit(&table->shortcuts[shortcut], memory_order_acquire);
-    for (unsigned i = 0; prefix != NULL && i < COLLISIONS_MAX; i++) {
-        prefetch(link_of(records_head(prefix), 0));
-        if (record_has_key(prefix, key)) {
-            return prefix;
-        }
-        prefix = ((const struct prefix *)prefix)->collision;
+    return prefix->only == NULL ? -1 : slice_compare(prefix_key_slice(&prefix->key), bytes);
+}
+
+static struct memtable_cursor prefix_first(const struct prefix *prefix)
+{
+    if (prefix == NULL) {
+        return (struct memtable_cursor){0};
     }
-    place_find(prefixes_head(table), key, out_place);
-    return record_has_key(out_place->after, key) ? out_place->after : NULL;
+    const uint8_t *head = prefix->head;
+    return (struct memtable_cursor){head != NULL ? record_next(head, 0) : prefix->only, prefix};
 }
 
-static const uint8_t *prefix_reserve(struct memtable *table, struct slice bytes, uint32_t shortcut)
-{
-    struct prefix *prefix = (struct prefix *)memtable_reserve(table, sizeof(*prefix));
-    *prefix =
-        (struct prefix){.size = (uint8_t)(bytes.size + VERSION_BYTES), .least_rank = UINT64_MAX};
-    prefix->collision = atomic_load_explicit(&table->shortcuts[shortcut], memory_order_relaxed);
-    memcpy(prefix->versioned, bytes.data, bytes.size);
-    return (const uint8_t *)prefix;
-}
-
-static struct memtable_cursor prefix_first(const uint8_t *prefix)
-{
-    return (struct memtable_cursor){
-        .record = prefix == NULL ? NULL : record_next(records_head(prefix), 0), .prefix = prefix};
-}
-
-static struct memtable_cursor prefix_last_before(const uint8_t *prefix,
+static struct memtable_cursor prefix_last_before(const struct prefix *prefix,
                                                  const struct memtable_key *key)
 {
-    return (struct memtable_cursor){
-        .record = prefix == NULL ? NULL : record_before(records_head(prefix), key),
-        .prefix = prefix};
+    const uint8_t *head = prefix->head;
+    if (head != NULL) {
+        return (struct memtable_cursor){record_before(head, key), prefix};
+    }
+    return (struct memtable_cursor){record_is_before(prefix->only, key) ? prefix->only : NULL,
+                                    prefix};
 }
 
 /* Records lie in the order in which they came, so a page's are far apart. To ask for the size would
@@ -232,106 +220,125 @@ static void record_prefetch(const uint8_t *record)
 }
 
 /* Where a prefix's records have ended, the next one's begin. */
-static struct memtable_cursor cursor_at(const uint8_t *prefix, const uint8_t *record)
+static struct memtable_cursor cursor_at(const struct prefix *prefix, const uint8_t *record)
 {
-    if (record == NULL) {
-        return prefix_first(record_next(prefix, 0));
+    if (record != NULL) {
+        record_prefetch(record_next(record, 0));
+        return (struct memtable_cursor){.record = record, .prefix = prefix};
     }
-    record_prefetch(record_next(record, 0));
-    return (struct memtable_cursor){.record = record, .prefix = prefix};
+    prefix = prefix->next;
+    const struct prefix *ahead = prefix == NULL ? NULL : prefix->next;
+    if (ahead != NULL) { /* a flush visits them all */
+        const uint8_t *head = ahead->head;
+        const uintptr_t next = (uintptr_t)ahead->next;
+        record_prefetch(head != NULL ? head : ahead->only);
+        prefetch((const void *)next);
+        prefetch((const void *)(next + sizeof *ahead - 1));
+    }
+    return prefix_first(prefix);
+}
+
+static void prefix_add(struct memtable *table, struct prefix *before, const uint8_t *reserved)
+{
+    const struct memtable_key key = memtable_key_of(reserved);
+    const struct slice bytes = prefix_of(key);
+    struct prefix *prefix = aligned_allocate(&table->options, sizeof *prefix);
+    *prefix = (struct prefix){.key.size = (uint8_t)bytes.size,
+                              .next = before->next,
+                              .only = reserved,
+                              .least_rank = key_rank(key.bytes, MEMTABLE_PREFIX_BYTES)};
+    memcpy(prefix->key.bytes, bytes.data, bytes.size);
+    atomic_init(link_of(reserved, 0), NULL);
+    atomic_store_explicit(&before->next, prefix, memory_order_release);
+    prefix_tree_insert(&table->tree, &prefix->key);
+}
+
+static const uint8_t *prefix_head(struct memtable *table, struct prefix *prefix)
+{
+    if (prefix->head == NULL) {
+        record_link *links = aligned_allocate(&table->options, LEVELS * sizeof *links);
+        const uint8_t *head = (const uint8_t *)(links + LEVELS);
+        for (unsigned level = 0; level < LEVELS; level++) {
+            atomic_init(link_of(head, level), level == 0 ? prefix->only : NULL);
+        }
+        atomic_store_explicit(&prefix->head, head, memory_order_release);
+    }
+    return prefix->head;
 }
 
 /* ---- the table ---- */
 
-size_t memtable_bytes(uint32_t shortcuts)
+struct memtable *memtable_create(const struct memtable_options *options)
 {
-    return sizeof(struct memtable) + shortcuts * sizeof(record_link);
-}
-
-struct memtable *memtable_init(void *room, const struct memtable_options *options)
-{
-    COLUMBA_ASSERT(options->shortcuts > 0);
-    struct memtable *table = room;
-    table->options = *options;
-    table->random = options->seed;
+    struct memtable *table = aligned_allocate(options, sizeof *table);
+    *table = (struct memtable){
+        .options = *options, .tree.allocate = tree_allocate, .random = options->seed};
+    prefix_tree_init(&table->tree, &table->sentinel.key);
     return table;
-}
-
-/* The eight bytes after the prefix. A key of lower rank sorts first. */
-static uint64_t rank_of(struct slice key)
-{
-    uint64_t rank = 0;
-    for (size_t i = MEMTABLE_PREFIX_BYTES; i < MEMTABLE_PREFIX_BYTES + sizeof rank; i++) {
-        rank = rank << 8 | (i < key.size ? key.data[i] : 0u);
-    }
-    return rank;
-}
-
-/* A new message goes first without a look at the one before it, which is in no CPU cache. */
-static bool prefix_insert(const uint8_t *prefix, const uint8_t *reserved)
-{
-    uint64_t *least_rank = &((struct prefix *)(uintptr_t)prefix)->least_rank;
-    const uint64_t rank = rank_of(memtable_key_of(reserved).bytes);
-    if (rank >= *least_rank) {
-        return record_insert(records_head(prefix), reserved);
-    }
-    struct place place;
-    for (unsigned level = 0; level < LEVELS; level++) {
-        place.before[level] = records_head(prefix);
-    }
-    record_place(reserved, &place);
-    *least_rank = rank;
-    return true;
 }
 
 bool memtable_insert(struct memtable *table, const uint8_t *reserved)
 {
-    const struct memtable_key key = prefix_key_of(memtable_key_of(reserved));
-    const uint32_t shortcut = shortcut_of(table, &key);
-    struct place place;
-    const uint8_t *found = prefix_find(table, &key, shortcut, &place);
-    const uint8_t *prefix = found != NULL ? found : prefix_reserve(table, key.bytes, shortcut);
-    const bool is_new = prefix_insert(prefix, reserved);
-    if (found == NULL) {
-        record_place(prefix, &place); /* only now: nobody may find it empty */
-        atomic_store_explicit(&table->shortcuts[shortcut], prefix, memory_order_release);
+    const struct memtable_key key = memtable_key_of(reserved);
+    struct prefix *prefix = prefix_floor(table, prefix_of(key), PREFIX_AT_OR_BELOW);
+    if (prefix_compare(prefix, prefix_of(key)) != 0) {
+        prefix_add(table, prefix, reserved);
+        return true;
     }
-    return is_new;
+    const uint8_t *head = prefix_head(table, prefix);
+    const uint64_t rank = key_rank(key.bytes, MEMTABLE_PREFIX_BYTES);
+    if (rank >= prefix->least_rank) {
+        return record_insert(head, reserved);
+    }
+    /* A new message goes first without a look at the one before it, which is in no CPU cache. */
+    struct place place;
+    for (unsigned level = 0; level < LEVELS; level++) {
+        place.before[level] = head;
+    }
+    record_place(reserved, &place);
+    prefix->least_rank = rank;
+    return true;
 }
 
 struct memtable_cursor memtable_first(const struct memtable *table)
 {
-    return prefix_first(record_next(prefixes_head(table), 0));
+    return prefix_first(table->sentinel.next);
 }
 
 struct memtable_cursor memtable_last(const struct memtable *table)
 {
-    return prefix_last_before(record_before(prefixes_head(table), NULL), NULL);
+    uint8_t greatest[MEMTABLE_PREFIX_BYTES];
+    memset(greatest, UINT8_MAX, sizeof greatest);
+    return prefix_last_before(
+        prefix_floor(table, slice_of(greatest, sizeof greatest), PREFIX_AT_OR_BELOW), NULL);
 }
 
 struct memtable_cursor memtable_at_or_after(const struct memtable *table, struct memtable_key key)
 {
-    const struct memtable_key prefix_key = prefix_key_of(key);
-    struct place place;
-    const uint8_t *prefix =
-        prefix_find(table, &prefix_key, shortcut_of(table, &prefix_key), &place);
-    if (prefix == NULL) {
-        return prefix_first(place.after);
+    const struct prefix *prefix = prefix_floor(table, prefix_of(key), PREFIX_AT_OR_BELOW);
+    /* More than one step only for what was inserted meanwhile. */
+    while (prefix != NULL && prefix_compare(prefix, prefix_of(key)) < 0) {
+        prefix = prefix->next;
     }
-    place_find(records_head(prefix), &key, &place);
+    if (prefix == NULL || prefix_compare(prefix, prefix_of(key)) > 0) {
+        return prefix_first(prefix);
+    }
+    const uint8_t *head = prefix->head;
+    if (head == NULL) {
+        return cursor_at(prefix, record_is_before(prefix->only, &key) ? NULL : prefix->only);
+    }
+    struct place place;
+    place_find(head, &key, &place);
     return cursor_at(prefix, place.after);
 }
 
 struct memtable_cursor memtable_last_before(const struct memtable *table, struct memtable_key key)
 {
-    const struct memtable_key prefix_key = prefix_key_of(key);
-    struct place place;
-    const uint8_t *prefix =
-        prefix_find(table, &prefix_key, shortcut_of(table, &prefix_key), &place);
-    struct memtable_cursor own = prefix_last_before(prefix, &key);
+    const struct memtable_cursor own =
+        prefix_last_before(prefix_floor(table, prefix_of(key), PREFIX_AT_OR_BELOW), &key);
     return own.record != NULL
                ? own
-               : prefix_last_before(record_before(prefixes_head(table), &prefix_key), NULL);
+               : prefix_last_before(prefix_floor(table, prefix_of(key), PREFIX_BELOW), NULL);
 }
 
 struct memtable_cursor memtable_next(struct memtable_cursor cursor)

@@ -1,7 +1,8 @@
 /*
- * The order of what RocksDB has not yet written into a table: a skip list (Pugh 1990) of prefixes,
- * each with a skip list of its records. A conversation's newest message is the first of its prefix,
- * so it is inserted and found without a search (docs/internals/design/storage.md).
+ * The order of what RocksDB has not yet written into a table: a tree of prefixes,
+ * each with a skip list (Pugh 1990) of its records. A conversation's newest message is the first of
+ * its prefix, so it is inserted and found without a search of that list
+ * (docs/internals/design/storage.md).
  *
  * A record is RocksDB's: [size of the next two, varint][key][version, u64 little-endian][the rest].
  * Records are in the order of their keys' bytes, those of one key the highest version first.
@@ -23,8 +24,7 @@ struct memtable_options {
     /* Of any alignment. It does not fail, and what it gives lives as long as the table. */
     void *(*allocate)(void *context, size_t size);
     void *context;
-    uint32_t shortcuts; /* about so many prefixes are found without a search; not 0 */
-    uint64_t seed;      /* who knows it can choose keys that make searches long */
+    uint64_t seed; /* who knows it can choose keys that make searches long */
 };
 
 struct memtable_key {
@@ -33,13 +33,12 @@ struct memtable_key {
 };
 
 struct memtable_cursor {
-    const uint8_t *record; /* NULL: there is none */
-    const uint8_t *prefix; /* for the table */
+    const uint8_t *record;       /* NULL: there is none */
+    const struct prefix *prefix; /* for the table */
 };
 
-size_t memtable_bytes(uint32_t shortcuts);
-/* room: memtable_bytes of zeros, aligned for a pointer; the caller's to release. */
-struct memtable *memtable_init(void *room, const struct memtable_options *options);
+/* All of it is in memory from `allocate`. */
+struct memtable *memtable_create(const struct memtable_options *options);
 
 /* Room for a record, which is written before it is inserted. */
 uint8_t *memtable_reserve(struct memtable *table, size_t size);

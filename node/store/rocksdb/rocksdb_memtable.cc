@@ -1,7 +1,9 @@
 #include <pthread.h>
 #include <rocksdb/memtablerep.h>
 #include <sodium.h>
+#include <sys/mman.h>
 
+#include <atomic>
 #include <exception>
 #include <memory>
 #include <vector>
@@ -118,11 +120,16 @@ class ArenaCursor final : public Cursor
 class Table final : public MemTableRep
 {
   public:
-    Table(Allocator *allocator, uint32_t shortcuts)
-        : MemTableRep(allocator), room_(memtable_bytes(shortcuts))
+    explicit Table(Allocator *allocator) : MemTableRep(allocator)
     {
-        const memtable_options options = {Take, this, shortcuts, randombytes_random()};
-        table_ = memtable_init(room_.data(), &options);
+        const memtable_options options = {Take, this, randombytes_random()};
+        table_ = memtable_create(&options);
+    }
+    ~Table() override
+    {
+        for (void *block : blocks_) {
+            munmap(block, BLOCK_BYTES);
+        }
     }
     KeyHandle Allocate(size_t size, char **out_record) override
     {
@@ -152,29 +159,61 @@ class Table final : public MemTableRep
     {
         return arena != nullptr ? new ArenaCursor(table_) : new Cursor(table_);
     }
-    /* All that grows is the allocator's, and counted there. */
+    /* Beyond what RocksDB's allocator counts. */
     size_t ApproximateMemoryUsage() override
     {
-        return 0;
+        return block_used_bytes_.load(std::memory_order_relaxed);
     }
 
   private:
-    static void *Take(void *table, size_t size)
+    /* Searches and flushes jump all over a table, so a large one lies in huge pages. The first
+     * records do not, which keeps an idle node small. */
+    static constexpr size_t SMALL_TABLE_BYTES = size_t{8} << 20;
+    static constexpr size_t BLOCK_BYTES = size_t{16} << 20;
+
+    static void *Take(void *context, size_t size)
     {
-        char *room;
-        return static_cast<Table *>(table)->MemTableRep::Allocate(size, &room);
+        Table *table = static_cast<Table *>(context);
+        if (size > table->left_bytes_ && table->arena_bytes_ >= SMALL_TABLE_BYTES &&
+            size <= BLOCK_BYTES) {
+            table->BlockAdd();
+        }
+        char *room = table->next_;
+        if (size > table->left_bytes_) {
+            table->arena_bytes_ += size;
+            return table->MemTableRep::Allocate(size, &room);
+        }
+        table->next_ += size;
+        table->left_bytes_ -= size;
+        table->block_used_bytes_.store(table->ApproximateMemoryUsage() + size,
+                                       std::memory_order_relaxed);
+        return room;
     }
 
-    std::vector<char> room_;
+    /* If this fails, RocksDB's allocator reports the lack of memory. */
+    void BlockAdd()
+    {
+        void *block =
+            mmap(nullptr, BLOCK_BYTES, PROT_READ | PROT_WRITE, MAP_PRIVATE | MAP_ANONYMOUS, -1, 0);
+        if (block != MAP_FAILED) {
+            (void)madvise(block, BLOCK_BYTES, MADV_HUGEPAGE); /* a kernel may have none */
+            blocks_.push_back(block);
+            next_ = static_cast<char *>(block);
+            left_bytes_ = BLOCK_BYTES;
+        }
+    }
+
+    std::vector<void *> blocks_;
+    char *next_ = nullptr;
+    size_t left_bytes_ = 0;
+    size_t arena_bytes_ = 0;
+    std::atomic<size_t> block_used_bytes_{0};
     memtable *table_;
 };
 
 class Factory final : public MemTableRepFactory
 {
   public:
-    explicit Factory(uint32_t shortcuts) : shortcuts_(shortcuts)
-    {
-    }
     const char *Name() const override
     {
         return "columba.memtable";
@@ -183,16 +222,13 @@ class Factory final : public MemTableRepFactory
     MemTableRep *CreateMemTableRep(const MemTableRep::KeyComparator &, Allocator *allocator,
                                    const SliceTransform *, Logger *) override
     {
-        return new Table(allocator, shortcuts_);
+        return new Table(allocator);
     }
-
-  private:
-    uint32_t shortcuts_;
 };
 
 } // namespace
 
-void rocksdb_memtable_use(rocksdb_options_t *options, uint32_t shortcuts)
+void rocksdb_memtable_use(rocksdb_options_t *options)
 {
-    options->rep.memtable_factory = std::make_shared<Factory>(shortcuts);
+    options->rep.memtable_factory = std::make_shared<Factory>();
 }

@@ -5,6 +5,6 @@
 #include <rocksdb/c.h>
 
 /* For a family whose keys are in the order of their bytes, without concurrent writes. */
-void rocksdb_memtable_use(rocksdb_options_t *options, uint32_t shortcuts);
+void rocksdb_memtable_use(rocksdb_options_t *options);
 
 #endif

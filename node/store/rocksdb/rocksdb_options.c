@@ -50,8 +50,6 @@
  */
 #define INFO_LOG_HEADERS 5
 
-/* A memtable's shortcuts take a 256th of its size beside it. */
-#define BYTES_PER_SHORTCUT (2u * KIB)
 _Static_assert(ROCKSDB_PREFIX_BYTES == MEMTABLE_PREFIX_BYTES, "what is read together is one list");
 
 /*
@@ -118,7 +116,7 @@ static void space_set(rocksdb_options_t *space, const struct engine_rocksdb_opti
     rocksdb_options_set_write_buffer_size(space, options->memtable_bytes);
     rocksdb_options_set_max_write_buffer_number(space, MEMTABLES_MAX);
 #ifdef COLUMBA_ROCKSDB_INTERNALS /* else RocksDB's skip list (rocksdb.cmake) */
-    rocksdb_memtable_use(space, 1 + (uint32_t)(options->memtable_bytes / BYTES_PER_SHORTCUT));
+    rocksdb_memtable_use(space);
 #endif
     rocksdb_options_set_prefix_extractor(
         space, rocksdb_slicetransform_create_fixed_prefix(ROCKSDB_PREFIX_BYTES));

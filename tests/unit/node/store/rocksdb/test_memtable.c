@@ -32,12 +32,12 @@ static void *block_take(void *context, size_t size)
     return memset(block + skew, 0xa5, size);
 }
 
-static void table_make(uint32_t shortcuts, uint64_t seed)
+static void table_make(uint64_t seed)
 {
-    const struct memtable_options options = {block_take, &dice, shortcuts, seed};
+    const struct memtable_options options = {block_take, &dice, seed};
     random_init(&dice, 1);
+    table = memtable_create(&options);
     taken_bytes = 0;
-    table = memtable_init(blocks[block_count++] = calloc(1, memtable_bytes(shortcuts)), &options);
 }
 
 static void table_drop(void)
@@ -95,14 +95,14 @@ static void cursor_check(struct memtable_cursor cursor, const uint8_t *const *ex
     }
 }
 
-static void history_play(uint32_t shortcuts)
+static void history_play(uint32_t seed)
 {
     enum { STEPS = 1000 };
     static uint8_t bytes[KEY_MAX];
     const uint8_t *sorted[STEPS + 2] = {0}; /* between two NULLs */
     size_t count = 0;
-    table_make(shortcuts, shortcuts);
-    random_init(&dice, shortcuts);
+    table_make(seed);
+    random_init(&dice, seed);
     for (unsigned step = 0; step < STEPS; step++) {
         const struct memtable_key key = key_drawn(bytes);
         size_t at = 1;
@@ -158,11 +158,11 @@ static clock_t filled(uint32_t count, uint32_t prefix_step, uint32_t rest_step)
 static void ascending_keys_do_not_make_searches_long(void **state)
 {
     (void)state;
-    table_make(64, 1);
+    table_make(1);
     const clock_t in_front = filled(RECORDS_MAX / 2, 0, UINT32_MAX);
-    table_make(64, 1);
+    table_make(1);
     assert_in_range(filled(RECORDS_MAX / 2, 0, 1), 0, 150 * in_front);
-    table_make(64, 1);
+    table_make(1);
     assert_in_range(filled(RECORDS_MAX / 2, 1, 0), 0, 150 * in_front);
 }
 
@@ -171,7 +171,7 @@ static void a_record_takes_under_twenty_bytes_beside_itself_as_the_seed_has_it(v
     (void)state;
     size_t taken[2];
     for (unsigned seed = 0; seed < 2; seed++) {
-        table_make(1, seed);
+        table_make(seed);
         filled(2000, 0, UINT32_MAX);
         assert_in_range(taken[seed] = taken_bytes, 2000 * (41 + 17), 2000 * (41 + 19));
     }
@@ -181,7 +181,7 @@ static void a_record_takes_under_twenty_bytes_beside_itself_as_the_seed_has_it(v
 static void the_luckiest_record_has_no_more_levels_than_a_head(void **state)
 {
     (void)state;
-    table_make(1, -UINT64_C(0x9e3779b97f4a7c15)); /* its first number is 0 */
+    table_make(-UINT64_C(0x9e3779b97f4a7c15)); /* its first number is 0 */
     memtable_reserve(table, 0);
     assert_int_equal(taken_bytes, 12 * sizeof(void *) + sizeof(void *) - 1);
     table_drop();
@@ -192,19 +192,41 @@ static void a_newest_message_is_compared_with_the_one_before_alone(void **state)
 {
     (void)state;
     uint8_t bytes[32];
-    table_make(4096, 1);
+    table_make(1);
     for (uint32_t i = 2000; i-- > 0;) {
         inserted(key_numbered(bytes, i / 200, i));
     }
     const struct memtable_cursor own = memtable_at_or_after(table, key_numbered(bytes, 5, 0));
     for (struct memtable_cursor at = memtable_first(table); at.record; at = memtable_next(at)) {
         *(uint8_t *)at.record = at.record == own.record ? *at.record : 0;
-        *(uint8_t *)at.prefix = at.prefix == own.prefix ? *at.prefix : 0;
     }
     const uint8_t *newest = inserted(key_numbered(bytes, 5, 1));
     cursor_check(memtable_at_or_after(table, key_numbered(bytes, 5, 0)),
                  (const uint8_t *[]){newest, own.record});
     table_drop();
+}
+
+/* A tree of several levels. At offset 6 many prefixes share a rank, and at 12 all do. */
+static void each_of_many_prefixes_is_found_between_its_neighbours(void **state)
+{
+    (void)state;
+    enum { COUNT = 1 << 14, STEP = 20 };
+    static const uint8_t *sorted[COUNT + 3];
+    for (size_t offset = 0; offset <= 12; offset += 6) {
+        uint8_t bytes[32] = {0};
+        const struct memtable_key key = {.bytes = slice_of(bytes, sizeof bytes)};
+        table_make(1);
+        for (uint32_t i = 0, number = 0; i < COUNT; i++, number = (number * 4093 + 7) % COUNT) {
+            bytes_put_u32_be(bytes + offset, number * STEP);
+            assert_non_null(sorted[number + 1] = inserted(key));
+        }
+        for (uint32_t i = 0; i < 2 * COUNT; i++) {
+            bytes_put_u32_be(bytes + offset, i * STEP / 2);
+            cursor_check(memtable_last_before(table, key), sorted + (i + 1) / 2);
+            cursor_check(memtable_at_or_after(table, key), sorted + (i + 1) / 2 + 1);
+        }
+        table_drop();
+    }
 }
 
 static atomic_uint written;
@@ -245,7 +267,7 @@ static void what_is_inserted_meanwhile_hides_nothing_from_a_reader(void **state)
     uint8_t bytes[32];
     unsigned wrong = 0;
     pthread_t writer;
-    table_make(1, 1);
+    table_make(1);
     inserted(key_raced(bytes, 0));
     assert_int_equal(pthread_create(&writer, NULL, writer_run, NULL), 0);
     do {
@@ -260,6 +282,7 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(every_search_ends_where_it_would_in_a_sorted_array),
+        cmocka_unit_test(each_of_many_prefixes_is_found_between_its_neighbours),
         cmocka_unit_test(ascending_keys_do_not_make_searches_long),
         cmocka_unit_test(a_record_takes_under_twenty_bytes_beside_itself_as_the_seed_has_it),
         cmocka_unit_test(the_luckiest_record_has_no_more_levels_than_a_head),

@@ -1,0 +1,197 @@
+#include "node/store/rocksdb/prefix_tree.h"
+
+#include <stdatomic.h>
+
+#include "base/assert.h"
+#include "base/bytes.h"
+#include "base/prefetch.h"
+
+/* A node is eight cache lines, which the processor fetches side by side. */
+#define ENTRIES_MAX 30U
+#define CACHE_LINE_BYTES 64U
+
+/* Entry 0 is the lowest, and within the bound of every search that reaches the node. */
+struct prefix_node {
+    atomic_uint count;
+    bool is_leaf;
+    struct prefix_key *lowest;
+    uint64_t ranks[ENTRIES_MAX];
+    _Atomic(void *) items[ENTRIES_MAX]; /* keys in a leaf, otherwise nodes */
+};
+
+struct search {
+    struct slice key;
+    uint64_t rank;
+    enum prefix_bound bound;
+};
+
+uint64_t key_rank(struct slice key, size_t offset)
+{
+    uint8_t padded[sizeof(uint64_t)] = {0};
+    if (key.size >= offset + sizeof padded) {
+        return bytes_get_u64_be(key.data + offset);
+    }
+    if (key.size > offset) {
+        memcpy(padded, key.data + offset, key.size - offset);
+    }
+    return bytes_get_u64_be(padded);
+}
+
+static struct prefix_key *entry_key(const struct prefix_node *node, unsigned entry)
+{
+    void *item = node->items[entry];
+    return node->is_leaf ? item : ((struct prefix_node *)item)->lowest;
+}
+
+static bool entry_is_before(const struct prefix_node *node, unsigned a, unsigned b)
+{
+    if (node->ranks[a] != node->ranks[b]) {
+        return node->ranks[a] < node->ranks[b];
+    }
+    return a == 0 || slice_compare(prefix_key_slice(entry_key(node, a)),
+                                   prefix_key_slice(entry_key(node, b))) < 0;
+}
+
+static bool entry_is_within(const struct prefix_node *node, unsigned entry,
+                            const struct search *search)
+{
+    const int order = slice_compare(prefix_key_slice(entry_key(node, entry)), search->key);
+    return order < 0 || (order == 0 && search->bound == PREFIX_AT_OR_BELOW);
+}
+
+/* The greatest entry within the bound. Keys are in no CPU cache, so they only break ties. */
+static unsigned entry_find(const struct prefix_node *node, unsigned count,
+                           const struct search *search)
+{
+    unsigned best = 0;
+    uint64_t gap = UINT64_MAX; /* to the next lower rank; that of a higher one wraps around */
+    for (unsigned i = 0; i < count; i++) {
+        const uint64_t its = search->rank - 1 - node->ranks[i];
+        gap = its < gap ? its : gap;
+        if (its == UINT64_MAX && entry_is_within(node, i, search) &&
+            entry_is_before(node, best, i)) {
+            best = i;
+        }
+    }
+    if (node->ranks[best] == search->rank) {
+        return best;
+    }
+    const uint64_t lower = search->rank - 1 - gap;
+    COLUMBA_ASSERT(lower < search->rank);
+    for (unsigned i = 1; i < count; i++) {
+        if (node->ranks[i] == lower && entry_is_before(node, best, i)) {
+            best = i;
+        }
+    }
+    return best;
+}
+
+static void *item_find(const struct prefix_node *node, const struct search *search)
+{
+    for (size_t at = 0; at < sizeof *node; at += CACHE_LINE_BYTES) {
+        prefetch((const uint8_t *)node + at);
+    }
+    /* If a child was split meanwhile, the item may be only its lower half. This repeats at most
+     * ENTRIES_MAX times. */
+    for (;;) {
+        const unsigned count = node->count;
+        void *item = node->items[entry_find(node, count, search)];
+        if (node->count == count) {
+            return item;
+        }
+    }
+}
+
+static struct prefix_node *node_create(struct prefix_tree *tree, bool is_leaf,
+                                       struct prefix_key *lowest)
+{
+    struct prefix_node *node = tree->allocate(tree, sizeof *node);
+    atomic_init(&node->count, 0);
+    node->is_leaf = is_leaf;
+    node->lowest = lowest;
+    return node;
+}
+
+static void node_append(struct prefix_node *node, uint64_t rank, void *item)
+{
+    const unsigned count = node->count;
+    COLUMBA_ASSERT(count < ENTRIES_MAX);
+    COLUMBA_ASSERT(count == 0 || rank >= node->ranks[0]);
+    node->ranks[count] = rank;
+    atomic_store_explicit(&node->items[count], item, memory_order_relaxed);
+    atomic_store_explicit(&node->count, count + 1, memory_order_release);
+}
+
+static struct prefix_node *half_copy(struct prefix_tree *tree, const struct prefix_node *full,
+                                     const uint8_t entries[ENTRIES_MAX / 2])
+{
+    struct prefix_node *half = node_create(tree, full->is_leaf, entry_key(full, entries[0]));
+    for (unsigned i = 0; i < ENTRIES_MAX / 2; i++) {
+        node_append(half, full->ranks[entries[i]], full->items[entries[i]]);
+    }
+    return half;
+}
+
+static void child_split(struct prefix_tree *tree, struct prefix_node *parent, unsigned entry)
+{
+    const struct prefix_node *full = parent->items[entry];
+    COLUMBA_ASSERT(!parent->is_leaf);
+    COLUMBA_ASSERT(full->count == ENTRIES_MAX);
+    uint8_t sorted[ENTRIES_MAX] = {0};
+    for (uint8_t i = 1; i < ENTRIES_MAX; i++) {
+        unsigned at = i;
+        for (; at > 1 && entry_is_before(full, i, sorted[at - 1]); at--) {
+            sorted[at] = sorted[at - 1];
+        }
+        sorted[at] = i;
+    }
+    /* The upper half first, so that its keys can be reached at all times. */
+    struct prefix_node *upper = half_copy(tree, full, sorted + ENTRIES_MAX / 2);
+    node_append(parent, upper->ranks[0], upper);
+    parent->items[entry] = half_copy(tree, full, sorted);
+}
+
+void prefix_tree_init(struct prefix_tree *tree, struct prefix_key *sentinel)
+{
+    COLUMBA_ASSERT(sentinel->size == 0);
+    struct prefix_node *root = node_create(tree, true, sentinel);
+    node_append(root, 0, sentinel);
+    atomic_init(&tree->root, root);
+}
+
+/* Full nodes are split on the way down, so a parent always has room. */
+void prefix_tree_insert(struct prefix_tree *tree, struct prefix_key *key)
+{
+    const struct slice bytes = prefix_key_slice(key);
+    const struct search search = {bytes, key_rank(bytes, 0), PREFIX_BELOW};
+    struct prefix_node *node = tree->root;
+    if (node->count == ENTRIES_MAX) {
+        node = node_create(tree, false, node->lowest);
+        node_append(node, 0, tree->root);
+        tree->root = node;
+    }
+    while (!node->is_leaf) {
+        const unsigned entry = entry_find(node, node->count, &search);
+        struct prefix_node *child = node->items[entry];
+        if (child->count == ENTRIES_MAX) {
+            child_split(tree, node, entry);
+        } else {
+            node = child;
+        }
+    }
+    node_append(node, search.rank, key);
+}
+
+struct prefix_key *prefix_tree_floor(const struct prefix_tree *tree, struct slice key,
+                                     enum prefix_bound bound)
+{
+    const struct search search = {key, key_rank(key, 0), bound};
+    const struct prefix_node *node = tree->root;
+    for (;;) {
+        void *item = item_find(node, &search);
+        if (node->is_leaf) {
+            return item;
+        }
+        node = item;
+    }
+}

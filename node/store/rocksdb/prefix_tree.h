@@ -1,0 +1,43 @@
+/*
+ * A B+ tree that finds the greatest prefix at or below a key. Nodes hold the first eight bytes of
+ * each prefix, so a search among millions waits for memory about twice, however tokens are spread.
+ *
+ * One thread inserts while any number search, without locks. A node is unsorted and only grows; a
+ * full one is replaced by two copies. A search finds everything inserted before it began.
+ */
+#ifndef COLUMBA_NODE_STORE_PREFIX_TREE_H
+#define COLUMBA_NODE_STORE_PREFIX_TREE_H
+
+#include "base/slice.h"
+
+#define PREFIX_MAX_BYTES 25U
+
+struct prefix_key {
+    uint8_t size;
+    uint8_t bytes[PREFIX_MAX_BYTES];
+};
+
+struct prefix_tree {
+    /* Returns memory aligned for a pointer, which lives as long as the tree. Cannot fail. */
+    void *(*allocate)(struct prefix_tree *tree, size_t size);
+    _Atomic(struct prefix_node *) root;
+};
+
+enum prefix_bound { PREFIX_BELOW, PREFIX_AT_OR_BELOW };
+
+static inline struct slice prefix_key_slice(const struct prefix_key *key)
+{
+    return slice_of(key->bytes, key->size);
+}
+
+/* The eight bytes from `offset` on, padded with zeros. A lower rank sorts first. */
+uint64_t key_rank(struct slice key, size_t offset);
+
+/* `allocate` must be set. `sentinel` is empty, and sorts before every key, even an empty one. */
+void prefix_tree_init(struct prefix_tree *tree, struct prefix_key *sentinel);
+/* The key is not in the tree yet, and is not copied. */
+void prefix_tree_insert(struct prefix_tree *tree, struct prefix_key *key);
+struct prefix_key *prefix_tree_floor(const struct prefix_tree *tree, struct slice key,
+                                     enum prefix_bound bound);
+
+#endif
