@@ -280,7 +280,8 @@ struct memtable *memtable_create(const struct memtable_options *options)
 bool memtable_insert(struct memtable *table, const uint8_t *reserved)
 {
     const struct memtable_key key = memtable_key_of(reserved);
-    struct prefix *prefix = prefix_floor(table, prefix_of(key), PREFIX_AT_OR_BELOW);
+    struct prefix *prefix =
+        container_of(prefix_tree_locate(&table->tree, prefix_of(key)), struct prefix, key);
     if (prefix_compare(prefix, prefix_of(key)) != 0) {
         prefix_add(table, prefix, reserved);
         return true;

@@ -86,11 +86,16 @@ static unsigned entry_find(const struct prefix_node *node, unsigned count,
     return best;
 }
 
-static void *item_find(const struct prefix_node *node, const struct search *search)
+static void node_prefetch(const struct prefix_node *node)
 {
     for (size_t at = 0; at < sizeof *node; at += CACHE_LINE_BYTES) {
         prefetch((const uint8_t *)node + at);
     }
+}
+
+static void *item_find(const struct prefix_node *node, const struct search *search)
+{
+    node_prefetch(node);
     /* If a child was split meanwhile, the item may be only its lower half. This repeats at most
      * ENTRIES_MAX times. */
     for (;;) {
@@ -160,10 +165,9 @@ void prefix_tree_init(struct prefix_tree *tree, struct prefix_key *sentinel)
 }
 
 /* Full nodes are split on the way down, so a parent always has room. */
-void prefix_tree_insert(struct prefix_tree *tree, struct prefix_key *key)
+struct prefix_key *prefix_tree_locate(struct prefix_tree *tree, struct slice key)
 {
-    const struct slice bytes = prefix_key_slice(key);
-    const struct search search = {bytes, key_rank(bytes, 0), PREFIX_BELOW};
+    const struct search search = {key, key_rank(key, 0), PREFIX_AT_OR_BELOW};
     struct prefix_node *node = tree->root;
     if (node->count == ENTRIES_MAX) {
         node = node_create(tree, false, node->lowest);
@@ -173,13 +177,22 @@ void prefix_tree_insert(struct prefix_tree *tree, struct prefix_key *key)
     while (!node->is_leaf) {
         const unsigned entry = entry_find(node, node->count, &search);
         struct prefix_node *child = node->items[entry];
+        node_prefetch(child);
         if (child->count == ENTRIES_MAX) {
             child_split(tree, node, entry);
         } else {
             node = child;
         }
     }
-    node_append(node, search.rank, key);
+    tree->leaf = node;
+    return node->items[entry_find(node, node->count, &search)];
+}
+
+void prefix_tree_insert(struct prefix_tree *tree, struct prefix_key *key)
+{
+    COLUMBA_ASSERT(tree->leaf != NULL);
+    node_append(tree->leaf, key_rank(prefix_key_slice(key), 0), key);
+    tree->leaf = NULL;
 }
 
 struct prefix_key *prefix_tree_floor(const struct prefix_tree *tree, struct slice key,

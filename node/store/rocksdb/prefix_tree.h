@@ -21,6 +21,7 @@ struct prefix_tree {
     /* Returns memory aligned for a pointer, which lives as long as the tree. Cannot fail. */
     void *(*allocate)(struct prefix_tree *tree, size_t size);
     _Atomic(struct prefix_node *) root;
+    struct prefix_node *leaf; /* of the key that was located last */
 };
 
 enum prefix_bound { PREFIX_BELOW, PREFIX_AT_OR_BELOW };
@@ -35,7 +36,9 @@ uint64_t key_rank(struct slice key, size_t offset);
 
 /* `allocate` must be set. `sentinel` is empty, and sorts before every key, even an empty one. */
 void prefix_tree_init(struct prefix_tree *tree, struct prefix_key *sentinel);
-/* The key is not in the tree yet, and is not copied. */
+/* For the inserting thread: returns the greatest prefix at or below the key, and makes room. */
+struct prefix_key *prefix_tree_locate(struct prefix_tree *tree, struct slice key);
+/* The key was located last, and not found. It is not copied. */
 void prefix_tree_insert(struct prefix_tree *tree, struct prefix_key *key);
 struct prefix_key *prefix_tree_floor(const struct prefix_tree *tree, struct slice key,
                                      enum prefix_bound bound);

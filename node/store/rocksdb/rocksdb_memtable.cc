@@ -6,6 +6,7 @@
 #include <atomic>
 #include <exception>
 #include <memory>
+#include <mutex>
 #include <vector>
 
 #include "node/store/rocksdb/rocksdb_handles.h"
@@ -117,19 +118,63 @@ class ArenaCursor final : public Cursor
     }
 };
 
+constexpr size_t BLOCK_BYTES = size_t{16} << 20;
+
+/* Memory in huge pages. A flushed table leaves its blocks to the next one, because the kernel's
+ * clearing of fresh pages would take a tenth of a busy node's CPU. */
+class Blocks
+{
+  public:
+    ~Blocks()
+    {
+        Recycle({});
+    }
+    /* nullptr: no memory. */
+    void *Take()
+    {
+        const std::lock_guard<std::mutex> lock(mutex_);
+        if (!spare_.empty()) {
+            void *block = spare_.back();
+            spare_.pop_back();
+            return block;
+        }
+        void *block =
+            mmap(nullptr, BLOCK_BYTES, PROT_READ | PROT_WRITE, MAP_PRIVATE | MAP_ANONYMOUS, -1, 0);
+        if (block == MAP_FAILED) {
+            return nullptr;
+        }
+        (void)madvise(block, BLOCK_BYTES, MADV_HUGEPAGE); /* a kernel may have none */
+        return block;
+    }
+    /* Only the last table's blocks are kept. */
+    void Recycle(std::vector<void *> blocks)
+    {
+        {
+            const std::lock_guard<std::mutex> lock(mutex_);
+            spare_.swap(blocks);
+        }
+        for (void *block : blocks) {
+            munmap(block, BLOCK_BYTES);
+        }
+    }
+
+  private:
+    std::mutex mutex_;
+    std::vector<void *> spare_;
+};
+
 class Table final : public MemTableRep
 {
   public:
-    explicit Table(Allocator *allocator) : MemTableRep(allocator)
+    Table(Allocator *allocator, std::shared_ptr<Blocks> source)
+        : MemTableRep(allocator), source_(std::move(source))
     {
         const memtable_options options = {Take, this, randombytes_random()};
         table_ = memtable_create(&options);
     }
     ~Table() override
     {
-        for (void *block : blocks_) {
-            munmap(block, BLOCK_BYTES);
-        }
+        source_->Recycle(std::move(blocks_));
     }
     KeyHandle Allocate(size_t size, char **out_record) override
     {
@@ -169,7 +214,6 @@ class Table final : public MemTableRep
     /* Searches and flushes jump all over a table, so a large one lies in huge pages. The first
      * records do not, which keeps an idle node small. */
     static constexpr size_t SMALL_TABLE_BYTES = size_t{8} << 20;
-    static constexpr size_t BLOCK_BYTES = size_t{16} << 20;
 
     static void *Take(void *context, size_t size)
     {
@@ -193,16 +237,15 @@ class Table final : public MemTableRep
     /* If this fails, RocksDB's allocator reports the lack of memory. */
     void BlockAdd()
     {
-        void *block =
-            mmap(nullptr, BLOCK_BYTES, PROT_READ | PROT_WRITE, MAP_PRIVATE | MAP_ANONYMOUS, -1, 0);
-        if (block != MAP_FAILED) {
-            (void)madvise(block, BLOCK_BYTES, MADV_HUGEPAGE); /* a kernel may have none */
+        void *block = source_->Take();
+        if (block != nullptr) {
             blocks_.push_back(block);
             next_ = static_cast<char *>(block);
             left_bytes_ = BLOCK_BYTES;
         }
     }
 
+    std::shared_ptr<Blocks> source_;
     std::vector<void *> blocks_;
     char *next_ = nullptr;
     size_t left_bytes_ = 0;
@@ -222,8 +265,11 @@ class Factory final : public MemTableRepFactory
     MemTableRep *CreateMemTableRep(const MemTableRep::KeyComparator &, Allocator *allocator,
                                    const SliceTransform *, Logger *) override
     {
-        return new Table(allocator);
+        return new Table(allocator, blocks_);
     }
+
+  private:
+    std::shared_ptr<Blocks> blocks_ = std::make_shared<Blocks>();
 };
 
 } // namespace

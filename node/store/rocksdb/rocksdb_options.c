@@ -10,6 +10,7 @@
 
 #include "base/limits.h"
 #include "node/store/rocksdb/memtable.h"
+#include "node/store/rocksdb/rocksdb_blocks.h"
 #include "node/store/rocksdb/rocksdb_files.h"
 #include "node/store/rocksdb/rocksdb_memtable.h"
 #include "node/store/rocksdb/rocksdb_upkeep.h"
@@ -273,6 +274,7 @@ void rocksdb_setup_init(struct rocksdb_setup *setup, const struct engine_rocksdb
     }
     setup->rows = named_option_add(setup->rows, LOGS_KNOWN_OPTION);
     setup->rows = named_option_add(setup->rows, NO_PREALLOCATION_OPTION);
+    setup->rows = named_option_add(setup->rows, rocksdb_blocks_option());
 }
 
 /* Some file systems refuse it. */

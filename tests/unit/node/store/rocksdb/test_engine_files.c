@@ -269,6 +269,50 @@ static void what_was_read_of_a_table_lies_in_the_cache_that_is_counted(void **st
     engine->table->close(engine);
 }
 
+/* What the block cache takes in to read one of 4,000 rows, with so many in each partition. */
+static uint64_t block_bytes(uint32_t partition_rows)
+{
+    static const uint8_t name[200];
+    struct engine *engine = opened();
+    struct engine_batch *batch = engine->table->batch_create(engine);
+    struct arena arena;
+    arena_init(&arena, memory_system(), MIB);
+    struct cell cell = {.column = COLUMN_MEMBER_NAME, .value = slice_of(name, sizeof name)};
+    struct slice row = row_build(&arena, &cell, 1);
+    struct key_bytes sought[2];
+    for (uint32_t i = 0; i < 4000; i++) {
+        const struct key_bytes key =
+            row_key_encode(&(struct row_key){.token = 10000 * partition_rows + i / partition_rows,
+                                             .table = TABLE_MEMBER,
+                                             .clustering_size = ID_BYTES,
+                                             .clustering = {(uint8_t)(i >> 8), (uint8_t)i}});
+        engine->table->batch_merge(batch, key_slice(&key), row);
+        if (i % 2000 == 0) {
+            sought[i / 2000] = key;
+        }
+    }
+    assert_int_equal(engine->table->commit(engine, batch, false), COLUMBA_OK);
+    assert_int_equal(engine->table->flush(engine), COLUMBA_OK);
+    struct engine_stats stats[2]; /* the first read may also load the index */
+    for (unsigned i = 0; i < 2; i++) {
+        assert_int_equal(
+            engine->table->get(engine, SPACE_ROWS, TIER_ALL, key_slice(&sought[i]), &arena, &row),
+            COLUMBA_OK);
+        engine->table->stats(engine, &stats[i]);
+    }
+    arena_clear(&arena);
+    engine->table->batch_destroy(batch);
+    engine->table->close(engine);
+    return stats[1].block_cache_bytes - stats[0].block_cache_bytes;
+}
+
+static void small_partitions_lie_in_small_blocks(void **state)
+{
+    (void)state;
+    assert_in_range(block_bytes(2), 3 * KIB, 6 * KIB);
+    assert_in_range(block_bytes(4000), 12 * KIB, 18 * KIB);
+}
+
 static void a_message_that_was_compacted_before_its_end_is_forgotten_all_the_same(void **state)
 {
     (void)state;
@@ -783,6 +827,7 @@ int main(void)
     const struct CMUnitTest tests[] = {
         TEST(rocksdb_works_by_the_configuration_and_by_what_was_decided),
         TEST(what_was_read_of_a_table_lies_in_the_cache_that_is_counted),
+        TEST(small_partitions_lie_in_small_blocks),
         TEST(a_message_that_was_compacted_before_its_end_is_forgotten_all_the_same),
         TEST(later_versions_of_a_message_that_lasts_are_flushed_whole),
         TEST(a_directory_that_is_only_looked_at_gets_no_format_file),

@@ -132,6 +132,46 @@ static void both_answer_alike_and_either_goes_on_with_the_others_files(void **st
     free(expected);
 }
 
+/* The second table lies in the blocks of the first. An iterator keeps them from the third. */
+static void large_tables_count_their_blocks_and_reuse_only_free_ones(void **state)
+{
+    (void)state;
+    enum { ROWS = 500 };
+    static char value[60000];
+    struct trial trial = {.reads = rocksdb_readoptions_create(),
+                          .writes = rocksdb_writeoptions_create()};
+    rocksdb_flushoptions_t *flush = rocksdb_flushoptions_create();
+    rocksdb_iterator_t *second = NULL;
+    rocksdb_writeoptions_disable_WAL(trial.writes, 1);
+    database_open(&trial, directory, true);
+    for (int table = 1; table <= 3; table++) {
+        memset(value, table, sizeof value);
+        for (int row = 0; row < ROWS; row++) {
+            rocksdb_put(trial.database, trial.writes, (char *)&row, sizeof row, value, sizeof value,
+                        &trial.error);
+        }
+        uint64_t bytes = 0;
+        rocksdb_property_int(trial.database, "rocksdb.cur-size-active-mem-table", &bytes);
+        assert_in_range(bytes, ROWS * sizeof value, ROWS * sizeof value + 2 * MIB);
+        second = table == 2 ? rocksdb_create_iterator(trial.database, trial.reads) : second;
+        rocksdb_flush(trial.database, flush, &trial.error);
+    }
+    assert_null(trial.error);
+    memset(value, 2, sizeof value);
+    int count = 0;
+    for (rocksdb_iter_seek_to_first(second); rocksdb_iter_valid(second);
+         rocksdb_iter_next(second)) {
+        size_t size;
+        count += memcmp(rocksdb_iter_value(second, &size), value, sizeof value) == 0;
+    }
+    assert_int_equal(count, ROWS);
+    rocksdb_iter_destroy(second);
+    rocksdb_close(trial.database);
+    rocksdb_flushoptions_destroy(flush);
+    rocksdb_readoptions_destroy(trial.reads);
+    rocksdb_writeoptions_destroy(trial.writes);
+}
+
 static pthread_key_t at_end;
 
 static void iterator_end(void *iterator)
@@ -165,6 +205,8 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test_setup_teardown(both_answer_alike_and_either_goes_on_with_the_others_files,
+                                        make_directory, remove_directory),
+        cmocka_unit_test_setup_teardown(large_tables_count_their_blocks_and_reuse_only_free_ones,
                                         make_directory, remove_directory),
         cmocka_unit_test_setup_teardown(an_iterator_may_end_with_its_thread, make_directory,
                                         remove_directory),
