@@ -470,7 +470,8 @@ static void mark_submit(struct columba_future *future, const struct id *up_to)
                                                            .up_to = *up_to,
                                                            .consistency = future->consistency,
                                                            .name = state->name}};
-    call_route(part, PARTITION_USER, &state->user);
+    /* That node has the members and the newest message cached, and checks both. */
+    call_route(part, PARTITION_CONVERSATION, &state->conversation);
     call_submit(future, part);
 }
 

@@ -76,6 +76,7 @@ void __wrap_client_submit(struct client *core, struct client_request *request)
     case MESSAGE_MEMBERS_READ:
     case MESSAGE_HISTORY_READ:
     case MESSAGE_HISTORY_IMPORT:
+    case MESSAGE_MARK_READ:
     case MESSAGE_TYPING:
         goes_to(PARTITION_CONVERSATION, id_from(columba_conversation_id("garden")));
         break;
