@@ -99,3 +99,4 @@ columba_unit_test(waiters LIBS columba_core)
 
 columba_fuzz_target(core LIBS columba_core columba_sim_parts)
 columba_fuzz_target(reconcile LIBS columba_core)
+columba_unit_test(erasure LIBS columba_core)

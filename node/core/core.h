@@ -71,7 +71,7 @@ struct core_config {
     uint32_t log_events_max; /* of users' logs, not yet folded: in memory; the oldest are folded */
     uint64_t history_cache_bytes; /* 0: disabled */
     uint32_t conversations_cached_max;
-    uint32_t versions_cached; /* of conversations that a replica stores: 2^n */
+    uint32_t versions_cached; /* of conversations that a replica stores */
     uint32_t sessions_max;    /* devices that listen on this node; more: OVERLOADED */
     uint32_t
         followed_max; /* channels that a session tells of, and an inbox: FOLLOWED_MAX or less */

@@ -4,6 +4,7 @@
 #include <stdlib.h>
 #include <sys/random.h>
 #include <unistd.h>
+#include <sys/param.h>
 
 #include "base/assert.h"
 #include "base/id_buckets.h"
@@ -160,6 +161,8 @@ static struct core_config config_for_core(struct node *node)
     made.operations_bytes_max = config->operations_bytes_max;
     made.outbox_entries_max = (uint32_t)config->outbox_entries_max;
     made.conversations_cached_max = (uint32_t)config->conversations_cached_max;
+    /* A node is a replica of several times as many conversations as it coordinates. */
+    made.versions_cached = MAX(made.versions_cached, 4 * made.conversations_cached_max);
     made.takeover_delay_ms = (uint32_t)config->takeover_delay_ms;
     made.quotas =
         (struct quota_limits){{[QUOTA_USER] = {config->user_sends_per_s, config->user_bytes_per_s},

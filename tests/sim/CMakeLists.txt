@@ -16,8 +16,6 @@ if(NOT TARGET columba_core)
     return()
 endif()
 
-columba_unit_test(erasure LIBS columba_core)
-
 columba_program(columba-sim
     FOLDERS faults host workload
     SOURCES audit.c diagnosis.c main.c plan.c replicas.c rest.c world.c

@@ -237,7 +237,7 @@ on what each option may be.
   repair_rate: 16MiB  # 0B to 64GiB
   repair_pause: 1m  # 10ms to 1d
   background_threads: 2  # 1 to 64
-  reader_threads: 2  # 1 to 64
+  reader_threads: 8  # 1 to 64
   fanout_members_max: 1024  # 1 to 7000
   push_command: ""  # 0 to 4096 bytes
   push_url: ""  # 0 to 4096 bytes
@@ -270,7 +270,7 @@ on what each option may be.
     operations_bytes: auto # 192MiB  # 32MiB to 64GiB
     sessions: 32768  # 1 to 10000000
     outbox_entries: 100000  # 16 to 10000000
-    conversations_cached: 100000  # 16 to 10000000
+    conversations_cached: auto # 1246595  # 16 to 10000000
     engine_open_files: 512  # 64 to 1000000
   http_listen: ""  # 0 to 260 bytes
   slow_request: 500ms  # 0ms to 10m

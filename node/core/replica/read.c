@@ -1,6 +1,7 @@
 #include "node/core/replica/read.h"
 
 #include "base/assert.h"
+#include "base/bytes.h"
 #include "base/cursor.h"
 #include "base/hash.h"
 #include "node/core/machine/answer.h"
@@ -17,6 +18,7 @@
 struct replica_read {
     struct message_read query;
     uint64_t token;
+    uint64_t durable; /* the newest batch that was, when the read began */
     struct answer_to to;
 };
 
@@ -53,6 +55,24 @@ static void read_reply(struct core *core, struct op *op, struct message_rows row
     answer_rows(core, &to, &rows);
 }
 
+/* A read of the members precedes a send, which would otherwise read this row again. */
+static void version_remember(struct core *core, const struct replica_read *read,
+                             struct slice packed)
+{
+    struct packed_reader reader;
+    struct packed_row row;
+    struct cell cell;
+    packed_reader_init(&reader, packed);
+    if (read->query.table != TABLE_CONVERSATION || !packed_reader_next(&reader, &row)) {
+        return;
+    }
+    if (row.table == TABLE_CONVERSATION &&
+        row_find(row.row, COLUMN_CONVERSATION_MEMBERSHIP_VERSION, &cell) && cell.value.size == 8) {
+        version_cache_put(&core->versions, &read->query.partition,
+                          bytes_get_u64_be(cell.value.data), read->durable);
+    }
+}
+
 static void scan_done(struct core *core, struct op *op, const struct event *event)
 {
     if (event->read_done.error != COLUMBA_OK) {
@@ -61,6 +81,7 @@ static void scan_done(struct core *core, struct op *op, const struct event *even
     }
     COLUMBA_ASSERT(event->read_done.row_count <=
                    ((const struct replica_read *)op->request)->query.limit_rows);
+    version_remember(core, op->request, event->read_done.packed);
     read_reply(core, op,
                (struct message_rows){.packed = event->read_done.packed,
                                      .row_count = event->read_done.row_count,
@@ -247,7 +268,8 @@ void replica_read(struct core *core, const struct message_read *query, const str
         answer_rows(core, to, &(struct message_rows){.error = error});
         return;
     }
-    *read = (struct replica_read){.query = *query, .token = partition.token, .to = *to};
+    *read = (struct replica_read){
+        .query = *query, .token = partition.token, .durable = core->batch.durable, .to = *to};
     op->request = read;
     if ((query->flags & READ_FOLD) == 0) {
         read_scan(core, op);

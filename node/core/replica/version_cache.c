@@ -3,14 +3,23 @@
 #include "base/assert.h"
 #include "base/bytes.h"
 #include "base/prefetch.h"
+#include "node/core/machine/linear_hash.h"
+
+#define SET_BYTES (VERSION_CACHE_WAYS * sizeof(struct version_slot))
+/* At first, this fraction of the sets is in use. */
+#define FIRST_SETS_DIVISOR 32u
 
 int version_cache_init(struct version_cache *cache, struct memory *memory, uint32_t slots)
 {
-    COLUMBA_ASSERT(slots >= VERSION_CACHE_WAYS &&
-                   (slots & (slots - 1)) == 0); /* a mask finds a set */
-    *cache = (struct version_cache){.sets = slots / VERSION_CACHE_WAYS};
-    cache->slots = memory_allocate_zero(memory, slots * sizeof(*cache->slots));
-    return cache->slots == NULL ? -1 : 0;
+    COLUMBA_ASSERT(slots >= VERSION_CACHE_WAYS);
+    *cache = (struct version_cache){.sets_max = slots / VERSION_CACHE_WAYS};
+    cache->sets = 1 + cache->sets_max / FIRST_SETS_DIVISOR;
+    cache->slots = memory_allocate(memory, cache->sets_max * SET_BYTES);
+    if (cache->slots == NULL) {
+        return -1;
+    }
+    memset(cache->slots, 0, cache->sets * SET_BYTES);
+    return 0;
 }
 
 void version_cache_clear(struct version_cache *cache, struct memory *memory)
@@ -33,8 +42,26 @@ void version_cache_restart(struct version_cache *cache, uint64_t durable)
 
 static struct version_slot *set_of(const struct version_cache *cache, const struct id *id)
 {
-    /* Ids are hashes already. */
-    return &cache->slots[(bytes_get_u32_be(id->bytes) & (cache->sets - 1)) * VERSION_CACHE_WAYS];
+    return &cache->slots[linear_hash_bucket(id, cache->sets) * VERSION_CACHE_WAYS];
+}
+
+static void set_add(struct version_cache *cache)
+{
+    COLUMBA_ASSERT(cache->sets < cache->sets_max);
+    struct version_slot *parent =
+        &cache->slots[linear_hash_parent(cache->sets) * VERSION_CACHE_WAYS];
+    struct version_slot before[VERSION_CACHE_WAYS];
+    memcpy(before, parent, SET_BYTES);
+    memset(parent, 0, SET_BYTES);
+    memset(&cache->slots[cache->sets * VERSION_CACHE_WAYS], 0, SET_BYTES);
+    cache->sets++;
+    for (unsigned i = 0; i < VERSION_CACHE_WAYS && before[i].version != 0; i++) {
+        struct version_slot *slot = set_of(cache, &before[i].conversation);
+        while (slot->version != 0) {
+            slot++;
+        }
+        *slot = before[i];
+    }
 }
 
 static unsigned stripe_of(const struct id *id)
@@ -79,6 +106,9 @@ void version_cache_put(struct version_cache *cache, const struct id *conversatio
         return; /* a replica without the conversation's row knows nothing to remember */
     }
     if (slot == NULL) {
+        if (cache->sets < cache->sets_max) {
+            set_add(cache);
+        }
         slot = set_of(cache, conversation);
         memmove(slot + 1, slot, (VERSION_CACHE_WAYS - 1) * sizeof(*slot));
         *slot = (struct version_slot){.conversation = *conversation};

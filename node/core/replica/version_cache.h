@@ -21,12 +21,13 @@ struct version_slot {
 
 struct version_cache {
     struct version_slot *slots; /* each set: the one that was asked for last comes first */
-    uint32_t sets;
+    uint32_t sets;              /* in use; one more for each new entry */
+    uint32_t sets_max;
     /* The last batch with a version of a conversation of that stripe. */
     uint64_t written[VERSION_CACHE_STRIPES];
 };
 
-/* `slots`: 2^n, at least VERSION_CACHE_WAYS. */
+/* `slots`: at least VERSION_CACHE_WAYS. */
 int version_cache_init(struct version_cache *cache, struct memory *memory, uint32_t slots);
 void version_cache_clear(struct version_cache *cache, struct memory *memory);
 /* Batch numbers start again, and those after `durable` may never be committed. */

@@ -7,7 +7,7 @@
  *
  *   KIND      member's type, what min and max mean
  *   TEXT      const char *; length in bytes
- *   NUMBER    uint64_t
+ *   NUMBER    uint64_t; "auto" as for BYTES
  *   BYTES     uint64_t, in bytes; "auto" is allowed where it is the default (memory_plan.h)
  *   DURATION  uint64_t, in ms
  *   CHOICE    uint32_t, an index into the choices
@@ -122,12 +122,12 @@
     X(BYTES, disk_reserve_bytes, "disk_reserve", "0", 0, 1024 * CONFIG_GIB, "",                     \
       "Free space below which the node rejects writes but still serves reads. 0: 5% of the disk, at most 1 GiB. It is never less than four memtables, which the store needs to reopen.") \
     X(BYTES, repair_bytes_per_s, "repair_rate", "16MiB", 0, 64 * CONFIG_GIB, "",                     \
-      "Bytes per second that anti-entropy repair reads; a sixteenth of that while writes are waiting. 0: disabled, leaving only read repair.") \
+      "Bytes per second that anti-entropy repair reads; a sixteenth of that while writes are waiting, unless the round is over a week old. 0: disabled, leaving only read repair.") \
     X(DURATION, repair_pause_ms, "repair_pause", "60s", 10, 86400000, "",                           \
       "Delay between a write and the anti-entropy repair of its range.")                            \
     X(NUMBER, background_threads, "background_threads", "2", 1, 64, "",                             \
       "Threads for flushes and compactions.")                                                       \
-    X(NUMBER, reader_threads, "reader_threads", "2", 1, 64, "",                                     \
+    X(NUMBER, reader_threads, "reader_threads", "8", 1, 64, "",                                     \
       "Threads for reads that have to wait for the disk.")                                          \
     X(NUMBER, fanout_members_max, "fanout_members_max", "1024", 1, FANOUT_GROUP_MAX, "",            \
       "A conversation with more members than this is a large conversation (channel): its messages are not copied to each member's event log.") \
@@ -191,8 +191,8 @@
       "Maximum devices subscribed to events on this node; more fail with OVERLOADED. Each uses under 1 KiB.") \
     X(NUMBER, outbox_entries_max, "limits.outbox_entries", "100000", 16, 10000000, "",              \
       "Maximum messages acknowledged but not yet fanned out; more fail with OVERLOADED.")           \
-    X(NUMBER, conversations_cached_max, "limits.conversations_cached", "100000", 16, 10000000, "",  \
-      "Number of conversations whose membership is cached in memory.")                              \
+    X(NUMBER, conversations_cached_max, "limits.conversations_cached", "auto", 16, 10000000, "",    \
+      "Number of conversations whose membership is cached in memory, at about 320 bytes each. auto: 100000, plus as many as fit in 4% of memory_limit.")                              \
     X(NUMBER, engine_open_files_max, "limits.engine_open_files", "512", 64, 1000000, "",            \
       "Maximum files the storage engine keeps open; an SSTable holds up to 64 MiB. Reading a closed file first reloads its index.") \
     X(TEXT, http_listen, "http_listen", "", 0, 260, "",                                             \

@@ -8,6 +8,11 @@
 #define FIXED_BYTES (UINT64_C(144) * MIB)
 /* The rest is cut into this many parts. The table uses 80; the others absorb fragmentation. */
 #define PARTS 92u
+/* Membership caches take this many of the others, beyond what FIXED_BYTES holds. */
+#define CONVERSATION_PARTS 4u
+#define CONVERSATIONS_FIXED 100000u
+/* Six members as a coordinator, and the versions of four conversations as a replica. */
+#define CONVERSATION_BYTES 320u
 
 static const struct share {
     enum config_option option;
@@ -42,6 +47,10 @@ void memory_plan_apply(struct config *config, uint64_t available_bytes)
     const uint64_t part = (config->memory_limit_bytes - FIXED_BYTES) / PARTS;
     for (const struct share *share = shares; share < shares + SHARE_COUNT; share++) {
         auto_set(config, share->option, MIN(share->parts * part, share->max_mib * (uint64_t)MIB));
+    }
+    if (config->is_auto[CONFIG_conversations_cached_max]) {
+        const uint64_t count = CONVERSATIONS_FIXED + CONVERSATION_PARTS * part / CONVERSATION_BYTES;
+        config->conversations_cached_max = MIN(count, options[CONFIG_conversations_cached_max].max);
     }
 }
 

@@ -103,16 +103,16 @@ static enum columba_error choice_set(const struct option *option, struct config 
 
 enum columba_error option_set(const struct option *option, struct config *config, const char *value)
 {
+    if (strcmp(value, OPTION_AUTO) == 0 && strcmp(option->initial, OPTION_AUTO) == 0) {
+        config->is_auto[option - options] = true;
+        return COLUMBA_OK;
+    }
     switch (option->kind) {
     case OPTION_TEXT:
         return text_set(option, config, value);
     case OPTION_NUMBER:
         return quantity_set(option, config, value, units_parse_number);
     case OPTION_BYTES:
-        if (strcmp(value, OPTION_AUTO) == 0 && strcmp(option->initial, OPTION_AUTO) == 0) {
-            config->is_auto[option - options] = true;
-            return COLUMBA_OK;
-        }
         return quantity_set(option, config, value, units_parse_bytes);
     case OPTION_DURATION:
         return quantity_set(option, config, value, units_parse_duration);

@@ -1,5 +1,6 @@
 #include "node/shell/storage/readers.h"
 
+#include <sched.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -33,6 +34,8 @@ static void *reader_run(void *context)
 {
     struct readers *readers = context;
     struct read_job *job;
+    /* Otherwise each queued or finished read preempts a thread, which costs more than the read. */
+    (void)pthread_setschedparam(pthread_self(), SCHED_BATCH, &(struct sched_param){0});
     while ((job = job_next(readers)) != NULL) {
         job_run(readers, job);
         pthread_mutex_lock(&readers->mutex);
@@ -120,9 +123,10 @@ struct read_job *readers_take_done(struct readers *readers)
     if (!list_is_empty(&readers->finished)) {
         job = container_of(readers->finished.next, struct read_job, link);
         list_remove(&job->link);
+        if (readers->finished_bytes > READERS_FINISHED_BYTES) {
+            pthread_cond_broadcast(&readers->changed); /* any thread may be waiting for the room */
+        }
         readers->finished_bytes -= job->result.packed.size;
-        /* Any thread may be waiting for the room. */
-        pthread_cond_broadcast(&readers->changed);
     }
     pthread_mutex_unlock(&readers->mutex);
     return job;

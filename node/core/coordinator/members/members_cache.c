@@ -1,30 +1,43 @@
 #include "node/core/coordinator/members/members_cache.h"
 
 #include "base/assert.h"
-#include "base/id_buckets.h"
 #include "base/prefetch.h"
+#include "node/core/machine/linear_hash.h"
 
-/* 16 MiB of member ids: a million members of warm groups. */
-#define MEMBERS_HELD_MAX (1u << 20)
+/* Even a small cache holds 16 MiB of member ids: a million members of warm groups. */
+#define MEMBERS_HELD_MIN (1u << 20)
+#define MEMBERS_PER_ENTRY UINT64_C(6)
 
 static struct list *bucket_of(const struct members_cache *cache, const struct id *id)
 {
-    return id_bucket(cache->buckets, cache->bucket_count, id);
+    return &cache->buckets[linear_hash_bucket(id, cache->bucket_count)];
+}
+
+static void bucket_add(struct members_cache *cache)
+{
+    COLUMBA_ASSERT(cache->bucket_count < cache->capacity);
+    struct list moving;
+    list_init(&moving);
+    list_move_all(&moving, &cache->buckets[linear_hash_parent(cache->bucket_count)]);
+    list_init(&cache->buckets[cache->bucket_count]);
+    cache->bucket_count++;
+    while (!list_is_empty(&moving)) {
+        struct members *entry = container_of(moving.next, struct members, in_bucket);
+        list_remove(&entry->in_bucket);
+        list_append(bucket_of(cache, &entry->id), &entry->in_bucket);
+    }
 }
 
 int members_cache_init(struct members_cache *cache, struct memory *memory, uint32_t capacity)
 {
     COLUMBA_ASSERT(capacity > 0 && capacity <= 1u << 30);
     *cache = (struct members_cache){.memory = memory, .capacity = capacity, .bucket_count = 1};
-    while (cache->bucket_count < capacity) {
-        cache->bucket_count *= 2;
-    }
     list_init(&cache->by_use);
-    cache->buckets = memory_allocate(memory, cache->bucket_count * sizeof(struct list));
+    cache->buckets = memory_allocate(memory, capacity * sizeof(struct list));
     if (cache->buckets == NULL) {
         return -1;
     }
-    id_buckets_init(cache->buckets, cache->bucket_count);
+    list_init(&cache->buckets[0]);
     return 0;
 }
 
@@ -80,9 +93,11 @@ struct members *members_cache_get(struct members_cache *cache, const struct id *
 
 static void make_room(struct members_cache *cache, uint32_t count)
 {
-    COLUMBA_ASSERT(count <= MEMBERS_HELD_MAX); /* else all the others would go for nothing */
+    const uint64_t share = cache->capacity * MEMBERS_PER_ENTRY;
+    const uint64_t held_max = share > MEMBERS_HELD_MIN ? share : MEMBERS_HELD_MIN;
+    COLUMBA_ASSERT(count <= held_max); /* else all the others would go for nothing */
     while (!list_is_empty(&cache->by_use) &&
-           (cache->count >= cache->capacity || cache->members_held + count > MEMBERS_HELD_MAX)) {
+           (cache->count >= cache->capacity || cache->members_held + count > held_max)) {
         entry_drop(cache, container_of(cache->by_use.previous, struct members, by_use));
     }
 }
@@ -120,6 +135,10 @@ struct members *members_cache_put(struct members_cache *cache, const struct id *
     cache->count++;
     COLUMBA_ASSERT(cache->count <= cache->capacity);
     cache->members_held += count;
+    /* Each entry in the way of a search is a cache miss, so most buckets stay empty. */
+    while (cache->bucket_count < cache->capacity && cache->bucket_count / 4 < cache->count) {
+        bucket_add(cache);
+    }
     return entry;
 }
 

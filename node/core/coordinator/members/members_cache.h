@@ -37,7 +37,7 @@ struct members {
 struct members_cache {
     struct memory *memory;
     struct list *buckets;
-    uint32_t bucket_count; /* a power of two */
+    uint32_t bucket_count; /* in use */
     uint32_t capacity;
     uint32_t count;
     uint64_t members_held; /* over all entries */

@@ -21,7 +21,7 @@ int log_tail_init(struct log_tail *tail, struct memory *memory, uint32_t events_
     *tail =
         (struct log_tail){.events_max = power_of_two_from(events_max), .users_free = LOG_TAIL_NONE};
     tail->rows_max = power_of_two_from(tail->events_max / LOG_TAIL_EVENTS_PER_ROW);
-    tail->bucket_count = tail->rows_max;
+    tail->bucket_count = 2 * tail->events_max; /* each event may be another user's */
     /* Not zeroed: what is never used is never touched. */
     tail->events = memory_allocate(memory, tail->events_max * sizeof(*tail->events));
     tail->rows = memory_allocate(memory, tail->rows_max * sizeof(*tail->rows));

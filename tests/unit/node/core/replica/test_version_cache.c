@@ -90,6 +90,22 @@ static void a_full_set_forgets_the_one_not_asked_for(void **state)
     assert_int_equal(version_cache_get(&cache, &more), 99);
 }
 
+static void growth_loses_no_version_and_ends_at_the_capacity(void **state)
+{
+    (void)state;
+    enum { COUNT = 1000 };
+    assert_int_equal(version_cache_init(&cache, memory_system(), 3 * COUNT), 0);
+    for (uint32_t i = 0; i < 2 * COUNT; i++) {
+        const uint32_t hash = i % COUNT * 37;
+        const struct id id = {{0, 0, (uint8_t)(hash >> 8), (uint8_t)hash}};
+        if (i < COUNT) {
+            version_cache_put(&cache, &id, hash + 1, 0);
+        }
+        assert_int_equal(version_cache_get(&cache, &id), hash + 1);
+    }
+    assert_int_equal(cache.sets, 3 * COUNT / VERSION_CACHE_WAYS);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -98,6 +114,7 @@ int main(void)
                                         setup, teardown),
         cmocka_unit_test_setup_teardown(not_known_is_not_remembered, setup, teardown),
         cmocka_unit_test_setup_teardown(a_full_set_forgets_the_one_not_asked_for, setup, teardown),
+        cmocka_unit_test_teardown(growth_loses_no_version_and_ends_at_the_capacity, teardown),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -41,7 +41,8 @@ static void explicit_sizes_are_kept_and_raise_the_ceiling(void **state)
 {
     (void)state;
     struct config config = parsed("memory_limit: 512MiB\nblock_cache_size: 1GiB\n"
-                                  "memtable_size: auto\n");
+                                  "memtable_size: auto\nlimits: {conversations_cached: 20}\n");
+    assert_int_equal(config.conversations_cached_max, 20);
     assert_int_equal(config.block_cache_bytes, 1024 * MEBI);
     assert_int_equal(config.memtable_bytes, 16 * MEBI);
     assert_in_range(memory_plan_ceiling_bytes(&config), 1536 * MEBI, 2048 * MEBI);
