@@ -18,7 +18,7 @@
 struct replica_read {
     struct message_read query;
     uint64_t token;
-    uint64_t durable; /* the newest batch that was, when the read began */
+    uint64_t durable; /* the newest durable batch when the read began */
     struct answer_to to;
 };
 

@@ -212,11 +212,13 @@ static void step_end(struct core *core, struct op *op)
     trim_end(core, op, TRIM_STEP_MS >> (trim->is_late ? DOUBLINGS_MAX : doublings));
 }
 
-/* A user whose rows the page cuts off is left to the next step, which sees more of them. */
+/* A user whose rows the page cuts off is left to the next step, which sees more of them. So is
+ * one of another keyspace, whose quorum may need more nodes than the one that was read. */
 static uint32_t rest_remove(struct core *core, struct trimming *trimming)
 {
     uint32_t gone = 0;
-    while (user_take(trimming) && !trimming->is_cut) {
+    const uint16_t keyspace = id_keyspace(&trimming->user);
+    while (user_take(trimming) && !trimming->is_cut && id_keyspace(&trimming->user) == keyspace) {
         user_pass(&core->trim, &trimming->user);
         gone += rows_remove(core, trimming, 0);
     }
