@@ -15,6 +15,9 @@ from .command import ROOT, Failure, attempt, run, say
 
 SCRIPT = "cluster-scripts/columba-cluster"
 MAINTENANCE_MAX_S = 1200
+# The default relies on the page cache, which `chat` evicts. With this share a node uses about its
+# memory limit in all; the other databases get that much for their caches alone.
+BLOCK_CACHE_SHARE = 5 / 8
 
 
 def build_folder(name: str) -> Path:
@@ -99,6 +102,7 @@ class Build:
                 file.write_text(file.read_text().replace(origin, str(nodes.folder)))
             if memory_mib:
                 nodes.configure("memory_limit", f"{memory_mib}MiB")
+                nodes.configure("block_cache_size", f"{int(memory_mib * BLOCK_CACHE_SHARE)}MiB")
             nodes.control("up")
             if self.preparer.digest != self.digest:
                 nodes.finalize()
