@@ -187,6 +187,18 @@ const struct id *log_tail_user_of(const struct log_tail *tail, const struct log_
     return &tail->users[event->user].id;
 }
 
+/* With many users, the next to be folded are in no CPU cache, and neither are their buckets. */
+static void oldest_prefetch(const struct log_tail *tail)
+{
+    const uint32_t lead = 4;
+    if (tail->events_end - tail->oldest > 2 * lead) {
+        const struct log_user *later = &tail->users[event_at(tail, tail->oldest + 2 * lead)->user];
+        prefetch(later);
+        prefetch(later->last);
+        log_tail_expect(tail, &tail->users[event_at(tail, tail->oldest + lead)->user].id);
+    }
+}
+
 struct log_user *log_tail_oldest(struct log_tail *tail)
 {
     if ((int32_t)(tail->events_begin - tail->oldest) > 0) {
@@ -194,6 +206,7 @@ struct log_user *log_tail_oldest(struct log_tail *tail)
     }
     while (tail->oldest != tail->events_end && event_at(tail, tail->oldest)->is_folded) {
         tail->oldest++;
+        oldest_prefetch(tail);
     }
     COLUMBA_ASSERT((tail->oldest == tail->events_end) == (tail->unfolded == 0));
     return tail->oldest == tail->events_end ? NULL
