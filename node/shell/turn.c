@@ -326,6 +326,7 @@ void turn_end(struct node *node)
         batch_hand(node);
         stream_flush_all(&node->streams);
     } while (node->turn.has_work || !list_is_empty(&node->connections.resumable));
+    readers_wake(&node->readers);
     tick_set(node);
 }
 

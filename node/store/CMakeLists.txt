@@ -23,7 +23,7 @@ if(COLUMBA_ROCKSDB)
             rocksdb/rocksdb_merge.c rocksdb/rocksdb_options.c rocksdb/rocksdb_reader.c
             rocksdb/rocksdb_replay.c rocksdb/rocksdb_room.c rocksdb/rocksdb_snapshot.c
             rocksdb/rocksdb_status.c rocksdb/rocksdb_sums.c rocksdb/rocksdb_upkeep.cc
-            rocksdb/rocksdb_waits.c rocksdb/write_rate.c
+            rocksdb/rocksdb_prefetch.cc rocksdb/rocksdb_waits.c rocksdb/write_rate.c
         LIBS columba_store_files columba_rocksdb)
     if(uses_internals)
         target_sources(columba_store_rocksdb PRIVATE rocksdb/rocksdb_memtable.cc)
@@ -34,10 +34,11 @@ if(COLUMBA_ROCKSDB)
     # These checks need a library which clang does not give to programs that are linked as C.
     if(CMAKE_CXX_COMPILER_ID MATCHES Clang)
         set_property(SOURCE rocksdb/rocksdb_files.cc rocksdb/rocksdb_memtable.cc
-            rocksdb/rocksdb_blocks.cc rocksdb/rocksdb_upkeep.cc
+            rocksdb/rocksdb_blocks.cc rocksdb/rocksdb_prefetch.cc rocksdb/rocksdb_upkeep.cc
             PROPERTY COMPILE_OPTIONS -fno-sanitize=vptr,function)
     endif()
-    set_property(SOURCE rocksdb/rocksdb_blocks.cc APPEND # for clang-tidy, as below
+    set_property(SOURCE rocksdb/rocksdb_blocks.cc rocksdb/rocksdb_prefetch.cc
+        APPEND # for clang-tidy, as below
         PROPERTY COMPILE_OPTIONS -std=gnu++${CMAKE_CXX_STANDARD})
     target_compile_definitions(columba_store_rocksdb INTERFACE COLUMBA_HAS_ROCKSDB)
     set(engine_libs columba_store_locked columba_store_rocksdb)

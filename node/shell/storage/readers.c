@@ -6,6 +6,9 @@
 
 #include "base/assert.h"
 
+/* Their blocks are already on the way, so one thread does them faster than several would. */
+#define READS_PER_WAKE 64u
+
 static struct read_job *job_next(struct readers *readers)
 {
     struct read_job *job = NULL;
@@ -22,28 +25,49 @@ static struct read_job *job_next(struct readers *readers)
     return job;
 }
 
-static void job_run(struct readers *readers, struct read_job *job)
+/* A thread's own. Most results are a thousandth of what their query allows. */
+struct scratch {
+    uint8_t *bytes;
+    size_t size;
+};
+
+static void job_run(struct readers *readers, struct read_job *job, struct scratch *scratch)
 {
-    job->buffer = malloc(scan_buffer_bytes(&job->query));
-    job->result = job->buffer == NULL
-                      ? (struct scan_result){.error = ERR_NO_MEMORY}
-                      : scan_run(readers->engine, &job->query, TIER_ALL, job->buffer);
+    const size_t needed = scan_buffer_bytes(&job->query);
+    job->result = (struct scan_result){.error = ERR_NO_MEMORY};
+    if (scratch->bytes == NULL || scratch->size < needed) {
+        free(scratch->bytes);
+        *scratch = (struct scratch){malloc(needed), needed};
+    }
+    if (scratch->bytes == NULL) {
+        return;
+    }
+    const struct scan_result result =
+        scan_run(readers->engine, &job->query, TIER_ALL, scratch->bytes);
+    COLUMBA_ASSERT(result.packed.size == 0 || result.packed.data == scratch->bytes);
+    job->buffer = malloc(result.packed.size + 1);
+    if (job->buffer != NULL) {
+        job->result = result;
+        job->result.packed.data = memcpy(job->buffer, scratch->bytes, result.packed.size);
+    }
 }
 
 static void *reader_run(void *context)
 {
     struct readers *readers = context;
     struct read_job *job;
+    struct scratch scratch = {0};
     /* Otherwise each queued or finished read preempts a thread, which costs more than the read. */
     (void)pthread_setschedparam(pthread_self(), SCHED_BATCH, &(struct sched_param){0});
     while ((job = job_next(readers)) != NULL) {
-        job_run(readers, job);
+        job_run(readers, job, &scratch);
         pthread_mutex_lock(&readers->mutex);
         list_append(&readers->finished, &job->link);
         readers->finished_bytes += job->result.packed.size;
         pthread_mutex_unlock(&readers->mutex);
         uv_async_send(readers->done);
     }
+    free(scratch.bytes);
     return NULL;
 }
 
@@ -111,9 +135,17 @@ enum columba_error readers_submit(struct readers *readers, uint64_t read_id,
     list_init(&job->link);
     pthread_mutex_lock(&readers->mutex);
     list_append(&readers->waiting, &job->link);
-    pthread_cond_signal(&readers->changed);
     pthread_mutex_unlock(&readers->mutex);
+    readers->unannounced += read_query_is_long(query) ? READS_PER_WAKE : 1;
     return COLUMBA_OK;
+}
+
+void readers_wake(struct readers *readers)
+{
+    for (unsigned told = 0; told < readers->unannounced; told += READS_PER_WAKE) {
+        pthread_cond_signal(&readers->changed);
+    }
+    readers->unannounced = 0;
 }
 
 struct read_job *readers_take_done(struct readers *readers)

@@ -3,7 +3,7 @@
  * intake's to say (intake.h); what they have read and nobody has taken yet is bounded here: beyond
  * READERS_FINISHED_BYTES the threads wait.
  *
- * Threads: readers_submit and readers_take_done belong to the core thread; `done` wakes it.
+ * Threads: submitting, waking and taking belong to the core thread; `done` wakes it.
  */
 #ifndef COLUMBA_NODE_SHELL_READERS_H
 #define COLUMBA_NODE_SHELL_READERS_H
@@ -32,6 +32,7 @@ struct readers {
     struct engine *engine;
     uv_async_t *done;
     unsigned thread_count;
+    unsigned unannounced; /* work since readers_wake, in short reads */
     bool is_started;
     pthread_t threads[READER_THREADS_MAX];
 
@@ -56,6 +57,8 @@ void readers_stop(struct readers *readers);
 /* Copies the query. ERR_NO_MEMORY. */
 enum columba_error readers_submit(struct readers *readers, uint64_t read_id,
                                   const struct read_query *query);
+/* At the end of a turn. Until then, a submitted read may wait. */
+void readers_wake(struct readers *readers);
 /* The next finished job, to be freed with read_job_free; NULL: none. */
 struct read_job *readers_take_done(struct readers *readers);
 void read_job_free(struct read_job *job);

@@ -50,6 +50,7 @@ struct engine_scan {
     /* What cannot be read is passed over, and told with file and range (damage.h); NULL: the scan
      * ends there. Forwards only. */
     void (*damaged)(void *context, const char *text);
+    bool is_read_once; /* what it brings from the disk is not worth caching */
 };
 
 struct engine_stats {

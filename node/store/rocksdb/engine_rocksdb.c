@@ -23,6 +23,7 @@
 #include "node/store/rocksdb/durable_mark.h"
 #include "node/store/engine/engine.h"
 #include "node/store/rocksdb/engine_rocksdb.h"
+#include "node/store/rocksdb/prefix_tree.h"
 #include "node/store/rocksdb/rocksdb_compact.h"
 #include "node/store/rocksdb/rocksdb_log.h"
 #include "node/store/rocksdb/rocksdb_options.h"
@@ -36,9 +37,14 @@
 #include "node/store/rocksdb/write_rate.h"
 #include "node/store/files/store_files.h"
 
+/* Of each space. Further rows of a batch are inserted without prefetching. */
+#define LOOKAHEAD_ROWS 16384u
+
 struct engine_batch {
     struct rocksdb_engine *owner;
     rocksdb_writebatch_t *writes;
+    size_t rank_counts[SPACES];
+    uint64_t ranks[SPACES][LOOKAHEAD_ROWS];
 };
 
 struct rocksdb_engine {
@@ -75,6 +81,7 @@ static struct engine_batch *rocksdb_batch_create(struct engine *engine)
     if (batch != NULL) {
         batch->owner = rocksdb_engine_of(engine);
         batch->writes = rocksdb_writebatch_create();
+        memset(batch->rank_counts, 0, sizeof batch->rank_counts);
     }
     return batch;
 }
@@ -90,30 +97,43 @@ static void rocksdb_batch_destroy(struct engine_batch *batch)
 static void rocksdb_batch_clear(struct engine_batch *batch)
 {
     rocksdb_writebatch_clear(batch->writes);
+    memset(batch->rank_counts, 0, sizeof batch->rank_counts);
+}
+
+/* Notes the key for the memtable's lookahead, and returns its column family. */
+static rocksdb_column_family_handle_t *row_announce(struct engine_batch *batch,
+                                                    enum engine_space space, struct slice key)
+{
+    size_t *count = &batch->rank_counts[space];
+    if (*count < LOOKAHEAD_ROWS) {
+        batch->ranks[space][*count] = key_rank(key, 0);
+        (*count)++;
+    }
+    return batch->owner->families[space];
 }
 
 static void rocksdb_batch_merge(struct engine_batch *batch, struct slice key, struct slice row)
 {
-    rocksdb_writebatch_merge_cf(batch->writes, batch->owner->families[SPACE_ROWS],
+    rocksdb_writebatch_merge_cf(batch->writes, row_announce(batch, SPACE_ROWS, key),
                                 (const char *)key.data, key.size, (const char *)row.data, row.size);
 }
 
 static void rocksdb_batch_put(struct engine_batch *batch, struct slice key, struct slice value)
 {
-    rocksdb_writebatch_put_cf(batch->writes, batch->owner->families[SPACE_LOCAL],
+    rocksdb_writebatch_put_cf(batch->writes, row_announce(batch, SPACE_LOCAL, key),
                               (const char *)key.data, key.size, (const char *)value.data,
                               value.size);
 }
 
 static void rocksdb_batch_remove(struct engine_batch *batch, struct slice key)
 {
-    rocksdb_writebatch_delete_cf(batch->writes, batch->owner->families[SPACE_LOCAL],
+    rocksdb_writebatch_delete_cf(batch->writes, row_announce(batch, SPACE_LOCAL, key),
                                  (const char *)key.data, key.size);
 }
 
 static void rocksdb_batch_drop(struct engine_batch *batch, struct slice key)
 {
-    rocksdb_writebatch_delete_cf(batch->writes, batch->owner->families[SPACE_ROWS],
+    rocksdb_writebatch_delete_cf(batch->writes, row_announce(batch, SPACE_ROWS, key),
                                  (const char *)key.data, key.size);
 }
 
@@ -181,7 +201,12 @@ static enum columba_error rocksdb_commit(struct engine *engine, struct engine_ba
     }
     enum columba_error error = deep_rows_flatten(rocksdb);
     if (error == COLUMBA_OK) {
+        for (unsigned i = 0; i < SPACES; i++) {
+            rocksdb->setup.lookahead[i] = (struct memtable_lookahead){
+                .ranks = batch->ranks[i], .count = batch->rank_counts[i]};
+        }
         error = writes_commit(rocksdb, batch->writes, sync);
+        memset(rocksdb->setup.lookahead, 0, sizeof rocksdb->setup.lookahead);
     }
     if (error == COLUMBA_OK) {
         if (sync) {
@@ -257,8 +282,10 @@ static enum columba_error rocksdb_engine_compact(struct engine *engine,
                                                  const struct engine_compact_watch *watch)
 {
     struct rocksdb_engine *rocksdb = rocksdb_engine_of(engine);
+    rocksdb_reader_unpin(&rocksdb->reader);
     const enum columba_error error =
         rocksdb_compact(rocksdb->database, &rocksdb->setup, rocksdb->families, SPACES, watch);
+    rocksdb_reader_unpin(&rocksdb->reader);
     /* A slow disk must not leave erased text behind. */
     if (error == COLUMBA_OK && rocksdb_upkeep_use(rocksdb->setup.rows).trash_bytes > 0) {
         store_files_trash_remove(rocksdb->directory);
@@ -269,6 +296,7 @@ static enum columba_error rocksdb_engine_compact(struct engine *engine,
 static void rocksdb_engine_forget(struct engine *engine, uint64_t unix_ms)
 {
     struct rocksdb_engine *rocksdb = rocksdb_engine_of(engine);
+    rocksdb_reader_unpin(&rocksdb->reader);
     atomic_store(&rocksdb->setup.forget_ms, unix_ms);
     if (!atomic_load(&rocksdb->is_failed)) {
         daily_flush_tick(&rocksdb->daily_flush, unix_ms, atomic_load(&rocksdb->is_full));
@@ -353,6 +381,7 @@ static enum columba_error log_apply(struct engine *engine, const struct engine_c
 
 static void database_close(struct rocksdb_engine *rocksdb)
 {
+    rocksdb_reader_unpin(&rocksdb->reader);
     rocksdb_cancel_all_background_work(rocksdb->database, 1);
     daily_flush_join(&rocksdb->daily_flush);
     for (unsigned i = 0; i < SPACES; i++) {

@@ -277,8 +277,21 @@ struct memtable *memtable_create(const struct memtable_options *options)
     return table;
 }
 
+static void lookahead_advance(struct memtable *table, struct memtable_lookahead *ahead)
+{
+    if (ahead == NULL || ahead->next == ahead->count) {
+        return;
+    }
+    COLUMBA_ASSERT(ahead->next < ahead->count);
+    if (ahead->next % PREFETCH_RANKS_MAX == 0) {
+        prefix_tree_prefetch(&table->tree, ahead->ranks + ahead->next, ahead->count - ahead->next);
+    }
+    ahead->next++;
+}
+
 bool memtable_insert(struct memtable *table, const uint8_t *reserved)
 {
+    lookahead_advance(table, table->options.lookahead);
     const struct memtable_key key = memtable_key_of(reserved);
     struct prefix *prefix =
         container_of(prefix_tree_locate(&table->tree, prefix_of(key)), struct prefix, key);

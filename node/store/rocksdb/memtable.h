@@ -20,11 +20,20 @@
 
 struct memtable;
 
+/* The ranks (prefix_tree.h) of the keys that come next. It only steers prefetching: a wrong one
+ * costs time and changes no result. Each insert uses one up. */
+struct memtable_lookahead {
+    const uint64_t *ranks;
+    size_t count;
+    size_t next;
+};
+
 struct memtable_options {
     /* Of any alignment. It does not fail, and what it gives lives as long as the table. */
     void *(*allocate)(void *context, size_t size);
     void *context;
-    uint64_t seed; /* who knows it can choose keys that make searches long */
+    uint64_t seed;                        /* who knows it can choose keys that make searches long */
+    struct memtable_lookahead *lookahead; /* may be NULL */
 };
 
 struct memtable_key {

@@ -9,6 +9,8 @@
 /* A node is eight cache lines, which the processor fetches side by side. */
 #define ENTRIES_MAX 30U
 #define CACHE_LINE_BYTES 64U
+/* A key of the same rank was usually allocated just after it. */
+#define KEY_PREFETCH_BYTES 320U
 
 /* Entry 0 is the lowest, and within the bound of every search that reaches the node. */
 struct prefix_node {
@@ -162,13 +164,24 @@ void prefix_tree_init(struct prefix_tree *tree, struct prefix_key *sentinel)
     struct prefix_node *root = node_create(tree, true, sentinel);
     node_append(root, 0, sentinel);
     atomic_init(&tree->root, root);
+    memset(tree->shortcuts, 0, sizeof tree->shortcuts);
+}
+
+static struct prefix_shortcut *shortcut_of(struct prefix_tree *tree, uint64_t rank)
+{
+    const uint64_t golden_ratio = UINT64_C(0x9e3779b97f4a7c15);
+    return &tree->shortcuts[rank * golden_ratio >> (64 - SHORTCUT_BITS)];
 }
 
 /* Full nodes are split on the way down, so a parent always has room. */
 struct prefix_key *prefix_tree_locate(struct prefix_tree *tree, struct slice key)
 {
     const struct search search = {key, key_rank(key, 0), PREFIX_AT_OR_BELOW};
-    struct prefix_node *node = tree->root;
+    const struct prefix_shortcut *shortcut = shortcut_of(tree, search.rank);
+    struct prefix_node *node = shortcut->leaf;
+    if (node == NULL || shortcut->rank != search.rank || node->count == ENTRIES_MAX) {
+        node = tree->root;
+    }
     if (node->count == ENTRIES_MAX) {
         node = node_create(tree, false, node->lowest);
         node_append(node, 0, tree->root);
@@ -186,6 +199,66 @@ struct prefix_key *prefix_tree_locate(struct prefix_tree *tree, struct slice key
     }
     tree->leaf = node;
     return node->items[entry_find(node, node->count, &search)];
+}
+
+/* An entry with the greatest rank at or below this one. Where that rank is shared, with the key or
+ * with another entry, only whole keys could decide. */
+static void *item_guess(const struct prefix_node *node, uint64_t rank, bool *out_is_certain)
+{
+    const unsigned count = node->count;
+    COLUMBA_ASSERT(node->ranks[0] <= rank);
+    unsigned best = 0;
+    unsigned sharers = 0;
+    uint64_t gap = rank - node->ranks[0];
+    for (unsigned i = 1; i < count; i++) {
+        const uint64_t its = rank - node->ranks[i];
+        gap = its < gap ? its : gap;
+    }
+    for (unsigned i = 0; i < count; i++) {
+        const unsigned matches = node->ranks[i] == rank - gap;
+        best += matches * i; /* a branch would be mispredicted */
+        sharers += matches;
+    }
+    *out_is_certain = sharers == 1 && gap > 0;
+    if (sharers > 1) {
+        for (best = 0; node->ranks[best] != rank - gap; best++) {
+        }
+    }
+    return node->items[best];
+}
+
+void prefix_tree_prefetch(struct prefix_tree *tree, const uint64_t *ranks, size_t count)
+{
+    COLUMBA_ASSERT(count > 0);
+    struct path {
+        uint64_t rank;
+        struct prefix_node *node;
+        bool is_certain;
+    } paths[PREFETCH_RANKS_MAX];
+    struct path *end = paths;
+    bool is_certain;
+    for (size_t i = 0; i < count && i < PREFETCH_RANKS_MAX; i++) {
+        if (i == 0 || ranks[i] != ranks[i - 1]) {
+            *end = (struct path){ranks[i], tree->root, true};
+            end++;
+        }
+    }
+    while (!paths[0].node->is_leaf) { /* all leaves are equally deep */
+        for (struct path *path = paths; path < end; path++) {
+            path->node = item_guess(path->node, path->rank, &is_certain);
+            path->is_certain &= is_certain;
+            node_prefetch(path->node);
+        }
+    }
+    for (const struct path *path = paths; path < end; path++) {
+        const uintptr_t key = (uintptr_t)item_guess(path->node, path->rank, &is_certain);
+        for (size_t at = 0; at < KEY_PREFETCH_BYTES; at += CACHE_LINE_BYTES) {
+            prefetch((const void *)(key + at));
+        }
+        if (path->is_certain) {
+            *shortcut_of(tree, path->rank) = (struct prefix_shortcut){path->rank, path->node};
+        }
+    }
 }
 
 void prefix_tree_insert(struct prefix_tree *tree, struct prefix_key *key)

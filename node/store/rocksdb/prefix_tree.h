@@ -11,6 +11,8 @@
 #include "base/slice.h"
 
 #define PREFIX_MAX_BYTES 25U
+#define PREFETCH_RANKS_MAX 32U
+#define SHORTCUT_BITS 8U
 
 struct prefix_key {
     uint8_t size;
@@ -22,6 +24,12 @@ struct prefix_tree {
     void *(*allocate)(struct prefix_tree *tree, size_t size);
     _Atomic(struct prefix_node *) root;
     struct prefix_node *leaf; /* of the key that was located last */
+    /* From prefetching. A leaf holds all keys of the rank until it is split, and then it is full.
+     */
+    struct prefix_shortcut {
+        uint64_t rank;
+        struct prefix_node *leaf; /* NULL: none */
+    } shortcuts[1U << SHORTCUT_BITS];
 };
 
 enum prefix_bound { PREFIX_BELOW, PREFIX_AT_OR_BELOW };
@@ -38,6 +46,9 @@ uint64_t key_rank(struct slice key, size_t offset);
 void prefix_tree_init(struct prefix_tree *tree, struct prefix_key *sentinel);
 /* For the inserting thread: returns the greatest prefix at or below the key, and makes room. */
 struct prefix_key *prefix_tree_locate(struct prefix_tree *tree, struct slice key);
+/* For the inserting thread: fetches the paths to the first PREFETCH_RANKS_MAX ranks level by level,
+ * so that their cache misses overlap. */
+void prefix_tree_prefetch(struct prefix_tree *tree, const uint64_t *ranks, size_t count);
 /* The key was located last, and not found. It is not copied. */
 void prefix_tree_insert(struct prefix_tree *tree, struct prefix_key *key);
 struct prefix_key *prefix_tree_floor(const struct prefix_tree *tree, struct slice key,

@@ -9,6 +9,7 @@
 #include <string>
 
 #include "node/store/rocksdb/rocksdb_handles.h"
+#include "node/store/rocksdb/rocksdb_prefetch.h"
 
 extern "C" {
 #include "base/bytes.h"
@@ -227,7 +228,7 @@ class Writer : public FSWritableFileOwnerWrapper
 class Files : public FileSystemWrapper
 {
   public:
-    explicit Files(const data_keys *keys) : FileSystemWrapper(FileSystem::Default()), keys_(keys)
+    explicit Files(const data_keys *keys) : FileSystemWrapper(rocksdb_prefetch_files()), keys_(keys)
     {
     }
 
@@ -405,14 +406,12 @@ class Sums : public FileChecksumGenFactory
 
 } // namespace
 
-rocksdb_env_t *rocksdb_files_env_create(const struct data_keys *keys)
+rocksdb_env_t *rocksdb_files_env_create(const struct data_keys *keys, bool expects_rot)
 {
-    return rocksdb_env_wrap(NewCompositeEnv(std::make_shared<Files>(keys)));
-}
-
-bool rocksdb_files_env_is_needed(const struct data_keys *keys)
-{
-    return keys != nullptr || ROCKSDB_MAJOR > 7;
+    /* From version 8 on, RocksDB would read a corrupt record of a kept log again forever. */
+    const bool decodes = keys != nullptr || expects_rot || ROCKSDB_MAJOR > 7;
+    return rocksdb_env_wrap(
+        NewCompositeEnv(decodes ? std::make_shared<Files>(keys) : rocksdb_prefetch_files()));
 }
 
 void rocksdb_files_sum_tables(rocksdb_options_t *options)

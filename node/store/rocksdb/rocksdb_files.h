@@ -15,11 +15,9 @@
 
 #include "base/data_keys.h"
 
-/* The keys outlive it; NULL: new files are plain. Logs are read with care for
- * rot (log_block_disarm). For rocksdb_env_destroy. */
-rocksdb_env_t *rocksdb_files_env_create(const struct data_keys *keys);
-/* Also without keys where RocksDB would read a corrupt record of a kept log again forever. */
-bool rocksdb_files_env_is_needed(const struct data_keys *keys);
+/* The keys outlive it; NULL: new files are plain. With keys or `expects_rot`, logs are read with
+ * care for rot (log_block_disarm). For rocksdb_env_destroy. */
+rocksdb_env_t *rocksdb_files_env_create(const struct data_keys *keys, bool expects_rot);
 
 /* Of the tables that a database with these options writes. */
 void rocksdb_files_sum_tables(rocksdb_options_t *options);

@@ -166,10 +166,10 @@ class Blocks
 class Table final : public MemTableRep
 {
   public:
-    Table(Allocator *allocator, std::shared_ptr<Blocks> source)
+    Table(Allocator *allocator, std::shared_ptr<Blocks> source, memtable_lookahead *lookahead)
         : MemTableRep(allocator), source_(std::move(source))
     {
-        const memtable_options options = {Take, this, randombytes_random()};
+        const memtable_options options = {Take, this, randombytes_random(), lookahead};
         table_ = memtable_create(&options);
     }
     ~Table() override
@@ -257,6 +257,9 @@ class Table final : public MemTableRep
 class Factory final : public MemTableRepFactory
 {
   public:
+    explicit Factory(memtable_lookahead *lookahead) : lookahead_(lookahead)
+    {
+    }
     const char *Name() const override
     {
         return "columba.memtable";
@@ -265,16 +268,17 @@ class Factory final : public MemTableRepFactory
     MemTableRep *CreateMemTableRep(const MemTableRep::KeyComparator &, Allocator *allocator,
                                    const SliceTransform *, Logger *) override
     {
-        return new Table(allocator, blocks_);
+        return new Table(allocator, blocks_, lookahead_);
     }
 
   private:
+    memtable_lookahead *lookahead_;
     std::shared_ptr<Blocks> blocks_ = std::make_shared<Blocks>();
 };
 
 } // namespace
 
-void rocksdb_memtable_use(rocksdb_options_t *options)
+void rocksdb_memtable_use(rocksdb_options_t *options, memtable_lookahead *lookahead)
 {
-    options->rep.memtable_factory = std::make_shared<Factory>();
+    options->rep.memtable_factory = std::make_shared<Factory>(lookahead);
 }

@@ -4,7 +4,9 @@
 
 #include <rocksdb/c.h>
 
+struct memtable_lookahead;
+
 /* For a family whose keys are in the order of their bytes, without concurrent writes. */
-void rocksdb_memtable_use(rocksdb_options_t *options);
+void rocksdb_memtable_use(rocksdb_options_t *options, struct memtable_lookahead *lookahead);
 
 #endif

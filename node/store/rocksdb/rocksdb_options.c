@@ -20,7 +20,10 @@
 #define BLOCK_BYTES (16u * KIB)
 /* On blocks this small, it is as tight as the default level at up to twice the speed. */
 #define ZSTD_LEVEL 1
-#define FILTER_BITS_PER_KEY 10.0
+/* A read asks the filter of every table in level 0, and each false positive is a disk read. Below
+ * that level a Ribbon filter is as selective with 11 bits. */
+#define FILTER_BITS_PER_KEY 16.0
+#define RIBBON_FIRST_LEVEL 1
 /* A table's filter can take 1 MiB, and must not empty its shard of the cache. */
 #define CACHE_SHARD_MIN_BYTES (16u * MIB)
 #define CACHE_SHARD_BITS_MAX 6
@@ -100,7 +103,7 @@ static void tables_set(rocksdb_options_t *space, rocksdb_cache_t *cache, enum in
     rocksdb_block_based_options_set_block_size(table, BLOCK_BYTES);
     rocksdb_block_based_options_set_format_version(table, 5);
     rocksdb_block_based_options_set_filter_policy(
-        table, rocksdb_filterpolicy_create_bloom_full(FILTER_BITS_PER_KEY));
+        table, rocksdb_filterpolicy_create_ribbon_hybrid(FILTER_BITS_PER_KEY, RIBBON_FIRST_LEVEL));
     /* Everything is read by prefix; a filter entry for each key would only cost. */
     rocksdb_block_based_options_set_whole_key_filtering(table, 0);
     rocksdb_block_based_options_set_cache_index_and_filter_blocks(table,
@@ -116,9 +119,6 @@ static void space_set(rocksdb_options_t *space, const struct engine_rocksdb_opti
 {
     rocksdb_options_set_write_buffer_size(space, options->memtable_bytes);
     rocksdb_options_set_max_write_buffer_number(space, MEMTABLES_MAX);
-#ifdef COLUMBA_ROCKSDB_INTERNALS /* else RocksDB's skip list (rocksdb.cmake) */
-    rocksdb_memtable_use(space);
-#endif
     rocksdb_options_set_prefix_extractor(
         space, rocksdb_slicetransform_create_fixed_prefix(ROCKSDB_PREFIX_BYTES));
     tables_set(space, cache, INDEXES_IN_CACHE);
@@ -249,15 +249,17 @@ void rocksdb_setup_init(struct rocksdb_setup *setup, const struct engine_rocksdb
     rocksdb_waits_use();
     setup->cache = cache_create(options->block_cache_bytes);
     setup->keys = options->keys;
-    setup->env = rocksdb_files_env_is_needed(options->keys)
-                     ? rocksdb_files_env_create(options->keys)
-                     : rocksdb_create_default_env();
+    setup->env = rocksdb_files_env_create(options->keys, false);
     setup->compaction = compaction_options_create(options);
     threads_start(setup->env, options);
     setup->rows = rocksdb_options_create();
     setup->local = rocksdb_options_create();
     space_set(setup->rows, options, setup->cache);
     space_set(setup->local, options, setup->cache);
+#ifdef COLUMBA_ROCKSDB_INTERNALS /* else RocksDB's skip list (rocksdb.cmake) */
+    rocksdb_memtable_use(setup->rows, &setup->lookahead[SPACE_ROWS]);
+    rocksdb_memtable_use(setup->local, &setup->lookahead[SPACE_LOCAL]);
+#endif
     levels_set(setup->rows, options->memtable_bytes,
                MAX(options->level0_tables, LEVEL0_TABLES_MIN));
     /* It holds queues, whose tombstones slow every scan until they are compacted. */
@@ -302,7 +304,7 @@ void rocksdb_setup_to_read(struct rocksdb_setup *setup, const char *directory,
     rocksdb_options_set_table_cache_numshardbits(setup->rows, 0);
     if (reading == READING_TO_SALVAGE) {
         rocksdb_env_destroy(setup->env);
-        setup->env = rocksdb_files_env_create(setup->keys); /* also without keys: for its logs */
+        setup->env = rocksdb_files_env_create(setup->keys, true);
         rocksdb_options_set_env(setup->rows, setup->env);
         /* Else a single table without an index keeps the whole database from opening. */
         rocksdb_options_set_paranoid_checks(setup->rows, 0);

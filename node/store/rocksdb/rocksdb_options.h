@@ -5,6 +5,7 @@
 #include <rocksdb/c.h>
 
 #include "node/store/engine/engine.h"
+#include "node/store/rocksdb/memtable.h"
 #include "node/store/rocksdb/rocksdb_merge.h"
 
 /* Bytes of a key that name what is read together: in the rows space token, partition and table; in
@@ -23,7 +24,8 @@
 extern const char *const rocksdb_family_names[SPACES];
 
 struct rocksdb_setup {
-    rocksdb_options_t *rows; /* also the options of the database itself */
+    struct memtable_lookahead lookahead[SPACES]; /* the committing thread's */
+    rocksdb_options_t *rows;                     /* also the options of the database itself */
     rocksdb_options_t *local;
     rocksdb_cache_t *cache;
     rocksdb_env_t *env;

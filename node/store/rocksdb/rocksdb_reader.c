@@ -7,11 +7,13 @@
 #include "node/store/rocksdb/rocksdb_gap.h"
 #include "node/store/rocksdb/rocksdb_merge.h"
 #include "node/store/rocksdb/rocksdb_options.h"
+#include "node/store/rocksdb/rocksdb_prefetch.h"
 #include "node/store/rocksdb/rocksdb_status.h"
 
 void rocksdb_reader_init(struct rocksdb_reader *reader, bool is_encrypted)
 {
     *reader = (struct rocksdb_reader){.is_encrypted = is_encrypted,
+                                      .spare_mutex = PTHREAD_MUTEX_INITIALIZER,
                                       .damage_mutex = PTHREAD_MUTEX_INITIALIZER};
     deep_rows_init(&reader->deep);
 }
@@ -19,11 +21,9 @@ void rocksdb_reader_init(struct rocksdb_reader *reader, bool is_encrypted)
 void rocksdb_reader_clear(struct rocksdb_reader *reader)
 {
     deep_rows_clear(&reader->deep);
+    pthread_mutex_destroy(&reader->spare_mutex);
     pthread_mutex_destroy(&reader->damage_mutex);
 }
-
-/* ReadTier::kBlockCacheTier */
-#define READ_TIER_MEMORY 1
 
 static void damage_note(struct rocksdb_reader *reader, const char *text)
 {
@@ -54,7 +54,7 @@ void rocksdb_reader_damage(struct rocksdb_reader *reader, struct engine_damage *
     pthread_mutex_unlock(&reader->damage_mutex);
 }
 
-static rocksdb_readoptions_t *read_options_create(enum engine_tier tier)
+static rocksdb_readoptions_t *read_options_create(void)
 {
     rocksdb_counting_stop();
     rocksdb_readoptions_t *options = rocksdb_readoptions_create();
@@ -65,9 +65,6 @@ static rocksdb_readoptions_t *read_options_create(enum engine_tier tier)
      * scan then goes on without the rest of that level, and ends as if it had seen all.
      */
     rocksdb_readoptions_set_ignore_range_deletions(options, 1);
-    if (tier == TIER_MEMORY) {
-        rocksdb_readoptions_set_read_tier(options, READ_TIER_MEMORY);
-    }
     return options;
 }
 
@@ -80,38 +77,33 @@ static enum columba_error pinned_copy(rocksdb_pinnableslice_t *pinned, struct ar
     return is_copied ? COLUMBA_OK : ERR_NO_MEMORY;
 }
 
-/*
- * Where the key may be in a table that is not open, RocksDB does not say "incomplete" as for a
- * block that is not cached: it says "found", with an empty value. One that really is empty is read
- * a second time for that.
- */
-static bool is_guess(enum engine_tier tier, const rocksdb_pinnableslice_t *pinned)
+static void read_begin(struct rocksdb_reader *reader, enum engine_tier tier)
 {
-    size_t size = 0;
-    if (tier != TIER_MEMORY || pinned == NULL) {
-        return false;
+    rocksdb_merge_watch(&reader->deep);
+    if (tier == TIER_MEMORY) {
+        rocksdb_prefetch_collect();
+    } else {
+        rocksdb_prefetch_issue();
     }
-    rocksdb_pinnableslice_value(pinned, &size);
-    return size == 0;
+}
+
+static enum columba_error read_end(enum columba_error error)
+{
+    rocksdb_merge_watch(NULL);
+    return rocksdb_prefetch_end() ? ERR_OVERLOADED : error;
 }
 
 /* NULL: it is not there, or there is an error. */
 static rocksdb_pinnableslice_t *key_pin(struct rocksdb_reader *reader, enum engine_space space,
-                                        enum engine_tier tier, struct slice key,
-                                        enum columba_error *out_error)
+                                        struct slice key, enum columba_error *out_error)
 {
-    rocksdb_readoptions_t *options = read_options_create(tier);
+    rocksdb_readoptions_t *options = read_options_create();
     char *errptr = NULL;
     rocksdb_pinnableslice_t *pinned =
         rocksdb_get_pinned_cf(reader->database, options, reader->families[space],
                               (const char *)key.data, key.size, &errptr);
     rocksdb_readoptions_destroy(options);
     *out_error = read_done(reader, errptr, key, key);
-    if (is_guess(tier, pinned)) {
-        rocksdb_pinnableslice_destroy(pinned);
-        *out_error = ERR_OVERLOADED;
-        return NULL;
-    }
     return pinned;
 }
 
@@ -120,9 +112,9 @@ enum columba_error rocksdb_reader_get(struct rocksdb_reader *reader, enum engine
                                       struct slice *out_value)
 {
     enum columba_error error;
-    rocksdb_merge_watch(&reader->deep);
-    rocksdb_pinnableslice_t *pinned = key_pin(reader, space, tier, key, &error);
-    rocksdb_merge_watch(NULL);
+    read_begin(reader, tier);
+    rocksdb_pinnableslice_t *pinned = key_pin(reader, space, key, &error);
+    error = read_end(error);
     if (error == COLUMBA_OK) {
         error = pinned == NULL ? ERR_NOT_FOUND : pinned_copy(pinned, arena, out_value);
     }
@@ -157,6 +149,12 @@ static bool scan_is_of_two_tables(const struct engine_scan *scan)
     return last == scan->begin.data[table_at] + 1;
 }
 
+/* Seeking backwards starts at the end of the range, which has another prefix. */
+static bool scan_is_by_prefix(const struct engine_scan *scan)
+{
+    return !scan->backwards && (scan_is_of_one_prefix(scan) || scan_is_of_two_tables(scan));
+}
+
 /* Whether there is a row that can be read. */
 static bool nothing_visit(void *context, struct slice key, struct slice value)
 {
@@ -169,12 +167,10 @@ static bool nothing_visit(void *context, struct slice key, struct slice value)
 static rocksdb_readoptions_t *scan_options_create(const struct engine_scan *scan,
                                                   size_t readahead_bytes)
 {
-    rocksdb_readoptions_t *options = read_options_create(scan->tier);
-    /* Seeking backwards starts at the end of the range, which has another prefix. */
-    bool by_prefix = !scan->backwards && scan_is_of_one_prefix(scan);
-    const bool by_table = scan_is_of_two_tables(scan);
-    rocksdb_readoptions_set_total_order_seek(options, !by_prefix && !by_table);
-    rocksdb_readoptions_set_prefix_same_as_start(options, by_table);
+    rocksdb_readoptions_t *options = read_options_create();
+    rocksdb_readoptions_set_total_order_seek(options, !scan_is_by_prefix(scan));
+    rocksdb_readoptions_set_prefix_same_as_start(options, scan_is_by_prefix(scan));
+    rocksdb_readoptions_set_fill_cache(options, !scan->is_read_once);
     rocksdb_readoptions_set_readahead_size(options, readahead_bytes);
     rocksdb_readoptions_set_iterate_upper_bound(options, (const char *)scan->end.data,
                                                 scan->end.size);
@@ -183,6 +179,63 @@ static rocksdb_readoptions_t *scan_options_create(const struct engine_scan *scan
                                                     scan->begin.size);
     }
     return options;
+}
+
+static void cursor_destroy(struct rocksdb_cursor cursor)
+{
+    if (cursor.iterator != NULL) {
+        rocksdb_iter_destroy(cursor.iterator);
+        rocksdb_readoptions_destroy(cursor.options);
+    }
+}
+
+static struct rocksdb_cursor spare_exchange(struct rocksdb_reader *reader, unsigned kind,
+                                            struct rocksdb_cursor cursor)
+{
+    pthread_mutex_lock(&reader->spare_mutex);
+    const struct rocksdb_cursor spare = reader->spares[kind];
+    reader->spares[kind] = cursor;
+    pthread_mutex_unlock(&reader->spare_mutex);
+    return spare;
+}
+
+void rocksdb_reader_unpin(struct rocksdb_reader *reader)
+{
+    for (unsigned kind = 0; kind < CURSOR_KINDS; kind++) {
+        cursor_destroy(spare_exchange(reader, kind, (struct rocksdb_cursor){0}));
+    }
+}
+
+static unsigned cursor_kind(const struct engine_scan *scan)
+{
+    return scan->tier == TIER_MEMORY ? 0 : 1 + (unsigned)scan->is_read_once;
+}
+
+/* Creating an iterator costs more than a seek, so reads share one until the next commit. */
+static bool scan_shares_cursor(const struct engine_scan *scan)
+{
+    return scan->damaged == NULL && scan->space == SPACE_ROWS && scan_is_by_prefix(scan);
+}
+
+static struct rocksdb_cursor cursor_take(struct rocksdb_reader *reader,
+                                         const struct engine_scan *scan, size_t readahead_bytes)
+{
+    struct rocksdb_cursor cursor = {0};
+    if (scan_shares_cursor(scan)) {
+        cursor = spare_exchange(reader, cursor_kind(scan), cursor);
+    }
+    const uint64_t sequence = rocksdb_get_latest_sequence_number(reader->database);
+    if (cursor.iterator != NULL && cursor.sequence == sequence) {
+        rocksdb_readoptions_set_iterate_upper_bound(cursor.options, (const char *)scan->end.data,
+                                                    scan->end.size);
+        return cursor;
+    }
+    cursor_destroy(cursor);
+    cursor.sequence = sequence;
+    cursor.options = scan_options_create(scan, readahead_bytes);
+    cursor.iterator =
+        rocksdb_create_iterator_cf(reader->database, cursor.options, reader->families[scan->space]);
+    return cursor;
 }
 
 /* The last key that was visited. */
@@ -235,7 +288,7 @@ static bool scan_is_of_one_key(const struct engine_scan *scan)
 static enum columba_error key_scan(struct rocksdb_reader *reader, const struct engine_scan *scan)
 {
     enum columba_error error;
-    rocksdb_pinnableslice_t *pinned = key_pin(reader, scan->space, scan->tier, scan->begin, &error);
+    rocksdb_pinnableslice_t *pinned = key_pin(reader, scan->space, scan->begin, &error);
     if (pinned != NULL) {
         size_t size;
         const char *value = rocksdb_pinnableslice_value(pinned, &size);
@@ -249,9 +302,8 @@ static enum columba_error key_scan(struct rocksdb_reader *reader, const struct e
 static char *range_scan(struct rocksdb_reader *reader, const struct engine_scan *scan,
                         size_t readahead_bytes, struct key_bytes *visited)
 {
-    rocksdb_readoptions_t *options = scan_options_create(scan, readahead_bytes);
-    rocksdb_iterator_t *iterator =
-        rocksdb_create_iterator_cf(reader->database, options, reader->families[scan->space]);
+    struct rocksdb_cursor cursor = cursor_take(reader, scan, readahead_bytes);
+    rocksdb_iterator_t *iterator = cursor.iterator;
     scan_walk(iterator, scan, visited);
     char *said = NULL;
     rocksdb_iter_get_error(iterator, &said);
@@ -264,8 +316,10 @@ static char *range_scan(struct rocksdb_reader *reader, const struct engine_scan 
         scan_walk(iterator, &rest, visited);
         rocksdb_iter_get_error(iterator, &said);
     }
-    rocksdb_iter_destroy(iterator);
-    rocksdb_readoptions_destroy(options);
+    if (said == NULL && scan_shares_cursor(scan)) {
+        cursor = spare_exchange(reader, cursor_kind(scan), cursor);
+    }
+    cursor_destroy(cursor);
     return said;
 }
 
@@ -354,10 +408,8 @@ static enum columba_error any_scan(struct rocksdb_reader *reader, const struct e
 enum columba_error rocksdb_reader_scan(struct rocksdb_reader *reader,
                                        const struct engine_scan *scan)
 {
-    rocksdb_merge_watch(&reader->deep);
-    enum columba_error error = any_scan(reader, scan);
-    rocksdb_merge_watch(NULL);
-    return error;
+    read_begin(reader, scan->tier);
+    return read_end(any_scan(reader, scan));
 }
 
 void rocksdb_reader_flatten(struct rocksdb_reader *reader, rocksdb_writebatch_t *writes)
@@ -365,8 +417,7 @@ void rocksdb_reader_flatten(struct rocksdb_reader *reader, rocksdb_writebatch_t 
     struct key_bytes key;
     for (unsigned i = 0; i < DEEP_ROWS_MAX && deep_rows_take(&reader->deep, &key); i++) {
         enum columba_error error; /* one that cannot be read stays as it is */
-        rocksdb_pinnableslice_t *pinned =
-            key_pin(reader, SPACE_ROWS, TIER_ALL, key_slice(&key), &error);
+        rocksdb_pinnableslice_t *pinned = key_pin(reader, SPACE_ROWS, key_slice(&key), &error);
         if (pinned != NULL) {
             size_t size;
             const char *row = rocksdb_pinnableslice_value(pinned, &size);

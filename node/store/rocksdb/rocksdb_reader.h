@@ -11,6 +11,15 @@
 #include "node/store/rocksdb/deep_rows.h"
 #include "node/store/engine/engine.h"
 
+/* In memory only, filling the block cache, and not filling it. */
+#define CURSOR_KINDS 3u
+
+struct rocksdb_cursor {
+    rocksdb_iterator_t *iterator; /* NULL: none */
+    rocksdb_readoptions_t *options;
+    uint64_t sequence; /* it sees every write up to this one */
+};
+
 struct rocksdb_reader {
     /* The engine's, which sets them before the first read. */
     rocksdb_t *database;
@@ -19,6 +28,8 @@ struct rocksdb_reader {
 
     bool is_encrypted;
     struct deep_rows deep;
+    pthread_mutex_t spare_mutex; /* guards the next */
+    struct rocksdb_cursor spares[CURSOR_KINDS];
     pthread_mutex_t damage_mutex; /* guards the next */
     struct engine_damage damage;
 };
@@ -31,6 +42,8 @@ enum columba_error rocksdb_reader_get(struct rocksdb_reader *reader, enum engine
                                       struct slice *out_value);
 enum columba_error rocksdb_reader_scan(struct rocksdb_reader *reader,
                                        const struct engine_scan *scan);
+/* Releases the memtables and files that the last scan still holds. */
+void rocksdb_reader_unpin(struct rocksdb_reader *reader);
 void rocksdb_reader_damage(struct rocksdb_reader *reader, struct engine_damage *out_damage);
 
 /* Puts the deep rows as they are now. For the thread that commits, which writes nothing else before

@@ -181,14 +181,15 @@ static bool passing_visit(void *context, struct slice key, struct slice value)
 static enum columba_error range_run(struct engine *engine, struct scan_state *state,
                                     enum engine_tier tier, struct slice begin, struct slice end)
 {
-    struct engine_scan scan = {.space = state->query->space,
-                               .tier = tier,
-                               .backwards = state->query->backwards,
-                               .begin = begin,
-                               .end = end,
-                               .visit = state->query->passes == PASSES_NOTHING ? scan_visit
-                                                                               : passing_visit,
-                               .context = state};
+    struct engine_scan scan = {
+        .space = state->query->space,
+        .tier = tier,
+        .backwards = state->query->backwards,
+        .begin = begin,
+        .end = end,
+        .visit = state->query->passes == PASSES_NOTHING ? scan_visit : passing_visit,
+        .context = state,
+        .is_read_once = state->query->is_cached_by_caller || read_query_is_long(state->query)};
     enum columba_error error = engine->table->scan(engine, &scan);
     run_end(state, state->more);
     return error;
@@ -199,6 +200,7 @@ static enum columba_error keys_run(struct engine *engine, struct scan_state *sta
                                    enum engine_tier tier)
 {
     enum columba_error error = COLUMBA_OK;
+    bool has_missed = false;
     struct reader reader = reader_of(state->query->keys);
     while (error == COLUMBA_OK && !state->more && reader_left(&reader) > 0) {
         uint8_t end[KEY_MAX_BYTES + 1] = {0};
@@ -208,8 +210,12 @@ static enum columba_error keys_run(struct engine *engine, struct scan_state *sta
         }
         memcpy(end, key.data, key.size);
         error = range_run(engine, state, tier, key, slice_of(end, key.size + 1));
+        if (error == ERR_OVERLOADED) { /* go on, so that the engine prefetches all of them */
+            has_missed = true;
+            error = COLUMBA_OK;
+        }
     }
-    return error;
+    return has_missed ? ERR_OVERLOADED : error;
 }
 
 /* ---- garbage ---- */
@@ -253,7 +259,8 @@ static struct scan_result garbage_run(struct engine *engine, const struct read_q
                                .begin = query->begin,
                                .end = query->end,
                                .visit = garbage_visit,
-                               .context = &state};
+                               .context = &state,
+                               .is_read_once = true};
     COLUMBA_ASSERT(query->limit_rows > 0);
     enum columba_error error = engine->table->scan(engine, &scan);
     COLUMBA_ASSERT(!state.out.failed);
@@ -327,7 +334,8 @@ static struct scan_result summary_run(struct engine *engine, const struct read_q
                                .begin = query->begin,
                                .end = query->end,
                                .visit = summing_visit,
-                               .context = &summing};
+                               .context = &summing,
+                               .is_read_once = true};
     summary_begin(&summing.maker, query->summary_key, query->has_bounds ? &query->keys : NULL);
     enum columba_error error = engine->table->scan(engine, &scan);
     while (error == COLUMBA_OK && summing.passed == PASSED_BEFORE_JUMP &&

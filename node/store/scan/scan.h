@@ -29,6 +29,7 @@ struct read_query {
     struct slice end;
     struct slice keys;
     bool backwards;
+    bool is_cached_by_caller;
     bool is_background; /* no client waits for it */
     bool has_bounds;    /* with `summary_key` */
     uint32_t limit_rows;

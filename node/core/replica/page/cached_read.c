@@ -68,7 +68,8 @@ static bool load_start(struct core *core, struct op *op, const struct read_query
                                       .begin = slice_of(query->begin.data, KEY_PREFIX_BYTES),
                                       .end = slice_of(end, sizeof end),
                                       .limit_rows = rows_needed(query),
-                                      .limit_bytes = CACHED_PAGE_MAX_BYTES};
+                                      .limit_bytes = CACHED_PAGE_MAX_BYTES,
+                                      .is_cached_by_caller = true};
     struct page_load *load = op_allocate(op, sizeof *load + read_query_bytes(query));
     if (load == NULL || !effects_read(&core->effects, op_reference(op), &newest)) {
         return false;

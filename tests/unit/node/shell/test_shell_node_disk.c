@@ -49,6 +49,7 @@ static void readers_answer_in_order_and_wait_while_much_is_not_taken(void **stat
     assert_int_equal(readers_submit(&readers, 1, &query), ERR_NO_MEMORY);
     for (key = 1; key <= READS; key++) {
         assert_int_equal(readers_submit(&readers, UINT64_MAX - key, &query), COLUMBA_OK);
+        readers_wake(&readers);
     }
     UNTIL(reads_begun > READERS_FINISHED_BYTES / MIB);
     usleep(5000); /* for one that would not wait */
@@ -345,6 +346,7 @@ static void readers_that_are_stopped_let_go_of_what_is_read_and_of_what_is_not(v
                      COLUMBA_OK);
     for (unsigned i = 0; i < READS; i++) {
         assert_int_equal(readers_submit(&readers, i, &query), COLUMBA_OK);
+        readers_wake(&readers);
     }
     UNTIL(reads_begun >= 2);
     readers_stop(&readers);

@@ -367,7 +367,8 @@ static void a_range_that_leaves_its_prefix_by_however_little_is_read_whole(void 
                                              slice_of(all[from / 3], 24 + from % 3),
                                              slice_of(all[to / 6], 24 + to % 3),
                                              row_count,
-                                             .context = &count};
+                                             .context = &count,
+                                             false};
             WELL(engine->table->scan(engine, &scan));
             for (unsigned i = 0; i < KEYS; i++) {
                 count -= slice_compare(scan.begin, slice_of(all[i], 25)) <= 0 &&
@@ -425,8 +426,8 @@ static void rows_between_damaged_ones_are_met_once_whatever_the_length_of_their_
     written(SPACE_ROWS, wide_key(1, 7), good, 1);
     written(SPACE_ROWS, wide_key(1, 8), bad, 1);
     written(SPACE_ROWS, wide_key(1, 15), good, 1);
-    struct engine_scan scan = {SPACE_ROWS,      TIER_ALL,  false,  wide_key(1, 0),
-                               wide_key(1, 16), row_count, &count, damage_keep};
+    struct engine_scan scan = {SPACE_ROWS, TIER_ALL, false,       wide_key(1, 0), wide_key(1, 16),
+                               row_count,  &count,   damage_keep, false};
     WELL(engine->table->scan(engine, &scan));
     engine->table->damage(engine, &damage);
     assert_int_equal(count, 6);
@@ -455,8 +456,9 @@ static void one_key_that_is_not_in_memory_is_not_visited_and_no_damage(void **st
     engine = opened();
     local_write();
     WELL(engine->table->flush(engine));
-    struct engine_scan scan = {SPACE_LOCAL,        TIER_MEMORY, false,  slice_of("key", 3),
-                               slice_of("key", 4), row_count,   &count, NULL};
+    struct engine_scan scan = {
+        SPACE_LOCAL, TIER_MEMORY, false, slice_of("key", 3), slice_of("key", 4), row_count,
+        &count,      NULL,        false};
     for (; scan.begin.size >= 2; scan.begin.size--) {
         assert_int_equal(engine->table->scan(engine, &scan), ERR_OVERLOADED);
     }

@@ -213,7 +213,7 @@ static void rocksdb_works_by_the_configuration_and_by_what_was_decided(void **st
         {" memtable_factory=columba.memtable\n", 0},
 #endif
         {" prefix_extractor=rocksdb.FixedPrefix.25\n", IN_EACH_SPACE},
-        {" filter_policy=bloomfilter", IN_EACH_SPACE},
+        {" filter_policy=ribbonfilter", IN_EACH_SPACE},
         {" whole_key_filtering=false\n", IN_EACH_SPACE},
         {" cache_index_and_filter_blocks=true\n", IN_EACH_SPACE},
         {" block_size=16384\n", IN_EACH_SPACE},

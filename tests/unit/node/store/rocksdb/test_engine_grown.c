@@ -187,7 +187,7 @@ static void rows_change(struct engine *engine, struct random random, uint32_t fi
 static void scan_compare(struct engine *engine, struct engine *model, struct random *random)
 {
     const uint32_t first = random_below(random, PARTITIONS * PARTITION_ROWS);
-    const uint32_t count = random_below(random, 3 * PARTITION_ROWS);
+    const uint32_t count = random_below(random, 1 + random_below(random, 4 * PARTITION_ROWS));
     struct key_bytes begin = message_key(first), end = message_key(first + count);
     if (count == 0) {
         end.bytes[end.size++] = 0;
@@ -221,7 +221,7 @@ static void every_scan_yields_what_the_engine_in_memory_does(void **state)
             round < SIDE_BY_SIDE ? round * STEP : random_below(&random, SIDE_BY_SIDE * STEP);
         rows_change(engine, random, first, STEP);
         rows_change(model, random, first, STEP);
-        for (unsigned i = 0; i < 40; i++) {
+        for (unsigned i = 0; i < 400; i++) { /* enough for iterators to be reused */
             scan_compare(engine, model, &random);
         }
         assert_int_equal(engine->table->flush(engine), COLUMBA_OK);
@@ -277,6 +277,27 @@ static void a_conversation_and_its_members_are_read_without_the_files_of_its_mes
     engine->table->close(engine);
 }
 
+static void a_scan_that_is_read_once_leaves_the_cache_alone(void **state)
+{
+    (void)state;
+    const struct key_bytes begin = table_key(TABLE_MEMBER, 0), end = table_key(TABLE_MESSAGE, 0);
+    const struct engine_scan cached = {.space = SPACE_ROWS,
+                                       .tier = TIER_MEMORY,
+                                       .begin = key_slice(&begin),
+                                       .end = key_slice(&end)};
+    struct engine_scan scan = cached;
+    struct engine *engine = opened();
+    row_flush(engine, TABLE_MEMBER, 5);
+    scan.tier = TIER_ALL;
+    scan.is_read_once = true;
+    assert_int_equal(scan_see(engine, scan).rows, 1);
+    assert_int_equal(scan_see(engine, cached).error, ERR_OVERLOADED);
+    scan.is_read_once = false;
+    assert_int_equal(scan_see(engine, scan).rows, 1);
+    assert_int_equal(scan_see(engine, cached).rows, 1);
+    engine->table->close(engine);
+}
+
 #define TEST(name) cmocka_unit_test_setup_teardown(name, make_directory, remove_directory)
 
 int main(void)
@@ -287,6 +308,7 @@ int main(void)
         TEST(an_index_that_left_the_cache_is_not_taken_for_an_empty_table),
         TEST(a_check_keeps_few_tables_open),
         TEST(a_conversation_and_its_members_are_read_without_the_files_of_its_messages),
+        TEST(a_scan_that_is_read_once_leaves_the_cache_alone),
         TEST(every_scan_yields_what_the_engine_in_memory_does),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

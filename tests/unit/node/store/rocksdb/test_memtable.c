@@ -18,6 +18,7 @@
 #define KEY_MAX 17000u
 
 static struct memtable *table;
+static struct memtable_lookahead lookahead;
 static struct random dice;
 static void *blocks[2 * RECORDS_MAX + 1];
 static size_t block_count;
@@ -34,7 +35,7 @@ static void *block_take(void *context, size_t size)
 
 static void table_make(uint64_t seed)
 {
-    const struct memtable_options options = {block_take, &dice, seed};
+    const struct memtable_options options = {block_take, &dice, seed, &lookahead};
     random_init(&dice, 1);
     table = memtable_create(&options);
     taken_bytes = 0;
@@ -278,11 +279,43 @@ static void what_is_inserted_meanwhile_hides_nothing_from_a_reader(void **state)
     assert_int_equal(wrong, 0);
 }
 
+/* Ranks repeat, so that they span leaves, and every eighth is announced wrongly. */
+static void the_lookahead_changes_no_order(void **state)
+{
+    (void)state;
+    enum { COUNT = 20000 };
+    static uint64_t ranks[COUNT];
+    static const uint8_t *records[COUNT];
+    for (uint32_t spread = 10; spread <= 100000; spread *= 10) {
+        table_make(spread);
+        for (unsigned i = 0; i < COUNT; i++) {
+            ranks[i] = random_below(&dice, spread);
+        }
+        lookahead = (struct memtable_lookahead){.ranks = ranks, .count = COUNT};
+        for (unsigned i = 0; i < COUNT; i++) {
+            uint8_t key[16];
+            bytes_put_u64_be(key, i % 8 == 0 ? random_below(&dice, spread) : ranks[i]);
+            bytes_put_u64_be(key + 8, random_next(&dice));
+            records[i] = inserted((struct memtable_key){slice_of(key, sizeof key), 0});
+        }
+        assert_int_equal(lookahead.next, COUNT);
+        for (unsigned i = 0; i < COUNT; i++) {
+            const struct memtable_cursor found =
+                memtable_at_or_after(table, memtable_key_of(records[i]));
+            const uint8_t *next = memtable_next(found).record;
+            assert_ptr_equal(found.record, records[i]);
+            assert_true(next == NULL || is_before(records[i], memtable_key_of(next)));
+        }
+        table_drop();
+    }
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(every_search_ends_where_it_would_in_a_sorted_array),
         cmocka_unit_test(each_of_many_prefixes_is_found_between_its_neighbours),
+        cmocka_unit_test(the_lookahead_changes_no_order),
         cmocka_unit_test(ascending_keys_do_not_make_searches_long),
         cmocka_unit_test(a_record_takes_under_twenty_bytes_beside_itself_as_the_seed_has_it),
         cmocka_unit_test(the_luckiest_record_has_no_more_levels_than_a_head),

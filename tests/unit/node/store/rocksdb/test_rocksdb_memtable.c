@@ -90,7 +90,7 @@ static void database_open(struct trial *trial, const char *path, bool is_ours)
     rocksdb_options_set_allow_concurrent_memtable_write(options, 0);
     rocksdb_options_set_uint64add_merge_operator(options);
     if (is_ours) {
-        rocksdb_memtable_use(options);
+        rocksdb_memtable_use(options, NULL);
     }
     trial->database = rocksdb_open(options, path, &trial->error);
     assert_null(trial->error);
