@@ -21,6 +21,14 @@ struct prefix_node {
     _Atomic(void *) items[ENTRIES_MAX]; /* keys in a leaf, otherwise nodes */
 };
 
+#define SHORTCUT_BITS 8U
+
+/* From prefetching. A leaf holds all keys of the rank until it is split, and then it is full. */
+struct prefix_shortcut {
+    uint64_t rank;
+    struct prefix_node *leaf; /* NULL: none */
+};
+
 struct search {
     struct slice key;
     uint64_t rank;
@@ -164,7 +172,7 @@ void prefix_tree_init(struct prefix_tree *tree, struct prefix_key *sentinel)
     struct prefix_node *root = node_create(tree, true, sentinel);
     node_append(root, 0, sentinel);
     atomic_init(&tree->root, root);
-    memset(tree->shortcuts, 0, sizeof tree->shortcuts);
+    tree->shortcuts = NULL;
 }
 
 static struct prefix_shortcut *shortcut_of(struct prefix_tree *tree, uint64_t rank)
@@ -173,15 +181,23 @@ static struct prefix_shortcut *shortcut_of(struct prefix_tree *tree, uint64_t ra
     return &tree->shortcuts[rank * golden_ratio >> (64 - SHORTCUT_BITS)];
 }
 
+static struct prefix_node *search_start(struct prefix_tree *tree, uint64_t rank)
+{
+    if (tree->shortcuts == NULL) {
+        return tree->root;
+    }
+    const struct prefix_shortcut *shortcut = shortcut_of(tree, rank);
+    if (shortcut->leaf == NULL || shortcut->rank != rank || shortcut->leaf->count == ENTRIES_MAX) {
+        return tree->root;
+    }
+    return shortcut->leaf;
+}
+
 /* Full nodes are split on the way down, so a parent always has room. */
 struct prefix_key *prefix_tree_locate(struct prefix_tree *tree, struct slice key)
 {
     const struct search search = {key, key_rank(key, 0), PREFIX_AT_OR_BELOW};
-    const struct prefix_shortcut *shortcut = shortcut_of(tree, search.rank);
-    struct prefix_node *node = shortcut->leaf;
-    if (node == NULL || shortcut->rank != search.rank || node->count == ENTRIES_MAX) {
-        node = tree->root;
-    }
+    struct prefix_node *node = search_start(tree, search.rank);
     if (node->count == ENTRIES_MAX) {
         node = node_create(tree, false, node->lowest);
         node_append(node, 0, tree->root);
@@ -230,6 +246,13 @@ static void *item_guess(const struct prefix_node *node, uint64_t rank, bool *out
 void prefix_tree_prefetch(struct prefix_tree *tree, const uint64_t *ranks, size_t count)
 {
     COLUMBA_ASSERT(count > 0);
+    if (atomic_load(&tree->root)->is_leaf) {
+        return;
+    }
+    if (tree->shortcuts == NULL) {
+        const size_t bytes = sizeof *tree->shortcuts << SHORTCUT_BITS;
+        tree->shortcuts = memset(tree->allocate(tree, bytes), 0, bytes);
+    }
     struct path {
         uint64_t rank;
         struct prefix_node *node;

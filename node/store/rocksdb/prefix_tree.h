@@ -12,7 +12,6 @@
 
 #define PREFIX_MAX_BYTES 25U
 #define PREFETCH_RANKS_MAX 32U
-#define SHORTCUT_BITS 8U
 
 struct prefix_key {
     uint8_t size;
@@ -23,13 +22,8 @@ struct prefix_tree {
     /* Returns memory aligned for a pointer, which lives as long as the tree. Cannot fail. */
     void *(*allocate)(struct prefix_tree *tree, size_t size);
     _Atomic(struct prefix_node *) root;
-    struct prefix_node *leaf; /* of the key that was located last */
-    /* From prefetching. A leaf holds all keys of the rank until it is split, and then it is full.
-     */
-    struct prefix_shortcut {
-        uint64_t rank;
-        struct prefix_node *leaf; /* NULL: none */
-    } shortcuts[1U << SHORTCUT_BITS];
+    struct prefix_node *leaf;          /* of the key that was located last */
+    struct prefix_shortcut *shortcuts; /* may be NULL */
 };
 
 enum prefix_bound { PREFIX_BELOW, PREFIX_AT_OR_BELOW };
