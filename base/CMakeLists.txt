@@ -3,6 +3,10 @@ columba_library(columba_base
         memory_system.c name.c utf8.c
     LIBS PkgConfig::XXHASH PkgConfig::SODIUM ${UNISTRING_LIBRARY})
 
+if(NOT COLUMBA_CLIENT_ONLY)
+    columba_library(columba_popt SOURCES repeated_options.c LIBS columba_base PkgConfig::POPT)
+endif()
+
 foreach(noun arena base cursor data_keys fastest_clock heap histogram hlc id log memory_budget name utf8)
     columba_unit_test(${noun} LIBS columba_base)
 endforeach()

@@ -6,7 +6,7 @@ add_subdirectory(convert)
 columba_library(columba_tool
     FOLDERS common dates import
     SOURCES ${CMAKE_CURRENT_BINARY_DIR}/locale_table.c
-    LIBS libcolumba columba_base PkgConfig::POPT PkgConfig::JANSSON PkgConfig::ZLIB PkgConfig::XXHASH
+    LIBS libcolumba columba_base columba_popt PkgConfig::JANSSON PkgConfig::ZLIB PkgConfig::XXHASH
          PkgConfig::SQLITE ${CMAKE_DL_LIBS})
 
 # Neither library is linked into the programs: libarchive is loaded on first use, and ICU only

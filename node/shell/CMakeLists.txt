@@ -33,7 +33,7 @@ columba_library(columba_http
     SOURCES console_assets.c
     LIBS columba_shell columba_metrics PkgConfig::MICROHTTPD)
 
-columba_program(columbad SOURCES main.c LIBS columba_http PkgConfig::POPT)
+columba_program(columbad SOURCES main.c LIBS columba_http columba_popt)
 set_property(TARGET columbad PROPERTY HAS_OWN_ROCKSDB ON)
 if(COLUMBA_ROCKSDB)
     columba_library(columba_exhaustion SOURCES os/exhaustion.cc)

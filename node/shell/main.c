@@ -20,6 +20,7 @@
 #include <string.h>
 #include <unistd.h>
 
+#include "base/repeated_options.h"
 #include "base/utf8.h"
 #include "node/core/warm_state.h"
 #include "node/shell/os/account.h"
@@ -162,6 +163,7 @@ static int arguments_read(int argc, const char **argv, struct arguments *out_arg
         {NULL, 0, POPT_ARG_INCLUDE_TABLE, about, 0, "About this program:", NULL},
         POPT_TABLEEND,
     };
+    repeated_options_find(argc, argv, table, 0, repeated_option_print, "columbad");
     poptContext context = poptGetContext("columbad", argc, argv, table, 0);
     int result = poptGetNextOpt(context);
     int code = -1;

@@ -196,6 +196,18 @@ Programs get that as JSON too, wherever they ask for it. The last --format count
   ! columba: --nonsense: unknown option (put -- before an argument that starts with a dash)
   [1]
 
+A value that a later one replaces gets a warning. Lists, equal values and arguments get none.
+
+  $ columba --keyspace a --keyspace chat presence ann --timeout=9000 --timeout 9001 >out; sort out
+  ! columba: warning: --keyspace takes one value; only the last one is used
+  ! columba: warning: --timeout takes one value; only the last one is used
+  never seen
+  $ columba presence --keyspace chat --keyspace chat -- --keyspace=a
+  never seen
+  $ command columba conversation create pair --member cy --member di >/dev/null
+  $ command columbad -c one --config two --version >/dev/null
+  columbad: warning: --config takes one value; only the last one is used
+
 A wrong value is named by where it comes from. An option goes before its variable, and an empty
 variable is none.
 

@@ -146,6 +146,8 @@ __attribute__((format(printf, 2, 3))) void tool_say(struct tool *tool, const cha
 /* The same, with the command's usage in a second line; returns TOOL_USAGE. */
 __attribute__((format(printf, 2, 3))) enum tool_exit tool_wrong(struct tool *tool,
                                                                 const char *format, ...);
+/* Like tool_say, but never reported as the command's error. */
+__attribute__((format(printf, 2, 3))) void tool_warn(struct tool *tool, const char *format, ...);
 void tool_say_error(struct tool *tool, const char *doing, const struct columba_error_info *error);
 /* A sentence or a path as JSON, whatever its bytes are: as a terminal shows it, if not UTF-8. */
 json_t *tool_json_text(const char *text);

@@ -68,6 +68,16 @@ void tool_say(struct tool *tool, const char *format, ...)
     remember(tool, "FAILED", text);
 }
 
+void tool_warn(struct tool *tool, const char *format, ...)
+{
+    char text[MESSAGE_BYTES];
+    va_list arguments;
+    va_start(arguments, format);
+    vsnprintf(text, sizeof(text), format, arguments);
+    va_end(arguments);
+    say_text(tool, text);
+}
+
 enum tool_exit tool_wrong(struct tool *tool, const char *format, ...)
 {
     char text[MESSAGE_BYTES];

@@ -8,6 +8,7 @@
 #include <string.h>
 
 #include "base/assert.h"
+#include "base/repeated_options.h"
 #include "tools/common/suggestion.h"
 #include "tools/common/tool.h"
 
@@ -136,6 +137,11 @@ static enum tool_exit read_options(struct tool *tool, poptContext context,
     return check_values(tool);
 }
 
+static void repeat_warn(void *tool, const char *name)
+{
+    tool_warn(tool, REPEATED_OPTION_WARNING, name);
+}
+
 static size_t count_arguments(const char **arguments)
 {
     size_t count = 0;
@@ -167,6 +173,7 @@ enum tool_exit tool_parse_globals(struct tool *tool, int argc, const char **argv
     } else if (left_count == 0) {
         result = tool_wrong(tool, "a command is missing");
     } else {
+        repeated_options_find(argc, argv, options, POPT_CONTEXT_POSIXMEHARDER, repeat_warn, tool);
         *out_argc = left_count;
         *out_argv = &argv[argc - left_count];
     }
@@ -259,6 +266,7 @@ bool tool_parse(struct tool *tool, int argc, const char **argv, const struct pop
         tool_help_command(tool, options);
         return false;
     }
+    repeated_options_find(argc, argv, table, 0, repeat_warn, tool);
     *out_exit = TOOL_USAGE;
     return check_arguments(tool, arguments_min, arguments_max);
 }

@@ -3,7 +3,7 @@ if(NOT TARGET columba_store_rocksdb)
 endif()
 # The library's objects, not the shared library: sealed bodies are opened under their old ids.
 columba_program(columba-convert FOLDERS .
-    LIBS columba_client columba_store_rocksdb PkgConfig::JANSSON PkgConfig::POPT PkgConfig::XXHASH
+    LIBS columba_client columba_store_rocksdb PkgConfig::JANSSON columba_popt PkgConfig::XXHASH
          ${UNISTRING_LIBRARY})
 set_property(TARGET columba-convert PROPERTY HAS_OWN_ROCKSDB ON)
 install(TARGETS columba-convert COMPONENT program)

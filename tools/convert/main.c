@@ -3,6 +3,7 @@
 #include <popt.h>
 #include <stdlib.h>
 
+#include "base/repeated_options.h"
 #include "client/runtime/library.h"
 #include "tools/convert/convert.h"
 
@@ -169,6 +170,7 @@ int main(int argc, const char **argv)
         {"help", 'h', POPT_ARG_NONE, &arguments.shows_help, 0, NULL, NULL},
         {"version", 0, POPT_ARG_NONE, &arguments.shows_version, 0, NULL, NULL},
         POPT_TABLEEND};
+    repeated_options_find(argc, argv, table, 0, repeated_option_print, "columba-convert");
     poptContext context = poptGetContext("columba-convert", argc, argv, table, 0);
     int result = poptGetNextOpt(context);
     const char **directories = poptGetArgs(context);
