@@ -160,7 +160,8 @@ help_program() {
 
 Environment:
   COLUMBA_CLUSTER_DIR    folder of the cluster; each folder is its own cluster
-  COLUMBA_CLUSTER_PORT   port of all nodes (default 7411); one per cluster
+  COLUMBA_CLUSTER_PORT   port of all nodes (default 7411); one per cluster.
+                         With another port, consoles use free ports, not 7410
   COLUMBA_CLUSTER_EXTRA  file appended to the configuration of each new node
   COLUMBA_BUILD_DIR      build folder, if the programs are not next to this
                          script (default: build/ in the source tree)

@@ -68,6 +68,7 @@ newcomer() {
 
 command_add() {
     local n known dc=dc1 rack='' count=1 added=()
+    repeats_warn "$@"
     while (($# > 0)); do
         [[ ${2:-} =~ ^[A-Za-z0-9_.-]{1,64}$ ]] || wrong_usage "add: $1 needs a name"
         case $1 in

@@ -200,7 +200,10 @@ static void default_start(struct http_server *server, const struct config *confi
         address_parse("127.0.0.1", &address);
     }
     address.port = PORT_DEFAULT;
-    if (!is_node_port(config, PORT_DEFAULT) && daemon_start(server, address) == NULL) {
+    /* columba-cluster sets the variable: it also runs releases that do not know http_listen. */
+    const bool is_reserved =
+        getenv("COLUMBA_HTTP_ANY_PORT") != NULL || is_node_port(config, PORT_DEFAULT);
+    if (!is_reserved && daemon_start(server, address) == NULL) {
         return;
     }
     address.port = 0;
