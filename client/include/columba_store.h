@@ -213,6 +213,13 @@ COLUMBA_API void columba_store_set_callback(struct columba_store *store,
 COLUMBA_API enum columba_error_code columba_store_send(struct columba_store *store,
                                                        const struct columba_message_send *send,
                                                        uint64_t *out_number);
+/* The same, in reply to the message `number`, which may still be queued: the envelope's reply_to is
+ * set once that has an id. If it is cancelled before, the reply is sent as an ordinary message.
+ * UNKNOWN_MESSAGE: the conversation has no message with this number. */
+COLUMBA_API enum columba_error_code columba_store_reply(struct columba_store *store,
+                                                        uint64_t number,
+                                                        const struct columba_message_send *send,
+                                                        uint64_t *out_number);
 
 /* Changes of messages, by their numbers in this file. Each is in the file when the call has
  * returned OK, is shown at once (columba_stored_message.change says how far it is), and goes out in

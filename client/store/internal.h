@@ -586,4 +586,12 @@ static inline bool failure_passes(const struct columba_error_info *error)
     return error->retryable || error->code == COLUMBA_ERROR_UNTRUSTED;
 }
 
+/* ---- reply.c: inside a transaction; both reset the scratch memory ---- */
+
+/* Makes the newly queued message `number` a reply. An unknown parent fails the transaction. */
+void reply_link(struct columba_store *store, const struct id *conversation, uint64_t number,
+                uint64_t parent_number);
+/* The parent has just got its id. */
+void replies_update(struct columba_store *store, const struct post *parent);
+
 #endif

@@ -56,7 +56,8 @@ static bool has_room(struct columba_store *store)
 
 static enum columba_error_code queue_put(struct columba_store *store,
                                          const struct columba_message_send *send,
-                                         struct slice content, uint64_t *out_number)
+                                         struct slice content, const uint64_t *parent,
+                                         uint64_t *out_number)
 {
     struct id conversation = id_of_name(ID_CONVERSATION, slice_of_text(send->to));
     uint64_t number = 0;
@@ -67,6 +68,9 @@ static enum columba_error_code queue_put(struct columba_store *store,
             direct_know(&store->database, &conversation, send->to_user);
         }
         number = post_queue(store, &conversation, content);
+        if (parent != NULL) {
+            reply_link(store, &conversation, number, *parent);
+        }
         conversation_touch(&store->database, &conversation);
     }
     enum columba_error error = database_end(&store->database);
@@ -76,9 +80,9 @@ static enum columba_error_code queue_put(struct columba_store *store,
     return call_over(store, error, store->database.text);
 }
 
-enum columba_error_code columba_store_send(struct columba_store *store,
-                                           const struct columba_message_send *send,
-                                           uint64_t *out_number)
+static enum columba_error_code message_accept(struct columba_store *store,
+                                              const struct columba_message_send *send,
+                                              const uint64_t *parent, uint64_t *out_number)
 {
     enum columba_error_code code;
     struct columba_message_send own;
@@ -104,7 +108,7 @@ enum columba_error_code columba_store_send(struct columba_store *store,
         own.to = direct;
     }
     if (!desk->is_done && send_plain(desk, &own, &content)) {
-        code = queue_put(store, &own, content, out_number);
+        code = queue_put(store, &own, content, parent, out_number);
     } else {
         code = call_over(store, (enum columba_error)desk->error.code, desk->error.text);
     }
@@ -114,6 +118,20 @@ enum columba_error_code columba_store_send(struct columba_store *store,
     }
     columba_future_destroy(desk);
     return code;
+}
+
+enum columba_error_code columba_store_send(struct columba_store *store,
+                                           const struct columba_message_send *send,
+                                           uint64_t *out_number)
+{
+    return message_accept(store, send, NULL, out_number);
+}
+
+enum columba_error_code columba_store_reply(struct columba_store *store, uint64_t number,
+                                            const struct columba_message_send *send,
+                                            uint64_t *out_number)
+{
+    return message_accept(store, send, &number, out_number);
 }
 
 /* ---- take back, retry ---- */

@@ -87,6 +87,9 @@ static const char *const migrations[] = {
      * has acknowledged it. A repeated event therefore does not bring it back. */
     [9] = "ALTER TABLE message ADD COLUMN incoming INTEGER NOT NULL DEFAULT 0;"
           "CREATE INDEX message_incoming ON message (id) WHERE incoming = 1",
+    /* `parent`: the number of the message that this one replies to (reply.c). */
+    [10] = "ALTER TABLE message ADD COLUMN parent INTEGER;"
+           "CREATE INDEX message_parent ON message (parent) WHERE parent IS NOT NULL",
 };
 
 const struct file_format schema_format = {

@@ -73,6 +73,7 @@ static void post_seal(struct sender *sender, struct post *post, enum way way,
         arena_reset(&store->scratch);
         post_rewrite(store, post, &id, row->content);
         post->id = id;
+        replies_update(store, post);
     } else {
         database_fail(&store->database, ERR_NO_MEMORY, desk->error.text);
     }
