@@ -14,9 +14,13 @@ from pathlib import Path
 from cffi import FFI  # type: ignore[import]
 from setuptools import Extension, setup  # type: ignore[import]
 from setuptools.command.build_ext import build_ext  # type: ignore[import]
+from setuptools.command.sdist import sdist  # type: ignore[import]
 
 HERE = Path(__file__).resolve().parent
-ROOT = HERE.parent.parent
+# A source distribution carries what COLUMBA_CLIENT_ONLY builds from, in this folder.
+BUNDLE = "libcolumba"
+BUNDLED_FOLDERS = ("base", "trust", "proto", "ring", "client", "packaging")
+ROOT = HERE / BUNDLE if (HERE / BUNDLE).is_dir() else HERE.parent.parent
 INCLUDE = ROOT / "client/include"
 
 
@@ -74,12 +78,23 @@ class BuildLibrary(build_ext):  # type: ignore[misc]
         ffi.emit_python_code(str(package / "_declarations.py"))
 
 
+class BundleSources(sdist):  # type: ignore[misc]
+    def make_release_tree(self, base_dir: str, files: list[str]) -> None:
+        # The egg-info is outside the project. LICENSE is a link, which must become a file.
+        own = [name for name in files if not Path(name).is_absolute() and name != "LICENSE"]
+        super().make_release_tree(base_dir, own)
+        shutil.copy(HERE / "LICENSE", base_dir)
+        for folder in BUNDLED_FOLDERS:
+            shutil.copytree(ROOT / folder, Path(base_dir, BUNDLE, folder), dirs_exist_ok=True)
+        shutil.copy(ROOT / "CMakeLists.txt", Path(base_dir, BUNDLE))
+
+
 # Building outside the checkout lets it be read-only, and lets builds run side by side.
 with tempfile.TemporaryDirectory() as temporary:
     setup(
         version=version(),
         ext_modules=[Extension("columba.libcolumba", [])],
-        cmdclass={"build_ext": BuildLibrary},
+        cmdclass={"build_ext": BuildLibrary, "sdist": BundleSources},
         options={
             "build": {"build_base": temporary},
             "egg_info": {"egg_base": temporary},

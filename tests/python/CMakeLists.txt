@@ -7,3 +7,5 @@ add_test(NAME python_from_git COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/run --from-git
 set_tests_properties(python python_from_git PROPERTIES LABELS "cluster;heavy"
     ENVIRONMENT COLUMBA_BUILD_DIR=${CMAKE_BINARY_DIR})
 set_tests_properties(python_from_git PROPERTIES LABELS "cluster;heavy;slow" TIMEOUT 1800)
+add_test(NAME python_sdist COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/sdist)
+set_tests_properties(python_sdist PROPERTIES LABELS "heavy;twice")

@@ -93,6 +93,36 @@ def test_restarts_lose_nothing(cluster, tmp_path, unreachable):
     assert (answer.text, answer.reply_to) == ("written offline", interrupted.id)
 
 
+@pytest.mark.parametrize("encrypted", [True, False])
+def test_replies_to_queued_messages_keep_their_reference(cluster, tmp_path, unreachable, encrypted):
+    user = f"quinn-{encrypted}"
+    token, reader = cluster.token(user), cluster.device(f"reader-{encrypted}")
+
+    def writer(**options):
+        return columba.Device(user, tmp_path, token=token, encrypted=encrypted, **options)
+
+    with writer(timeout=60) as device:
+        device.connect()
+    with writer(contacts=unreachable, timeout=0.2) as device:
+        for text in "question", "mistake":
+            device.send(text, to_user=reader.user)
+        mistake, question = device.history(columba.direct(user, reader.user))
+        device.reply(question, "first")
+        device.edit(device.reply(question, "typo"), "second")
+        device.reply(mistake, "orphan")
+        device.cancel(mistake.number)
+        with pytest.raises(columba.Error, match="UNKNOWN_MESSAGE"):
+            device.reply(mistake, "too late")
+        with pytest.raises(ValueError, match="queued message"):
+            device.send("by id", to_user=reader.user, reply_to=question.id)
+    with writer(timeout=60) as device:
+        device.flush()
+        device.reply(question, "stale copy")
+    got = {m.text: m for m in (reader.receive(60, allow_plain=True) for _ in range(5))}
+    assert {got[t].reply_to for t in ("first", "second", "stale copy")} == {got["question"].id}
+    assert got["orphan"].reply_to is None
+
+
 def test_plain_messages_need_consent(cluster, eventually, caplog):
     device, backend = cluster.device("pia"), cluster.client("pete")
     backend.send("forged", to_user="pia")

@@ -6,6 +6,7 @@ from collections.abc import Callable, Iterable
 from typing import Any, Literal, TypeVar
 from uuid import UUID
 
+from ._driver import log
 from ._interface import Resource, operation
 from ._models import Member, ReceiptStatus, Role, enum_name, items, to_member, user_id
 from ._native import (
@@ -34,6 +35,8 @@ def create_client(contacts: str | None, timeout: float, **settings: FilePath | N
     if settings["keyspace"] is None:
         settings["keyspace"] = os.environ.get("COLUMBA_KEYSPACE")
     values = {name: c_string(value) for name, value in settings.items() if value is not None}
+    if "identity" in values and "identity_file" in values:
+        log.warning("identity and identity_file are both given; only identity is used")
     values["timeout_ms"] = milliseconds(timeout)
     with ffi.gc(lib.columba_options_create(), lib.columba_options_destroy) as options:
         for name, value in values.items():
@@ -49,6 +52,8 @@ def names(users: Iterable[str]) -> list[str]:
 
 
 def envelope(reply_to: UUID | None, mentions: Iterable[str], ttl: int | None) -> CData:
+    if reply_to == UUID(int=0):
+        raise ValueError("reply_to is the zero id of a queued message: use Device.reply(message)")
     ids = [lib.columba_user_id(c_string(user)) for user in names(mentions)]
     return struct("envelope", reply_to=c_id(reply_to)[0] if reply_to else None, lifetime_s=ttl,
                   mentions=ffi.new("struct columba_id[]", ids), mention_count=len(ids))

@@ -10,7 +10,7 @@ from ._client import Client
 from ._connection import create_client, envelope
 from ._driver import log
 from ._encryption import Encryption
-from ._interface import Async, Blocking, operation, stream
+from ._interface import Async, Blocking, operation, shared_stream
 from ._models import (
     InboxEntry,
     Message,
@@ -78,6 +78,8 @@ class BaseDevice(Encryption):
         self.name = name
         self._timeout = timeout
         self._unflushed: dict[str, int] = {}  # by conversation, the first number since flush()
+        # For each incoming() loop, the number of its unacknowledged message and who handles it.
+        self._claims: dict[object, tuple[int, object]] = {}
         self._logged_code = ""
         Path(folder).mkdir(mode=0o700, parents=True, exist_ok=True)
         saved = Path(folder, "identity")
@@ -163,10 +165,13 @@ class BaseDevice(Encryption):
             raise self._status().error or Error("TIMEOUT", "the device is still catching up")
 
     def _enqueue(self, body: str | bytes, to: str | None, to_user: str | None,
-                 **fields: object) -> int:
+                 parent: int | None = None, **fields: object) -> int:
         number = ffi.new("uint64_t *")
         message = struct("message_send", body=c_body(body), to=to, to_user=to_user, **fields)
-        self._write(lib.columba_store_send, message, number)
+        if parent is None:
+            self._write(lib.columba_store_send, message, number)
+        else:
+            self._write(lib.columba_store_reply, parent, message, number)
         self._unflushed.setdefault(to or direct(self.user, to_user or ""), number[0])
         return int(number[0])
 
@@ -188,7 +193,9 @@ class BaseDevice(Encryption):
 
     @operation
     async def reply(self, message: Message, body: str | bytes) -> int:
-        """Queues a reply in the message's conversation."""
+        """Queues a reply in the message's conversation. The message may itself be queued."""
+        if isinstance(message, StoredMessage) and not message.id.int:
+            return self._enqueue(body, message.conversation, None, parent=message.number)
         return self._enqueue(body, message.conversation, None,
                              envelope=envelope(message.id, (), None))
 
@@ -260,9 +267,16 @@ class BaseDevice(Encryption):
         for failure in self._take_failures():
             log.warning("a message was not sent: %s", failure)
 
+    def _next_unclaimed(self) -> StoredMessage | None:
+        # A caller's own claim is of a loop that it has left, and that is not collected yet.
+        caller = self._driver.caller()
+        taken = {number for number, owner in self._claims.copy().values() if owner is not caller}
+        lib.columba_list_set_limit(self._incoming, len(taken) + 1)
+        messages = self._messages(self._incoming)
+        return next((each for each in messages if each.number not in taken), None)
+
     def _next_incoming(self, allow_plain: bool) -> StoredMessage | None:
-        while messages := self._messages(self._incoming):
-            message = messages[0]
+        while message := self._next_unclaimed():
             if not message.problem and (message.encrypted or allow_plain or not self._secure):
                 return message
             log.warning("skipped a message from %r in %r: %s", message.sender, message.conversation,
@@ -275,7 +289,7 @@ class BaseDevice(Encryption):
         await self._driver.until(lambda: self._next_incoming(allow_plain), timeout)
         return self._next_incoming(allow_plain)
 
-    @stream
+    @shared_stream
     async def incoming(
         self, *, timeout: float | None = None, allow_plain: bool = False
     ) -> AsyncIterator[StoredMessage]:
@@ -284,10 +298,19 @@ class BaseDevice(Encryption):
         Asking for the next message acknowledges the previous one, so a message whose handler is
         interrupted comes again. An encrypted device skips messages that it cannot decrypt and,
         without `allow_plain`, unencrypted ones, which a node could have forged.
+
+        Threads or tasks that iterate at the same time get different messages.
         """
-        while message := await self._receive(timeout, allow_plain):
-            yield message
-            self._write(lib.columba_store_acknowledge, message.number)
+        loop = object()
+        try:
+            while message := await self._receive(timeout, allow_plain):
+                self._claims[loop] = (message.number, self._driver.caller())
+                yield message
+                self._write(lib.columba_store_acknowledge, message.number)
+                del self._claims[loop]
+        finally:
+            if self._claims.pop(loop, None):
+                self._driver.notify()
 
     @operation
     async def receive(

@@ -12,13 +12,34 @@ import os
 import select
 import threading
 import time
-from collections.abc import AsyncIterator, Callable, Coroutine, Iterator
+from collections.abc import AsyncIterator, Callable, Coroutine, Generator, Iterator
 from typing import Any, TypeVar
 
 from ._native import CData, Error, ffi, lib, to_error, to_optional_uuid, to_str
 
 T = TypeVar("T")
 log = logging.getLogger("columba")
+
+
+class PerThread(Iterator[T]):
+    """An iterator that threads can share: each advances a generator of its own."""
+
+    def __init__(self, create: Callable[[], Generator[T, None, None]]) -> None:
+        self._create = create
+        self._generators = {threading.current_thread(): create()}  # checks the arguments now
+        self._closed = False
+
+    def __next__(self) -> T:
+        if self._closed:
+            raise StopIteration
+        thread = threading.current_thread()
+        if thread not in self._generators:
+            self._generators[thread] = self._create()
+        return next(self._generators[thread])
+
+    def close(self) -> None:
+        self._closed = True
+        self._generators.clear()
 
 
 class Driver(abc.ABC):
@@ -41,6 +62,18 @@ class Driver(abc.ABC):
     @abc.abstractmethod
     def iterate(self, stream: AsyncIterator[Any]) -> Any:
         """Returns an iterator of the driver's kind. It never reads ahead."""
+
+    def share(self, create: Callable[[], AsyncIterator[Any]]) -> Any:
+        """Like iterate, for streams that divide their items among themselves."""
+        return self.iterate(create())
+
+    @abc.abstractmethod
+    def caller(self) -> object:
+        """The thread or task that runs the current operation."""
+
+    @abc.abstractmethod
+    def notify(self) -> None:
+        """Makes every `until` check its condition again."""
 
     @abc.abstractmethod
     def close(self) -> None:
@@ -142,10 +175,21 @@ class ThreadDriver(Driver):
             self._callers.remove(threading.current_thread())
         raise AssertionError("an operation awaited something other than its driver")
 
-    def iterate(self, stream: AsyncIterator[T]) -> Iterator[T]:
+    def iterate(self, stream: AsyncIterator[T]) -> Generator[T, None, None]:
         with contextlib.suppress(StopAsyncIteration):
             while True:
                 yield self.run(stream.__anext__)
+
+    def share(self, create: Callable[[], AsyncIterator[T]]) -> Iterator[T]:
+        return PerThread(lambda: self.iterate(create()))
+
+    def caller(self) -> object:
+        return threading.current_thread()
+
+    def notify(self) -> None:
+        if self.is_open:
+            with self._lock:
+                self._dispatched.notify_all()
 
     async def _wait(self, future: CData, timeout: float | None) -> None:
         self._dispatched.wait(timeout and min(timeout, 3600))  # it rejects very long ones
@@ -199,6 +243,13 @@ class LoopDriver(Driver):
         with contextlib.suppress(StopAsyncIteration):
             while True:
                 yield await self.run(stream.__anext__)
+
+    def caller(self) -> object:
+        return asyncio.current_task()
+
+    def notify(self) -> None:
+        if self.is_open and (waiter := self._waiters.pop(None, None)):
+            waiter.set()
 
     async def _wait(self, future: CData, timeout: float | None) -> None:
         try:

@@ -85,3 +85,13 @@ def stream(method: Callable[Concatenate[Any, P], AsyncIterator[T]]) -> Stream[P,
         return self._driver.iterate(method(self, *args, **kwargs))
 
     return cast("Stream[P, T]", call)
+
+
+def shared_stream(method: Callable[Concatenate[Any, P], AsyncIterator[T]]) -> Stream[P, T]:
+    """A stream whose generators divide the items among themselves, so threads can share it."""
+
+    @functools.wraps(method)
+    def call(self: Resource, *args: Any, **kwargs: Any) -> Any:
+        return self._driver.share(lambda: method(self, *args, **kwargs))
+
+    return cast("Stream[P, T]", call)
