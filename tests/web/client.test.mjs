@@ -79,6 +79,27 @@ test("a final error is not retried, and has Columba's name", async (t) => {
   }
 });
 
+test("the event loop outlives every page that a proxy sends in a gateway's place", async (t) => {
+  const page = (status, type, body) => (response) => response.writeHead(status, { "Content-Type": type }).end(body);
+  const bodies = ["", "null", "{}", '{"code":500}', '{"code":"unknown"}', '{"code":"upstream_down"}'];
+  const pages = [
+    ...[200, 204, 302, 408, 429, 500, 501, 511, 520, 522, 524].map((status) => page(status, "text/html", "<p>Sorry")),
+    ...[500, 502].flatMap((status) => bodies.map((body) => page(status, "application/json", body))),
+  ];
+  for (const json of [true, false]) {
+    await Promise.all(pages.map(async (bad) => {
+      const { client, calls } = await gateway(t, [bad, json ? reply({}) : page(200, "application/proto", "")]);
+      await client({ json }).pages().next();
+      assert.equal(calls.length, 2);
+    }));
+  }
+  for (const final of [failure("internal"), ...[403, 404, 413, 431].map((status) => page(status, "text/html", "No"))]) {
+    const { client, calls } = await gateway(t, [final]);
+    await assert.rejects(client().pages().next());
+    assert.equal(calls.length, 1);
+  }
+});
+
 test("calls share a token, and a rejected one is renewed once", async (t) => {
   const [ok, expired] = [reply({}), failure("unauthenticated")];
   const { client, calls } = await gateway(t, [ok, ok, expired, ok, expired, expired]);

@@ -2,6 +2,7 @@
 
 import { Code, ConnectError, type Transport } from "@connectrpc/connect";
 import { createConnectTransport } from "@connectrpc/connect-web";
+import { fetchFromGateway } from "./proxy.js";
 
 export interface Options {
   /** A gateway's URL, or several. The client stays with one until it fails. */
@@ -95,7 +96,7 @@ function gatewayTransports({ url, json }: Options): Transport[] {
   if (urls.length === 0 || !urls.every((each) => /^(https?:\/\/[^\s/]|\/)\S*$/i.test(each))) {
     throw new TypeError(`url must be like "https://chat.example.com", not ${JSON.stringify(url)}`);
   }
-  return urls.map((baseUrl) => createConnectTransport({ baseUrl, useBinaryFormat: !json }));
+  return urls.map((baseUrl) => createConnectTransport({ baseUrl, useBinaryFormat: !json, fetch: fetchFromGateway }));
 }
 
 export class RetryingTransport implements Transport {
