@@ -12,17 +12,20 @@ set_source_files_properties(${generated}.c PROPERTIES COMPILE_OPTIONS -w)
 
 # What parses untrusted bytes is a library, so that it can be fuzzed.
 columba_library(columba_gateway_input
-    SOURCES codec.c codec_json_decode.c codec_json_encode.c jws.c login.c status.c ${generated}.c
-    LIBS columba_base PkgConfig::PROTOBUFC PkgConfig::JANSSON PkgConfig::SODIUM PkgConfig::GNUTLS)
+    SOURCES codec.c codec_json_decode.c codec_json_encode.c gzip.c jws.c login.c status.c
+            surrogates.c ${generated}.c
+    LIBS columba_base PkgConfig::PROTOBUFC PkgConfig::JANSSON PkgConfig::SODIUM PkgConfig::GNUTLS
+         PkgConfig::ZLIB)
 target_include_directories(columba_gateway_input
     PUBLIC ${PROJECT_SOURCE_DIR}/client/include ${PROJECT_BINARY_DIR}/include)
 columba_fuzz_target(gateway_codec LIBS columba_gateway_input)
 columba_fuzz_target(gateway_login LIBS columba_gateway_input)
 
 columba_program(columba-gateway
-    SOURCES call.c command_serve.c command_token.c commands.c fields.c gateway.c http.c main.c
+    SOURCES call.c command_serve.c command_token.c commands.c fields.c gateway.c http.c
+            http_head.c keyring.c main.c
             methods_conversation.c methods_inbox.c methods_message.c methods_sync.c methods_user.c
-            metrics.c respond.c routes.c sessions.c
+            metrics.c reload.c respond.c routes.c sessions.c tls.c
     LIBS columba_gateway_input columba_tool PkgConfig::MICROHTTPD PkgConfig::UV)
 
 install(FILES ${schema}

@@ -4,6 +4,7 @@
 
 #include "base/assert.h"
 #include "gateway/codec.h"
+#include "gateway/surrogates.h"
 
 /* A request is one object with a few arrays. Each costs jansson a hundred times its text. */
 #define CONTAINERS_MAX 16u
@@ -241,7 +242,7 @@ static bool is_shallow(struct slice text)
     return containers <= CONTAINERS_MAX;
 }
 
-static json_t *text_parse(struct slice text, struct status *status)
+static json_t *text_parse(struct slice text, struct arena *arena, struct status *status)
 {
     /* RFC 8259, section 8.1, allows ignoring the byte order mark that Windows tools write. */
     if (text.size >= 3 && memcmp(text.data, "\xef\xbb\xbf", 3) == 0) {
@@ -254,9 +255,15 @@ static json_t *text_parse(struct slice text, struct status *status)
         return NULL;
     }
     text = text.size == 0 ? slice_of_text("{}") : text;
+    char *copy = arena_allocate(arena, text.size);
+    if (copy == NULL) {
+        status_no_memory(status);
+        return NULL;
+    }
+    memcpy(copy, text.data, text.size);
+    surrogates_replace(copy, text.size, "\\ufffd"); /* as a browser's binary encoder does */
     json_error_t error;
-    json_t *json = json_loadb((const char *)text.data, text.size,
-                              JSON_REJECT_DUPLICATES | JSON_ALLOW_NUL, &error);
+    json_t *json = json_loadb(copy, text.size, JSON_REJECT_DUPLICATES | JSON_ALLOW_NUL, &error);
     if (json == NULL) {
         status_fail(status, STATUS_INVALID_ARGUMENT, "invalid JSON at line %d, column %d: %s",
                     error.line, error.column, error.text);
@@ -273,7 +280,7 @@ ProtobufCMessage *codec_decode_json(const ProtobufCMessageDescriptor *type, stru
         return NULL;
     }
     struct decoder decoder = {.arena = arena, .status = status, .key = "the body"};
-    json_t *json = text_parse(bytes, status);
+    json_t *json = text_parse(bytes, arena, status);
     const bool is_valid = json != NULL && object_decode(&decoder, json, message);
     json_decref(json);
     return is_valid ? message : NULL;

@@ -18,22 +18,17 @@
 
 struct serve_options {
     char *listen;
-    char **keys;
-    char *algorithm;
-    char *audience;
+    struct key_files files;
+    struct login_rules rules;
     char **origins;
-    char *tls_certificate;
-    char *tls_key;
     char *connections;
     char *read_timeout;
 };
 
 /* What the configuration points to. */
 struct resources {
-    struct jws_keys keys;
+    struct keyring keyring;
     struct columba_options *client_options;
-    char *tls_certificate;
-    char *tls_key;
     char url[HOST_BYTES + 32];
 };
 
@@ -84,45 +79,6 @@ static bool limits_read(struct tool *tool, const struct serve_options *options,
                        &http->read_timeout_ms);
 }
 
-/* libmicrohttpd would fail without a reason. Returns an error code of GnuTLS. */
-static int tls_check(const struct resources *resources)
-{
-    const gnutls_datum_t certificate = {(uint8_t *)resources->tls_certificate,
-                                        (unsigned)strlen(resources->tls_certificate)};
-    const gnutls_datum_t key = {(uint8_t *)resources->tls_key,
-                                (unsigned)strlen(resources->tls_key)};
-    gnutls_certificate_credentials_t credentials;
-    int error = gnutls_certificate_allocate_credentials(&credentials);
-    if (error == 0) {
-        error = gnutls_certificate_set_x509_key_mem(credentials, &certificate, &key,
-                                                    GNUTLS_X509_FMT_PEM);
-        gnutls_certificate_free_credentials(credentials);
-    }
-    return error;
-}
-
-static enum tool_exit tls_load(struct tool *tool, const struct serve_options *options,
-                               struct resources *resources)
-{
-    if ((options->tls_certificate == NULL) != (options->tls_key == NULL)) {
-        return tool_wrong(tool, "--tls-cert and --tls-key must be given together");
-    }
-    if (options->tls_key == NULL) {
-        return TOOL_DONE;
-    }
-    size_t size;
-    resources->tls_certificate = key_file_read(tool, "--tls-cert", options->tls_certificate, &size);
-    resources->tls_key = key_file_read(tool, "--tls-key", options->tls_key, &size);
-    if (resources->tls_certificate == NULL || resources->tls_key == NULL) {
-        return TOOL_FAILED;
-    }
-    const int error = tls_check(resources);
-    return error >= 0
-               ? TOOL_DONE
-               : tool_wrong(tool, "%s and %s are not a PEM certificate and its key: %s",
-                            options->tls_certificate, options->tls_key, gnutls_strerror(error));
-}
-
 /* NULL: the usage error was printed. */
 static struct addrinfo *address_resolve(struct tool *tool, const char *text)
 {
@@ -164,8 +120,8 @@ static enum tool_exit listener_open(struct tool *tool, const char *text,
                     NI_NUMERICSERV) == 0;
     if (is_open) {
         snprintf(resources->url, sizeof(resources->url), "%s://%.*s:%s",
-                 resources->tls_key != NULL ? "https" : "http", (int)(strrchr(text, ':') - text),
-                 text, port);
+                 resources->keyring.tls != NULL ? "https" : "http",
+                 (int)(strrchr(text, ':') - text), text, port);
         *out_fd = fd;
     } else {
         tool_say(tool, "cannot listen on %s: %s", text, strerror(errno));
@@ -178,13 +134,15 @@ static enum tool_exit listener_open(struct tool *tool, const char *text,
 static enum tool_exit resources_load(struct tool *tool, const struct serve_options *options,
                                      struct resources *resources)
 {
-    const char *algorithm = options->algorithm != NULL ? options->algorithm : "HS256";
-    enum tool_exit result = key_files_load(tool, algorithm, options->keys, &resources->keys);
-    if (result == TOOL_DONE) {
-        result = tls_load(tool, options, resources);
-    }
+    enum tool_exit result = key_files_load(tool, &options->files, &resources->keyring);
     if (result == TOOL_DONE && tool_connect(tool, &result)) {
         resources->client_options = tool_options(tool, &result);
+    }
+    /* Otherwise each later client would read $COLUMBA_IDENTITY, even while it is being replaced. */
+    if (result == TOOL_DONE && resources->keyring.identity != NULL &&
+        columba_options_set_identity(resources->client_options, resources->keyring.identity) !=
+            COLUMBA_ERROR_OK) {
+        return tool_wrong(tool, "--identity: %s", columba_options_error(resources->client_options));
     }
     return result;
 }
@@ -193,13 +151,14 @@ static enum tool_exit serve(struct tool *tool, const struct serve_options *optio
                             struct resources *resources)
 {
     struct gateway_config config = {
-        .http = {.tls_certificate = resources->tls_certificate, .tls_key = resources->tls_key},
+        .http = {.tls = resources->keyring.tls},
         .url = resources->url,
         .options = resources->client_options,
         .client = tool->client,
         .timeout_ms = tool->timeout_ms > 0 ? tool->timeout_ms : TIMEOUT_DEFAULT_MS,
-        .keys = &resources->keys,
-        .audience = options->audience != NULL ? options->audience : AUDIENCE_DEFAULT,
+        .files = &options->files,
+        .keyring = &resources->keyring,
+        .rules = options->rules,
         .cors_origins = options->origins,
         .log_format = tool->is_json ? LOG_JSON : LOG_TEXT,
     };
@@ -221,20 +180,24 @@ enum tool_exit serve_command(struct tool *tool, int argc, const char **argv)
     const struct poptOption table[] = {
         {"listen", 0, POPT_ARG_STRING, &options.listen, 0,
          "address to serve on (default " LISTEN_DEFAULT "); port 0 picks a free one", "HOST:PORT"},
-        {"jwt-key", 0, POPT_ARG_ARGV, &options.keys, 0,
-         "file with the secret or PEM public key that verifies tokens (default: $COLUMBA_JWT_KEY); "
+        {"jwt-key", 0, POPT_ARG_ARGV, &options.files.jwt, 0,
+         "file with the secret or PEM public keys that verify tokens (default: $COLUMBA_JWT_KEY); "
          "repeat it to rotate keys",
          "FILE"},
-        {"jwt-algorithm", 0, POPT_ARG_STRING, &options.algorithm, 0,
+        {"jwt-algorithm", 0, POPT_ARG_STRING, &options.files.algorithm, 0,
          "HS256 (default), RS256, ES256 or EdDSA", "NAME"},
-        {"jwt-audience", 0, POPT_ARG_STRING, &options.audience, 0,
-         "audience that tokens must name (default " AUDIENCE_DEFAULT ")", "NAME"},
+        {"jwt-audience", 0, POPT_ARG_ARGV, &options.rules.audiences, 0,
+         "audience that tokens must name (default " AUDIENCE_DEFAULT
+         "); repeat it to accept several",
+         "NAME"},
+        {"jwt-issuer", 0, POPT_ARG_ARGV, &options.rules.issuers, 0,
+         "issuer that tokens must name (default: any); repeat it to accept several", "NAME"},
         {"cors-origin", 0, POPT_ARG_ARGV, &options.origins, 0,
          "allow web pages from this origin, or * for all; repeatable", "ORIGIN"},
-        {"tls-cert", 0, POPT_ARG_STRING, &options.tls_certificate, 0,
+        {"tls-cert", 0, POPT_ARG_STRING, &options.files.tls_certificate, 0,
          "serve HTTPS with this PEM certificate chain", "FILE"},
-        {"tls-key", 0, POPT_ARG_STRING, &options.tls_key, 0, "the certificate's PEM private key",
-         "FILE"},
+        {"tls-key", 0, POPT_ARG_STRING, &options.files.tls_key, 0,
+         "the certificate's PEM private key", "FILE"},
         {"max-connections", 0, POPT_ARG_STRING, &options.connections, 0,
          "limit on HTTP connections, and on syncing devices (default 16384)", "N"},
         {"read-timeout", 0, POPT_ARG_STRING, &options.read_timeout, 0,
@@ -244,15 +207,16 @@ enum tool_exit serve_command(struct tool *tool, int argc, const char **argv)
     struct resources resources = {0};
     enum tool_exit result;
     if (tool_parse(tool, argc, argv, table, 0, 0, &result)) {
+        signal(SIGHUP, SIG_IGN); /* until the loop handles it */
+        options.files.identity =
+            tool->identity != NULL ? tool->identity : getenv("COLUMBA_IDENTITY");
         result = resources_load(tool, &options, &resources);
         if (result == TOOL_DONE) {
             result = serve(tool, &options, &resources);
         }
     }
-    jws_keys_clear(&resources.keys);
+    keyring_clear(&resources.keyring);
     columba_options_destroy(resources.client_options);
-    free(resources.tls_certificate);
-    free(resources.tls_key);
     options_free(table);
     return result;
 }

@@ -9,7 +9,8 @@
 
 struct token_options {
     char **keys;
-    char *audience;
+    char **audiences;
+    char *issuer;
     char *device;
     char *ttl;
     int is_admin;
@@ -24,26 +25,45 @@ static bool name_check(struct tool *tool, const char *what, const char *name)
     return problem == NULL;
 }
 
+/* NULL: a name is not UTF-8. */
+static json_t *audience_claim(char *const *names)
+{
+    if (names == NULL || names[1] == NULL) {
+        return json_string(names == NULL ? AUDIENCE_DEFAULT : names[0]);
+    }
+    json_t *list = json_array();
+    for (; *names != NULL; names++) {
+        if (json_array_append_new(list, json_string(*names)) != 0) {
+            json_decref(list);
+            return NULL;
+        }
+    }
+    return list;
+}
+
 static enum tool_exit token_print(struct tool *tool, const struct token_options *options,
                                   const struct jws_keys *keys)
 {
     const char *user = tool->arguments[0];
     const char *device = options->device != NULL ? options->device : "cli";
-    const char *audience = options->audience != NULL ? options->audience : AUDIENCE_DEFAULT;
     uint64_t ttl_s = TTL_DEFAULT_S;
     if (!name_check(tool, "user", user) || !name_check(tool, "device", device) ||
         (options->ttl != NULL && !tool_number(tool, "--ttl", options->ttl, 1, TTL_MAX_S, &ttl_s))) {
         return TOOL_USAGE;
     }
+    if (keys->count > 1) {
+        tool_warn(tool, "warning: a token has one signature; only the first --jwt-key is used");
+    }
     const uint64_t expires_s = wall_clock_ms() / 1000 + ttl_s;
     json_t *payload =
-        json_pack("{ss ss ss sI ss*}", "sub", user, "did", device, "aud", audience, "exp",
+        json_pack("{ss ss so ss* sI ss*}", "sub", user, "did", device, "aud",
+                  audience_claim(options->audiences), "iss", options->issuer, "exp",
                   (json_int_t)expires_s, "scope", options->is_admin ? LOGIN_ADMIN_SCOPE : NULL);
     char token[JWS_MAX_BYTES];
     const bool is_signed = jws_sign(keys, payload, token);
     json_decref(payload);
     if (!is_signed) {
-        return tool_wrong(tool, "--jwt-audience is too long or not UTF-8");
+        return tool_wrong(tool, "--jwt-audience or --jwt-issuer is too long or not UTF-8");
     }
     if (tool->is_json) {
         tool_print_json(tool, json_pack("{ss}", "token", token));
@@ -59,8 +79,9 @@ enum tool_exit token_command(struct tool *tool, int argc, const char **argv)
     const struct poptOption table[] = {
         {"jwt-key", 0, POPT_ARG_ARGV, &options.keys, 0,
          "file with the HS256 secret (default: $COLUMBA_JWT_KEY)", "FILE"},
-        {"jwt-audience", 0, POPT_ARG_STRING, &options.audience, 0,
-         "the token's audience (default " AUDIENCE_DEFAULT ")", "NAME"},
+        {"jwt-audience", 0, POPT_ARG_ARGV, &options.audiences, 0,
+         "the token's audience (default " AUDIENCE_DEFAULT "); repeatable", "NAME"},
+        {"jwt-issuer", 0, POPT_ARG_STRING, &options.issuer, 0, "the token's issuer", "NAME"},
         {"device", 0, POPT_ARG_STRING, &options.device, 0, "the user's device (default cli)",
          "NAME"},
         {"ttl", 0, POPT_ARG_STRING, &options.ttl, 0, "time until the token expires (default 3600)",
@@ -71,12 +92,12 @@ enum tool_exit token_command(struct tool *tool, int argc, const char **argv)
     };
     enum tool_exit result;
     if (tool_parse(tool, argc, argv, table, 1, 1, &result)) {
-        struct jws_keys keys;
-        result = key_files_load(tool, "HS256", options.keys, &keys);
+        struct keyring keyring;
+        result = key_files_load(tool, &(struct key_files){.jwt = options.keys}, &keyring);
         if (result == TOOL_DONE) {
-            result = token_print(tool, &options, &keys);
+            result = token_print(tool, &options, &keyring.jwt);
         }
-        jws_keys_clear(&keys);
+        keyring_clear(&keyring);
     }
     options_free(table);
     return result;

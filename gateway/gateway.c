@@ -4,6 +4,7 @@
 
 #include "base/wall_clock.h"
 #include "gateway/methods.h"
+#include "gateway/reload.h"
 #include "gateway/routes.h"
 
 #define TICK_MS 1000u
@@ -63,8 +64,11 @@ static void on_tick(uv_timer_t *timer)
 static void on_signal(uv_signal_t *handle, int number)
 {
     struct gateway *gateway = handle->data;
-    (void)number;
     if (gateway->is_draining) {
+        return;
+    }
+    if (number == SIGHUP) {
+        gateway_reload(gateway);
         return;
     }
     log_info(&gateway->log, "draining", "finishing the calls in flight");
@@ -76,9 +80,9 @@ static void on_signal(uv_signal_t *handle, int number)
 
 static void serve(struct gateway *gateway)
 {
-    const int numbers[] = {SIGTERM, SIGINT};
+    const int numbers[GATEWAY_SIGNALS] = {SIGTERM, SIGINT, SIGHUP};
     signal(SIGPIPE, SIG_IGN);
-    for (unsigned i = 0; i < 2; i++) {
+    for (unsigned i = 0; i < GATEWAY_SIGNALS; i++) {
         uv_signal_init(&gateway->loop, &gateway->signals[i]);
         gateway->signals[i].data = gateway;
         uv_signal_start(&gateway->signals[i], on_signal, numbers[i]);
@@ -93,7 +97,7 @@ static void serve(struct gateway *gateway)
 
     columba_future_destroy(gateway->probe);
     uv_close((uv_handle_t *)&gateway->tick, NULL);
-    for (unsigned i = 0; i < 2; i++) {
+    for (unsigned i = 0; i < GATEWAY_SIGNALS; i++) {
         uv_close((uv_handle_t *)&gateway->signals[i], NULL);
     }
 }
@@ -101,7 +105,7 @@ static void serve(struct gateway *gateway)
 static bool start_and_serve(struct gateway *gateway)
 {
     const struct gateway_config *config = gateway->config;
-    if (!login_init(&gateway->login, config->keys, config->audience) ||
+    if (!login_init(&gateway->login, &config->keyring->jwt, config->rules) ||
         columba_uv_start(&gateway->adapter, &gateway->loop, config->client) != 0) {
         return false;
     }

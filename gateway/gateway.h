@@ -6,19 +6,22 @@
 #include "base/log.h"
 #include "columba/v1/chat.pb-c.h"
 #include "gateway/http.h"
+#include "gateway/keyring.h"
 #include "gateway/metrics.h"
 #include "gateway/sessions.h"
 
 #define CHAT_SERVICE columba__v1__chat_service__descriptor
+#define GATEWAY_SIGNALS 3U
 
 struct gateway_config {
     struct http_config http;
     const char *url;
-    const struct columba_options *options;
+    struct columba_options *options;
     struct columba_client *client;
     uint32_t timeout_ms; /* of a call other than Sync */
-    const struct jws_keys *keys;
-    const char *audience;
+    const struct key_files *files;
+    struct keyring *keyring; /* a reload replaces its content */
+    struct login_rules rules;
     char *const *cors_origins; /* ends with NULL, or is NULL */
     enum log_format log_format;
 };
@@ -27,7 +30,7 @@ struct gateway {
     const struct gateway_config *config;
     uv_loop_t loop;
     uv_timer_t tick;
-    uv_signal_t signals[2];
+    uv_signal_t signals[GATEWAY_SIGNALS];
     struct log log;
     struct http_server http;
     struct columba_uv adapter;
@@ -40,6 +43,7 @@ struct gateway {
     bool is_ready;
     bool is_draining;
     uint64_t drain_deadline_ms;
+    uint64_t failed_reloads;
     size_t call_count;
     struct method_metrics metrics[]; /* in the order of the service's methods */
 };

@@ -5,15 +5,19 @@
 #include <stdlib.h>
 
 #include "base/assert.h"
+#include "gateway/http_head.h"
 
-/* Holds a request's headers. Every waiting listener pays for it. */
-#define CONNECTION_BUFFER_BYTES ((size_t)16 * 1024)
 /* All request and response bodies together; beyond it new requests are rejected. */
 #define BUFFERED_MAX_BYTES ((size_t)256 * 1024 * 1024)
 #define SMALL_BODY_BYTES 2048u
 /* Above the 60 s of common load balancers, so that they close first. Also bounds a slow reader. */
 #define IDLE_TIMEOUT_MS 75000u
 #define NO_DEADLINE UINT64_MAX
+/* Covers the steps of a request that no callback reports. */
+#define RUNS_AFTER_PROGRESS 4U
+#define PAUSE_MS 10U
+/* A run sends at most one. */
+#define TLS_RECORD_BYTES 16384U
 
 enum phase {
     PHASE_IDLE,
@@ -28,6 +32,8 @@ struct connection {
     struct http_request request;
     struct http_server *server;
     struct MHD_Connection *handle;
+    struct tls *tls;
+    struct http_head head;
     struct list link;
     enum phase phase;
     uint64_t deadline_ms;
@@ -42,8 +48,49 @@ static struct connection *connection_of(struct MHD_Connection *handle)
     return MHD_get_connection_info(handle, MHD_CONNECTION_INFO_SOCKET_CONTEXT)->socket_context;
 }
 
+/* NULL: plain HTTP. */
+static gnutls_session_t session_of(struct MHD_Connection *handle)
+{
+    const union MHD_ConnectionInfo *info =
+        MHD_get_connection_info(handle, MHD_CONNECTION_INFO_GNUTLS_SESSION);
+    return info == NULL ? NULL : info->tls_session;
+}
+
+static int socket_of(struct MHD_Connection *handle)
+{
+    return MHD_get_connection_info(handle, MHD_CONNECTION_INFO_CONNECTION_FD)->connect_fd;
+}
+
+static void progress_note(struct http_server *server, size_t bytes_to_send)
+{
+    const size_t runs = RUNS_AFTER_PROGRESS + bytes_to_send / TLS_RECORD_BYTES;
+    if (server->runs_left < runs) {
+        server->runs_left = runs;
+    }
+}
+
+/* libmicrohttpd cannot respond in the middle of a request or with a full buffer, so the error goes
+ * to the socket. The caller closes the connection. */
+static void error_write(struct MHD_Connection *handle, const struct status *status)
+{
+    char body[sizeof(status->text) + 64];
+    char response[sizeof(body) + 256];
+    snprintf(body, sizeof(body), "{\"code\":\"%s\",\"message\":\"%s\"}\n",
+             status_code_name(status->code), status->text);
+    snprintf(response, sizeof(response),
+             "HTTP/1.1 %u %s\r\nConnection: close\r\n"
+             "Content-Type: application/json\r\nContent-Length: %zu\r\n\r\n%s",
+             status->http, MHD_get_reason_phrase_for(status->http), strlen(body), body);
+    if (session_of(handle) != NULL) {
+        gnutls_record_send(session_of(handle), response, strlen(response));
+    } else {
+        send(socket_of(handle), response, strlen(response), MSG_NOSIGNAL | MSG_DONTWAIT);
+    }
+}
+
 static void phase_enter(struct connection *connection, enum phase phase, uint64_t timeout_ms)
 {
+    progress_note(connection->server, 0);
     connection->phase = phase;
     connection->deadline_ms = timeout_ms == NO_DEADLINE
                                   ? NO_DEADLINE
@@ -64,6 +111,7 @@ static void request_clear(struct connection *connection)
         MHD_destroy_response(connection->response);
     }
     free(connection->body);
+    http_head_clear(&connection->head);
     buffered_set(connection, 0);
     connection->response = NULL;
     connection->body = NULL;
@@ -84,6 +132,9 @@ static void on_connection(void *context, struct MHD_Connection *handle, void **s
     }
     if (code == MHD_CONNECTION_NOTIFY_STARTED) {
         *connection = (struct connection){.server = server, .handle = handle};
+        if (server->config.tls != NULL) {
+            connection->tls = tls_attach(server->config.tls, session_of(handle));
+        }
         phase_enter(connection, PHASE_IDLE, server->config.read_timeout_ms);
         list_append(&server->connections, &connection->link);
         server->connection_count++;
@@ -91,6 +142,7 @@ static void on_connection(void *context, struct MHD_Connection *handle, void **s
         request_clear(connection);
         list_remove(&connection->link);
         server->connection_count--;
+        tls_release(connection->tls);
         free(connection);
     }
 }
@@ -105,6 +157,14 @@ static void *on_request_line(void *context, const char *uri, struct MHD_Connecti
         phase_enter(connection, PHASE_HEADERS, server->config.read_timeout_ms);
     }
     return connection;
+}
+
+/* Paths stay encoded, so that no other spelling gets past a proxy's rule for one. */
+static size_t on_unescape(void *context, struct MHD_Connection *handle, char *text)
+{
+    (void)context;
+    (void)handle;
+    return strlen(text);
 }
 
 static void on_completed(void *context, struct MHD_Connection *handle, void **slot,
@@ -184,8 +244,15 @@ static enum MHD_Result on_request(void *context, struct MHD_Connection *handle, 
     if (connection == NULL) {
         return MHD_NO;
     }
+    progress_note(connection->server, 0);
     if (connection->phase == PHASE_HEADERS) {
-        connection->request = (struct http_request){.method = method, .path = path};
+        struct status status;
+        if (!http_head_read(&connection->head, handle, &status)) {
+            error_write(handle, &status);
+            return MHD_NO;
+        }
+        connection->request =
+            (struct http_request){.method = method, .path = http_target_path(path)};
         headers_handle(connection);
     } else if (*part_bytes > 0) {
         if (connection->request.body_state == HTTP_BODY_COMPLETE) {
@@ -203,29 +270,53 @@ static enum MHD_Result on_request(void *context, struct MHD_Connection *handle, 
                : MHD_queue_response(handle, connection->status, connection->response);
 }
 
-/* libmicrohttpd does one step per connection and run, and a timeout of 0 asks for another. */
+static void on_pause_over(uv_timer_t *timer);
+
+/* libmicrohttpd does one step per connection and run, and a timeout of 0 asks for another. It also
+ * asks for as long as a TLS handshake waits for its client, so runs without progress lead to a
+ * pause. Any socket event ends the pause. */
 static void on_idle(uv_idle_t *idle)
 {
     struct http_server *server = container_of(idle, struct http_server, idle);
     MHD_UNSIGNED_LONG_LONG timeout_ms = 0;
     uv_idle_stop(idle);
+    uv_timer_stop(&server->pause);
     MHD_run(server->daemon);
-    if (MHD_get_timeout(server->daemon, &timeout_ms) == MHD_YES && timeout_ms == 0) {
-        uv_idle_start(idle, on_idle);
+    if (MHD_get_timeout(server->daemon, &timeout_ms) != MHD_YES || timeout_ms > 0) {
+        return;
     }
+    if (server->runs_left > 0) {
+        server->runs_left--;
+    }
+    if (server->runs_left > 0 || server->config.tls == NULL) {
+        uv_idle_start(idle, on_idle);
+    } else {
+        uv_timer_start(&server->pause, on_pause_over, PAUSE_MS, 0);
+    }
+}
+
+static void server_wake(struct http_server *server)
+{
+    progress_note(server, 0);
+    on_idle(&server->idle);
+}
+
+static void on_pause_over(uv_timer_t *timer)
+{
+    server_wake(container_of(timer, struct http_server, pause));
 }
 
 static void on_readable(uv_poll_t *poll, int status, int events)
 {
     (void)status;
     (void)events;
-    on_idle(&container_of(poll, struct http_server, poll)->idle);
+    server_wake(container_of(poll, struct http_server, poll));
 }
 
 const char *http_header(const struct http_request *request, const char *name)
 {
     const struct connection *connection = container_of(request, struct connection, request);
-    return MHD_lookup_connection_value(connection->handle, MHD_HEADER_KIND, name);
+    return http_head_value(&connection->head, connection->handle, name);
 }
 
 void http_header_add(struct http_response *response, const char *name, const char *value)
@@ -254,29 +345,20 @@ void http_respond(struct http_request *request, const struct http_response *resp
         uv_idle_start(&connection->server->idle, on_idle);
     }
     buffered_set(connection, response->body_bytes);
+    progress_note(connection->server, response->body_bytes);
     phase_enter(connection, PHASE_RESPONDING, IDLE_TIMEOUT_MS);
 }
 
-/* libmicrohttpd cannot respond in the middle of a request, so the error goes to the socket. */
 static void connection_expire(struct connection *connection)
 {
-    static const char response[] =
-        "HTTP/1.1 408 Request Timeout\r\nConnection: close\r\n"
-        "Content-Type: application/json\r\nContent-Length: 72\r\n\r\n"
-        "{\"code\":\"deadline_exceeded\",\"message\":\"the request arrived too slowly\"}\n";
-    struct MHD_Connection *handle = connection->handle;
-    const int fd = MHD_get_connection_info(handle, MHD_CONNECTION_INFO_CONNECTION_FD)->connect_fd;
+    static const struct status too_slow = {.code = STATUS_DEADLINE_EXCEEDED,
+                                           .http = MHD_HTTP_REQUEST_TIMEOUT,
+                                           .text = "the request arrived too slowly"};
     if (connection->phase == PHASE_HEADERS || connection->phase == PHASE_BODY) {
-        const union MHD_ConnectionInfo *tls =
-            MHD_get_connection_info(handle, MHD_CONNECTION_INFO_GNUTLS_SESSION);
-        if (tls != NULL) {
-            gnutls_record_send(tls->tls_session, response, strlen(response));
-        } else {
-            send(fd, response, strlen(response), MSG_NOSIGNAL | MSG_DONTWAIT);
-        }
+        error_write(connection->handle, &too_slow);
         connection->server->timeouts++;
     }
-    shutdown(fd, SHUT_RDWR);
+    shutdown(socket_of(connection->handle), SHUT_RDWR);
     connection->deadline_ms = NO_DEADLINE;
 }
 
@@ -295,11 +377,11 @@ void http_tick(struct http_server *server)
 bool http_start(struct http_server *server, uv_loop_t *loop)
 {
     const struct http_config *config = &server->config;
-    const bool has_tls = config->tls_certificate != NULL;
+    const bool has_tls = config->tls != NULL;
     struct MHD_OptionItem none[] = {{MHD_OPTION_END, 0, NULL}};
     struct MHD_OptionItem tls[] = {
-        {MHD_OPTION_HTTPS_MEM_CERT, 0, (void *)config->tls_certificate},
-        {MHD_OPTION_HTTPS_MEM_KEY, 0, (void *)config->tls_key},
+        {MHD_OPTION_HTTPS_MEM_CERT, 0, has_tls ? config->tls->chain : NULL},
+        {MHD_OPTION_HTTPS_MEM_KEY, 0, has_tls ? config->tls->key : NULL},
         {MHD_OPTION_HTTPS_PRIORITIES, 0, "NORMAL:-VERS-TLS1.0:-VERS-TLS1.1"},
         {MHD_OPTION_END, 0, NULL},
     };
@@ -310,7 +392,8 @@ bool http_start(struct http_server *server, uv_loop_t *loop)
         0, NULL, NULL, on_request, server,
         MHD_OPTION_LISTEN_SOCKET, config->listener,
         MHD_OPTION_CONNECTION_LIMIT, config->connections_max,
-        MHD_OPTION_CONNECTION_MEMORY_LIMIT, CONNECTION_BUFFER_BYTES,
+        MHD_OPTION_CONNECTION_MEMORY_LIMIT, HTTP_CONNECTION_BYTES,
+        MHD_OPTION_UNESCAPE_CALLBACK, on_unescape, server,
         MHD_OPTION_NOTIFY_CONNECTION, on_connection, server,
         MHD_OPTION_URI_LOG_CALLBACK, on_request_line, server,
         MHD_OPTION_NOTIFY_COMPLETED, on_completed, server,
@@ -326,6 +409,7 @@ bool http_start(struct http_server *server, uv_loop_t *loop)
         return false;
     }
     uv_idle_init(loop, &server->idle);
+    uv_timer_init(loop, &server->pause);
     uv_poll_start(&server->poll, UV_READABLE, on_readable);
     return true;
 }
@@ -334,5 +418,6 @@ void http_stop(struct http_server *server)
 {
     uv_close((uv_handle_t *)&server->poll, NULL);
     uv_close((uv_handle_t *)&server->idle, NULL);
+    uv_close((uv_handle_t *)&server->pause, NULL);
     MHD_stop_daemon(server->daemon);
 }

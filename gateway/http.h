@@ -11,6 +11,7 @@
 
 #include "base/list.h"
 #include "base/slice.h"
+#include "gateway/tls.h"
 
 /* Holds the largest message even if JSON escapes every byte of it. */
 #define HTTP_BODY_MAX_BYTES (512u * 1024u)
@@ -42,9 +43,8 @@ struct http_response {
 };
 
 struct http_config {
-    int listener;                /* a listening socket, which the server closes */
-    const char *tls_certificate; /* PEM; NULL: plain HTTP */
-    const char *tls_key;
+    int listener;    /* a listening socket, which the server closes */
+    struct tls *tls; /* for new connections; NULL: plain HTTP */
     unsigned connections_max;
     uint64_t read_timeout_ms; /* for a whole request, however steadily it trickles in */
 };
@@ -57,6 +57,8 @@ struct http_server {
     struct MHD_Daemon *daemon;
     uv_poll_t poll;
     uv_idle_t idle;
+    uv_timer_t pause;
+    size_t runs_left; /* until a pause, unless there is progress */
     struct list connections;
     size_t connection_count;
     size_t request_count; /* handled, and not yet completely sent */

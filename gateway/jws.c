@@ -3,9 +3,13 @@
 #include <gnutls/crypto.h>
 
 #include "gateway/codec.h"
+#include "gateway/surrogates.h"
 
 #define BASE64URL sodium_base64_VARIANT_URLSAFE_NO_PADDING
 #define P256_BYTES 32u
+#define PEM_BEGIN "-----BEGIN"
+/* Holds a certificate with the largest RSA key. */
+#define DER_MAX_BYTES 8192U
 
 struct jws_algorithm {
     const char *name;
@@ -44,15 +48,48 @@ bool jws_keys_init(struct jws_keys *keys, const char *algorithm)
     return keys->algorithm != NULL;
 }
 
-static const char *secret_load(struct jws_key *key, const struct jws_algorithm *algorithm,
-                               struct slice file)
+static const uint8_t *text_find(struct slice bytes, const char *text)
 {
-    /* Anyone could sign with a public key that is taken for a secret. */
-    if (memmem(file.data, file.size, "-----BEGIN", 10) != NULL ||
-        memmem(file.data, file.size, "\"kty\"", 5) != NULL) {
-        return "this is a PEM or JWK key, not an HS256 secret; use a PEM public key with "
-               "--jwt-algorithm";
+    return memmem(bytes.data, bytes.size, text, strlen(text));
+}
+
+/* Identity providers show keys and certificates as PEM without its first and last line. */
+static bool is_bare_key(struct slice file)
+{
+    uint8_t der[DER_MAX_BYTES];
+    size_t size = 0;
+    gnutls_pubkey_t key = NULL;
+    const bool is_sequence =
+        sodium_base642bin(der, sizeof(der), (const char *)file.data, file.size, " \t\r\n=", &size,
+                          NULL, sodium_base64_VARIANT_ORIGINAL_NO_PADDING) == 0 &&
+        size > 4 && der[0] == 0x30;
+    /* Certificates and RSA keys of any form have a two-byte length, which no secret matches by
+     * chance. */
+    bool is_key = is_sequence && der[1] == 0x82 && der[2] * 256U + der[3] == size - 4;
+    if (is_sequence && !is_key && gnutls_pubkey_init(&key) == 0) {
+        const gnutls_datum_t datum = datum_of(der, size);
+        is_key = gnutls_pubkey_import(key, &datum, GNUTLS_X509_FMT_DER) == 0;
+        gnutls_pubkey_deinit(key);
     }
+    sodium_memzero(der, sizeof(der));
+    return is_key;
+}
+
+static bool is_public_key(struct slice file)
+{
+    static const char *const marks[] = {PEM_BEGIN, "\"kty\"", "ssh-rsa ", "ssh-ed25519 ",
+                                        "ecdsa-sha2-"};
+    for (size_t i = 0; i < sizeof(marks) / sizeof(marks[0]); i++) {
+        if (text_find(file, marks[i]) != NULL) {
+            return true;
+        }
+    }
+    return is_bare_key(file);
+}
+
+static const char *secret_load(struct jws_key *key, struct jws_keys *keys, struct slice file)
+{
+    const struct jws_algorithm *algorithm = keys->algorithm;
     if (file.size >= 3 && memcmp(file.data, "\xef\xbb\xbf", 3) == 0) {
         file = slice_of(file.data + 3, file.size - 3);
     }
@@ -60,12 +97,21 @@ static const char *secret_load(struct jws_key *key, const struct jws_algorithm *
            (file.data[file.size - 1] == '\n' || file.data[file.size - 1] == '\r')) {
         file.size--;
     }
+    /* Anyone could sign with a public key that is taken for a secret. */
+    if (is_public_key(file)) {
+        return "this is a public key or certificate, not an HS256 secret; use a PEM public key "
+               "with --jwt-algorithm";
+    }
     if (file.size * 8 < algorithm->bits_min) {
         return algorithm->key_rule;
     }
     /* Trimming would change some binary secrets, and only those. */
     if (!codec_is_text(file)) {
         return "the secret must be UTF-8 text; make one with: head -c 32 /dev/urandom | base64";
+    }
+    /* No error, because base64 tools wrap a long secret. */
+    if (text_find(file, "\n") != NULL) {
+        keys->warning = "its lines count as one secret; give each secret its own --jwt-key";
     }
     crypto_auth_hmacsha256_init(&key->hmac, file.data, file.size);
     return NULL;
@@ -85,14 +131,14 @@ static const char *public_key_load(struct jws_key *key, const struct jws_algorit
                : algorithm->key_rule;
 }
 
-const char *jws_keys_add(struct jws_keys *keys, struct slice file)
+static const char *key_add(struct jws_keys *keys, struct slice file)
 {
     if (keys->count == JWS_KEYS_MAX) {
         return "at most four keys can be in use at once";
     }
     struct jws_key key = {0};
     const char *problem = keys->algorithm->key_type == GNUTLS_PK_UNKNOWN
-                              ? secret_load(&key, keys->algorithm, file)
+                              ? secret_load(&key, keys, file)
                               : public_key_load(&key, keys->algorithm, file);
     if (problem == NULL) {
         keys->keys[keys->count++] = key;
@@ -100,6 +146,32 @@ const char *jws_keys_add(struct jws_keys *keys, struct slice file)
         gnutls_pubkey_deinit(key.public_key);
     }
     return problem;
+}
+
+/* GnuTLS reads only the first key of a text, so each block is passed by itself. */
+static const char *pem_blocks_add(struct jws_keys *keys, struct slice file)
+{
+    const unsigned count_before = keys->count;
+    const uint8_t *end = file.data + file.size;
+    const char *problem = NULL;
+    for (const uint8_t *at = text_find(file, PEM_BEGIN); at != NULL && problem == NULL;) {
+        const uint8_t *next = text_find(slice_of(at + 1, (size_t)(end - at - 1)), PEM_BEGIN);
+        const struct slice block = slice_of(at, (size_t)((next != NULL ? next : end) - at));
+        if (text_find(block, "PUBLIC KEY-----") != NULL) {
+            problem = key_add(keys, block);
+        } else {
+            keys->warning = "PEM blocks other than PUBLIC KEY are not used";
+        }
+        at = next;
+    }
+    return problem == NULL && keys->count == count_before ? keys->algorithm->key_rule : problem;
+}
+
+const char *jws_keys_add(struct jws_keys *keys, struct slice file)
+{
+    keys->warning = NULL;
+    return keys->algorithm->key_type == GNUTLS_PK_UNKNOWN ? key_add(keys, file)
+                                                          : pem_blocks_add(keys, file);
 }
 
 void jws_keys_clear(struct jws_keys *keys)
@@ -173,7 +245,11 @@ static json_t *part_parse(const char *begin, const char *end, struct status *sta
     json_t *json = NULL;
     if (sodium_base642bin(text, sizeof(text), begin, (size_t)(end - begin), NULL, &size, NULL,
                           BASE64URL) == 0) {
-        json = json_loadb((const char *)text, size, JSON_REJECT_DUPLICATES, NULL);
+        /* Unused claims may hold anything. No name can hold this control character, so two users
+         * never become one. */
+        surrogates_replace((char *)text, size, "\\u001a");
+        json = json_loadb((const char *)text, size,
+                          JSON_REJECT_DUPLICATES | JSON_DECODE_INT_AS_REAL, NULL);
     }
     if (json == NULL) {
         status_fail(status, STATUS_UNAUTHENTICATED,

@@ -27,12 +27,12 @@ struct jws_keys {
         gnutls_pubkey_t public_key; /* NULL with HS256 */
     } keys[JWS_KEYS_MAX];
     unsigned count;
+    const char *warning; /* about the file that was added last, or NULL */
 };
 
 /* False: there is no such algorithm. */
 bool jws_keys_init(struct jws_keys *keys, const char *algorithm);
-/* Adds the content of a key file: a secret, or a public key in PEM. Returns the problem, or NULL.
- */
+/* Adds the content of a key file: a secret, or public keys in PEM. Returns the problem, or NULL. */
 const char *jws_keys_add(struct jws_keys *keys, struct slice file);
 void jws_keys_clear(struct jws_keys *keys);
 

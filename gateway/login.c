@@ -21,10 +21,15 @@ struct verified_token {
     struct claims claims;
 };
 
-bool login_init(struct login *login, const struct jws_keys *keys, const char *audience)
+bool login_init(struct login *login, const struct jws_keys *keys, struct login_rules rules)
 {
-    *login = (struct login){keys, audience, calloc(CACHE_SLOTS, sizeof(login->cache[0]))};
+    *login = (struct login){keys, rules, calloc(CACHE_SLOTS, sizeof(login->cache[0]))};
     return login->cache != NULL;
+}
+
+void login_forget(struct login *login)
+{
+    memset(login->cache, 0, CACHE_SLOTS * sizeof(login->cache[0]));
 }
 
 void login_clear(struct login *login)
@@ -37,15 +42,35 @@ static bool string_equals(const json_t *json, const char *text)
     return json_is_string(json) && strcmp(json_string_value(json), text) == 0;
 }
 
-static bool audience_check(const json_t *payload, const char *audience, struct status *status)
+/* The claim is a string, or a list of strings. */
+static bool claim_has(const json_t *claim, const char *text)
 {
-    const json_t *claim = json_object_get(payload, "aud");
-    bool is_listed = string_equals(claim, audience);
+    bool is_listed = string_equals(claim, text);
     for (size_t i = 0; i < json_array_size(claim); i++) {
-        is_listed |= string_equals(json_array_get(claim, i), audience);
+        is_listed |= string_equals(json_array_get(claim, i), text);
     }
-    return is_listed || status_fail(status, STATUS_UNAUTHENTICATED,
-                                    "the token's audience (aud) must be \"%s\"", audience);
+    return is_listed;
+}
+
+static bool claim_check(const json_t *payload, const char *claim, const char *meaning,
+                        char *const *allowed, struct status *status)
+{
+    for (char *const *at = allowed; *at != NULL; at++) {
+        if (claim_has(json_object_get(payload, claim), *at)) {
+            return true;
+        }
+    }
+    return status_fail(status, STATUS_UNAUTHENTICATED, "the token's %s (%s) must be \"%s\"%s",
+                       meaning, claim, allowed[0],
+                       allowed[1] != NULL ? " or another configured one" : "");
+}
+
+static bool rules_check(const json_t *payload, struct login_rules rules, struct status *status)
+{
+    static char *const usual[] = {AUDIENCE_DEFAULT, NULL};
+    return claim_check(payload, "aud", "audience",
+                       rules.audiences != NULL ? rules.audiences : usual, status) &&
+           (rules.issuers == NULL || claim_check(payload, "iss", "issuer", rules.issuers, status));
 }
 
 static bool name_read(const json_t *payload, const char *claim, const char *meaning, char *out_name,
@@ -64,7 +89,7 @@ static bool name_read(const json_t *payload, const char *claim, const char *mean
     return true;
 }
 
-/* Scopes are separated by spaces (RFC 8693, section 4.2). */
+/* Scopes are separated by spaces (RFC 8693, section 4.2), but some providers send a list. */
 static bool has_scope(const json_t *payload, const char *wanted)
 {
     const char *at = json_string_value(json_object_get(payload, "scope"));
@@ -75,7 +100,7 @@ static bool has_scope(const json_t *payload, const char *wanted)
         }
         at += size + strspn(at + size, " ");
     }
-    return false;
+    return claim_has(json_object_get(payload, "scope"), wanted);
 }
 
 static bool times_read(const json_t *payload, struct verified_token *token, struct status *status)
@@ -96,7 +121,7 @@ static bool token_verify(const struct login *login, const char *text, struct ver
                          struct status *status)
 {
     json_t *payload = jws_verify(login->keys, text, status);
-    const bool is_valid = payload != NULL && audience_check(payload, login->audience, status) &&
+    const bool is_valid = payload != NULL && rules_check(payload, login->rules, status) &&
                           times_read(payload, token, status) &&
                           name_read(payload, "sub", "user", token->claims.user, status) &&
                           name_read(payload, "did", "device", token->claims.device, status);

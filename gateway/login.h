@@ -4,6 +4,7 @@
 
 #include "gateway/jws.h"
 
+#define AUDIENCE_DEFAULT "columba"
 #define LOGIN_ADMIN_SCOPE "columba:admin"
 
 struct claims {
@@ -12,14 +13,22 @@ struct claims {
     bool is_admin;
 };
 
+/* A token must name one entry of each list. Lists end with NULL. */
+struct login_rules {
+    char **audiences; /* NULL: the default */
+    char **issuers;   /* NULL: not checked */
+};
+
 struct login {
     const struct jws_keys *keys;
-    const char *audience;
+    struct login_rules rules;
     struct verified_token *cache;
 };
 
-/* Keys and audience must outlive the login. False: out of memory. */
-bool login_init(struct login *login, const struct jws_keys *keys, const char *audience);
+/* Keys and lists must outlive the login. False: out of memory. */
+bool login_init(struct login *login, const struct jws_keys *keys, struct login_rules rules);
+/* After a change of the keys: every token is verified again. */
+void login_forget(struct login *login);
 void login_clear(struct login *login);
 /* Checks an Authorization header, which may be NULL. The claims are valid until the next check.
  * NULL: see `status`. */

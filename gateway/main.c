@@ -11,7 +11,9 @@ static const struct tool_command commands[] = {
         .text = "Serves columba.v1.ChatService over the Connect protocol, in JSON and binary, and "
                 "/livez, /readyz and /metrics. It needs a service identity, and makes each call "
                 "on behalf of the user that the call's JWT names.\n"
-                "Prints its URL once it listens. On SIGTERM it finishes the calls in flight and "
+                "Prints its URL once it listens. On SIGHUP it reloads its keys, certificate and "
+                "identity. "
+                "On SIGTERM it finishes the calls in flight and "
                 "exits. It stores nothing, so any number of gateways can serve one cluster.",
         .examples = "columba-gateway serve --identity gateway.service --jwt-key jwt.secret",
     },

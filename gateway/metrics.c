@@ -70,6 +70,8 @@ void metrics_print(const struct gateway *gateway, FILE *out)
                  "Sync calls that could not continue a session.");
     single_print(out, PREFIX "read_timeouts_total", "counter", gateway->http.timeouts,
                  "Requests that arrived too slowly.");
+    single_print(out, PREFIX "reload_failures_total", "counter", gateway->failed_reloads,
+                 "Reloads that left the previous keys in use.");
     family_print(out, PREFIX "requests_total", "counter", "Finished calls.");
     for (unsigned i = 0; i < CHAT_SERVICE.n_methods; i++) {
         calls_print(out, CHAT_SERVICE.methods[i].name, &gateway->metrics[i]);

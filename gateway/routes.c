@@ -5,6 +5,7 @@
 
 #include "base/wall_clock.h"
 #include "gateway/codec.h"
+#include "gateway/gzip.h"
 #include "gateway/methods.h"
 #include "gateway/respond.h"
 
@@ -32,6 +33,11 @@ static bool is_media_type(const char *header, const char *type)
            strncasecmp(header, type, strlen(type)) == 0;
 }
 
+static bool is_gzip(const char *encoding)
+{
+    return encoding != NULL && strcasecmp(encoding, "gzip") == 0;
+}
+
 static bool protocol_check(struct call *call)
 {
     const char *type = http_header(call->request, "Content-Type");
@@ -46,9 +52,8 @@ static bool protocol_check(struct call *call)
         status_fail(status, STATUS_INVALID_ARGUMENT,
                     "Content-Type must be application/json or application/proto");
         status->http = 415;
-    } else if (encoding != NULL && strcasecmp(encoding, "identity") != 0) {
-        status_fail(status, STATUS_UNIMPLEMENTED,
-                    "the only supported Content-Encoding is identity");
+    } else if (encoding != NULL && strcasecmp(encoding, "identity") != 0 && !is_gzip(encoding)) {
+        status_fail(status, STATUS_UNIMPLEMENTED, "Content-Encoding must be gzip or identity");
     } else if (version != NULL && strcmp(version, "1") != 0) {
         status_fail(status, STATUS_INVALID_ARGUMENT, "Connect-Protocol-Version must be 1");
     }
@@ -127,13 +132,23 @@ static bool enums_check(const ProtobufCMessage *message, struct status *status)
     return true;
 }
 
+static const ProtobufCMessage *body_decode(struct call *call, struct arena *arena)
+{
+    struct slice body = call->request->body;
+    if (is_gzip(http_header(call->request, "Content-Encoding")) &&
+        !gzip_inflate(body, HTTP_BODY_MAX_BYTES, arena, &body, &call->status)) {
+        return NULL;
+    }
+    return (call->is_json ? codec_decode_json : codec_decode_binary)(call->descriptor->input, body,
+                                                                     arena, &call->status);
+}
+
 static void call_start(struct call *call)
 {
     struct arena *arena = &call->gateway->request_arena;
     const ProtobufCMessage *input = NULL;
     if (protocol_check(call) && timeout_read(call) && authenticate(call) && admit(call)) {
-        input = (call->is_json ? codec_decode_json : codec_decode_binary)(
-            call->descriptor->input, call->request->body, arena, &call->status);
+        input = body_decode(call, arena);
     }
     if (input != NULL && enums_check(input, &call->status) && call->method->start != NULL) {
         call_await(call, call->method->start(call, input));
@@ -189,7 +204,11 @@ static void metrics_route(struct gateway *gateway, struct http_request *request)
 void routes_handle(struct http_server *server, struct http_request *request)
 {
     struct gateway *gateway = container_of(server, struct gateway, http);
-    if (strcmp(request->method, "OPTIONS") == 0) {
+    /* HAProxy's health checks use OPTIONS too, but only a browser sends an origin. */
+    const bool is_probe =
+        (strcmp(request->path, "/livez") == 0 || strcmp(request->path, "/readyz") == 0) &&
+        http_header(request, "Origin") == NULL;
+    if (strcmp(request->method, "OPTIONS") == 0 && !is_probe) {
         respond_preflight(gateway, request);
     } else if (strcmp(request->path, "/livez") == 0) {
         health_route(gateway, request, NULL);

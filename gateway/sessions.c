@@ -1,5 +1,6 @@
 #include "gateway/sessions.h"
 
+#include <columba_identity.h>
 #include <stdlib.h>
 
 #include "base/id_buckets.h"
@@ -125,6 +126,15 @@ void sessions_tick(struct sessions *sessions)
             uv_now(sessions->loop) > session->idle_since_ms + IDLE_MAX_MS) {
             sessions_drop(sessions, session);
         }
+    }
+}
+
+void sessions_set_identity(struct sessions *sessions, const char *identity)
+{
+    list_for_each(link, &sessions->clients)
+    {
+        const struct session_client *client = container_of(link, struct session_client, link);
+        columba_client_set_identity(client->adapter.client, identity, NULL);
     }
 }
 

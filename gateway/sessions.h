@@ -44,6 +44,7 @@ struct sessions {
 void sessions_init(struct sessions *sessions, uv_loop_t *loop,
                    const struct columba_options *options, size_t count_max);
 /* No call may be waiting. The loop must run once more to free the clients. */
+void sessions_set_identity(struct sessions *sessions, const char *identity);
 void sessions_clear(struct sessions *sessions);
 /* Drops the sessions whose devices have stopped calling. */
 void sessions_tick(struct sessions *sessions);

@@ -33,7 +33,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
         COLUMBA_ASSERT(sodium_init() >= 0 && jws_keys_init(&keys, "HS256"));
         COLUMBA_ASSERT(
             jws_keys_add(&keys, slice_of_text("a secret of more than thirty-two bytes")) == NULL);
-        COLUMBA_ASSERT(login_init(&login, &keys, "columba"));
+        COLUMBA_ASSERT(login_init(&login, &keys, (struct login_rules){0}));
     }
     struct status status;
     char *text = strndup((const char *)data, size);

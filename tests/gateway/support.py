@@ -39,6 +39,14 @@ def token(key=SECRET, algorithm="HS256", headers=None, **claims):
     return jwt.encode({k: v for k, v in claims.items() if v is not None}, key, algorithm, headers)
 
 
+def certificate_files():
+    certificate, key = CLUSTER.parent / unique("tls.crt"), CLUSTER.parent / unique("tls.key")
+    command = ["openssl", "req", "-x509", "-newkey", "ed25519", "-nodes", "-subj", "/CN=test"]
+    command += ["-addext", "subjectAltName=IP:127.0.0.1", "-keyout", key, "-out", certificate]
+    subprocess.run(command, check=True, capture_output=True)
+    return certificate, key
+
+
 def eventually(condition):
     deadline = time.monotonic() + PATIENCE_S
     while not (result := condition()):
@@ -117,12 +125,13 @@ class User:
 
 
 class Case(unittest.TestCase):
-    def gateway(self, *options):
+    def gateway(self, *options, stderr=None):
         process = subprocess.Popen(
             ["columba-gateway", "serve", "--listen", "127.0.0.1:0", *options],
             text=True,
             env=os.environ | {"COLUMBA_IDENTITY": str(CLUSTER / "gateway.identity")},
             stdout=subprocess.PIPE,
+            stderr=stderr,
         )
         self.addCleanup(self.stop, process)
         with process.stdout:

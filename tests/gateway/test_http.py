@@ -4,10 +4,19 @@ import http.client
 import select
 import socket
 import ssl
-import subprocess
 from urllib.parse import urlsplit
 
-from support import CLUSTER, PATIENCE_S, SERVICE, Case, eventually, fetch, metric, post, token
+from support import (
+    PATIENCE_S,
+    SERVICE,
+    Case,
+    certificate_files,
+    eventually,
+    fetch,
+    metric,
+    post,
+    token,
+)
 
 HEAD = f"POST {SERVICE}Send HTTP/1.1\r\nHost: localhost\r\n".encode()
 
@@ -81,7 +90,7 @@ class Http(Case):
         self.assert_error(fetch(SERVICE + "Send"), 405, "unimplemented", "POST")
         for name, value, status, code in [
             ("Content-Type", "application/grpc", 415, "invalid_argument"),
-            ("Content-Encoding", "gzip", 501, "unimplemented"),
+            ("Content-Encoding", "br", 501, "unimplemented"),
             ("Connect-Protocol-Version", "2", 400, "invalid_argument"),
             ("Connect-Timeout-Ms", "-1", 400, "invalid_argument"),
         ]:
@@ -127,27 +136,7 @@ class Http(Case):
         self.assertEqual(post("GetIdentity", url=url).status, 200)
 
     def test_tls(self):
-        key, certificate = CLUSTER.parent / "tls.key", CLUSTER.parent / "tls.crt"
-        subprocess.run(
-            [
-                "openssl",
-                "req",
-                "-x509",
-                "-newkey",
-                "ed25519",
-                "-nodes",
-                "-subj",
-                "/CN=test",
-                "-addext",
-                "subjectAltName=IP:127.0.0.1",
-                "-keyout",
-                key,
-                "-out",
-                certificate,
-            ],
-            check=True,
-            capture_output=True,
-        )
+        certificate, key = certificate_files()
         url = self.gateway(
             "--tls-cert", certificate, "--tls-key", key, "--read-timeout", "3000"
         ).url

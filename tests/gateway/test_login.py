@@ -1,5 +1,6 @@
 """Which tokens and keys are accepted."""
 
+import base64
 import subprocess
 import time
 
@@ -48,6 +49,7 @@ class Login(Case):
             (token(sub="a\nb"), "sub"),
             (token(sub="a" * 513), "sub"),
             (token(sub="ann\0x"), "JWT"),
+            (token(sub="ann\ud83d"), "sub"),
             (token(did=None), "did"),
             ("..", "JWT"),
             ("word", "JWT"),
@@ -62,6 +64,44 @@ class Login(Case):
         self.assertEqual(
             post("GetIdentity", headers={"Authorization": f"bearer {bearer}"}).status, 200
         )
+
+    def test_unused_claims_may_hold_anything(self):
+        bearer = token(account=2**64 - 1, name="Zoë \ud83d")
+        self.assertEqual(post("GetIdentity", bearer=bearer).status, 200)
+
+    def test_scopes_may_be_a_list(self):
+        _, _, room = self.group()
+        for scope, status in (["openid", "columba:admin"], 200), (["openid", 1], 403):
+            response = User("outsider", scope=scope).ask("GetHistory", conversation=room)
+            self.assertEqual(response.status, status)
+
+    def test_every_audience_and_issuer_counts(self):
+        options = ["--jwt-audience=web", "--jwt-audience=app", "--jwt-issuer=a"]
+        url = self.gateway(*options, "--jwt-issuer=b").url
+        own = subprocess.check_output(["columba-gateway", "token", *options, "x"], text=True)
+        self.assert_has(jwt.decode(own.strip(), SECRET, ["HS256"], audience="web"), iss="a")
+        for bearer in token(aud="web", iss="b"), token(aud="app", iss="a"), own.strip():
+            self.assertEqual(post("GetIdentity", bearer=bearer, url=url).status, 200)
+        self.assert_rejected(token(iss="a"), "(aud)", url=url)
+        for issuer in None, "c":
+            self.assert_rejected(token(aud="web", iss=issuer), "(iss)", url=url)
+
+    def test_every_key_of_a_file_counts(self):
+        keys = [ed25519.Ed25519PrivateKey.generate() for _ in range(3)]
+        bundle = key_file(b"# next\r\n".join(public_file(key).read_bytes() for key in keys))
+        url = self.gateway("--jwt-algorithm", "EdDSA", "--jwt-key", bundle).url
+        for key in keys:
+            self.assertEqual(post("GetIdentity", bearer=token(key, "EdDSA"), url=url).status, 200)
+
+    def test_unused_values_get_a_warning(self):
+        one, two = key_file(b"a" * 32), key_file(b"a" * 32 + b"\n" + b"b" * 32)
+        for *options, words in [
+            ("--jwt-key", two, "one secret"),
+            ("--jwt-key", one, "--jwt-key", one, "only the first"),
+        ]:
+            command = ["columba-gateway", "token", *options, "x"]
+            result = subprocess.run(command, capture_output=True, text=True, check=True)
+            self.assertIn(words, result.stderr)
 
     def test_a_cached_token_expires(self):
         bearer = token(exp=time.time() + 0.3)
@@ -111,7 +151,16 @@ class Login(Case):
 
     def test_wrong_options_stop_the_start(self):
         public = public_file(ec.generate_private_key(ec.SECP384R1()))
+        small, large = ed25519.Ed25519PrivateKey.generate(), rsa.generate_private_key(65537, 2048)
+        pem = public_file(small).read_bytes()
+        pkcs1 = large.public_key().public_bytes(Encoding.DER, PublicFormat.PKCS1)
+        ssh = small.public_key().public_bytes(Encoding.OpenSSH, PublicFormat.OpenSSH)
         for *options, words in [
+            ("--jwt-key", key_file(pem.splitlines()[1]), "not an HS256"),
+            ("--jwt-key", key_file(base64.encodebytes(pkcs1)), "not an HS256"),
+            ("--jwt-key", key_file(ssh), "not an HS256"),
+            ("--jwt-key", key_file(pem * 5), "--jwt-algorithm=EdDSA", "four keys"),
+            ("--jwt-key", key_file(pem + public.read_bytes()), "--jwt-algorithm=EdDSA", "Ed25519"),
             ("--jwt-key", key_file(b"short"), "32 bytes"),
             ("--jwt-key", public, "not an HS256"),
             ("--jwt-key", key_file(SECRET.encode("utf-16")), "UTF-8"),
