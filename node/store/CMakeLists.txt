@@ -4,8 +4,8 @@ columba_library(columba_store
     FOLDERS row scan
     SOURCES engine/batch_memory.c engine/damage.c engine/engine_memory.c engine/id_bound.c
             engine/change_log.c
-            engine/sorted_map.c files/data_identity.c files/file_header.c rocksdb/memtable.c
-            rocksdb/prefix_tree.c
+            engine/sorted_map.c files/data_identity.c files/file_header.c memtable/memtable.c
+            memtable/prefix_tree.c
     LIBS columba_base)
 columba_library(columba_store_locked
     SOURCES engine/engine_locked.c

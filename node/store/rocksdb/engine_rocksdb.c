@@ -23,7 +23,7 @@
 #include "node/store/rocksdb/durable_mark.h"
 #include "node/store/engine/engine.h"
 #include "node/store/rocksdb/engine_rocksdb.h"
-#include "node/store/rocksdb/prefix_tree.h"
+#include "node/store/memtable/prefix_tree.h"
 #include "node/store/rocksdb/rocksdb_compact.h"
 #include "node/store/rocksdb/rocksdb_log.h"
 #include "node/store/rocksdb/rocksdb_options.h"

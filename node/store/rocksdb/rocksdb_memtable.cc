@@ -1,5 +1,5 @@
 #include <pthread.h>
-#include <rocksdb/memtablerep.h>
+#include <memtable/memtablerep.h>
 #include <sodium.h>
 #include <sys/mman.h>
 
@@ -12,7 +12,7 @@
 #include "node/store/rocksdb/rocksdb_handles.h"
 
 extern "C" {
-#include "node/store/rocksdb/memtable.h"
+#include "node/store/memtable/memtable.h"
 #include "node/store/rocksdb/rocksdb_memtable.h"
 }
 

@@ -9,7 +9,7 @@
 #include <unistd.h>
 
 #include "base/limits.h"
-#include "node/store/rocksdb/memtable.h"
+#include "node/store/memtable/memtable.h"
 #include "node/store/rocksdb/rocksdb_blocks.h"
 #include "node/store/rocksdb/rocksdb_files.h"
 #include "node/store/rocksdb/rocksdb_memtable.h"

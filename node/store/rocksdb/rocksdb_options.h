@@ -5,7 +5,7 @@
 #include <rocksdb/c.h>
 
 #include "node/store/engine/engine.h"
-#include "node/store/rocksdb/memtable.h"
+#include "node/store/memtable/memtable.h"
 #include "node/store/rocksdb/rocksdb_merge.h"
 
 /* Bytes of a key that name what is read together: in the rows space token, partition and table; in

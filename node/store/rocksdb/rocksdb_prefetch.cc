@@ -52,8 +52,10 @@ class Table final : public FSRandomAccessFileWrapper
     IOStatus Prefetch(uint64_t offset, size_t size, const IOOptions &options,
                       IODebugContext *debug) override
     {
-        return mode == Mode::WAITING ? target()->Prefetch(offset, size, options, debug)
-                                     : IOStatus::OK();
+        if (mode != Mode::WAITING) {
+            return IOStatus::OK();
+        }
+        return target()->Prefetch(offset, size, options, debug);
     }
 
   private:

@@ -21,8 +21,8 @@ static enum columba_error scan_large(struct engine *engine, const struct engine_
     (void)engine;
     const unsigned ahead = ++reads_begun - reads_taken;
     reads_ahead_max = ahead > reads_ahead_max ? ahead : reads_ahead_max;
-    if (reads_begun == READS - 1) {
-        fault_set("malloc", 1, ENOMEM); /* for the next one on this thread */
+    if (reads_begun == READS) {
+        fault_set("malloc", 1, ENOMEM); /* for its result */
     }
     (void)scan->visit(scan->context, scan->begin, slice_of(value, sizeof value));
     return scan->tier == TIER_ALL ? COLUMBA_OK : ERR_OVERLOADED;

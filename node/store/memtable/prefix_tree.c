@@ -1,4 +1,4 @@
-#include "node/store/rocksdb/prefix_tree.h"
+#include "node/store/memtable/prefix_tree.h"
 
 #include <stdatomic.h>
 
@@ -276,6 +276,7 @@ void prefix_tree_prefetch(struct prefix_tree *tree, const uint64_t *ranks, size_
     for (const struct path *path = paths; path < end; path++) {
         const uintptr_t key = (uintptr_t)item_guess(path->node, path->rank, &is_certain);
         for (size_t at = 0; at < KEY_PREFETCH_BYTES; at += CACHE_LINE_BYTES) {
+            /* NOLINTNEXTLINE(performance-no-int-to-ptr): it may lie outside the key's object */
             prefetch((const void *)(key + at));
         }
         if (path->is_certain) {

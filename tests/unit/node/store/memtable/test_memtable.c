@@ -12,7 +12,7 @@
 
 #include "base/bytes.h"
 #include "base/random.h"
-#include "node/store/rocksdb/memtable.h"
+#include "node/store/memtable/memtable.h"
 
 #define RECORDS_MAX 40000u
 #define KEY_MAX 17000u

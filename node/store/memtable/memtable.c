@@ -3,7 +3,7 @@
  * know of it. A list begins with links that no record follows: its head. Prefixes form one sorted
  * chain, which the tree indexes; each has at least one record.
  */
-#include "node/store/rocksdb/memtable.h"
+#include "node/store/memtable/memtable.h"
 
 #include <endian.h>
 #include <stdalign.h>
@@ -13,7 +13,7 @@
 #include "base/list.h"
 #include "base/prefetch.h"
 #include "base/random.h"
-#include "node/store/rocksdb/prefix_tree.h"
+#include "node/store/memtable/prefix_tree.h"
 
 /* A quarter of each level is in the next: enough for 16 million records. */
 #define LEVELS 12u
