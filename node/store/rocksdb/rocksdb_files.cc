@@ -419,6 +419,11 @@ void rocksdb_files_sum_tables(rocksdb_options_t *options)
     options->rep.file_checksum_gen_factory = std::make_shared<Sums>();
 }
 
+bool rocksdb_files_checkpoint_reads_logs(void)
+{
+    return ROCKSDB_MAJOR * 100 + ROCKSDB_MINOR < 905;
+}
+
 char *rocksdb_files_logs_try(rocksdb_t *database)
 {
     VectorLogPtr logs;

@@ -24,6 +24,9 @@ void rocksdb_files_sum_tables(rocksdb_options_t *options);
 
 /* Reads the first record of each log, kept ones included. What RocksDB said; NULL: all is well. */
 char *rocksdb_files_logs_try(rocksdb_t *database);
+/* Whether a checkpoint does the same. Each such read can miss a wake-up and then wait for the next
+ * flush (RocksDB #14069), so none is repeated. */
+bool rocksdb_files_checkpoint_reads_logs(void);
 
 struct table_sum {
     const char *name;

@@ -43,7 +43,7 @@ static enum columba_error checkpoint_make(rocksdb_t *database, const char *direc
         rocksdb_checkpoint_create(checkpoint, directory, FLUSH_ALWAYS, &errptr);
     }
     rocksdb_checkpoint_object_destroy(checkpoint);
-    if (errptr == NULL) {
+    if (errptr == NULL && !rocksdb_files_checkpoint_reads_logs()) {
         errptr = kept_logs_check(database, directory);
     }
     enum columba_error error = rocksdb_status_take(errptr, said);
