@@ -135,6 +135,14 @@ groups:
           summary: "{{ $labels.node }} has no backup from the last 26 hours."
           runbook_url: file:///usr/share/doc/columba-node/runbook.md#old-backup
 
+      - alert: ColumbaBackupUnverified
+        expr: (min by (job) (columba_backup_verified_age_seconds) or max by (job) (columba_uptime_seconds)) > 26 * 3600
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: "The backups have not passed a verification for 26 hours."
+          runbook_url: file:///usr/share/doc/columba-node/runbook.md#old-backup
+
       - alert: ColumbaUpgradeUnfinished
         expr: max by (job) (columba_upgrade_pending) == 1
         for: 24h

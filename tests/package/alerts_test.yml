@@ -266,6 +266,22 @@ tests:
               summary: a has no backup from the last 26 hours.
               runbook_url: file:///usr/share/doc/columba-node/runbook.md#old-backup
 
+  - interval: 15s
+    input_series:
+      - {series: 'columba_backup_verified_age_seconds{job="stale",node="a"}', values: 100000+0x70}
+      - {series: 'columba_backup_verified_age_seconds{job="sound",node="a"}', values: 100000+0x70}
+      - {series: 'columba_backup_verified_age_seconds{job="sound",node="b"}', values: 3600+0x70}
+      - {series: 'columba_uptime_seconds{job="sound",node="c"}', values: 900000+0x70}
+    alert_rule_test:
+      - {alertname: ColumbaBackupUnverified, eval_time: 0s, exp_alerts: []}
+      - alertname: ColumbaBackupUnverified
+        eval_time: 6m
+        exp_alerts:
+          - exp_labels: {job: stale, severity: warning}
+            exp_annotations:
+              summary: The backups have not passed a verification for 26 hours.
+              runbook_url: file:///usr/share/doc/columba-node/runbook.md#old-backup
+
   - interval: 4m
     input_series:
       - {series: 'columba_upgrade_pending{node="a"}', values: 1+0x400}

@@ -50,6 +50,10 @@ void risk_tick(struct risk *risk, struct node *node)
             task->begun_ms > risk->backup_ms) {
             risk->backup_ms = task->begun_ms;
         }
+        if (task->kind == TASK_BACKUP_CHECK && task->state == TASK_DONE && task->done > 0 &&
+            task->found == 0 && task->ended_ms > risk->verified_ms) {
+            risk->verified_ms = task->ended_ms;
+        }
     }
 }
 
@@ -81,11 +85,13 @@ json_t *risk_report(struct risk *risk, struct node *node)
     }
     risk_tick(risk, node);
     return json_pack(
-        "{s:i, s:i, s:i, s:i, s:i, s:o, s:I, s:o, s:i}", "ranges", ranges.total,
+        "{s:i, s:i, s:i, s:i, s:i, s:o, s:I, s:o, s:o*, s:i}", "ranges", ranges.total,
         "ranges_under_replicated", ranges.under_replicated, "ranges_at_risk", ranges.at_risk,
         "ranges_unavailable", ranges.unavailable, "peers_unreachable", unreachable, "peers_down",
         down, "repair_age_ms", repair_age_ms(risk, node), "backup_age_ms",
         risk->backup_ms == 0 ? json_null()
                              : json_integer(age_ms(node->turn.unix_ms, risk->backup_ms)),
+        "backup_verified_age_ms",
+        risk->verified_ms == 0 ? NULL : json_integer(age_ms(node->turn.unix_ms, risk->verified_ms)),
         "upgrade_pending", formats->active < formats->supported);
 }

@@ -10,8 +10,9 @@ struct node;
 /* What outlasts a ring change. */
 struct risk {
     uint64_t
-        repair_idle_ms; /* monotonic: when repair last had no backlog, or the process started */
-    uint64_t backup_ms; /* Unix time at which the newest complete backup began; 0: unknown */
+        repair_idle_ms;   /* monotonic: when repair last had no backlog, or the process started */
+    uint64_t backup_ms;   /* Unix time at which the newest complete backup began; 0: unknown */
+    uint64_t verified_ms; /* … at which a verification last found backups, and no problem */
 };
 
 /* Token ranges of all keyspaces. */
