@@ -15,11 +15,12 @@ set(shell_store columba_store_files columba_store_locked)
 if(COLUMBA_ROCKSDB)
     list(APPEND shell_store columba_store_rocksdb)
 endif()
+pkg_check_modules(EXPAT REQUIRED IMPORTED_TARGET expat)
 columba_library(columba_shell
     FOLDERS admin audit backup maintenance monitor net os push report ring storage topology
     SOURCES drain.c hints.c latencies.c node.c totals.c turn.c
     LIBS columba_config columba_core columba_gossip columba_proto columba_ring columba_trust
-        ${shell_store} PkgConfig::CARES
+        ${shell_store} PkgConfig::CARES PkgConfig::EXPAT
          PkgConfig::UV PkgConfig::JANSSON PkgConfig::CURL PkgConfig::XXHASH Threads::Threads)
 
 file(GLOB console_files CONFIGURE_DEPENDS ${PROJECT_SOURCE_DIR}/node/console/*)
@@ -87,6 +88,7 @@ if(COLUMBA_ROCKSDB)
         SOURCES ${CMAKE_SOURCE_DIR}/tests/unit/support/call_faults.c
                 ${CMAKE_SOURCE_DIR}/tests/unit/node/shell/backup/backup_stores.c
                 ${CMAKE_SOURCE_DIR}/tests/unit/node/shell/backup/test_backup_restore.c
+                ${CMAKE_SOURCE_DIR}/tests/unit/node/shell/backup/test_backup_retention.c
                 ${CMAKE_SOURCE_DIR}/tests/unit/node/shell/backup/test_backup_sets.c
                 ${CMAKE_SOURCE_DIR}/tests/unit/node/shell/backup/test_backup_snapshots.c)
     # What tests/unit/node/shell/held_nodes.c stands in front of.

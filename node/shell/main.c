@@ -50,6 +50,7 @@ struct arguments {
     char *until;
     uint64_t until_ms;
     int accept_data_loss;
+    int accept_new_key;
     int rebuild;
     int check_config;
     int dry_run;
@@ -148,6 +149,8 @@ static int arguments_read(int argc, const char **argv, struct arguments *out_arg
          "which backup to restore (default: the newest)", "LABEL"},
         {"until", 0, POPT_ARG_STRING, &out_arguments->until, 0,
          "restore to this point in time between two backups", "TIME"},
+        {"accept-new-key", 0, POPT_ARG_NONE, &out_arguments->accept_new_key, 0,
+         "restore under another cluster key, which locks out all existing identities", NULL},
         POPT_TABLEEND,
     };
     struct poptOption about[] = {
@@ -332,6 +335,7 @@ static int node_restore(const struct config *config, const struct arguments *arg
                                             .backup = arguments->restored_path,
                                             .label = arguments->label,
                                             .until_ms = arguments->until_ms,
+                                            .accepts_new_key = arguments->accept_new_key != 0,
                                             .rebuilds = arguments->rebuild != 0,
                                             .log = &log};
     enum columba_error error = restore_run(&options, text);

@@ -67,18 +67,18 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
         return 0;
     }
     json_object_set_new(manifest, "label", json_string(LABEL));
-    COLUMBA_ASSERT(manifest_write(folder, manifest, text) == COLUMBA_OK);
+    COLUMBA_ASSERT(manifest_write(NULL, folder, manifest, text) == COLUMBA_OK);
     json_decref(manifest);
-    if (backup_set_find(root, NULL, &set, text) == COLUMBA_OK) {
+    if (backup_set_find(NULL, root, NULL, &set, text) == COLUMBA_OK) {
         COLUMBA_ASSERT(json_array_size(set.members) == 1);
         backup_set_clear(&set);
     } else {
         COLUMBA_ASSERT(*text != '\0');
     }
-    if (backup_set_until(root, 5, &set, text) == COLUMBA_OK) {
+    if (backup_set_until(NULL, root, 5, &set, text) == COLUMBA_OK) {
         backup_set_clear(&set);
     }
-    COLUMBA_ASSERT(backup_check(root, &watch, &result, &backups, said) == COLUMBA_OK);
+    COLUMBA_ASSERT(backup_check(NULL, root, &watch, &result, &backups, said) == COLUMBA_OK);
     json_decref(backups);
     return 0;
 }

@@ -12,7 +12,8 @@ ends with 0 if that is done, 1 for wrong usage or configuration, and 2 if it has
   ! Usage: columbad [-?] [-c|--config=FILE] [--rebuild] [--accept-data-loss]
   !         [--check-config] [--print-config] [--dry-run]
   !         [--check-data=DIRECTORY] [--check-audit=FILE] [--restore=DIRECTORY]
-  !         [--label=LABEL] [--until=TIME] [--version] [-?|--help] [--usage]
+  !         [--label=LABEL] [--until=TIME] [--accept-new-key] [--version]
+  !         [-?|--help] [--usage]
   [1]
 
 The help is grouped by task and fits in 80 columns.
@@ -45,6 +46,8 @@ The help is grouped by task and fits in 80 columns.
         --label=LABEL              which backup to restore (default: the newest)
         --until=TIME               restore to this point in time between two
                                    backups
+        --accept-new-key           restore under another cluster key, which
+                                   locks out all existing identities
   
   About this program:
         --version                  print the version
@@ -201,6 +204,9 @@ on what each option may be.
   data_key_file: ""  # 0 to 1024 bytes
   data_key_command: ""  # 0 to 4096 bytes
   backup_directory: ""  # 0 to 1024 bytes
+  backup_s3_endpoint: ""  # 0 to 300 bytes
+  backup_s3_region: "us-east-1"  # 1 to 64 bytes
+  backup_s3_credentials: ""  # 0 to 1024 bytes
   backup_journal: 0ms  # 0ms to 30d
   datacenter: ""  # 0 to 64 bytes
   rack: ""  # 0 to 64 bytes

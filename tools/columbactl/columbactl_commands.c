@@ -335,12 +335,12 @@ const struct tool_command ctl_command_table[] = {
         .name = "backup",
         .run = each_backup,
         .summary = "back up the nodes' data; list or verify backups",
-        .usage = "[--to DIR] [--label LABEL] [--keep N] [--node NODE]\n"
+        .usage = "[--to DIR] [--label LABEL] [--keep N] [OPTION...]\n"
                  "--snapshot NAME [--node NODE]\n"
                  "list|verify [DIR] [--node NODE]",
         .text = "Makes each node copy its data to DIR, which is a path on the node. 'verify' "
                 "checks all backups in DIR; 'list' shows them without reading their data.",
-        .examples = "columbactl backup --label nightly --keep 7\n"
+        .examples = "columbactl backup --keep-days 7\n"
                     "columbactl backup verify",
     },
     {

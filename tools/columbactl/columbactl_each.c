@@ -391,6 +391,7 @@ struct backup_options {
     char *to;
     char *label;
     char *keep;
+    char *keep_days;
     char *snapshot;
 };
 
@@ -402,8 +403,8 @@ static bool nodes_backup(struct tool *tool, const void *context, const json_t *n
     name_of_now(now, sizeof(now));
     const char *const arguments[] = {"make", options->to ? options->to : "",
                                      options->label ? options->label : now,
-                                     options->keep ? options->keep : "0"};
-    return tasks_run(tool, nodes, "backup", arguments, 4, results);
+                                     options->keep ? options->keep : "0", options->keep_days};
+    return tasks_run(tool, nodes, "backup", arguments, options->keep_days ? 5 : 4, results);
 }
 
 /* In a folder of its own, where no --keep removes it. */
@@ -492,31 +493,36 @@ enum tool_exit each_backup(struct tool *tool, int argc, const char **argv)
         {"label", 'l', POPT_ARG_STRING, &given.label, 0,
          "name of the backup (default: the current time)", "LABEL"},
         {"keep", 'k', POPT_ARG_STRING, &given.keep, 0,
-         "keep only the newest N backups (default: all)", "N"},
+         "keep only the newest N unlabelled backups (default: all)", "N"},
+        {"keep-days", '\0', POPT_ARG_STRING, &given.keep_days, 0,
+         "keep only those of the last N days, besides those of --keep", "N"},
         {"snapshot", '\0', POPT_ARG_STRING, &given.snapshot, 0,
          "back up this snapshot, to snapshot-NAME in backup_directory", "NAME"},
         POPT_TABLEEND,
     };
     if (tool_parse(tool, argc, argv, options, 0, 2, &result)) {
+        const bool prunes = given.keep || given.keep_days;
         bool verifies = tool->argument_count > 0 && strcmp(tool->arguments[0], "verify") == 0;
         if (tool->argument_count > 0 && strcmp(tool->arguments[0], "list") == 0) {
-            result = given.to || given.label || given.keep || given.snapshot
+            result = given.to || given.label || prunes || given.snapshot
                          ? tool_wrong(tool, "backup list takes only a directory and --node")
                          : backup_list_command(tool, given.node);
         } else if (tool->argument_count > 0 && !verifies) {
             result =
                 tool_wrong(tool, "unexpected argument: use backup --to DIR, or backup verify DIR");
-        } else if (verifies && (given.to || given.label || given.keep || given.snapshot)) {
+        } else if (verifies && (given.to || given.label || prunes || given.snapshot)) {
             result = tool_wrong(tool, "backup verify checks all backups: --to, --label, --keep and "
                                       "--snapshot do not apply");
         } else if (verifies) {
             result = backups_verify(tool, given.node);
         } else if (given.snapshot) {
             result =
-                given.to || given.label || given.keep
+                given.to || given.label || prunes
                     ? tool_wrong(tool, "--snapshot cannot be combined with --to, --label or --keep")
                     : each_run(tool, given.node, nodes_snapshot_backup, &given);
-        } else if (given.keep && !tool_number(tool, "--keep", given.keep, 1, 1000000, &keep)) {
+        } else if ((given.keep && !tool_number(tool, "--keep", given.keep, 1, 1000000, &keep)) ||
+                   (given.keep_days &&
+                    !tool_number(tool, "--keep-days", given.keep_days, 1, 36500, &keep))) {
             result = TOOL_USAGE;
         } else {
             result = each_run(tool, given.node, nodes_backup, &given);
@@ -526,6 +532,7 @@ enum tool_exit each_backup(struct tool *tool, int argc, const char **argv)
     free(given.to);
     free(given.label);
     free(given.keep);
+    free(given.keep_days);
     free(given.snapshot);
     return result;
 }

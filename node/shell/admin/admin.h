@@ -150,7 +150,7 @@
  *
  * backup make DIR LABEL KEEP   {"task": "12.1"}
  *   The node's data go to a folder of its own in DIR, which is backup_directory or below it; KEEP
- *   backups stay there, 0: all (backup.h).
+ *   backups stay there, 0: all (backup.h). A further argument also keeps those of so many days.
  * backup snapshot DIR NAME     {"task": "12.1"}
  *   The same of the node's snapshot NAME, with that label.
  * backup verify DIR            {"task": "12.1"}

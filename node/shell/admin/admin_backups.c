@@ -96,7 +96,11 @@ static json_t *listing_report(const struct listing *listing)
 static enum columba_error listing_read(struct job *job)
 {
     struct listing *listing = job->context;
-    return backup_sets_list(listing->root, &listing->backups, listing->problem);
+    struct s3 s3 = {.config = job->node->config};
+    const enum columba_error error =
+        backup_sets_list(&s3, listing->root, &listing->backups, listing->problem);
+    s3_clear(&s3);
+    return error;
 }
 
 static void listing_done(struct job *job)

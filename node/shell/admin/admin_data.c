@@ -154,8 +154,9 @@ static void backup_result_answer(const struct call *call)
 void backup_run(const struct call *call)
 {
     struct copying copying = {0};
-    bool makes = call->argument_count == 4 && call_says(call, 0, "make") &&
-                 call_number(call, 3, &copying.keep);
+    bool makes = (call->argument_count == 4 ||
+                  (call->argument_count == 5 && call_number(call, 4, &copying.keep_days))) &&
+                 call_says(call, 0, "make") && call_number(call, 3, &copying.keep);
     if (call->argument_count == 1 && call_says(call, 0, "result")) {
         backup_result_answer(call);
     } else if (call->argument_count == 2 && call_says(call, 0, "list")) {

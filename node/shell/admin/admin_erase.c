@@ -1,6 +1,5 @@
 #include "node/shell/admin/admin_erase.h"
 
-#include <errno.h>
 #include <inttypes.h>
 #include <stdio.h>
 
@@ -22,11 +21,8 @@ static bool compaction_continues(void *context, uint64_t bytes, uint64_t all_byt
 static enum columba_error erase_finish(struct job *job)
 {
     const struct erase *erase = job->context;
-    const char *backups = job->node->config->backup_directory;
     struct engine *engine = job->node->engine;
-    if (*backups != '\0' && !erasure_ledger_record(backups, &erase->order, wall_clock_ms())) {
-        snprintf(job->text, sizeof(job->text),
-                 "cannot record the erasure in backup_directory: %.80s", strerror(errno));
+    if (!erasure_ledger_record(job->node->config, &erase->order, wall_clock_ms(), job->text)) {
         return ERR_IO;
     }
     enum columba_error error = engine->table->flush(engine);

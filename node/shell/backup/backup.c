@@ -17,6 +17,9 @@
 #include "node/shell/backup/backup_set.h"
 #include "node/shell/backup/journal.h"
 #include "node/shell/backup/key_use.h"
+#include "node/shell/backup/lineage.h"
+#include "node/shell/backup/retention.h"
+#include "node/shell/backup/s3_objects.h"
 #include "node/shell/storage/directory.h"
 #include "node/shell/backup/manifest.h"
 #include "node/shell/storage/node_file.h"
@@ -38,6 +41,9 @@ struct backup {
     json_t *previous;       /* the newest manifest there; NULL: none */
     struct journal journal; /* while it is written */
     json_t *before;         /* {"name": {"bytes", "hash"}} of files that are there */
+    json_t *versions;       /* the manifest's */
+    json_t *verification;   /* NULL: unreadable, so any file may be corrupt */
+    uint64_t journal_room;  /* bytes that the journal may still take */
     struct backup_result result;
     uint64_t done;
     char *text; /* out_text */
@@ -56,7 +62,7 @@ __attribute__((format(printf, 3, 4))) static enum columba_error backup_fail(
 static enum columba_error io_fail(struct backup *backup, const char *what, const char *path)
 {
     return backup_fail(backup, error_is_full_disk(errno) ? ERR_DISK_FULL : ERR_IO,
-                       "cannot %s %.350s: %s", what, path, strerror(errno));
+                       "cannot %s %.350s: %s", what, path, destination_problem(backup->order->s3));
 }
 
 /* ---- folders ---- */
@@ -75,8 +81,6 @@ static enum columba_error folders_make(struct backup *backup)
 {
     const struct backup_order *order = backup->order;
     struct stat status;
-    path_print(backup->folder, "%s/%s", order->root, order->node);
-    path_print(backup->files, "%s/%s/files", order->root, order->node);
     enum columba_error error = folder_make(backup, order->root);
     error = error == COLUMBA_OK ? folder_make(backup, backup->folder) : error;
     error = error == COLUMBA_OK ? folder_make(backup, backup->files) : error;
@@ -129,13 +133,43 @@ static bool is_of_same_store(const struct backup *backup, const json_t *manifest
     return was != NULL && *was != '\0' && strcmp(was, backup->identity) == 0;
 }
 
+/* Also finds this node's newest backup. */
+static enum columba_error owner_check(struct backup *backup)
+{
+    const struct backup_order *order = backup->order;
+    const json_t *rival = NULL;
+    json_t *parts = backup_parts_list(order->s3, order->root, backup->text);
+    if (parts == NULL) {
+        return ERR_IO;
+    }
+    json_t *own = lineage_select(backup->record, parts, &rival);
+    json_t *newest = NULL;
+    for (size_t i = 0; i < json_array_size(own); i++) {
+        const json_t *part = json_array_get(own, i);
+        if (strcmp(json_string_value(json_object_get(part, "folder")), backup->folder) == 0) {
+            newest = json_object_get(part, "manifest");
+        }
+    }
+    backup->previous = json_incref(newest);
+    *backup->text = '\0';
+    enum columba_error error =
+        own == NULL ? backup_fail(backup, ERR_NO_MEMORY, "out of memory") : COLUMBA_OK;
+    if (rival != NULL) {
+        error = backup_fail(backup, ERR_WRONG_CLUSTER,
+                            "the destination holds another cluster's backups: restore them, or use "
+                            "a backup_directory other than %.300s",
+                            order->root);
+    }
+    json_decref(own);
+    json_decref(parts);
+    return error;
+}
+
 static void tables_remember(struct backup *backup)
 {
-    json_t *manifests = manifests_of(backup->folder, NULL, NULL);
-    json_t *newest = json_array_get(manifests, json_array_size(manifests) - 1);
+    const json_t *newest = backup->previous;
     size_t i;
     json_t *file;
-    backup->previous = json_incref(newest);
     json_array_foreach(json_object_get(newest, "files"), i, file)
     {
         const char *name = json_string_value(json_object_get(file, "name"));
@@ -143,7 +177,6 @@ static void tables_remember(struct backup *backup)
             json_object_set(backup->before, name, file);
         }
     }
-    json_decref(manifests);
 }
 
 /* All of it is of the same snapshot. */
@@ -161,17 +194,64 @@ static void draft_remember(struct backup *backup)
 }
 
 /* The file's entry, if the folder has it; a store never gives a table's number to another one. */
-static json_t *file_before(const struct backup *backup, const char *name, uint64_t bytes)
+static json_t *file_before(const struct backup *backup, const char *name, uint64_t bytes,
+                           struct stored_file *out_file)
 {
     char path[PATH_MAX];
-    struct stat status;
     json_t *entry = json_object_get(backup->before, name);
     const char *hash = json_string_value(json_object_get(entry, "hash"));
     if (hash == NULL || (uint64_t)json_integer_value(json_object_get(entry, "bytes")) != bytes) {
         return NULL;
     }
     path_print(path, "%s/%s", backup->files, hash);
-    return stat(path, &status) == 0 && (uint64_t)status.st_size == bytes ? entry : NULL;
+    return destination_stat(backup->order->s3, path, out_file) && out_file->bytes == bytes ? entry
+                                                                                           : NULL;
+}
+
+static bool has_version(const json_t *manifest, const char *hash, const struct stored_file *file)
+{
+    const char *version =
+        json_string_value(json_object_get(json_object_get(manifest, "versions"), hash));
+    return version != NULL && strcmp(version, file->version) == 0;
+}
+
+/* Without it, the next backup reads the file. */
+static void version_note(struct backup *backup, const char *hash, const struct stored_file *file)
+{
+    (void)json_object_set_new(backup->versions, hash, json_string(file->version));
+}
+
+static bool part_checked(void *context, uint64_t bytes)
+{
+    struct backup *backup = context;
+    return backup->watch->progress(backup->watch->context, backup->done, backup->result.bytes,
+                                   bytes);
+}
+
+/* The same, if the stored file is sound. It is read only where there is a reason for doubt. */
+static json_t *file_reuse(struct backup *backup, const char *name, uint64_t bytes)
+{
+    char path[PATH_MAX];
+    char found[FILE_HASH_TEXT_BYTES];
+    struct stored_file file;
+    json_t *entry = file_before(backup, name, bytes, &file);
+    if (entry == NULL) {
+        return NULL;
+    }
+    const char *hash = json_string_value(json_object_get(entry, "hash"));
+    const bool is_trusted =
+        backup->verification != NULL &&
+        json_object_get(json_object_get(backup->verification, "damaged"), hash) == NULL &&
+        (has_version(backup->previous, hash, &file) ||
+         has_version(backup->order->draft, hash, &file));
+    path_print(path, "%s/%s", backup->files, hash);
+    if (!is_trusted &&
+        (destination_hash(backup->order->s3, path, -1, part_checked, backup, found) != COLUMBA_OK ||
+         strcmp(found, hash) != 0)) {
+        return NULL;
+    }
+    version_note(backup, hash, &file);
+    return entry;
 }
 
 /* ---- copying ---- */
@@ -214,17 +294,43 @@ static enum columba_error entry_add(struct backup *backup, json_t *files, json_t
                : backup_fail(backup, ERR_NO_MEMORY, "out of memory");
 }
 
-/* What was written last gets its name. */
-static enum columba_error copy_keep(struct backup *backup, const char *name, uint64_t bytes,
-                                    const char *hash, json_t *files)
+static bool file_upload(struct s3 *s3, const char *from, const char *to, uint64_t bytes)
 {
-    char beside[PATH_MAX];
-    char path[PATH_MAX];
-    path_print(beside, "%s/" COPY_NAME, backup->files);
-    path_print(path, "%s/%s", backup->files, hash);
-    if (rename(beside, path) != 0) {
-        return io_fail(backup, "create", path);
+    const int file = open(from, O_RDONLY | O_CLOEXEC);
+    if (file < 0) {
+        return false;
     }
+    const bool is_uploaded = s3_upload(s3, to, file, bytes);
+    close(file);
+    return is_uploaded;
+}
+
+/* The upload that follows is what keeps the pace. */
+static bool part_hashed(void *context, uint64_t bytes)
+{
+    struct backup *backup = context;
+    backup->done += bytes;
+    return part_checked(backup, 0);
+}
+
+/* `from` gets its name in the destination. */
+static enum columba_error copy_keep(struct backup *backup, const char *from, const char *name,
+                                    uint64_t bytes, const char *hash, json_t *files)
+{
+    char path[PATH_MAX];
+    struct stored_file stored;
+    struct s3 *s3 = backup->order->s3;
+    path_print(path, "%s/%s", backup->files, hash);
+    const bool is_stored =
+        path_is_s3(path) ? file_upload(s3, from, path, bytes) : rename(from, path) == 0;
+    if (!is_stored || !destination_stat(s3, path, &stored)) {
+        return io_fail(backup, "create", path_is_s3(path) ? name : path);
+    }
+    if (stored.bytes != bytes) {
+        return backup_fail(backup, ERR_IO, "%s was stored with a wrong size: check %.300s", name,
+                           backup->files);
+    }
+    version_note(backup, hash, &stored);
     backup->result.copied_files++;
     backup->result.copied_bytes += bytes;
     return entry_add(
@@ -238,20 +344,25 @@ static enum columba_error file_add(struct backup *backup, const char *name, uint
     char from[PATH_MAX];
     char beside[PATH_MAX];
     char hash[FILE_HASH_TEXT_BYTES];
-    json_t *before = file_before(backup, name, bytes);
+    json_t *before = file_reuse(backup, name, bytes);
     if (before != NULL) {
         backup->done += bytes;
         return part_copied(backup, 0) ? entry_add(backup, files, json_incref(before))
                                       : ERR_CANCELLED;
     }
     path_print(from, "%s/%s", backup->store, name);
+    if (path_is_s3(backup->files)) {
+        enum columba_error error = destination_hash(NULL, from, -1, part_hashed, backup, hash);
+        error = error == ERR_IO ? io_fail(backup, "read", from) : error;
+        return error == COLUMBA_OK ? copy_keep(backup, from, name, bytes, hash, files) : error;
+    }
     path_print(beside, "%s/" COPY_NAME, backup->files);
     enum columba_error error = file_copy(backup, from, beside, hash);
     if (error != COLUMBA_OK) {
         (void)unlink(beside);
         return error;
     }
-    return copy_keep(backup, name, bytes, hash, files);
+    return copy_keep(backup, beside, name, bytes, hash, files);
 }
 
 /* ---- the journal ---- */
@@ -260,6 +371,10 @@ static enum columba_error file_add(struct backup *backup, const char *name, uint
 static enum columba_error commit_copy(void *context, const struct engine_commit *commit)
 {
     struct backup *backup = context;
+    if (commit->bytes.size > backup->journal_room) {
+        return ERR_NOT_FOUND;
+    }
+    backup->journal_room -= commit->bytes.size;
     if (!journal_append(&backup->journal, commit)) {
         return ERR_IO;
     }
@@ -313,7 +428,7 @@ static void journal_count(struct backup *backup, json_t *manifest, uint64_t afte
 static bool journal_adopt(struct backup *backup, json_t *manifest, uint64_t after)
 {
     uint64_t bytes = manifest_number(json_object_get(backup->before, JOURNAL_NAME), "bytes");
-    json_t *before = file_before(backup, JOURNAL_NAME, bytes);
+    json_t *before = file_reuse(backup, JOURNAL_NAME, bytes);
     if (before == NULL || manifest_number(backup->order->draft, "journal_after") != after ||
         json_array_append(json_object_get(manifest, "files"), before) != 0) {
         return false;
@@ -321,6 +436,18 @@ static bool journal_adopt(struct backup *backup, json_t *manifest, uint64_t afte
     backup->done = bytes;
     journal_count(backup, manifest, after);
     return true;
+}
+
+/* An object's name is its hash, so a journal for S3 is first written into the snapshot. A backup
+ * without a journal is better than a node without space. */
+static void journal_locate(struct backup *backup, char out_path[PATH_MAX])
+{
+    struct statvfs disk;
+    const bool is_staged = path_is_s3(backup->files);
+    path_print(out_path, "%s/" COPY_NAME, is_staged ? backup->store : backup->files);
+    backup->journal_room = is_staged && statvfs(backup->store, &disk) == 0
+                               ? (uint64_t)disk.f_bavail * disk.f_frsize / 2
+                               : UINT64_MAX;
 }
 
 /* The first file of a backup. Where commits are missing it is made without one. */
@@ -335,7 +462,7 @@ static enum columba_error journal_add(struct backup *backup, json_t *manifest)
     if (journal_adopt(backup, manifest, scan.after)) {
         return COLUMBA_OK;
     }
-    path_print(beside, "%s/" COPY_NAME, backup->files);
+    journal_locate(backup, beside);
     enum columba_error error = is_of_same_store(backup, backup->previous)
                                    ? journal_write(backup, beside, &scan, hash)
                                    : ERR_NOT_FOUND;
@@ -345,7 +472,8 @@ static enum columba_error journal_add(struct backup *backup, json_t *manifest)
         return backup->result.has_gap ? COLUMBA_OK : error;
     }
     journal_count(backup, manifest, scan.after);
-    error = copy_keep(backup, JOURNAL_NAME, backup->done, hash, json_object_get(manifest, "files"));
+    error = copy_keep(backup, beside, JOURNAL_NAME, backup->done, hash,
+                      json_object_get(manifest, "files"));
     backup->watch->drafted(backup->watch->context, manifest);
     return error;
 }
@@ -383,13 +511,16 @@ static enum columba_error files_add(struct backup *backup, struct dirent **entri
 {
     json_t *files = json_object_get(manifest, "files");
     uint64_t missing = 0;
+    const bool is_local = !path_is_s3(backup->files);
+    struct stored_file stored;
     for (int i = 0; i < count; i++) {
         uint64_t bytes = file_bytes(backup->store, entries[i]->d_name);
         backup->result.files++;
         backup->result.bytes += bytes;
-        missing += file_before(backup, entries[i]->d_name, bytes) == NULL ? bytes : 0;
+        missing +=
+            is_local && file_before(backup, entries[i]->d_name, bytes, &stored) == NULL ? bytes : 0;
     }
-    enum columba_error error = room_check(backup, missing);
+    enum columba_error error = is_local ? room_check(backup, missing) : COLUMBA_OK;
     for (int i = 0; i < count && error == COLUMBA_OK; i++) {
         const char *name = entries[i]->d_name;
         uint64_t copied = backup->result.copied_files;
@@ -398,7 +529,7 @@ static enum columba_error files_add(struct backup *backup, struct dirent **entri
             backup->watch->drafted(backup->watch->context, manifest);
         }
     }
-    if (error == COLUMBA_OK && !folder_sync(backup->files)) {
+    if (error == COLUMBA_OK && !destination_sync(backup->files)) {
         error = io_fail(backup, "sync", backup->files);
     }
     return error;
@@ -419,73 +550,6 @@ static enum columba_error store_copy(struct backup *backup, json_t *manifest)
     return error;
 }
 
-/* ---- what goes ---- */
-
-static void unreadable_note(void *context, const char *text)
-{
-    (void)text;
-    *(bool *)context = true;
-}
-
-static const char *label_of(const json_t *manifest)
-{
-    const char *label = json_string_value(json_object_get(manifest, "label"));
-    return label == NULL ? "" : label;
-}
-
-/* Other nodes may fail to make the one that this node has just made. */
-#define KEPT_MIN 2u
-
-/* But for the newest one that enough nodes have: others may have failed to make theirs since. */
-static void old_manifests_remove(const struct backup *backup, json_t *manifests)
-{
-    char path[PATH_MAX];
-    char why[MANIFEST_TEXT_BYTES];
-    struct backup_set whole = {0};
-    size_t count = json_array_size(manifests);
-    size_t keep = backup->order->keep == 1 ? KEPT_MIN : backup->order->keep;
-    enum columba_error error = backup_set_find(backup->order->root, NULL, &whole, why);
-    if (error != COLUMBA_OK && error != ERR_NOT_FOUND) {
-        return; /* any of them may be that one */
-    }
-    const char *kept =
-        label_of(json_object_get(json_array_get(whole.members, 0), "manifest")); /* "": none */
-    for (size_t i = keep > 0 && count > keep ? count - keep : 0; i-- > 0;) {
-        const char *label = label_of(json_array_get(manifests, i));
-        path_print(path, "%s/%s.json", backup->folder, label);
-        /* Its files go only when no power failure can bring it back. */
-        if (strcmp(label, kept) != 0 && unlink(path) == 0 && folder_sync(backup->folder)) {
-            json_array_remove(manifests, i);
-        }
-    }
-    backup_set_clear(&whole);
-}
-
-/* What no manifest names; while there is one that cannot be read, nothing. */
-static void old_remove(const struct backup *backup)
-{
-    bool is_unreadable = false;
-    json_t *manifests = manifests_of(backup->folder, unreadable_note, &is_unreadable);
-    struct dirent **entries;
-    old_manifests_remove(backup, manifests);
-    json_t *named = manifests_files(manifests);
-    int count =
-        is_unreadable || named == NULL ? -1 : scandir(backup->files, &entries, is_file, alphasort);
-    for (int i = 0; i < count; i++) {
-        char path[PATH_MAX];
-        path_print(path, "%s/%s", backup->files, entries[i]->d_name);
-        if (json_object_get(named, entries[i]->d_name) == NULL) {
-            (void)unlink(path);
-        }
-        free(entries[i]);
-    }
-    if (count >= 0) {
-        free(entries);
-    }
-    json_decref(named);
-    json_decref(manifests);
-}
-
 /* ---- making one ---- */
 
 /* That of the snapshot, which must be there by now. */
@@ -503,11 +567,13 @@ static enum columba_error format_note(struct backup *backup, json_t *manifest)
 
 static json_t *manifest_begin(const struct backup *backup, uint64_t taken_ms, uint64_t log_end)
 {
-    return json_pack("{s:i, s:s, s:I, s:s, s:i, s:s, s:I, s:I, s:O, s:[]}", "format",
-                     (int)MANIFEST_FORMAT, "label", backup->order->label, "taken_ms",
+    return json_pack("{s:i, s:s, s:I, s:s, s:i, s:s, s:I, s:I, s:O, s:s*, s:s*, s:O, s:[]}",
+                     "format", (int)MANIFEST_FORMAT, "label", backup->order->label, "taken_ms",
                      (json_int_t)taken_ms, "software", "columba " COLUMBA_VERSION, "data_format", 0,
                      "store", backup->identity, "log_end", (json_int_t)log_end, "closed_ms",
-                     (json_int_t)taken_ms, "record", backup->record, "files");
+                     (json_int_t)taken_ms, "record", backup->record, "cluster_key",
+                     backup->order->cluster_key, "subfolder", backup->order->subfolder, "versions",
+                     backup->versions, "files");
 }
 
 /* A journal may be of a later start than the snapshot, and under a newer key. NULL: errno. */
@@ -520,6 +586,9 @@ static json_t *keys_used(const struct backup *backup, const json_t *manifest)
         return use;
     }
     path_print(path, "%s/%s", backup->files, json_string_value(json_object_get(journal, "hash")));
+    if (path_is_s3(path)) {
+        path_print(path, "%s/" COPY_NAME, backup->store);
+    }
     if (!key_use_add(use, path)) {
         json_decref(use);
         return NULL;
@@ -534,7 +603,9 @@ static enum columba_error store_keep(struct backup *backup, json_t *manifest)
         json_object_set_new(manifest, "keys", keys_used(backup, manifest)) != 0) {
         error = io_fail(backup, "read", backup->store);
     }
-    return error == COLUMBA_OK ? manifest_write(backup->folder, manifest, backup->text) : error;
+    return error == COLUMBA_OK
+               ? manifest_write(backup->order->s3, backup->folder, manifest, backup->text)
+               : error;
 }
 
 /* NULL: `out_error` says why. */
@@ -572,7 +643,8 @@ static json_t *present_take_again(struct backup *backup, enum columba_error *out
         return NULL;
     }
     json_t *manifest = json_copy(draft);
-    if (json_object_set_new(manifest, "files", json_array()) != 0) {
+    if (json_object_set_new(manifest, "files", json_array()) != 0 ||
+        json_object_set(manifest, "versions", backup->versions) != 0) {
         json_decref(manifest);
         *out_error = backup_fail(backup, ERR_NO_MEMORY, "out of memory");
         return NULL;
@@ -647,19 +719,22 @@ static enum columba_error new_copy(struct backup *backup, const char *snapshot)
 {
     const struct backup_order *order = backup->order;
     char path[PATH_MAX];
+    struct stored_file existing;
+    enum columba_error error =
+        record_read(backup, order->is_of_snapshot ? snapshot : order->directory);
+    error = error == COLUMBA_OK ? owner_check(backup) : error;
+    if (error != COLUMBA_OK) {
+        return error;
+    }
     path_print(path, "%s/%s.json", backup->folder, order->label);
-    if (access(path, F_OK) == 0) {
+    if (destination_stat(order->s3, path, &existing)) {
         /* With a draft it is this one: the node ended just after it was made. */
         return order->draft != NULL
                    ? COLUMBA_OK
                    : backup_fail(backup, ERR_INVALID, "backup %s already exists in %.300s",
                                  order->label, backup->folder);
     }
-    enum columba_error error =
-        record_read(backup, order->is_of_snapshot ? snapshot : order->directory);
-    if (error != COLUMBA_OK) {
-        return error;
-    }
+    backup->verification = backup_verification_read(order->s3, order->root);
     return order->is_of_snapshot ? snapshot_copy(backup, snapshot) : present_copy(backup);
 }
 
@@ -673,17 +748,26 @@ enum columba_error backup_make(const struct backup_order *order, const struct ba
         *out_result = backup.result;
         return backup_fail(&backup, ERR_NOT_FOUND, "there is no snapshot %s", order->label);
     }
-    enum columba_error error = folders_make(&backup);
-    int lock = error == COLUMBA_OK ? folder_lock(&backup, &error) : -1;
+    path_print(backup.folder, "%s/%s", order->root, order->node);
+    path_print(backup.files, "%s/%s/files", order->root, order->node);
+    enum columba_error error = COLUMBA_OK;
+    int lock = -1;
+    if (!path_is_s3(order->root)) {
+        error = folders_make(&backup);
+        lock = error == COLUMBA_OK ? folder_lock(&backup, &error) : -1;
+    }
     if (error == COLUMBA_OK) {
         backup.before = json_object();
+        backup.versions = json_object();
         error = new_copy(&backup, snapshot);
     }
     if (error == COLUMBA_OK) {
-        old_remove(&backup);
+        retention_apply(order, backup.record);
     }
     json_decref(backup.previous);
     json_decref(backup.before);
+    json_decref(backup.versions);
+    json_decref(backup.verification);
     json_decref(backup.record);
     if (lock >= 0) {
         close(lock);

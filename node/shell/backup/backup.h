@@ -1,7 +1,8 @@
 /*
  * Backups of a node: what a snapshot of its store holds is copied into a folder that is best on
  * other disks (manifest.h has the layout). Tables never change, so those that the folder has from
- * an earlier backup are not copied again, nor read.
+ * an earlier backup are not copied again, nor read, unless they were written to since or a
+ * verification has found them corrupt. A folder takes one cluster's backups only (lineage.h).
  *
  * A backup that a crash, a full disk or an abort ends leaves the earlier ones as they were: its
  * manifest comes last. Files that no manifest names go with the next backup.
@@ -17,6 +18,7 @@
 #include <stdint.h>
 
 #include "base/error.h"
+#include "node/shell/backup/destination.h"
 #include "node/store/engine/engine.h"
 
 struct backup_order {
@@ -25,10 +27,14 @@ struct backup_order {
     const char *directory;        /* the node's data directory */
     const char *store;            /* the engine's, in it */
     const char *node;
-    const char *root;  /* where backups lie; made if need be */
-    const char *label; /* as a snapshot's name */
-    uint32_t keep;     /* so many backups of the node stay, two at least; 0: all */
-    bool has_journal;  /* the engine keeps its log (journal.h) */
+    const char *root;        /* where backups lie; made if need be */
+    const char *label;       /* as a snapshot's name */
+    const char *subfolder;   /* the root's path below backup_directory; NULL: it is that */
+    struct s3 *s3;           /* for a root in S3 */
+    const char *cluster_key; /* in hexadecimal; NULL: the node has no identity */
+    uint32_t keep;           /* so many backups of the node stay (retention.h), … */
+    uint64_t keep_ms;        /* … and all that are younger than this; both 0: all */
+    bool has_journal;        /* the engine keeps its log (journal.h) */
     /* Of the snapshot with the label's name (snapshots.h), not of the store as it is now. Its root
      * is best its own: among later backups it would come between a journal and what it leads to. */
     bool is_of_snapshot;
@@ -65,8 +71,11 @@ enum columba_error backup_make(const struct backup_order *order, const struct ba
  * "damaged": n}], the newest last; `lacks`: nodes of the ring without a part of that backup.
  * ERR_CANCELLED, ERR_NO_MEMORY, ERR_IO: the root cannot be read.
  */
-enum columba_error backup_check(const char *root, const struct backup_watch *watch,
+enum columba_error backup_check(struct s3 *s3, const char *root, const struct backup_watch *watch,
                                 struct backup_result *out_result, json_t **out_backups,
                                 char *out_text);
+/* What the last check found: {"backup": {"label", "taken_ms"} of the newest sound and complete one,
+ * "damaged": {hash: true}}. Empty: there was none. NULL: it cannot be read. */
+json_t *backup_verification_read(struct s3 *s3, const char *root);
 
 #endif

@@ -1,21 +1,24 @@
-#include <dirent.h>
 #include <errno.h>
-#include <fcntl.h>
 #include <limits.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
-#include <unistd.h>
 
 #include "node/shell/backup/backup.h"
 #include "node/shell/backup/manifest.h"
 #include "node/shell/os/path.h"
+#include "node/shell/storage/node_file.h"
+
+#define VERIFICATION_NAME ".verified"
 
 struct check {
+    struct s3 *s3;
     const struct backup_watch *watch;
     const char *root;
     json_t *backups; /* [report, …] */
     json_t *damaged; /* {hash: true} of the node at hand */
+    json_t *all_damaged;
+    json_t *named; /* its files, read again once one was missing; else NULL */
     struct backup_result result;
     uint64_t done;
 };
@@ -34,18 +37,43 @@ static bool part_read(void *context, uint64_t bytes)
     return check->watch->progress(check->watch->context, check->done, check->result.bytes, bytes);
 }
 
+/* Retention may have removed the file's backups since the check began. */
+static bool is_pruned(struct check *check, const char *folder, const char *name)
+{
+    if (check->named == NULL || json_object_get(check->named, name) != NULL) {
+        json_decref(check->named);
+        check->named = manifests_files_in(check->s3, folder);
+    }
+    return check->named != NULL && json_object_get(check->named, name) == NULL;
+}
+
+static bool has_pruned_file(const struct check *check, const json_t *manifest)
+{
+    const json_t *files = json_object_get(manifest, "files");
+    for (size_t i = 0; check->named != NULL && i < json_array_size(files); i++) {
+        const char *hash = json_string_value(json_object_get(json_array_get(files, i), "hash"));
+        if (json_object_get(check->named, hash) == NULL) {
+            return true;
+        }
+    }
+    return false;
+}
+
 static enum columba_error file_check(struct check *check, const char *folder, const char *name)
 {
     char path[PATH_MAX];
     char hash[FILE_HASH_TEXT_BYTES];
     path_print(path, "%s/files/%s", folder, name);
-    int file = open(path, O_RDONLY | O_CLOEXEC);
-    enum columba_error error = file < 0 ? ERR_IO : file_hash(file, -1, part_read, check, hash);
+    enum columba_error error = destination_hash(check->s3, path, -1, part_read, check, hash);
+    const bool is_missing = error == ERR_IO && errno == ENOENT;
     const char *what = error == ERR_IO                                  ? strerror(errno)
                        : error == COLUMBA_OK && strcmp(hash, name) != 0 ? "was altered"
                                                                         : NULL;
-    if (file >= 0) {
-        close(file);
+    if (is_missing && is_pruned(check, folder, name)) {
+        return COLUMBA_OK;
+    }
+    if (destination_has_failed(check->s3)) {
+        return ERR_IO;
     }
     if (what != NULL) {
         wrong_say(check, what, path);
@@ -121,7 +149,9 @@ static bool manifest_report(struct check *check, const json_t *manifest)
     json_t *report = report_of(check, manifest);
     const json_t *node = json_object_get(json_object_get(manifest, "record"), "node");
     json_int_t damaged = json_integer_value(json_object_get(report, "damaged"));
-    names_remove(json_object_get(report, "lacks"), json_string_value(node));
+    if (!json_is_true(json_object_get(json_object_get(manifest, "record"), "is_rebuilding"))) {
+        names_remove(json_object_get(report, "lacks"), json_string_value(node));
+    }
     return json_array_append(json_object_get(report, "nodes"), (json_t *)(uintptr_t)node) == 0 &&
            json_object_set_new(report, "damaged",
                                json_integer(damaged + damaged_of(check, manifest))) == 0;
@@ -133,7 +163,7 @@ static enum columba_error node_check(struct check *check, const char *name)
 {
     char folder[PATH_MAX];
     path_print(folder, "%s/%s", check->root, name);
-    json_t *manifests = manifests_of(folder, check->watch->wrong, check->watch->context);
+    json_t *manifests = manifests_of(check->s3, folder, check->watch->wrong, check->watch->context);
     json_t *files = manifests_files(manifests);
     const char *hash;
     json_t *bytes;
@@ -152,17 +182,17 @@ static enum columba_error node_check(struct check *check, const char *name)
     const json_t *manifest;
     json_array_foreach(manifests, i, manifest)
     {
-        error = manifest_report(check, manifest) ? error : ERR_NO_MEMORY;
+        error = has_pruned_file(check, manifest) || manifest_report(check, manifest)
+                    ? error
+                    : ERR_NO_MEMORY;
     }
+    error = json_object_update(check->all_damaged, check->damaged) == 0 ? error : ERR_NO_MEMORY;
+    json_decref(check->named);
+    check->named = NULL;
     json_decref(check->damaged);
     json_decref(files);
     json_decref(manifests);
     return error;
-}
-
-static int is_folder(const struct dirent *entry)
-{
-    return entry->d_name[0] != '.';
 }
 
 static int older_first(const void *a, const void *b)
@@ -196,26 +226,84 @@ static json_t *backups_in_order(const json_t *backups)
     return list;
 }
 
-enum columba_error backup_check(const char *root, const struct backup_watch *watch,
+json_t *backup_verification_read(struct s3 *s3, const char *root)
+{
+    char path[PATH_MAX];
+    json_error_t problem;
+    path_print(path, "%s/" VERIFICATION_NAME, root);
+    json_t *verification = destination_json_read(s3, path, &problem);
+    return verification == NULL && errno == ENOENT ? json_object() : verification;
+}
+
+static enum columba_error verification_write(struct check *check, const json_t *backups,
+                                             char *out_text)
+{
+    char why[NODE_FILE_TEXT_BYTES];
+    json_t *before = backup_verification_read(check->s3, check->root);
+    json_t *sound = json_object_get(before, "backup");
+    for (size_t i = 0; i < json_array_size(backups); i++) {
+        json_t *backup = json_array_get(backups, i);
+        if (manifest_number(backup, "damaged") == 0 &&
+            json_array_size(json_object_get(backup, "lacks")) == 0) {
+            sound = backup;
+        }
+    }
+    json_t *verification = json_pack("{s:O*, s:O}", "backup", sound, "damaged", check->all_damaged);
+    enum columba_error error =
+        verification == NULL
+            ? ERR_NO_MEMORY
+            : destination_json_write(check->s3, check->root, VERIFICATION_NAME, verification, why);
+    /* A read-only copy gets no further backups that would need the result. */
+    if (error == ERR_IO && (errno == EROFS || errno == EACCES)) {
+        error = COLUMBA_OK;
+    } else if (error == ERR_IO) {
+        snprintf(out_text, ENGINE_TEXT_MAX_BYTES, "%.200s: %s", check->root, why);
+    }
+    json_decref(verification);
+    json_decref(before);
+    return error;
+}
+
+static enum columba_error root_check(struct check *check, char *out_text)
+{
+    json_t *names = destination_list(check->s3, check->root);
+    enum columba_error error = COLUMBA_OK;
+    for (size_t i = 0; i < json_array_size(names) && error == COLUMBA_OK; i++) {
+        error = node_check(check, json_string_value(json_array_get(names, i)));
+    }
+    if (names == NULL || destination_has_failed(check->s3)) {
+        error = errno == ENOMEM ? ERR_NO_MEMORY : ERR_IO;
+        snprintf(out_text, ENGINE_TEXT_MAX_BYTES, "cannot read %.300s: %s", check->root,
+                 destination_problem(check->s3));
+    }
+    json_decref(names);
+    return error;
+}
+
+enum columba_error backup_check(struct s3 *s3, const char *root, const struct backup_watch *watch,
                                 struct backup_result *out_result, json_t **out_backups,
                                 char *out_text)
 {
-    struct dirent **entries;
-    struct check check = {.watch = watch, .root = root};
-    int count = scandir(root, &entries, is_folder, alphasort);
-    if (count < 0) {
-        snprintf(out_text, ENGINE_TEXT_MAX_BYTES, "cannot read %.300s: %s", root, strerror(errno));
-        return ERR_IO;
+    struct check check = {.s3 = s3,
+                          .watch = watch,
+                          .root = root,
+                          .backups = json_array(),
+                          .all_damaged = json_object()};
+    enum columba_error error = root_check(&check, out_text);
+    if (error != ERR_IO) {
+        *out_result = check.result;
+        *out_backups = backups_in_order(check.backups);
+        error = *out_backups == NULL ? ERR_NO_MEMORY : error;
     }
-    enum columba_error error = COLUMBA_OK;
-    check.backups = json_array();
-    for (int i = 0; i < count; i++) {
-        error = error == COLUMBA_OK ? node_check(&check, entries[i]->d_name) : error;
-        free(entries[i]);
+    /* The findings stand even if they cannot be recorded. */
+    if (error == COLUMBA_OK && json_array_size(*out_backups) > 0) {
+        error = verification_write(&check, *out_backups, out_text);
+        if (error == ERR_IO) {
+            watch->wrong(watch->context, out_text);
+            error = COLUMBA_OK;
+        }
     }
-    free(entries);
-    *out_result = check.result;
-    *out_backups = backups_in_order(check.backups);
+    json_decref(check.all_damaged);
     json_decref(check.backups);
-    return *out_backups == NULL ? ERR_NO_MEMORY : error;
+    return error;
 }

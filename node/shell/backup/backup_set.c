@@ -1,6 +1,5 @@
 #include "node/shell/backup/backup_set.h"
 
-#include <dirent.h>
 #include <errno.h>
 #include <limits.h>
 #include <stdio.h>
@@ -44,11 +43,6 @@ static bool belong_together(const json_t *one, const json_t *other)
 
 /* ---- what there is ---- */
 
-static int is_folder(const struct dirent *entry)
-{
-    return entry->d_name[0] != '.';
-}
-
 struct said {
     char *text;
     bool is_wrong;
@@ -61,9 +55,9 @@ static void wrong_take(void *context, const char *text)
     snprintf(said->text, MANIFEST_TEXT_BYTES, "%s", text);
 }
 
-static void folder_add(json_t *members, const char *folder, struct said *said)
+static void folder_add(struct s3 *s3, json_t *members, const char *folder, struct said *said)
 {
-    json_t *manifests = manifests_of(folder, wrong_take, said);
+    json_t *manifests = manifests_of(s3, folder, wrong_take, said);
     size_t i;
     json_t *manifest;
     json_array_foreach(manifests, i, manifest)
@@ -75,23 +69,29 @@ static void folder_add(json_t *members, const char *folder, struct said *said)
 }
 
 /* NULL: out_text says why. */
-static json_t *members_of(const char *root, struct said *said)
+static json_t *members_of(struct s3 *s3, const char *root, struct said *said)
 {
-    struct dirent **entries;
-    int count = scandir(root, &entries, is_folder, alphasort);
-    if (count < 0) {
-        snprintf(said->text, MANIFEST_TEXT_BYTES, "cannot read %.300s: %s", root, strerror(errno));
+    json_t *names = destination_list(s3, root);
+    json_t *members = names == NULL ? NULL : json_array();
+    for (size_t i = 0; i < json_array_size(names); i++) {
+        char folder[PATH_MAX];
+        path_print(folder, "%s/%s", root, json_string_value(json_array_get(names, i)));
+        folder_add(s3, members, folder, said);
+    }
+    json_decref(names);
+    if (members == NULL || destination_has_failed(s3)) {
+        snprintf(said->text, MANIFEST_TEXT_BYTES, "cannot read %.300s: %s", root,
+                 destination_problem(s3));
+        json_decref(members);
         return NULL;
     }
-    json_t *members = json_array();
-    for (int i = 0; i < count; i++) {
-        char folder[PATH_MAX];
-        path_print(folder, "%s/%s", root, entries[i]->d_name);
-        folder_add(members, folder, said);
-        free(entries[i]);
-    }
-    free(entries);
     return members;
+}
+
+json_t *backup_parts_list(struct s3 *s3, const char *root, char *out_text)
+{
+    *out_text = '\0';
+    return members_of(s3, root, &(struct said){.text = out_text});
 }
 
 /* ---- one label ---- */
@@ -132,13 +132,19 @@ static void short_keyspace_find(struct backup_set *set, const json_t *record)
     ring_record_clear(&ring);
 }
 
+/* A rebuilding node lacks writes that it had acknowledged, so its part is in no quorum. */
+static bool is_replica(const json_t *member)
+{
+    return !json_is_true(json_object_get(record_of(member), "is_rebuilding"));
+}
+
 static bool has_node(const json_t *members, const json_t *name)
 {
     size_t i;
     const json_t *member;
     json_array_foreach(members, i, member)
     {
-        if (json_equal(json_object_get(record_of(member), "node"), name)) {
+        if (json_equal(json_object_get(record_of(member), "node"), name) && is_replica(member)) {
             return true;
         }
     }
@@ -198,6 +204,16 @@ static bool set_is_enough(const struct backup_set *set)
     return is_enough;
 }
 
+bool backup_set_drop(struct backup_set *set, size_t index)
+{
+    json_t *member = json_incref(json_array_get(set->members, index));
+    json_array_remove(set->members, index);
+    lacks_add(set, member);
+    short_keyspace_find(set, record_of(member));
+    json_decref(member);
+    return !set->lacked_memory && set_is_enough(set);
+}
+
 void backup_set_clear(struct backup_set *set)
 {
     json_decref(set->members);
@@ -247,6 +263,11 @@ static struct backup_set newest_set(const json_t *members, const char *label)
     return best;
 }
 
+struct backup_set backup_set_newest(const json_t *parts)
+{
+    return newest_set(parts, NULL);
+}
+
 static enum columba_error set_give(struct backup_set set, struct backup_set *out_set,
                                    char *out_text)
 {
@@ -273,12 +294,12 @@ static void nothing_say(const char *root, const char *label, bool is_there, char
     }
 }
 
-enum columba_error backup_set_find(const char *root, const char *label, struct backup_set *out_set,
-                                   char *out_text)
+enum columba_error backup_set_find(struct s3 *s3, const char *root, const char *label,
+                                   struct backup_set *out_set, char *out_text)
 {
     struct said said = {.text = out_text};
     *out_text = '\0';
-    json_t *members = members_of(root, &said);
+    json_t *members = members_of(s3, root, &said);
     if (members == NULL) {
         return ERR_IO;
     }
@@ -305,7 +326,9 @@ static json_t *set_report(const struct backup_set *set)
     for (size_t i = 0; i < json_array_size(set->members); i++) {
         const json_t *member = json_array_get(set->members, i);
         const json_t *files = json_object_get(json_object_get(member, "manifest"), "files");
-        json_array_append(nodes, json_object_get(record_of(member), "node"));
+        if (is_replica(member)) {
+            json_array_append(nodes, json_object_get(record_of(member), "node"));
+        }
         for (size_t j = 0; j < json_array_size(files); j++) {
             bytes += manifest_number(json_array_get(files, j), "bytes");
         }
@@ -334,11 +357,12 @@ static bool list_add(json_t *backups, const json_t *members, const json_t *membe
     return is_added;
 }
 
-enum columba_error backup_sets_list(const char *root, json_t **out_backups, char *out_text)
+enum columba_error backup_sets_list(struct s3 *s3, const char *root, json_t **out_backups,
+                                    char *out_text)
 {
     struct said said = {.text = out_text};
     *out_text = '\0';
-    json_t *members = members_of(root, &said);
+    json_t *members = members_of(s3, root, &said);
     if (members == NULL) {
         return ERR_IO;
     }
@@ -443,12 +467,12 @@ static const char *moment_problem(const json_t *members, uint64_t until_ms)
                        "running, or restore the newest without --until";
 }
 
-enum columba_error backup_set_until(const char *root, uint64_t until_ms, struct backup_set *out_set,
-                                    char *out_text)
+enum columba_error backup_set_until(struct s3 *s3, const char *root, uint64_t until_ms,
+                                    struct backup_set *out_set, char *out_text)
 {
     struct said said = {.text = out_text};
     *out_text = '\0';
-    json_t *members = members_of(root, &said);
+    json_t *members = members_of(s3, root, &said);
     if (members == NULL) {
         return ERR_IO;
     }

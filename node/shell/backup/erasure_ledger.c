@@ -1,12 +1,14 @@
 #include "node/shell/backup/erasure_ledger.h"
 
-#include <dirent.h>
 #include <errno.h>
 #include <inttypes.h>
 #include <stdlib.h>
 #include <unistd.h>
 
 #include "base/assert.h"
+#include "node/core/machine/tasks.h"
+#include "node/shell/backup/s3_objects.h"
+#include "node/shell/config/config.h"
 #include "node/shell/os/path.h"
 #include "node/shell/storage/node_file.h"
 #include "node/store/row/row.h"
@@ -14,19 +16,37 @@
 
 #define LEDGER_FOLDER "%s/.erasures"
 
-bool erasure_ledger_record(const char *backups, const struct erasure *erasure, uint64_t unix_ms)
+static bool entry_create(struct s3 *s3, const char *backups, const struct erasure *erasure,
+                         uint64_t unix_ms)
 {
     char folder[PATH_MAX];
     char path[PATH_MAX];
     char subject[ID_TEXT_BYTES];
     path_print(folder, LEDGER_FOLDER, backups);
-    if (!path_make(folder, path)) {
+    if (!path_is_s3(folder) && !path_make(folder, path)) {
         return false;
     }
     id_to_text(&erasure->subject, subject);
     path_print(path, "%s/%s-%u-%" PRIu64, folder, subject, erasure->scope, unix_ms);
+    if (path_is_s3(path)) {
+        return s3_send(s3, "PUT", path, slice_of(NULL, 0));
+    }
     const int file = file_make(path);
     return file >= 0 && close(file) == 0 && folder_sync(folder) && folder_sync(backups);
+}
+
+bool erasure_ledger_record(const struct config *config, const struct erasure *erasure,
+                           uint64_t unix_ms, char *out_text)
+{
+    struct s3 s3 = {.config = config};
+    const bool is_recorded = *config->backup_directory == '\0' ||
+                             entry_create(&s3, config->backup_directory, erasure, unix_ms);
+    if (!is_recorded) {
+        snprintf(out_text, TASK_TEXT_BYTES, "cannot record the erasure in backup_directory: %.100s",
+                 destination_problem(&s3));
+    }
+    s3_clear(&s3);
+    return is_recorded;
 }
 
 static bool name_parse(const char *name, struct erasure *out_erasure, uint64_t *out_unix_ms)
@@ -44,26 +64,27 @@ static bool name_parse(const char *name, struct erasure *out_erasure, uint64_t *
            out_erasure->scope <= ERASE_USER_AND_MESSAGES;
 }
 
-bool erasure_ledger_load(struct erasure_ledger *ledger, const char *backups, uint64_t since_ms)
+bool erasure_ledger_load(struct erasure_ledger *ledger, struct s3 *s3, const char *backups,
+                         uint64_t since_ms)
 {
     char folder[PATH_MAX];
-    struct dirent **entries;
     path_print(folder, LEDGER_FOLDER, backups);
-    const int count = scandir(folder, &entries, NULL, NULL);
-    if (count < 0) {
+    json_t *names = destination_list(s3, folder);
+    const size_t count = json_array_size(names);
+    if (names == NULL) {
         return errno == ENOENT;
     }
-    struct erasure *all =
-        reallocarray(ledger->all, ledger->count + (size_t)count + 1, sizeof(*all));
-    for (int i = 0; i < count; i++) {
+    struct erasure *all = reallocarray(ledger->all, ledger->count + count + 1, sizeof(*all));
+    for (size_t i = 0; i < count; i++) {
         uint64_t unix_ms;
-        if (all != NULL && name_parse(entries[i]->d_name, &all[ledger->count], &unix_ms) &&
+        if (all != NULL &&
+            name_parse(json_string_value(json_array_get(names, i)), &all[ledger->count],
+                       &unix_ms) &&
             unix_ms >= since_ms) {
             ledger->count++;
         }
-        free(entries[i]);
     }
-    free(entries);
+    json_decref(names);
     if (all != NULL) {
         ledger->all = all;
         qsort(all, ledger->count, sizeof(*all), erasure_compare);

@@ -1,6 +1,7 @@
 #include "node/shell/backup/key_use.h"
 
 #include <errno.h>
+#include <fnmatch.h>
 #include <fts.h>
 #include <string.h>
 #include <sys/stat.h>
@@ -126,13 +127,11 @@ static void unread_note(void *report, const char *text)
     json_object_set_new(report, "unread", report_text(slice_of_text(text)));
 }
 
-static void backup_folder_add(json_t *report, const char *files)
+static void backup_folder_add(json_t *report, struct s3 *s3, const char *folder)
 {
-    char folder[PATH_MAX];
     size_t i;
     json_t *manifest;
-    path_print(folder, "%s/..", files);
-    json_t *manifests = manifests_of(folder, unread_note, report);
+    json_t *manifests = manifests_of(s3, folder, unread_note, report);
     json_array_foreach(manifests, i, manifest)
     {
         name_add(json_object_get(report, "keys"), json_object_get(manifest, "keys"), "backups",
@@ -166,10 +165,45 @@ static void backups_add(json_t *report, const char *root)
         } else if (kind == FTS_DNR || kind == FTS_NS || kind == FTS_ERR) {
             folder_unread(report, entry->fts_path, entry->fts_errno);
         } else if (kind == FTS_D && strcmp(entry->fts_name, "files") == 0) {
-            backup_folder_add(report, entry->fts_path);
+            char folder[PATH_MAX];
+            path_print(folder, "%s/..", entry->fts_path);
+            backup_folder_add(report, NULL, folder);
         }
     }
     fts_close(tree);
+}
+
+/* Appends the folder's own folders to `pending`. False: it cannot be read. */
+static bool bucket_folder_add(json_t *report, struct s3 *s3, const char *folder, json_t *pending)
+{
+    json_t *names = destination_list(s3, folder);
+    bool is_read = names != NULL;
+    for (size_t i = 0; is_read && i < json_array_size(names); i++) {
+        const char *name = json_string_value(json_array_get(names, i));
+        if (strcmp(name, "files") == 0) {
+            backup_folder_add(report, s3, folder);
+        } else if (fnmatch("*.json", name, 0) != 0) {
+            is_read = json_array_append_new(pending, json_sprintf("%s/%s", folder, name)) == 0;
+        }
+    }
+    json_decref(names);
+    return is_read;
+}
+
+static void bucket_add(json_t *report, const struct config *config)
+{
+    struct s3 s3 = {.config = config};
+    json_t *pending = json_array();
+    bool is_read = bucket_folder_add(report, &s3, config->backup_directory, pending);
+    for (size_t i = 0; is_read && i < json_array_size(pending); i++) {
+        is_read =
+            bucket_folder_add(report, &s3, json_string_value(json_array_get(pending, i)), pending);
+    }
+    if (!is_read) {
+        unread_note(report, destination_problem(&s3));
+    }
+    json_decref(pending);
+    s3_clear(&s3);
 }
 
 json_t *key_use_report(const struct config *config, const char *store)
@@ -181,7 +215,9 @@ json_t *key_use_report(const struct config *config, const char *store)
         return NULL;
     }
     json_t *report = json_pack("{s:o}", "keys", entries);
-    if (*config->backup_directory != '\0') {
+    if (path_is_s3(config->backup_directory)) {
+        bucket_add(report, config);
+    } else if (*config->backup_directory != '\0') {
         backups_add(report, config->backup_directory);
     }
     return report;

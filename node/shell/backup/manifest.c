@@ -1,18 +1,14 @@
 #include "node/shell/backup/manifest.h"
 
-#include <dirent.h>
 #include <errno.h>
 #include <limits.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
-#include <unistd.h>
 
-#include "base/limits.h"
 #include "node/shell/storage/node_file.h"
 #include "node/shell/os/path.h"
 
-#define PART_BYTES (1u * MIB)
 #define SUFFIX ".json"
 
 static void hash_text(const uint8_t hash[FILE_HASH_BYTES], char out_text[FILE_HASH_TEXT_BYTES])
@@ -37,7 +33,8 @@ static bool manifest_hash(const json_t *manifest, char out_hash[FILE_HASH_TEXT_B
     return true;
 }
 
-enum columba_error manifest_write(const char *folder, json_t *manifest, char *out_text)
+enum columba_error manifest_write(struct s3 *s3, const char *folder, json_t *manifest,
+                                  char *out_text)
 {
     char hash[FILE_HASH_TEXT_BYTES];
     char name[NAME_MAX];
@@ -47,7 +44,7 @@ enum columba_error manifest_write(const char *folder, json_t *manifest, char *ou
         json_object_set_new(manifest, "hash", json_string(hash)) == 0) {
         snprintf(name, sizeof name, "%s" SUFFIX,
                  json_string_value(json_object_get(manifest, "label")));
-        error = json_file_write(folder, name, manifest, why);
+        error = destination_json_write(s3, folder, name, manifest, why);
     }
     if (error != COLUMBA_OK) {
         snprintf(out_text, MANIFEST_TEXT_BYTES, "%.200s: %.250s", folder, why);
@@ -120,13 +117,13 @@ static enum columba_error manifest_check(const json_t *manifest, const char *pat
     return COLUMBA_OK;
 }
 
-enum columba_error manifest_read(const char *folder, const char *file, json_t **out_manifest,
-                                 char *out_text)
+enum columba_error manifest_read(struct s3 *s3, const char *folder, const char *file,
+                                 json_t **out_manifest, char *out_text)
 {
     char path[PATH_MAX];
     json_error_t problem;
     path_print(path, "%s/%s", folder, file);
-    json_t *manifest = json_load_file(path, JSON_REJECT_DUPLICATES, &problem);
+    json_t *manifest = destination_json_read(s3, path, &problem);
     if (manifest == NULL) {
         snprintf(out_text, MANIFEST_TEXT_BYTES, "%.300s cannot be read: %.150s", path,
                  problem.text);
@@ -141,11 +138,10 @@ enum columba_error manifest_read(const char *folder, const char *file, json_t **
     return COLUMBA_OK;
 }
 
-static int is_manifest(const struct dirent *entry)
+static bool is_manifest(const char *name)
 {
-    size_t size = strlen(entry->d_name);
-    return entry->d_name[0] != '.' && size > sizeof SUFFIX - 1 &&
-           strcmp(entry->d_name + size - (sizeof SUFFIX - 1), SUFFIX) == 0;
+    size_t size = strlen(name);
+    return size > sizeof SUFFIX - 1 && strcmp(name + size - (sizeof SUFFIX - 1), SUFFIX) == 0;
 }
 
 /* Behind those that are no newer. False: no memory; it is let go. */
@@ -160,30 +156,30 @@ static bool manifest_insert(json_t *list, json_t *manifest)
     return json_array_insert_new(list, place, manifest) == 0;
 }
 
-json_t *manifests_of(const char *folder, void (*wrong)(void *context, const char *text),
-                     void *context)
+json_t *manifests_of(struct s3 *s3, const char *folder,
+                     void (*wrong)(void *context, const char *text), void *context)
 {
-    struct dirent **entries;
     json_t *list = json_array();
-    int count = scandir(folder, &entries, is_manifest, alphasort);
-    if (count < 0 && errno != ENOENT && errno != ENOTDIR && wrong != NULL) {
+    json_t *names = destination_list(s3, folder);
+    if (names == NULL && errno != ENOENT && errno != ENOTDIR && wrong != NULL) {
         char text[MANIFEST_TEXT_BYTES];
-        snprintf(text, sizeof(text), "cannot read %s: %s", folder, strerror(errno));
+        snprintf(text, sizeof(text), "cannot read %s: %s", folder, destination_problem(s3));
         wrong(context, text);
     }
-    for (int i = 0; i < count; i++) {
+    for (size_t i = 0; i < json_array_size(names); i++) {
         json_t *manifest;
         char text[MANIFEST_TEXT_BYTES] = "out of memory";
-        bool is_listed = manifest_read(folder, entries[i]->d_name, &manifest, text) == COLUMBA_OK &&
+        const char *name = json_string_value(json_array_get(names, i));
+        if (!is_manifest(name)) {
+            continue;
+        }
+        bool is_listed = manifest_read(s3, folder, name, &manifest, text) == COLUMBA_OK &&
                          manifest_insert(list, manifest);
         if (!is_listed && wrong != NULL) {
             wrong(context, text);
         }
-        free(entries[i]);
     }
-    if (count >= 0) {
-        free(entries);
-    }
+    json_decref(names);
     return list;
 }
 
@@ -235,42 +231,17 @@ json_t *manifests_files(const json_t *manifests)
     return named;
 }
 
-/* ---- files ---- */
-
-static bool part_copy(int copy, const uint8_t *bytes, size_t size)
+static void unreadable_note(void *context, const char *text)
 {
-    while (copy >= 0 && size > 0) {
-        ssize_t written = write(copy, bytes, size);
-        if (written <= 0) {
-            return false;
-        }
-        bytes += written;
-        size -= (size_t)written;
-    }
-    return true;
+    (void)text;
+    *(bool *)context = true;
 }
 
-enum columba_error file_hash(int file, int copy, hash_step step, void *context,
-                             char out_hash[FILE_HASH_TEXT_BYTES])
+json_t *manifests_files_in(struct s3 *s3, const char *folder)
 {
-    crypto_generichash_state state;
-    uint8_t hash[FILE_HASH_BYTES];
-    uint8_t *part = malloc(PART_BYTES);
-    enum columba_error error = part == NULL ? ERR_NO_MEMORY : COLUMBA_OK;
-    crypto_generichash_init(&state, NULL, 0, sizeof hash);
-    for (ssize_t size = 1; error == COLUMBA_OK && size > 0;) {
-        size = read(file, part, PART_BYTES);
-        if (size < 0 || !part_copy(copy, part, (size_t)size)) {
-            error = ERR_IO;
-        } else {
-            crypto_generichash_update(&state, part, (size_t)size);
-            error = step(context, (uint64_t)size) ? COLUMBA_OK : ERR_CANCELLED;
-        }
-    }
-    crypto_generichash_final(&state, hash, sizeof hash);
-    int why = errno;
-    free(part);
-    errno = why;
-    hash_text(hash, out_hash);
-    return error;
+    bool is_unreadable = false;
+    json_t *manifests = manifests_of(s3, folder, unreadable_note, &is_unreadable);
+    json_t *named = is_unreadable ? NULL : manifests_files(manifests);
+    json_decref(manifests);
+    return named;
 }

@@ -3,6 +3,7 @@
  *
  *   ROOT/NODE/LABEL.json       manifests, one for each backup of the node
  *   ROOT/NODE/files/HASH       what they name, by the BLAKE2b-256 of its bytes, in hexadecimal
+ *   ROOT/.verified             the result of the last verification (backup.h)
  *
  *   {"format": 3, "label": text, "taken_ms": n, "software": text, "data_format": n,
  *    "store": text,             whose numbers of tables and writes these are
@@ -12,7 +13,10 @@
  *    "record": what node.json said (cluster, node, ring, directory),
  *    "files": [{"name": "000012.sst", "bytes": n, "hash": hex}, …],
  *    "keys": {key: bytes, …},   the data keys that they are encrypted under (key_use.h)
- *    "hash": hex}               of all the rest, written as manifest_write writes it
+ *    "cluster_key": hex,        the cluster's first public key; optional, like the next two
+ *    "subfolder": path,         of ROOT below backup_directory, which has the erasure ledger
+ *    "versions": {hash: text},  of the stored files when they were known to be sound
+ * (destination.h) "hash": hex}               of all the rest, written as manifest_write writes it
  *
  * A file that two backups share is there once. A manifest is written when all of its files are on
  * the disk, and gets its name last, so whatever has a name is whole.
@@ -21,32 +25,30 @@
 #define COLUMBA_NODE_SHELL_MANIFEST_H
 
 #include <jansson.h>
-#include <sodium.h>
 #include <stdbool.h>
 #include <stdint.h>
 
 #include "base/error.h"
+#include "node/shell/backup/destination.h"
 
 #define MANIFEST_FORMAT 3u
 #define MANIFEST_TEXT_BYTES 512u
 /* Between the nodes' parts of one backup. They are told one after the other, `columbactl` waits ten
  * minutes for one that does not answer, and clocks differ. */
 #define BACKUP_SPREAD_MAX_MS (30 * 60 * 1000)
-#define FILE_HASH_BYTES crypto_generichash_BYTES
-/* In hexadecimal, with its final NUL. */
-#define FILE_HASH_TEXT_BYTES (2u * FILE_HASH_BYTES + 1u)
 
 /* Adds the hash, and writes it durably. ERR_IO, …: out_text (MANIFEST_TEXT_BYTES) says why. */
-enum columba_error manifest_write(const char *folder, json_t *manifest, char *out_text);
+enum columba_error manifest_write(struct s3 *s3, const char *folder, json_t *manifest,
+                                  char *out_text);
 /* The caller lets it go. ERR_CORRUPT: it was altered; ERR_NEWER_FORMAT, ERR_OLDER_FORMAT, ERR_IO.
  */
-enum columba_error manifest_read(const char *folder, const char *file, json_t **out_manifest,
-                                 char *out_text);
+enum columba_error manifest_read(struct s3 *s3, const char *folder, const char *file,
+                                 json_t **out_manifest, char *out_text);
 
 /* All manifests of a node's folder that can be read, the newest last; NULL: no memory. `wrong` is
  * told of the others, and of a folder that is there and cannot be read; it may be NULL. */
-json_t *manifests_of(const char *folder, void (*wrong)(void *context, const char *text),
-                     void *context);
+json_t *manifests_of(struct s3 *s3, const char *folder,
+                     void (*wrong)(void *context, const char *text), void *context);
 
 /* Its entry among "files", or NULL. */
 json_t *manifest_file(const json_t *manifest, const char *name);
@@ -61,10 +63,7 @@ bool manifests_belong_together(const json_t *one, const json_t *other);
 /* What they name: {hash: bytes, …}. NULL: no memory. */
 json_t *manifests_files(const json_t *manifests);
 
-/* Hashes a file; with `copy` above -1 its bytes go there as well. `step` is told of every part and
- * may end it: ERR_CANCELLED. ERR_IO: errno. */
-typedef bool (*hash_step)(void *context, uint64_t bytes);
-enum columba_error file_hash(int file, int copy, hash_step step, void *context,
-                             char out_hash[FILE_HASH_TEXT_BYTES]);
+/* The same of a node's folder. NULL also if a manifest cannot be read. */
+json_t *manifests_files_in(struct s3 *s3, const char *folder);
 
 #endif

@@ -2,7 +2,6 @@
 #include "node/shell/backup/restore.h"
 
 #include <errno.h>
-#include <fcntl.h>
 #include <inttypes.h>
 #include <limits.h>
 #include <stdarg.h>
@@ -22,7 +21,9 @@
 #include "node/shell/backup/erasure_ledger.h"
 #include "node/shell/ring/cluster.h"
 #include "node/shell/storage/directory.h"
-#include "node/shell/backup/journal.h"
+#include "node/shell/backup/lineage.h"
+#include "node/shell/backup/restore_source.h"
+#include "node/shell/backup/snapshots.h"
 #include "node/shell/backup/manifest.h"
 #include "node/shell/storage/node_file.h"
 #include "node/shell/storage/ring_record.h"
@@ -33,11 +34,12 @@
 #include "node/store/row/key.h"
 #include "node/store/row/row.h"
 #include "node/store/scan/union.h"
-#include "node/store/files/store_files.h"
+#include "node/store/engine/change_log.h"
 #include "ring/document.h"
 #include "ring/factors.h"
 #include "ring/placement.h"
 #include "ring/token.h"
+#include "trust/identity.h"
 
 #define BATCH_BYTES (4u * MIB)
 /* How far it is, is told so often. */
@@ -57,6 +59,13 @@ struct restore {
     char linked[PATH_MAX];     /* DATA/restoring: a folder of links for each old node's store */
     struct engine **sources;
     size_t source_count;
+    size_t merged_count; /* members before the open sources */
+    /* One source at a time: downloads then need the space of one node, and damage has a name. */
+    bool is_stepwise;
+    bool must_repeat;            /* what was written so far is void */
+    struct ring_record old_ring; /* the newest that the backup has shown */
+    uint64_t moment_ms;          /* the same on all nodes that restore the same thing */
+    struct s3 s3;
     struct engine *target;
     struct engine_batch *batch;
     struct ring_range range; /* of the row before */
@@ -81,7 +90,7 @@ __attribute__((format(printf, 3, 4))) static enum columba_error restore_fail(
 static enum columba_error io_fail(struct restore *restore, const char *what, const char *path)
 {
     return restore_fail(restore, error_is_full_disk(errno) ? ERR_DISK_FULL : ERR_IO,
-                        "cannot %s %.400s: %s", what, path, strerror(errno));
+                        "cannot %s %.400s: %s", what, path, destination_problem(&restore->s3));
 }
 
 /* ---- the backup ---- */
@@ -108,169 +117,101 @@ static enum columba_error cluster_check(struct restore *restore, const json_t *m
     return COLUMBA_OK;
 }
 
-static bool go_on(void *context, uint64_t bytes)
+/* Backups of 0.2.0 and earlier do not name their key. */
+static enum columba_error key_check(struct restore *restore, const json_t *member)
 {
-    (void)context;
-    (void)bytes;
-    return true;
+    char problem[IDENTITY_PROBLEM_BYTES];
+    char own[2 * SIGNING_PUBLIC_BYTES + 1];
+    struct identity identity;
+    const char *path = restore->options->config->identity;
+    const char *key =
+        json_string_value(json_object_get(json_object_get(member, "manifest"), "cluster_key"));
+    if (key == NULL || *path == '\0' || restore->options->accepts_new_key) {
+        return COLUMBA_OK;
+    }
+    if (identity_load(path, &identity, problem) != COLUMBA_OK) {
+        return restore_fail(restore, ERR_CONFIGURATION, "identity %s", problem);
+    }
+    sodium_bin2hex(own, sizeof own, identity.cluster.name, sizeof identity.cluster.name);
+    identity_wipe(&identity);
+    return strcmp(key, own) == 0 ? COLUMBA_OK
+                                 : restore_fail(restore, ERR_WRONG_CLUSTER,
+                                                "the backup's cluster key is %.16s, but %.400s has "
+                                                "%.16s, which would lock out every "
+                                                "existing identity and device. Reuse the old keys "
+                                                "with `columbactl init --keys`; if they "
+                                                "are lost, add --accept-new-key",
+                                                key, path, own);
 }
 
-/* `copy` as of file_hash. */
-static enum columba_error file_compare(struct restore *restore, const char *path, const char *hash,
-                                       int copy)
+static enum columba_error members_check(struct restore *restore)
 {
-    char is[FILE_HASH_TEXT_BYTES];
-    int file = open(path, O_RDONLY | O_CLOEXEC);
-    if (file < 0) {
-        return io_fail(restore, "read", path);
-    }
-    enum columba_error error = file_hash(file, copy, go_on, NULL, is);
-    close(file);
-    if (error != COLUMBA_OK) {
-        return io_fail(restore, copy < 0 ? "read" : "copy", path);
-    }
-    return strcmp(is, hash) == 0 ? COLUMBA_OK
-                                 : restore_fail(restore, ERR_CORRUPT,
-                                                "%.400s was altered after it was written", path);
-}
-
-/* Returns its hash. */
-static const char *file_locate(const json_t *member, const json_t *file, char out_path[PATH_MAX])
-{
-    const char *hash = json_string_value(json_object_get(file, "hash"));
-    path_print(out_path, "%s/files/%s", json_string_value(json_object_get(member, "folder")), hash);
-    return hash;
-}
-
-/* Only tables are never written to by a store that is opened: through a link the backup would be.
- */
-static enum columba_error file_place(struct restore *restore, const json_t *member,
-                                     const json_t *file, const char *store)
-{
-    char from[PATH_MAX];
-    char to[PATH_MAX];
-    const char *name = json_string_value(json_object_get(file, "name"));
-    const char *hash = file_locate(member, file, from);
-    path_print(to, "%s/%s", store, name);
-    if (store_file_is_table(name)) {
-        return symlink(from, to) == 0 ? file_compare(restore, from, hash, -1)
-                                      : io_fail(restore, "create", to);
-    }
-    int copy = open(to, O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, 0640);
-    if (copy < 0) {
-        return io_fail(restore, "create", to);
-    }
-    enum columba_error error = file_compare(restore, from, hash, copy);
-    close(copy);
-    return error;
-}
-
-/* A store as it was. */
-static enum columba_error member_place(struct restore *restore, const json_t *member,
-                                       const char *store)
-{
-    const json_t *manifest = json_object_get(member, "manifest");
-    const json_t *journal = manifest_file(manifest, JOURNAL_NAME);
-    enum columba_error error =
-        mkdir(store, 0750) == 0 ? COLUMBA_OK : io_fail(restore, "create", store);
-    size_t i;
-    const json_t *file;
-    json_array_foreach(json_object_get(manifest, "files"), i, file)
-    {
-        if (error == COLUMBA_OK && file != journal) {
-            error = file_place(restore, member, file, store);
-        }
+    enum columba_error error = COLUMBA_OK;
+    for (size_t i = 0; i < json_array_size(restore->set.members) && error == COLUMBA_OK; i++) {
+        const json_t *member = json_array_get(restore->set.members, i);
+        error = cluster_check(restore, member);
+        error = error == COLUMBA_OK ? key_check(restore, member) : error;
     }
     return error;
 }
 
-static enum columba_error journal_apply(struct restore *restore, const json_t *member,
-                                        const json_t *journal, struct engine *engine)
+/* The text says what is wrong with the member. Returns `error` if it is indispensable. */
+static enum columba_error member_skip(struct restore *restore, size_t index,
+                                      enum columba_error error)
 {
-    char path[PATH_MAX];
-    struct journal opened;
-    const char *hash = file_locate(member, journal, path);
-    enum columba_error error = file_compare(restore, path, hash, -1);
-    if (error == COLUMBA_OK) {
-        error = file_cipher_open(&opened.cipher, restore->options->config->data_keys, path,
-                                 restore->text);
-    }
-    if (error != COLUMBA_OK) {
+    const struct restore_options *options = restore->options;
+    const bool is_chosen = options->label != NULL || options->until_ms != 0;
+    if (!backup_set_drop(&restore->set, index) ||
+        (restore->set.short_keyspace != NULL && !is_chosen)) {
+        log_warning(options->log, "restoring",
+                    "the sound parts of this backup are not a quorum of every keyspace: choose a "
+                    "backup with --label");
         return error;
     }
-    opened.file = fopen(path, "re");
-    if (opened.file == NULL) {
-        return io_fail(restore, "read", path);
+    log_warning(options->log, "restoring",
+                "skipping one node's part, as the others are a quorum: %s", restore->text);
+    if (restore->set.short_keyspace != NULL) {
+        log_warning(options->log, "restoring",
+                    "keyspace %s has too few replicas for that: some of its rows may be missing",
+                    json_string_value(restore->set.short_keyspace));
     }
-    error = journal_replay(&opened, engine, restore->options->until_ms);
-    fclose(opened.file);
-    error = error == COLUMBA_OK ? engine->table->flush(engine) : error;
-    return error == COLUMBA_OK
-               ? error
-               : restore_fail(restore, error, "the journal %.400s cannot be applied: %s", path,
-                              error_text(error));
+    return COLUMBA_OK;
 }
 
-/* As if the old node had been killed at that moment. */
-static enum columba_error member_roll(struct restore *restore, const json_t *member,
-                                      const char *store)
-{
-    struct engine *engine;
-    size_t i;
-    const json_t *journal;
-    enum columba_error error =
-        storage_open_to_fill(restore->options->config, store, &engine, restore->text);
-    if (error != COLUMBA_OK) {
-        return error;
-    }
-    json_array_foreach(json_object_get(member, "journals"), i, journal)
-    {
-        error = error == COLUMBA_OK ? journal_apply(restore, member, journal, engine) : error;
-    }
-    engine->table->close(engine);
-    return error;
-}
-
-static enum columba_error member_open(struct restore *restore, const json_t *member)
+static enum columba_error member_open(struct restore *restore, size_t index)
 {
     char store[PATH_MAX];
-    char said[ENGINE_TEXT_MAX_BYTES];
-    size_t number = restore->source_count;
-    path_print(store, "%s/%zu", restore->linked, number);
-    enum columba_error error = cluster_check(restore, member);
+    struct restore_source source = {
+        .options = restore->options, .s3 = &restore->s3, .text = restore->text};
+    path_print(store, "%s/%zu", restore->linked, restore->source_count);
+    if (!tree_remove(store)) {
+        return io_fail(restore, "remove", store);
+    }
+    const enum columba_error error =
+        restore_source_open(&source, json_array_get(restore->set.members, index), store,
+                            &restore->sources[restore->source_count]);
     if (error == COLUMBA_OK) {
-        error = member_place(restore, member, store);
+        restore->source_count++;
     }
-    if (error == COLUMBA_OK && restore->options->until_ms != 0) {
-        error = member_roll(restore, member, store);
-    }
-    if (error != COLUMBA_OK) {
-        return error;
-    }
-    error = storage_open_to_read(store, restore->options->config->data_keys, READING_TO_COPY,
-                                 &restore->sources[number], said);
-    if (error != COLUMBA_OK) {
-        return restore_fail(restore, error, "the backup in %.300s cannot be opened: %.400s",
-                            json_string_value(json_object_get(member, "folder")), said);
-    }
-    restore->source_count++;
-    return COLUMBA_OK;
+    return source.is_damaged ? member_skip(restore, index, error) : error;
 }
 
 static enum columba_error sources_open(struct restore *restore)
 {
-    size_t i;
-    const json_t *member;
     enum columba_error error = COLUMBA_OK;
-    restore->sources = calloc(json_array_size(restore->set.members), sizeof *restore->sources);
-    if (restore->sources == NULL) {
-        return restore_fail(restore, ERR_NO_MEMORY, "out of memory");
-    }
-    json_array_foreach(restore->set.members, i, member)
-    {
-        error = error == COLUMBA_OK ? member_open(restore, member) : error;
+    while (error == COLUMBA_OK && !(restore->is_stepwise && restore->source_count > 0) &&
+           restore->merged_count + restore->source_count < json_array_size(restore->set.members)) {
+        error = member_open(restore, restore->merged_count + restore->source_count);
     }
     return error;
+}
+
+static void sources_close(struct restore *restore)
+{
+    for (size_t i = 0; i < restore->source_count; i++) {
+        restore->sources[i]->table->close(restore->sources[i]);
+    }
+    restore->source_count = 0;
 }
 
 /* ---- writing ---- */
@@ -402,7 +343,7 @@ static enum columba_error locals_restore(struct restore *restore, size_t number)
     uint64_t bound_ms = 0;
     memset(end, 0xff, sizeof end);
     struct engine *source = restore->sources[number];
-    restore->sequence = (uint64_t)(number + 1) << SEQUENCE_COUNT_BITS;
+    restore->sequence = (uint64_t)(restore->merged_count + number + 1) << SEQUENCE_COUNT_BITS;
     const struct engine_scan scan = {.space = SPACE_LOCAL,
                                      .tier = TIER_ALL,
                                      .begin = slice_of(begin, sizeof begin),
@@ -427,6 +368,15 @@ static void ids_bound_write(struct restore *restore)
     restore->target->table->batch_put(restore->batch, key_slice(&key), slice_of(row, sizeof row));
 }
 
+/* As after a plain rebuild, the change log counts as complete, so consumers keep their positions.
+ * What the backup brought is in the other replicas' logs. */
+static void change_floor_write(struct restore *restore)
+{
+    uint8_t row[CHANGE_FLOOR_BYTES];
+    const struct key_bytes key = change_floor_key();
+    restore->target->table->batch_put(restore->batch, key_slice(&key), change_floor_encode(0, row));
+}
+
 static enum columba_error store_fill(struct restore *restore)
 {
     struct engine *target = restore->target;
@@ -437,6 +387,9 @@ static enum columba_error store_fill(struct restore *restore)
     enum columba_error error = rows_restore(restore);
     for (size_t i = 0; i < restore->source_count && error == COLUMBA_OK; i++) {
         error = locals_restore(restore, i);
+    }
+    if (restore->options->rebuilds && restore->options->config->change_retention_ms != 0) {
+        change_floor_write(restore);
     }
     if (error == COLUMBA_OK) {
         ids_bound_write(restore);
@@ -568,8 +521,18 @@ static enum columba_error keyspaces_restore(struct restore *restore)
     if (error == COLUMBA_OK) {
         error = register_read(restore, &newest);
     }
-    if (error == COLUMBA_OK && newest.record.document.size > 0) {
-        error = ring_write(restore, newest.record.document, &arena);
+    if (error == COLUMBA_OK &&
+        document_version(newest.record.document) > document_version(restore->old_ring.document)) {
+        ring_record_clear(&restore->old_ring);
+        restore->old_ring = newest.record;
+        newest.record = (struct ring_record){0};
+        ring_record_clear(&restore->ring);
+        topology_destroy(restore->topology);
+        restore->topology = NULL;
+        restore->has_range = false;
+        error = ring_write(restore, restore->old_ring.document, &arena);
+        /* The earlier sources' rows were placed by an older ring. */
+        restore->must_repeat = error == COLUMBA_OK && restore->merged_count > 0;
     }
     arena_clear(&arena);
     ring_record_clear(&newest.record);
@@ -640,26 +603,37 @@ static enum columba_error formats_restore(struct restore *restore)
     return directory_formats_set(&restore->directory, &formats, restore->text);
 }
 
+static enum columba_error origin_record(struct restore *restore)
+{
+    return directory_restored(&restore->directory, &restore->cluster, restore->moment_ms,
+                              lineage_ancestors(restore->set.members), restore->text);
+}
+
 /* The old nodes' starts were this one's. */
 static enum columba_error directory_end(struct restore *restore)
 {
     enum columba_error error =
-        directory_age(&restore->directory, restore->source_count + 1, restore->text);
-    if (error == COLUMBA_OK) {
+        directory_age(&restore->directory, restore->merged_count + 1, restore->text);
+    /* A single node learns the format from its cluster: the backup's might finalize an upgrade. */
+    if (error == COLUMBA_OK && !restore->options->rebuilds) {
         error = formats_restore(restore);
+        error = error == COLUMBA_OK ? origin_record(restore) : error;
     }
     return error != COLUMBA_OK || restore->ring.document.size == 0
                ? error
                : directory_ring_set(&restore->directory, &restore->ring, restore->text);
 }
 
-static enum columba_error target_make(struct restore *restore)
+static enum columba_error sources_merge(struct restore *restore)
 {
-    struct directory *directory = &restore->directory;
-    enum columba_error error = storage_open_to_fill(restore->options->config, directory->store_path,
-                                                    &restore->target, restore->text);
-    if (error != COLUMBA_OK) {
-        return error;
+    /* For a single node, the others know the keyspaces. */
+    enum columba_error error = restore->options->rebuilds ? COLUMBA_OK : keyspaces_restore(restore);
+    if (error == COLUMBA_OK && restore->target == NULL) {
+        error = storage_open_to_fill(restore->options->config, restore->directory.store_path,
+                                     &restore->target, restore->text);
+    }
+    if (error != COLUMBA_OK || restore->must_repeat) {
+        return restore->must_repeat ? ERR_CANCELLED : error;
     }
     error = store_fill(restore);
     if (error != COLUMBA_OK) {
@@ -668,13 +642,52 @@ static enum columba_error target_make(struct restore *restore)
         restore_fail(restore, error, "cannot write the restored data: %s%s%.400s",
                      error_text(error), *said != '\0' ? ": " : "", said);
     }
+    return error;
+}
+
+/* A table that was corrupt before it was backed up has the right hash, and fails only when read. */
+static void corruption_isolate(struct restore *restore)
+{
+    restore->must_repeat = restore->source_count > 1 ||
+                           member_skip(restore, restore->merged_count, ERR_CORRUPT) == COLUMBA_OK;
+    restore->is_stepwise = true;
+}
+
+static enum columba_error members_merge(struct restore *restore)
+{
+    enum columba_error error = COLUMBA_OK;
+    restore->sources = calloc(json_array_size(restore->set.members), sizeof *restore->sources);
+    if (restore->sources == NULL) {
+        return restore_fail(restore, ERR_NO_MEMORY, "out of memory");
+    }
+    while (error == COLUMBA_OK && restore->merged_count < json_array_size(restore->set.members)) {
+        error = sources_open(restore);
+        if (error == COLUMBA_OK && restore->source_count > 0) {
+            error = sources_merge(restore);
+            if (error == ERR_CORRUPT) {
+                corruption_isolate(restore);
+            }
+        }
+        restore->merged_count += restore->source_count;
+        sources_close(restore);
+    }
+    free(restore->sources);
+    return error;
+}
+
+static enum columba_error target_make(struct restore *restore)
+{
+    enum columba_error error = members_merge(restore);
     if (error == COLUMBA_OK) {
         error = directory_end(restore);
     }
     if (error == COLUMBA_OK) {
-        error = directory_store_check(directory, restore->target, restore->text);
+        error = directory_store_check(&restore->directory, restore->target, restore->text);
     }
-    restore->target->table->close(restore->target);
+    if (restore->target != NULL) {
+        restore->target->table->close(restore->target);
+        restore->target = NULL;
+    }
     return error;
 }
 
@@ -692,17 +705,7 @@ static enum columba_error data_make(struct restore *restore)
     if (error != COLUMBA_OK) {
         return error;
     }
-    error = sources_open(restore);
-    if (error == COLUMBA_OK && !restore->options->rebuilds) { /* else the other nodes know them */
-        error = keyspaces_restore(restore);
-    }
-    if (error == COLUMBA_OK) {
-        error = target_make(restore);
-    }
-    for (size_t i = 0; i < restore->source_count; i++) {
-        restore->sources[i]->table->close(restore->sources[i]);
-    }
-    free(restore->sources);
+    error = target_make(restore);
     if (error != COLUMBA_OK) {
         directory_undo(restore);
     }
@@ -710,6 +713,21 @@ static enum columba_error data_make(struct restore *restore)
         error = io_fail(restore, "remove", restore->linked);
     }
     directory_close(&restore->directory);
+    return error;
+}
+
+/* It ends, because each repeat is the first stepwise one, or has a member less or a newer ring. */
+static enum columba_error data_make_repeatedly(struct restore *restore)
+{
+    enum columba_error error;
+    do {
+        restore->must_repeat = false;
+        restore->merged_count = 0;
+        restore->rows = 0;
+        restore->bytes = 0;
+        restore->error = COLUMBA_OK;
+        error = data_make(restore);
+    } while (restore->must_repeat);
     return error;
 }
 
@@ -748,6 +766,12 @@ static void choice_tell(const struct restore *restore)
     if (*restore->text != '\0') {
         log_warning(restore->options->log, "restoring", "%s", restore->text);
     }
+    if (*restore->options->config->identity != '\0' &&
+        json_object_get(manifest, "cluster_key") == NULL) {
+        log_warning(
+            restore->options->log, "restoring",
+            "this backup does not name its cluster key: check that existing identities still work");
+    }
     if (restore->set.newer != NULL) {
         log_warning(restore->options->log, "restoring",
                     "skipping the newer backup %s: it is missing too many nodes",
@@ -769,21 +793,50 @@ static void choice_tell(const struct restore *restore)
     }
 }
 
+/* The time before which the part has everything. That of an undated snapshot is not known. */
+static uint64_t complete_until_ms(const json_t *manifest)
+{
+    const bool is_undated =
+        json_string_length(json_object_get(manifest, "store")) == 0 &&
+        json_object_get(json_object_get(manifest, "record"), SNAPSHOT_TIME) == NULL;
+    return is_undated ? 0 : manifest_number(manifest, "taken_ms");
+}
+
+/* A snapshot's backup, like one made with --to, is in a folder below the one with the ledger. The
+ * root itself is the result if it was copied away from there. */
+static void ledger_locate(const struct restore *restore, char out_folder[PATH_MAX])
+{
+    char below[PATH_MAX];
+    const json_t *manifest = json_object_get(json_array_get(restore->set.members, 0), "manifest");
+    const char *folder = json_string_value(json_object_get(manifest, "subfolder"));
+    path_print(below, "/%s%s", folder != NULL ? "" : "snapshot-",
+               folder != NULL ? folder : json_string_value(json_object_get(manifest, "label")));
+    path_print(out_folder, "%s", restore->root);
+    const size_t size = strlen(out_folder);
+    if (size > strlen(below) && strcmp(out_folder + size - strlen(below), below) == 0) {
+        out_folder[size - strlen(below)] = '\0';
+    }
+}
+
 /* Only those that the backup may lack: the name may have been used again since an earlier one. */
 static enum columba_error erasures_load(struct restore *restore)
 {
-    const char *folders[] = {restore->root, restore->options->config->backup_directory};
+    char above[PATH_MAX];
+    ledger_locate(restore, above);
+    const char *folders[] = {restore->root, strcmp(above, restore->root) != 0 ? above : "",
+                             restore->options->config->backup_directory};
     uint64_t since_ms = UINT64_MAX;
     size_t i;
     const json_t *member;
     json_array_foreach(restore->set.members, i, member)
     {
-        uint64_t taken_ms = manifest_number(json_object_get(member, "manifest"), "taken_ms");
+        uint64_t taken_ms = complete_until_ms(json_object_get(member, "manifest"));
         since_ms = taken_ms < since_ms ? taken_ms : since_ms;
     }
     since_ms = restore->options->until_ms != 0 ? restore->options->until_ms : since_ms;
     for (i = 0; i < sizeof folders / sizeof *folders; i++) {
-        if (*folders[i] != '\0' && !erasure_ledger_load(&restore->erasures, folders[i], since_ms)) {
+        if (*folders[i] != '\0' &&
+            !erasure_ledger_load(&restore->erasures, &restore->s3, folders[i], since_ms)) {
             return io_fail(restore, "read the erasures in", folders[i]);
         }
     }
@@ -795,19 +848,34 @@ static enum columba_error erasures_load(struct restore *restore)
 
 enum columba_error restore_run(const struct restore_options *options, char *out_text)
 {
-    struct restore restore = {.options = options, .text = out_text, .directory = {.lock = -1}};
-    if (realpath(options->backup, restore.root) == NULL) {
+    struct restore restore = {.options = options,
+                              .text = out_text,
+                              .directory = {.lock = -1},
+                              .s3 = {.config = options->config}};
+    if (path_is_s3(options->backup)) {
+        char path[PATH_MAX];
+        path_normalize(options->backup + strlen(S3_SCHEME), path);
+        path_print(restore.root, S3_SCHEME "%s", path);
+        restore.is_stepwise = true;
+    } else if (realpath(options->backup, restore.root) == NULL) {
         return io_fail(&restore, "read", options->backup);
     }
     enum columba_error error =
         options->until_ms != 0
-            ? backup_set_until(restore.root, options->until_ms, &restore.set, out_text)
-            : backup_set_find(restore.root, options->label, &restore.set, out_text);
+            ? backup_set_until(&restore.s3, restore.root, options->until_ms, &restore.set, out_text)
+            : backup_set_find(&restore.s3, restore.root, options->label, &restore.set, out_text);
     if (error != COLUMBA_OK) {
+        s3_clear(&restore.s3);
         return error;
     }
     choice_tell(&restore);
-    error = options->rebuilds ? age_check(&restore) : COLUMBA_OK;
+    const json_t *first = json_object_get(json_array_get(restore.set.members, 0), "manifest");
+    restore.moment_ms =
+        options->until_ms != 0 ? options->until_ms : manifest_number(first, "taken_ms");
+    error = members_check(&restore);
+    if (error == COLUMBA_OK && options->rebuilds) {
+        error = age_check(&restore);
+    }
     if (error == COLUMBA_OK) {
         error = erasures_load(&restore);
     }
@@ -815,12 +883,14 @@ enum columba_error restore_run(const struct restore_options *options, char *out_
         error = cluster_init(&restore.cluster, options->config, slice_of(NULL, 0), out_text);
     }
     if (error == COLUMBA_OK) {
-        error = data_make(&restore);
+        error = data_make_repeatedly(&restore);
         cluster_clear(&restore.cluster);
     }
     erasure_ledger_clear(&restore.erasures);
     backup_set_clear(&restore.set);
     ring_record_clear(&restore.ring);
+    ring_record_clear(&restore.old_ring);
+    s3_clear(&restore.s3);
     topology_destroy(restore.topology);
     if (error == COLUMBA_OK) {
         log_info(options->log, "restored",

@@ -9,7 +9,8 @@
  *   what is under way  device is told anew what it had, and knows that
  *   hints              left out: what they were for is in the rows of the others
  *
- * The backup is read first, and compared with its hashes. While data are being made, the folder
+ * Each node's part is compared with its hashes before it is used. A damaged one is skipped if the
+ * others are a quorum. While data are being made, the folder
  * `restoring` in the data directory says so, and no node starts with it.
  */
 #ifndef COLUMBA_NODE_SHELL_RESTORE_H
@@ -19,11 +20,12 @@
 
 struct restore_options {
     const struct config *config;
-    const char *backup; /* the folder that `columbactl backup` was given */
-    const char *label;  /* NULL: the newest that is whole enough */
-    uint64_t until_ms;  /* Unix time, in place of a label (journal.h); 0: none */
-    bool rebuilds;      /* one node of a cluster that goes on: what came later is the others' */
-    struct log *log;    /* how far it is */
+    const char *backup;   /* the folder that `columbactl backup` was given */
+    const char *label;    /* NULL: the newest that is whole enough */
+    uint64_t until_ms;    /* Unix time, in place of a label (journal.h); 0: none */
+    bool rebuilds;        /* one node of a cluster that goes on: what came later is the others' */
+    bool accepts_new_key; /* the cluster key may differ from the backup's */
+    struct log *log;      /* how far it is */
 };
 
 /* ERR_WRONG_CLUSTER, ERR_NEWER_FORMAT, ERR_CORRUPT, ERR_NOT_FOUND, ERR_DISK_FULL, …: out_text

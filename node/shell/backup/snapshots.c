@@ -10,6 +10,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include "base/wall_clock.h"
 #include "node/shell/storage/node_file.h"
 #include "node/shell/os/tree.h"
 
@@ -34,11 +35,17 @@ static enum columba_error io_fail(const char *what, const char *path, char *out_
     return error_is_full_disk(errno) ? ERR_DISK_FULL : ERR_IO;
 }
 
-static enum columba_error node_file_copy(const char *directory, const char *path, char *out_text)
+static enum columba_error node_file_copy(const char *directory, const char *path, uint64_t made_ms,
+                                         char *out_text)
 {
     json_t *record = NULL;
     char why[NODE_FILE_TEXT_BYTES] = "node.json is missing";
     enum columba_error error = node_file_read(directory, &record, why);
+    if (record != NULL &&
+        json_object_set_new(record, SNAPSHOT_TIME, json_integer((json_int_t)made_ms)) != 0) {
+        snprintf(why, sizeof why, "out of memory");
+        error = ERR_NO_MEMORY;
+    }
     if (error == COLUMBA_OK) {
         error = record == NULL ? ERR_IO : node_file_write(path, record, why);
     }
@@ -60,8 +67,9 @@ static enum columba_error unfinished_fill(struct engine *engine, const char *dir
     if (mkdir(path, 0750) != 0) {
         return io_fail("create", path, out_text);
     }
+    const uint64_t made_ms = wall_clock_ms(); /* it has everything from before */
     enum columba_error error = engine->table->snapshot(engine, store, out_text);
-    return error == COLUMBA_OK ? node_file_copy(directory, path, out_text) : error;
+    return error == COLUMBA_OK ? node_file_copy(directory, path, made_ms, out_text) : error;
 }
 
 enum columba_error snapshot_make(struct engine *engine, const char *directory, const char *name,
@@ -142,6 +150,12 @@ uint64_t snapshot_made_ms(const char *snapshot)
     char path[PATH_MAX];
     struct stat status;
     path_print(path, "%s/node.json", snapshot);
+    json_t *record = json_load_file(path, 0, NULL);
+    const json_int_t made_ms = json_integer_value(json_object_get(record, SNAPSHOT_TIME));
+    json_decref(record);
+    if (made_ms > 0) {
+        return (uint64_t)made_ms;
+    }
     return stat(path, &status) != 0 ? 0
                                     : (uint64_t)status.st_mtim.tv_sec * 1000 +
                                           (uint64_t)status.st_mtim.tv_nsec / 1000000;

@@ -19,6 +19,8 @@
 
 #define SNAPSHOTS_FOLDER "snapshots"
 #define SNAPSHOT_NAME_MAX_BYTES 64u
+/* In a snapshot's node.json. Without it the file's time stands in, which copying may change. */
+#define SNAPSHOT_TIME "snapshot_ms"
 
 /* Letters, digits, and - _ . (not first). */
 bool snapshot_name_is_valid(struct slice name);

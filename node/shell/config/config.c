@@ -8,6 +8,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "base/s3_address.h"
 #include "node/shell/config/config_file.h"
 #include "node/shell/config/config_legacy.h"
 #include "node/shell/config/machine_memory.h"
@@ -361,12 +362,29 @@ static enum columba_error data_key_check(struct config_load *load)
                      "data_key_command: conflicts with data_key_file; give only one of them");
 }
 
+static enum columba_error backup_s3_check(struct config_load *load)
+{
+    const struct config *config = load->config;
+    if (*config->backup_s3_endpoint == '\0' && !path_is_s3(config->backup_directory)) {
+        return COLUMBA_OK;
+    }
+    /* The value is not quoted, because it may hold a password. */
+    if (!s3_endpoint_is_valid(config->backup_s3_endpoint)) {
+        return config_fail(load, config->lines[CONFIG_backup_s3_endpoint],
+                           "backup_s3_endpoint: S3 needs " S3_ENDPOINT_FORM);
+    }
+    return *config->backup_s3_credentials != '\0'
+               ? COLUMBA_OK
+               : config_fail(load, config->lines[CONFIG_backup_s3_endpoint],
+                             "backup_s3_credentials: S3 needs the path of a credentials file");
+}
+
 static enum columba_error config_resolve(struct config_load *load)
 {
     static enum columba_error (*const steps[])(struct config_load *) = {
-        defaults_set,   listen_parse,      nodes_resolve,        factors_resolve,
-        listen_check,   http_listen_check, limits_check,         replace_check,
-        data_key_check, audit_check,       config_legacy_accept,
+        defaults_set,   listen_parse,      nodes_resolve,   factors_resolve,
+        listen_check,   http_listen_check, limits_check,    replace_check,
+        data_key_check, audit_check,       backup_s3_check, config_legacy_accept,
     };
     for (size_t i = 0; i < sizeof steps / sizeof *steps; i++) {
         enum columba_error error = steps[i](load);

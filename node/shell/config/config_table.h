@@ -56,7 +56,13 @@
     X(TEXT, data_key_command, "data_key_command", "", 0, 4096, "",                                  \
       "Alternative to data_key_file: a command, run by /bin/sh at startup, that prints the contents of the key file.") \
     X(TEXT, backup_directory, "backup_directory", "", 0, 1024, "",                                  \
-      "The only directory under which `columbactl backup` may write on this node. Empty: backups are disabled.") \
+      "The only directory, or `s3://BUCKET/PREFIX`, under which `columbactl backup` may write on this node. Empty: backups are disabled.") \
+    X(TEXT, backup_s3_endpoint, "backup_s3_endpoint", "", 0, 300, "",                               \
+      "URL of the S3 store, without the bucket.")                                                   \
+    X(TEXT, backup_s3_region, "backup_s3_region", "us-east-1", 1, 64, "",                           \
+      "The bucket's region.")                                                                       \
+    X(TEXT, backup_s3_credentials, "backup_s3_credentials", "", 0, 1024, "",                        \
+      "AWS credentials file with one profile, read before each request.")                           \
     X(DURATION, backup_journal_ms, "backup_journal", "0", 0, 30 * CONFIG_DAY_MS, "",                \
       "How long commit logs are kept for point-in-time restore (--until). Each backup includes the commits since the previous one. 0: only whole backups can be restored.") \
     X(TEXT, datacenter, "datacenter", "", 0, NODE_NAME_MAX_BYTES, "",                               \

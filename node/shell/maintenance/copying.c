@@ -5,9 +5,11 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "base/utf8.h"
 #include "node/shell/backup/backup.h"
 #include "node/shell/maintenance/job.h"
 #include "node/shell/node.h"
+#include "node/shell/os/path.h"
 #include "node/shell/report/report.h"
 
 /* Of what is wrong with backups, so much is told. */
@@ -35,7 +37,8 @@ bool copying_root(const struct config *config, struct slice asked, char out_root
                   char *out_text)
 {
     const char *folder = config->backup_directory;
-    bool is_absolute = asked.size > 0 && asked.data[0] == '/';
+    bool is_absolute = (asked.size > 0 && asked.data[0] == '/') ||
+                       (asked.size >= strlen(S3_SCHEME) && path_is_s3((const char *)asked.data));
     if (*folder == '\0') {
         snprintf(out_text, CONFIG_PROBLEM_BYTES,
                  "backups are disabled on this node: set backup_directory in its configuration");
@@ -127,12 +130,32 @@ static bool progress_take(void *context, uint64_t done, uint64_t total, uint64_t
     return job_advance(paced->job, done, total);
 }
 
+static bool upload_pace(void *context, uint64_t bytes)
+{
+    struct paced *paced = context;
+    paced->bytes += bytes;
+    job_pace(paced->job, paced->bytes);
+    return !atomic_load(&paced->job->is_aborted);
+}
+
+/* A cancelled request looks like any failed one to the code in between. */
+static enum columba_error session_end(struct s3 *s3, enum columba_error error, char *text)
+{
+    s3_clear(s3);
+    if (error == COLUMBA_OK || !s3->is_cancelled) {
+        return error;
+    }
+    *text = '\0';
+    return ERR_CANCELLED;
+}
+
 /* The order, for a later start; `draft` may be NULL. */
 static void order_remember(struct job *job, json_t *draft)
 {
     const struct copying *copying = job->context;
-    job_remember(job, json_pack("{s:s, s:s, s:I, s:b, s:O*}", "root", copying->root, "name",
-                                copying->name, "keep", (json_int_t)copying->keep, "of_snapshot",
+    job_remember(job, json_pack("{s:s, s:s, s:I, s:I, s:b, s:O*}", "root", copying->root, "name",
+                                copying->name, "keep", (json_int_t)copying->keep, "keep_days",
+                                (json_int_t)copying->keep_days, "of_snapshot",
                                 copying->is_of_snapshot, "draft", draft));
 }
 
@@ -149,6 +172,7 @@ static bool order_recall(const struct node *node, json_t *state, struct copying 
         return false;
     }
     *out_copying = (struct copying){.keep = (uint32_t)keep, .is_of_snapshot = is_of_snapshot};
+    out_copying->keep_days = (uint32_t)json_integer_value(json_object_get(state, "keep_days"));
     snprintf(out_copying->name, sizeof out_copying->name, "%s", name);
     return copying_root(node->config, slice_of_text(root), out_copying->root, why);
 }
@@ -159,15 +183,27 @@ static void draft_take(void *context, json_t *draft)
     order_remember(paced->job, draft);
 }
 
+/* NULL: the root is backup_directory itself, or JSON cannot hold its name. */
+static const char *subfolder_of(const struct config *config, const char *root,
+                                char buffer[PATH_MAX])
+{
+    path_normalize(config->backup_directory, buffer);
+    const size_t size = strlen(buffer);
+    path_normalize(root, buffer);
+    return buffer[size] == '/' && utf8_is_valid(slice_of_text(buffer)) ? buffer + size + 1 : NULL;
+}
+
 static enum columba_error backup_work(struct job *job)
 {
     char said[ENGINE_TEXT_MAX_BYTES] = "";
     const struct copying *copying = job->context;
     struct node *node = job->node;
     struct paced paced = {.job = job};
+    struct s3 s3 = {.config = job->node->config, .pace = upload_pace, .context = &paced};
     struct backup_result result;
     const struct backup_watch watch = {
         .context = &paced, .progress = progress_take, .drafted = draft_take};
+    char subfolder[PATH_MAX];
     const struct backup_order order = {
         .engine = node->engine,
         .keys = node->config->data_keys,
@@ -177,10 +213,15 @@ static enum columba_error backup_work(struct job *job)
         .root = copying->root,
         .label = copying->name,
         .keep = copying->keep,
+        .keep_ms = copying->keep_days * CONFIG_DAY_MS,
+        .subfolder = subfolder_of(node->config, copying->root, subfolder),
+        .s3 = &s3,
+        .cluster_key = *copying->cluster_key != '\0' ? copying->cluster_key : NULL,
         .is_of_snapshot = copying->is_of_snapshot,
         .has_journal = node->config->backup_journal_ms > 0,
         .draft = json_incref(json_object_get(job->note.state, "draft"))};
     enum columba_error error = backup_make(&order, &watch, &result, said);
+    error = session_end(&s3, error, said);
     json_decref(order.draft);
     if (error == ERR_CANCELLED && atomic_load(&job->is_put_off)) {
         return error;
@@ -196,6 +237,9 @@ static enum columba_error backup_work(struct job *job)
         log_error(node->log, "backup_failed", "backup %s failed: %s", copying->name,
                   *said != '\0' ? said : error_text(error));
     }
+    if (error == COLUMBA_OK && s3.has_failed && !s3.is_cancelled) {
+        log_warning(node->log, "backup_retention", "cannot remove old backups: %s", s3.problem);
+    }
     if (error == COLUMBA_OK && result.has_gap) {
         log_warning(
             node->log, "backup_gap",
@@ -209,7 +253,13 @@ static enum columba_error backup_work(struct job *job)
 
 const struct task *copying_backup(struct node *node, const struct copying *copying)
 {
-    return copying_start(node, copying, TASK_BACKUP, backup_work, copying_done);
+    struct copying keyed = *copying;
+    const struct authority *cluster = &node->passport.identities[node->passport.current].cluster;
+    if (*node->config->identity != '\0') {
+        sodium_bin2hex(keyed.cluster_key, sizeof keyed.cluster_key, cluster->name,
+                       sizeof cluster->name);
+    }
+    return copying_start(node, &keyed, TASK_BACKUP, backup_work, copying_done);
 }
 
 bool copying_backup_resume(struct node *node, json_t *state)
@@ -237,11 +287,13 @@ static enum columba_error check_work(struct job *job)
     struct copying *copying = job->context;
     json_t *backups = NULL;
     struct paced paced = {.job = job, .problems = json_array()};
+    struct s3 s3 = {.config = job->node->config, .pace = upload_pace, .context = &paced};
     struct backup_result result;
     const struct backup_watch watch = {
         .context = &paced, .progress = progress_take, .wrong = problem_take};
     order_remember(job, NULL);
-    enum columba_error error = backup_check(copying->root, &watch, &result, &backups, said);
+    enum columba_error error = backup_check(&s3, copying->root, &watch, &result, &backups, said);
+    error = session_end(&s3, error, said);
     /* What it has not come to, or could not keep, would pass for whole. */
     job->context = error != COLUMBA_OK || paced.lacks_problems
                        ? NULL

@@ -12,6 +12,7 @@
 #include "base/slice.h"
 #include "node/shell/config/config.h"
 #include "node/shell/backup/snapshots.h"
+#include "trust/authority.h"
 
 struct node;
 struct task;
@@ -20,7 +21,9 @@ struct copying {
     char root[PATH_MAX];                     /* of backups */
     char name[SNAPSHOT_NAME_MAX_BYTES + 1u]; /* a snapshot's, or a backup's label */
     uint32_t keep;
-    bool is_of_snapshot; /* a backup: as backup_order */
+    uint32_t keep_days;
+    char cluster_key[2 * SIGNING_PUBLIC_BYTES + 1]; /* set by copying_backup */
+    bool is_of_snapshot;                            /* a backup: as backup_order */
 };
 
 /* Where backups may lie: the configured folder, or one below it (`asked`: absolute, or from there).

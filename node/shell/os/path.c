@@ -3,6 +3,7 @@
 #include <errno.h>
 #include <stdarg.h>
 #include <stdio.h>
+#include <string.h>
 #include <sys/stat.h>
 
 void path_print(char out_path[PATH_MAX], const char *format, ...)
@@ -13,6 +14,22 @@ void path_print(char out_path[PATH_MAX], const char *format, ...)
     va_end(arguments);
     if (size < 0 || size >= PATH_MAX) {
         out_path[0] = '\0';
+    }
+}
+
+void path_normalize(const char *path, char out_path[PATH_MAX])
+{
+    char copy[PATH_MAX];
+    char *rest = copy;
+    size_t size = 0;
+    path_print(copy, "%s", path);
+    *out_path = '\0';
+    while (rest != NULL) {
+        const char *segment = strsep(&rest, "/");
+        if (*segment != '\0' && strcmp(segment, ".") != 0) {
+            size += (size_t)snprintf(out_path + size, PATH_MAX - size, "%s%s", size > 0 ? "/" : "",
+                                     segment);
+        }
     }
 }
 

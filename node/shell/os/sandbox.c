@@ -17,6 +17,7 @@
 #include <unistd.h>
 
 #include "base/assert.h"
+#include "base/s3_address.h"
 #include "node/shell/os/path.h"
 
 /* Sanitizers look into the process from outside, and write reports wherever they are told to. */
@@ -116,6 +117,10 @@ static void files_allow(int rules, const struct config *config, const char *conf
     target_allow(rules, config_path);
     target_allow(rules, config->identity);
     target_allow(rules, config->revoked);
+    if (path_is_s3(config->backup_directory)) {
+        folder_allow(rules, config->backup_s3_credentials, READS);
+        target_allow(rules, config->backup_s3_credentials);
+    }
     target_allow(rules, "/etc/resolv.conf");
     target_allow(rules, "/etc/hosts");
     folder_allow(rules, config->audit_log,
@@ -124,7 +129,8 @@ static void files_allow(int rules, const struct config *config, const char *conf
     if (path_make(config->data_directory, failed)) {
         path_allow(rules, config->data_directory, writes);
     }
-    if (*config->backup_directory != '\0' && path_make(config->backup_directory, failed)) {
+    if (*config->backup_directory != '\0' && !path_is_s3(config->backup_directory) &&
+        path_make(config->backup_directory, failed)) {
         path_allow(rules, config->backup_directory, writes);
         folder_allow(rules, config->backup_directory, writes); /* its disk may be mounted later */
     }

@@ -19,6 +19,9 @@ static const char late_advice[] =
     "It is dated earlier than the directory on record: check this machine's clock, then empty the "
     "directory and start the node with --rebuild again";
 
+/* Sent with ERR_WIPED, and recognised by the rejected node. */
+static const char unrestored_reason[] = "it was not restored from the same backup as this node";
+
 static void old_tell(const struct node *node, const char *who, char *out_text)
 {
     snprintf(out_text, CONFIG_PROBLEM_BYTES,
@@ -46,6 +49,13 @@ static void wiped_tell(const struct node *node, char *out_text)
     char address[ADDRESS_TEXT_BYTES];
     if (node->progress.is_old) {
         old_tell(node, (const char *)peer->name.data, out_text);
+        return;
+    }
+    if (directory->is_unrestored) {
+        snprintf(out_text, CONFIG_PROBLEM_BYTES,
+                 "%s rejects this node: data directory %s was not restored from the same backup. "
+                 "Empty it and run the same --restore as on that node",
+                 (const char *)peer->name.data, directory->path);
         return;
     }
     if (directory->is_admitted) {
@@ -132,6 +142,7 @@ void admission_answered(struct node *node, uint16_t peer, const struct message_s
     if (status->error == ERR_CLOCK_AHEAD) {
         date_correct(node);
     } else if (status->error == ERR_WIPED) {
+        node->directory.is_unrestored = slice_equal(status->text, slice_of_text(unrestored_reason));
         admission_refused(node, peer);
     } else if (status->error == ERR_OLDER_COPY) {
         node->progress.is_old = node->progress.is_unsaved = true;
@@ -182,6 +193,12 @@ enum columba_error admission_check(struct node *node, uint16_t index,
                                              .is_connected = connection->state == PEER_READY &&
                                                              connection->is_alive};
     enum identity_verdict verdict;
+    if (directory_misses_restore(&node->directory, &peer->host_id, told)) {
+        *out_why = unrestored_reason;
+        node->counters.peers_wiped++;
+        refusal_warn(node, name, *out_why);
+        return ERR_WIPED;
+    }
     if (directory_meet(&node->directory, &peer->host_id, told, &witness, &verdict) != COLUMBA_OK) {
         log_error(node->log, "peer_not_remembered",
                   "cannot record in %s which data directory %s has, so that node is excluded from "

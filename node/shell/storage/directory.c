@@ -270,6 +270,15 @@ static enum columba_error record_set(struct directory *directory,
     if (options->ring != NULL && options->ring->document.size > 0) {
         done = done && ring_keep(record, ring_record_describe(options->ring));
     }
+    if (json_object_get(was, "first_peer") != NULL) {
+        done =
+            done && json_object_set(record, "first_peer", json_object_get(was, "first_peer")) == 0;
+    }
+    if (json_object_get(was, "restored") != NULL) {
+        done = done && json_object_set(record, "restored", json_object_get(was, "restored")) == 0 &&
+               json_object_set_new(record, "unmet",
+                                   known_keep(options, json_object_get(was, "unmet"))) == 0;
+    }
     json_decref(added);
     directory->record = record;
     return done ? COLUMBA_OK : ERR_NO_MEMORY;
@@ -380,6 +389,34 @@ enum columba_error directory_age(struct directory *directory, uint64_t start_cou
     directory->start_count = start_count;
     json_object_set_new(directory->record, "start_count", json_integer((json_int_t)start_count));
     return record_write(directory, out_text);
+}
+
+enum columba_error directory_restored(struct directory *directory, const struct cluster *cluster,
+                                      uint64_t moment_ms, json_t *ancestors, char *out_text)
+{
+    json_t *restored =
+        json_pack("{s:I, s:o}", "at_ms", (json_int_t)wall_clock_ms(), "from", ancestors);
+    bool is_set = json_object_set_new(directory->record, "restored", restored) == 0 &&
+                  json_object_set_new(directory->record, "unmet", json_object()) == 0;
+    for (uint16_t i = 0; is_set && i < cluster->topology->node_count; i++) {
+        char host[ID_TEXT_BYTES];
+        id_to_text(&cluster->topology->nodes[i].host_id, host);
+        is_set = i == cluster->self ||
+                 json_object_set_new(json_object_get(directory->record, "unmet"), host,
+                                     json_integer((json_int_t)moment_ms)) == 0;
+    }
+    return is_set ? directory_date(directory, moment_ms, out_text)
+                  : directory_fail(directory, ERR_NO_MEMORY, out_text, "out of memory");
+}
+
+bool directory_misses_restore(const struct directory *directory, const struct id *host,
+                              const struct data_identity *told)
+{
+    char host_text[ID_TEXT_BYTES];
+    id_to_text(host, host_text);
+    const json_t *moment = json_object_get(json_object_get(directory->record, "unmet"), host_text);
+    return moment != NULL && !told->accepts_loss &&
+           message_id_unix_ms(&told->id) != (uint64_t)json_integer_value(moment);
 }
 
 /* ---- opening and closing ---- */
@@ -603,6 +640,7 @@ static enum columba_error peer_remember(struct directory *directory, const char 
     char why[NODE_FILE_TEXT_BYTES];
     json_t *known = json_object_get(directory->record, "known");
     json_t *before = json_incref(json_object_get(known, host_text));
+    json_object_del(json_object_get(directory->record, "unmet"), host_text);
     if (id == NULL) {
         json_object_del(known, host_text);
     } else {
@@ -611,6 +649,11 @@ static enum columba_error peer_remember(struct directory *directory, const char 
             json_decref(before);
             return ERR_NO_MEMORY;
         }
+    }
+    /* Links the node to its cluster's backups even after all its peers were replaced (lineage.h).
+     */
+    if (id != NULL && json_object_get(directory->record, "first_peer") == NULL) {
+        (void)json_object_set(directory->record, "first_peer", json_object_get(known, host_text));
     }
     enum columba_error error = node_file_write(directory->path, directory->record, why);
     if (error != COLUMBA_OK && before == NULL) {

@@ -6,7 +6,8 @@
  *   node.json  format; what ownership follows from; the start counter; the directory's own id; the
  *              start in which the store was last opened; the other nodes' directories, by host id;
  *              the ring, once the nodes have changed it (ring_record.h); the cluster format
- *              (format_record.h)
+ *              (format_record.h); after a restore, "restored": {"at_ms", "from"} (lineage.h) and
+ *              "unmet", the hosts that have yet to show that they were restored too
  *   progress.json how far it has come, and the other nodes' directories (progress.h)
  *   ring.history what became of the ring, for people (ring_history.h)
  *   restoring/ only while the data are being made out of a backup (restore.h)
@@ -53,6 +54,7 @@ struct directory {
     struct formats formats;
     bool is_admitted;   /* the other nodes have been asked about it */
     bool is_rebuilding; /* it lacks what the node had acknowledged (core_config.is_rebuilding) */
+    bool is_unrestored; /* a restored node has rejected it for that reason */
     bool is_volatile;   /* nothing of its store outlives the process (engine: memory) */
     json_t *record;     /* node.json */
     int lock;           /* file descriptor; -1: none */
@@ -79,6 +81,14 @@ enum columba_error directory_open(struct directory *directory,
 /* A directory that is being restored has so many starts behind it: their sequences are in its
  * store. ERR_IO. */
 enum columba_error directory_age(struct directory *directory, uint64_t start_count, char *out_text);
+/* It was restored, with the whole cluster, to that moment, and is dated so. Takes `ancestors`.
+ * ERR_IO, ERR_NO_MEMORY. */
+enum columba_error directory_restored(struct directory *directory, const struct cluster *cluster,
+                                      uint64_t moment_ms, json_t *ancestors, char *out_text);
+/* Whether the host was to be restored with this node, but shows a directory of another date: an
+ * empty one, or one from another backup. */
+bool directory_misses_restore(const struct directory *directory, const struct id *host,
+                              const struct data_identity *told);
 /* Once the store is open, before anything is written to it: is it this directory's, and as new as
  * it was? ERR_CORRUPT, ERR_IO, …: out_text (CONFIG_PROBLEM_BYTES) says what to do. */
 enum columba_error directory_store_check(struct directory *directory, struct engine *engine,

@@ -27,7 +27,8 @@ static bool file_read(const char *path, struct data_keys *keys, char *out_proble
 {
     FILE *file = fopen(path, "re");
     if (file == NULL) {
-        snprintf(out_problem, DATA_KEYS_PROBLEM_BYTES, "%s", strerror(errno));
+        snprintf(out_problem, DATA_KEYS_PROBLEM_BYTES, "%s%s", strerror(errno),
+                 errno == EACCES ? "; give the file to the node's user with chown" : "");
         return false;
     }
     bool is_read = stream_read(file, keys, out_problem);

@@ -160,7 +160,11 @@ static void a_backup_goes_on_with_all_that_was_ordered(void **state)
     start(0);
     assert_like(outcome_of("snapshot create then"), "done: *");
     const uint64_t then_ms = snapshot_made_ms(at("node0/snapshots/then"));
-    static const char *const orders[][2] = {{"snapshot", "then"}, {"make", "a 0"}, {"make", "b 2"}};
+    static const char *const orders[][2] = {{"snapshot", "then"},
+                                            {"make", "2001-01-01T00-00-00Z 0"},
+                                            {"make", "2002-01-01T00-00-00Z 0"},
+                                            {"make", "2003-01-01T00-00-00Z 0"},
+                                            {"make", "b 2"}};
     for (size_t i = 0; i < LENGTH_OF(orders); i++) {
         task_give_and_stop(printed("backup %s %s %s", orders[i][0], at("backups"), orders[i][1]));
         stop(0);
@@ -169,7 +173,9 @@ static void a_backup_goes_on_with_all_that_was_ordered(void **state)
         assert_true(i > 0 ||
                     strstr(file_text("backups/node0/then.json"), printed("%" PRIu64, then_ms)));
     }
-    assert_string_equal(names_in("backups/node0"), "a.json b.json files lock ");
+    assert_string_equal(
+        names_in("backups/node0"),
+        "2002-01-01T00-00-00Z.json 2003-01-01T00-00-00Z.json b.json files lock then.json ");
     json_t *manifest = json_load_file(at("backups/node0/b.json"), 0, NULL);
     assert_string_equal(shown_at(manifest, "files/0/name"), "JOURNAL");
     assert_like(file_text(printed("backups/node0/files/%s", shown_at(manifest, "files/0/hash"))),

@@ -282,7 +282,9 @@ static void of_what_is_on_the_disk(void **state)
         {third, "{'task': '+'}"},
         {"tasks show 1.9", "{'state': 'done'}"},
         {verify, "{'task': '+'}"},
-        {"backup result", "{'backups': [{'label': 'second'}, {'label': 'third'}]}"},
+        /* Labelled backups are never pruned. */
+        {"backup result",
+         "{'backups': [{'label': 'first'}, {'label': 'second'}, {'label': 'third'}]}"},
     };
     ASSERT_ANSWERS(expected);
 }

@@ -126,8 +126,8 @@ static inline int begin(void **state)
     memset(&seen, 0, sizeof seen);
     seen.inherited = files_inherited();
     order = (struct backup_order){.engine = &engine, .node = "n1"};
-    file_put("data/node.json",
-             "{\"cluster\": \"c\", \"node\": \"n1\", \"nodes\": [{\"name\": \"n1\"}]}");
+    file_put("data/node.json", "{\"cluster\": \"c\", \"node\": \"n1\", \"directory_id\": \"d\","
+                               " \"nodes\": [{\"name\": \"n1\"}]}");
     file_put("data/store/IDENTITY", "0123-abcd\n");
     file_put("data/store/000001.sst", "first table");
     file_put("data/store/000002.sst", "second table");
@@ -176,6 +176,26 @@ static inline enum columba_error gone_on(const char *label)
     return error;
 }
 
+/* The label of a backup that was given none; `number` is a digit. */
+static inline const char *timed(unsigned number)
+{
+    static char labels[10][32];
+    snprintf(labels[number], sizeof labels[number], "2026-01-01T00-00-0%uZ", number);
+    return labels[number];
+}
+
+/* The numbers of those that exist. */
+static inline const char *timed_kept(void)
+{
+    char kept[11] = "";
+    for (unsigned i = 0; i < 10; i++) {
+        if (is_there(printed("root/n1/%s.json", timed(i)))) {
+            kept[strlen(kept)] = (char)('0' + i);
+        }
+    }
+    return printed("%s", kept);
+}
+
 static inline const char *copy_of(const char *content)
 {
     return printed("root/n1/files/%s", hash_of(content));
@@ -184,7 +204,7 @@ static inline const char *copy_of(const char *content)
 static inline const char *manifest_says(const char *label, const char *way)
 {
     json_t *manifest = NULL;
-    assert_int_equal(manifest_read(at("root/n1"), printed("%s.json", label), &manifest, text),
+    assert_int_equal(manifest_read(NULL, at("root/n1"), printed("%s.json", label), &manifest, text),
                      COLUMBA_OK);
     const char *shown = printed("%s", shown_at(manifest, way));
     json_decref(manifest);
@@ -206,7 +226,7 @@ static inline void assert_whole(const char *label, unsigned commits)
                 printed("(%s%s,%s,%s)", commits > 0 ? journal : "",
                         entry_of("000001.sst", "first table"),
                         entry_of("000002.sst", "second table"), entry_of("CURRENT", "now")));
-    assert_int_equal(backup_check(at("root"), &watch, &checked, &backups, text), COLUMBA_OK);
+    assert_int_equal(backup_check(NULL, at("root"), &watch, &checked, &backups, text), COLUMBA_OK);
     assert_string_equal(seen.wrong, "");
     json_decref(backups);
 }

@@ -194,6 +194,12 @@ static inline void back_up(const char *label)
                                        .root = at("root"),
                                        .label = label,
                                        .has_journal = true};
+    /* A peer in common makes the nodes one cluster. */
+    enum identity_verdict verdict;
+    const struct data_identity peer = {.id.bytes[ID_BYTES - 1] = 1};
+    assert_int_equal(
+        directory_meet(&data.directory, &peer.id, &peer, &(struct identity_witness){0}, &verdict),
+        COLUMBA_OK);
     assert_int_equal(backup_make(&order, &watch, &result, text), COLUMBA_OK);
     moment_pass();
 }
@@ -241,9 +247,10 @@ static inline void manifest_change(const char *node, const char *label, const ch
 {
     json_t *manifest = NULL;
     const char *folder = at(printed("root/%s", node));
-    assert_int_equal(manifest_read(folder, printed("%s.json", label), &manifest, text), COLUMBA_OK);
+    assert_int_equal(manifest_read(NULL, folder, printed("%s.json", label), &manifest, text),
+                     COLUMBA_OK);
     json_integer_set(member_at(manifest, key), (json_int_t)number);
-    assert_int_equal(manifest_write(folder, manifest, text), COLUMBA_OK);
+    assert_int_equal(manifest_write(NULL, folder, manifest, text), COLUMBA_OK);
     json_decref(manifest);
 }
 

@@ -28,8 +28,9 @@ static void a_backup_has_every_file_under_its_hash_and_says_whose_and_of_when(vo
     assert_int_equal(mode_of("root/n1/a.json") | mode_of("root/n1/lock"), 0640);
     assert_int_equal(mode_of(copy_of("now")), 0640);
     assert_whole("a", 0);
-    assert_like(manifest_says("a", ""), "{*,format:3,hash:*,keys:{plain:23},label:a,log_end:7,"
-                                        "record:{cluster:c,node:n1,*},*,store:0123-abcd,*}");
+    assert_like(manifest_says("a", ""),
+                "{*,format:3,hash:*,keys:{plain:23},label:a,log_end:7,"
+                "record:{cluster:c,directory_id:d,node:n1,*},*,store:0123-abcd,*}");
     assert_string_equal(manifest_says("a", "software"), "columba " COLUMBA_VERSION);
     assert_int_equal(atoi(manifest_says("a", "data_format")), CLUSTER_FORMAT_MIN);
     assert_in_range(atoll(manifest_says("a", "taken_ms")), before_ms, store.snapshot_ms - 1);
@@ -115,48 +116,43 @@ static void only_so_many_stay_and_the_files_that_they_name(void **state)
 {
     (void)state;
     static const struct {
-        const char *label;
         uint32_t keep;
         const char *stay;
-    } steps[] = {{"z", 3, "z.json "},
-                 {"y", 0, "y.json z.json "},
-                 {"x", 0, "x.json y.json z.json "},
-                 {"w", 4, "w.json x.json y.json z.json "},
-                 {"v", 3, "v.json w.json x.json "},
-                 {"u", 1, "u.json v.json "}};
-    for (size_t i = 0; i < LENGTH_OF(steps); i++) {
-        file_put("data/store/CURRENT", steps[i].label);
+    } steps[] = {{3, "9"}, {0, "89"}, {0, "789"}, {4, "6789"}, {3, "567"}, {1, "45"}};
+    for (unsigned i = 0; i < LENGTH_OF(steps); i++) {
+        file_put("data/store/CURRENT", timed(9 - i));
         order.keep = steps[i].keep;
-        make(steps[i].label);
-        assert_string_equal(names_in("root/n1"), printed("files lock %s", steps[i].stay));
-        for (size_t j = 0; j <= i; j++) {
-            assert_int_equal(is_there(copy_of(steps[j].label)),
-                             is_there(printed("root/n1/%s.json", steps[j].label)));
+        make(timed(9 - i));
+        assert_string_equal(timed_kept(), steps[i].stay);
+        for (unsigned j = 9 - i; j <= 9; j++) {
+            assert_int_equal(is_there(copy_of(timed(j))),
+                             is_there(printed("root/n1/%s.json", timed(j))));
         }
     }
-    file_put("root/n1/u.json", "rotten, and nobody knows what it names");
-    make("t");
-    assert_true(is_there(copy_of("u")));
+    file_put(printed("root/n1/%s.json", timed(4)), "rotten, and nobody knows what it names");
+    make(timed(3));
+    assert_true(is_there(copy_of(timed(4))));
     assert_true(tree_remove(at("root")));
-    file_put("data/node.json",
-             "{\"cluster\": \"c\", \"node\": \"n1\", \"nodes\": [{\"name\": \"n2\"}]}");
-    make("s");
-    make("r");
-    make("q"); /* also where no backup has enough nodes */
-    assert_string_equal(names_in("root/n1"), "files lock q.json r.json ");
+    file_put("data/node.json", "{\"cluster\": \"c\", \"node\": \"n1\", \"directory_id\": \"d\","
+                               " \"nodes\": [{\"name\": \"n2\"}]}");
+    make(timed(2));
+    make(timed(1));
+    make(timed(0)); /* also where no backup has enough nodes */
+    assert_string_equal(timed_kept(), "01");
 }
 
 static void a_backup_whose_manifest_may_come_back_keeps_its_files(void **state)
 {
     (void)state;
     order.keep = 2;
-    make("a");
+    make(timed(1));
     file_put("data/store/CURRENT", "later");
-    make("b");
+    make(timed(2));
     fault_set("fsync", 6, EIO); /* the first one after it is made */
-    make("c");
-    assert_true(fault_end() != NULL && !is_there("root/n1/a.json") && is_there(copy_of("now")));
-    make("d");
+    make(timed(3));
+    assert_true(fault_end() != NULL && is_there(copy_of("now")));
+    assert_string_equal(timed_kept(), "23");
+    make(timed(4));
     assert_false(is_there(copy_of("now")));
 }
 
@@ -164,19 +160,19 @@ static void the_newest_that_enough_nodes_have_stays_however_old(void **state)
 {
     (void)state;
     order.keep = 2;
-    make("b0");
-    file_put("data/node.json", "{\"cluster\": \"c\", \"node\": \"n1\","
+    make(timed(0));
+    file_put("data/node.json", "{\"cluster\": \"c\", \"node\": \"n1\", \"directory_id\": \"d\","
                                " \"nodes\": [{\"name\": \"n1\"}, {\"name\": \"n2\"}]}");
-    make("b");
-    make("c");
-    make("d");
-    assert_string_equal(names_in("root/n1"), "b0.json c.json d.json files lock ");
+    make(timed(1));
+    make(timed(2));
+    make(timed(3));
+    assert_string_equal(timed_kept(), "023");
     /* What cannot be listed is not taken for nothing. */
     for (unsigned k = 1; fault_is_due("scandir", k, EIO); k++) {
-        (void)made("e");
+        (void)made(timed(4));
         fault_end();
-        assert_true(is_there("root/n1/b0.json") && is_there(copy_of("first table")));
-        unlink(at("root/n1/e.json"));
+        assert_true(*timed_kept() == '0' && is_there(copy_of("first table")));
+        unlink(at(printed("root/n1/%s.json", timed(4))));
     }
 }
 
@@ -495,7 +491,7 @@ static void want_of_memory_is_no_damage_of_node_json(void **state)
     text[0] = '\0';
     json_t *manifest = NULL;
     fault_set("json", 1, ENOMEM);
-    assert_int_equal(manifest_read(at("data"), "node.json", &manifest, text), ERR_NO_MEMORY);
+    assert_int_equal(manifest_read(NULL, at("data"), "node.json", &manifest, text), ERR_NO_MEMORY);
     assert_string_equal(text, "out of memory");
 }
 
@@ -520,8 +516,8 @@ static void a_check_compares_whole_hashes_and_names(void **state)
     hash_spoil("root/n1", member_at(manifest, "files/0"));
     hash_spoil("root/n1", member_at(manifest, "files/1"));
     json_integer_set(member_at(manifest, "files/2/bytes"), 5000000000);
-    assert_int_equal(manifest_write(at("root/n1"), manifest, text), COLUMBA_OK);
-    assert_int_equal(backup_check(at("root"), &watch, &result, &backups, text), COLUMBA_OK);
+    assert_int_equal(manifest_write(NULL, at("root/n1"), manifest, text), COLUMBA_OK);
+    assert_int_equal(backup_check(NULL, at("root"), &watch, &result, &backups, text), COLUMBA_OK);
     assert_like(shown_at(backups, ""), "({*,damaged:2,label:a,lacks:(n10),nodes:(n1),*})");
     assert_int_equal(result.bytes, 5000000000 + STORE_BYTES - strlen("now"));
     json_decref(backups);
@@ -618,7 +614,7 @@ static void all_files_that_no_backup_names_go(void **state)
     file_put("root/n1/files/z", "");
     make("a");
     assert_false(is_there("root/n1/files/0") || is_there("root/n1/files/z"));
-    fault_set("scandir", 2, EIO); /* behind that of the manifests */
+    fault_set("scandir", 3, EIO); /* behind those of the root and the manifests */
     assert_int_equal(made("b"), ERR_IO);
     assert_like(text, "cannot read */data/backup: Input/output error");
 }
@@ -652,6 +648,7 @@ static void the_log_of_an_old_store_and_many_backups_are_counted_in_full(void **
 }
 
 int test_backup_restore(void);
+int test_backup_retention(void);
 int test_backup_sets(void);
 int test_backup_snapshots(void);
 
@@ -687,5 +684,6 @@ int main(void)
         TEST(the_log_of_an_old_store_and_many_backups_are_counted_in_full),
     };
     const int failed = cmocka_run_group_tests(tests, NULL, NULL);
-    return failed + test_backup_snapshots() + test_backup_sets() + test_backup_restore();
+    return failed + test_backup_snapshots() + test_backup_sets() + test_backup_restore() +
+           test_backup_retention();
 }

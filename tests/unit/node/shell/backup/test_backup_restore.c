@@ -134,7 +134,7 @@ static void logs_and_what_was_under_way_are_as_of_earlier_starts_and_hints_are_g
 static const char *first_file_of(const char *label)
 {
     json_t *manifest = NULL;
-    assert_int_equal(manifest_read(at("root/a"), printed("%s.json", label), &manifest, text),
+    assert_int_equal(manifest_read(NULL, at("root/a"), printed("%s.json", label), &manifest, text),
                      COLUMBA_OK);
     const char *name = printed("root/a/files/%s", shown_at(manifest, "files/0/hash"));
     json_decref(manifest);
@@ -152,7 +152,7 @@ static void first_file_rot(const char *label, off_t offset)
     close(file);
     assert_int_equal(rename(at(first_file_of(label)), at(printed("root/a/files/%s", hash))), 0);
     json_string_set(member_at(manifest, "files/0/hash"), hash);
-    assert_int_equal(manifest_write(at("root/a"), manifest, text), COLUMBA_OK);
+    assert_int_equal(manifest_write(NULL, at("root/a"), manifest, text), COLUMBA_OK);
     json_decref(manifest);
 }
 
@@ -344,10 +344,10 @@ static void what_does_not_fit_is_refused_and_leaves_nothing(void **state)
     assert_true(tree_remove(at("new")));
     json_t *manifest = json_load_file(at("root/a/1.json"), 0, NULL);
     json_array_append(member_at(manifest, "files"), manifest_file(manifest, "CURRENT"));
-    assert_int_equal(manifest_write(at("root/a"), manifest, text), COLUMBA_OK);
+    assert_int_equal(manifest_write(NULL, at("root/a"), manifest, text), COLUMBA_OK);
     assert_refused(ONE, ERR_IO, "cannot create */CURRENT: File exists");
     hash_spoil("root/a", member_at(manifest, "files/0"));
-    assert_int_equal(manifest_write(at("root/a"), manifest, text), COLUMBA_OK);
+    assert_int_equal(manifest_write(NULL, at("root/a"), manifest, text), COLUMBA_OK);
     json_decref(manifest);
     assert_refused(ONE, ERR_CORRUPT, "*/root/a/files/* was altered after it was written");
 }
@@ -356,7 +356,7 @@ static void what_one_node_has_wrong_is_not_made_up_for_by_the_next(void **state)
 {
     (void)state;
     for (unsigned old = 0; old < 2; old++) {
-        data_open(old == 0 ? "a" : "b", old == 0 ? "a" : "b", TWO);
+        data_open(old == 0 ? "a" : "b", old == 0 ? "a" : "b", TWO ONE_COPY);
         message_write(0, 1, "hello");
         back_up("1");
         write_one(SPACE_LOCAL, old == 0 ? id_bound_key() : local_meta_key("x"), slice_of_text("?"));
@@ -374,9 +374,76 @@ static void what_one_node_has_wrong_is_not_made_up_for_by_the_next(void **state)
     assert_refused(ONE, ERR_CORRUPT, "the backup in */root/a cannot be opened: *");
     json_t *manifest = json_load_file(at("root/a/1.json"), 0, NULL);
     json_object_del(member_at(manifest, "record"), "keyspace");
-    assert_int_equal(manifest_write(at("root/a"), manifest, text), COLUMBA_OK);
+    assert_int_equal(manifest_write(NULL, at("root/a"), manifest, text), COLUMBA_OK);
     assert_refused(ONE, ERR_CONFIGURATION, "* is a backup of keyspace \\?, *");
     json_decref(manifest);
+}
+
+/* Each row is on two of the three nodes. */
+static void three_back_up(void)
+{
+    assert_true(tree_remove(at("root")));
+    for (unsigned i = 0; i < 3; i++) {
+        const char name[] = {(char)('a' + i), '\0'};
+        data_open(name, name, THREE);
+        message_write(i, 1, "kept");
+        message_write((i + 1) % 3, 1, "kept");
+        if (i == 2) {
+            ring_agree(ring_of(2, 60, 0));
+        }
+        back_up("1");
+    }
+    data_close();
+}
+
+static void a_damaged_part_is_skipped_while_the_others_are_a_quorum(void **state)
+{
+    (void)state;
+    enum { ALTERED, MISSING, COPIED_CORRUPT };
+    for (unsigned damage = ALTERED; damage <= COPIED_CORRUPT; damage++) {
+        three_back_up();
+        if (damage == ALTERED) {
+            file_put(first_file_of("1"), "another");
+        } else if (damage == MISSING) {
+            unlink(at(first_file_of("1")));
+        } else {
+            first_file_rot("1", 10);
+        }
+        restore("a", ONE);
+        assert_int_equal(logged("WARN*skipping one node's part*"), 1);
+        for (unsigned i = 0; i < 3; i++) {
+            assert_string_equal(message_read(i), "kept");
+        }
+        assert_string_equal(keyspaces_shown(), "60; 0; 1");
+        data_close();
+        assert_true(tree_remove(at("new")) && tree_remove(at("root/b/files")));
+        assert_int_not_equal(restored("a", ONE), COLUMBA_OK);
+        assert_int_equal(logged("WARN*not a quorum*"), 1);
+        assert_true(tree_remove(at("a")));
+    }
+}
+
+static void the_part_of_a_rebuilding_node_makes_no_quorum(void **state)
+{
+    (void)state;
+    data_open("a", "a", THREE);
+    back_up("1");
+    data_open("b", "b", THREE);
+    assert_int_equal(directory_rebuild(&data.directory, text), COLUMBA_OK);
+    back_up("1");
+    assert_refused(ONE, ERR_NOT_FOUND, "there is no backup * that covers enough nodes");
+}
+
+static void one_restored_node_does_not_raise_its_clusters_format(void **state)
+{
+    (void)state;
+    three_back_up();
+    manifest_change("a", "1", "data_format", CLUSTER_FORMAT_MAX);
+    asked.rebuilds = true;
+    restore("a", THREE);
+    const struct upgrade_view view = {true, true, data.directory.formats};
+    assert_int_equal(upgrade_next(formats_oldest(CLUSTER_FORMAT_MAX), &view, 1).stored,
+                     CLUSTER_FORMAT_MIN);
 }
 
 static void it_is_told_which_backup_it_is_and_what_that_lacks(void **state)
@@ -620,6 +687,9 @@ int test_backup_restore(void)
         TEST(a_ring_that_says_nothing_of_keyspaces_is_left_and_a_damaged_one_refused),
         TEST(what_does_not_fit_is_refused_and_leaves_nothing),
         TEST(what_one_node_has_wrong_is_not_made_up_for_by_the_next),
+        TEST(a_damaged_part_is_skipped_while_the_others_are_a_quorum),
+        TEST(the_part_of_a_rebuilding_node_makes_no_quorum),
+        TEST(one_restored_node_does_not_raise_its_clusters_format),
         TEST(it_is_told_which_backup_it_is_and_what_that_lacks),
         TEST(no_node_starts_with_what_an_interrupted_restore_left),
         TEST(whichever_write_fails_all_is_there_or_no_node_starts),

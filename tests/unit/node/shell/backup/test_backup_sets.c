@@ -90,7 +90,8 @@ static void put(const char *nodes, const char *label, json_int_t taken_ms, int j
             "label", label, "taken_ms", taken_ms, "closed_ms", taken_ms + 5, "store", store,
             "log_end", taken_ms, "journal_after", journal_after, "record", record, "files",
             entry_put(*node, "000001.sst", "table"), entry_put(*node, "JOURNAL", label));
-        assert_int_equal(manifest_write(at(printed("%c", *node)), manifest, text), COLUMBA_OK);
+        assert_int_equal(manifest_write(NULL, at(printed("%c", *node)), manifest, text),
+                         COLUMBA_OK);
         json_decref(manifest);
     }
 }
@@ -116,13 +117,13 @@ static const char *set_shown(enum columba_error error)
 static const char *found(const char *label)
 {
     backup_set_clear(&set);
-    return set_shown(backup_set_find(place, label, &set, text));
+    return set_shown(backup_set_find(NULL, place, label, &set, text));
 }
 
 static const char *found_until(uint64_t unix_ms)
 {
     backup_set_clear(&set);
-    return set_shown(backup_set_until(place, unix_ms, &set, text));
+    return set_shown(backup_set_until(NULL, place, unix_ms, &set, text));
 }
 
 static void a_backup_may_lack_as_many_nodes_as_a_quorum_can_do_without(void **state)
@@ -165,9 +166,9 @@ static void without_a_label_it_is_the_newest_that_enough_nodes_have(void **state
     assert_like(text, "*/c/mid.json was altered after it was written, or is not a manifest");
     assert_like(found("mid"), "CORRUPT: */c/mid.json was altered*");
     assert_like(found_until(150), "CORRUPT: */c/mid.json was altered*");
-    assert_int_equal(backup_set_find(at("none"), NULL, &set, text), ERR_IO);
+    assert_int_equal(backup_set_find(NULL, at("none"), NULL, &set, text), ERR_IO);
     assert_like(text, "cannot read */none: No such file or directory");
-    assert_int_equal(backup_set_until(at("none"), 1, &set, text), ERR_IO);
+    assert_int_equal(backup_set_until(NULL, at("none"), 1, &set, text), ERR_IO);
 }
 
 static void one_that_is_too_little_for_a_keyspace_is_taken_only_if_it_is_asked_for(void **state)
@@ -283,7 +284,7 @@ static const char *checked(const char *root, uint64_t stop_at)
     json_t *backups = NULL;
     memset(&seen, 0, sizeof seen);
     seen.stop_at = stop_at;
-    const enum columba_error error = backup_check(root, &watch, &result, &backups, text);
+    const enum columba_error error = backup_check(NULL, root, &watch, &result, &backups, text);
     const char *shown = printed("%s %u %u %s", error_name(error), (unsigned)result.files,
                                 (unsigned)result.bytes, shown_at(backups, ""));
     json_decref(backups);
@@ -360,7 +361,7 @@ static void manifests_are_the_folders_json_files_by_their_time(void **state)
     file_put("a/.hidden.json", "");
     file_put("a/t.json.new", "");
     memset(&seen, 0, sizeof seen);
-    json_t *all = manifests_of(at("a"), wrong_see, NULL);
+    json_t *all = manifests_of(NULL, at("a"), wrong_see, NULL);
     assert_like(shown_at(all, ""), "*label:q*label:s*label:p*label:r*");
     assert_string_equal(seen.wrong, "");
     json_t *manifest = json_array_get(all, 0);
@@ -379,8 +380,8 @@ static void manifests_are_the_folders_json_files_by_their_time(void **state)
         json_integer_set(member_at(manifest, "format"), cases[i].format);
         json_string_set(member_at(manifest, "files/0/name"),
                         printed("%0*d", cases[i].name_bytes, 1));
-        assert_int_equal(manifest_write(place, manifest, text), COLUMBA_OK);
-        assert_int_equal(manifest_read(place, "q.json", &read, text), cases[i].error);
+        assert_int_equal(manifest_write(NULL, place, manifest, text), COLUMBA_OK);
+        assert_int_equal(manifest_read(NULL, place, "q.json", &read, text), cases[i].error);
         json_decref(read);
     }
     json_decref(all);

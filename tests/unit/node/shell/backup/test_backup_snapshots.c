@@ -116,6 +116,7 @@ static void a_backup_of_a_snapshot_is_of_then(void **state)
     assert_int_equal(made("a"), ERR_NOT_FOUND);
     assert_string_equal(text, "there is no snapshot a");
     assert_int_equal(snapshot("a"), COLUMBA_OK);
+    file_put("data/snapshots/a/node.json", file_text("data/node.json")); /* undated, as 0.2.0's */
     const struct timespec then[2] = {{5000000, 234000000}, {5000000, 234000000}};
     assert_int_equal(utimensat(AT_FDCWD, at("data/snapshots/a/node.json"), then, 0), 0);
     file_put("data/node.json", "{\"cluster\": \"c\", \"node\": \"later\"}");
@@ -126,7 +127,7 @@ static void a_backup_of_a_snapshot_is_of_then(void **state)
     assert_int_equal(result.copied_files, 2);
     assert_whole("a", 0);
     assert_string_equal(manifest_says("a", "log_end"), "0");
-    assert_like(manifest_says("a", ""), "{closed_ms:5000000234,*,node:n1,*,taken_ms:5000000234}");
+    assert_like(manifest_says("a", ""), "{closed_ms:5000000234,*,node:n1,*,taken_ms:5000000234,*}");
 
     unlink(at("root/n1/a.json")); /* the draft is of another snapshot of that name */
     assert_int_equal(utimensat(AT_FDCWD, at("data/snapshots/a/node.json"), NULL, 0), 0);

@@ -45,9 +45,9 @@ static json_t *manifest_made(void)
 static enum columba_error written_and_read(json_t *manifest)
 {
     json_t *read = NULL;
-    assert_int_equal(manifest_write(directory, manifest, text), COLUMBA_OK);
+    assert_int_equal(manifest_write(NULL, directory, manifest, text), COLUMBA_OK);
     json_decref(manifest);
-    enum columba_error error = manifest_read(directory, "monday.json", &read, text);
+    enum columba_error error = manifest_read(NULL, directory, "monday.json", &read, text);
     json_decref(read);
     return error;
 }
@@ -56,7 +56,7 @@ static void a_manifest_is_read_as_it_was_written(void **state)
 {
     (void)state;
     assert_int_equal(written_and_read(manifest_made()), COLUMBA_OK);
-    json_t *all = manifests_of(directory, NULL, NULL);
+    json_t *all = manifests_of(NULL, directory, NULL, NULL);
     json_t *files = manifests_files(all);
     assert_int_equal(json_integer_value(json_object_get(files, HASH)), 7);
     json_decref(files);
@@ -79,7 +79,7 @@ static enum columba_error read_with(const char *label, const char *member)
     fprintf(file, "{%s, \"label\": \"%s\", \"hash\": \"%s\", %s, \"format\": 3, \"files\": []}",
             member, label, sodium_bin2hex(hash_text, sizeof hash_text, hash, sizeof hash), record);
     fclose(file);
-    const enum columba_error error = manifest_read(directory, "a.json", &read, text);
+    const enum columba_error error = manifest_read(NULL, directory, "a.json", &read, text);
     json_decref(read);
     return error;
 }
@@ -97,11 +97,11 @@ static void whatever_is_changed_in_it_is_noticed(void **state)
     json_t *cut = manifest_made(), *read = NULL;
     char path[PATH_MAX];
     snprintf(path, sizeof path, "%s/monday.json", directory);
-    assert_int_equal(manifest_write(directory, cut, text), COLUMBA_OK);
+    assert_int_equal(manifest_write(NULL, directory, cut, text), COLUMBA_OK);
     json_object_set_new(cut, "hash",
                         json_stringn(json_string_value(json_object_get(cut, "hash")), 63));
     assert_int_equal(json_dump_file(cut, path, 0), 0);
-    assert_int_equal(manifest_read(directory, "monday.json", &read, text), ERR_CORRUPT);
+    assert_int_equal(manifest_read(NULL, directory, "monday.json", &read, text), ERR_CORRUPT);
     json_decref(cut);
     json_t *numbers = json_pack("{s:i}", "log_end", -1);
     assert_int_equal(manifest_number(numbers, "log_end"), 0);
@@ -249,12 +249,12 @@ static void backups_look(void)
     char said[ENGINE_TEXT_MAX_BYTES];
     for (size_t i = 0; i < 2; i++) {
         struct backup_set set;
-        if (backup_set_find(directory, labels[i], &set, text) == COLUMBA_OK) {
+        if (backup_set_find(NULL, directory, labels[i], &set, text) == COLUMBA_OK) {
             assert_true(json_array_size(set.members) > 0);
             backup_set_clear(&set);
         }
     }
-    assert_int_equal(backup_check(directory, &watch, &result, &backups, said), COLUMBA_OK);
+    assert_int_equal(backup_check(NULL, directory, &watch, &result, &backups, said), COLUMBA_OK);
     json_decref(backups);
 }
 
@@ -274,7 +274,7 @@ static void whatever_a_manifest_says_harms_nobody(void **state)
         if (!json_is_string(json_object_get(manifest, "label"))) {
             json_object_set_new(manifest, "label", json_string("monday"));
         }
-        (void)manifest_write(folder, manifest, text); /* a label may be no file's name */
+        (void)manifest_write(NULL, folder, manifest, text); /* a label may be no file's name */
         json_decref(manifest);
         backups_look();
     }

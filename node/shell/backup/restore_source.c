@@ -1,0 +1,180 @@
+#include "node/shell/backup/restore_source.h"
+
+#include <errno.h>
+#include <fcntl.h>
+#include <stdarg.h>
+#include <sys/stat.h>
+#include <unistd.h>
+
+#include "node/shell/backup/journal.h"
+#include "node/shell/backup/manifest.h"
+#include "node/shell/os/path.h"
+#include "node/shell/storage/storage.h"
+#include "node/store/files/store_files.h"
+
+__attribute__((format(printf, 3, 4))) static enum columba_error source_fail(
+    struct restore_source *source, enum columba_error error, const char *format, ...)
+{
+    va_list arguments;
+    va_start(arguments, format);
+    vsnprintf(source->text, CONFIG_PROBLEM_BYTES, format, arguments);
+    va_end(arguments);
+    return error;
+}
+
+static enum columba_error io_fail(struct restore_source *source, const char *what, const char *path)
+{
+    return source_fail(source, error_is_full_disk(errno) ? ERR_DISK_FULL : ERR_IO,
+                       "cannot %s %.400s: %s", what, path, destination_problem(source->s3));
+}
+
+static bool go_on(void *context, uint64_t bytes)
+{
+    (void)context;
+    (void)bytes;
+    return true;
+}
+
+/* `copy` as of file_hash. */
+static enum columba_error file_compare(struct restore_source *source, const char *path,
+                                       const char *hash, int copy)
+{
+    char is[FILE_HASH_TEXT_BYTES];
+    if (destination_hash(source->s3, path, copy, go_on, NULL, is) != COLUMBA_OK) {
+        source->is_damaged = errno == ENOENT || errno == EIO;
+        return io_fail(source, copy < 0 || errno == ENOENT ? "read" : "copy", path);
+    }
+    return strcmp(is, hash) == 0
+               ? COLUMBA_OK
+               : source_fail(source, ERR_CORRUPT, "%.400s was altered after it was written", path);
+}
+
+/* Returns its hash. */
+static const char *file_locate(const json_t *member, const json_t *file, char out_path[PATH_MAX])
+{
+    const char *hash = json_string_value(json_object_get(file, "hash"));
+    path_print(out_path, "%s/files/%s", json_string_value(json_object_get(member, "folder")), hash);
+    return hash;
+}
+
+/* Only tables are never written to by a store that is opened: through a link the backup would be.
+ */
+static enum columba_error file_place(struct restore_source *source, const json_t *member,
+                                     const json_t *file, const char *store)
+{
+    char from[PATH_MAX];
+    char to[PATH_MAX];
+    const char *name = json_string_value(json_object_get(file, "name"));
+    const char *hash = file_locate(member, file, from);
+    path_print(to, "%s/%s", store, name);
+    if (store_file_is_table(name) && !path_is_s3(from)) {
+        return symlink(from, to) == 0 ? file_compare(source, from, hash, -1)
+                                      : io_fail(source, "create", to);
+    }
+    int copy = open(to, O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, 0640);
+    if (copy < 0) {
+        return io_fail(source, "create", to);
+    }
+    enum columba_error error = file_compare(source, from, hash, copy);
+    close(copy);
+    return error;
+}
+
+/* A store as it was. */
+static enum columba_error member_place(struct restore_source *source, const json_t *member,
+                                       const char *store)
+{
+    const json_t *manifest = json_object_get(member, "manifest");
+    const json_t *journal = manifest_file(manifest, JOURNAL_NAME);
+    enum columba_error error =
+        mkdir(store, 0750) == 0 ? COLUMBA_OK : io_fail(source, "create", store);
+    size_t i;
+    const json_t *file;
+    json_array_foreach(json_object_get(manifest, "files"), i, file)
+    {
+        if (error == COLUMBA_OK && file != journal) {
+            error = file_place(source, member, file, store);
+        }
+    }
+    return error;
+}
+
+static enum columba_error journal_fetch(struct restore_source *source, const json_t *member,
+                                        const json_t *journal, const char *store,
+                                        char out_path[PATH_MAX])
+{
+    const char *hash = file_locate(member, journal, out_path);
+    if (!path_is_s3(out_path)) {
+        return file_compare(source, out_path, hash, -1);
+    }
+    path_print(out_path, "%s/" JOURNAL_NAME, store);
+    (void)unlink(out_path); /* the previous one */
+    return file_place(source, member, journal, store);
+}
+
+static enum columba_error journal_apply(struct restore_source *source, const json_t *member,
+                                        const json_t *journal, const char *store,
+                                        struct engine *engine)
+{
+    char path[PATH_MAX];
+    struct journal opened;
+    enum columba_error error = journal_fetch(source, member, journal, store, path);
+    if (error == COLUMBA_OK) {
+        error = file_cipher_open(&opened.cipher, source->options->config->data_keys, path,
+                                 source->text);
+    }
+    if (error != COLUMBA_OK) {
+        return error;
+    }
+    opened.file = fopen(path, "re");
+    if (opened.file == NULL) {
+        return io_fail(source, "read", path);
+    }
+    error = journal_replay(&opened, engine, source->options->until_ms);
+    fclose(opened.file);
+    error = error == COLUMBA_OK ? engine->table->flush(engine) : error;
+    return error == COLUMBA_OK
+               ? error
+               : source_fail(source, error, "the journal %.400s cannot be applied: %s", path,
+                             error_text(error));
+}
+
+/* As if the old node had been killed at that moment. */
+static enum columba_error member_roll(struct restore_source *source, const json_t *member,
+                                      const char *store)
+{
+    struct engine *engine;
+    size_t i;
+    const json_t *journal;
+    enum columba_error error =
+        storage_open_to_fill(source->options->config, store, &engine, source->text);
+    if (error != COLUMBA_OK) {
+        return error;
+    }
+    json_array_foreach(json_object_get(member, "journals"), i, journal)
+    {
+        error = error == COLUMBA_OK ? journal_apply(source, member, journal, store, engine) : error;
+    }
+    engine->table->close(engine);
+    return error;
+}
+
+enum columba_error restore_source_open(struct restore_source *source, const json_t *member,
+                                       const char *store, struct engine **out_engine)
+{
+    char said[ENGINE_TEXT_MAX_BYTES];
+    enum columba_error error = member_place(source, member, store);
+    if (error == COLUMBA_OK && source->options->until_ms != 0) {
+        error = member_roll(source, member, store);
+    }
+    if (error == COLUMBA_OK) {
+        error = storage_open_to_read(store, source->options->config->data_keys, READING_TO_COPY,
+                                     out_engine, said);
+        if (error != COLUMBA_OK) {
+            source_fail(source, error, "the backup in %.300s cannot be opened: %.400s",
+                        json_string_value(json_object_get(member, "folder")), said);
+        }
+    }
+    source->is_damaged |= error == ERR_CORRUPT;
+    return error;
+}

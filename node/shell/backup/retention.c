@@ -1,0 +1,101 @@
+#include "node/shell/backup/retention.h"
+
+#include <fnmatch.h>
+#include <string.h>
+
+#include "base/wall_clock.h"
+#include "node/shell/backup/backup_set.h"
+#include "node/shell/backup/lineage.h"
+#include "node/shell/backup/manifest.h"
+#include "node/shell/os/path.h"
+
+/* Other nodes may fail to take the backup that this node has just taken. */
+#define KEPT_MIN 2u
+#define DIGITS "[0-9][0-9]"
+/* What `columbactl backup` names a backup without --label. */
+#define TIME_LABEL DIGITS DIGITS "-" DIGITS "-" DIGITS "T" DIGITS "-" DIGITS "-" DIGITS "Z"
+
+/* `rank` is 1 for the newest backup. */
+static bool is_expired(const struct backup_order *order, const json_t *manifest, size_t rank)
+{
+    const uint64_t now_ms = wall_clock_ms();
+    const uint64_t taken_ms = manifest_number(manifest, "taken_ms");
+    const uint64_t age_ms = now_ms > taken_ms ? now_ms - taken_ms : 0;
+    return rank > KEPT_MIN && rank > order->keep && age_ms >= order->keep_ms;
+}
+
+static void expired_remove(const struct backup_order *order, const char *folder,
+                           const json_t *parts, const json_t *verified)
+{
+    struct backup_set restorable = backup_set_newest(parts);
+    const json_t *newest = json_object_get(json_array_get(restorable.members, 0), "manifest");
+    size_t rank = 0;
+    for (size_t i = json_array_size(parts); i > 0 && !restorable.lacked_memory; i--) {
+        const json_t *part = json_array_get(parts, i - 1);
+        const json_t *manifest = json_object_get(part, "manifest");
+        const char *label = json_string_value(json_object_get(manifest, "label"));
+        if (strcmp(json_string_value(json_object_get(part, "folder")), folder) != 0 ||
+            fnmatch(TIME_LABEL, label, 0) != 0) {
+            continue;
+        }
+        rank++;
+        if (is_expired(order, manifest, rank) && !manifests_belong_together(manifest, newest) &&
+            !manifests_belong_together(manifest, verified)) {
+            char path[PATH_MAX];
+            path_print(path, "%s/%s.json", folder, label);
+            (void)destination_remove(order->s3, path);
+        }
+    }
+    backup_set_clear(&restorable);
+}
+
+static void manifests_prune(const struct backup_order *order, const char *folder,
+                            const json_t *record)
+{
+    char problem[MANIFEST_TEXT_BYTES];
+    const json_t *rival;
+    json_t *parts = backup_parts_list(order->s3, order->root, problem);
+    json_t *own = lineage_select(record, parts, &rival);
+    json_t *verification = backup_verification_read(order->s3, order->root);
+    /* An unreadable manifest may belong to the only restorable backup. */
+    struct backup_set restorable = backup_set_newest(own);
+    if (verification != NULL && (*problem == '\0' || restorable.members != NULL)) {
+        expired_remove(order, folder, own, json_object_get(verification, "backup"));
+    }
+    backup_set_clear(&restorable);
+    json_decref(verification);
+    json_decref(own);
+    json_decref(parts);
+}
+
+static void files_prune(struct s3 *s3, const char *folder)
+{
+    char files[PATH_MAX];
+    path_print(files, "%s/files", folder);
+    json_t *named = manifests_files_in(s3, folder);
+    json_t *names = named == NULL ? NULL : destination_list(s3, files);
+    for (size_t i = 0; i < json_array_size(names); i++) {
+        char path[PATH_MAX];
+        const char *name = json_string_value(json_array_get(names, i));
+        path_print(path, "%s/%s", files, name);
+        if (json_object_get(named, name) == NULL) {
+            (void)destination_remove(s3, path);
+        }
+    }
+    json_decref(names);
+    json_decref(named);
+}
+
+void retention_apply(const struct backup_order *order, const json_t *record)
+{
+    char folder[PATH_MAX];
+    path_print(folder, "%s/%s", order->root, order->node);
+    if (order->keep > 0 || order->keep_ms > 0) {
+        manifests_prune(order, folder, record);
+        /* Files go only when no power failure can bring their manifest back. */
+        if (!destination_sync(folder)) {
+            return;
+        }
+    }
+    files_prune(order->s3, folder);
+}
