@@ -9,8 +9,10 @@
 #include <stdlib.h>
 #include <strings.h>
 #include <sys/stat.h>
+#include <unistd.h>
 
 #include "base/limits.h"
+#include "base/s3_address.h"
 #include "base/utf8.h"
 #include "tools/columbactl/init_folder.h"
 #include "tools/common/folder.h"
@@ -35,6 +37,10 @@ struct init_options {
     char *nodes_per_host;
     char *memory;
     char *backup_directory;
+    char *s3_endpoint;
+    char *s3_region;
+    char *s3_credentials;
+    char *keys;
     int is_in_place;
 };
 
@@ -83,6 +89,34 @@ static bool is_made_of(const char *text, const char *allowed, size_t max_bytes)
     return size > 0 && size <= max_bytes && text[size] == '\0';
 }
 
+/* NULL: there is none. */
+static const char *s3_problem(const struct init_plan *plan)
+{
+    if (plan->backup_directory == NULL || !path_is_s3(plan->backup_directory)) {
+        return plan->s3_endpoint || plan->s3_region || plan->s3_credentials
+                   ? "the --s3 options need --backup-directory s3://BUCKET/PREFIX"
+                   : NULL;
+    }
+    if (!is_made_of(plan->backup_directory + strlen(S3_SCHEME), PLAIN "/", FOLDER_MAX_BYTES)) {
+        return "--backup-directory must be s3://BUCKET/PREFIX, of letters, digits, '-', '_' and "
+               "'.'";
+    }
+    if (plan->s3_endpoint == NULL || !s3_endpoint_is_valid(plan->s3_endpoint)) {
+        return "S3 needs --s3-endpoint with " S3_ENDPOINT_FORM;
+    }
+    if (plan->s3_region != NULL && !is_made_of(plan->s3_region, PLAIN, NODE_NAME_MAX_BYTES)) {
+        return "--s3-region must be a name such as eu-west-1";
+    }
+    return plan->s3_credentials == NULL ? "S3 needs --s3-credentials FILE" : NULL;
+}
+
+static bool has_data_keys(const char *folder)
+{
+    char path[PATH_MAX];
+    snprintf(path, sizeof path, "%s/data.keys", folder);
+    return access(path, F_OK) == 0;
+}
+
 static enum tool_exit plan_check(struct tool *tool, const struct init_plan *plan)
 {
     const char *backups = plan->backup_directory;
@@ -99,8 +133,12 @@ static enum tool_exit plan_check(struct tool *tool, const struct init_plan *plan
         return tool_wrong(tool, "--name must be 1 to %u letters, digits, '-', '_' or '.'",
                           NODE_NAME_MAX_BYTES);
     }
-    if (backups != NULL && (backups[0] != '/' || backups[1] == '\0' ||
-                            !is_made_of(backups, PLAIN "/", FOLDER_MAX_BYTES))) {
+    if (s3_problem(plan) != NULL) {
+        return tool_wrong(tool, "%s", s3_problem(plan));
+    }
+    if (backups != NULL && !path_is_s3(backups) &&
+        (backups[0] != '/' || backups[1] == '\0' ||
+         !is_made_of(backups, PLAIN "/", FOLDER_MAX_BYTES))) {
         return tool_wrong(tool, "--backup-directory must be an absolute path of letters, digits, "
                                 "'-', '_' and '.', as in /mnt/backup/columba");
     }
@@ -146,14 +184,20 @@ static enum tool_exit plan_make(struct tool *tool, const struct init_options *op
                                 struct init_plan *plan)
 {
     const unsigned hosts = (unsigned)tool->argument_count;
-    *plan = (struct init_plan){.cluster_name = options->name ? options->name : "columba",
-                               .backup_directory = options->backup_directory,
-                               .hosts = tool->arguments,
-                               .host_count = hosts,
-                               .nodes_per_host = 1,
-                               .replication = hosts < 3 ? hosts : 3,
-                               .port = 7411,
-                               .is_in_place = options->is_in_place != 0};
+    *plan =
+        (struct init_plan){.cluster_name = options->name ? options->name : "columba",
+                           .backup_directory = options->backup_directory,
+                           .s3_endpoint = options->s3_endpoint,
+                           .s3_region = options->s3_region,
+                           .s3_credentials = options->s3_credentials,
+                           .old_keys = options->keys,
+                           .has_data_keys = options->keys != NULL && has_data_keys(options->keys),
+                           .hosts = tool->arguments,
+                           .host_count = hosts,
+                           .nodes_per_host = 1,
+                           .replication = hosts < 3 ? hosts : 3,
+                           .port = 7411,
+                           .is_in_place = options->is_in_place != 0};
     if (plan->backup_directory == NULL && !plan->is_in_place) {
         plan->backup_directory = "/var/backups/columba";
     }
@@ -192,7 +236,7 @@ static void steps_print(const struct init_plan *plan)
     if (plan->replication < 3) {
         puts("With fewer than 3 replicas, requests fail while a host is down.");
     }
-    if (!plan->is_in_place) {
+    if (!plan->is_in_place && plan->s3_endpoint == NULL) {
         printf("Hourly backups go to %s: mount shared storage there.\n", plan->backup_directory);
     }
     fputs("\nTo start and check the cluster:\n\n  cd ", stdout);
@@ -203,6 +247,11 @@ static void steps_print(const struct init_plan *plan)
                "    scp hosts/$h/* \"root@[$h]:/etc/columba/\" && ssh root@$h /etc/columba/start\n"
                "  done");
     puts("  . ./env && columbactl status");
+    if (plan->old_keys != NULL) {
+        puts(plan->is_in_place
+                 ? "\nTo restore a backup, first run each columbad with --restore DIRECTORY."
+                 : "\nTo restore the newest backup, run /etc/columba/start --restore instead.");
+    }
 }
 
 /* ---- the folder ---- */
@@ -279,7 +328,15 @@ enum tool_exit init_run(struct tool *tool, int argc, const char **argv)
         {"memory", 0, POPT_ARG_STRING, &options.memory, 0,
          "memory that a host's nodes share, in MiB or GiB", "SIZE"},
         {"backup-directory", 0, POPT_ARG_STRING, &options.backup_directory, 0,
-         "where the hosts store backups (default: /var/backups/columba)", "DIR"},
+         "path or s3://BUCKET/PREFIX for backups (default: /var/backups/columba)", "DIR"},
+        {"s3-endpoint", 0, POPT_ARG_STRING, &options.s3_endpoint, 0, "address of the S3 store",
+         "URL"},
+        {"s3-region", 0, POPT_ARG_STRING, &options.s3_region, 0,
+         "the bucket's region (default: us-east-1)", "NAME"},
+        {"s3-credentials", 0, POPT_ARG_STRING, &options.s3_credentials, 0,
+         "AWS credentials file with one profile, to copy to the hosts", "FILE"},
+        {"keys", 0, POPT_ARG_STRING, &options.keys, 0,
+         "reuse this keys folder, to restore its cluster", "DIR"},
         {"in-place", 0, POPT_ARG_NONE, &options.is_in_place, 0,
          "for a trial: keep data and backups in the new folder, and write no systemd files", NULL},
         POPT_TABLEEND,
@@ -295,5 +352,9 @@ enum tool_exit init_run(struct tool *tool, int argc, const char **argv)
     free(options.nodes_per_host);
     free(options.memory);
     free(options.backup_directory);
+    free(options.s3_endpoint);
+    free(options.s3_region);
+    free(options.s3_credentials);
+    free(options.keys);
     return result;
 }

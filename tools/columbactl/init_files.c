@@ -84,6 +84,16 @@ static void paths_print(FILE *out, const struct init_node *node)
     fputs("backup_directory: '", out);
     quoted_print(out, plan->backup_directory ? plan->backup_directory : plan->directory, "''");
     fputs(plan->backup_directory ? "'\n" : "/backups/columba'\n", out);
+    if (plan->s3_endpoint != NULL) {
+        fprintf(out, "backup_s3_endpoint: '%s'\n", plan->s3_endpoint);
+        path_print(out, node, "backup_s3_credentials", "s3", "credentials");
+    }
+    if (plan->s3_region != NULL) {
+        fprintf(out, "backup_s3_region: '%s'\n", plan->s3_region);
+    }
+    if (plan->has_data_keys) {
+        path_print(out, node, "data_key_file", "data", "keys");
+    }
 }
 
 void init_config_print(FILE *out, const struct init_node *node)
@@ -135,21 +145,44 @@ void init_env_print(FILE *out, const struct init_node *node)
 /* The units themselves come with the package, so that upgrades keep them current. */
 void init_drop_in_print(FILE *out, const struct init_node *node)
 {
+    fputs("[Unit]\nAfter=time-sync.target remote-fs.target\n", out);
+    if (node->plan->s3_endpoint == NULL) {
+        fprintf(out, "\n[Service]\nReadWritePaths=-%s\n", node->plan->backup_directory);
+    }
+}
+
+static void service_print(FILE *out, const struct init_plan *plan, const char *description,
+                          const char *command)
+{
     fprintf(out,
-            "[Unit]\nAfter=time-sync.target remote-fs.target\n\n"
-            "[Service]\nReadWritePaths=-%s\n",
-            node->plan->backup_directory);
+            "[Unit]\nDescription=%s\n\n"
+            "[Service]\nType=oneshot\nUser=columba\n"
+            "NoNewPrivileges=yes\nProtectSystem=strict\nProtectHome=yes\n"
+            "ExecStart=columbactl --identity /etc/columba/timer.backup --contact ",
+            description);
+    contacts_print(out, plan);
+    fprintf(out, " %s\n", command);
 }
 
 void init_backup_service_print(FILE *out, const struct init_node *node)
 {
-    fputs("[Unit]\nDescription=Backup of the Columba cluster\n\n"
-          "[Service]\nType=oneshot\nUser=columba\n"
-          "NoNewPrivileges=yes\nProtectSystem=strict\nProtectHome=yes\n"
-          "ExecStart=columbactl --identity /etc/columba/timer.backup --contact ",
-          out);
-    contacts_print(out, node->plan);
-    fputs(" backup --keep 48\n", out);
+    service_print(out, node->plan, "Backup of the Columba cluster", "backup --keep 48");
+}
+
+void init_verify_service_print(FILE *out, const struct init_node *node)
+{
+    service_print(out, node->plan, "Verification of the Columba backups", "backup verify");
+}
+
+/* Late in the hour, when the hourly backup is complete. */
+void init_verify_timer_print(FILE *out, const struct init_node *node)
+{
+    const unsigned hosts = node->plan->host_count;
+    fprintf(out,
+            "[Unit]\nDescription=This host's turns at the daily verification of Columba backups\n\n"
+            "[Timer]\nOnCalendar=*-*-%02u/%u 03:40:00 UTC\n\n"
+            "[Install]\nWantedBy=timers.target\n",
+            node->host_index + 1, hosts < BACKUP_HOSTS_MAX ? hosts : BACKUP_HOSTS_MAX);
 }
 
 void init_backup_timer_print(FILE *out, const struct init_node *node)
@@ -162,30 +195,52 @@ void init_backup_timer_print(FILE *out, const struct init_node *node)
             node->host_index, hosts < BACKUP_HOSTS_MAX ? hosts : BACKUP_HOSTS_MAX);
 }
 
-void init_start_print(FILE *out, const struct init_node *node)
+/* systemd would create /var/lib/columba only at the first start, which is after a restore. */
+static void preparation_print(FILE *out, const struct init_node *node)
 {
-    const struct init_plan *plan = node->plan;
-    const unsigned first = node->host_index * plan->nodes_per_host;
+    const char *backups = node->plan->backup_directory;
     fprintf(out,
             "#!/bin/sh\n"
             "# Run as root on %s, after copying this folder's files to /etc/columba.\n"
             "# It can be run again, and does not restart running nodes.\n"
-            "set -eu\ncd /etc/columba\n"
+            "set -eu\ncd /etc/columba\nbackup=\n"
+            "if [ \"${1:-}\" = --restore ]; then\n"
+            "    backup=%s\n    shift\n"
+            "    case ${1:--} in -*) ;; *) backup=$1 && shift ;; esac\n"
+            "elif [ $# -gt 0 ]; then\n"
+            "    echo 'usage: start [--restore [DIRECTORY] [--label LABEL | --until TIME]]' >&2\n"
+            "    exit 1\nfi\n"
             "id columba >/dev/null 2>&1 || systemd-sysusers\n"
-            "[ -d %s ] || install -d -m 750 -o columba -g columba %s\n"
-            "chmod 644 cluster.revoked\n",
-            node->host, plan->backup_directory, plan->backup_directory);
+            "install -d -m 700 -o columba -g columba /var/lib/columba\n"
+            "chmod 644 cluster.revoked\n"
+            "for secret in data.keys s3.credentials; do\n"
+            "    [ ! -e $secret ] || { chown columba: $secret; chmod 600 $secret; }\n"
+            "done\n",
+            node->host, backups);
+    if (node->plan->s3_endpoint == NULL) {
+        fprintf(out, "[ -d %s ] || install -d -m 750 -o columba -g columba %s\n", backups, backups);
+    }
+}
+
+void init_start_print(FILE *out, const struct init_node *node)
+{
+    const struct init_plan *plan = node->plan;
+    const unsigned first = node->host_index * plan->nodes_per_host;
+    preparation_print(out, node);
     for (unsigned i = 0; i < plan->nodes_per_host; i++) {
         const struct init_node own = init_node_at(plan, first + i);
         fprintf(out,
                 "\nchown columba: %s.node\nchmod 600 %s.node\nchmod 644 %s\n"
                 "columbad --config %s --check-config\n"
+                "[ -z \"$backup\" ] ||\n"
+                "    runuser -u columba -- columbad --config %s --restore \"$backup\" \"$@\"\n"
                 "install -D -m 644 columbad.conf /etc/systemd/system/%s.service.d/init.conf\n",
-                own.name, own.name, own.config, own.config, own.unit);
+                own.name, own.name, own.config, own.config, own.config, own.unit);
     }
     if (init_runs_backups(node)) {
         fputs("\nchown columba: timer.backup\nchmod 600 timer.backup\n"
-              "install -m 644 columba-backup.service columba-backup.timer /etc/systemd/system\n",
+              "install -m 644 columba-backup.service columba-backup.timer /etc/systemd/system\n"
+              "install -m 644 columba-verify.service columba-verify.timer /etc/systemd/system\n",
               out);
     }
     fputs("\nsystemctl daemon-reload\nsystemctl enable --now", out);
@@ -193,5 +248,5 @@ void init_start_print(FILE *out, const struct init_node *node)
         const struct init_node own = init_node_at(plan, first + i);
         fprintf(out, " %s", own.unit);
     }
-    fputs(init_runs_backups(node) ? " columba-backup.timer\n" : "\n", out);
+    fputs(init_runs_backups(node) ? " columba-backup.timer columba-verify.timer\n" : "\n", out);
 }

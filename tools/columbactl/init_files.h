@@ -13,6 +13,11 @@ struct init_plan {
     const char *directory; /* absolute */
     const char *cluster_name;
     const char *backup_directory; /* NULL: in `directory` */
+    const char *s3_endpoint;      /* NULL unless backups go to S3, like the next two */
+    const char *s3_region;
+    const char *s3_credentials; /* the file to copy */
+    const char *old_keys;       /* the folder to copy; NULL: new keys */
+    bool has_data_keys;         /* among those */
     const char **hosts;
     unsigned host_count;
     unsigned nodes_per_host;
@@ -46,6 +51,8 @@ init_printer init_env_print;
 init_printer init_drop_in_print;
 init_printer init_backup_service_print;
 init_printer init_backup_timer_print;
+init_printer init_verify_service_print;
+init_printer init_verify_timer_print;
 init_printer init_start_print;
 
 #endif

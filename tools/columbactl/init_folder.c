@@ -12,6 +12,9 @@
 #include "tools/common/folder.h"
 #include "trust/certify.h"
 
+/* The longest revocation list that a node reads. */
+#define KEY_FILE_MAX_BYTES ((size_t)1024 * 1024)
+
 struct writing {
     struct tool *tool;
     struct identity signer;
@@ -81,18 +84,92 @@ static bool identity_create(struct writing *writing, enum certificate_kind kind,
     return is_written;
 }
 
-static bool keys_create(struct writing *writing)
+static bool key_copy(struct writing *writing, const char *from, const char *name, mode_t mode)
 {
-    char revoked[PATH_MAX];
+    char to[PATH_MAX];
+    FILE *file = fopen(from, "re");
+    if (file == NULL) {
+        return failure_report(writing->tool, from, errno);
+    }
+    char *text = calloc(1, KEY_FILE_MAX_BYTES + 1);
+    const size_t size = text == NULL ? 0 : fread(text, 1, KEY_FILE_MAX_BYTES + 1, file);
+    const bool is_copied =
+        text == NULL || ferror(file) || size > KEY_FILE_MAX_BYTES
+            ? failure_report(writing->tool, from, size > KEY_FILE_MAX_BYTES ? EFBIG : errno)
+            : path_join(writing->tool, writing->keys, name, to) &&
+                  identity_file_write_text(writing->tool, to, text, mode, false);
+    if (text != NULL) {
+        sodium_memzero(text, size);
+    }
+    free(text);
+    fclose(file);
+    return is_copied;
+}
+
+/* So that `keys rotate` still renews it. The nodes, `ops` and `timer` already have new ones. */
+static bool identity_copy(void *context, const char *path, enum certificate_kind kind,
+                          const char *name)
+{
+    struct writing *writing = context;
+    char to[PATH_MAX];
+    return identity_file_path(writing->tool, writing->keys, name, certificate_kind_name(kind),
+                              to) &&
+           (kind == CERTIFICATE_NODE || access(to, F_OK) == 0 ||
+            key_copy(writing, path, to + strlen(writing->keys) + 1, 0600));
+}
+
+static bool signer_reuse(struct writing *writing, const struct init_plan *plan)
+{
+    char path[PATH_MAX];
+    char problem[IDENTITY_PROBLEM_BYTES] = "cluster.key holds no signing key";
+    if (!path_join(writing->tool, plan->old_keys, "cluster.key", path)) {
+        return false;
+    }
+    if (identity_load(path, &writing->signer, problem) != COLUMBA_OK ||
+        !writing->signer.has_signing) {
+        tool_say(writing->tool, "%s; --keys needs the old cluster's keys folder", problem);
+        return false;
+    }
+    return !plan->has_data_keys || (path_join(writing->tool, plan->old_keys, "data.keys", path) &&
+                                    key_copy(writing, path, "data.keys", 0600));
+}
+
+static void signer_create(struct writing *writing)
+{
     uint8_t seed[CERTIFY_SEED_BYTES];
     randombytes_buf(seed, sizeof seed);
     certify_cluster(seed, &writing->signer);
     sodium_memzero(seed, sizeof seed);
+}
+
+static bool revocations_write(struct writing *writing, const char *old_keys)
+{
+    char path[PATH_MAX] = "";
+    if (old_keys != NULL && !path_join(writing->tool, old_keys, "cluster.revoked", path)) {
+        return false;
+    }
+    if (access(path, F_OK) == 0) {
+        return key_copy(writing, path, "cluster.revoked", 0644);
+    }
+    return path_join(writing->tool, writing->keys, "cluster.revoked", path) &&
+           identity_file_write_text(writing->tool, path, "", 0644, false);
+}
+
+static bool keys_create(struct writing *writing, const struct init_plan *plan)
+{
+    if (plan->old_keys == NULL) {
+        signer_create(writing);
+    } else if (!signer_reuse(writing, plan)) {
+        return false;
+    }
     return identity_file_write_cluster(writing->tool, writing->keys, &writing->signer, false) &&
-           path_join(writing->tool, writing->keys, "cluster.revoked", revoked) &&
-           identity_file_write_text(writing->tool, revoked, "", 0644, false) &&
+           revocations_write(writing, plan->old_keys) &&
            identity_create(writing, CERTIFICATE_OPERATOR, "ops") &&
-           identity_create(writing, CERTIFICATE_BACKUP, "timer");
+           identity_create(writing, CERTIFICATE_BACKUP, "timer") &&
+           (plan->s3_credentials == NULL ||
+            key_copy(writing, plan->s3_credentials, "s3.credentials", 0600)) &&
+           (plan->old_keys == NULL ||
+            identity_file_each(writing->tool, plan->old_keys, identity_copy, writing));
 }
 
 /* A link, so that copying the host's folder again never undoes a revocation or a rotation. */
@@ -110,7 +187,10 @@ static bool units_write(struct tool *tool, const char *folder, const struct init
         !(key_link(tool, folder, "timer", "backup") &&
           file_write(tool, folder, "columba-backup.service", 0644, init_backup_service_print,
                      node) &&
-          file_write(tool, folder, "columba-backup.timer", 0644, init_backup_timer_print, node))) {
+          file_write(tool, folder, "columba-backup.timer", 0644, init_backup_timer_print, node) &&
+          file_write(tool, folder, "columba-verify.service", 0644, init_verify_service_print,
+                     node) &&
+          file_write(tool, folder, "columba-verify.timer", 0644, init_verify_timer_print, node))) {
         return false;
     }
     return file_write(tool, folder, "columbad.conf", 0644, init_drop_in_print, node) &&
@@ -123,7 +203,9 @@ static bool host_write(struct writing *writing, const struct init_plan *plan, un
     const struct init_node first = init_node_at(plan, first_index);
     char folder[PATH_MAX];
     bool is_written = folder_create(tool, writing->hosts, first.host, folder) &&
-                      key_link(tool, folder, "cluster", "revoked");
+                      key_link(tool, folder, "cluster", "revoked") &&
+                      (!plan->has_data_keys || key_link(tool, folder, "data", "keys")) &&
+                      (plan->s3_credentials == NULL || key_link(tool, folder, "s3", "credentials"));
     for (unsigned i = 0; is_written && i < plan->nodes_per_host; i++) {
         const struct init_node node = init_node_at(plan, first_index + i);
         is_written = identity_create(writing, CERTIFICATE_NODE, node.name) &&
@@ -139,7 +221,7 @@ bool init_folder_fill(struct tool *tool, const struct init_plan *plan)
     const struct init_node first = init_node_at(plan, 0);
     bool is_written = folder_create(tool, plan->directory, "keys", writing.keys) &&
                       folder_create(tool, plan->directory, "hosts", writing.hosts) &&
-                      keys_create(&writing);
+                      keys_create(&writing, plan);
     for (unsigned i = 0; is_written && i < plan->host_count; i++) {
         is_written = host_write(&writing, plan, i * plan->nodes_per_host);
     }
