@@ -1,5 +1,5 @@
 #include <pthread.h>
-#include <memtable/memtablerep.h>
+#include <rocksdb/memtablerep.h>
 #include <sodium.h>
 #include <sys/mman.h>
 
