@@ -13,6 +13,7 @@
 struct upgrades {
     struct random random;
     uint16_t installed[HOSTS_MAX]; /* the format that each host's release supports */
+    uint16_t from;                 /* the format of the release that is replaced */
     bool is_new_cluster;
     bool is_finalized;
     bool is_active; /* on some host */
@@ -52,12 +53,11 @@ static void change_check(const struct host *host)
 {
     struct upgrades *upgrades = host->world->upgrades;
     const struct formats *formats = &host->disk->formats;
-    if (formats->stored > CLUSTER_FORMAT_MIN && !upgrades->is_finalized &&
-        !upgrades->is_new_cluster) {
+    if (formats->stored > upgrades->from && !upgrades->is_finalized && !upgrades->is_new_cluster) {
         findings_add(&host->world->findings, "host %u cannot go back, and nobody has finalized",
                      host->index);
     }
-    if (formats->active > CLUSTER_FORMAT_MIN && !upgrades->is_active) {
+    if (formats->active > upgrades->from && !upgrades->is_active) {
         upgrades->is_active = true;
         activation_check(host, formats->active);
     }
@@ -202,11 +202,11 @@ static void operator_acts(void *context, uint64_t argument)
         return;
     }
     struct host *host = world->hosts[random_under(&upgrades->random, world->plan.node_count)];
-    const bool may_go_back = !world->is_calm && host->disk->formats.stored <= CLUSTER_FORMAT_MIN;
-    if (upgrades->installed[host->index] == CLUSTER_FORMAT_MIN) {
+    const bool may_go_back = !world->is_calm && host->disk->formats.stored <= upgrades->from;
+    if (upgrades->installed[host->index] == upgrades->from) {
         install(host, CLUSTER_FORMAT_MAX);
     } else if (may_go_back && random_chance(&upgrades->random, BACK_PERMILLE)) {
-        install(host, CLUSTER_FORMAT_MIN);
+        install(host, upgrades->from);
     } else if (host->state == HOST_UP) {
         finalize(host);
     }
@@ -224,8 +224,13 @@ struct upgrades *upgrades_create(struct world *world)
     COLUMBA_ASSERT(upgrades != NULL);
     random_stream(&upgrades->random, world->options.seed, STREAM_UPGRADES);
     upgrades->is_new_cluster = random_chance(&upgrades->random, 250);
+    upgrades->from = CLUSTER_FORMAT_MIN;
+    if (!upgrades->is_new_cluster) {
+        upgrades->from +=
+            (uint16_t)(world->options.seed % (CLUSTER_FORMAT_MAX - CLUSTER_FORMAT_MIN));
+    }
     for (uint32_t i = 0; i < world->plan.node_count; i++) {
-        upgrades->installed[i] = upgrades->is_new_cluster ? CLUSTER_FORMAT_MAX : CLUSTER_FORMAT_MIN;
+        upgrades->installed[i] = upgrades->is_new_cluster ? CLUSTER_FORMAT_MAX : upgrades->from;
     }
     if (!upgrades->is_new_cluster) {
         schedule_after(&world->schedule, OPERATOR_MAX_US, operator_acts, world, 0);

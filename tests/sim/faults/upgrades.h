@@ -1,10 +1,10 @@
 /*
- * A rolling upgrade in bad weather (ring/upgrade.h). Hosts begin with the oldest release, which
- * speaks one protocol version and gossips no formats. An operator restarts them with the new one,
+ * A rolling upgrade in bad weather (ring/upgrade.h). Hosts begin with an earlier release, chosen by
+ * the seed; the oldest one gossips no formats. An operator restarts them with the new one,
  * takes some back, and tries to finalize on any of them, all while they crash and the network
  * splits. In a quarter of the seeds the cluster is new, and must reach the newest format by itself.
  *
- * Checked: no directory leaves the oldest format before the operator has finalized; no format is
+ * Checked: no directory leaves the earlier format before the operator has finalized; no format is
  * active before all members have stored it; no host with an active format stays connected to one
  * that lacks it; the upgrade ends.
  *
