@@ -122,6 +122,14 @@ struct id message_id_make(uint64_t unix_ms, uint64_t random, const struct id *se
     return id;
 }
 
+struct id message_id_at(const struct id *id, uint64_t unix_ms, const struct id *sender)
+{
+    struct id moved = *id;
+    bytes_put_u64_be(moved.bytes, unix_ms << 16 | (bytes_get_u64_be(id->bytes) & 0xffffu));
+    bytes_put_u32_be(moved.bytes + 12, sender_check(&moved, sender));
+    return moved;
+}
+
 struct id message_id_next(const struct id *previous, const struct id *sender)
 {
     uint64_t high = bytes_get_u64_be(previous->bytes) & ((1u << FREE_HIGH_BITS) - 1);

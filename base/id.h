@@ -38,7 +38,10 @@ enum id_kind {
     ID_HOST = 3,
     ID_DEVICE = 4,
     ID_REGISTER = 5,
-    ID_WIDE = 6
+    ID_WIDE = 6,
+    /* Registers that only nodes use: no name that a client gives leads to one. */
+    ID_PUSH_TOKEN = 7,
+    ID_LATE_SEND = 8
 };
 
 static inline bool id_equal(const struct id *a, const struct id *b)
@@ -108,6 +111,8 @@ struct id message_id_make(uint64_t unix_ms, uint64_t random, const struct id *se
 /* The id that follows `previous` in the same millisecond: free bits plus one; carries into the
  * time. */
 struct id message_id_next(const struct id *previous, const struct id *sender);
+/* The same free bits at another time. */
+struct id message_id_at(const struct id *id, uint64_t unix_ms, const struct id *sender);
 uint64_t message_id_unix_ms(const struct id *id);
 /* Version 7, the RFC's variant. */
 bool message_id_is_valid(const struct id *id);

@@ -49,8 +49,17 @@ struct message_send {
     struct id message;
     struct slice content; /* proto/content.h */
     uint32_t consistency; /* 0: the keyspace's */
+    /* An id that is older, and behind a newer message, is answered with TOO_LATE
+     * (node/core/request/send_late.h). 0: never. */
+    uint32_t move_after_ms;
 };
-#define SEND_FIELDS(F) F(NAMED, conversation) F(ID, message) F(BYTES, content) F(U32, consistency)
+#define SEND_FIELDS(F)                                                                             \
+    F(NAMED, conversation)                                                                         \
+    F(ID, message) F(BYTES, content) F(U32, consistency) F(U32, move_after_ms)
+/* As move_after_ms: TOO_LATE only if another attempt has moved the message. */
+#define SEND_FOLLOWS_MOVES UINT32_MAX
+/* The cluster format from which every node knows a moved message from an id conflict. */
+#define SEND_MOVES_SINCE 21u
 
 /* A register: a value of the application's own that changes by compare-and-set. */
 struct message_register_read {

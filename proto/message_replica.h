@@ -206,12 +206,17 @@ struct message_fanout {
     F(U32, subject_kind)                                                                           \
     F(BOOL, is_channel) F(U64, members_version)
 
-/* Does a device of the user listen on this node? */
+/* Does a device of the user listen on this node, and which ones have confirmed the message? Nodes
+ * before 0.3.0 answer only the first question. */
 struct message_listening {
     struct id user;
-    bool listens; /* in the answer */
+    bool listens; /* in the answer: one that has not confirmed it does */
+    struct id conversation;
+    struct id message;
+    struct slice confirmed; /* in the answer: ids of devices, 16 bytes each */
 };
-#define LISTENING_FIELDS(F) F(ID, user) F(BOOL, listens)
+#define LISTENING_FIELDS(F)                                                                        \
+    F(ID, user) F(BOOL, listens) F(ID, conversation) F(ID, message) F(BYTES, confirmed)
 
 /* As many rows as one COLLECT names. */
 #define COLLECT_MAX 256u

@@ -129,18 +129,20 @@ struct message_welcome {
 
 struct message_status {
     enum columba_error error;
-    struct slice text;  /* what happened, to which thing, what to do now; may be empty */
-    uint32_t needed;    /* replicas the level needs; 0: does not apply */
-    uint32_t received;  /* replicas that answered, or are alive for ERR_UNAVAILABLE */
-    uint32_t differing; /* of an import: messages that differ from what is stored, and were kept */
-    bool outcome_unknown;    /* with TIMEOUT and the like: some replicas may have applied it */
     uint32_t retry_after_ms; /* with RATE_LIMITED: not before */
+    struct slice text;       /* what happened, to which thing, what to do now; may be empty */
+    uint32_t needed;         /* replicas the level needs; 0: does not apply */
+    uint32_t received;       /* replicas that answered, or are alive for ERR_UNAVAILABLE */
+    uint32_t differing; /* of an import: messages that differ from what is stored, and were kept */
+    bool outcome_unknown; /* with TIMEOUT and the like: some replicas may have applied it */
+    uint64_t moved_to_ms; /* with TOO_LATE: the time of the id to use instead */
 };
 #define STATUS_FIELDS(F)                                                                           \
     F(ERROR, error)                                                                                \
     F(BYTES, text)                                                                                 \
     F(U32, needed)                                                                                 \
-    F(U32, received) F(BOOL, outcome_unknown) F(U32, differing) F(U32, retry_after_ms)
+    F(U32, received)                                                                               \
+    F(BOOL, outcome_unknown) F(U32, differing) F(U32, retry_after_ms) F(U64, moved_to_ms)
 
 struct message_ping {
     uint64_t token; /* comes back in the answer, which is a PING too */

@@ -42,51 +42,104 @@ struct columba_id columba_message_id_next(struct columba_client *client, const c
     return id_out(&client->last_own_id);
 }
 
-/* ---- to a user: the direct conversation is made when the first message finds none ---- */
+/* ---- a send in several steps ---- */
 
+/* To a user: the direct conversation is made when the first message finds none. */
 struct direct_state {
     char name[COLUMBA_NAME_MAX_BYTES + 1];
-    struct message send;
     struct slice from;
     struct message_member other;
     bool is_made; /* it was asked to be */
 };
 
-static void direct_done(struct part *part, const struct message *answer);
+struct sending {
+    struct direct_state *direct; /* NULL: to a conversation */
+    struct message_send send;
+    struct slice plain; /* its content, if it waits for its id or may get another one */
+    uint32_t move_after_ms;
+    uint32_t moves;
+};
 
-static void direct_ask(struct columba_future *future, const struct message *message)
+uint32_t send_move_after_ms(uint32_t first_ms, uint32_t moves)
+{
+    return moves >= SEND_MOVES_MAX || first_ms > UINT32_MAX >> moves ? SEND_FOLLOWS_MOVES
+                                                                     : first_ms << moves;
+}
+
+static void conversation_ask(struct columba_future *future, const struct id *conversation,
+                             const struct message *message)
 {
     struct part *part = &future->first;
-    const struct id conversation = ((struct direct_state *)future->state)->send.send.conversation;
     part->request = (struct client_request){.node = CLIENT_NODE_ANY, .message = *message};
-    call_route(part, PARTITION_CONVERSATION, &conversation);
-    future->step = direct_done;
+    call_route(part, PARTITION_CONVERSATION, conversation);
     call_submit(future, part);
 }
 
-static void direct_done(struct part *part, const struct message *answer)
+static void content_submit(struct columba_future *future, const struct message_send *send)
 {
-    (void)answer;
+    struct message message = {.type = MESSAGE_SEND, .send = *send};
+    message.send.consistency = future->consistency;
+    conversation_ask(future, &send->conversation, &message);
+}
+
+/* Seals the content for its id, which is made if there is none, and moved unless moved_to_ms is 0.
+ */
+static void plain_submit(struct columba_future *future, uint64_t moved_to_ms)
+{
+    struct sending *sending = future->state;
+    struct message_send *send = &sending->send;
+    struct content content;
+    enum columba_error error = content_decode(sending->plain, &content);
+    COLUMBA_ASSERT(error == COLUMBA_OK);
+    struct id sender = id_of_name(ID_USER, content.sender);
+    if (id_is_zero(&send->message)) {
+        send->message = client_message_id(future->client->core, &sender);
+    } else if (moved_to_ms != 0) {
+        send->message = message_id_at(&send->message, moved_to_ms, &sender);
+    }
+    future->message = id_out(&send->message);
+    if (content.created_at_ms == 0) {
+        content.created_at_ms = message_id_unix_ms(&send->message);
+    }
+    if (call_content_seal(future, &send->conversation, &send->message, SEAL_USE_BODY, &content,
+                          &send->content)) {
+        content_submit(future, send);
+    }
+}
+
+static void unsent_submit(struct columba_future *future)
+{
+    plain_submit(future, 0);
+}
+
+static void sending_done(struct part *part, const struct message *answer)
+{
     struct columba_future *future = part->future;
-    struct direct_state *state = future->state;
+    struct sending *sending = future->state;
+    struct direct_state *direct = sending->direct;
+    const enum columba_error error = part->request.error.code;
     if (part->request.message.type == MESSAGE_CONVERSATION_CREATE) {
         if (call_part_ok(part)) {
-            direct_ask(future, &state->send);
+            content_submit(future, &sending->send);
         }
-        return;
-    }
-    if (part->request.error.code != ERR_UNKNOWN_CONVERSATION || state->is_made) {
+    } else if (error == ERR_TOO_LATE && sending->move_after_ms != 0 &&
+               sending->moves < SEND_MOVES_MAX) {
+        sending->moves++;
+        sending->send.move_after_ms = send_move_after_ms(sending->move_after_ms, sending->moves);
+        plain_submit(future, part->request.error.moved_to_ms);
+    } else if (error == ERR_UNKNOWN_CONVERSATION && direct != NULL && !direct->is_made) {
+        direct->is_made = true;
+        conversation_ask(
+            future, &sending->send.conversation,
+            &(struct message){.type = MESSAGE_CONVERSATION_CREATE,
+                              .conversation_create = {.name = slice_of_text(direct->name),
+                                                      .by = direct->from,
+                                                      .members = &direct->other,
+                                                      .member_count = 1,
+                                                      .consistency = future->consistency}});
+    } else {
         call_done_plain(part, answer);
-        return;
     }
-    state->is_made = true;
-    direct_ask(future,
-               &(struct message){.type = MESSAGE_CONVERSATION_CREATE,
-                                 .conversation_create = {.name = slice_of_text(state->name),
-                                                         .by = state->from,
-                                                         .members = &state->other,
-                                                         .member_count = 1,
-                                                         .consistency = future->consistency}});
 }
 
 bool send_direct_name(struct columba_future *future, const struct columba_message_send *send,
@@ -127,73 +180,22 @@ static bool direct_begin(struct columba_future *future, const struct columba_mes
     return true;
 }
 
-static void content_submit(struct columba_future *future, struct direct_state *direct,
-                           const struct id *conversation, const struct id *message,
-                           struct slice bytes)
+/* Keeps what later steps need. NULL, and the future is refused. */
+static struct sending *sending_begin(struct columba_future *future, const struct sending *values)
 {
-    struct part *part = &future->first;
-    part->request = (struct client_request){.node = CLIENT_NODE_ANY};
-    part->request.message = (struct message){.type = MESSAGE_SEND,
-                                             .send = {.conversation = *conversation,
-                                                      .message = *message,
-                                                      .content = bytes,
-                                                      .consistency = future->consistency}};
-    if (direct != NULL) {
-        future->state = direct;
-        direct->send = part->request.message;
-        direct_ask(future, &direct->send);
-        return;
+    struct sending *sending = call_allocate(future, 1, sizeof(*sending));
+    if (sending != NULL) {
+        *sending = *values;
+        future->state = sending;
+        future->step = sending_done;
     }
-    call_route(part, PARTITION_CONVERSATION, conversation);
-    call_submit(future, part);
-}
-
-/* A message that waits for its id, and with it for its seal. */
-struct unsent {
-    struct direct_state *direct; /* NULL: to a conversation */
-    struct id conversation;
-    struct slice plain; /* its content */
-};
-
-static void unsent_submit(struct columba_future *future)
-{
-    const struct unsent *unsent = future->state;
-    struct content content;
-    struct slice bytes;
-    enum columba_error error = content_decode(unsent->plain, &content);
-    COLUMBA_ASSERT(error == COLUMBA_OK);
-    struct id sender = id_of_name(ID_USER, content.sender);
-    struct id message = client_message_id(future->client->core, &sender);
-    future->message = id_out(&message);
-    if (content.created_at_ms == 0) {
-        content.created_at_ms = message_id_unix_ms(&message);
-    }
-    if (call_content_seal(future, &unsent->conversation, &message, SEAL_USE_BODY, &content,
-                          &bytes)) {
-        content_submit(future, unsent->direct, &unsent->conversation, &message, bytes);
-    }
-}
-
-static void send_when_timed(struct columba_future *future, struct direct_state *direct,
-                            struct call_content *content)
-{
-    struct unsent *unsent = call_allocate(future, 1, sizeof(*unsent));
-    if (unsent == NULL) {
-        return;
-    }
-    content->is_plain = true;
-    unsent->direct = direct;
-    unsent->conversation = content->conversation_id;
-    future->state = unsent;
-    if (call_content_encode(future, content, &unsent->plain)) {
-        call_when_timed(future, unsent_submit);
-    }
+    return sending;
 }
 
 static void send_submit(struct columba_future *future, const struct columba_message_send *send)
 {
     struct call_content content = send_content(send);
-    struct slice from, bytes;
+    struct slice from;
     if (send->to_user != NULL && !direct_begin(future, send)) {
         return;
     }
@@ -208,18 +210,32 @@ static void send_submit(struct columba_future *future, const struct columba_mess
         !call_may_be_plain(future, from, &content.conversation_id)) {
         return;
     }
-    if (send->message == NULL && !client_time_is_known(future->client->core)) {
-        send_when_timed(future, direct, &content);
+    /* Only its device can encrypt an end-to-end message for another id. */
+    struct sending sending = {
+        .direct = direct,
+        .send = {.conversation = content.conversation_id, .move_after_ms = send->move_after_ms},
+        .move_after_ms = send->type == COLUMBA_TYPE_SECURE ? 0 : send->move_after_ms};
+    const bool has_id = send->message != NULL || client_time_is_known(future->client->core);
+    if (has_id) {
+        sending.send.message = message_id_of(future, send, from);
+        if (!message_id_is_valid(&sending.send.message)) {
+            future_refuse(future, ERR_INVALID, "the message id is not a version 7 UUID");
+            return;
+        }
+        future->message = id_out(&sending.send.message);
+    }
+    if (has_id && sending.move_after_ms == 0) {
+        content.message = sending.send.message;
+        if (call_content_encode(future, &content, &sending.send.content) &&
+            (direct == NULL || sending_begin(future, &sending) != NULL)) {
+            content_submit(future, &sending.send);
+        }
         return;
     }
-    content.message = message_id_of(future, send, from);
-    if (!message_id_is_valid(&content.message)) {
-        future_refuse(future, ERR_INVALID, "the message id is not a version 7 UUID");
-        return;
-    }
-    future->message = id_out(&content.message);
-    if (call_content_encode(future, &content, &bytes)) {
-        content_submit(future, direct, &content.conversation_id, &content.message, bytes);
+    content.is_plain = true;
+    if (call_content_encode(future, &content, &sending.plain) &&
+        sending_begin(future, &sending) != NULL) {
+        call_when_timed(future, unsent_submit);
     }
 }
 
@@ -278,7 +294,8 @@ bool send_seal(struct columba_future *future, const struct id *conversation,
 }
 
 struct columba_future *send_sealed(struct columba_client *client, const struct id *conversation,
-                                   const struct id *message, struct slice content)
+                                   const struct id *message, struct slice content,
+                                   uint32_t move_after_ms)
 {
     struct columba_future *future = call_begin(client, NULL, call_done_plain);
     if (!call_is_begun(future)) {
@@ -286,7 +303,10 @@ struct columba_future *send_sealed(struct columba_client *client, const struct i
     }
     const void *copy = call_copy(future, content);
     if (copy != NULL) {
-        content_submit(future, NULL, conversation, message, slice_of(copy, content.size));
+        content_submit(future, &(struct message_send){.conversation = *conversation,
+                                                      .message = *message,
+                                                      .content = slice_of(copy, content.size),
+                                                      .move_after_ms = move_after_ms});
     }
     return call_end(future);
 }

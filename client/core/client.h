@@ -88,6 +88,7 @@ struct client_error {
     uint32_t received;
     bool outcome_unknown; /* it failed, but may have been applied */
     uint32_t retry_after_ms;
+    uint64_t moved_to_ms; /* only with TOO_LATE */
     char text[CLIENT_TEXT_BYTES];
 };
 

@@ -352,6 +352,7 @@ static void status_received(struct client *client, struct connection *connection
     request->error.needed = status->needed;
     request->error.received = status->received;
     request->error.retry_after_ms = status->retry_after_ms;
+    request->error.moved_to_ms = status->moved_to_ms;
     request->may_be_applied =
         request->may_be_applied || status->outcome_unknown || status->error == ERR_OUTCOME_UNKNOWN;
     if (status->error == ERR_CLOCK_WRONG) {

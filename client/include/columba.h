@@ -451,7 +451,13 @@ struct columba_message_send {
     const struct columba_envelope *envelope; /* NULL: nothing beside the text */
     /* In place of `to`, a user: the direct conversation with it, which is made if there is none. */
     const char *to_user;
+    /* A message whose id is older than this when it arrives, behind a newer message, gets a new id,
+     * so that it does not count as read. columba_future_message has that id when the call is done,
+     * and repeating the send with either id stores one message. 0: the id never changes. Usually
+     * COLUMBA_MOVE_AFTER_MS, which is also the minimum. Needs `size`. */
+    uint32_t move_after_ms;
 };
+#define COLUMBA_MOVE_AFTER_MS 2000
 
 /* Sends a message that the nodes can read, unless an application key is set; for the members'
  * devices alone: columba_secure_send. Its id carries the nodes' time, whatever the device's clock

@@ -409,7 +409,12 @@ bool send_time(struct columba_future *future, const struct id *message, struct s
 bool send_seal(struct columba_future *future, const struct id *conversation,
                const struct id *message, struct slice plain, struct slice *out_content);
 struct columba_future *send_sealed(struct columba_client *client, const struct id *conversation,
-                                   const struct id *message, struct slice content);
+                                   const struct id *message, struct slice content,
+                                   uint32_t move_after_ms);
+/* move_after_ms for a message that has been moved so often. It doubles and finally stops, so that a
+ * slow link or a rate limit cannot keep a message moving. */
+#define SEND_MOVES_MAX 8u
+uint32_t send_move_after_ms(uint32_t first_ms, uint32_t moves);
 /* Of the conversation with `to_user`. False: the future is refused. */
 bool send_direct_name(struct columba_future *future, const struct columba_message_send *send,
                       char out_name[COLUMBA_NAME_MAX_BYTES + 1]);
@@ -507,7 +512,8 @@ struct columba_session *secure_session_begin(struct columba_secure *secure, stru
 /* A content that was queued (send_plain, send_time), under an id that stays the same however often
  * it is sent. */
 struct columba_future *secure_send_content(struct columba_secure *secure, const char *conversation,
-                                           const struct id *message, struct slice content);
+                                           const struct id *message, struct slice content,
+                                           uint32_t move_after_ms);
 /* Opens a message that was read by itself, and whose content is encrypted for devices.
  * `out_content` is then in the future's memory; empty: this device cannot read it. */
 struct columba_future *secure_open_content(struct columba_secure *secure,

@@ -142,6 +142,7 @@ struct task {
     struct columba_id change;  /* the change's id, to send one */
     const char *from;          /* that the nodes say sent it, or changed the message */
     const char *told_name;     /* of the conversation of a message that came, or NULL */
+    uint32_t move_after_ms;    /* of a message to send */
     uint32_t retention_s; /* that a message was sealed with, once it is sent or read; 0: none */
     /* To send: a content (proto/content.h), or a reaction. To read: the sealed one, then the same,
      * until `done` returns. */

@@ -582,6 +582,7 @@ static void text_begin(struct columba_secure *secure, struct columba_future *fut
     struct columba_id made = id != NULL ? *id : (struct columba_id){{0}};
     bool is_message = task->begin == message_send && task->kind == TEXT_MESSAGE;
     job->task.kind = task->kind;
+    job->task.move_after_ms = task->move_after_ms;
     job->task.message = is_message ? made : task->message;
     job->task.change = made;
     job->task.body = slice_of(job_copy(job, task->body), task->body.size);
@@ -594,11 +595,15 @@ static void text_begin(struct columba_secure *secure, struct columba_future *fut
 }
 
 struct columba_future *secure_send_content(struct columba_secure *secure, const char *conversation,
-                                           const struct id *message, struct slice content)
+                                           const struct id *message, struct slice content,
+                                           uint32_t move_after_ms)
 {
     struct columba_future *future = call_begin(secure->client, NULL, call_done_plain);
     if (call_is_begun(future)) {
-        const struct task text = {.begin = message_send, .kind = TEXT_MESSAGE, .body = content};
+        const struct task text = {.begin = message_send,
+                                  .kind = TEXT_MESSAGE,
+                                  .body = content,
+                                  .move_after_ms = move_after_ms};
         const struct columba_id id = id_out(message);
         text_begin(secure, future, &text, &id, NULL, conversation);
     }
@@ -646,6 +651,7 @@ struct columba_future *columba_secure_send(struct columba_secure *secure,
                                          .type = send.type,
                                          .use = SEAL_USE_BODY};
     if (text_make(secure, future, &content, &text.body)) {
+        text.move_after_ms = send.move_after_ms;
         text_begin(secure, future, &text, send.message, send.from, send.to);
     }
     return call_end(future);

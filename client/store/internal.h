@@ -78,6 +78,7 @@ struct sender {
     bool is_plain; /* `sending` is a message or a change that is not sealed for devices */
     struct id conversation;
     uint64_t number; /* of the message */
+    uint32_t moves;  /* how often that one was given a new id because it was late */
     struct change {
         uint64_t number; /* 0: it is no change that is sent */
         uint64_t post;   /* the message's number */
@@ -177,6 +178,7 @@ struct columba_store {
     bool is_secure; /* the file is of a device with keys, also where it is only read */
     bool is_searchable;
     bool leaves_plain;
+    bool moves_encrypted;
     char *path;
     char *user;
     char *device;
@@ -394,6 +396,8 @@ uint64_t post_queue(struct columba_store *store, const struct id *conversation,
 /* Another content, and where it leaves the id that it keeps. */
 void post_rewrite(struct columba_store *store, const struct post *post, const struct id *id,
                   struct slice content);
+/* Inside a transaction: queues a message again, without its id. */
+void queue_renew(struct columba_store *store, const struct post *post);
 void post_remove(struct columba_store *store, const struct post *post);
 /* The same, and it is not unread any more. */
 void post_leave(struct columba_store *store, const struct post *post);
@@ -586,12 +590,14 @@ static inline bool failure_passes(const struct columba_error_info *error)
     return error->retryable || error->code == COLUMBA_ERROR_UNTRUSTED;
 }
 
-/* ---- reply.c: inside a transaction; both reset the scratch memory ---- */
+/* ---- reply.c: inside a transaction; all reset the scratch memory ---- */
 
 /* Makes the newly queued message `number` a reply. An unknown parent fails the transaction. */
 void reply_link(struct columba_store *store, const struct id *conversation, uint64_t number,
                 uint64_t parent_number);
 /* The parent has just got its id. */
 void replies_update(struct columba_store *store, const struct post *parent);
+/* The parent has a new id, and queued replies may name the old one. */
+void replies_redirect(struct columba_store *store, const struct post *parent, const struct id *old);
 
 #endif

@@ -186,10 +186,11 @@ static void rewrite(struct columba_store *store, const struct post *post, struct
 /* Under the id that it has it is refused for ever: a lifetime counts from the time in that. */
 static bool needs_new_id(struct columba_store *store, const struct post *post)
 {
-    return post->failure == COLUMBA_ERROR_MESSAGE_EXPIRED || way_of(store, post, NULL) == WAY_NONE;
+    return post->failure == COLUMBA_ERROR_MESSAGE_EXPIRED ||
+           post->failure == COLUMBA_ERROR_TOO_LATE || way_of(store, post, NULL) == WAY_NONE;
 }
 
-static void renew(struct columba_store *store, const struct post *post)
+void queue_renew(struct columba_store *store, const struct post *post)
 {
     struct columba_stored_message opened;
     struct columba_future *desk = future_create(store->client);
@@ -236,7 +237,7 @@ enum columba_error_code columba_store_retry(struct columba_store *store, uint64_
     bool has_failed = is_found && post.state == COLUMBA_MESSAGE_FAILED &&
                       !changes_removal(&store->database, number).is_wanted;
     if (has_failed && needs_new_id(store, &post)) {
-        renew(store, &post);
+        queue_renew(store, &post);
     } else if (has_failed) {
         post_state(store, number, COLUMBA_MESSAGE_QUEUED, NULL);
     }

@@ -67,3 +67,28 @@ void replies_update(struct columba_store *store, const struct post *parent)
         reference_write(store, number, &parent->id);
     }
 }
+
+/* Replaces the post by the next queued one of its conversation. */
+static bool queued_next(struct columba_store *store, struct post *post)
+{
+    arena_reset(&store->scratch);
+    return post_take(&store->database,
+                     database_ask(&store->database,
+                                  "SELECT" POST_COLUMNS "FROM message WHERE conversation = ?1"
+                                  " AND state IN (1, 2) AND number > ?2 ORDER BY number LIMIT 1",
+                                  VALUES(of_id(&post->conversation), of_number(post->number))),
+                     &store->scratch, post);
+}
+
+void replies_redirect(struct columba_store *store, const struct post *parent, const struct id *old)
+{
+    for (struct post post = *parent; queued_next(store, &post);) {
+        struct message_history_row row;
+        struct content content;
+        if (post_row(store, &post, &store->scratch, &row) &&
+            content_decode(row.content, &content) == COLUMBA_OK &&
+            id_equal(&content.reply_to, old)) {
+            reference_write(store, post.number, &parent->id);
+        }
+    }
+}

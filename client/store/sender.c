@@ -12,6 +12,8 @@
  *   STORED    a quorum has it
  *   FAILED    the nodes do not take it, or it has no way to leave (way.c); the next one's turn
  *
+ * Only TOO_LATE changes the id: the nodes have ruled out that the message is stored under it.
+ *
  * What passes is tried again for ever, and what comes behind it in its conversation waits. Changes
  * of messages (change.c) stand in the same line: one leaves when the messages that were accepted
  * before it have, and is repeated under the id that it was given then.
@@ -51,6 +53,7 @@ struct leaving {
     struct post post;
     struct slice content;
     enum way way;
+    uint32_t move_after_ms;
 };
 
 /* Gives it its id, and seals it. */
@@ -134,8 +137,8 @@ static struct columba_future *message_give(struct columba_store *store,
         return way_refuse(store, NULL);
     }
     if (leaving->way == WAY_PLAIN) {
-        struct columba_future *sending =
-            send_sealed(store->client, &post->conversation, &post->id, content);
+        struct columba_future *sending = send_sealed(store->client, &post->conversation, &post->id,
+                                                     content, leaving->move_after_ms);
         if (sending != NULL && store->secure != NULL) {
             sending->plain = (struct plain_text){slice_of_text(store->user), post->conversation};
         }
@@ -144,7 +147,8 @@ static struct columba_future *message_give(struct columba_store *store,
     database_begin(&store->database, DATABASE_READ);
     bool is_known = name_find(store, &post->conversation, name);
     return database_end(&store->database) == COLUMBA_OK && is_known
-               ? secure_send_content(store->secure, name, &post->id, content)
+               ? secure_send_content(store->secure, name, &post->id, content,
+                                     leaving->move_after_ms)
                : NULL;
 }
 
@@ -273,12 +277,46 @@ static bool change_take(struct sender *sender)
     return database_end(&store->database) == COLUMBA_OK && is_found;
 }
 
+/* ---- messages that are late ---- */
+
+/* Nodes that lie could make a device repeat an encrypted message, so the application must agree. */
+static bool may_move(const struct sender *sender)
+{
+    return (sender->is_plain || sender->store->moves_encrypted) && sender->moves < SEND_MOVES_MAX;
+}
+
+/* Inside a transaction: gives the sender's message a new id, which queued replies to it follow.
+ * False: it cannot have one. */
+static bool message_move(struct sender *sender)
+{
+    struct columba_store *store = sender->store;
+    struct post post;
+    struct message_history_row row;
+    if (!next_find(sender, &post) || post.number != sender->number ||
+        way_of(store, &post, NULL) == WAY_NONE) {
+        return false;
+    }
+    const struct id old = post.id;
+    queue_renew(store, &post);
+    if (!next_find(sender, &post) || !post_row(store, &post, &sender->arena, &row)) {
+        return false;
+    }
+    post_seal(sender, &post, way_of(store, &post, NULL), &row);
+    post_state(store, post.number, COLUMBA_MESSAGE_SENDING, NULL);
+    sender->moves++;
+    replies_redirect(store, &post, &old);
+    return true;
+}
+
 /* ---- answers ---- */
 
 static enum columba_message_state state_after(const struct columba_error_info *error)
 {
     if (error->code == COLUMBA_ERROR_OK) {
         return COLUMBA_MESSAGE_STORED;
+    }
+    if (error->code == COLUMBA_ERROR_TOO_LATE) {
+        return COLUMBA_MESSAGE_FAILED; /* whatever became of earlier attempts */
     }
     /* The file of the device's keys is waited for as the store's own is. */
     bool is_of_file = error->code == COLUMBA_ERROR_IO || error->code == COLUMBA_ERROR_IN_USE;
@@ -299,11 +337,12 @@ static void sending_answered(struct columba_future *future, void *user)
         return;
     }
     enum columba_message_state state = state_after(&error);
-    /* Lost in a power failure, it is sent again as the same message. */
-    database_begin(&store->database, DATABASE_WRITE);
+    const bool moves = error.code == COLUMBA_ERROR_TOO_LATE && may_move(sender);
+    /* Lost in a power failure, it is sent again as the same message; but a new id must last. */
+    database_begin(&store->database, moves ? DATABASE_MAKE_SURE : DATABASE_WRITE);
     if (sender->change.number != 0) {
         change_answered(store, &sender->change, state, &error);
-    } else {
+    } else if (!moves || !message_move(sender)) {
         post_state(store, sender->number, state, error.code != COLUMBA_ERROR_OK ? &error : NULL);
         post_retain(store, sender->number, retention_s);
     }
@@ -453,8 +492,12 @@ static void sender_go(struct sender *sender)
         return;
     }
     if (store->database.error == COLUMBA_OK && message_take(sender, &leaving)) {
+        sender->moves = sender->number == leaving.post.number ? sender->moves : 0;
         sender->number = leaving.post.number;
         sender->is_plain = leaving.way == WAY_PLAIN;
+        leaving.move_after_ms = may_move(sender)
+                                    ? send_move_after_ms(COLUMBA_MOVE_AFTER_MS, sender->moves)
+                                    : SEND_FOLLOWS_MOVES;
         sender_wait(sender, message_give(store, &leaving), sending_answered);
         return;
     }

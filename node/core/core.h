@@ -117,6 +117,8 @@ struct core_config {
     bool wakes_devices; /* there is a push service: EFFECT_PUSH is carried out */
     bool notes_acts;    /* EFFECT_NOTE is */
     uint64_t seed;      /* for jitter */
+    /* A confirmation spares only that device its push, not the user's other devices. */
+    bool pushes_each_device;
 };
 
 /* The documented defaults (design: section "Defaults"). */

@@ -45,6 +45,9 @@ struct push_target {
     struct slice device; /* name */
     struct slice token;  /* empty: there are no more devices for this message */
     bool is_urgent;      /* somebody waits for an answer: a conversation of two */
+    struct slice conversation_name;
+    struct slice sender; /* name; empty: the user was erased */
+    uint32_t badge;      /* task/delivery/badge.h */
 };
 
 struct effect {

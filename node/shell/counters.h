@@ -41,6 +41,7 @@
     X(batch_overflows, "requests rejected with OVERLOADED: limits.batch_max was reached")          \
     X(requests_over_budget, "writes rejected: a user was over a limits.identity_* limit")          \
     X(batch_bytes, "bytes queued behind the current commit (now)")                                 \
+    X(pushes_rejected, "notifications dropped because the push service rejected them")             \
     X(pushes_failed, "failed calls to the push service")                                           \
     X(requests_draining, "requests rejected with SHUTTING_DOWN")                                   \
     X(requests_abandoned, "requests abandoned without a response")                                 \

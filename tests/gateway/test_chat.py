@@ -22,6 +22,23 @@ class Chat(Case):
         ahead = ann.ask("Send", **send | {"idempotencyKey": uuid7(86400)})
         self.assertEqual(ahead.headers["Columba-Error"], "CLOCK_AHEAD")
 
+    def test_a_late_send_is_unread_and_still_one_message(self):
+        ann, ben, room = self.group()
+        early = {"conversation": room, "text": "early", "idempotencyKey": uuid7(-90)}
+        stored = ann.call("Send", **early)
+        self.assertEqual(stored["messageId"][:13], early["idempotencyKey"][:13])
+        newer = ben.call("Send", conversation=room, text="newer")["messageId"]
+        ben.call("MarkRead", conversation=room, messageId=newer)
+        late = {"conversation": room, "text": "late", "idempotencyKey": uuid7(-60)}
+        moved = ann.call("Send", **late)
+        self.assertGreater(moved["messageId"], newer)
+        self.assertEqual(ann.call("Send", url=self.gateway().url, **late), moved)
+        self.assertEqual(ann.call("Send", **early), stored)
+        self.assert_error(ann.ask("Send", **late | {"text": "other"}), 409, "already_exists")
+        history = ben.call("GetHistory", conversation=room)["messages"]
+        self.assertEqual([m["text"] for m in history], ["late", "newer", "early"])
+        eventually(lambda: ben.call("GetInbox")["entries"][0].get("unread") == 1)
+
     def test_keys_that_differ_in_the_last_bit_are_two_messages(self):
         ann, _, room = self.group()
         key = uuid7()[:-1]

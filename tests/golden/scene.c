@@ -458,7 +458,7 @@ static void play_device(struct scene *scene)
     struct message request = {.type = MESSAGE_DEVICE_SET};
     request.device_set.user = slice_of_text(word_at(scene, 2));
     request.device_set.device = slice_of_text(word_at(scene, 3));
-    request.device_set.push_token = slice_of_text("token");
+    request.device_set.push_token = request.device_set.user;
     stage_ask(stage_of(scene), node_at(scene, 1), &request);
 }
 

@@ -2,6 +2,7 @@ import asyncio
 import gc
 import os
 import pickle
+import time
 from concurrent.futures import ThreadPoolExecutor
 
 import columba
@@ -95,6 +96,17 @@ def test_a_failed_send_can_be_repeated(columba_cluster):
         client.send("once", to="later", message_id=error.message_id)
     with columba.Client(timeout=60) as by_environment:
         assert [m.id for m in by_environment.history("later")] == [error.message_id]
+
+
+def test_a_send_that_is_repeated_late_goes_to_the_end(cluster):
+    client = cluster.client("lotte")
+    with pytest.raises(columba.Error, match="UNKNOWN_CONVERSATION") as caught:
+        client.send("late", to="moving")
+    client.create_conversation("moving", ["lars"])
+    newer = client.send("newer", to="moving")
+    time.sleep(2.5)  # the age at which an id is late
+    (moved,) = {client.send("late", to="moving", message_id=caught.value.message_id) for _ in "12"}
+    assert [m.id for m in client.history("moving")] == [moved, newer]
 
 
 @pytest.mark.parametrize("call, error, words", [

@@ -30,6 +30,7 @@ enum random_stream {
     STREAM_CIRCLE = 20,
     STREAM_KEYS = 21,
     STREAM_DECEIT = 22,
+    STREAM_LATE = 40,
     STREAM_HOST = 1000,
     STREAM_ACTOR = 2000,
     STREAM_AGENT = 3000,

@@ -9,6 +9,7 @@
 #include "tests/sim/workload/circle.h"
 #include "tests/sim/workload/club.h"
 #include "tests/sim/workload/eraser.h"
+#include "tests/sim/faults/late.h"
 #include "tests/sim/workload/follower.h"
 #include "tests/sim/workload/importer.h"
 #include "tests/sim/workload/listener.h"
@@ -172,7 +173,7 @@ static void world_create(struct world *world, const struct world_options *option
     uint32_t endpoints = world->plan.node_count + 2 * world->plan.actor_count + 4;
     uint32_t others = listener_count(world) + (world->plan.has_club ? CLUB_CALLERS : 0);
     uint32_t all = endpoints + others + 2 + 2 * WORLD_KEYSPACES + world_has(world, EXTRA_STREAM) +
-                   world_has(world, EXTRA_ERASE);
+                   world_has(world, EXTRA_ERASE) + world_has(world, EXTRA_LATE);
     world->network = network_create(&world->schedule, &world->trace, options->seed,
                                     all + (world->plan.has_circle ? CIRCLE_DEVICES : 0));
     network_canary(world->network, slice_of_text(WORLD_CANARY));
@@ -209,6 +210,7 @@ static void world_create(struct world *world, const struct world_options *option
     }
     world->pests = pests_create(world, endpoints + others + 1 + 2 * WORLD_KEYSPACES);
     world->eraser = eraser_create(world, endpoints + others + 2 + 2 * WORLD_KEYSPACES);
+    world->late = late_sender_create(world, all - 1 - world_has(world, EXTRA_STREAM));
     world->follower = follower_create(world, all - 1);
     world->circle = circle_create(world, all);
     world->receipts = receipts_create(world, endpoints + others);
@@ -220,6 +222,7 @@ static void world_create(struct world *world, const struct world_options *option
 
 static void world_destroy(struct world *world)
 {
+    late_sender_destroy(world->late);
     eraser_destroy(world->eraser);
     follower_destroy(world->follower);
     importer_destroy(world->importer);

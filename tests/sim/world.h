@@ -83,6 +83,7 @@ struct upgrades;
     X(UPGRADE, "upgrade", false)            /* hosts run two releases, then finalize */            \
     X(STREAM, "stream", false)              /* a consumer follows the change stream */             \
     X(ERASE, "erase", false)                /* a user or a conversation is erased */               \
+    X(LATE, "late", false)                  /* attempts at a late send race */                     \
     X(SEVERAL, "several", false)            /* with ring: several at once in each seed */
 
 enum world_extra {
@@ -182,6 +183,7 @@ struct world {
     struct listener *listeners[LISTENERS + GUEST_LISTENERS];
     struct importer *importer;
     struct follower *follower; /* NULL: the change stream is off */
+    struct late_sender *late;  /* NULL: no send is moved */
     struct eraser *eraser;     /* NULL: nothing is erased */
     struct pushes *pushes;     /* NULL: no device is woken */
     struct club *club;         /* NULL: not in this seed */

@@ -247,6 +247,8 @@ on what each option may be.
   fanout_members_max: 1024  # 1 to 7000
   push_command: ""  # 0 to 4096 bytes
   push_url: ""  # 0 to 4096 bytes
+  push_secret: ""  # 0 to 128 bytes
+  push_silences: user  # user, device
   limits:
     connections_max: 12000  # 8 to 1000000
     user_connections: 256  # 1 to 1000000

@@ -1,6 +1,7 @@
 /*
- * send --from USER --to CONVERSATION | --to-user USER [--id ID] [--reply-to ID] [--mention USER …]
- *      [--mention-everybody] [--expires TIME] [--type TYPE] [--media-url URL] TEXT:
+ * send --from USER --to CONVERSATION | --to-user USER [--id ID [--may-move]] [--reply-to ID]
+ *      [--mention USER …] [--mention-everybody] [--expires TIME] [--type TYPE] [--media-url URL]
+ * TEXT:
  *      {"id", "conversation", "from", "ts_ms"}
  *
  * TEXT "-" is standard input, without the line break at its end; after -- it is a dash.
@@ -21,6 +22,7 @@ struct send_options {
     char *to;
     char *to_user;
     char *id;
+    int may_move;
     char *reply_to;
     char **mentions;
     int mentions_everybody;
@@ -52,15 +54,18 @@ static enum tool_exit send_text(struct tool *tool, const struct send_options *op
     if (!tool_connect(tool, &result)) {
         return result;
     }
-    const struct columba_message_send send = {.from = options->from,
-                                              .to = options->to_user ? NULL : options->to,
-                                              .to_user = options->to_user,
-                                              .body = body.data,
-                                              .body_bytes = body.size,
-                                              .type = options->type,
-                                              .media_url = options->media_url,
-                                              .message = id,
-                                              .envelope = &options->envelope};
+    const struct columba_message_send send = {
+        .size = sizeof(send),
+        .move_after_ms = id == NULL || options->may_move ? COLUMBA_MOVE_AFTER_MS : 0,
+        .from = options->from,
+        .to = options->to_user ? NULL : options->to,
+        .to_user = options->to_user,
+        .body = body.data,
+        .body_bytes = body.size,
+        .type = options->type,
+        .media_url = options->media_url,
+        .message = id,
+        .envelope = &options->envelope};
     struct columba_future *sent = columba_send(tool->client, &send, NULL);
     bool is_sent = tool_wait(tool, sent, "sending to %s", options->to);
     if (is_sent) {
@@ -71,8 +76,8 @@ static enum tool_exit send_text(struct tool *tool, const struct send_options *op
         char text[COLUMBA_ID_TEXT_BYTES];
         columba_id_to_text(&message, text);
         tool_say(tool,
-                 "the message may have been sent; repeat the command with --id %s to send it "
-                 "exactly once",
+                 "the message may have been sent; repeat the command with --id %s --may-move to "
+                 "send it exactly once",
                  text);
     }
     columba_future_destroy(sent);
@@ -179,6 +184,8 @@ enum tool_exit send_command(struct tool *tool, int argc, const char **argv)
          "send to the direct conversation with this user", "USER"},
         {"id", 0, POPT_ARG_STRING, &options.id, 0,
          "retry the earlier attempt that had this message id", "ID"},
+        {"may-move", 0, POPT_ARG_NONE, &options.may_move, 0,
+         "with --id: take a new id if newer messages have arrived", NULL},
         {"reply-to", 0, POPT_ARG_STRING, &options.reply_to, 0, "the message to reply to", "ID"},
         {"mention", 0, POPT_ARG_ARGV, &options.mentions, 0, "mention this user; repeatable",
          "USER"},

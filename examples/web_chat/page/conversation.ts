@@ -4,7 +4,7 @@ import { type Chat, type Event, EventType, type Member, type Message, textOf } f
 
 const TYPING_SHOWN_MS = 10_000;
 const TYPING_REPEAT_MS = 5000;
-// The characters of a UUIDv7 that hold its time, which a message's id shares with its key.
+// The characters of a UUIDv7 that hold its time, which a message's id shares with its key unless it was late.
 const TIME_PREFIX = 13;
 
 /** A message of this user that has not come back as an event yet. */
@@ -12,6 +12,7 @@ export interface Outgoing {
   text: string;
   replyTo?: string;
   idempotencyKey?: string;
+  messageId?: string;
   error?: string;
 }
 
@@ -104,7 +105,8 @@ export class Conversation {
     this.typingSentMs = 0;
     try {
       outgoing.idempotencyKey ??= await this.chat.newIdempotencyKey();
-      await this.chat.sendText({ conversation: this.name, ...outgoing });
+      outgoing.messageId = (await this.chat.sendText({ conversation: this.name, ...outgoing })).messageId;
+      if (this.messages.has(outgoing.messageId)) this.outbox = this.outbox.filter((other) => other !== outgoing);
     } catch (error) {
       outgoing.error = (error as Error).message;
     }
@@ -121,7 +123,7 @@ export class Conversation {
     this.messages.set(message.id, message);
     if (message.sender !== this.user) return;
     const time = message.id.slice(0, TIME_PREFIX);
-    this.outbox = this.outbox.filter(({ idempotencyKey }) => !idempotencyKey?.startsWith(time));
+    this.outbox = this.outbox.filter((sent) => sent.messageId !== message.id && !sent.idempotencyKey?.startsWith(time));
   }
 }
 

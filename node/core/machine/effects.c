@@ -149,6 +149,8 @@ bool effects_push(struct effects *effects, const struct push_target *target)
     struct effect *effect = NULL;
     if (arena_copy(&effects->arena, target->user, &kept.user) == 0 &&
         arena_copy(&effects->arena, target->device, &kept.device) == 0 &&
+        arena_copy(&effects->arena, target->conversation_name, &kept.conversation_name) == 0 &&
+        arena_copy(&effects->arena, target->sender, &kept.sender) == 0 &&
         arena_copy(&effects->arena, target->token, &kept.token) == 0) {
         effect = effect_append(effects, EFFECT_PUSH);
     }

@@ -31,7 +31,7 @@ int outbox_init(struct outbox *outbox, struct memory *memory, uint32_t capacity,
     }
     list_init(&outbox->free_entries);
     list_init(&outbox->free_rows);
-    for (unsigned i = 0; i <= OUTBOX_QUEUES; i++) {
+    for (unsigned i = 0; i <= OUTBOX_QUEUE_CONFIRMING; i++) {
         list_init(&outbox->queues[i]);
     }
     outbox->buckets = memory_allocate(memory, outbox->bucket_count * sizeof(struct list));
@@ -163,6 +163,11 @@ static void entry_enqueue(struct core *core, struct outbox_entry *entry)
     unsigned queue = entry->tries < OUTBOX_QUEUES ? entry->tries : OUTBOX_QUEUES - 1;
     queue = is_due ? OUTBOX_QUEUES : queue;
     entry->due_ms = core->now_ms + (is_due ? 0 : takeover_delay_ms(core, entry));
+    if (entry->wait == OUTBOX_WAIT_NEXT) {
+        entry->wait = OUTBOX_WAIT_USED;
+        entry->due_ms = core->now_ms + OUTBOX_CONFIRM_MS;
+        queue = OUTBOX_QUEUE_CONFIRMING;
+    }
     /* Out first: it may be the last of the queue it goes into. */
     list_remove(&entry->in_queue);
     list_append(&core->outbox.queues[queue], &entry->in_queue);
@@ -269,6 +274,12 @@ bool outbox_may_have(const struct outbox *outbox, const struct id *conversation,
            entry_find(outbox, conversation, message, false) != NULL;
 }
 
+bool outbox_has_push(const struct outbox *outbox, const struct id *conversation,
+                     const struct id *message)
+{
+    return entry_find(outbox, conversation, message, true) != NULL;
+}
+
 bool outbox_push_add(struct core *core, const struct id *conversation, const struct id *message,
                      const struct id *sender)
 {
@@ -296,6 +307,14 @@ void outbox_push_again(struct core *core, const struct id *conversation, const s
     if (entry != NULL) {
         COLUMBA_ASSERT(list_is_empty(&entry->in_queue)); /* it was taken */
         entry_enqueue(core, entry);
+    }
+}
+
+void outbox_push_wait(struct core *core, const struct id *conversation, const struct id *message)
+{
+    struct outbox_entry *entry = entry_find(&core->outbox, conversation, message, true);
+    if (entry != NULL) {
+        entry->wait = OUTBOX_WAIT_NEXT;
     }
 }
 
@@ -432,7 +451,8 @@ static struct outbox_entry *queue_due(struct core *core, struct list *queue)
 struct outbox_entry *outbox_try_next(struct core *core)
 {
     struct outbox *outbox = &core->outbox;
-    for (unsigned i = 0; i <= OUTBOX_QUEUES && core->now_ms >= outbox->paused_until_ms; i++) {
+    for (unsigned i = 0; i <= OUTBOX_QUEUE_CONFIRMING && core->now_ms >= outbox->paused_until_ms;
+         i++) {
         struct outbox_entry *entry = queue_due(core, &outbox->queues[i]);
         if (entry != NULL) {
             entry->tries++;
@@ -485,7 +505,7 @@ static bool entry_is_former(const struct core *core, const struct outbox_entry *
 
 bool outbox_has_former(const struct core *core)
 {
-    for (unsigned i = 0; i <= OUTBOX_QUEUES; i++) {
+    for (unsigned i = 0; i <= OUTBOX_QUEUE_CONFIRMING; i++) {
         list_for_each(link, &core->outbox.queues[i])
         {
             const struct outbox_entry *entry = container_of(link, struct outbox_entry, in_queue);
@@ -500,7 +520,7 @@ bool outbox_has_former(const struct core *core)
 uint64_t outbox_next_due_ms(const struct outbox *outbox)
 {
     uint64_t due_ms = UINT64_MAX;
-    for (unsigned i = 0; i <= OUTBOX_QUEUES; i++) {
+    for (unsigned i = 0; i <= OUTBOX_QUEUE_CONFIRMING; i++) {
         if (!list_is_empty(&outbox->queues[i])) {
             const struct outbox_entry *entry =
                 container_of(outbox->queues[i].next, struct outbox_entry, in_queue);

@@ -35,6 +35,9 @@
 #define OUTBOX_ROW_ENTRIES_MAX 1024u
 /* Entries of which devices are to be woken: one in so many. */
 #define OUTBOX_PUSHES_PART 4u
+/* A device that listens has this long to confirm a message before it is pushed: a few round trips
+ * of a mobile network. */
+#define OUTBOX_CONFIRM_MS 2000u
 /* Take-overs under way at once: they must not crowd out clients. */
 #define OUTBOX_TAKEOVERS_MAX 64u
 /* Between two tries of the same entry, at most. */
@@ -55,11 +58,15 @@ struct outbox_users {
     struct id ids[];
 };
 
+/* A push waits once for confirmations. */
+enum outbox_wait { OUTBOX_WAIT_UNUSED, OUTBOX_WAIT_NEXT, OUTBOX_WAIT_USED };
+
 struct outbox_entry {
     struct id conversation;
     struct id message;
     struct id sender;
     uint8_t kind;          /* enum happening */
+    uint8_t wait;          /* enum outbox_wait */
     struct list in_bucket; /* or in the free list */
     struct list in_queue;  /* by due_ms within a backoff class */
     struct outbox_row *row;
@@ -77,16 +84,17 @@ struct outbox_row {
     struct list link; /* free list */
 };
 
-/* Retries wait 1, 2, 4, … times the delay: one queue for each, so each is in order; and one for
- * what is due at once. */
+/* Retries wait 1, 2, 4, … times the delay: one queue for each, so each is in order; one for
+ * what is due at once; and one for pushes that wait for confirmations. */
 #define OUTBOX_QUEUES 8u
+#define OUTBOX_QUEUE_CONFIRMING (OUTBOX_QUEUES + 1u)
 
 struct outbox {
     struct list *buckets;
     uint32_t bucket_count;
     struct list free_entries;
     struct list free_rows;
-    struct list queues[OUTBOX_QUEUES + 1];
+    struct list queues[OUTBOX_QUEUE_CONFIRMING + 1];
     struct outbox_chunk *chunks;
     uint32_t free_count;
     uint32_t count;
@@ -114,6 +122,8 @@ void outbox_done(struct core *core, const struct id *conversation, const struct 
 bool outbox_may_have(const struct outbox *outbox, const struct id *conversation,
                      const struct id *message);
 
+bool outbox_has_push(const struct outbox *outbox, const struct id *conversation,
+                     const struct id *message);
 /* Notes that devices are to be woken for the message. False: no room. */
 bool outbox_push_add(struct core *core, const struct id *conversation, const struct id *message,
                      const struct id *sender);
@@ -121,6 +131,8 @@ bool outbox_push_add(struct core *core, const struct id *conversation, const str
 void outbox_push_take(struct core *core, const struct id *conversation, const struct id *message);
 /* It could not be: later again, for those it was for this time. */
 void outbox_push_again(struct core *core, const struct id *conversation, const struct id *message);
+/* Its next try comes after OUTBOX_CONFIRM_MS. */
+void outbox_push_wait(struct core *core, const struct id *conversation, const struct id *message);
 /* All but these were seen to. False: no memory to know them. */
 bool outbox_push_leave(struct core *core, const struct id *conversation, const struct id *message,
                        const struct id *users, uint32_t count);

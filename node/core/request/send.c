@@ -22,6 +22,7 @@
 #include "node/core/machine/clock.h"
 #include "node/core/request/begin.h"
 #include "node/core/request/fragment.h"
+#include "node/core/request/send_late.h"
 #include "node/core/request/table.h"
 #include "node/core/state.h"
 #include "node/store/row/key.h"
@@ -33,6 +34,7 @@ struct send {
     struct slice content;
     uint64_t stamp;          /* of the message; 0: none yet */
     uint32_t own_lifetime_s; /* what the content says, whatever the retention is */
+    uint32_t move_after_ms;
     struct attempts attempts;
 };
 
@@ -110,12 +112,25 @@ static void channel_tell(struct core *core, struct op *op)
     fanout_begin(core, op, &send->order, NULL);
 }
 
+static struct message_send request_of(const struct send *send)
+{
+    return (struct message_send){.conversation = send->order.conversation,
+                                 .message = send->order.message,
+                                 .content = send->content,
+                                 .move_after_ms = send->move_after_ms};
+}
+
 static void send_written(struct core *core, struct op *op)
 {
     struct send *send = op->request;
     enum columba_error error = op->status.error;
     if (attempts_go_on(core, op, &send->attempts)) {
         send_again(core, op);
+        return;
+    }
+    if (error == ERR_ID_CONFLICT && send->move_after_ms != 0) {
+        const struct message_send request = request_of(send);
+        send_late_check(core, op, &request, op_finish);
         return;
     }
     op_reply_status(core, op);
@@ -157,6 +172,15 @@ static void send_write(struct core *core, struct op *op)
                 send_written);
 }
 
+static void send_throttle(struct core *core, struct op *op)
+{
+    const struct send *send = op->request;
+    if (!quota_has_limits(&core->quota) || send->attempts.again > 0 ||
+        throttle_lets_send(core, op)) {
+        send_write(core, op);
+    }
+}
+
 static void send_admitted(struct core *core, struct op *op)
 {
     struct send *send = op->request;
@@ -166,11 +190,13 @@ static void send_admitted(struct core *core, struct op *op)
         bool is_over = message_is_over(&order->message, order->lifetime_s, clock_message_ms(core));
         op->status.error = is_over ? ERR_MESSAGE_EXPIRED : COLUMBA_OK;
     }
+    const struct message_send request = request_of(send);
     if (op->status.error != COLUMBA_OK) {
         op_finish(core, op);
-    } else if (!quota_has_limits(&core->quota) || send->attempts.again > 0 ||
-               throttle_lets_send(core, op)) {
-        send_write(core, op);
+    } else if (send_is_late(core, op, &request)) {
+        send_late_check(core, op, &request, send_throttle);
+    } else {
+        send_throttle(core, op);
     }
 }
 
@@ -219,7 +245,11 @@ void request_send(struct core *core, const struct event *event)
                                     .message = request->message,
                                     .sender = sender},
                           .content = request->content,
+                          .move_after_ms = request->move_after_ms,
                           .own_lifetime_s = content.lifetime_s};
+    if (event->request.has_old_format && request->move_after_ms != 0) {
+        send->move_after_ms = SEND_FOLLOWS_MOVES;
+    }
     /* It may have to wait, for the members or for another attempt. */
     if (!fanout_order_of_message(&send->order, op, &content, content.lifetime_s) ||
         !op_keep(op, request->content, &send->content)) {

@@ -15,6 +15,7 @@
 #include "node/shell/config/memory_plan.h"
 #include "node/shell/config/option.h"
 #include "node/shell/config/units.h"
+#include "node/shell/config/push_secret.h"
 
 /* Nodes, names and texts of the largest file that is read, several times over. */
 #define CONFIG_ARENA_BYTES (16u * MIB)
@@ -379,12 +380,23 @@ static enum columba_error backup_s3_check(struct config_load *load)
                              "backup_s3_credentials: S3 needs the path of a credentials file");
 }
 
+static enum columba_error push_secret_check(struct config_load *load)
+{
+    uint8_t key[PUSH_KEY_MAX_BYTES];
+    const char *secret = load->config->push_secret;
+    return *secret == '\0' || push_secret_decode(secret, key) > 0
+               ? COLUMBA_OK
+               : config_fail(load, load->config->lines[CONFIG_push_secret],
+                             "push_secret: expected whsec_ and 24 to 64 bytes in base64; make one "
+                             "with `echo whsec_$(openssl rand -base64 32)`");
+}
+
 static enum columba_error config_resolve(struct config_load *load)
 {
     static enum columba_error (*const steps[])(struct config_load *) = {
-        defaults_set,   listen_parse,      nodes_resolve,   factors_resolve,
-        listen_check,   http_listen_check, limits_check,    replace_check,
-        data_key_check, audit_check,       backup_s3_check, config_legacy_accept,
+        defaults_set,      listen_parse,      nodes_resolve,        factors_resolve, listen_check,
+        http_listen_check, limits_check,      replace_check,        data_key_check,  audit_check,
+        backup_s3_check,   push_secret_check, config_legacy_accept,
     };
     for (size_t i = 0; i < sizeof steps / sizeof *steps; i++) {
         enum columba_error error = steps[i](load);

@@ -138,9 +138,13 @@
     X(NUMBER, fanout_members_max, "fanout_members_max", "1024", 1, FANOUT_GROUP_MAX, "",            \
       "A conversation with more members than this is a large conversation (channel): its messages are not copied to each member's event log.") \
     X(TEXT, push_command, "push_command", "", 0, 4096, "",                                          \
-      "Command that sends push notifications to users with no connected device. It is run by /bin/sh with one JSON line per device on standard input; exit code 0 means accepted.") \
+      "Command that sends push notifications. It is run by /bin/sh with one JSON line per device on standard input; exit code 0 means accepted.") \
     X(TEXT, push_url, "push_url", "", 0, 4096, "",                                                  \
       "Alternative to push_command: a URL to which the JSON lines are POSTed. A 2xx status means accepted.") \
+    X(TEXT, push_secret, "push_secret", "", 0, 128, "",                                             \
+      "Signs requests to push_url, following Standard Webhooks: `whsec_` and 24 to 64 random bytes in base64.") \
+    X(CHOICE, push_silences, "push_silences", "user", 0, 0, "user|device",                          \
+      "Who gets no notification once a device has confirmed a message. With `device`, an open desktop does not silence the phone.") \
     X(NUMBER, connections_max, "limits.connections_max", "12000", 8, 1000000, "",                   \
       "Maximum client connections; more are rejected. Nodes and operators have separate slots.")    \
     X(NUMBER, user_connections_max, "limits.user_connections", "256", 1, 1000000, "",               \

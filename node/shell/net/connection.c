@@ -292,6 +292,7 @@ static void request_give(struct connection *connection, const struct frame *fram
                     .request_id = request == NULL ? 0 : requests_id(&node->requests, request),
                     .node = connection->peer,
                     .user = user,
+                    .has_old_format = node->directory.formats.active < SEND_MOVES_SINCE,
                     .keyspace = connection->keyspace,
                     .message = message},
     };

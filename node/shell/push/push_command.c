@@ -2,6 +2,7 @@
 #include <errno.h>
 #include <fcntl.h>
 #include <sys/wait.h>
+#include <sysexits.h>
 #include <unistd.h>
 
 #include "base/assert.h"
@@ -41,6 +42,7 @@ static void ending_tell(struct push_call *call, int status)
     } else if (WEXITSTATUS(status) != 0) {
         snprintf(call->problem, sizeof call->problem, "it exited with code %d",
                  WEXITSTATUS(status));
+        call->blame = WEXITSTATUS(status) == EX_DATAERR ? PUSH_BLAME_LINE : PUSH_BLAME_UNKNOWN;
     }
 }
 

@@ -1,6 +1,9 @@
 /* push_url: one POST for each batch of lines, on a thread of libuv's pool. */
 #include <curl/curl.h>
 
+#include "base/assert.h"
+#include "base/wall_clock.h"
+#include "node/shell/config/push_secret.h"
 #include "node/shell/node.h"
 
 /* What the service answers is of no concern; its status is. */
@@ -9,6 +12,53 @@ static size_t answer_pass_over(char *bytes, size_t size, size_t count, void *con
     (void)bytes;
     (void)context;
     return size * count;
+}
+
+/* Other statuses, such as 401 or 404, say nothing about the lines. */
+static enum push_blame blame_of(long status)
+{
+    if (status == 400 || status == 410 || status == 413 || status == 422) {
+        return PUSH_BLAME_LINE;
+    }
+    return status == 500 ? PUSH_BLAME_UNKNOWN : PUSH_BLAME_SERVICE;
+}
+
+/* The list is not empty, so its head stays. */
+static bool header_add(struct curl_slist *headers, const char *start, const char *value)
+{
+    char line[128];
+    snprintf(line, sizeof line, "%s%s", start, value);
+    return curl_slist_append(headers, line) != NULL;
+}
+
+/* Standard Webhooks: HMAC-SHA-256 of "id.timestamp.body". The id is a hash of the body, so a
+ * repeated request keeps it. False: no memory. */
+static bool headers_sign(struct curl_slist *headers, const struct push_call *call)
+{
+    const char *secret = call->node->config->push_secret;
+    if (*secret == '\0') {
+        return true;
+    }
+    uint8_t key[PUSH_KEY_MAX_BYTES];
+    const size_t key_bytes = push_secret_decode(secret, key);
+    COLUMBA_ASSERT(key_bytes > 0); /* the configuration was checked */
+    char id[ID_TEXT_BYTES], seconds[24], start[sizeof id + sizeof seconds + 1];
+    const struct id hash = id_of_bytes(slice_of(call->body, call->body_bytes));
+    id_to_text(&hash, id);
+    snprintf(seconds, sizeof seconds, "%llu", (unsigned long long)(wall_clock_ms() / 1000));
+    snprintf(start, sizeof start, "%s.%s.", id, seconds);
+
+    uint8_t mac[crypto_auth_hmacsha256_BYTES];
+    char signature[sodium_base64_ENCODED_LEN(sizeof mac, sodium_base64_VARIANT_ORIGINAL)];
+    crypto_auth_hmacsha256_state state;
+    crypto_auth_hmacsha256_init(&state, key, key_bytes);
+    crypto_auth_hmacsha256_update(&state, (const uint8_t *)start, strlen(start));
+    crypto_auth_hmacsha256_update(&state, (const uint8_t *)call->body, call->body_bytes);
+    crypto_auth_hmacsha256_final(&state, mac);
+    sodium_bin2base64(signature, sizeof signature, mac, sizeof mac, sodium_base64_VARIANT_ORIGINAL);
+    return header_add(headers, "webhook-id: ", id) &&
+           header_add(headers, "webhook-timestamp: ", seconds) &&
+           header_add(headers, "webhook-signature: v1,", signature);
 }
 
 static void post(struct push_call *call, CURL *curl, struct curl_slist *headers)
@@ -28,6 +78,11 @@ static void post(struct push_call *call, CURL *curl, struct curl_slist *headers)
         snprintf(call->problem, sizeof call->problem, "%s", curl_easy_strerror(failed));
     } else if (status / 100 != 2) {
         snprintf(call->problem, sizeof call->problem, "it answered with HTTP status %ld", status);
+        curl_off_t after_s = 0;
+        curl_easy_getinfo(curl, CURLINFO_RETRY_AFTER, &after_s);
+        after_s = after_s < PUSHER_RETRY_AFTER_MAX_S ? after_s : PUSHER_RETRY_AFTER_MAX_S;
+        call->retry_after_ms = after_s > 0 ? 1000 * (uint64_t)after_s : 0;
+        call->blame = after_s > 0 ? PUSH_BLAME_SERVICE : blame_of(status);
     }
 }
 
@@ -36,7 +91,7 @@ static void post_run(uv_work_t *work)
     struct push_call *call = &((struct node *)work->data)->pusher.call;
     CURL *curl = curl_easy_init();
     struct curl_slist *headers = curl_slist_append(NULL, "Content-Type: application/x-ndjson");
-    if (curl == NULL || headers == NULL) {
+    if (curl == NULL || headers == NULL || !headers_sign(headers, call)) {
         snprintf(call->problem, sizeof call->problem, "out of memory");
     } else {
         post(call, curl, headers);

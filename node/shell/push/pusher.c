@@ -11,12 +11,25 @@ struct push_line {
     struct list link;
     struct id conversation;
     struct id message;
-    bool is_end; /* of the message; else `text` wakes somebody */
-    bool is_cut; /* at the end: some lines found no room */
+    bool is_end;       /* of the message; else `text` wakes somebody */
+    bool is_cut;       /* at the end: some lines found no room */
+    uint32_t tries;    /* how often it was held */
+    uint64_t accepted; /* the pusher's, when it was first held */
     char text[];
 };
 
 /* ---- handing over ---- */
+
+static bool is_held(struct pusher *pusher, const struct id *message)
+{
+    list_for_each(link, &pusher->held)
+    {
+        if (id_equal(&container_of(link, struct push_line, link)->message, message)) {
+            return true;
+        }
+    }
+    return false;
+}
 
 static void lines_taken(struct node *node)
 {
@@ -26,7 +39,12 @@ static void lines_taken(struct node *node)
     for (uint32_t i = 0; i < taken; i++) {
         struct push_line *line = container_of(pusher->lines.next, struct push_line, link);
         list_remove(&line->link);
+        if (line->is_end && is_held(pusher, &line->message)) {
+            list_append(&pusher->held, &line->link);
+            continue;
+        }
         pusher->count -= line->is_end ? 0 : 1;
+        pusher->held_count -= line->tries > 0 ? 1 : 0;
         if (line->is_end) {
             turn_event(node, &(struct event){.type = EVENT_PUSHED,
                                              .pushed = {.conversation = line->conversation,
@@ -39,6 +57,143 @@ static void lines_taken(struct node *node)
 
 static void hand_over(uv_timer_t *timer);
 
+static const char *service_name(const struct node *node)
+{
+    return *node->config->push_command != '\0' ? "push_command" : "push_url";
+}
+
+static void held_are_due(uv_timer_t *timer)
+{
+    struct pusher *pusher = &((struct node *)timer->data)->pusher;
+    if (!uv_is_active((uv_handle_t *)&pusher->timer)) {
+        hand_over(&pusher->timer);
+    }
+}
+
+/* To the front, where they precede the ends of their messages. */
+static void held_release(struct pusher *pusher)
+{
+    if (pusher->handing > 0 || pusher->suspects > 0 ||
+        uv_is_active((uv_handle_t *)&pusher->held_timer)) {
+        return;
+    }
+    while (!list_is_empty(&pusher->held)) {
+        struct list *last = pusher->held.previous;
+        list_remove(last);
+        list_prepend(&pusher->lines, last);
+    }
+}
+
+static void line_hold(struct pusher *pusher, struct push_line *line)
+{
+    if (line->tries == 0) {
+        line->accepted = pusher->accepted;
+        pusher->held_count++;
+    }
+    COLUMBA_ASSERT(pusher->held_count <= PUSHER_HELD_MAX);
+    line->tries++;
+    if (list_is_empty(&pusher->held)) {
+        uv_timer_start(&pusher->held_timer, held_are_due, PUSHER_WAIT_MAX_MS, 0);
+    }
+    list_remove(&line->link);
+    list_append(&pusher->held, &line->link);
+    pusher->handing--;
+}
+
+static void rejection_note(struct node *node, const struct push_line *line)
+{
+    char message[ID_TEXT_BYTES];
+    node->counters.pushes_rejected++;
+    if (uv_now(&node->loop) >= node->pusher.warn_after_ms) {
+        node->pusher.warn_after_ms = uv_now(&node->loop) + PUSHER_WAIT_MAX_MS;
+        id_to_text(&line->message, message);
+        log_warning(node->log, "push",
+                    "dropped a notification for message %s that %s rejected: %s. pushes_rejected "
+                    "counts them",
+                    message, service_name(node), node->pusher.call.problem);
+    }
+}
+
+/* Returns how long to wait. */
+static uint64_t failure_note(struct node *node)
+{
+    struct pusher *pusher = &node->pusher;
+    unsigned doublings = pusher->failures < 6 ? pusher->failures : 6;
+    uint64_t wait_ms = 1000u << doublings;
+    wait_ms = wait_ms < PUSHER_WAIT_MAX_MS ? wait_ms : PUSHER_WAIT_MAX_MS;
+    node->counters.pushes_failed++;
+    if (pusher->failures++ == 0) {
+        log_warning(node->log, "push",
+                    "%u notifications were not accepted by %s: %s. They will be retried",
+                    pusher->call.line_count, service_name(node), pusher->call.problem);
+    }
+    return wait_ms > pusher->call.retry_after_ms ? wait_ms : pusher->call.retry_after_ms;
+}
+
+static struct push_line *first_handed(struct pusher *pusher)
+{
+    COLUMBA_ASSERT(pusher->call.line_count > 0);
+    struct list *link = pusher->lines.next;
+    while (container_of(link, struct push_line, link)->is_end) {
+        link = link->next;
+    }
+    return container_of(link, struct push_line, link);
+}
+
+static bool blames_a_line(const struct pusher *pusher, const struct push_line *first)
+{
+    if (pusher->call.blame != PUSH_BLAME_UNKNOWN) {
+        return pusher->call.blame == PUSH_BLAME_LINE;
+    }
+    const bool persists =
+        pusher->suspects > 0 || pusher->failures >= PUSHER_FAILURES_BEFORE_HALVING;
+    return first->tries > 0 || (persists && pusher->held_count < PUSHER_HELD_MAX);
+}
+
+/* Never during an outage: the service must have accepted other lines meanwhile. */
+static bool is_hopeless(const struct pusher *pusher, const struct push_line *line)
+{
+    return line->tries > 0 && pusher->accepted > line->accepted &&
+           (line->tries >= PUSHER_HELD_TRIES || pusher->held_count == PUSHER_HELD_MAX);
+}
+
+/* Returns how long to wait. */
+static uint64_t call_failed(struct node *node)
+{
+    struct pusher *pusher = &node->pusher;
+    struct push_line *line = first_handed(pusher);
+    const bool is_of_line = blames_a_line(pusher, line);
+    uint64_t wait_ms = 0;
+    pusher->suspects = 0;
+    if (!is_of_line) {
+        wait_ms = failure_note(node);
+    } else if (pusher->call.line_count > 1) {
+        pusher->suspects = pusher->call.line_count;
+    } else if (pusher->call.blame == PUSH_BLAME_LINE || is_hopeless(pusher, line)) {
+        pusher->failures = 0; /* the service works */
+        rejection_note(node, line);
+        lines_taken(node);
+    } else {
+        wait_ms = line->tries == 0 ? failure_note(node) : 0;
+        line_hold(pusher, line);
+        lines_taken(node);
+    }
+    pusher->handing = 0;
+    return wait_ms;
+}
+
+static void call_accepted(struct node *node)
+{
+    struct pusher *pusher = &node->pusher;
+    const uint32_t lines = pusher->call.line_count;
+    if (lines > 0) {
+        pusher->failures = 0;
+        pusher->accepted++;
+    }
+    pusher->suspects = lines > 0 && pusher->suspects > lines ? pusher->suspects - lines : 0;
+    lines_taken(node);
+}
+
 static void call_done(struct node *node, const char *problem)
 {
     struct pusher *pusher = &node->pusher;
@@ -50,21 +205,11 @@ static void call_done(struct node *node, const char *problem)
     turn_begin(node);
     uint64_t wait_ms = 0;
     if (problem == NULL) {
-        pusher->failures = 0;
-        lines_taken(node);
+        call_accepted(node);
     } else {
-        unsigned doublings = pusher->failures < 6 ? pusher->failures : 6;
-        wait_ms = 1000u << doublings;
-        wait_ms = wait_ms < PUSHER_WAIT_MAX_MS ? wait_ms : PUSHER_WAIT_MAX_MS;
-        node->counters.pushes_failed++;
-        if (pusher->failures++ == 0) {
-            log_warning(node->log, "push",
-                        "%u notifications were not accepted by %s: %s. They will be retried",
-                        pusher->handing,
-                        *node->config->push_command != '\0' ? "push_command" : "push_url", problem);
-        }
-        pusher->handing = 0;
+        wait_ms = call_failed(node);
     }
+    held_release(pusher);
     if (!list_is_empty(&pusher->lines)) {
         uv_timer_start(&pusher->timer, hand_over, wait_ms, 0);
     }
@@ -77,6 +222,7 @@ static bool call_make(struct node *node)
     struct push_call *call = &pusher->call;
     size_t size = 0;
     uint32_t count = 0;
+    uint32_t lines_max = pusher->suspects > 0 ? (pusher->suspects + 1) / 2 : PUSHER_BATCH_LINES;
     *call = (struct push_call){.node = node, .done = call_done};
     FILE *body = open_memstream(&call->body, &size);
     if (body == NULL) {
@@ -85,12 +231,14 @@ static bool call_make(struct node *node)
     list_for_each(link, &pusher->lines)
     {
         const struct push_line *line = container_of(link, struct push_line, link);
-        if (count == PUSHER_BATCH_LINES) {
+        lines_max = line->tries > 0 ? 1 : lines_max;
+        if (count == PUSHER_BATCH_LINES || (!line->is_end && call->line_count >= lines_max)) {
             break;
         }
         count++;
         if (!line->is_end) {
             fprintf(body, "%s\n", line->text);
+            call->line_count++;
         }
     }
     bool failed = ferror(body) != 0;
@@ -108,6 +256,7 @@ static void hand_over(uv_timer_t *timer)
 {
     struct node *node = timer->data;
     struct pusher *pusher = &node->pusher;
+    held_release(pusher);
     if (list_is_empty(&pusher->lines) || pusher->handing > 0) {
         return;
     }
@@ -124,6 +273,12 @@ static void hand_over(uv_timer_t *timer)
 
 /* ---- lines ---- */
 
+/* Jansson rejects NULL even with a length of 0. */
+static const char *text_of(struct slice name)
+{
+    return name.size == 0 ? "" : (const char *)name.data;
+}
+
 /* NULL: no memory. */
 static struct push_line *line_make(const struct topology *topology,
                                    const struct push_target *target)
@@ -139,15 +294,17 @@ static struct push_line *line_make(const struct topology *topology,
     id_to_text(&named, conversation);
     id_to_text(&target->message, message);
     json_t *json = json_pack(
-        "{s:s, s:s%, s:s%, s:s%, s:s, s:s, s:s}", "keyspace", keyspace->name.data, "user",
-        target->user.data, target->user.size, "device", target->device.data, target->device.size,
-        "token", target->token.data, target->token.size, "priority",
-        target->is_urgent ? "high" : "normal", "conversation", conversation, "message", message);
+        "{s:s, s:s%, s:s%, s:s%, s:s, s:s, s:s, s:s%, s:s%, s:I}", "keyspace", keyspace->name.data,
+        "user", target->user.data, target->user.size, "device", target->device.data,
+        target->device.size, "token", target->token.data, target->token.size, "priority",
+        target->is_urgent ? "high" : "normal", "conversation", conversation, "message", message,
+        "conversation_name", text_of(target->conversation_name), target->conversation_name.size,
+        "sender", text_of(target->sender), target->sender.size, "badge", (json_int_t)target->badge);
     char *text = json == NULL ? NULL : json_dumps(json, JSON_COMPACT);
     size_t size = text == NULL ? 0 : strlen(text) + 1;
     struct push_line *line = text == NULL ? NULL : malloc(sizeof(*line) + size);
     if (line != NULL) {
-        *line = (struct push_line){0};
+        *line = (struct push_line){.message = target->message};
         memcpy(line->text, text, size);
     }
     free(text);
@@ -225,6 +382,9 @@ void pusher_open(struct node *node)
 {
     struct pusher *pusher = &node->pusher;
     list_init(&pusher->lines);
+    list_init(&pusher->held);
+    uv_timer_init(&node->loop, &pusher->held_timer);
+    pusher->held_timer.data = node;
     uv_timer_init(&node->loop, &pusher->timer);
     uv_timer_init(&node->loop, &pusher->patience);
     pusher->timer.data = pusher->patience.data = node;
@@ -243,6 +403,7 @@ void pusher_close(struct node *node)
     pusher->is_closing = true;
     push_command_stop(node);
     uv_close((uv_handle_t *)&pusher->timer, NULL);
+    uv_close((uv_handle_t *)&pusher->held_timer, NULL);
     uv_close((uv_handle_t *)&pusher->patience, NULL);
 }
 
@@ -252,6 +413,10 @@ void pusher_clear(struct node *node)
     free(pusher->call.body);
     if (!pusher->is_open) {
         return;
+    }
+    list_for_each_safe(link, &pusher->held)
+    {
+        free(container_of(link, struct push_line, link));
     }
     list_for_each_safe(link, &pusher->lines)
     {

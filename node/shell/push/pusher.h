@@ -3,13 +3,17 @@
  * many at once, a line of JSON each:
  *
  *     {"user": "bob", "device": "phone", "token": "…", "priority": "high" | "normal",
- *      "conversation": ID, "message": ID}
+ *      "conversation": ID, "message": ID, "conversation_name": "…", "sender": "ann", "badge": 3}
  *
  * push_command: a program of the operator's gets them on its standard input; it has them all when
  * it ends with 0. push_url: they are the body of an HTTP POST (application/x-ndjson), which a
  * status of 2xx ends. Anything else, or no end within PUSHER_TIMEOUT_MS: all of them again, after a
  * second, two, four, … a minute. So each line comes at least once. Bodies of messages are never in
  * them.
+ *
+ * One bad line must not hold up the others. A batch that is rejected is halved until that line is
+ * alone, and the line is dropped. A batch that keeps failing for an unknown reason is halved too,
+ * but the line is held back and tried alone once a minute.
  *
  *   empty --a line--> gathering --50 ms--> handing over --taken--> the next ones
  *                                              ^  |--not taken--> waiting
@@ -34,6 +38,15 @@
 #define PUSHER_GATHER_MS 50u
 #define PUSHER_TIMEOUT_MS 30000u
 #define PUSHER_WAIT_MAX_MS 60000u
+/* A mistaken Retry-After must not stop notifications for days. */
+#define PUSHER_RETRY_AFTER_MAX_S 600
+/* After so many failures in a row, an unknown reason is looked for among the lines. */
+#define PUSHER_FAILURES_BEFORE_HALVING 2u
+/* Each held line costs a call a minute, for an hour while the service accepts others. */
+#define PUSHER_HELD_MAX 64u
+#define PUSHER_HELD_TRIES 60u
+
+enum push_blame { PUSH_BLAME_SERVICE, PUSH_BLAME_LINE, PUSH_BLAME_UNKNOWN };
 
 struct node;
 
@@ -46,6 +59,9 @@ struct push_call {
     size_t body_bytes;
     push_done *done;
     char problem[256];
+    enum push_blame blame; /* for the problem */
+    uint64_t retry_after_ms;
+    uint32_t line_count; /* in the body */
 };
 
 struct pusher {
@@ -58,6 +74,12 @@ struct pusher {
     uint32_t failures;             /* one after the other */
     struct id cut[PUSHER_CUT_MAX]; /* messages of which a line found no room; a ring */
     uint32_t cut_next;
+    uint32_t suspects;   /* a bad line is among so many at the front */
+    uint64_t accepted;   /* calls */
+    struct list held;    /* lines that failed alone, and the ends of their messages */
+    uint32_t held_count; /* such lines, also while they are tried again; they are in `count` too */
+    uv_timer_t held_timer;
+    uint64_t warn_after_ms; /* of the next dropped line */
     struct push_call call;
     /* push_command */
     uv_poll_t ended; /* the runner speaks when the program has */

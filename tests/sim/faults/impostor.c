@@ -52,7 +52,9 @@ static struct message answer_make(const struct message *question)
         return (struct message){.type = MESSAGE_COMPARED, .compared = {.is_rebuilding = true}};
     case MESSAGE_LISTENING:
         return (struct message){.type = MESSAGE_LISTENING,
-                                .listening = {.user = question->listening.user, .listens = true}};
+                                .listening = {.user = question->listening.user,
+                                              .listens = true,
+                                              .confirmed = slice_of_text("any device's id.")}};
     case MESSAGE_BALLOT:
         return (struct message){
             .type = MESSAGE_VOTE,

@@ -221,6 +221,7 @@ bool lies_alter_others(struct random *random, struct message *answer)
     case MESSAGE_LISTENING: /* of another user */
         answer->listening.user.bytes[ID_BYTES - 1] ^= 1;
         answer->listening.listens = true;
+        answer->listening.confirmed = slice_of_text("any device's id.");
         break;
     default:
         return false;

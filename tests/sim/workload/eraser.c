@@ -87,9 +87,9 @@ static void user_write(struct eraser *eraser, uint16_t host)
         message_id_make(caller_unix_ms(&eraser->caller), random_next(&eraser->random), &sender);
     uint8_t bytes[ACTOR_CONTENT_MAX_BYTES];
     content_encode(&content, bytes);
-    struct message request = {
-        .type = MESSAGE_SEND,
-        .send = {conversation, id, slice_of(bytes, content_size(&content)), CONSISTENCY_QUORUM}};
+    struct message request = {.type = MESSAGE_SEND,
+                              .send = {conversation, id, slice_of(bytes, content_size(&content)),
+                                       .consistency = CONSISTENCY_QUORUM}};
     if (!is_doomed) {
         eraser->sending = id;
     } else if (eraser->kept_count > 0 && random_chance(&eraser->random, REACT_PERMILLE)) {

@@ -7,6 +7,7 @@
 #include "base/assert.h"
 #include "base/bytes.h"
 #include "tests/sim/workload/club.h"
+#include "tests/sim/workload/pushes.h"
 
 #define ASK_TIMEOUT_US (18u * MICROSECONDS_PER_SECOND)
 #define AGAIN_US (200u * (uint64_t)MICROSECONDS_PER_MS)
@@ -321,6 +322,7 @@ static void name_change(struct listener *listener)
     listener->known_since_us = NEVER;
     listener->gap_until_us = 0;
     listener->seen_count = 0;
+    listener->confirmed_count = 0;
     memset(listener->buckets, 0, sizeof listener->buckets);
 }
 
@@ -464,6 +466,19 @@ static void answered(void *context, const struct message *answer)
     rest(listener, AGAIN_US);
 }
 
+/* Asking with a cursor confirms what was stored. */
+static void confirmations_note(struct listener *listener)
+{
+    for (; listener->has_cursor && listener->confirmed_count < listener->seen_count;
+         listener->confirmed_count++) {
+        const struct listener_seen *seen = &listener->seen[listener->confirmed_count];
+        if (seen->kind == HAPPENED_MESSAGE && !listener->is_guest) {
+            pushes_confirm(listener->world->pushes, listener->user, &seen->conversation,
+                           &seen->message);
+        }
+    }
+}
+
 static void listener_ask(struct listener *listener)
 {
     struct message request = {.type = MESSAGE_SYNC};
@@ -476,6 +491,7 @@ static void listener_ask(struct listener *listener)
                                          .limit = 1 + (uint32_t)random_under(&listener->random, 40),
                                          .was_placed = listener->was_placed};
     listener->limit = request.sync.limit;
+    confirmations_note(listener);
     uint64_t silent_us = world_now_us(listener->world) - listener->asked_us;
     silent_us = silent_us > ASK_TIMEOUT_US ? silent_us - ASK_TIMEOUT_US : 0;
     listener->away_us = silent_us > listener->away_us ? silent_us : listener->away_us;

@@ -81,6 +81,7 @@ struct listener {
     struct listener_receipt receipts[LISTENER_RECEIPTS];
     uint32_t receipt_count; /* so far */
     struct listener_seen *seen;
+    uint32_t confirmed_count; /* the first so many of `seen` */
     uint32_t seen_count;
     uint32_t seen_capacity;
     uint32_t buckets[LISTENER_BUCKETS]; /* the newest of each, and one more */

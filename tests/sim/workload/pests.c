@@ -188,7 +188,7 @@ static void device_ask(struct pests *pests)
     ask(pests, &(struct message){.type = MESSAGE_DEVICE_SET,
                                  .device_set = {.user = slice_of_text(pests->round.user),
                                                 .device = slice_of_text(DEVICE),
-                                                .push_token = slice_of_text("token")}});
+                                                .push_token = slice_of_text(pests->round.user)}});
 }
 
 static void rule_ask(struct pests *pests)

@@ -3,6 +3,8 @@
 #include <stdlib.h>
 
 #include "base/assert.h"
+#include "node/core/state.h"
+#include "tests/sim/host/host.h"
 #include "tests/sim/workload/actor.h"
 #include "tests/sim/workload/caller.h"
 #include "tests/sim/workload/channels.h"
@@ -88,7 +90,7 @@ static void device_make(void *context, uint64_t argument)
         .type = MESSAGE_DEVICE_SET,
         .device_set = {.user = slice_of_text(world->model->users[pushes->next].name),
                        .device = slice_of_text(DEVICE),
-                       .push_token = slice_of_text("token"),
+                       .push_token = slice_of_text(world->model->users[pushes->next].name),
                        .consistency = CONSISTENCY_QUORUM}};
     uint16_t host = (uint16_t)random_under(&pushes->random, world->plan.node_count);
     caller_call(&pushes->caller, host, &request, TIMEOUT_US, device_made, pushes);
@@ -101,6 +103,16 @@ void pushes_start(struct pushes *pushes)
     }
 }
 
+static void notice_add(struct pushes *pushes, uint32_t user, const struct id *message)
+{
+    if (pushes->woken_count == pushes->woken_capacity) {
+        pushes->woken_capacity = 1024 + 2 * pushes->woken_capacity;
+        pushes->woken = realloc(pushes->woken, pushes->woken_capacity * sizeof *pushes->woken);
+        COLUMBA_ASSERT(pushes->woken != NULL);
+    }
+    pushes->woken[pushes->woken_count++] = (struct woken){*message, user};
+}
+
 void pushes_take(struct pushes *pushes, const struct push_target *target)
 {
     struct id id = id_of_name(ID_USER, target->user);
@@ -109,12 +121,31 @@ void pushes_take(struct pushes *pushes, const struct push_target *target)
         findings_add(&pushes->world->findings, "a device is woken that nobody has");
         return;
     }
-    if (pushes->woken_count == pushes->woken_capacity) {
-        pushes->woken_capacity = 1024 + 2 * pushes->woken_capacity;
-        pushes->woken = realloc(pushes->woken, pushes->woken_capacity * sizeof *pushes->woken);
-        COLUMBA_ASSERT(pushes->woken != NULL);
+    notice_add(pushes, user, &target->message);
+}
+
+/* A node that is down, or still reads its outbox back, may have an entry too. */
+static bool is_pending(const struct world *world, const struct id *conversation,
+                       const struct id *message)
+{
+    const struct id place = world_id(world, conversation);
+    for (uint32_t i = 0; i < world->plan.node_count; i++) {
+        const struct host *host = world->hosts[i];
+        if (host->core == NULL || outbox_may_have(&host->core->outbox, &place, message) ||
+            outbox_has_push(&host->core->outbox, &place, message)) {
+            return true;
+        }
     }
-    pushes->woken[pushes->woken_count++] = (struct woken){target->message, user};
+    return false;
+}
+
+/* Every device catches up in the end. That excuses no push which the nodes had given up before. */
+void pushes_confirm(struct pushes *pushes, uint32_t user, const struct id *conversation,
+                    const struct id *message)
+{
+    if (pushes != NULL && is_pending(pushes->world, conversation, message)) {
+        notice_add(pushes, user, message);
+    }
 }
 
 static int woken_compare(const void *a, const void *b)
@@ -130,12 +161,6 @@ static bool is_woken(const struct pushes *pushes, const struct id *message, uint
     const struct woken wanted = {*message, user};
     return pushes->woken_count > 0 && bsearch(&wanted, pushes->woken, pushes->woken_count,
                                               sizeof wanted, woken_compare) != NULL;
-}
-
-/* Listeners come and go: whether one was there need not be known. */
-static bool listens(const struct world *world, uint32_t user)
-{
-    return user < (world->plan.listeners + 1) / 2;
 }
 
 /* In a channel whoever is mentioned by name, as long as something is left of the message. */
@@ -156,7 +181,7 @@ static void message_check(const struct pushes *pushes, const struct model_conver
     for (uint32_t i = 0; i < in->member_count; i++) {
         const struct model_member *member = &in->members[i];
         if (member->user != message->sender && wakes(pushes->world, in, message, member->user) &&
-            !listens(pushes->world, member->user) && member->known_at_us < message->asked_at_us &&
+            member->known_at_us < message->asked_at_us &&
             pushes->known_at_us[member->user] < message->asked_at_us &&
             !is_woken(pushes, &message->id, member->user)) {
             if (*dropped > 0) {
@@ -165,7 +190,8 @@ static void message_check(const struct pushes *pushes, const struct model_conver
             }
             char text[ID_TEXT_BYTES];
             id_to_text(&message->id, text);
-            findings_add(&pushes->world->findings, "%s was not woken for %s in %s",
+            findings_add(&pushes->world->findings,
+                         "%s has neither confirmed nor was woken for %s in %s",
                          pushes->world->model->users[member->user].name, text, in->name);
             return;
         }

@@ -1,7 +1,8 @@
 /*
  * Devices that are woken: every user has one with a token, and no session. The push service of each
  * host is slow and now and then refuses; whoever got a message as a member while the device was
- * known has to be woken for it at least once, whatever became of its coordinator.
+ * known has to be woken for it at least once, whatever became of its coordinator, unless one of
+ * the user's listeners has confirmed it in time.
  */
 #ifndef COLUMBA_SIM_PUSHES_H
 #define COLUMBA_SIM_PUSHES_H
@@ -22,6 +23,9 @@ void pushes_start(struct pushes *pushes);
 bool pushes_is_done(const struct pushes *pushes);
 /* A host's service was called for a device. */
 void pushes_take(struct pushes *pushes, const struct push_target *target);
+/* A device of the user sends its confirmation of the message. */
+void pushes_confirm(struct pushes *pushes, uint32_t user, const struct id *conversation,
+                    const struct id *message);
 /* At the end. */
 /* `dropped`: so many messages the nodes have counted as waking nobody, their queues being full. */
 void pushes_check(const struct pushes *pushes, uint64_t dropped);

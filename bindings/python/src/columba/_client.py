@@ -101,10 +101,12 @@ class BaseClient(Connection):
         """Sends to the conversation `to`, or directly `to_user`, and returns the stored id.
 
         The message expires after `ttl` seconds. To repeat a failed send, pass Error.message_id.
+        It is stored once, under a new id if newer messages have arrived meanwhile.
         """
         message = struct("message_send", from_=self._sender(), to=to, to_user=to_user,
                          body=c_body(body), media_url=media_url, message=c_id(message_id),
-                         envelope=envelope(reply_to, mentions, ttl))
+                         envelope=envelope(reply_to, mentions, ttl),
+                         move_after_ms=lib.COLUMBA_MOVE_AFTER_MS)
         return await self._fetch(lambda future: to_uuid(lib.columba_future_message(future)),
                                  lib.columba_send, message)
 

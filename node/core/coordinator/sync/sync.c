@@ -622,6 +622,7 @@ void sync_begin(struct core *core, struct op *op, const struct message_sync *req
     if (!is_there) {
         session_restart(session);
     }
+    session->unconfirmed = 0; /* the device has the last answer, or that is forgotten */
     device_go_on(core, op, session);
 }
 

@@ -346,23 +346,6 @@ static bool session_listens(const struct core *core, const struct session *sessi
            core->now_ms - session->at_ms < SESSION_SILENT_MS;
 }
 
-void replica_listening(struct core *core, const struct message_listening *question,
-                       const struct answer_to *to)
-{
-    struct message *message = effects_message(&core->effects, MESSAGE_LISTENING);
-    if (message == NULL) {
-        return; /* nobody, to who waits */
-    }
-    message->listening.user = question->user;
-    const struct session *session =
-        core->sessions.buckets == NULL ? NULL : *bucket_of(&core->sessions, &question->user);
-    for (; session != NULL && !message->listening.listens; session = session->next) {
-        message->listening.listens =
-            id_equal(&session->user, &question->user) && session_listens(core, session);
-    }
-    mail_answer(core, to, message);
-}
-
 void sessions_note_event(struct core *core, const struct id *owner,
                          const struct session_event *event)
 {
@@ -471,4 +454,49 @@ void session_tells(const struct core *core, struct session *session,
     COLUMBA_ASSERT(session->recent_next < SESSION_RECENT_MAX);
     session->recent[session->recent_next] = event_hash(core, event);
     session->recent_next = (uint8_t)((session->recent_next + 1u) % SESSION_RECENT_MAX);
+    if (session->unconfirmed < SESSION_RECENT_MAX) {
+        session->unconfirmed++;
+    }
+}
+
+/* A confirmation that is forgotten costs a needless push notification, never a missing one. */
+static bool session_has_confirmed(const struct session *session, uint64_t hash)
+{
+    for (unsigned i = 0; i + session->unconfirmed < SESSION_RECENT_MAX; i++) {
+        if (session->recent[(session->recent_next + i) % SESSION_RECENT_MAX] == hash) {
+            return true;
+        }
+    }
+    return false;
+}
+
+void replica_listening(struct core *core, const struct message_listening *question,
+                       const struct answer_to *to)
+{
+    struct message *message = effects_message(&core->effects, MESSAGE_LISTENING);
+    if (message == NULL) {
+        return; /* nobody, to who waits */
+    }
+    const uint64_t hash =
+        event_hash(core, &(struct session_event){.conversation = question->conversation,
+                                                 .message = question->message,
+                                                 .kind = HAPPENED_MESSAGE});
+    struct id devices[SESSIONS_OF_USER_MAX];
+    size_t count = 0;
+    const struct session *session = NULL;
+    message->listening.user = question->user;
+    while ((session = session_of_user(&core->sessions, &question->user, session)) != NULL) {
+        if (session_has_confirmed(session, hash)) {
+            COLUMBA_ASSERT(count < SESSIONS_OF_USER_MAX);
+            devices[count++] = session->device;
+        } else if (session_listens(core, session)) {
+            message->listening.listens = true;
+        }
+    }
+    void *kept = count == 0 ? NULL : effects_allocate(&core->effects, count * ID_BYTES);
+    if (kept != NULL) {
+        memcpy(kept, devices, count * ID_BYTES);
+        message->listening.confirmed = slice_of(kept, count * ID_BYTES);
+    }
+    mail_answer(core, to, message);
 }

@@ -95,12 +95,13 @@ struct session {
     uint16_t limit;
     uint8_t queue_count;
     uint8_t recent_next;
-    bool is_complete; /* a quorum was covered, and the device was told */
-    bool is_known;    /* the device's row was read */
-    bool must_store;  /* a device that was not known */
-    bool had_cursor;  /* when its row was read */
-    bool has_moved;   /* events of the user's log were handed out since its row was written */
-    bool has_gap;     /* message_sync_events … */
+    uint8_t unconfirmed; /* so many of the newest in `recent` may not have reached the device */
+    bool is_complete;    /* a quorum was covered, and the device was told */
+    bool is_known;       /* the device's row was read */
+    bool must_store;     /* a device that was not known */
+    bool had_cursor;     /* when its row was read */
+    bool has_moved;      /* events of the user's log were handed out since its row was written */
+    bool has_gap;        /* message_sync_events … */
     bool has_unfollowed;
     bool is_behind; /* a log had more than an answer took, and not all have been read since */
     uint64_t gap_since_ms;
@@ -158,7 +159,7 @@ void signal_end(struct core *core, struct session *session, struct signal *signa
 /* Whoever is parked is answered with this. */
 void session_unpark(struct core *core, struct session *session, enum columba_error error);
 
-/* Tells whether a device of the user listens here. */
+/* Tells whether a device of the user listens here, and which have confirmed the message. */
 void replica_listening(struct core *core, const struct message_listening *question,
                        const struct answer_to *to);
 

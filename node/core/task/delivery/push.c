@@ -10,13 +10,18 @@
 #include "node/core/coordinator/read/read.h"
 #include "node/core/machine/parts.h"
 #include "node/core/state.h"
+#include "node/core/task/delivery/badge.h"
 #include "node/store/row/key.h"
 #include "node/store/row/row.h"
 #include "proto/content.h"
 #include "proto/pair.h"
 
 /* Devices of one user that have a token; others are not woken. */
-#define DEVICES_MAX 32u
+#define DEVICES_MAX 1000u
+
+/* After so many devices the other members wait for the next try: a message with more lines than the
+ * shell can queue would be repeated for ever. */
+#define TARGETS_AT_ONCE 8000u
 
 /* Members whose devices are looked up side by side, of one message, at most. */
 #define MEMBERS_AT_ONCE 8u
@@ -25,25 +30,35 @@ struct push {
     struct id conversation;
     struct id message;
     struct id sender;
+    struct slice conversation_name;
+    struct slice sender_name; /* read for the first member who is woken */
     struct parts parts;
     uint32_t next;          /* of the members */
     const struct id *among; /* whom an earlier time left over; none: it is for all members */
     uint32_t among_count;
     struct id *left; /* members whose devices cannot be read now: later again */
     uint32_t left_count;
-    bool has_targets; /* some device is being woken */
-    bool has_failed;  /* no memory to say whom to wake */
+    uint32_t target_count; /* devices that are being woken */
+    bool may_wait;         /* for confirmations */
+    bool has_failed;       /* no memory to say whom to wake */
     bool was_crowded;
     push_ended *ended;
+};
+
+struct push_device {
+    struct list link;
+    struct id id;
+    struct push_target target;
 };
 
 /* A member: an operation of its own. */
 struct push_member {
     struct part part;
     struct id user;
-    struct push_target targets[DEVICES_MAX];
+    struct list devices; /* those that are still to be woken */
     uint32_t target_count;
-    uint32_t awaited; /* replicas that are asked whether anybody listens */
+    uint32_t awaited; /* replicas that are asked for confirmations */
+    bool listens;     /* on a device that has not confirmed the message */
 };
 
 static void members_next(struct core *core, struct op *op);
@@ -73,7 +88,7 @@ static void push_complete(struct core *core, struct op *op)
     if (push->has_failed || !outbox_push_leave(core, &push->conversation, &push->message,
                                                push->left, push->left_count)) {
         push_fail(core, op);
-    } else if (!push->has_targets) {
+    } else if (push->target_count == 0) {
         outbox_push_done(core, &push->conversation, &push->message, true);
         push_end(core, op);
     } else if (effects_push(&core->effects, &end)) {
@@ -89,65 +104,6 @@ static void member_leave(struct push *push, const struct id *user)
     COLUMBA_ASSERT(push->left_count <= push->next); /* each of them once */
     push->left[push->left_count++] = *user;
 }
-
-/* ---- does anybody listen? ---- */
-
-static void targets_hand(struct core *core, struct push *push, const struct push_member *member)
-{
-    COLUMBA_ASSERT(member->target_count > 0 && member->target_count <= DEVICES_MAX);
-    push->has_targets = true;
-    for (uint32_t i = 0; i < member->target_count; i++) {
-        push->has_failed = push->has_failed || !effects_push(&core->effects, &member->targets[i]);
-        core->counters.pushes++;
-    }
-}
-
-static void nobody_listens(struct core *core, struct op *part)
-{
-    const struct op *op = part_whole(core, part);
-    if (op != NULL) {
-        targets_hand(core, op->request, part->request);
-    }
-    part_end(core, part);
-}
-
-static void listening_answered(struct core *core, struct op *part, uint16_t node,
-                               const struct message *message)
-{
-    struct push_member *member = part->request;
-    (void)node;
-    if (message->type == MESSAGE_LISTENING && message->listening.listens &&
-        id_equal(&message->listening.user, &member->user)) {
-        part_end(core, part);
-        return;
-    }
-    COLUMBA_ASSERT(member->awaited > 0);
-    if (--member->awaited == 0) {
-        nobody_listens(core, part);
-    }
-}
-
-/* A session is on a replica of its user. One that does not answer has none that can be used. */
-static void listeners_ask(struct core *core, struct op *part)
-{
-    struct push_member *member = part->request;
-    COLUMBA_ASSERT(member->target_count > 0);
-    struct partition user = partition_user(&core->cluster, &member->user);
-    part->answered = listening_answered;
-    member->awaited = 0;
-    op_deadline_set(core, part, DEADLINE_READ, nobody_listens);
-    for (unsigned i = 0; i < user.replicas->count; i++) {
-        uint16_t node = partition_node(&core->cluster, &user, i);
-        struct message *message = effects_message(&core->effects, MESSAGE_LISTENING);
-        if (message != NULL && cluster_is_alive(&core->cluster, node)) {
-            message->listening.user = member->user;
-            mail_ask(core, node, op_reference(part), message);
-            member->awaited++;
-        }
-    }
-}
-
-/* ---- does the member want to hear of it? ---- */
 
 static bool ids_include(struct slice ids, const struct id *wanted)
 {
@@ -165,15 +121,6 @@ static bool choice_find(const struct op *part, struct packed_row *out_row)
     return packed_reader_next(&reader, out_row);
 }
 
-static bool is_muted(const struct core *core, const struct op *part)
-{
-    struct packed_row row;
-    struct cell cell;
-    return part->status.error == COLUMBA_OK && choice_find(part, &row) &&
-           row_find(row.row, COLUMN_INBOX_MUTED_UNTIL, &cell) && cell.value.size == 8 &&
-           bytes_get_u64_be(cell.value.data) > clock_message_ms(core);
-}
-
 /* What cannot be read may say that the member is not to be woken: it is read again later. */
 static void member_put_off(struct core *core, const struct op *op, struct op *part)
 {
@@ -182,6 +129,93 @@ static void member_put_off(struct core *core, const struct op *op, struct op *pa
     push->was_crowded = push->was_crowded || part->status.error == ERR_OVERLOADED;
     member_leave(push, &member->user);
     part_end(core, part);
+}
+
+/* ---- what a notification says ---- */
+
+static void targets_hand(struct core *core, struct push *push, struct push_member *member,
+                         uint32_t badge)
+{
+    COLUMBA_ASSERT(member->target_count > 0 && member->target_count <= DEVICES_MAX);
+    push->target_count += member->target_count;
+    list_for_each(link, &member->devices)
+    {
+        struct push_target *target = &container_of(link, struct push_device, link)->target;
+        target->sender = push->sender_name;
+        target->badge = badge;
+        push->has_failed = push->has_failed || !effects_push(&core->effects, target);
+        core->counters.pushes++;
+    }
+}
+
+/* The push that the part works for. NULL: that has ended or the read has failed; the part is over.
+ */
+static struct op *whole_after_read(struct core *core, struct op *part)
+{
+    struct op *op = part_whole(core, part);
+    if (op == NULL) {
+        part_end(core, part);
+    } else if (part->status.error != COLUMBA_OK) {
+        member_put_off(core, op, part);
+        return NULL;
+    }
+    return op;
+}
+
+static void badge_known(struct core *core, struct op *part)
+{
+    const struct op *op = whole_after_read(core, part);
+    if (op != NULL) {
+        targets_hand(core, op->request, part->request, badge_count(core, part));
+        part_end(core, part);
+    }
+}
+
+static void sender_name_read(struct core *core, struct op *part)
+{
+    const struct push_member *member = part->request;
+    struct op *op = whole_after_read(core, part);
+    struct packed_row row;
+    struct cell name;
+    if (op == NULL) {
+        return;
+    }
+    struct push *push = op->request;
+    const bool is_named = choice_find(part, &row) && row_find(row.row, COLUMN_MEMBER_NAME, &name);
+    if (is_named && !op_keep(op, name.value, &push->sender_name)) {
+        member_put_off(core, op, part);
+    } else {
+        badge_read(core, part, &member->user, badge_known);
+    }
+}
+
+static void member_wake(struct core *core, struct op *part, const struct push *push)
+{
+    const struct push_member *member = part->request;
+    if (push->sender_name.size > 0) {
+        badge_read(core, part, &member->user, badge_known);
+        return;
+    }
+    uint8_t key[1 + ID_BYTES] = {ID_BYTES};
+    memcpy(key + 1, push->sender.bytes, ID_BYTES);
+    const struct message_read query = {.table = TABLE_MEMBER,
+                                       .keys = slice_of(key, sizeof(key)),
+                                       .limit_rows = 1,
+                                       .limit_bytes = ROW_MAX_BYTES};
+    struct partition partition = partition_conversation(&core->cluster, &push->conversation);
+    read_start(core, part, &partition, &query, level_reads(core, &push->conversation),
+               sender_name_read);
+}
+
+/* ---- does the member want to hear of it? ---- */
+
+static bool is_muted(const struct core *core, const struct op *part)
+{
+    struct packed_row row;
+    struct cell cell;
+    return part->status.error == COLUMBA_OK && choice_find(part, &row) &&
+           row_find(row.row, COLUMN_INBOX_MUTED_UNTIL, &cell) && cell.value.size == 8 &&
+           bytes_get_u64_be(cell.value.data) > clock_message_ms(core);
 }
 
 /* A conversation that is muted wakes nobody but whom the message mentions. */
@@ -201,7 +235,7 @@ static void mention_read(struct core *core, struct op *part)
                                             ids_include(cell.value, &push->message))) {
         part_end(core, part);
     } else {
-        listeners_ask(core, part);
+        member_wake(core, part, push);
     }
 }
 
@@ -241,7 +275,7 @@ static void choice_read(struct core *core, struct op *part)
     } else if (is_muted(core, part)) {
         inbox_ask(core, part, op->request, READ_FOLD, mention_read);
     } else {
-        listeners_ask(core, part);
+        member_wake(core, part, op->request);
     }
 }
 
@@ -278,67 +312,155 @@ static void wishes_ask(struct core *core, const struct op *op, struct op *part)
     }
 }
 
-/* ---- the devices of a member ---- */
+/* ---- has a device confirmed it? ---- */
 
-static void device_take(const struct op *op, struct push_member *member, struct slice cell)
+static void confirmations_known(struct core *core, struct op *part)
 {
-    const struct push *push = op->request;
-    struct reader reader = reader_of(cell);
-    struct push_target target = {.conversation = push->conversation,
-                                 .message = push->message,
-                                 .is_urgent = op->load->kind == KIND_DIRECT};
-    target.user = reader_sized(&reader);
-    target.device = reader_sized(&reader);
-    target.token = reader_sized(&reader);
-    if (!reader.failed && target.token.size > 0 && member->target_count < DEVICES_MAX) {
-        member->targets[member->target_count++] = target;
-    }
-}
-
-/* They lie in the page, which goes with this step. */
-static bool targets_keep(struct op *part)
-{
-    struct push_member *member = part->request;
-    COLUMBA_ASSERT(member->target_count <= DEVICES_MAX);
-    for (uint32_t i = 0; i < member->target_count; i++) {
-        struct push_target *target = &member->targets[i];
-        if (!op_keep(part, target->user, &target->user) ||
-            !op_keep(part, target->device, &target->device) ||
-            !op_keep(part, target->token, &target->token)) {
-            return false;
-        }
-    }
-    return true;
-}
-
-static void devices_read(struct core *core, struct op *part)
-{
-    struct push_member *member = part->request;
+    const struct push_member *member = part->request;
     const struct op *op = part_whole(core, part);
-    struct packed_reader reader;
-    struct packed_row row;
-    struct cell cell;
-    if (op == NULL) {
+    op_deadline_clear(part);
+    op_phase_next(part);
+    if (op == NULL || member->target_count == 0) {
         part_end(core, part);
         return;
     }
-    if (part->status.error != COLUMBA_OK) {
+    const struct push *push = op->request;
+    if (member->listens && push->may_wait) {
+        outbox_push_wait(core, &push->conversation, &push->message);
         member_put_off(core, op, part);
+    } else {
+        wishes_ask(core, op, part);
+    }
+}
+
+static void devices_spare(const struct core *core, struct push_member *member,
+                          struct slice confirmed)
+{
+    const bool spares_all = !core->config.pushes_each_device && confirmed.size >= ID_BYTES;
+    list_for_each_safe(link, &member->devices)
+    {
+        if (spares_all ||
+            ids_include(confirmed, &container_of(link, struct push_device, link)->id)) {
+            list_remove(link);
+            member->target_count--;
+        }
+    }
+}
+
+static void listening_answered(struct core *core, struct op *part, uint16_t node,
+                               const struct message *message)
+{
+    struct push_member *member = part->request;
+    (void)node;
+    if (message->type == MESSAGE_LISTENING && id_equal(&message->listening.user, &member->user)) {
+        member->listens = member->listens || message->listening.listens;
+        devices_spare(core, member, message->listening.confirmed);
+    }
+    COLUMBA_ASSERT(member->awaited > 0);
+    member->awaited--;
+    if (member->awaited == 0 || member->target_count == 0) {
+        confirmations_known(core, part);
+    }
+}
+
+/* A session is on a replica of its user. One that does not answer has none that can be used. */
+static void listeners_ask(struct core *core, struct op *part, const struct push *push)
+{
+    struct push_member *member = part->request;
+    COLUMBA_ASSERT(member->target_count > 0);
+    struct partition user = partition_user(&core->cluster, &member->user);
+    part->answered = listening_answered;
+    member->awaited = 0;
+    op_deadline_set(core, part, DEADLINE_READ, confirmations_known);
+    for (unsigned i = 0; i < user.replicas->count; i++) {
+        uint16_t node = partition_node(&core->cluster, &user, i);
+        struct message *message = effects_message(&core->effects, MESSAGE_LISTENING);
+        if (message != NULL && cluster_is_alive(&core->cluster, node)) {
+            message->listening.user = member->user;
+            message->listening.conversation = push->conversation;
+            message->listening.message = push->message;
+            mail_ask(core, node, op_reference(part), message);
+            member->awaited++;
+        }
+    }
+}
+
+/* ---- the devices of a member ---- */
+
+/* False: no memory. */
+static bool device_take(const struct op *op, struct op *part, const struct packed_row *row)
+{
+    const struct push *push = op->request;
+    struct push_member *member = part->request;
+    struct cell cell;
+    if (!row_find(row->row, COLUMN_DEVICE_PUSH, &cell)) {
+        return true;
+    }
+    struct reader reader = reader_of(cell.value);
+    const struct slice user = reader_sized(&reader);
+    const struct slice name = reader_sized(&reader);
+    const struct slice token = reader_sized(&reader);
+    if (reader.failed || token.size == 0 || member->target_count == DEVICES_MAX) {
+        return true;
+    }
+    struct push_device *device = op_allocate(part, sizeof(*device));
+    if (device == NULL) {
+        return false;
+    }
+    (void)id_from_slice(row->clustering, &device->id);
+    device->target = (struct push_target){.conversation = push->conversation,
+                                          .conversation_name = push->conversation_name,
+                                          .message = push->message,
+                                          .is_urgent = op->load->kind == KIND_DIRECT};
+    list_append(&member->devices, &device->link);
+    member->target_count++;
+    return op_keep(part, user, &device->target.user) &&
+           op_keep(part, name, &device->target.device) &&
+           op_keep(part, token, &device->target.token);
+}
+
+static void devices_ask(struct core *core, struct op *part, struct slice after);
+
+static void devices_read(struct core *core, struct op *part)
+{
+    const struct push_member *member = part->request;
+    const struct op *op = whole_after_read(core, part);
+    struct packed_reader reader;
+    struct packed_row row;
+    struct slice last = {0};
+    if (op == NULL) {
         return;
     }
     packed_reader_init(&reader, part->read->packed);
     while (packed_reader_next(&reader, &row)) {
-        if (row_find(row.row, COLUMN_DEVICE_PUSH, &cell)) {
-            device_take(op, member, cell.value);
+        last = row.clustering;
+        if (!device_take(op, part, &row)) {
+            member_put_off(core, op, part);
+            return;
         }
     }
-    if (member->target_count == 0) {
+    if (part->read->more && last.size == ID_BYTES && member->target_count < DEVICES_MAX) {
+        devices_ask(core, part, last);
+    } else if (member->target_count == 0) {
         part_end(core, part);
-    } else if (targets_keep(part)) {
-        wishes_ask(core, op, part);
     } else {
-        member_put_off(core, op, part);
+        listeners_ask(core, part, op->request);
     }
+}
+
+/* `after`: a device's id; empty: from the first. Unlinked devices keep their rows. */
+static void devices_ask(struct core *core, struct op *part, struct slice after)
+{
+    const struct push_member *member = part->request;
+    struct partition partition = partition_user(&core->cluster, &member->user);
+    uint8_t begin[ID_BYTES + 1] = {0};
+    struct message_read query = {
+        .table = TABLE_DEVICE, .limit_rows = PAGE_MAX_ROWS, .limit_bytes = PAGE_MAX_BYTES};
+    if (after.size > 0) {
+        memcpy(begin, after.data, ID_BYTES);
+        query.begin = slice_of(begin, sizeof(begin));
+    }
+    read_start(core, part, &partition, &query, level_reads(core, &member->user), devices_read);
 }
 
 /* False: no room among the operations. */
@@ -350,12 +472,10 @@ static bool member_begin(struct core *core, struct op *op, const struct id *user
     if (part == NULL) {
         return false;
     }
-    ((struct push_member *)part->request)->user = *user;
-    struct partition partition = partition_user(&core->cluster, user);
-    const struct message_read query = {
-        .table = TABLE_DEVICE, .limit_rows = PAGE_MAX_ROWS, .limit_bytes = PAGE_MAX_BYTES};
-    read_start(core, part, &partition, &query, level_reads(core, &push->conversation),
-               devices_read);
+    struct push_member *member = part->request;
+    member->user = *user;
+    list_init(&member->devices);
+    devices_ask(core, part, slice_of(NULL, 0));
     return true;
 }
 
@@ -394,7 +514,9 @@ static void members_next(struct core *core, struct op *op)
         if (!is_to_be_woken(push, user)) {
             continue;
         }
-        if (member_begin(core, op, user)) {
+        if (push->target_count >= TARGETS_AT_ONCE) {
+            member_leave(push, user);
+        } else if (member_begin(core, op, user)) {
             begun++;
         } else if (begun > 0) {
             break; /* when these have ended there is room */
@@ -475,9 +597,13 @@ static void message_ask(struct core *core, struct op *op)
 static void push_members_loaded(struct core *core, struct op *op)
 {
     const struct members_load *load = op->load;
+    struct push *push = op->request;
     if (op->status.error != COLUMBA_OK) {
         push_fail(core, op);
-    } else if (!load->found) {
+        return;
+    }
+    push->conversation_name = load->name;
+    if (!load->found) {
         push_complete(core, op);
     } else if (load->is_channel) {
         message_ask(core, op);
@@ -521,6 +647,7 @@ bool push_begin(struct core *core, const struct outbox_entry *entry, push_ended 
     push->message = entry->message;
     push->sender = entry->sender;
     push->ended = ended;
+    push->may_wait = entry->wait == OUTBOX_WAIT_UNUSED;
     outbox_push_take(core, &push->conversation, &push->message);
     members_load(core, op, &push->conversation, level_reads(core, &push->conversation),
                  push_members_loaded);

@@ -1,5 +1,5 @@
 /*
- * Push: waking the devices of members for whom nobody listens, when a message has come for them.
+ * Push: waking the devices of members who have not confirmed a message that came for them.
  * What wakes them is the shell's (EFFECT_PUSH): a program or an HTTP service of the operator.
  * In a channel only those are woken whom the message mentions by name.
  * Nobody is woken by a message request, nor by whom they have blocked.
@@ -8,11 +8,11 @@
  * (replica/outbox.h) before the message's replicas are told that it is done. From then on it
  * happens at least once, even if this node dies in between:
  *
- *   noted --members known--> for each: its devices read --some have a token--> does anybody listen?
- *     ^                                                                             | no:
- * EFFECT_PUSH
- *     |--a member's devices could not be read: again, later, for them alone         v
- *                                             EVENT_PUSHED: forgotten <-- the last was handed over
+ *   noted -> for each member: tokens -> confirmations -> blocks and muting -> badge -> EFFECT_PUSH
+ *     ^--- later again, for members whose reads failed or whose devices may still confirm
+ *
+ * An open session proves nothing, since a locked phone leaves one behind. It only delays the push
+ * once, by OUTBOX_CONFIRM_MS. The entry is forgotten with EVENT_PUSHED, when no member is left.
  */
 #ifndef COLUMBA_NODE_CORE_TASK_PUSH_H
 #define COLUMBA_NODE_CORE_TASK_PUSH_H

@@ -504,7 +504,7 @@ static void what_was_kept_of_a_message_is_the_callers_again_at_once(void **state
     const struct id garden = id_from(columba_conversation_id("garden"));
     const struct id id = id_from(columba_message_id_make(5000, 0, "alice"));
     begin_unconnected(FAKE_WELL, NULL);
-    struct columba_future *sent = send_sealed(client, &garden, &id, slice_of_text(kept));
+    struct columba_future *sent = send_sealed(client, &garden, &id, slice_of_text(kept), 0);
     memset(kept, '?', sizeof(kept));
     ends(sent, COLUMBA_ERROR_OK, "");
     assert_true(was_heard("as it was kept"));

@@ -44,6 +44,25 @@ static void an_archives_call_fails_with_any_of_its_transactions_and_keeps_its_le
     assert_non_null(strstr(columba_store_error(store), "create or join one"));
 }
 
+static void nodes_make_a_device_repeat_an_encrypted_message_only_with_consent(void **state)
+{
+    (void)state;
+    alice_says("one");
+    world.refusals[MESSAGE_SEND].error = ERR_TOO_LATE;
+    for (unsigned consents = 0; consents <= 1; consents++) {
+        device_closes();
+        world.open.size = sizeof(world.open);
+        world.open.moves_encrypted = consents;
+        device_opens();
+        asked(MESSAGE_SEND);
+        OK(columba_store_send(store, &(struct columba_message_send){.to = "garden"}, NULL));
+        pass(MINUTE);
+        assert_int_equal(asked(MESSAGE_SEND), 1 + consents * SEND_MOVES_MAX);
+        assert_int_equal(world.last[MESSAGE_SEND].send.move_after_ms, SEND_FOLLOWS_MOVES);
+        assert_int_equal(message_at(0)->failure, COLUMBA_ERROR_TOO_LATE);
+    }
+}
+
 /* As if the device had opened that much of it. */
 static void is_opened_here(struct content content)
 {
@@ -358,6 +377,7 @@ int test_store_timed_keys(void)
 {
     const struct CMUnitTest tests[] = {
         ARCHIVE_TEST(an_archives_call_fails_with_any_of_its_transactions_and_keeps_its_level),
+        ARCHIVE_TEST(nodes_make_a_device_repeat_an_encrypted_message_only_with_consent),
         ARCHIVE_TEST(
             many_messages_are_saved_some_at_a_time_and_count_as_saved_when_all_of_those_are),
         ARCHIVE_TEST(what_is_over_or_has_no_text_here_is_not_saved_and_holds_up_nothing),

@@ -157,6 +157,41 @@ static void what_is_over_or_untold_is_seen_to_when_there_is_room_again(void **st
     assert_int_equal(status_now().error.code, COLUMBA_ERROR_IO);
 }
 
+static struct id late_id;
+
+static bool one_id_is_too_late(struct fake_node *whose, const struct message *request,
+                               struct message *answer)
+{
+    (void)whose;
+    *answer = (struct message){.type = MESSAGE_STATUS, .status.error = ERR_TOO_LATE};
+    return request->type == MESSAGE_SEND && request->send.move_after_ms == COLUMBA_MOVE_AFTER_MS &&
+           id_equal(&request->send.message, &late_id);
+}
+
+static void a_late_message_moves_to_the_end_and_a_queued_reply_follows_it(void **state)
+{
+    (void)state;
+    columba_client_destroy(client);
+    client = hasty_client(key_one);
+    device_opens();
+    world.refusals[MESSAGE_SEND] =
+        (struct message_status){.error = ERR_TIMEOUT, .outcome_unknown = true};
+    sent_to("garden", "one", 0);
+    late_id = world.last[MESSAGE_SEND].send.message;
+    const struct columba_envelope reply = {.reply_to = id_out(&late_id)};
+    OK(columba_store_send(store, &(struct columba_message_send){.to = "garden", .envelope = &reply},
+                          NULL));
+    pass(MINUTE);
+    world.refusals[MESSAGE_SEND].error = COLUMBA_OK;
+    world.script = one_id_is_too_late;
+    pass(MINUTE);
+    const struct columba_message *moved = &message_at(1)->message;
+    assert_int_equal(node->row_count, 3);
+    assert_string_equal(moved->body, "one");
+    assert_true(columba_message_id_unix_ms(&moved->id) >= message_id_unix_ms(&late_id) + MINUTE);
+    assert_memory_equal(&message_at(0)->message.envelope->reply_to, &moved->id, ID_BYTES);
+}
+
 static void a_message_is_renewed_with_its_text_or_stays_as_it_was(void **state)
 {
     (void)state;
@@ -721,6 +756,7 @@ int test_store_timed_trouble(void)
         TIMED_TEST(a_device_that_cannot_note_its_cluster_asks_for_no_news),
         TIMED_TEST(no_message_leaves_before_its_direct_conversation_is_made),
         TIMED_TEST(what_is_over_or_untold_is_seen_to_when_there_is_room_again),
+        TIMED_TEST(a_late_message_moves_to_the_end_and_a_queued_reply_follows_it),
         TIMED_TEST(a_message_is_renewed_with_its_text_or_stays_as_it_was),
         TIMED_TEST(a_list_with_all_that_a_row_can_have_is_whole_or_as_it_was),
         TIMED_TEST(sealing_a_file_leaves_nothing_behind_whichever_allocation_fails),

@@ -123,6 +123,9 @@ static void end_add(char message)
     pusher_add(node, &target);
 }
 
+/* Replaces the status of a request that has the token "bad". */
+static int bad_status;
+
 /* Answers the next request, which stays in `request`. Returns how many lines it had. */
 static unsigned serve(int status)
 {
@@ -137,7 +140,9 @@ static unsigned serve(int status)
         request[used += (size_t)size] = '\0';
         body = strstr(request, "\r\n\r\n");
     }
-    dprintf(asker, "HTTP/1.1 %d So\r\nContent-Length: 3\r\n\r\nso.", status);
+    status = strstr(body, "\"bad\"") != NULL ? bad_status : status;
+    dprintf(asker, "HTTP/1.1 %d So\r\n%sContent-Length: 3\r\n\r\nso.", status,
+            status == 429 ? "Retry-After: 30\r\n" : "");
     close(asker);
     unsigned lines = 0;
     for (body += 4; (body = strchr(body, '\n')) != NULL; body++) {
@@ -165,6 +170,9 @@ static void lines_gather_and_are_posted_together(void **state)
     service_begin();
     struct push_target urgent = target_of('a', "to\"ken"), dropped = urgent;
     urgent.is_urgent = true;
+    urgent.conversation_name = slice_of_text("club");
+    urgent.sender = slice_of_text("ann");
+    urgent.badge = 3;
     id_keyspace_set(&dropped.conversation, 9);
     pusher_add(node, &urgent);
     held_leap(10);
@@ -180,8 +188,9 @@ static void lines_gather_and_are_posted_together(void **state)
                          "{\"keyspace\":\"chat\",\"user\":\"bob\",\"device\":\"phone\","
                          "\"token\":\"to\\\\\"ken\",\"priority\":\"high\","
                          "\"conversation\":\"c0000000-0000-0000-0000-000000000000\","
-                         "\"message\":\"61000000-0000-0000-0000-000000000000\"}\n"
-                         "{*\"priority\":\"normal\",*\"message\":\"62*\"}\n");
+                         "\"message\":\"61000000-0000-0000-0000-000000000000\","
+                         "\"conversation_name\":\"club\",\"sender\":\"ann\",\"badge\":3}\n"
+                         "{*\"priority\":\"normal\",*\"message\":\"62*}\n");
     assert_int_equal(serve(200), 1);
     UNTIL(strcmp(ends, "a+b+") == 0);
 
@@ -208,7 +217,7 @@ static void what_is_not_taken_comes_again_ever_later_and_is_told_once(void **sta
         }
         assert_int_equal(serve(200), 3);
         UNTIL(!is_handing());
-        assert_int_equal(logged(" 4 notifications were not accepted by push_url: it answered with "
+        assert_int_equal(logged(" 3 notifications were not accepted by push_url: it answered with "
                                 "HTTP status 503. *"),
                          round + 1);
         assert_int_equal(logged("push: *"), round + 1);
@@ -313,6 +322,70 @@ static void a_message_whose_lines_found_no_room_is_not_done(void **state)
     assert_string_equal(ends, "a+b+c-d-d+e-f+");
 }
 
+/* Messages a, b and c have 20 good lines, and b has a bad one. Serves until the good ones are in.
+ */
+static void serve_around_bad_line(int status)
+{
+    const struct push_target bad = target_of('b', "bad");
+    unsigned accepted = 0;
+    bad_status = status;
+    service_begin();
+    held.is_still = true;
+    lines_add('a', 6);
+    end_add('a');
+    pusher_add(node, &bad);
+    lines_add('b', 1);
+    end_add('b');
+    lines_add('c', 13);
+    end_add('c');
+    for (unsigned calls = 0; accepted < 20; calls++) {
+        assert_true(calls < 12);
+        while (poll(&(struct pollfd){.fd = service, .events = POLLIN}, 1, 1) == 0) {
+            held_leap(is_handing() ? 0 : PUSHER_GATHER_MS);
+        }
+        const unsigned lines = serve(200);
+        accepted += strstr(request, "\"bad\"") == NULL ? lines : 0;
+    }
+    UNTIL(!is_handing());
+    assert_int_equal(accepted, 20);
+}
+
+static void a_rejected_line_is_dropped_and_holds_up_nobody(void **state)
+{
+    (void)state;
+    serve_around_bad_line(400);
+    assert_string_equal(ends, "a+b+c+");
+    assert_true(node->counters.pushes_rejected == 1 && node->counters.pushes_failed == 0);
+    assert_int_equal(logged("dropped a notification for message 62*status 400*"), 1);
+}
+
+static void a_line_that_crashes_the_service_is_retried_alone_for_an_hour(void **state)
+{
+    (void)state;
+    serve_around_bad_line(500);
+    for (unsigned i = 0; i < PUSHER_HELD_TRIES; i++) {
+        assert_string_equal(ends, "a+c+");
+        held_leap(PUSHER_WAIT_MAX_MS);
+        assert_int_equal(serve(200), 1);
+        UNTIL(!is_handing());
+    }
+    assert_string_equal(ends, "a+c+b+");
+    assert_int_equal(node->counters.pushes_rejected, 1);
+}
+
+static void retry_after_is_obeyed(void **state)
+{
+    (void)state;
+    service_begin();
+    held.is_still = true;
+    lines_add('a', 2);
+    assert_hands_after(PUSHER_GATHER_MS);
+    serve(429);
+    UNTIL(!is_handing());
+    assert_hands_after(30000);
+    assert_int_equal(serve(200), 2);
+}
+
 /* ---- a program ---- */
 
 static void a_program_that_fails_is_told_by_how_it_ended(void **state)
@@ -341,7 +414,7 @@ static void a_program_that_fails_is_told_by_how_it_ended(void **state)
         unlink(at("given"));
         assert_hands_after(1000);
         UNTIL(!is_handing());
-        assert_like(file_text("given"), "{*\"message\":\"61*\"}\n");
+        assert_like(file_text("given"), "{*\"message\":\"61*}\n");
         assert_int_equal(strlen(ends), 2 * (i + 1));
         assert_false(uv_is_active((uv_handle_t *)&node->pusher.patience));
     }
@@ -519,6 +592,9 @@ int test_shell_node_pushes(void)
         PUSH_TEST(what_is_not_taken_comes_again_ever_later_and_is_told_once),
         PUSH_TEST(without_memory_for_a_call_the_lines_wait_a_minute),
         PUSH_TEST(what_the_service_says_does_not_reach_standard_output),
+        PUSH_TEST(a_rejected_line_is_dropped_and_holds_up_nobody),
+        PUSH_TEST(a_line_that_crashes_the_service_is_retried_alone_for_an_hour),
+        PUSH_TEST(retry_after_is_obeyed),
         PUSH_TEST(only_http_is_spoken),
         PUSH_TEST(a_line_names_its_keyspace_and_the_id_that_clients_know),
         PUSH_TEST(a_node_ends_whether_or_not_a_call_is_under_way),

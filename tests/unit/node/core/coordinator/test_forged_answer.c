@@ -290,11 +290,13 @@ static void that_somebody_else_listens_keeps_no_device_asleep(void **state)
 {
     (void)state;
     struct race_world *world = world_that_pushes();
-    const struct message alice = {
-        .type = MESSAGE_LISTENING,
-        .listening = {.user = id_of_name(ID_USER, slice_of_text("alice")), .listens = true}};
+    const struct message alice = {.type = MESSAGE_LISTENING,
+                                  .listening = {.user = id_of_name(ID_USER, slice_of_text("alice")),
+                                                .listens = true,
+                                                .confirmed = slice_of_text("any device's id.")}};
     say(world, held.node, &alice);
     say(world, other_peer(), &alice);
+    race_settle(world);
     assert_int_equal(race_core(world, 0)->counters.pushes, 1);
     race_world_destroy(world);
 }

@@ -5,12 +5,13 @@
 #include <stdio.h>
 
 #include "node/core/state.h"
+#include "node/store/row/activity.h"
 #include "proto/act.h"
 #include "proto/change.h"
 #include "proto/happening.h"
 #include "solo_hindrance.h"
 
-#define DEVICES_WOKEN_MAX 32u
+#define DEVICES_WOKEN_MAX 1000u
 
 static struct event last_handed;
 /* "user/device/token " of each, "!" in front where it is urgent. */
@@ -42,11 +43,28 @@ static void service_answers(void)
     }
 }
 
-static void device_set(const char *user, struct slice device, const char *token)
+static void token_register(const char *user, struct slice device, const char *token)
 {
     assert_asked(
         MESSAGE(DEVICE_SET,
                 .device_set = {.user = TEXT(user), .device = device, .push_token = TEXT(token)}),
+        COLUMBA_OK);
+}
+
+/* The row alone, without a claim, so that devices can share a token. */
+static void device_set(const char *user, struct slice device, const char *token)
+{
+    static uint64_t stamp;
+    uint8_t value[128];
+    struct writer writer = writer_of(value, sizeof value);
+    writer_sized(&writer, TEXT(user));
+    writer_sized(&writer, device);
+    writer_sized(&writer, TEXT(token));
+    const struct cell cell = {
+        .column = COLUMN_DEVICE_PUSH, .timestamp = ++stamp, .value = writer_done(&writer)};
+    assert_peer_asked(
+        write_of(PARTITION_USER, user_of(user),
+                 packed_of(TABLE_DEVICE, id_bytes(id_of_name(ID_DEVICE, device)), cell)),
         COLUMBA_OK);
 }
 
@@ -75,14 +93,89 @@ static void devices_are_woken_once_and_forgotten_when_the_service_has_them(void 
     assert_int_equal(solo_counters().outbox_entries, 0);
 }
 
-static void who_listens_is_not_woken(void **state)
+static void only_a_confirmation_spares_the_push(void **state)
 {
     (void)state;
-    const struct id club = club_start(), ben = user_of("ben");
-    assert_asked(MESSAGE(SYNC, .sync = {.user = ben, .device = ben, .session = 1}), COLUMBA_OK);
-    send_text(club, "ann", "hello");
+    static const struct {
+        bool confirms, asks_again, pushes_each_device;
+        unsigned woken;
+    } cases[] = {{false, false, false, 2},
+                 {false, true, false, 2},
+                 {true, true, false, 0},
+                 {true, true, true, 1}};
+    for (size_t i = 0; i < COUNT_OF(cases); i++) {
+        solo_reopen(0, 1);
+        solo.config.pushes_each_device = cases[i].pushes_each_device;
+        const struct id club = club_start();
+        device_set("cy", TEXT("phone"), "");
+        device_set("ben", TEXT("desk"), "token");
+        struct message sync = {.type = MESSAGE_SYNC,
+                               .sync = {.user = user_of("ben"),
+                                        .device = id_of_name(ID_DEVICE, TEXT("desk")),
+                                        .session = 1}};
+        struct message_position position = ask(&sync)->sync_events.positions[0];
+        sync.sync.has_cursor = true;
+        sync.sync.positions = &position;
+        sync.sync.position_count = 1;
+        send_text(club, "ann", "hello");
+        const struct message_sync_events *page = &ask(&sync)->sync_events;
+        assert_int_equal(page->event_count, 1);
+        position = cases[i].confirms ? page->positions[0] : position;
+        solo_wait(OUTBOX_CONFIRM_MS / 2);
+        assert_int_equal(solo.woken, 0);
+        if (cases[i].asks_again) {
+            solo_post(NODE_NONE, &sync);
+            solo_play();
+        }
+        solo_wait(OUTBOX_CONFIRM_MS);
+        assert_int_equal(solo.woken, cases[i].woken);
+        assert_true(cases[i].woken == 0 || strstr(woken, "ben/phone") != NULL);
+    }
+}
+
+static void assert_wakes(struct id conversation, const char *expected)
+{
+    woken[0] = '\0';
+    send_text(conversation, "ann", "hello");
     solo_wait(10);
-    assert_int_equal(solo.woken, 1);
+    assert_string_equal(woken, expected);
+}
+
+static void a_token_belongs_to_the_device_that_registered_it_last(void **state)
+{
+    (void)state;
+    const struct id club = club_start();
+    token_register("ben", TEXT("phone"), "t");
+    token_register("cy", TEXT("phone"), "t");
+    assert_wakes(club, "cy/phone/t ");
+    token_register("ben", TEXT("phone"), "t");
+    token_register("ben", TEXT("phone"), "t");
+    assert_wakes(club, "ben/phone/t ");
+    token_register("ben", TEXT("reinstalled"), "t");
+    assert_wakes(club, "ben/reinstalled/t ");
+    token_register("ben", TEXT("reinstalled"), "newer");
+    token_register("ann", TEXT("phone"), "t");
+    assert_wakes(club, "ben/reinstalled/newer ");
+}
+
+static void the_badge_counts_unread_messages_but_only_mentions_where_muted(void **state)
+{
+    (void)state;
+    const struct id club = club_start(), two = conversation_make("two", "ann", "ben", NULL);
+    send_text(club, "ann", "hello");
+    send_text(club, "ann", "again");
+    send_content(club,
+                 (struct content){.sender = TEXT("ann"), .mentions = id_bytes(user_of("ben"))});
+    solo_wait(10);
+    assert_wakes(two, "!ben/phone/token ");
+    assert_int_equal(last_woken.badge, 4);
+    assert_asked(MESSAGE(INBOX_SET, .inbox_set = {.user = user_of("ben"),
+                                                  .conversation = club,
+                                                  .choices = INBOX_CHOICE_MUTED,
+                                                  .muted_until_ms = UINT64_MAX}),
+                 COLUMBA_OK);
+    assert_wakes(two, "!ben/phone/token ");
+    assert_int_equal(last_woken.badge, 3);
 }
 
 static void a_replica_that_is_down_is_not_waited_for(void **state)
@@ -102,8 +195,10 @@ static void so_many_devices_of_a_user_are_woken_and_only_those_with_a_token(void
     (void)state;
     const struct id club = club_start();
     device_set("cy", TEXT("phone"), "");
-    for (unsigned i = 1; i <= DEVICES_WOKEN_MAX; i++) {
-        device_set("ben", letters(i), "token");
+    for (unsigned i = 0; i < DEVICES_WOKEN_MAX + 100; i++) {
+        char name[16];
+        snprintf(name, sizeof name, "%u", i);
+        device_set("ben", TEXT(name), i < DEVICES_WOKEN_MAX ? "token" : "");
     }
     send_text(club, "ann", "hello");
     solo_wait(10);
@@ -440,11 +535,13 @@ static void those_who_were_left_over_are_woken_alone_unless_the_service_had_no_r
     }
 }
 
+static unsigned failing_after_badge;
+
 static const struct message *memory_ends_with_the_last_answer(const struct said *asked)
 {
     const struct message *answer = only_cy_can_be_read(asked);
-    if (asked->message.type == MESSAGE_LISTENING) {
-        solo.failing_allocation = 5; /* behind those of cy's push */
+    if (asked->message.type == MESSAGE_READ && asked->message.read.list == ACTIVITY_UNREAD) {
+        solo.failing_allocation = failing_after_badge;
         solo.peers = peers_alike;
     }
     return answer;
@@ -453,10 +550,15 @@ static const struct message *memory_ends_with_the_last_answer(const struct said 
 static void without_memory_for_who_is_left_over_all_are_woken_again(void **state)
 {
     (void)state;
-    two_will_be_left_over();
-    solo.peers = memory_ends_with_the_last_answer;
-    service_works_it_off();
-    assert_int_equal(solo.woken, 4);
+    bool was_repeated = false;
+    for (failing_after_badge = 1; failing_after_badge <= 30; failing_after_badge++) {
+        two_will_be_left_over();
+        solo.peers = memory_ends_with_the_last_answer;
+        service_works_it_off();
+        assert_true(strstr(woken, "ben/") && strstr(woken, "cy/") && strstr(woken, "dan/"));
+        was_repeated = was_repeated || solo.woken == 4;
+    }
+    assert_true(was_repeated);
 }
 
 static const struct message *listening_said;
@@ -467,12 +569,14 @@ static const struct message *the_last_says_otherwise(const struct said *asked)
                                                                       : peers_alike(asked);
 }
 
-static void any_replica_may_say_that_a_user_listens_and_nothing_else_spares_the_push(void **state)
+static void any_replica_may_say_that_a_device_confirmed_and_nothing_else_spares_the_push(
+    void **state)
 {
     (void)state;
     const struct message *const answers[] = {
-        MESSAGE(LISTENING, .listening = {user_of("ben"), true}),
-        MESSAGE(WRITTEN, .listening = {user_of("ben"), true}), NULL};
+        MESSAGE(LISTENING, .listening = {user_of("ben"), .confirmed = id_bytes(id_of_number(1))}),
+        MESSAGE(WRITTEN, .listening = {user_of("ben"), .confirmed = id_bytes(id_of_number(1))}),
+        NULL};
     for (size_t i = 0; i < COUNT_OF(answers); i++) {
         solo_reopen(3, 3);
         solo.peers = the_last_says_otherwise;
@@ -677,20 +781,21 @@ static void where_contacts_are_ignored_who_has_blocked_the_sender_is_woken_with_
     (void)state;
     uint64_t reads[2];
     const struct id club = club_start();
-    ben_rules("ann", CONTACT_BLOCKED);
+    device_set("cy", TEXT("phone"), "");
     for (unsigned ignores = 0; ignores <= 1; ignores++) {
+        ben_rules("ann", ignores ? CONTACT_BLOCKED : CONTACT_ALLOWED);
         solo.core->config.ignores_contacts = ignores;
         send_text(club, "ann", "hello");
         solo.reads = solo.woken = 0;
         solo_wait(10);
         reads[ignores] = solo.reads;
-        assert_int_equal(solo.woken, 1 + ignores);
+        assert_int_equal(solo.woken, 1);
     }
     assert_int_equal(reads[1] + 1, reads[0]);
     send_text(club, "ann", "hello");
-    solo.failing_read = (unsigned)reads[1]; /* nor can an inbox row be a request */
+    solo.failing_read = (unsigned)reads[1] - 3; /* nor can an inbox row be a request */
     solo_wait(10);
-    assert_int_equal(solo.woken, 4);
+    assert_int_equal(solo.woken, 2);
 }
 
 static void a_message_that_is_over_when_it_is_taken_over_is_unread_for_nobody(void **state)
@@ -743,7 +848,9 @@ int test_solo_pushes(void)
 {
     const struct CMUnitTest tests[] = {
         TEST(devices_are_woken_once_and_forgotten_when_the_service_has_them),
-        TEST(who_listens_is_not_woken),
+        TEST(only_a_confirmation_spares_the_push),
+        TEST(a_token_belongs_to_the_device_that_registered_it_last),
+        TEST(the_badge_counts_unread_messages_but_only_mentions_where_muted),
         TEST(a_replica_that_is_down_is_not_waited_for),
         TEST(so_many_devices_of_a_user_are_woken_and_only_those_with_a_token),
         TEST(each_mention_wakes_who_has_muted_the_conversation),
@@ -760,7 +867,7 @@ int test_solo_pushes(void)
         TEST(whatever_read_fails_just_those_are_woken_who_want_it),
         TEST(those_who_were_left_over_are_woken_alone_unless_the_service_had_no_room),
         TEST(without_memory_for_who_is_left_over_all_are_woken_again),
-        TEST(any_replica_may_say_that_a_user_listens_and_nothing_else_spares_the_push),
+        TEST(any_replica_may_say_that_a_device_confirmed_and_nothing_else_spares_the_push),
         TEST(a_device_without_a_token_hides_no_other_and_a_push_without_a_conversation_is_done),
         TEST(whatever_allocation_fails_who_is_mentioned_in_a_channel_is_woken),
         TEST(whatever_fails_a_message_that_is_taken_over_reaches_whom_it_mentions),
