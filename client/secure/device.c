@@ -1,3 +1,4 @@
+#include "client/runtime/file_lock.h"
 #include "client/secure/device.h"
 #include "client/secure/file.h"
 
@@ -25,7 +26,7 @@ void device_close(struct device *device)
     mls_identity_destroy(device->identity);
     database_close(&device->database);
     if (device->lock >= 0) {
-        close(device->lock);
+        file_lock_close(device->lock, device->lock_owner == getpid());
     }
     arena_clear(&device->arena);
     free(device->path);
@@ -65,6 +66,7 @@ struct device *device_open(const char *path, const char *user, const char *name,
     list_init(&device->groups);
     arena_init(&device->arena, memory_wiped(), TASK_ARENA_MAX_BYTES);
     device->lock = -1;
+    device->lock_owner = getpid();
     device->is_behind = true;
     device->environment.now_s = now_s;
     /* What somebody sent before it was removed is read by devices that know of the removal too.

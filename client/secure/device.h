@@ -75,6 +75,8 @@
 #ifndef COLUMBA_CLIENT_SECURE_DEVICE_H
 #define COLUMBA_CLIENT_SECURE_DEVICE_H
 
+#include <sys/types.h>
+
 #include "base/arena.h"
 #include "base/id.h"
 #include "base/limits.h"
@@ -235,6 +237,7 @@ struct device {
     struct database database;
     char *path;
     int lock;
+    pid_t lock_owner;
     char *user;
     char *name;
     uint8_t credential[CREDENTIAL_MAX_BYTES];

@@ -21,6 +21,7 @@
 
 #include "base/assert.h"
 #include "base/bytes.h"
+#include "client/runtime/file_lock.h"
 #include "client/secure/endpoint.h"
 #include "client/secure/file.h"
 #include "client/secure/job.h"
@@ -64,7 +65,7 @@ static void transfer_free(struct transfer *transfer)
     alarm_clear(&transfer->turn);
     columba_future_destroy(transfer->asking);
     if (transfer->plain >= 0) {
-        close(transfer->plain);
+        file_lock_close(transfer->plain, library_is_own(transfer->secure->client));
     }
     if (transfer->sealed >= 0) {
         close(transfer->sealed);

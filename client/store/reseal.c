@@ -10,6 +10,7 @@
 #include <unistd.h>
 
 #include "client/include/columba_store.h"
+#include "client/runtime/file_lock.h"
 #include "client/runtime/library.h"
 #include "client/store/database.h"
 #include "client/store/replacement.h"
@@ -152,7 +153,7 @@ enum columba_error_code columba_reseal(const struct columba_file_reseal *given,
                    strerror(errno));
     } else if ((lock = lock_take(path, &has_made_lock, error)) >= 0) {
         file_reseal(path, &reseal, has_made_lock, error);
-        close(lock);
+        file_lock_close(lock, true);
     }
     return error->code;
 }

@@ -5,6 +5,7 @@
 #include <unistd.h>
 
 #include "base/name.h"
+#include "client/runtime/file_lock.h"
 #include "client/store/internal.h"
 #include "client/store/schema.h"
 
@@ -135,7 +136,7 @@ static void store_free(struct columba_store *store)
         database_close(&store->database);
     }
     if (store->lock >= 0) {
-        close(store->lock);
+        file_lock_close(store->lock, library_is_own(store->client));
     }
     arena_clear(&store->scratch);
     arena_clear(&store->opening);
