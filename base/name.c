@@ -105,3 +105,22 @@ const char *name_problem(struct slice name)
     }
     return utf8_is_valid(name) ? characters_problem(name) : "is not UTF-8";
 }
+
+const char *title_problem(struct slice title)
+{
+    if (title.size > NAME_MAX_BYTES) {
+        return "has more than 512 bytes";
+    }
+    while (title.size > 0) {
+        uint32_t character;
+        const size_t size = utf8_character(title, &character);
+        if (size == 0) {
+            return "is not UTF-8";
+        }
+        if (is_control(character) || is_separator(character)) {
+            return character_problem(character);
+        }
+        title = slice_of(title.data + size, title.size - size);
+    }
+    return NULL;
+}

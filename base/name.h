@@ -24,4 +24,9 @@
 /* NULL: it may be a name. Else what is wrong with it, to be put after "the name …". */
 const char *name_problem(struct slice name);
 
+/* The same for a title, which may be empty. It is only displayed, so it may have any Unicode form
+ * and the direction marks that keyboards insert. */
+const char *title_problem(struct slice title);
+#define TITLE_RULE "has to be one line of at most 512 bytes of UTF-8, without control characters"
+
 #endif

@@ -96,6 +96,9 @@ static void entry_entitle(struct columba_future *future, struct columba_inbox_en
 {
     const struct inbox_state *state = future->state;
     struct slice other = pair_other(name, state->user);
+    if (pair_is_named(name)) {
+        title.size = 0; /* the other user can set it, and so pose as anybody */
+    }
     entry->name = call_copy(future, name);
     entry->title = title.size == 0 && other.size == 0
                        ? entry->name

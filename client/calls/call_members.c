@@ -151,6 +151,19 @@ static bool settings_check(struct columba_future *future,
     return is_kept;
 }
 
+static bool title_keep(struct columba_future *future, const char *given, struct slice *out_title)
+{
+    const struct slice title = slice_of_text(given != NULL ? given : "");
+    const char *problem = title_problem(title);
+    if (problem != NULL) {
+        future_refuse(future, title.size > NAME_MAX_BYTES ? ERR_TOO_LARGE : ERR_INVALID,
+                      "the title %s", problem);
+        return false;
+    }
+    *out_title = slice_of(call_copy(future, title), title.size);
+    return out_title->data != NULL;
+}
+
 static void set_submit(struct columba_future *future,
                        const struct columba_conversation_change *change)
 {
@@ -161,11 +174,10 @@ static void set_submit(struct columba_future *future,
                                                .may_add = (uint32_t)change->may_add,
                                                .retention_s = change->retention_s,
                                                .consistency = future->consistency};
-    const char *title = change->title != NULL && change->title[0] != '\0' ? change->title : NULL;
     if (!call_conversation(future, change->conversation, &conversation) ||
         !settings_check(future, change) ||
         !call_user(future, "acting user", change->by, &request.by) ||
-        !call_user(future, "title", title, &request.title)) {
+        !title_keep(future, change->title, &request.title)) {
         return;
     }
     request.conversation = conversation;

@@ -615,7 +615,7 @@ struct columba_conversation_change {
     size_t size;    /* 0, or sizeof */
     const char *by; /* the user who does it; NULL: an administrator */
     const char *conversation;
-    const char *title; /* as names of users; "": none any more */
+    const char *title; /* one line, in any Unicode form; "": none any more */
     enum columba_history_from history;
     enum columba_who may_send;
     enum columba_who may_add;
@@ -888,8 +888,8 @@ struct columba_inbox_entry {
      * is the message before. NULL: it was not asked for, there is none, or it cannot be read now.
      */
     const struct columba_message *preview;
-    /* What people call it: with_titles, as it was set; else of a direct conversation the other
-     * user, if its name tells; else its name. */
+    /* What people call it: of a direct conversation the other user, if its name tells; of
+     * another, with_titles, as it was set; else its name. */
     const char *title;
     bool is_request;      /* a message request (columba_contact.h) that is not accepted */
     uint64_t reserved[2]; /* for later versions */

@@ -1,4 +1,5 @@
 #include "client/store/internal.h"
+#include "proto/pair.h"
 
 void conversation_know(struct database *database, const struct id *conversation, const char *name)
 {
@@ -160,12 +161,12 @@ void conversation_choose(struct database *database, const struct id *conversatio
                        of_text(choice->draft != NULL ? choice->draft : "")));
 }
 
-/* What people call it. */
+/* What people call it. With a direct conversation's title the other user could pose as anybody. */
 static struct slice title_of(const struct columba_store *store, struct slice name,
                              struct slice title, struct slice begun)
 {
     struct slice other = direct_other(store, name, begun);
-    return title.size > 0 ? title : other.size > 0 ? other : name;
+    return title.size > 0 && !pair_is_named(name) ? title : other.size > 0 ? other : name;
 }
 
 bool conversation_open(struct columba_store *store, struct columba_future *page,

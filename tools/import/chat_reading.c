@@ -61,7 +61,7 @@ static bool take_name(struct chat_reading *reading, uint64_t line, const char *w
     }
     memcpy(out_name, name.data, name.size);
     out_name[name.size] = '\0';
-    const char *problem = name_problem(name);
+    const char *problem = strcmp(what, "title") == 0 ? title_problem(name) : name_problem(name);
     if (problem && utf8_is_valid(name)) {
         uint8_t *normal =
             u8_normalize(UNINORM_NFC, name.data, name.size, (uint8_t *)out_name, &size);

@@ -16,8 +16,8 @@ static const char *set_problem(const struct message_conversation_set *request)
     if (request->by.size > 0 && name_problem(request->by) != NULL) {
         return "the acting user's name " NAME_RULE;
     }
-    if (request->title.size > 0 && name_problem(request->title) != NULL) {
-        return "a title " NAME_RULE;
+    if (title_problem(request->title) != NULL) {
+        return "a title " TITLE_RULE;
     }
     if (request->history > HISTORY_FROM_JOINING) {
         return "history must be 1 (from the start) or 2 (from joining)";

@@ -171,6 +171,9 @@ static bool text_is_valid(const struct record *record, const struct record_field
                                  : is_name_of(ID_CONVERSATION, field->value,
                                               slice_of(record->owner.bytes, ID_BYTES));
     }
+    if (record->type == TABLE_CONVERSATION && field->column == COLUMN_CONVERSATION_TITLE) {
+        return title_problem(field->value) == NULL;
+    }
     if (field->value.size == 0 || record->type == TABLE_WIDE) {
         return true;
     }
