@@ -64,7 +64,7 @@ static struct columba_future *send_start(struct call *call, const void *input)
     };
     recipient_read(call, request, &send);
     input_require(call, request->type <= UINT8_MAX, "type: at most 255");
-    /* Admins cannot delete a message of this type, so plain text must not pass for one. */
+    /* Only a device can delete a message of this type, so plain text must not pass for one. */
     input_require(call, request->type != COLUMBA_TYPE_SECURE,
                   "type: 7 is reserved for the library's end-to-end encryption");
     return input_is_valid(call) ? columba_send(call->client, &send, &call->options.call) : NULL;
@@ -108,6 +108,7 @@ static struct columba_future *delete_start(struct call *call, const void *input)
         .conversation = request->conversation,
         .message = input_id(call, "message_id", request->message_id),
         .only_for_me = request->only_for_me,
+        .flags = call->claims.is_admin && !request->only_for_me ? COLUMBA_DELETE_AS_MODERATOR : 0,
     };
     return input_is_valid(call) ? columba_delete(call->client, &deletion, &call->options.call)
                                 : NULL;

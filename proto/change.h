@@ -39,6 +39,14 @@ enum change_kind {
 #undef X
 };
 
+/* Of a deletion or a hiding. With neither of the last two, moderators cannot delete an end-to-end
+ * encrypted message, and others can. */
+enum change_flag {
+    CHANGE_AS_MODERATOR = 1, /* by a backend: the actor need not be a member */
+    CHANGE_ONLY_PLAIN = 2,   /* it is unsigned, so devices would keep an encrypted message */
+    CHANGE_ENCRYPTED_TOO = 4,
+};
+
 /* In place of the sender's name in the tombstone of an erased message. */
 #define ERASED_SENDER "(erased)"
 

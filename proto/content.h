@@ -29,6 +29,10 @@
 
 #define CONTENT_FORMAT 1u
 #define CONTENT_TYPE_TEXT 1u
+/* Applications display it as their own word, so users cannot send it. */
+#define CONTENT_TYPE_SYSTEM 6u
+#define CONTENT_SYSTEM_REFUSAL                                                                     \
+    "only a backend may write a message of type 6 (system): use another type"
 #define CONTENT_MEDIA_URL_MAX_BYTES 2048u
 #define CONTENT_MEDIA_HASH_BYTES 32u
 /* Everything but the body. */

@@ -168,6 +168,7 @@ struct message_change {
     struct slice content; /* an edit's (proto/content.h), or a mark (proto/change.h) */
     uint32_t consistency; /* 0: the keyspace's */
     struct slice key;     /* a column's name */
+    uint32_t flags;       /* enum change_flag */
 };
 #define CHANGE_FIELDS(F)                                                                           \
     F(NAMED, conversation)                                                                         \
@@ -177,7 +178,8 @@ struct message_change {
     F(BYTES, actor)                                                                                \
     F(BYTES, content)                                                                              \
     F(U32, consistency)                                                                            \
-    F(BYTES, key)
+    F(BYTES, key)                                                                                  \
+    F(U32, flags)
 
 /* How a device of a user is woken when nobody listens for the user. */
 struct message_device_set {

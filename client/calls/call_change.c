@@ -16,6 +16,7 @@ struct change_call {
     const char *name;            /* of a column */
     struct slice value;          /* of a reaction or a column */
     bool is_sealed;              /* for devices alone: columba_secure.h */
+    uint32_t flags;              /* enum change_flag */
 };
 
 /* A request that waits for its id, or for the message that it edits. */
@@ -307,6 +308,7 @@ static void change_submit(struct columba_future *future, const struct change_cal
     }
     struct message_change request = {.conversation = conversation,
                                      .kind = (uint32_t)change->kind,
+                                     .flags = change->flags,
                                      .consistency = future->consistency};
     request.actor.data = call_copy(future, from);
     request.actor.size = from.size;
@@ -356,6 +358,23 @@ struct columba_future *columba_edit(struct columba_client *client,
     return call_end(future);
 }
 
+static bool deletion_flags(struct columba_future *future,
+                           const struct columba_message_delete *deletion, uint32_t *out_flags)
+{
+    const uint64_t known =
+        COLUMBA_DELETE_UNSIGNED | (deletion->only_for_me ? 0 : COLUMBA_DELETE_AS_MODERATOR);
+    if ((deletion->flags & ~known) != 0) {
+        future_refuse(
+            future, ERR_INVALID,
+            "a deletion has unknown flags, or is both a moderator's and only for one user");
+        return false;
+    }
+    *out_flags =
+        (deletion->flags & COLUMBA_DELETE_UNSIGNED) != 0 ? CHANGE_ENCRYPTED_TOO : CHANGE_ONLY_PLAIN;
+    *out_flags |= (deletion->flags & COLUMBA_DELETE_AS_MODERATOR) != 0 ? CHANGE_AS_MODERATOR : 0;
+    return true;
+}
+
 struct columba_future *columba_delete(struct columba_client *client,
                                       const struct columba_message_delete *delete_,
                                       const struct columba_call *call)
@@ -365,9 +384,12 @@ struct columba_future *columba_delete(struct columba_client *client,
         return future;
     }
     struct columba_message_delete own;
-    if (call_arguments(future, delete_, &own, sizeof(own))) {
+    uint32_t flags;
+    if (call_arguments(future, delete_, &own, sizeof(own)) &&
+        deletion_flags(future, &own, &flags)) {
         change_submit(
             future, &(struct change_call){.kind = own.only_for_me ? CHANGE_HIDING : CHANGE_DELETION,
+                                          .flags = flags,
                                           .from = own.from,
                                           .conversation = own.conversation,
                                           .message = own.message,

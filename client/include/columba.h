@@ -498,20 +498,26 @@ COLUMBA_API struct columba_future *columba_edit(struct columba_client *client,
                                                 const struct columba_message_edit *edit,
                                                 const struct columba_call *call);
 
+/* For a service or an operator: delete anybody's message. `from` need not be a member. */
+#define COLUMBA_DELETE_AS_MODERATOR 1u
+/* Delete an end-to-end encrypted message on the nodes, although devices will keep it. */
+#define COLUMBA_DELETE_UNSIGNED 2u
+
 struct columba_message_delete {
     size_t size;      /* 0, or sizeof */
     const char *from; /* the message's sender */
     const char *conversation;
     struct columba_id message;
     const struct columba_id *change; /* as in columba_message_edit */
-    bool only_for_me;                /* `from`, any member, whoever sent it */
+    bool only_for_me;                /* `from`, a current or former member, whoever sent it */
+    uint64_t flags;                  /* COLUMBA_DELETE_…; needs `size` */
 };
 
 /* Deletes a message for everyone, for good: neither its text nor an edit's is returned by anything
  * again, whatever came at the same time or comes later. A page shows that it stood there and who
  * sent it; it is not unread any more. Deleting what is deleted is OK. Errors: as columba_edit's,
- * but MESSAGE_DELETED. Admins and owners may delete any message that they can read, unless it is
- * end-to-end encrypted.
+ * but MESSAGE_DELETED. Admins and owners may delete any message that they can read.
+ * NOT_ALLOWED: it is end-to-end encrypted, which takes columba_secure_delete.
  *
  * only_for_me: the message stays for the others, and is gone from what `from` reads, on all of
  * their devices, and from their unread ones. If its sender deletes it for everyone later, everybody

@@ -1,7 +1,8 @@
 /*
  * Deletions of messages, for everyone or for one user (hidings). The nodes keep nothing of what was
  * deleted, so they would have the last word on what devices forget: therefore the device that
- * deletes signs it, in a row beside the conversation, and the others look there.
+ * deletes signs it, in a row beside the conversation, and the others look there: first for the
+ * sender's signature, then for a moderator's.
  */
 #include <sodium.h>
 
@@ -9,6 +10,7 @@
 #include "client/secure/device.h"
 #include "client/secure/file.h"
 #include "client/secure/known.h"
+#include "client/secure/moderators.h"
 #include "client/secure/refusal.h"
 #include "client/secure/withheld.h"
 
@@ -61,7 +63,9 @@ static void deletion_ask(struct device *device, const struct answer *answer)
     (void)answer;
     device_ask(device,
                &(struct ask){.type = ASK_DELETE,
-                             .of.deletion = {.from = device->user,
+                             .of.deletion = {.size = sizeof(struct columba_message_delete),
+                                             .flags = COLUMBA_DELETE_UNSIGNED, /* signed above */
+                                             .from = device->user,
                                              .conversation = task->conversation,
                                              .message = task->message,
                                              .change = &task->change,
@@ -100,9 +104,30 @@ static void deletion_sign(struct device *device)
                deletion_ask);
 }
 
+static bool is_sender(struct device *device, const char *user)
+{
+    const struct id message = id_in(&device_task(device)->message);
+    const struct id sender = id_of_name(ID_USER, slice_of_text(user));
+    return message_id_is_of_sender(&message, &sender);
+}
+
+static void moderator_located(struct device *device)
+{
+    if (group_is_ours(device)) {
+        deletion_sign(device);
+    } else {
+        task_fail(device, ERR_NOT_ALLOWED, NOT_IN_TEXT); /* no device would accept its signature */
+    }
+}
+
+static void moderator_admitted(struct device *device)
+{
+    group_find(device, moderator_located);
+}
+
 void message_delete(struct device *device)
 {
-    people_admit(device, deletion_sign);
+    people_admit(device, is_sender(device, device->user) ? deletion_sign : moderator_admitted);
 }
 
 void message_hide(struct device *device)
@@ -130,13 +155,36 @@ static void deletion_unproven(struct device *device)
     }
 }
 
+static void signature_ask(struct device *device);
+
+static void moderator_next(struct device *device)
+{
+    if (device->moderators.count == 0) {
+        deletion_unproven(device);
+        return;
+    }
+    device->moderators.count--;
+    device_task(device)->from = device->moderators.names[device->moderators.count];
+    signature_ask(device);
+}
+
+static void signature_lacks(struct device *device)
+{
+    if (device->tries_moderators) {
+        moderator_next(device);
+    } else if (is_hiding(device) || !is_sender(device, device_task(device)->from)) {
+        deletion_unproven(device);
+    } else {
+        device->tries_moderators = true;
+        moderators_list(device, moderator_next);
+    }
+}
+
 /* Whether the key is, or was, one of a user who may do that. */
 static bool was_entitled(struct device *device)
 {
     const struct task *task = device_task(device);
-    struct id message = id_in(&task->message);
-    struct id sender = id_of_name(ID_USER, slice_of_text(task->from));
-    return (is_hiding(device) || message_id_is_of_sender(&message, &sender)) &&
+    return (is_hiding(device) || device->tries_moderators || is_sender(device, task->from)) &&
            known_had(device, slice_of_text(task->from), device->sender);
 }
 
@@ -169,7 +217,7 @@ static void deletion_looked(struct device *device)
         device_task(device)->is_proven = true;
         task_finish(device);
     } else {
-        deletion_unproven(device);
+        signature_lacks(device);
     }
 }
 
@@ -181,7 +229,7 @@ static void deletion_told(struct device *device, const struct answer *answer)
     signed_make(device, text);
     if (key.size != crypto_sign_PUBLICKEYBYTES || signature.size != crypto_sign_BYTES ||
         crypto_sign_verify_detached(signature.data, text, sizeof(text), key.data) != 0) {
-        deletion_unproven(device);
+        signature_lacks(device);
         return;
     }
     device->sender = task_copy(device, key);

@@ -59,6 +59,7 @@
  *   enter.c      founding one, and coming back into one
  *   members.c    who can read
  *   message.c    sending and reading
+ *   moderators.c who may delete others' messages
  *   deletion.c   messages that were deleted
  *   attachment.c files: what messages say of them, and their chunks
  *   endpoint.c   these at an HTTP server
@@ -366,6 +367,10 @@ struct device {
     uint64_t updated;    /* groups up to this number in the file, in this round */
     uint32_t quiet_looks;
     task_step settled;
+
+    /* deletion.c: */
+    bool tries_moderators;   /* the sender has not signed it */
+    struct names moderators; /* whose signatures have not been looked for yet */
 
     /* enter.c: */
     struct names members; /* of the conversation */

@@ -168,12 +168,27 @@ static bool row_strip(struct columba_future *page, struct message_history_row *r
     return call_content_put(page, &bare, &row->content);
 }
 
+/* The nodes cannot reject an encrypted system message, so it is shown as its sender's text. False:
+ * no memory. */
+static bool system_type_drop(struct columba_future *page, struct slice *bytes)
+{
+    struct content content;
+    if (content_decode(*bytes, &content) != COLUMBA_OK || content.type != CONTENT_TYPE_SYSTEM) {
+        return true;
+    }
+    content.type = CONTENT_TYPE_TEXT;
+    return call_content_put(page, &content, bytes);
+}
+
 /* The event as if nodes had the text in the clear, and the row as it is to be kept. */
 static bool text_open(struct columba_future *page, struct columba_session_event *event,
                       const struct message_history_row *row, struct slice content,
                       const struct task *task)
 {
     struct message_history_row kept = as_sent(row), shown = kept;
+    if (!system_type_drop(page, &content)) {
+        return false;
+    }
     shown.content = content;
     if (task->kind == TEXT_EDIT) {
         shown.edited = kept.edited = content;

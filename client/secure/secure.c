@@ -575,6 +575,12 @@ static void text_begin(struct columba_secure *secure, struct columba_future *fut
                        const struct task *task, const struct columba_id *id, const char *from,
                        const char *conversation)
 {
+    struct content content;
+    if (task->kind != TEXT_REACTION && content_decode(task->body, &content) == COLUMBA_OK &&
+        content.type == CONTENT_TYPE_SYSTEM) {
+        future_refuse(future, ERR_NOT_ALLOWED, "%s", CONTENT_SYSTEM_REFUSAL);
+        return;
+    }
     struct job *job = call_job(secure, future, task->begin, from, conversation);
     if (job == NULL) {
         return;

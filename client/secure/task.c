@@ -68,6 +68,7 @@ static void tasks_begin(struct device *device)
         device->absent = NULL;
         device->has_bad_packages = false;
         device->has_barred = false;
+        device->tries_moderators = false;
         device->setback.is_astray = false;
         device->leavers.count = 0;
         device->is_alerted = false;

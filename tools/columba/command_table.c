@@ -39,7 +39,8 @@ const struct tool_command command_table[] = {
         .name = "delete",
         .run = delete_command,
         .summary = "delete a message",
-        .usage = "--from USER --to CONVERSATION --message ID [--for-me] [--unsigned] [--change ID]",
+        .usage = "--from USER --to CONVERSATION --message ID [--for-me | --moderator] [--unsigned] "
+                 "[--change ID]",
         .text = "Deletes a message permanently for everyone, or with --for-me only for USER.\n"
                 "Delete an end-to-end encrypted message with 'columba secure delete', which also "
                 "removes it from devices. This command rejects such a message unless you pass "

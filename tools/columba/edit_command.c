@@ -23,6 +23,7 @@ struct edit_options {
     struct columba_id change_id;
     int for_me;
     int is_unsigned;
+    int is_moderator;
     int remove;
 };
 
@@ -88,7 +89,11 @@ static struct columba_future *ask_edit(struct tool *tool, const struct edit_opti
 static struct columba_future *ask_delete(struct tool *tool, const struct edit_options *options,
                                          const struct columba_id *change)
 {
-    const struct columba_message_delete delete = {.from = options->from,
+    const uint64_t flags = (options->is_unsigned ? COLUMBA_DELETE_UNSIGNED : 0) |
+                           (options->is_moderator ? COLUMBA_DELETE_AS_MODERATOR : 0);
+    const struct columba_message_delete delete = {.size = sizeof(delete),
+                                                  .flags = flags,
+                                                  .from = options->from,
                                                   .conversation = options->to,
                                                   .message = options->message_id,
                                                   .change = change,
@@ -136,7 +141,8 @@ static struct columba_future *ask_react(struct tool *tool, const struct edit_opt
 static bool is_for_devices(struct tool *tool, const struct edit_options *options)
 {
     const struct columba_history_read read = {.conversation = options->to,
-                                              .reader = options->from,
+                                              .reader =
+                                                  options->is_moderator ? NULL : options->from,
                                               .around = &options->message_id,
                                               .limit = 2};
     struct columba_future *future = columba_history(tool->client, &read, NULL);
@@ -196,6 +202,16 @@ static const char *column_problem(const struct tool *tool)
 /* The options that only this change has. */
 static struct poptOption option_of(ask_change *ask, struct edit_options *options, unsigned number)
 {
+    if (ask == ask_delete && number == 2) {
+        return (struct poptOption){
+            "moderator",
+            0,
+            POPT_ARG_NONE,
+            &options->is_moderator,
+            0,
+            "delete anybody's message, as a service or operator; USER need not be a member",
+            NULL};
+    }
     if (ask == ask_delete && number == 1) {
         return (struct poptOption){"unsigned",
                                    0,
@@ -229,6 +245,7 @@ static enum tool_exit parse_and_change(struct tool *tool, int argc, const char *
          "retry the earlier attempt that had this change id", "ID"},
         option_of(ask, &options, 0),
         option_of(ask, &options, 1),
+        option_of(ask, &options, 2),
         POPT_TABLEEND,
     };
     enum tool_exit result;

@@ -52,6 +52,7 @@ struct change {
     struct slice content;  /* an edit's, or a mark */
     struct slice key;      /* the sub-key of what it changes */
     uint8_t kind;          /* enum change_kind */
+    uint32_t flags;        /* enum change_flag */
     struct packed_row row; /* the message's, while the actor's times are read */
     /* What is stored now of what it changes. */
     struct slice sender;
@@ -87,13 +88,21 @@ static bool takes_away(const struct change *change)
     return change->kind == CHANGE_DELETION || change->kind == CHANGE_HIDING;
 }
 
+static bool is_backends(const struct change *change)
+{
+    return change->kind == CHANGE_DELETION && (change->flags & CHANGE_AS_MODERATOR) != 0;
+}
+
 static void change_admit(struct core *core, struct op *op)
 {
     const struct change *change = op->request;
     /* An edit is a new text: it takes the right to send one. */
     enum admission_wants wants = change->kind == CHANGE_EDIT ? ADMIT_SENDING : ADMIT_SPEAKING;
-    admission_begin(core, op, &change->conversation, &change->actor,
-                    takes_away(change) ? ADMIT_MEMBER : wants, change_admitted);
+    if (takes_away(change)) {
+        wants = change->kind == CHANGE_HIDING ? ADMIT_MARKING : ADMIT_MEMBER;
+    }
+    admission_begin(core, op, &change->conversation, is_backends(change) ? NULL : &change->actor,
+                    wants, change_admitted);
 }
 
 static void change_written(struct core *core, struct op *op)
@@ -374,11 +383,11 @@ static void record_was_read(struct core *core, struct op *op)
     change_write(core, op);
 }
 
-/* Devices accept only the sender's signature on the deletion of an encrypted message, so they would
- * keep what a moderator deleted. */
+/* Devices keep an encrypted message unless its deletion is signed. */
 static bool moderates(const struct change *change)
 {
-    return change->is_moderator && !change->is_end_to_end;
+    return change->is_moderator &&
+           (!change->is_end_to_end || (change->flags & CHANGE_ENCRYPTED_TOO) != 0);
 }
 
 /* The sender may edit and delete, a moderator may delete, and any member may do the rest. */
@@ -487,8 +496,12 @@ static void message_judge(struct core *core, struct op *op, struct slice row)
     if (error == COLUMBA_OK && !is_deleted) {
         change->new_stamp = stamp_make(core, op, change);
     }
-    if (error == ERR_NOT_THE_SENDER && change->is_moderator) {
-        op_refuse(core, op, error, "only its sender may delete an end-to-end encrypted message");
+    const bool is_moderators = error == ERR_NOT_THE_SENDER && change->is_moderator;
+    const bool is_unsigned = change->is_end_to_end && (change->flags & CHANGE_ONLY_PLAIN) != 0;
+    if (is_moderators || (error == COLUMBA_OK && is_unsigned)) {
+        op_refuse(core, op, is_unsigned ? ERR_NOT_ALLOWED : error,
+                  "the message is end-to-end encrypted, and devices keep it unless the deletion is "
+                  "signed: use columba secure delete, or columba_secure_delete");
     } else if (error != COLUMBA_OK) {
         op_refuse(core, op, error, NULL);
     } else if (is_deleted) {
@@ -546,7 +559,7 @@ static bool needs_times(const struct op *op, const struct packed_row *row)
 {
     const struct change *change = op->request;
     if (change->kind == CHANGE_DELETION) {
-        return !is_actors(change, row->row);
+        return !is_backends(change) && !is_actors(change, row->row);
     }
     return change->kind != CHANGE_EDIT && !takes_away(change) &&
            reader_message_stamp(row) < op->admission->membership_version;
@@ -658,12 +671,30 @@ static bool key_keep(struct op *op, const struct message_change *request, struct
     return op_keep(op, is_users ? slice_of(user.bytes, ID_BYTES) : request->key, &change->key);
 }
 
+/* Why a user cannot make this request; NULL: they can. */
+static const char *user_problem(const struct message_change *request)
+{
+    struct content edit;
+    if ((request->flags & CHANGE_AS_MODERATOR) != 0) {
+        return "deleting as a moderator needs a service or operator identity";
+    }
+    const bool is_system = request->kind == CHANGE_EDIT &&
+                           content_decode(request->content, &edit) == COLUMBA_OK &&
+                           edit.type == CONTENT_TYPE_SYSTEM;
+    return is_system ? CONTENT_SYSTEM_REFUSAL : NULL;
+}
+
 void request_change(struct core *core, const struct event *event)
 {
     const struct message_change *request = &event->request.message->change;
     enum columba_error error = change_check(core, request);
     if (error != COLUMBA_OK) {
         request_reject(core, event, error, NULL);
+        return;
+    }
+    const char *problem = id_is_zero(&event->request.user) ? NULL : user_problem(request);
+    if (problem != NULL) {
+        request_reject(core, event, ERR_NOT_ALLOWED, problem);
         return;
     }
     struct id actor = id_of_name_beside(&request->conversation, ID_USER, request->actor);
@@ -682,7 +713,9 @@ void request_change(struct core *core, const struct event *event)
                         .id = request->change,
                         .actor = actor,
                         .kind = (uint8_t)request->kind,
+                        .flags = request->flags,
                         .asked_ms = event->clock == 0 ? core->unix_ms : hlc_unix_ms(event->clock)};
+    change->is_moderator = is_backends(change);
     if (!op_keep(op, request->actor, &change->actor_name) || !key_keep(op, request, change) ||
         !op_keep(op, request->content, &change->content)) {
         op_refuse(core, op, ERR_NO_MEMORY, NULL);

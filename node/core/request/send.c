@@ -205,6 +205,10 @@ void request_send(struct core *core, const struct event *event)
         request_reject(core, event, error, NULL);
         return;
     }
+    if (content.type == CONTENT_TYPE_SYSTEM && !id_is_zero(&event->request.user)) {
+        request_reject(core, event, ERR_NOT_ALLOWED, CONTENT_SYSTEM_REFUSAL);
+        return;
+    }
     if (!request_within_quota(core, event, &sender, request->content.size)) {
         return;
     }
