@@ -123,18 +123,19 @@ COLUMBA_API struct columba_session *columba_secure_session(struct columba_secure
  * then repeat. Where nobody has written since the changes, each such round takes it eight changes
  * further, and more may be needed. STALE_MEMBERS also if this device is not in the group yet, and
  * no other member's device has added it within three seconds of being asked (by a typing signal):
- * repeat later. */
+ * repeat later. The same while no other member has a device; if only some have none, a warning is
+ * logged. */
 COLUMBA_API struct columba_future *columba_secure_send(struct columba_secure *secure,
                                                        const struct columba_message_send *send,
                                                        const struct columba_call *call);
 
 /* As columba_edit, _react and _delete, with their errors and columba_secure_send's, for the devices
  * that can read the conversation now. `from` is NULL or the device's user, edited_at_ms is left
- * out, and an edit drops an attachment that it does not repeat. The nodes see who changes which
- * message and when; of a reaction not even whether it was taken back. A message has room for some
- * hundred of these (TOO_LARGE). columba_future_change has the change's id. Deletions by
- * columba_delete are refused by the devices that have read the message, also those only_for_me:
- * these are signed. Edits and reactions are refused by them if the message is plain. */
+ * out. An edit needs media_url if this device has not read the message, or that is over 35 days
+ * old. The nodes see who changes which message and when; of a reaction not even whether it was
+ * taken back. columba_future_change has the change's id. Deletions are signed, also those
+ * only_for_me; devices accept the sender's and an admin's. Edits and reactions are refused by them
+ * if the message is plain. */
 COLUMBA_API struct columba_future *columba_secure_edit(struct columba_secure *secure,
                                                        const struct columba_message_edit *edit,
                                                        const struct columba_call *call);

@@ -8,6 +8,7 @@
 
 #include "client/runtime/library.h"
 #include "client/secure/device.h"
+#include "client/secure/envelope.h"
 #include "client/secure/file.h"
 #include "client/secure/known.h"
 #include "client/secure/moderators.h"
@@ -215,7 +216,9 @@ static void deletion_looked(struct device *device)
     }
     if (is_proven) {
         device_task(device)->is_proven = true;
-        task_finish(device);
+        if (envelope_forget(device)) {
+            task_finish(device);
+        }
     } else {
         signature_lacks(device);
     }

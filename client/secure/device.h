@@ -45,6 +45,7 @@
  *   refusal.c    in the same file: how much was refused
  *   withheld.c   in the same file: messages that were sent, and have not come
  *   backlog.c    in the same file: from which epoch on messages may be unread
+ *   envelope.c   in the same file: what an edit keeps of its message
  *   file.c       the device's file: identity, groups, texts
  *   upload.c     in the same file: files on their way
  *   device.c     open and close
@@ -149,6 +150,9 @@ struct task {
     /* To send: a content (proto/content.h), or a reaction. To read: the sealed one, then the same,
      * until `done` returns. */
     struct slice body;
+    struct {
+        bool type, medium, mentions;
+    } keeps;                    /* what an edit leaves as its message has it */
     const char *const *members; /* … or a user to look at, or a device */
     size_t member_count;
     enum columba_role role;      /* to add with */

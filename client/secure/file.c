@@ -11,6 +11,7 @@
 
 #include "client/runtime/library.h"
 #include "client/secure/device.h"
+#include "client/secure/envelope.h"
 #include "client/secure/file.h"
 #include "client/secure/trail.h"
 #include "client/secure/withheld.h"
@@ -307,6 +308,7 @@ static void text_keep(struct device *device, const struct task *task, struct sli
                        of_bytes(body), of_bytes(sender), of_number(task->kind),
                        of_number(retention_s),
                        of_number(task->kind == TEXT_MESSAGE ? call_expiry(&row) / 1000 : 0)));
+    envelope_keep(device, task, body);
 }
 
 /* A last resort stays. */

@@ -1,5 +1,6 @@
 #include "client/runtime/library.h"
 #include "client/secure/device.h"
+#include "client/secure/envelope.h"
 #include "client/secure/file.h"
 #include "client/secure/known.h"
 #include "client/secure/refusal.h"
@@ -138,14 +139,10 @@ static bool identity_check(struct device *device)
     return !device->is_over;
 }
 
-static void message_seal(struct device *device)
+static void text_seal(struct device *device)
 {
     struct task *task = device_task(device);
-    if (!group_is_ours(device)) {
-        people_enter(device, outsider_refuse);
-        return;
-    }
-    if (!identity_check(device)) {
+    if (!identity_check(device) || !envelope_restore(device)) {
         return;
     }
     uint8_t *text = task_allocate(device, TEXT_HEAD_BYTES + task->body.size);
@@ -175,6 +172,45 @@ static void message_seal(struct device *device)
         device_ask_each(device, 2, pair_ask, pair_told, message_acknowledged);
     } else if (device->sealed.data != NULL) {
         rollback_count(device, sealed_send);
+    }
+}
+
+static bool group_has_other_user(const struct device *device)
+{
+    struct mls_credential_view member;
+    for (uint32_t leaf = 0; mls_group_next_member(device->group->mls, &leaf, &member); leaf++) {
+        if (!slice_equal(credential_user(member.identity), slice_of_text(device->user))) {
+            return true;
+        }
+    }
+    return false;
+}
+
+/* A note to oneself is fine. The error is retryable, so a store keeps the message queued. */
+static void recipients_listed(struct device *device)
+{
+    for (size_t i = 0; i < device->members.count; i++) {
+        if (strcmp(device->members.names[i], device->user) != 0) {
+            task_fail(device, ERR_STALE_MEMBERS,
+                      "nobody could read this message, because %.128s has no encrypting device "
+                      "yet. Send again later; a device store does so by itself",
+                      device->members.names[i]);
+            return;
+        }
+    }
+    text_seal(device);
+}
+
+static void message_seal(struct device *device)
+{
+    if (!group_is_ours(device)) {
+        people_enter(device, outsider_refuse);
+    } else if (device_task(device)->kind == TEXT_MESSAGE && !group_has_other_user(device) &&
+               file_awaits_member(device, &device->conversation)) {
+        device->group->compare_again_s = 0; /* the next attempt looks for devices at once */
+        members_list(device, recipients_listed);
+    } else {
+        text_seal(device);
     }
 }
 

@@ -101,9 +101,25 @@ void job_refuse(struct job *job, struct columba_future *future)
     future_refuse(future, ERR_NO_MEMORY, "%s", error_text(ERR_NO_MEMORY));
 }
 
+static void left_out_log(const struct job *job)
+{
+    const struct task *task = &job->task;
+    char text[COLUMBA_NAME_MAX_BYTES + 128];
+    if (task->begin == message_send && task->kind == TEXT_MESSAGE &&
+        file_awaits_member(job->secure->device, &task->conversation_id)) {
+        snprintf(text, sizeof(text),
+                 "some members of %s have no encrypting device, and cannot read the message",
+                 task->conversation);
+        library_log(job->secure->client, COLUMBA_LOG_WARNING, text);
+    }
+}
+
 static void job_done(struct task *task, const struct columba_error_info *error)
 {
     struct job *job = container_of(task, struct job, task);
+    if (error->code == COLUMBA_ERROR_OK) {
+        left_out_log(job);
+    }
     if (!admission_ask(job, error)) {
         job_end(job, error);
     }
@@ -588,6 +604,7 @@ static void text_begin(struct columba_secure *secure, struct columba_future *fut
     struct columba_id made = id != NULL ? *id : (struct columba_id){{0}};
     bool is_message = task->begin == message_send && task->kind == TEXT_MESSAGE;
     job->task.kind = task->kind;
+    job->task.keeps = task->keeps;
     job->task.message = is_message ? made : task->message;
     job->task.change = made;
     job->task.body = slice_of(job_copy(job, task->body), task->body.size);
@@ -667,6 +684,9 @@ struct columba_future *columba_secure_edit(struct columba_secure *secure,
         return call_end(future);
     }
     struct task text = {.begin = message_send, .kind = TEXT_EDIT, .message = edit.message};
+    text.keeps.medium = edit.media_url == NULL;
+    text.keeps.type = edit.type == 0 && (text.keeps.medium || edit.media_url[0] != '\0');
+    text.keeps.mentions = edit.envelope == NULL;
     const struct call_content content = {.body = edit.body,
                                          .body_bytes = edit.body_bytes,
                                          .media_url = edit.media_url,

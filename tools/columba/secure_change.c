@@ -31,9 +31,10 @@ static bool change_end(struct tool *tool, struct columba_future *changed)
     return is_done;
 }
 
-bool secure_edit_run(struct tool *tool, struct columba_secure *secure)
+bool secure_edit_run(struct tool *tool, struct columba_secure *secure, const char *media_url)
 {
     struct columba_message_edit edit = {.conversation = tool->arguments[2],
+                                        .media_url = media_url,
                                         .body = tool->arguments[4],
                                         .body_bytes = strlen(tool->arguments[4])};
     return message_given(tool, &edit.message) &&

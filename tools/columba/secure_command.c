@@ -29,12 +29,30 @@ struct talk {
     bool has_failed;
 };
 
+static void left_out_warn(struct tool *tool, struct columba_secure *secure,
+                          const char *conversation)
+{
+    struct columba_future *compared = columba_secure_compare(secure, conversation, NULL);
+    columba_future_wait(compared);
+    const struct columba_secure_group *group = columba_future_secure_group(compared);
+    if (group != NULL && group->waiting_count > 0) {
+        tool_say(tool,
+                 "%s%s cannot read this message without an encrypting device: see columba secure "
+                 "compare",
+                 group->waiting[0], group->waiting_count > 1 ? " and others" : "");
+    }
+    columba_future_destroy(compared);
+}
+
 static bool line_send(struct talk *talk, size_t bytes)
 {
     const struct columba_message_send send = {
         .to = talk->conversation, .body = talk->line, .body_bytes = bytes};
     struct columba_future *sent = columba_secure_send(talk->secure, &send, NULL);
     bool is_sent = tool_wait(talk->tool, sent, "sending to %s", talk->conversation);
+    if (is_sent) {
+        left_out_warn(talk->tool, talk->secure, talk->conversation);
+    }
     columba_future_destroy(sent);
     return is_sent;
 }
@@ -127,6 +145,7 @@ struct secure_options {
     char *reply_to;
     char *attach;
     char *type;
+    char *media_url;
     int for_me;
     struct file_place place;
     struct columba_envelope envelope; /* of what is sent */
@@ -182,6 +201,9 @@ static bool send_run(struct tool *tool, struct columba_secure *secure,
     } else if (is_sent) {
         printf("%s\n", text);
     }
+    if (is_sent) {
+        left_out_warn(tool, secure, arguments[2]);
+    }
     columba_future_destroy(sent);
     columba_future_destroy(put);
     return is_sent;
@@ -191,6 +213,12 @@ static bool save_run(struct tool *tool, struct columba_secure *secure,
                      const struct secure_options *options)
 {
     return secure_save(tool, secure, &options->place);
+}
+
+static bool edit_run(struct tool *tool, struct columba_secure *secure,
+                     const struct secure_options *options)
+{
+    return secure_edit_run(tool, secure, options->media_url);
 }
 
 static bool delete_run(struct tool *tool, struct columba_secure *secure,
@@ -231,7 +259,7 @@ static const struct action {
 } actions[] = {
     {"send", 4, 4, NULL, send_run},
     {"save", 3, 4, NULL, save_run},
-    {"edit", 5, 5, secure_edit_run, NULL},
+    {"edit", 5, 5, NULL, edit_run},
     {"react", 5, 5, secure_react_run, NULL},
     {"delete", 4, 4, NULL, delete_run},
     {"talk", 3, 3, talk_run, NULL},
@@ -264,7 +292,7 @@ static bool usage_check(struct tool *tool, const struct action *action,
 {
     const struct file_place *place = &options->place;
     bool has_place = place->directory || place->endpoint || place->ca_file;
-    bool is_change = action->run == secure_edit_run || action->run == secure_react_run ||
+    bool is_change = action->run_so == edit_run || action->run == secure_react_run ||
                      action->run_so == delete_run;
     struct columba_id message;
     const char *problem = NULL;
@@ -272,6 +300,8 @@ static bool usage_check(struct tool *tool, const struct action *action,
         problem = "--reply-to and --attach apply only to send";
     } else if (options->for_me && action->run_so != delete_run) {
         problem = "--for-me applies only to delete";
+    } else if (options->media_url && action->run_so != edit_run) {
+        problem = "--media-url applies only to edit";
     } else if (options->type && !options->attach) {
         problem = "--type applies only with --attach";
     } else if (has_place && !options->attach && action->run_so != save_run) {
@@ -329,6 +359,8 @@ enum tool_exit secure_command(struct tool *tool, int argc, const char **argv)
         {"attach", 0, POPT_ARG_STRING, &options.attach, 0, "send: a file to attach", "FILE"},
         {"type", 0, POPT_ARG_STRING, &options.type, 0,
          "the attachment's media type, such as image/jpeg", "TYPE"},
+        {"media-url", 0, POPT_ARG_STRING, &options.media_url, 0,
+         "edit: replace the attachment, or remove it with ''", "URL"},
         {"for-me", 0, POPT_ARG_NONE, &options.for_me, 0, "delete: only on USER's own devices",
          NULL},
         {"directory", 0, POPT_ARG_STRING, &options.place.directory, 0,
@@ -352,6 +384,7 @@ enum tool_exit secure_command(struct tool *tool, int argc, const char **argv)
     free(options.reply_to);
     free(options.attach);
     free(options.type);
+    free(options.media_url);
     free(options.place.directory);
     free(options.place.endpoint);
     free(options.place.ca_file);

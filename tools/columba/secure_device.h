@@ -44,7 +44,7 @@ bool secure_attach(struct tool *tool, struct columba_secure *secure, const char 
 bool secure_save(struct tool *tool, struct columba_secure *secure, const struct file_place *place);
 
 /* secure_change.c: the same, of messages that were sent. */
-bool secure_edit_run(struct tool *tool, struct columba_secure *secure);
+bool secure_edit_run(struct tool *tool, struct columba_secure *secure, const char *media_url);
 bool secure_react_run(struct tool *tool, struct columba_secure *secure);
 bool secure_delete_run(struct tool *tool, struct columba_secure *secure, bool only_for_me);
 
