@@ -17,6 +17,7 @@
 #include "base/name.h"
 #include "node/core/coordinator/members/admission.h"
 #include "node/core/coordinator/attempts.h"
+#include "node/core/coordinator/members/contact.h"
 #include "node/core/coordinator/members/fanout.h"
 #include "node/core/coordinator/levels.h"
 #include "node/core/coordinator/message_row.h"
@@ -477,6 +478,39 @@ static bool is_plaintext(const struct change *change)
            (change->content.data[0] & MARK_SEALED) == 0;
 }
 
+static void record_ask(struct core *core, struct op *op)
+{
+    const struct change *change = op->request;
+    row_read(core, op, TABLE_CHANGE, &change->id, record_was_read);
+}
+
+static void contact_was_read(struct core *core, struct op *op)
+{
+    const struct change *change = op->request;
+    if (op->status.error != COLUMBA_OK) {
+        op_finish(core, op);
+    } else if (contact_found_block(op, &change->actor)) {
+        op_refuse(core, op, ERR_NOT_ALLOWED,
+                  "the message's sender does not accept reactions from this user");
+    } else {
+        record_ask(core, op);
+    }
+}
+
+/* A reaction is addressed to the sender, so the sender's block holds in groups too. */
+static void contact_ask(struct core *core, struct op *op)
+{
+    const struct change *change = op->request;
+    if (change->kind != CHANGE_REACTION || change->content.size == 0 || op->admission->is_pair ||
+        slice_equal(change->sender, change->actor_name)) {
+        record_ask(core, op);
+        return;
+    }
+    const struct id sender = id_of_name_beside(&change->conversation, ID_USER, change->sender);
+    contact_read(core, op, &sender, &change->actor, level_for_loading(core, op, &sender),
+                 contact_was_read);
+}
+
 static void message_judge(struct core *core, struct op *op, struct slice row)
 {
     struct change *change = op->request;
@@ -513,7 +547,7 @@ static void message_judge(struct core *core, struct op *op, struct slice row)
                   "the message is end-to-end encrypted and this change is not: use columba secure, "
                   "or the calls in columba_secure.h");
     } else {
-        row_read(core, op, TABLE_CHANGE, &change->id, record_was_read);
+        contact_ask(core, op);
     }
 }
 
@@ -533,7 +567,8 @@ static void times_were_read(struct core *core, struct op *op)
     if (error != COLUMBA_OK) {
         op_refuse(core, op, error, NULL);
     } else {
-        change->is_moderator = change->kind == CHANGE_DELETION && times.role != MEMBER_PLAIN;
+        change->is_moderator = change->kind == CHANGE_DELETION && times.role != MEMBER_PLAIN &&
+                               !(times.is_blocked && op->admission->has_blocked);
         message_judge(core, op, change->row.row);
     }
 }

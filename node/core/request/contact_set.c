@@ -2,7 +2,8 @@
  * CONTACT_SET: what a user takes from another one, or from strangers (coordinator/contact.h).
  *
  *   row read -> written above what it had -> the other's row in their direct conversation written
- *   -> that conversation, if there is one, gets a new version -> answered
+ *   -> the same in named ones (named_direct.h) -> that conversation, if there is one, gets a new
+ * version -> answered
  *
  * So a send meets a block among the members, which it needs anyway. The member's row is written
  * where there is no conversation, too: one may be in the making. What fails half way has an unknown
@@ -13,6 +14,7 @@
 #include "node/core/coordinator/members/act.h"
 #include "node/core/coordinator/members/contact.h"
 #include "node/core/coordinator/levels.h"
+#include "node/core/coordinator/members/named_direct.h"
 #include "node/core/coordinator/write.h"
 #include "node/core/machine/answer.h"
 #include "node/core/machine/clock.h"
@@ -24,11 +26,13 @@
 
 struct contact_set {
     struct id user;
-    struct id other;   /* for strangers the user's */
-    struct slice name; /* the other's; empty: strangers */
-    uint8_t rule;      /* enum contact_rule */
-    uint64_t stamp;    /* of both rows: of two that race, the same one wins in each */
-    struct act act;    /* on their direct conversation */
+    struct id other;         /* for strangers the user's */
+    struct slice name;       /* the other's; empty: strangers */
+    uint8_t rule;            /* enum contact_rule */
+    uint64_t stamp;          /* of both rows: of two that race, the same one wins in each */
+    struct slice member_row; /* packed */
+    bool may_change_block;   /* also by an earlier attempt, which failed half way */
+    struct act act;          /* on their direct conversation */
 };
 
 static void row_write(struct core *core, struct op *op, struct partition partition,
@@ -55,9 +59,23 @@ static void member_written(struct core *core, struct op *op)
     act_begin(core, op);
 }
 
-static void contact_written(struct core *core, struct op *op)
+static void pair_written(struct core *core, struct op *op)
 {
     const struct contact_set *set = op->request;
+    if (op->status.error != COLUMBA_OK || !set->may_change_block) {
+        member_written(core, op);
+        return;
+    }
+    const struct named_direct_block block = {.user = set->user,
+                                             .other = set->other,
+                                             .pair = set->act.conversation,
+                                             .packed = set->member_row};
+    named_direct_block(core, op, &block, member_written);
+}
+
+static void contact_written(struct core *core, struct op *op)
+{
+    struct contact_set *set = op->request;
     if (op->status.error != COLUMBA_OK || set->name.size == 0) {
         op_finish(core, op);
         return;
@@ -68,8 +86,10 @@ static void contact_written(struct core *core, struct op *op)
     const struct cell cell = {.column = COLUMN_MEMBER_BLOCKED,
                               .timestamp = set->stamp,
                               .value = slice_of(&is_blocked, 1)};
+    /* Without memory it stays empty, which row_write reports. */
+    (void)op_keep(op, fragment_small(core, TABLE_MEMBER, &set->other, &cell, 1), &set->member_row);
     row_write(core, op, partition_conversation(&core->cluster, &set->act.conversation),
-              fragment_small(core, TABLE_MEMBER, &set->other, &cell, 1), member_written);
+              set->member_row, pair_written);
 }
 
 static void contact_known(struct core *core, struct op *op)
@@ -83,6 +103,8 @@ static void contact_known(struct core *core, struct op *op)
         op_refuse(core, op, ERR_NOT_ALLOWED, "this user was erased: use a new name");
         return;
     }
+    set->may_change_block =
+        set->rule == CONTACT_BLOCKED || contact_found(op, &set->other).stamp != 0;
     set->stamp = clock_stamp_above(core, contact_found(op, &set->other).stamp);
     const struct cell cells[] = {
         {.column = COLUMN_CONTACT_NAME, .timestamp = set->stamp, .value = set->name},

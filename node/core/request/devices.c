@@ -5,6 +5,7 @@
  * online who was heard within DEVICE_AWAY_MS and has not said goodbye since, and was seen last when
  * that row was written: both are a quorum's word, and good to a minute or two.
  */
+#include "node/core/coordinator/members/contact.h"
 #include "node/core/coordinator/sync/device_row.h"
 #include "node/core/coordinator/read/read_page.h"
 #include "node/core/machine/answer.h"
@@ -17,6 +18,7 @@ struct listing {
     struct id user;
     struct id after;
     struct id caller;
+    struct id watcher; /* the user who asks for another's presence; zero: none */
     bool caller_is_unlinked;
     enum message_type answer;
     struct message_device *devices;
@@ -131,12 +133,31 @@ static void page_ask(struct core *core, struct op *op)
                     cluster_device_level(&core->cluster, &listing->user), page_read);
 }
 
+/* To a blocked user the other looks like somebody who was never seen. */
+static void contact_known(struct core *core, struct op *op)
+{
+    const struct listing *listing = op->request;
+    if (op->status.error != COLUMBA_OK) {
+        op_finish(core, op);
+    } else if (contact_found_block(op, &listing->watcher)) {
+        listing_reply(core, op);
+    } else {
+        page_ask(core, op);
+    }
+}
+
 static void listing_begin(struct core *core, const struct event *event, struct listing listing)
 {
     struct op *op = request_begin(core, event, 0, sizeof(struct listing));
-    if (op != NULL) {
-        *(struct listing *)op->request = listing;
+    if (op == NULL) {
+        return;
+    }
+    *(struct listing *)op->request = listing;
+    if (id_is_zero(&listing.watcher) || id_equal(&listing.watcher, &listing.user)) {
         page_ask(core, op);
+    } else {
+        contact_read(core, op, &listing.user, &listing.watcher,
+                     cluster_device_level(&core->cluster, &listing.user), contact_known);
     }
 }
 
@@ -152,5 +173,6 @@ void request_presence_read(struct core *core, const struct event *event)
 {
     listing_begin(core, event,
                   (struct listing){.user = event->request.message->presence_read.user,
+                                   .watcher = event->request.user,
                                    .answer = MESSAGE_PRESENCE});
 }

@@ -57,6 +57,17 @@ static void rows_pass(struct core *core, struct op *op)
     rows_ask(core, op, PAGE_MAX_ROWS);
 }
 
+static void others_receipts_hide(const struct page *page, const struct id *reader)
+{
+    struct message_member_row *rows = page->rows;
+    for (uint32_t i = 0; i < page->row_count; i++) {
+        if (!id_equal(&rows[i].user, reader)) {
+            rows[i].delivered_up_to = (struct id){{0}};
+            rows[i].read_up_to = (struct id){{0}};
+        }
+    }
+}
+
 static void members_read(struct core *core, struct op *op)
 {
     const struct message_members_read *asked = op->request;
@@ -68,6 +79,9 @@ static void members_read(struct core *core, struct op *op)
     if (page.row_count == 0 && page.more) {
         rows_pass(core, op);
         return;
+    }
+    if (!id_is_zero(&asked->reader) && op->admission->is_blocked) {
+        others_receipts_hide(&page, &asked->reader);
     }
     const bool is_cut = page.row_count > asked->limit;
     page.message->members =

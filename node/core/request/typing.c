@@ -23,7 +23,7 @@ static void typing_admitted(struct core *core, struct op *op)
     COLUMBA_ASSERT(typing->name.size > 0 && typing->name.size <= NAME_MAX_BYTES);
     enum columba_error error = op->status.error;
     op_reply_status(core, op);
-    if (error != COLUMBA_OK || op->admission->is_channel) {
+    if (error != COLUMBA_OK || op->admission->is_channel || op->admission->has_blocked) {
         op_end(core, op);
         return;
     }

@@ -375,7 +375,9 @@ static struct act_outcome outcome_of(const struct core *core, const struct act *
         outcome.kind = act->conversation_kind != 0 ? (uint8_t)act->conversation_kind
                                                    : kind_by_members(core, count);
     }
-    if ((outcome.is_new ? outcome.kind : load->kind) == KIND_DIRECT && count > 2) {
+    /* Whoever takes the place of a user who has left does not inherit that user's block. */
+    const bool outgrows = count > 2 || (load->has_blocked && count > load->count);
+    if ((outcome.is_new ? outcome.kind : load->kind) == KIND_DIRECT && outgrows) {
         outcome.kind = KIND_GROUP;
     }
     outcome.is_channel = load->is_channel || outcome.kind == KIND_BROADCAST ||
@@ -715,6 +717,7 @@ static void conversation_loaded(struct core *core, struct op *op)
     } else if (op->load->found) {
         act->is_pair = pair_is_named(op->load->name);
         act->may_add = op->load->may_add;
+        act->has_blocked = op->load->has_blocked;
         rows_ask(core, op);
     } else if (act->creates) {
         invitations_check(core, op, act->has_rivals ? name_claim : act_carry_out);

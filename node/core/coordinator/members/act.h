@@ -68,6 +68,7 @@ struct act {
 
     /* Of the conversation as it was. */
     bool is_pair;        /* a direct conversation of two users, for good (proto/pair.h) */
+    bool has_blocked;    /* it is direct, and one user has blocked the other */
     uint8_t may_add;     /* enum who_may */
     uint64_t reads_from; /* of who is added */
     bool is_empty;       /* it exists, and everybody has left */

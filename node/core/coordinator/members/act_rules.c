@@ -82,7 +82,9 @@ static struct act_verdict actor_judge(const struct act *act)
     COLUMBA_ASSERT(act->by.size > 0 && act->actor_was.is_in);
     bool is_owner = act->actor_was.role == MEMBER_OWNER;
     bool is_admin = is_owner || act->actor_was.role == MEMBER_ADMIN;
-    if (act->actor_was.is_blocked) {
+    const bool only_leaves =
+        act->kind == ACT_REMOVE && act->subject_count == 1 && is_actor(act, &act->subjects[0]);
+    if (act->actor_was.is_blocked && (act->is_pair || act->has_blocked) && !only_leaves) {
         return verdict(ERR_NOT_ALLOWED, MEMBER_BLOCKED_TEXT, NULL);
     }
     switch ((enum act_kind)act->kind) {

@@ -44,13 +44,15 @@ static enum columba_error member_judge(struct op *op, struct slice row)
     COLUMBA_ASSERT(!is_anybody(admission));
     struct member_row member = member_row_read(row);
     admission->is_erased = member.is_erased;
+    /* The flag stays behind when a named direct conversation becomes a group. */
+    admission->is_blocked = member.is_blocked && (admission->is_pair || admission->has_blocked);
     if (admission->wants == ADMIT_READING && member.is_known) {
         return op_keep(op, member.reads, &admission->reads) ? COLUMBA_OK : ERR_NO_MEMORY;
     }
     if (!member.is_in && !(admission->wants == ADMIT_MARKING && member.is_known)) {
         return ERR_NOT_A_MEMBER;
     }
-    if (member.is_blocked && speaks(admission)) {
+    if (admission->is_blocked && speaks(admission)) {
         op->status.text = slice_of_text(MEMBER_BLOCKED_TEXT);
         return ERR_NOT_ALLOWED;
     }
@@ -215,6 +217,16 @@ static bool stamps_need_newest(const struct core *core, const struct admission *
            hlc_unix_ms(members->version) > core->unix_ms + CLOCK_WRONG_MS;
 }
 
+/* No replica checks the version of a typing event, a receipt or a read. Clients send those to a
+ * replica of the conversation, which may know better than its own cache. */
+static void outdated_members_drop(struct core *core, const struct id *conversation)
+{
+    const struct members *members = members_cache_get(&core->members, conversation);
+    if (members != NULL && members->version < version_cache_get(&core->versions, conversation)) {
+        members_cache_drop(&core->members, conversation);
+    }
+}
+
 /* From the cache; false: it does not say enough. */
 static bool admission_cached(struct core *core, struct op *op)
 {
@@ -301,6 +313,9 @@ void admission_begin(struct core *core, struct op *op, const struct id *conversa
     admission->next = next;
     list_init(&admission->loading);
     list_init(&admission->waiting);
+    if (wants == ADMIT_SPEAKING || wants == ADMIT_MARKING || wants == ADMIT_PRESENT) {
+        outdated_members_drop(core, conversation);
+    }
     if (!admission_cached(core, op) && !waits_for_other(core, op)) {
         admission_load(core, op);
     }

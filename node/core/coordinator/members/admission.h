@@ -33,6 +33,7 @@ struct admission {
     uint64_t membership_version; /* at which the members were loaded */
     bool only_admins_send;
     bool has_blocked;
+    bool is_blocked;      /* the user is, in a direct conversation; known where its row was read */
     bool is_erased;       /* the conversation, or the user's membership */
     uint32_t retention_s; /* of what is sent there; 0: for ever */
     struct slice reads;   /* ADMIT_READING: coordinator/reading.h */

@@ -53,3 +53,9 @@ struct contact contact_found(const struct op *op, const struct id *other)
     own.rule = own.is_stranger ? of_strangers : own.rule;
     return own;
 }
+
+bool contact_found_block(const struct op *op, const struct id *other)
+{
+    const struct contact contact = contact_found(op, other);
+    return contact.rule == CONTACT_BLOCKED && !contact.is_stranger;
+}

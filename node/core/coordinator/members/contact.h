@@ -19,6 +19,8 @@ struct contact {
 void contact_read(struct core *core, struct op *op, const struct id *user, const struct id *other,
                   enum consistency level, op_next *next);
 struct contact contact_found(const struct op *op, const struct id *other);
+/* Has the user blocked the other by name? */
+bool contact_found_block(const struct op *op, const struct id *other);
 /* What one stored row says. */
 struct contact contact_of_row(struct slice row);
 

@@ -145,6 +145,7 @@ bool reader_times_take(struct op *op, const struct id *conversation, struct read
     *out_times = (struct reader_times){
         .conversation = *conversation, .is_known = member.is_known, .is_in = member.is_in};
     out_times->role = member.role;
+    out_times->is_blocked = member.is_blocked;
     return op_keep(op, member.reads, &out_times->windows);
 }
 

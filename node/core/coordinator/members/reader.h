@@ -18,6 +18,7 @@ struct reader_times {
     struct id conversation; /* zero: not looked up yet */
     bool is_known;          /* it is a member, or was */
     bool is_in;
+    bool is_blocked;
     uint8_t role;         /* enum member_role */
     struct slice windows; /* coordinator/reading.h */
 };

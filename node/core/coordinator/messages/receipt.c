@@ -12,7 +12,7 @@ void receipt_tell(struct core *core, struct op *op, const struct receipt *receip
     const struct members *members = members_cache_get(&core->members, &receipt->conversation);
     bool is_small =
         members != NULL && !members->is_channel && members->count <= RECEIPT_MEMBERS_MAX;
-    if (receipt->name.size == 0 || !is_small) {
+    if (receipt->name.size == 0 || !is_small || members->has_blocked) {
         op_end(core, op);
         return;
     }
