@@ -35,6 +35,9 @@
 /* What MLS adds to a short text: signature, header, and padding to 32 bytes. */
 #define GROUP_OVERHEAD_MAX_BYTES 320u
 #define REACTION_MARK_MAX_BYTES (1u + REACTION_MAX_BYTES + GROUP_OVERHEAD_MAX_BYTES)
+/* Reactions that a crowded message's totals name (proto/tally.h): more than a screen shows. */
+#define TALLY_TEXTS_MAX 32u
+#define TALLY_MAX_BYTES ((TALLY_TEXTS_MAX + 1u) * (10u + 1u + REACTION_MAX_BYTES))
 #define COLUMN_MARK_MAX_BYTES (1u + COLUMN_VALUE_MAX_BYTES + SEAL_OVERHEAD_MAX_BYTES)
 /* What a push service knows a device by: 200 bytes for a phone, 500 for a browser's endpoint. */
 #define PUSH_TOKEN_MAX_BYTES 1024u

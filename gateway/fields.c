@@ -139,6 +139,21 @@ static void envelope_fill(struct call *call, const struct columba_envelope *enve
     }
 }
 
+static void totals_fill(struct call *call, const struct columba_reaction_total *totals,
+                        Columba__V1__Message *out)
+{
+    size_t count = 0;
+    while (totals[count].count > 0) {
+        count++;
+    }
+    out->reaction_totals =
+        output_list(call, &columba__v1__reaction_total__descriptor, count, &out->n_reaction_totals);
+    for (size_t i = 0; out->reaction_totals != NULL && i < count; i++) {
+        out->reaction_totals[i]->text = output_text(call, totals[i].text);
+        out->reaction_totals[i]->count = (uint32_t)totals[i].count;
+    }
+}
+
 void output_message_fill(struct call *call, const struct columba_message *message,
                          Columba__V1__Message *out)
 {
@@ -153,6 +168,9 @@ void output_message_fill(struct call *call, const struct columba_message *messag
     out->pinned = !columba_id_is_zero(&message->pinned_by);
     content_fill(message, out);
     envelope_fill(call, message->envelope, out);
+    if (message->reaction_totals != NULL) {
+        totals_fill(call, message->reaction_totals, out);
+    }
     out->reactions = output_list(call, &columba__v1__reaction__descriptor, message->reaction_count,
                                  &out->n_reactions);
     for (size_t i = 0; out->reactions != NULL && i < message->reaction_count; i++) {

@@ -403,6 +403,7 @@ struct message_history_row {
     bool is_undecided;
     uint32_t lifetime_s; /* from the time in its id: the sender's or the conversation's; 0: ever */
     struct id pinned_by; /* zero: it is not pinned */
+    struct slice totals; /* of all reactions (proto/tally.h); empty: `marks` has them all */
 };
 #define HISTORY_ROW_FIELDS(F)                                                                      \
     F(ID, message)                                                                                 \
@@ -414,7 +415,8 @@ struct message_history_row {
     F(BYTES, marks)                                                                                \
     F(BOOL, is_undecided)                                                                          \
     F(U32, lifetime_s)                                                                             \
-    F(NAMED, pinned_by)
+    F(NAMED, pinned_by)                                                                            \
+    F(BYTES, totals)
 
 /* Rows in the order asked for, perhaps none. `more`: the bound was not reached; go on from `next`,
  * the last id that was looked at. */

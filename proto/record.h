@@ -43,6 +43,8 @@ enum record_form {
     X(MEMBER, 2, "member", "conversation_id", "user_id", SCOPED_ID)                                \
     X(MESSAGE, 3, "message", "conversation_id", "id", ID)                                          \
     X(PIN, 6, "pin", "conversation_id", "id", ID)                                                  \
+    X(MARK, 7, "reaction", "conversation_id", "key", BINARY)                                       \
+    X(TALLY, 8, "tally", "conversation_id", "key", BINARY)                                         \
     X(INBOX, 19, "inbox", "user_id", "conversation_id", SCOPED_ID)                                 \
     X(FOLLOWED, 25, "subscription", "user_id", "conversation_id", SCOPED_ID)                       \
     X(RECENT, 26, "channel", "conversation_id", NULL, NONE)                                        \
@@ -78,6 +80,10 @@ enum record_form {
     X(MESSAGE, HIDDEN, 7, "hidden_for", SCOPED_ID, BYTES)                                          \
     X(MESSAGE, PINNED, 8, "pinned_by", NONE, SCOPED_ID)                                            \
     X(MESSAGE, KEPT, 9, "ttl_s", BINARY, U32)                                                      \
+    X(MESSAGE, TOTALS, 12, "totals", NONE, BINARY)                                                 \
+    X(MARK, REACTION, 4, "reaction", NONE, MARK)                                                   \
+    X(MARK, HIDDEN, 7, "hidden", NONE, BYTES)                                                      \
+    X(TALLY, TOTALS, 12, "totals", NONE, BINARY)                                                   \
     X(PIN, PINNED, 1, "pinned_by", NONE, SCOPED_ID)                                                \
     X(INBOX, LAST, 1, "last", NONE, ID)                                                            \
     X(INBOX, MARKER, 2, "read_up_to", NONE, ID)                                                    \

@@ -1,6 +1,7 @@
 #include "client/runtime/library.h"
 #include "proto/change.h"
 #include "proto/content.h"
+#include "proto/tally.h"
 
 /* --- a page, opened -------------------------------------------------------------------------- */
 
@@ -221,6 +222,32 @@ static bool marks_fill(struct columba_future *future, const struct id *conversat
     return is_filled;
 }
 
+/* False: no memory. */
+static bool totals_fill(struct columba_future *future, struct slice tally,
+                        struct columba_message *out)
+{
+    if (tally.size == 0) {
+        return true;
+    }
+    struct columba_reaction_total *totals =
+        call_allocate(future, TALLY_TEXTS_MAX + 2, sizeof(totals[0]));
+    if (totals == NULL) {
+        return false;
+    }
+    struct reader reader = reader_of(tally);
+    struct slice text;
+    size_t count = 0;
+    for (; count <= TALLY_TEXTS_MAX && tally_next(&reader, &text, &totals[count].count); count++) {
+        totals[count].text = call_copy(future, text);
+        if (totals[count].text == NULL) {
+            return false;
+        }
+    }
+    totals[count] = (struct columba_reaction_total){.text = ""};
+    out->reaction_totals = totals;
+    return true;
+}
+
 /* Nothing is left of it but who sent it, and its time. */
 static bool deleted_fill(struct columba_future *future, const struct message_history_row *row,
                          struct columba_message *out)
@@ -284,7 +311,8 @@ static bool message_fill(struct columba_future *future, const struct id *convers
         return true;
     }
     out->envelope = call_envelope_get(future, &content, &content);
-    if (out->envelope == NULL || !marks_fill(future, conversation, row, out)) {
+    if (out->envelope == NULL || !marks_fill(future, conversation, row, out) ||
+        !totals_fill(future, row->totals, out)) {
         return false;
     }
     bool is_edited = row->edited.size > 0;

@@ -172,6 +172,7 @@ static void lookup_done(struct part *part, const struct message *answer)
         if (answer->history.row_count > 0) {
             row = answer->history.rows[0];
             row.marks = slice_of(NULL, 0); /* as in the previews that nodes send */
+            row.totals = slice_of(NULL, 0);
         }
         if (!preview_fill(future, &part->request.message.history_read.conversation, &row,
                           &state->entries[part->index])) {

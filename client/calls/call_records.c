@@ -166,7 +166,7 @@ static const char *conversation_name(struct columba_future *future,
         names->all[names->count].id = record->owner;
         names->all[names->count++].name = call_copy(future, name);
     }
-    for (size_t i = record->type <= RECORD_PIN ? names->count : 0; i-- > 0;) {
+    for (size_t i = record->type <= RECORD_TALLY ? names->count : 0; i-- > 0;) {
         if (id_equal(&names->all[i].id, &record->owner)) {
             return names->all[i].name;
         }
@@ -223,7 +223,7 @@ static struct columba_future *page_request(struct columba_client *client,
     if (call_is_begun(future) && call_arguments(future, given, &read, sizeof(read))) {
         struct message message = {
             .type = MESSAGE_RECORDS_READ,
-            .records_read = {.types = read.types == 0 ? record_types_all() : read.types,
+            .records_read = {.types = read.types, /* an older node rejects types that it lacks */
                              .limit = read.limit,
                              .consistency = future->consistency,
                              .is_stream = is_stream}};

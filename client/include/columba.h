@@ -759,6 +759,11 @@ struct columba_reaction {
     uint64_t reserved[2];            /* for later versions */
 };
 
+struct columba_reaction_total {
+    const char *text; /* "": all that are encrypted, or not among the 32 most frequent */
+    uint64_t count;
+};
+
 struct columba_column {
     const char *name;
     const void *value; /* followed by a NUL that is not counted */
@@ -803,7 +808,10 @@ struct columba_message {
      * shorter, by what its conversation allowed when it was sent. 0: never. */
     uint64_t expires_at_ms;
     struct columba_id pinned_by; /* zero: it is not pinned */
-    uint64_t reserved[2];        /* for later versions */
+    /* NULL: `reactions` is complete. Otherwise that has about the first thousand and the reader's
+     * own, and these count all: most frequent first, up to one whose count is 0. */
+    const struct columba_reaction_total *reaction_totals;
+    uint64_t reserved[1]; /* for later versions */
 };
 
 struct columba_history_page {

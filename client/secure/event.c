@@ -14,6 +14,7 @@ static void event_refuse(struct columba_future *page, struct columba_session_eve
     event->message.body = "";
     event->message.body_bytes = 0;
     event->message.reaction_count = 0;
+    event->message.reaction_totals = NULL;
     event->message.problem = COLUMBA_ERROR_WRONG_KEY;
     event->message.problem_text = why;
 }
@@ -43,7 +44,7 @@ static bool is_plain(struct slice bytes)
 static struct message_history_row as_sent(const struct message_history_row *row)
 {
     struct message_history_row sent = *row;
-    sent.edited = sent.marks = slice_of(NULL, 0);
+    sent.edited = sent.marks = sent.totals = slice_of(NULL, 0);
     sent.edit_number = 0;
     return sent;
 }

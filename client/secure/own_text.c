@@ -31,6 +31,7 @@ bool secure_own_row(struct columba_secure *secure, const struct id *conversation
     }
     *out_row = *row;
     out_row->marks = slice_of(NULL, 0);
+    out_row->totals = slice_of(NULL, 0);
     out_row->content = text_find(secure->device, conversation, &row->message, TEXT_MESSAGE,
                                  row->content, arena, &out_row->lifetime_s);
     out_row->edited =

@@ -283,6 +283,7 @@ static void show_deletion(struct columba_message *message)
     message->media_url = "";
     message->envelope = &call_no_envelope;
     message->body_bytes = message->reaction_count = message->column_count = 0;
+    message->reaction_totals = NULL;
     message->edit_number = 0;
 }
 

@@ -160,6 +160,7 @@ bool row_merge_opened(const struct message_history_row *older,
         return true;
     }
     struct message_history_row merged = *newer; /* who has pinned it */
+    merged.totals = slice_of(NULL, 0);          /* every reaction that was opened is kept */
     if (!marks_merge(older->marks, newer->marks, is_opened, arena, &merged.marks)) {
         return false;
     }

@@ -2,7 +2,7 @@
 columba_library(columba_core
     FOLDERS . machine replica replica/log replica/page replica/session
         coordinator coordinator/channel coordinator/members coordinator/messages coordinator/read
-        coordinator/records coordinator/rows coordinator/sync
+        coordinator/crowd coordinator/records coordinator/rows coordinator/sync
         task task/cleanup task/delivery task/repair task/streaming request
     LIBS columba_base columba_proto columba_ring columba_store PkgConfig::XXHASH)
 
@@ -57,6 +57,7 @@ columba_race_test(acceptors)
 columba_race_test(makers)
 columba_race_test(removed_member)
 columba_race_test(hot_group)
+columba_race_test(crowd)
 columba_race_test(outbox)
 columba_race_test(moved)
 columba_race_test(retry)

@@ -41,7 +41,12 @@ static char *reactions_text(const struct columba_message *message)
     char *text = NULL;
     size_t bytes = 0;
     FILE *out = open_memstream(&text, &bytes);
-    for (size_t i = 0; out && i < message->reaction_count; i++) {
+    const struct columba_reaction_total *totals = message->reaction_totals;
+    for (size_t i = 0; out && totals && totals[i].count > 0; i++) {
+        fprintf(out, "%s%s %zu", i > 0 ? "  " : "", totals[i].text[0] ? totals[i].text : "…",
+                (size_t)totals[i].count);
+    }
+    for (size_t i = 0; out && !totals && i < message->reaction_count; i++) {
         size_t count = count_reaction(message, i);
         if (count > 0) {
             fprintf(out, "%s%s", i > 0 ? "  " : "", message->reactions[i].text);
@@ -124,7 +129,8 @@ void chat_put_message(struct chat *chat, struct talk *talk,
                       const struct columba_stored_message *stored)
 {
     const struct columba_message *message = &stored->message;
-    char *reactions = message->reaction_count > 0 ? reactions_text(message) : NULL;
+    char *reactions =
+        message->reaction_count > 0 || message->reaction_totals ? reactions_text(message) : NULL;
     char *reply = reply_text(talk, message);
     enum post_state state = state_of(stored);
     const char *trouble = trouble_of(message);

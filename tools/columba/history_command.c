@@ -69,6 +69,16 @@ static void add_mark(json_t *marks, json_t *mark, const char *name, bool is_open
     json_array_append_new(marks, mark);
 }
 
+static void add_totals(json_t *object, const struct columba_reaction_total *total)
+{
+    json_t *totals = json_array();
+    for (; total->count > 0; total++) {
+        add_mark(totals, json_pack("{s:I}", "count", (json_int_t)total->count), "text",
+                 total->text[0] != '\0', slice_of_text(total->text));
+    }
+    json_object_set_new(object, "reaction_totals", totals);
+}
+
 static void add_marks(json_t *object, const struct columba_message *message)
 {
     json_t *reactions = json_array();
@@ -86,6 +96,9 @@ static void add_marks(json_t *object, const struct columba_message *message)
     if (message->reaction_count > 0) {
         json_object_set(object, "reactions", reactions);
     }
+    if (message->reaction_totals != NULL) {
+        add_totals(object, message->reaction_totals);
+    }
     if (message->column_count > 0) {
         json_object_set(object, "columns", columns);
     }
@@ -98,13 +111,18 @@ static void print_reactions(const json_t *message)
 {
     size_t i;
     const json_t *reaction;
-    json_array_foreach(json_object_get(message, "reactions"), i, reaction)
+    const json_t *totals = json_object_get(message, "reaction_totals");
+    json_array_foreach(totals ? totals : json_object_get(message, "reactions"), i, reaction)
     {
         const char *text = json_string_value(json_object_get(reaction, "text"));
         printf(i == 0 ? " {" : " ");
         printable_put(stdout, text ? text : "?");
+        if (totals) {
+            printf(" %" JSON_INTEGER_FORMAT,
+                   json_integer_value(json_object_get(reaction, "count")));
+        }
     }
-    printf("%s", i > 0 && json_object_get(message, "reactions") ? "}" : "");
+    printf("%s", i > 0 ? "}" : "");
 }
 
 static bool is_around(const struct history *history)

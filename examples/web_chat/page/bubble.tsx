@@ -25,11 +25,12 @@ interface Props extends ThreadProps {
 
 function ReactionButton({ app, conversation, message, emoji }: Props & { emoji: string }): JSX.Element {
   const reactions = message.reactions.filter(({ text }) => text === emoji);
+  const count = message.reactionTotals.find(({ text }) => text === emoji)?.count ?? reactions.length;
   const isOwn = reactions.some(({ userId }) => userId === app.userId);
   const request = { conversation: conversation.name, messageId: message.id, reaction: isOwn ? "" : emoji };
   return (
     <button aria-pressed={isOwn} onClick={() => void app.run(app.chat.react(request))}>
-      {emoji}{reactions.length > 0 && ` ${reactions.length}`}
+      {emoji}{count > 0 && ` ${count}`}
     </button>
   );
 }
@@ -64,7 +65,7 @@ export function Bubble(props: Props): JSX.Element {
   const { app, conversation, message, startsRun } = props;
   const isOwn = message.sender === app.login.user;
   const showsSender = startsRun && !isOwn && !conversation.name.startsWith("direct:");
-  const emojis = [...new Set(message.reactions.map(({ text }) => text))];
+  const emojis = [...new Set([...message.reactionTotals, ...message.reactions].map(({ text }) => text))].filter(Boolean);
   return (
     <article class={`bubble ${isOwn ? "own" : ""} ${startsRun ? "first" : ""}`} tabIndex={0}>
       {showsSender && <strong class="sender" style={{ color: colourOf(message.sender) }}>{message.sender}</strong>}

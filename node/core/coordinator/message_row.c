@@ -46,6 +46,10 @@ static void cell_show(const struct cell *cell, struct message_history_row *row)
     case COLUMN_MESSAGE_KEPT:
         row->lifetime_s = lifetime_shorter(row->lifetime_s, kept_decode(row->content, cell));
         break;
+    case COLUMN_MESSAGE_TOTALS:
+        row->totals = slice_of(cell->value.data + TOTALS_VERSION_BYTES,
+                               cell->value.size - TOTALS_VERSION_BYTES);
+        break;
     case COLUMN_MESSAGE_PINNED:
         (void)id_from_slice(cell->value, &row->pinned_by);
         break;

@@ -42,7 +42,9 @@ struct tail;
 struct act;
 struct admission;
 struct members_load;
+struct joining;
 struct pins;
+struct recount;
 struct watermark;
 
 /* index 24 bits, generation 24 bits, phase 16 bits. 0 names nothing. */
@@ -132,7 +134,11 @@ struct op {
     struct shared_read *shared_read;
     struct activity_read *activity;
     struct pins *pins;
-    struct watermark *watermark;
+    union { /* no request needs two of them */
+        struct watermark *watermark;
+        struct joining *joining;
+        struct recount *recount;
+    };
     struct previews *previews;
     struct channel_rows *channels;
     struct channel_news *channel_news;

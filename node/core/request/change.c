@@ -15,6 +15,7 @@
 #include "base/assert.h"
 #include "base/hlc.h"
 #include "base/name.h"
+#include "node/core/coordinator/crowd/recount.h"
 #include "node/core/coordinator/members/admission.h"
 #include "node/core/coordinator/attempts.h"
 #include "node/core/coordinator/members/contact.h"
@@ -62,6 +63,8 @@ struct change {
     uint64_t stored_stamp;
     bool is_end_to_end; /* the message is encrypted for devices */
     bool is_moderator;  /* the actor is an admin or an owner; looked up only where it matters */
+    bool has_old_format;
+    bool is_crowded; /* it goes into a row of its own (crowd.h) */
     struct attempts attempts;
     uint8_t pin_pages;  /* looked through … */
     uint32_t pin_count; /* … and found there */
@@ -106,22 +109,19 @@ static void change_admit(struct core *core, struct op *op)
                     wants, change_admitted);
 }
 
-static void change_written(struct core *core, struct op *op)
+static void change_answer(struct core *core, struct op *op)
 {
-    struct change *change = op->request;
+    const struct change *change = op->request;
     enum columba_error error = op->status.error;
-    if (attempts_go_on(core, op, &change->attempts)) {
-        /* What an earlier request has stored is found again by its record. */
-        change->stamp = change->attempts.keeps_stamp ? change->stamp : 0;
-        change_admit(core, op);
-        return;
-    }
     if (error == ERR_TOO_LARGE) {
         op->status = (struct message_status){
             .error = error,
             .outcome_unknown = op->status.outcome_unknown,
-            .text = slice_of_text(
-                "the message has reached its limit of reactions and columns: remove one first")};
+            .text = slice_of_text(change->kind == CHANGE_COLUMN
+                                      ? "the message has reached its limit of reactions and "
+                                        "columns: shorten or remove a column"
+                                      : "the message has reached its limit of reactions, which "
+                                        "finalizing the cluster's upgrade lifts")};
     }
     op_reply_status(core, op);
     if (error != COLUMBA_OK) {
@@ -143,6 +143,33 @@ static void change_written(struct core *core, struct op *op)
     struct change_record record = record_of(change);
     fanout_order_of_change(&order, &record, &change->id);
     fanout_begin(core, op, &order, NULL);
+}
+
+static bool may_be_crowded(const struct change *change)
+{
+    return (change->kind == CHANGE_REACTION || change->kind == CHANGE_HIDING) &&
+           !change->has_old_format;
+}
+
+static void change_written(struct core *core, struct op *op)
+{
+    struct change *change = op->request;
+    if (attempts_go_on(core, op, &change->attempts)) {
+        /* What an earlier request has stored is found again by its record. */
+        change->stamp = change->attempts.keeps_stamp ? change->stamp : 0;
+        change_admit(core, op);
+    } else if (op->status.error == ERR_TOO_LARGE && may_be_crowded(change)) {
+        /* Others have filled the row since it was read. A retry finds that out. */
+        op->status.error = ERR_OVERLOADED;
+        change_answer(core, op);
+    } else if (op->status.error == COLUMBA_OK && change->is_crowded &&
+               change->kind == CHANGE_REACTION) {
+        const struct crowd_key key = crowd_key_of(&change->message, &change->actor);
+        op->may_be_applied = true;
+        crowd_recount(core, op, &change->conversation, &key, change->row.row, change_answer);
+    } else {
+        change_answer(core, op);
+    }
 }
 
 /* Above what is stored, and above the members by whom the actor was judged. */
@@ -219,6 +246,21 @@ static bool cell_make(struct op *op, const struct change *change, struct cell *o
     return change->kind != CHANGE_EDIT || cell.value.size > 0;
 }
 
+static struct slice crowded_pack(struct op *op, const struct cell *cell, const struct cell *record)
+{
+    const struct change *change = op->request;
+    const struct crowd_key key = crowd_key_of(&change->message, &change->actor);
+    const size_t size = 3 * (size_t)CROWD_ROW_BYTES;
+    uint8_t *bytes = op_allocate(op, size);
+    if (bytes == NULL) {
+        return slice_of(NULL, 0);
+    }
+    struct writer packed = writer_of(bytes, size);
+    crowd_mark_pack(&packed, &key, cell, change->stored.size > 0);
+    crowd_row_pack(&packed, TABLE_CHANGE, slice_of(change->id.bytes, ID_BYTES), record, 1);
+    return writer_done(&packed);
+}
+
 static struct slice change_pack(struct core *core, struct op *op, struct change *change)
 {
     struct change_record record = record_of(change);
@@ -236,6 +278,9 @@ static struct slice change_pack(struct core *core, struct op *op, struct change 
     cell.timestamp = change->stamp;
     struct cell record_cell = {
         .column = COLUMN_CHANGE_RECORD, .timestamp = change->stamp, .value = slice_of(bytes, size)};
+    if (change->is_crowded) {
+        return crowded_pack(op, &cell, &record_cell);
+    }
     return fragment_change(core, &change->message, &cell, &change->id, &record_cell);
 }
 
@@ -261,20 +306,26 @@ static void change_write(struct core *core, struct op *op)
 
 /* ---- what is there ---- */
 
-static void row_read(struct core *core, struct op *op, enum table table, const struct id *id,
+static void key_read(struct core *core, struct op *op, enum table table, struct slice clustering,
                      op_next *next)
 {
     const struct change *change = op->request;
-    COLUMBA_ASSERT(table == TABLE_MESSAGE || table == TABLE_CHANGE); /* whose keys are ids */
-    uint8_t key[ID_BYTES + 1];
-    uint8_t clustering[ID_BYTES];
-    clustering_of_id(table, id, clustering);
+    uint8_t key[sizeof(struct crowd_key) + 1];
     struct writer keys = writer_of(key, sizeof(key));
-    writer_sized(&keys, slice_of(clustering, ID_BYTES));
+    writer_sized(&keys, clustering);
     struct message_read query = {
         .table = table, .keys = writer_done(&keys), .limit_rows = 1, .limit_bytes = ROW_MAX_BYTES};
     struct partition partition = partition_conversation(&core->cluster, &change->conversation);
     read_start(core, op, &partition, &query, level_reads(core, &change->conversation), next);
+}
+
+static void row_read(struct core *core, struct op *op, enum table table, const struct id *id,
+                     op_next *next)
+{
+    COLUMBA_ASSERT(table == TABLE_MESSAGE || table == TABLE_CHANGE); /* whose keys are ids */
+    uint8_t clustering[ID_BYTES];
+    clustering_of_id(table, id, clustering);
+    key_read(core, op, table, slice_of(clustering, ID_BYTES), next);
 }
 
 /* The row that was read; false: there is none. */
@@ -511,6 +562,41 @@ static void contact_ask(struct core *core, struct op *op)
                  contact_was_read);
 }
 
+static void mark_was_read(struct core *core, struct op *op)
+{
+    struct change *change = op->request;
+    struct packed_row row;
+    struct cell cell;
+    if (op->status.error != COLUMBA_OK) {
+        op_finish(core, op);
+        return;
+    }
+    if (row_of(op, &row) && row_find(row.row, column_of(change), &cell) &&
+        cell.timestamp > change->stored_stamp) {
+        change->stored_stamp = cell.timestamp;
+        change->new_stamp = stamp_make(core, op, change);
+    }
+    contact_ask(core, op);
+}
+
+/* In a crowded message, what the change replaces may be in the actor's own row. */
+static void mark_ask(struct core *core, struct op *op, struct slice row)
+{
+    struct change *change = op->request;
+    const struct cell cell = {.subkey = change->key, .value = change->content};
+    /* Another node may have learned of the upgrade first. */
+    change->has_old_format = change->has_old_format && !crowd_owns(TABLE_MESSAGE, row);
+    change->is_crowded = may_be_crowded(change) && crowd_takes(row, &cell);
+    if (!change->is_crowded) {
+        contact_ask(core, op);
+    } else if (op_keep(op, row, &change->row.row)) {
+        const struct crowd_key key = crowd_key_of(&change->message, &change->actor);
+        key_read(core, op, TABLE_MARK, slice_of(&key, sizeof(key)), mark_was_read);
+    } else {
+        op_refuse(core, op, ERR_NO_MEMORY, NULL);
+    }
+}
+
 static void message_judge(struct core *core, struct op *op, struct slice row)
 {
     struct change *change = op->request;
@@ -547,7 +633,7 @@ static void message_judge(struct core *core, struct op *op, struct slice row)
                   "the message is end-to-end encrypted and this change is not: use columba secure, "
                   "or the calls in columba_secure.h");
     } else {
-        contact_ask(core, op);
+        mark_ask(core, op, row);
     }
 }
 
@@ -749,6 +835,7 @@ void request_change(struct core *core, const struct event *event)
                         .actor = actor,
                         .kind = (uint8_t)request->kind,
                         .flags = request->flags,
+                        .has_old_format = event->request.has_old_format,
                         .asked_ms = event->clock == 0 ? core->unix_ms : hlc_unix_ms(event->clock)};
     change->is_moderator = is_backends(change);
     if (!op_keep(op, request->actor, &change->actor_name) || !key_keep(op, request, change) ||

@@ -10,6 +10,7 @@
  * (coordinator/read_living.h).
  */
 #include "base/assert.h"
+#include "node/core/coordinator/crowd/join.h"
 #include "node/core/coordinator/members/admission.h"
 #include "node/core/coordinator/levels.h"
 #include "node/core/coordinator/message_row.h"
@@ -140,7 +141,7 @@ static bool is_short_read(const struct op *op, const struct message_history *pag
            page->row_count < history->limit && history->looks < LOOKS_MAX;
 }
 
-static void history_page_read(struct core *core, struct op *op)
+static void history_page_show(struct core *core, struct op *op)
 {
     struct history *history = op->request;
     COLUMBA_ASSERT(history->looks > 0 && history->looks <= LOOKS_MAX);
@@ -180,6 +181,26 @@ static void history_page_read(struct core *core, struct op *op)
     }
     *(history->asked.oldest_first ? &history->asked.after : &history->asked.before) = page.next;
     history_look(core, op);
+}
+
+static void history_joined(struct core *core, struct op *op)
+{
+    struct history *history = op->request;
+    history->next = (struct id){{0}}; /* the page may end earlier now */
+    history_page_show(core, op);
+}
+
+static void history_page_read(struct core *core, struct op *op)
+{
+    const struct message_history_read *asked = &((const struct history *)op->request)->asked;
+    if (!crowd_join_is_needed(op)) {
+        history_page_show(core, op);
+        return;
+    }
+    const struct crowd_join join = {.conversation = asked->conversation,
+                                    .reader = asked->reader,
+                                    .level = level_for_reading(core, op, &asked->conversation)};
+    crowd_join(core, op, &join, history_joined);
 }
 
 /*

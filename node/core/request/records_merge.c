@@ -4,6 +4,7 @@
  *
  *   all validated -> stored rows read and compared -> written, one mutation per partition
  */
+#include "node/core/coordinator/crowd/crowd.h"
 #include "node/core/coordinator/levels.h"
 #include "node/core/coordinator/members/version_row.h"
 #include "node/core/coordinator/records/record_row.h"
@@ -30,6 +31,7 @@ struct records_merge {
     struct parts parts;
     uint32_t written;
     uint32_t differing;
+    bool has_old_format;
     struct message_status failure;
 };
 
@@ -191,6 +193,11 @@ static enum columba_error record_add(struct core *core, struct op *op, const str
     if (*problem != NULL) {
         return ERR_INVALID;
     }
+    if (merge->has_old_format && crowd_owns(record->type, row)) {
+        *problem = "a message has more reactions than this cluster's format holds: finalize the "
+                   "upgrade first";
+        return ERR_NOT_SUPPORTED;
+    }
     const struct fetch_key *added = row_fetch_add(op, key_slice(&key));
     if (added == NULL) {
         return ERR_NO_MEMORY;
@@ -230,6 +237,7 @@ void request_records_merge(struct core *core, const struct event *event)
         return;
     }
     struct records_merge *merge = op->request;
+    merge->has_old_format = event->request.has_old_format;
     merge->items = op_allocate(op, 2 * (size_t)count * sizeof(*merge->items));
     enum columba_error error =
         merge->items != NULL && row_fetch_init(op, count) ? COLUMBA_OK : ERR_NO_MEMORY;

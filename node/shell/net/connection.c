@@ -292,6 +292,7 @@ static void request_give(struct connection *connection, const struct frame *fram
                     .request_id = request == NULL ? 0 : requests_id(&node->requests, request),
                     .node = connection->peer,
                     .user = user,
+                    .has_old_format = node->directory.formats.active < CLUSTER_FORMAT_MAX,
                     .keyspace = connection->keyspace,
                     .message = message},
     };

@@ -30,6 +30,8 @@ static inline bool table_is_erasable(uint8_t table)
     case TABLE_MEMBER:
     case TABLE_CHANGE:
     case TABLE_PIN:
+    case TABLE_MARK:
+    case TABLE_TALLY:
     case TABLE_DEVICE:
     case TABLE_INBOX:
     case TABLE_POSITION:

@@ -27,6 +27,18 @@ size_t row_growth_max(uint8_t table, unsigned replicas)
                                         : WIDE_ROW_MAX_BYTES;
 }
 
+/* An empty value is the smallest that a cell can have, on whichever replica. */
+static bool only_empties(struct slice fragment)
+{
+    struct row_reader reader;
+    struct cell cell;
+    bool empties = row_reader_init(&reader, fragment);
+    while (empties && row_reader_next(&reader, &cell)) {
+        empties = cell.subkey.size == 0 || cell.value.size == 0;
+    }
+    return empties;
+}
+
 enum columba_error row_growth_judge(uint8_t table, struct slice row, struct slice fragment,
                                     size_t most_bytes, struct arena *arena)
 {
@@ -40,6 +52,10 @@ enum columba_error row_growth_judge(uint8_t table, struct slice row, struct slic
         if (error != COLUMBA_OK) {
             return error;
         }
+    }
+    if (table == TABLE_MESSAGE && only_empties(fragment) &&
+        row_growth_bytes(merged) <= row_growth_bytes(row)) {
+        return COLUMBA_OK;
     }
     return row_growth_bytes(merged) <= most_bytes ? COLUMBA_OK : ERR_TOO_LARGE;
 }

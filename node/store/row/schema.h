@@ -53,6 +53,10 @@
  * there first. */
 #define READING_WINDOWS_MAX 16u
 
+/* A version and a tally: core/coordinator/crowd/crowd.h. */
+#define TOTALS_VERSION_BYTES 16u
+#define TOTALS_MAX_BYTES (TOTALS_VERSION_BYTES + TALLY_MAX_BYTES)
+
 /* X(NAME, number, bytes of clustering): tables of rows that merge, keyed by partition. */
 #define SCHEMA_TABLES(X)                                                                           \
     X(CONVERSATION, 1, 0)                                                                          \
@@ -60,6 +64,8 @@
     X(MESSAGE, 3, 16)  /* message id, bits inverted: newest first */                               \
     X(CHANGE, 5, 16)   /* change id */                                                             \
     X(PIN, 6, 16)      /* message id, bits inverted, as of its message */                          \
+    X(MARK, 7, 32)     /* message id, user id: core/coordinator/crowd/crowd.h */                   \
+    X(TALLY, 8, 17)    /* message id, first byte of user ids */                                    \
     X(HANDSHAKE, 4, 8) /* epoch, u64 big-endian */                                                 \
     X(USER, 16, 0)                                                                                 \
     X(DEVICE, 17, 16)      /* device id */                                                         \
@@ -109,6 +115,10 @@
     X(MESSAGE, PINNED, 8, LWW, 0, 16, NONE) /* who pinned it; empty: it was taken down */          \
     X(MESSAGE, KEPT, 9, MAX, 4, 4, BODY)    /* for how long: message_end.h */                      \
     X(PIN, PINNED, 1, LWW, 0, 16, NONE)     /* the same */                                         \
+    X(MESSAGE, TOTALS, 12, MAX, TOTALS_VERSION_BYTES, TOTALS_MAX_BYTES, NONE)                      \
+    X(MARK, REACTION, 4, LWW, 0, REACTION_MARK_MAX_BYTES, NONE)                                    \
+    X(MARK, HIDDEN, 7, LWW, 0, 0, NONE)                                                            \
+    X(TALLY, TOTALS, 12, MAX, TOTALS_VERSION_BYTES, TOTALS_MAX_BYTES, NONE)                        \
     X(CHANGE, RECORD, 1, FIRST, 0, CHANGE_RECORD_MAX_BYTES, NONE) /* proto/change.h: a record */   \
     X(CHANGE, ACT, 2, FIRST, 0, ACT_MAX_BYTES, NONE)              /* proto/act.h */                \
     X(HANDSHAKE, COMMIT, 1, FIRST, 0, ROW_CONTENT_MAX_BYTES, NONE)                                 \

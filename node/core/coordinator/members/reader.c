@@ -30,6 +30,9 @@ static bool cell_is_shown(struct slice windows, const struct cell *cell)
     if (cell->column == COLUMN_MESSAGE_PINNED) {
         return !reading_span(windows, &from, &until) || cell->timestamp < until;
     }
+    if (cell->column == COLUMN_MESSAGE_TOTALS) {
+        return !reading_span(windows, &from, &until) || until == UINT64_MAX;
+    }
     bool is_added = cell->column == COLUMN_MESSAGE_EDITED ||
                     cell->column == COLUMN_MESSAGE_REACTION ||
                     cell->column == COLUMN_MESSAGE_APPLICATION;

@@ -1,6 +1,7 @@
 #include "node/core/coordinator/messages/previews.h"
 
 #include "base/assert.h"
+#include "node/core/coordinator/crowd/join.h"
 #include "node/core/coordinator/message_row.h"
 #include "node/core/coordinator/read/read.h"
 #include "node/core/coordinator/members/reader.h"
@@ -12,6 +13,7 @@
 struct preview_part {
     struct part part;
     struct preview_query asked;
+    enum consistency level;
     struct slice packed; /* the message, while it is found out when the user was there */
 };
 
@@ -20,6 +22,7 @@ static void preview_keep(struct op *op, struct message_history_row row, uint32_t
 {
     COLUMBA_ASSERT(index < op->previews->count);
     row.marks = slice_of(NULL, 0);
+    row.totals = slice_of(NULL, 0);
     if (op_keep(op, row.content, &row.content) && op_keep(op, row.edited, &row.edited) &&
         op_keep(op, row.deleted_sender, &row.deleted_sender)) {
         op->previews->rows[index] = row;
@@ -58,7 +61,7 @@ static void times_read(struct core *core, struct op *part)
     }
 }
 
-static void part_read(struct core *core, struct op *part)
+static void part_joined(struct core *core, struct op *part)
 {
     struct preview_part *state = part->request;
     const struct op *op = part_whole(core, part);
@@ -72,6 +75,20 @@ static void part_read(struct core *core, struct op *part)
     } else {
         part_end(core, part);
     }
+}
+
+static void part_read(struct core *core, struct op *part)
+{
+    const struct preview_part *state = part->request;
+    const struct op *op = part_whole(core, part);
+    if (op == NULL || !crowd_join_is_needed(part)) {
+        part_joined(core, part);
+        return;
+    }
+    const struct crowd_join join = {.conversation = state->asked.conversation,
+                                    .reader = op->previews->view.user,
+                                    .level = state->level};
+    crowd_join(core, part, &join, part_joined);
 }
 
 static void part_start(struct core *core, struct op *op, const struct preview_query *asked,
@@ -90,6 +107,7 @@ static void part_start(struct core *core, struct op *op, const struct preview_qu
         return;
     }
     ((struct preview_part *)part->request)->asked = *asked;
+    ((struct preview_part *)part->request)->level = level;
     clustering_of_id(TABLE_MESSAGE, &asked->message, key + 1);
     query.keys = slice_of(key, sizeof(key));
     struct partition partition = partition_conversation(&core->cluster, &asked->conversation);

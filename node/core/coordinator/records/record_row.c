@@ -203,7 +203,9 @@ static const char *value_problem(const struct record *record, const struct recor
         return is_past_id(value, unix_ms) ? NULL : "a field names a message from the future";
     case FORM_BINARY:
     case FORM_SCOPED_ID:
-        return value.size % ID_BYTES == 0 ? NULL : "a field is not a multiple of 16 bytes";
+        return value.size % ID_BYTES == 0 || column->number == COLUMN_MESSAGE_TOTALS
+                   ? NULL
+                   : "a field is not a multiple of 16 bytes";
     case FORM_MARK:
         return value.size == 0 || (value.size > 1 && value.data[0] <= MARK_SEALED)
                    ? NULL

@@ -6,6 +6,7 @@
 #include "base/assert.h"
 #include "base/bytes.h"
 #include "base/sort.h"
+#include "node/core/coordinator/crowd/join.h"
 #include "node/core/coordinator/message_row.h"
 #include "node/core/coordinator/read/read.h"
 #include "node/core/coordinator/members/reading.h"
@@ -48,13 +49,14 @@ static bool is_of_group(const struct sync_item *item, const struct group *group)
 static bool row_keep(struct op *op, struct message_history_row *row)
 {
     return op_keep(op, row->content, &row->content) && op_keep(op, row->edited, &row->edited) &&
-           op_keep(op, row->marks, &row->marks) &&
+           op_keep(op, row->marks, &row->marks) && op_keep(op, row->totals, &row->totals) &&
            op_keep(op, row->deleted_sender, &row->deleted_sender);
 }
 
 static size_t row_bytes(const struct message_history_row *row)
 {
-    return row->content.size + row->edited.size + row->marks.size + row->deleted_sender.size;
+    return row->content.size + row->edited.size + row->marks.size + row->totals.size +
+           row->deleted_sender.size;
 }
 
 static bool times_are_known(const struct sync *sync, const struct group *group)
@@ -375,7 +377,7 @@ static void members_version_read(struct core *core, struct op *op)
     reader_times_load(core, op, &group.conversation, &sync->user, times_read);
 }
 
-static void group_read(struct core *core, struct op *op)
+static void group_joined(struct core *core, struct op *op)
 {
     struct sync *sync = op->request;
     if (op->status.error != COLUMBA_OK) {
@@ -405,6 +407,33 @@ static void group_read(struct core *core, struct op *op)
         return;
     }
     reader_times_load(core, op, &group.conversation, &sync->user, times_read);
+}
+
+/* An event about a reaction comes with that reaction, also where the message is crowded. */
+static void group_read(struct core *core, struct op *op)
+{
+    const struct sync *sync = op->request;
+    struct crowd_key actors[SYNC_EVENTS_MAX];
+    struct group group;
+    if (!crowd_join_is_needed(op) || !group_next(sync, &group)) {
+        group_joined(core, op);
+        return;
+    }
+    struct crowd_join join = {.conversation = group.conversation,
+                              .reader = sync->user,
+                              .others = actors,
+                              .level = cluster_device_level(&core->cluster, &group.conversation)};
+    for (uint32_t i = sync->wanted; i < sync->item_count; i++) {
+        struct change_record record;
+        if (is_of_group(&sync->items[i], &group) &&
+            change_record_decode(sync->items[i].record, &record) == COLUMBA_OK &&
+            record.kind == CHANGE_REACTION) {
+            const struct id actor = id_of_name(ID_USER, record.actor);
+            actors[join.other_count] = crowd_key_of(&record.message, &actor);
+            join.other_count++;
+        }
+    }
+    crowd_join(core, op, &join, group_joined);
 }
 
 /* ---- what is read next ---- */

@@ -133,6 +133,9 @@ static bool row_is_covered(const struct erasures *erasures, const struct row_key
     if (key->table == TABLE_MEMBER || key->table == TABLE_INBOX || key->table == TABLE_FOLLOWED) {
         return scope_of(erasures, key, key->clustering) != 0;
     }
+    if (key->table == TABLE_MARK) {
+        return scope_of(erasures, key, key->clustering + ID_BYTES) != 0;
+    }
     return key->table == TABLE_CHANGE && row_find(row, COLUMN_CHANGE_RECORD, &cell) &&
            change_record_decode(cell.value, &record) == COLUMBA_OK &&
            scope_of_user(erasures, key, record.actor) != 0;
