@@ -67,6 +67,37 @@ static bool is_locked(void)
     return status == 0;
 }
 
+static void closed_files_open_again_while_a_forked_child_lives(void **state)
+{
+    (void)state;
+    begin(FAKE_WELL, NULL);
+    for (unsigned has_keys = 0; has_keys < 2; has_keys++) {
+        file_begin();
+        const struct columba_secure_new keys = {.path = path, .user = "alice", .device = "phone"};
+        pid_t child = 0;
+        int ends[2];
+        assert_int_equal(pipe(ends), 0);
+        for (unsigned i = 0; i < 2; i++) {
+            struct columba_secure *secure =
+                has_keys ? columba_secure_open(client, &keys, NULL) : NULL;
+            store = has_keys ? NULL : opened(client);
+            assert_true(secure != NULL || store != NULL);
+            child = i == 0 ? fork() : child;
+            if (child == 0) {
+                close(ends[1]);
+                _exit((int)read(ends[0], &i, 1));
+            }
+            columba_secure_close(secure);
+            columba_store_close(store);
+        }
+        close(ends[0]);
+        close(ends[1]);
+        assert_int_equal(waitpid(child, NULL, 0), child);
+        file_end();
+    }
+    end();
+}
+
 static void a_store_keeps_its_locks_when_its_process_opens_the_file_again(void **state)
 {
     (void)state;
@@ -338,6 +369,7 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(a_file_is_for_one_process_and_one_device),
+        cmocka_unit_test(closed_files_open_again_while_a_forked_child_lives),
         cmocka_unit_test(a_store_keeps_its_locks_when_its_process_opens_the_file_again),
         cmocka_unit_test(keys_keep_their_locks_when_their_process_opens_the_file_again),
         cmocka_unit_test(a_folder_or_a_link_is_no_file_of_a_store),
