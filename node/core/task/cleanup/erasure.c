@@ -123,6 +123,9 @@ static bool row_is_covered(const struct erasures *erasures, const struct row_key
 {
     struct cell cell;
     struct change_record record;
+    if (key->table == TABLE_MARK && scope_of(erasures, key, key->clustering + ID_BYTES) != 0) {
+        return true;
+    }
     /* Without a name it is only a block, possibly in a conversation that does not exist. */
     if (key->table == TABLE_MEMBER && !row_find(row, COLUMN_MEMBER_NAME, &cell)) {
         return false;
@@ -132,9 +135,6 @@ static bool row_is_covered(const struct erasures *erasures, const struct row_key
     }
     if (key->table == TABLE_MEMBER || key->table == TABLE_INBOX || key->table == TABLE_FOLLOWED) {
         return scope_of(erasures, key, key->clustering) != 0;
-    }
-    if (key->table == TABLE_MARK) {
-        return scope_of(erasures, key, key->clustering + ID_BYTES) != 0;
     }
     return key->table == TABLE_CHANGE && row_find(row, COLUMN_CHANGE_RECORD, &cell) &&
            change_record_decode(cell.value, &record) == COLUMBA_OK &&
