@@ -191,6 +191,9 @@ static void recipients_listed(struct device *device)
 {
     for (size_t i = 0; i < device->members.count; i++) {
         if (strcmp(device->members.names[i], device->user) != 0) {
+            if (device->absent != NULL) {
+                device->group->compare_again_s = 0; /* the next attempt looks for devices at once */
+            }
             task_fail(device, ERR_STALE_MEMBERS,
                       "nobody could read this message, because %.128s has no encrypting device "
                       "yet. Send again later; a device store does so by itself",
@@ -205,9 +208,7 @@ static void message_seal(struct device *device)
 {
     if (!group_is_ours(device)) {
         people_enter(device, outsider_refuse);
-    } else if (device_task(device)->kind == TEXT_MESSAGE && !group_has_other_user(device) &&
-               file_awaits_member(device, &device->conversation)) {
-        device->group->compare_again_s = 0; /* the next attempt looks for devices at once */
+    } else if (device_task(device)->kind == TEXT_MESSAGE && !group_has_other_user(device)) {
         members_list(device, recipients_listed);
     } else {
         text_seal(device);

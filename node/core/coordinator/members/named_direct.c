@@ -20,7 +20,7 @@ struct search {
     bool more;
     struct id shared[PAGE_ROWS];
     uint32_t shared_count;
-    enum columba_error error;
+    struct message_status status; /* of the last step */
     op_next *next;
 };
 
@@ -31,7 +31,7 @@ static void step_ended(struct core *core, struct op *step)
 {
     struct search *search = step->request;
     COLUMBA_ASSERT(search->whole->state == OP_RUNNING);
-    search->error = step->status.error;
+    search->status = step->status;
     search_continue(core, search->whole, search);
 }
 
@@ -89,7 +89,7 @@ static void inbox_read(struct core *core, struct op *step, const struct id *user
     const struct partition partition = partition_user(&core->cluster, user);
     query.table = TABLE_INBOX;
     query.limit_rows = PAGE_ROWS;
-    query.limit_bytes = INBOX_PAGE_MAX_BYTES;
+    query.limit_bytes = PAGE_MAX_BYTES;
     query.flags = READ_FOLD;
     read_start(core, step, &partition, &query, level_for_loading(core, step, user), next);
 }
@@ -156,7 +156,7 @@ static void step_run(struct core *core, struct op *step)
 
 static void search_continue(struct core *core, struct op *op, struct search *search)
 {
-    if (search->error == COLUMBA_OK && (search->more || search->shared_count > 0)) {
+    if (search->status.error == COLUMBA_OK && (search->more || search->shared_count > 0)) {
         struct op *step = op_begin_coordinated(core);
         if (step != NULL) {
             step->request = search;
@@ -164,9 +164,9 @@ static void search_continue(struct core *core, struct op *op, struct search *sea
             step_run(core, step);
             return;
         }
-        search->error = ERR_OVERLOADED;
+        search->status = (struct message_status){.error = ERR_OVERLOADED};
     }
-    op->status = (struct message_status){.error = search->error};
+    op->status = search->status;
     search->next(core, op);
 }
 

@@ -505,11 +505,12 @@ static void an_inbox_has_titles_as_they_are_now(void **state)
     begin(FAKE_WELL, NULL);
     fill_inbox(1);
     assert_string_equal(title_in_inbox(true), node->inbox_names[0]);
+    snprintf(node->title, sizeof(node->title), "mum");
+    assert_string_equal(title_in_inbox(true), "mum");
     snprintf(node->inbox_names[0], sizeof(node->inbox_names[0]), "direct:alice,bob");
     node->inbox[0].conversation = id_of_name(ID_CONVERSATION, slice_of_text("direct:alice,bob"));
     assert_string_equal(title_in_inbox(false), "bob");
-    snprintf(node->title, sizeof(node->title), "Bob and me");
-    assert_string_equal(title_in_inbox(true), "Bob and me");
+    assert_string_equal(title_in_inbox(true), "bob");
     end();
 }
 

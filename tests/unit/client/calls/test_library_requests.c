@@ -169,8 +169,8 @@ static void messages_ask(void)
     CHANGES(edit, edit, ALL(.edited_at_ms = LARGE(7), .envelope = &envelope), EDIT,
             .content =
                 content_of((struct content){MENTIONS, .type = 1, .created_at_ms = LARGE(7)}));
-    CHANGES(delete, delete, .only_for_me = false, DELETION, .content = {0});
-    CHANGES(delete, delete, .only_for_me = true, HIDING, .content = {0});
+    CHANGES(delete, delete, .only_for_me = false, DELETION, .flags = CHANGE_ONLY_PLAIN);
+    CHANGES(delete, delete, .only_for_me = true, HIDING, .flags = CHANGE_ONLY_PLAIN);
     CHANGES(react, react, .reaction = T("yes"), REACTION, .content = S("\0yes"));
     CHANGES(react, react, .reaction = NULL, REACTION, .content = {0});
     CHANGES(set_column, column, ALL(.name = T("seen"), .value = T("b\0y!"), .value_bytes = 3),
@@ -525,7 +525,7 @@ static void the_first_mistake_about_a_conversation_or_user_is_told(void **state)
     THEN(set.conversation = "garden", INVALID, "has an invalid value");
     THEN(set.may_add = 0, INVALID, "a retention of 4294967294 s is above the limit of 316224000");
     THEN_NO(set.retention_s = 0, "acting user");
-    THEN(set.by = NULL, INVALID, "the name of the title");
+    THEN(set.by = NULL, INVALID, "the title contains a control character");
 #undef ATTEMPT
     struct columba_members_change change = {.by = "", .role = 4};
 #define ATTEMPT CALL(members_add, &change)

@@ -240,7 +240,7 @@ static void whoever_runs_the_nodes_is_nobodys_first_device(void **state)
 {
     (void)state;
     struct device *dave, *ghost = dave_invented(&dave);
-    assert_int_equal(hear(ghost, say(ann, "for dave alone"))[0], '[');
+    assert_non_null(strstr(say_try(ann).said, "nobody could read"));
     assert_non_null(strstr(notices(ann), "is not valid for the user"));
     publish(dave);
     minutes_pass(ann);

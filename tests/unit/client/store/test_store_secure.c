@@ -563,7 +563,11 @@ static void a_newcomers_message_stays_queued_until_a_member_is_online(void **sta
     (void)state;
     struct columba_store_status status = {.queued = 1};
     const time_t begun = time(NULL);
-    bob_says("invitation");
+    struct columba_future *unread =
+        columba_secure_send(bob.secure, &(struct columba_message_send){.to = "garden"}, NULL);
+    assert_int_equal(columba_future_wait(unread),
+                     COLUMBA_ERROR_STALE_MEMBERS); /* but founds the group */
+    columba_future_destroy(unread);
     alice = person_of("alice");
     store_open(&alice);
     const uint64_t number = alice_says("answer");
@@ -577,7 +581,9 @@ static void a_newcomers_message_stays_queued_until_a_member_is_online(void **sta
     assert_int_equal(own->failure, COLUMBA_ERROR_STALE_MEMBERS);
     assert_int_equal(own->state, COLUMBA_MESSAGE_SENDING);
 
-    assert_string_equal(bob_hears(), "message invitation");
+    struct columba_future *page = columba_session_next(columba_secure_session(bob.secure), NULL);
+    assert_int_equal(columba_future_wait(page), COLUMBA_ERROR_OK);
+    columba_future_destroy(page);
     while (status.queued > 0) {
         assert_true(time(NULL) < begun + 120);
         columba_dispatch(bob.client, 5);

@@ -153,7 +153,7 @@ static void writing_counts_again_a_second_and_a_half_after_ones_own_message(void
     assert_string_equal(garden()->typing, "obb");
 }
 
-static void a_direct_conversation_has_the_title_that_was_set_and_no_third_users_name(void **state)
+static void a_direct_conversation_shows_neither_a_title_nor_a_third_users_name(void **state)
 {
     (void)state;
     char direct[COLUMBA_NAME_MAX_BYTES + 1];
@@ -165,7 +165,7 @@ static void a_direct_conversation_has_the_title_that_was_set_and_no_third_users_
     for (unsigned has_title = 2; has_title-- > 0;) {
         strcpy(node->title, has_title ? "D" : "");
         happens_in(direct, HAPPENED_ACT, NULL);
-        assert_string_equal(talk_of(direct)->title, has_title ? "D" : "dan");
+        assert_string_equal(talk_of(direct)->title, "dan");
     }
     OK(columba_store_send(store, &(struct columba_message_send){.to_user = "dan"}, NULL));
     settle();
@@ -726,7 +726,7 @@ int test_store_timed_limits(void)
         TIMED_TEST(the_longest_name_is_blocked_told_and_let_go),
         TIMED_TEST(sixteen_with_the_longest_names_write_and_stop_each_at_their_time),
         TIMED_TEST(writing_counts_again_a_second_and_a_half_after_ones_own_message),
-        TIMED_TEST(a_direct_conversation_has_the_title_that_was_set_and_no_third_users_name),
+        TIMED_TEST(a_direct_conversation_shows_neither_a_title_nor_a_third_users_name),
         TIMED_TEST(a_file_says_whose_it_is_and_of_which_format),
         TIMED_TEST(a_file_far_down_is_locked_sealed_and_sealed_anew),
         TIMED_TEST(counts_and_times_are_kept_however_high_they_are),

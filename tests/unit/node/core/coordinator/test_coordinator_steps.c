@@ -271,7 +271,9 @@ static struct way of_acts(unsigned number)
         {giving(MEMBER_ADMIN, "news", "ben"),
          "conversation/w member/w CONVERSATION/a conversation/k+"},
         {ruling(CONTACT_BLOCKED, "ben", "ann"),
-         "contact/w CONTACT/a MEMBER/a? conversation/w? CONVERSATION/a?"},
+         "contact/w CONTACT/a MEMBER/a? inbox/w? inbox/w? conversation/w? conversation/w? "
+         "conversation/w? MEMBER/a? conversation/w? CONVERSATION/a? conversation/w? "
+         "CONVERSATION/a?"},
         {.steps = NULL}};
     return ways[number];
 }

@@ -370,7 +370,7 @@ static void who_is_restricted_blocked_or_out_may_do_this_much(void **state)
             {MESSAGE(HISTORY_READ, .history_read = {id, .reader = BEN}), "+++"},
             {MESSAGE(MARK_DELIVERED, .mark_delivered = {BEN, &mark, .mark_count = 1}), "+++"},
             {MESSAGE(MARK_READ, .mark_read = {BEN, id, .up_to = own}), "+++"},
-            {change_of(id, own, "ben", CHANGE_HIDING, NOTHING), "++-"},
+            {change_of(id, own, "ben", CHANGE_HIDING, NOTHING), "+++"},
             {change_of(id, own, "ben", CHANGE_DELETION, NOTHING), "++-"},
         };
         const enum columba_error refusal = is == OUT ? ERR_NOT_A_MEMBER : ERR_NOT_ALLOWED;
@@ -429,7 +429,7 @@ static void what_makes_no_sense_is_told_why(void **state)
         {MEMBERS(.member_count = 1, .kind = ACT_ADD, .by = NO_NAME), "the acting user's name"},
         {MEMBERS(.member_count = 2, .kind = ACT_ADD), "a member's name " NAME_RULE},
         {SET(.by = NO_NAME, .sets_title = true), "the acting user's name"},
-        {SET(.title = NO_NAME, .sets_title = true), "a title " NAME_RULE},
+        {SET(.title = NO_NAME, .sets_title = true), "a title " TITLE_RULE},
         {SET(.history = HISTORY_FROM_JOINING + 1), "history must be"},
         {SET(.title = ann), "no setting was given"},
         {CONTACT(NO_NAME, .other = ann), "a user's name " NAME_RULE},
@@ -576,8 +576,9 @@ static void a_change_carries_what_its_kind_takes(void **state)
     } while (error_of(answer) == COLUMBA_OK);
     assert_int_equal(error_of(answer), ERR_TOO_LARGE);
     assert_false(answer->status.outcome_unknown);
-    assert_text(answer->status.text,
-                "the message has reached its limit of reactions and columns: remove one first");
+    assert_text(
+        answer->status.text,
+        "the message has reached its limit of reactions and columns: shorten or remove a column");
 }
 
 static void a_session_is_opened_at_a_replica_and_is_the_devices_newest(void **state)

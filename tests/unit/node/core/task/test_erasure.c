@@ -136,7 +136,8 @@ static struct slice mutation_of(const struct erasures *erasures, const struct ex
     struct row_key key = {.partition = id_in(KEYSPACE, example->partition),
                           .table = example->table,
                           .clustering_size = (uint8_t)table_clustering_bytes(example->table)};
-    memcpy(key.clustering, id_in(KEYSPACE, example->clustering).bytes, ID_BYTES);
+    memcpy(key.clustering + (key.table == TABLE_MARK ? ID_BYTES : 0),
+           id_in(KEYSPACE, example->clustering).bytes, ID_BYTES);
     return erasure_mutation(erasures, &key, row, stamp, bytes_create(erasure_mutation_bytes(row)));
 }
 
@@ -214,6 +215,9 @@ static void examples_check(uint64_t stamp, uint64_t written)
         {TABLE_CHANGE, BY_USER, lunch, none, ROW(record_by("mallory")), gone},
         {TABLE_PIN, BY_CONVERSATION, garden, none, pin, gone},
         {TABLE_PIN, NEVER, lunch, none, pin, {0}},
+        {TABLE_MARK, BY_CONVERSATION, garden, ann, ROW(text(COLUMN_MARK_REACTION, "+1")), gone},
+        {TABLE_MARK, BY_USER, lunch, mallory, ROW(text(COLUMN_MARK_REACTION, "-1")), gone},
+        {TABLE_TALLY, BY_CONVERSATION, garden, none, ROW(number(COLUMN_TALLY_TOTALS, 1, 16)), gone},
         {TABLE_RECENT, BY_CONVERSATION, garden, none, inbox, gone},
         {TABLE_RECENT, NEVER, lunch, none, inbox, {0}},
         {TABLE_DEVICE, BY_USER, mallory, none, device, gone},
