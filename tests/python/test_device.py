@@ -147,6 +147,7 @@ def test_flush_reports_rejected_messages(cluster):
     kept, dropped = device.send("kept", to="not yet"), device.send("dropped", to="not yet")
     with pytest.raises(columba.Error, match="UNKNOWN_CONVERSATION"):
         device.flush()
+    cluster.device("fran")
     device.create_conversation("not yet", ["fran"])
     device.cancel(dropped)
     device.retry(kept)

@@ -200,7 +200,8 @@ static void a_device_without_a_good_package_is_tried_once_a_minute(void **state)
         assert_int_equal(claims_of(carl)->revision, claims[i]);
     }
     member_set("bob", false);
-    assert_int_equal(sents[say(ann, "nor with bob")].reader_count, 1);
+    assert_non_null(strstr(say_try(ann).said, "nobody could read"));
+    assert_int_equal(mls_group_member_count(ann->group->mls), 1);
 }
 
 /* ---- a user's devices ---- */

@@ -296,12 +296,13 @@ static void an_announcement_is_waited_for(void)
 
 static void a_removal_is_lost_and_given_back(void)
 {
+    member_set("carl", true);
     say(ann, "first");
     assert_string_equal(change(ann, members_remove, "bob"), "");
     register_here(1)->key[0] = '\0';
     member_set("bob", true);
     tells(ann, ann);
-    assert_int_equal(sents[sent_count - 1].reader_count, 1);
+    assert_int_equal(sents[sent_count - 1].reader_count, 2);
     assert_true(file_group(ann));
     assert_int_equal(mls_group_epoch(ann->group->mls), 2);
 }

@@ -162,8 +162,8 @@ static void packages_of_another_device_are_refused(void **state)
     snprintf(kept, sizeof(kept), "%s/kept", folder);
     assert_int_equal(rename(path, kept), 0);
     struct device *impostor = published("bob", "phone"); /* its rows take the place of bob's */
-    size_t message = say(ann, "for bob");
-    assert_int_equal(hear(impostor, message)[0], '[');
+    assert_non_null(strstr(say_try(ann).said, "nobody could read"));
+    assert_int_equal(mls_group_member_count(ann->group->mls), 1);
     device_close(impostor);
     assert_int_equal(rename(kept, path), 0);
     bob = published("bob", "phone");

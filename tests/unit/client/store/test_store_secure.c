@@ -581,9 +581,9 @@ static void a_newcomers_message_stays_queued_until_a_member_is_online(void **sta
     assert_int_equal(own->failure, COLUMBA_ERROR_STALE_MEMBERS);
     assert_int_equal(own->state, COLUMBA_MESSAGE_SENDING);
 
-    struct columba_future *page = columba_session_next(columba_secure_session(bob.secure), NULL);
-    assert_int_equal(columba_future_wait(page), COLUMBA_ERROR_OK);
-    columba_future_destroy(page);
+    struct columba_future *online = columba_session_next(columba_secure_session(bob.secure), NULL);
+    assert_int_equal(columba_future_wait(online), COLUMBA_ERROR_OK);
+    columba_future_destroy(online);
     while (status.queued > 0) {
         assert_true(time(NULL) < begun + 120);
         columba_dispatch(bob.client, 5);

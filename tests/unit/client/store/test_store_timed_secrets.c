@@ -243,6 +243,9 @@ static void the_longest_name_is_sealed_for_saved_and_loaded(void **state)
     const struct id id = conversation_named(name);
     OK(columba_store_send(store, &(struct columba_message_send){.to = name}, &number));
     settle();
+    assert_int_equal(asked(MESSAGE_SEND), 0); /* it waits until somebody can read it */
+    bob = keys_of("bob");
+    pass(60 * SECOND);
     OK(columba_store_edit(store, number, "new", 3));
     settle();
     assert_memory_equal(&world.last[MESSAGE_SEND].send.conversation, &id, ID_BYTES);

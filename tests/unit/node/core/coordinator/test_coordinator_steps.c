@@ -272,7 +272,7 @@ static struct way of_acts(unsigned number)
          "conversation/w member/w CONVERSATION/a conversation/k+"},
         {ruling(CONTACT_BLOCKED, "ben", "ann"),
          "contact/w CONTACT/a MEMBER/a? inbox/w? inbox/w? conversation/w? conversation/w? "
-         "conversation/w? MEMBER/a? conversation/w? CONVERSATION/a? conversation/w? "
+         "MEMBER/a? conversation/w? CONVERSATION/a? conversation/w? conversation/w? "
          "CONVERSATION/a?"},
         {.steps = NULL}};
     return ways[number];

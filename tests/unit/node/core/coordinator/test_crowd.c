@@ -161,7 +161,7 @@ static void world_begin(uint64_t seed, FILE *trace)
 static void row_fill(void)
 {
     static const uint8_t value[3730];
-    for (uint8_t name = 'a'; name < 'j'; name++) {
+    for (uint8_t name = 'a'; name < (uint8_t)'j'; name++) {
         struct message column = change_by("hal", CHANGE_COLUMN, slice_of(value, sizeof(value)));
         column.change.key = slice_of(&name, 1);
         must(column);
