@@ -177,6 +177,7 @@ struct message_change {
     struct slice content; /* an edit's (proto/content.h), or a mark (proto/change.h) */
     uint32_t consistency; /* 0: the keyspace's */
     struct slice key;     /* a column's name */
+    uint32_t flags;       /* enum change_flag */
 };
 #define CHANGE_FIELDS(F)                                                                           \
     F(NAMED, conversation)                                                                         \
@@ -186,7 +187,8 @@ struct message_change {
     F(BYTES, actor)                                                                                \
     F(BYTES, content)                                                                              \
     F(U32, consistency)                                                                            \
-    F(BYTES, key)
+    F(BYTES, key)                                                                                  \
+    F(U32, flags)
 
 /* How a device of a user is woken when nobody listens for the user. */
 struct message_device_set {
@@ -410,6 +412,7 @@ struct message_history_row {
     bool is_undecided;
     uint32_t lifetime_s; /* from the time in its id: the sender's or the conversation's; 0: ever */
     struct id pinned_by; /* zero: it is not pinned */
+    struct slice totals; /* of all reactions (proto/tally.h); empty: `marks` has them all */
 };
 #define HISTORY_ROW_FIELDS(F)                                                                      \
     F(ID, message)                                                                                 \
@@ -421,7 +424,8 @@ struct message_history_row {
     F(BYTES, marks)                                                                                \
     F(BOOL, is_undecided)                                                                          \
     F(U32, lifetime_s)                                                                             \
-    F(NAMED, pinned_by)
+    F(NAMED, pinned_by)                                                                            \
+    F(BYTES, totals)
 
 /* Rows in the order asked for, perhaps none. `more`: the bound was not reached; go on from `next`,
  * the last id that was looked at. */

@@ -504,20 +504,26 @@ COLUMBA_API struct columba_future *columba_edit(struct columba_client *client,
                                                 const struct columba_message_edit *edit,
                                                 const struct columba_call *call);
 
+/* For a service or an operator: delete anybody's message. `from` need not be a member. */
+#define COLUMBA_DELETE_AS_MODERATOR 1u
+/* Delete an end-to-end encrypted message on the nodes, although devices will keep it. */
+#define COLUMBA_DELETE_UNSIGNED 2u
+
 struct columba_message_delete {
     size_t size;      /* 0, or sizeof */
     const char *from; /* the message's sender */
     const char *conversation;
     struct columba_id message;
     const struct columba_id *change; /* as in columba_message_edit */
-    bool only_for_me;                /* `from`, any member, whoever sent it */
+    bool only_for_me;                /* `from`, a current or former member, whoever sent it */
+    uint64_t flags;                  /* COLUMBA_DELETE_…; needs `size` */
 };
 
 /* Deletes a message for everyone, for good: neither its text nor an edit's is returned by anything
  * again, whatever came at the same time or comes later. A page shows that it stood there and who
  * sent it; it is not unread any more. Deleting what is deleted is OK. Errors: as columba_edit's,
- * but MESSAGE_DELETED. Admins and owners may delete any message that they can read, unless it is
- * end-to-end encrypted.
+ * but MESSAGE_DELETED. Admins and owners may delete any message that they can read.
+ * NOT_ALLOWED: it is end-to-end encrypted, which takes columba_secure_delete.
  *
  * only_for_me: the message stays for the others, and is gone from what `from` reads, on all of
  * their devices, and from their unread ones. If its sender deletes it for everyone later, everybody
@@ -621,7 +627,7 @@ struct columba_conversation_change {
     size_t size;    /* 0, or sizeof */
     const char *by; /* the user who does it; NULL: an administrator */
     const char *conversation;
-    const char *title; /* as names of users; "": none any more */
+    const char *title; /* one line, in any Unicode form; "": none any more */
     enum columba_history_from history;
     enum columba_who may_send;
     enum columba_who may_add;
@@ -759,6 +765,11 @@ struct columba_reaction {
     uint64_t reserved[2];            /* for later versions */
 };
 
+struct columba_reaction_total {
+    const char *text; /* "": all that are encrypted, or not among the 32 most frequent */
+    uint64_t count;
+};
+
 struct columba_column {
     const char *name;
     const void *value; /* followed by a NUL that is not counted */
@@ -803,7 +814,10 @@ struct columba_message {
      * shorter, by what its conversation allowed when it was sent. 0: never. */
     uint64_t expires_at_ms;
     struct columba_id pinned_by; /* zero: it is not pinned */
-    uint64_t reserved[2];        /* for later versions */
+    /* NULL: `reactions` is complete. Otherwise that has about the first thousand and the reader's
+     * own, and these count all: most frequent first, up to one whose count is 0. */
+    const struct columba_reaction_total *reaction_totals;
+    uint64_t reserved[1]; /* for later versions */
 };
 
 struct columba_history_page {
@@ -894,8 +908,8 @@ struct columba_inbox_entry {
      * is the message before. NULL: it was not asked for, there is none, or it cannot be read now.
      */
     const struct columba_message *preview;
-    /* What people call it: with_titles, as it was set; else of a direct conversation the other
-     * user, if its name tells; else its name. */
+    /* What people call it: of a direct conversation the other user, if its name tells; of
+     * another, with_titles, as it was set; else its name. */
     const char *title;
     bool is_request;      /* a message request (columba_contact.h) that is not accepted */
     uint64_t reserved[2]; /* for later versions */

@@ -45,6 +45,7 @@
  *   refusal.c    in the same file: how much was refused
  *   withheld.c   in the same file: messages that were sent, and have not come
  *   backlog.c    in the same file: from which epoch on messages may be unread
+ *   envelope.c   in the same file: what an edit keeps of its message
  *   file.c       the device's file: identity, groups, texts
  *   upload.c     in the same file: files on their way
  *   device.c     open and close
@@ -59,6 +60,7 @@
  *   enter.c      founding one, and coming back into one
  *   members.c    who can read
  *   message.c    sending and reading
+ *   moderators.c who may delete others' messages
  *   deletion.c   messages that were deleted
  *   attachment.c files: what messages say of them, and their chunks
  *   endpoint.c   these at an HTTP server
@@ -74,6 +76,8 @@
  */
 #ifndef COLUMBA_CLIENT_SECURE_DEVICE_H
 #define COLUMBA_CLIENT_SECURE_DEVICE_H
+
+#include <sys/types.h>
 
 #include "base/arena.h"
 #include "base/id.h"
@@ -147,6 +151,9 @@ struct task {
     /* To send: a content (proto/content.h), or a reaction. To read: the sealed one, then the same,
      * until `done` returns. */
     struct slice body;
+    struct {
+        bool type, medium, mentions;
+    } keeps;                    /* what an edit leaves as its message has it */
     const char *const *members; /* … or a user to look at, or a device */
     size_t member_count;
     enum columba_role role;      /* to add with */
@@ -236,6 +243,7 @@ struct device {
     struct database database;
     char *path;
     int lock;
+    pid_t lock_owner;
     char *user;
     char *name;
     uint8_t credential[CREDENTIAL_MAX_BYTES];
@@ -364,6 +372,10 @@ struct device {
     uint64_t updated;    /* groups up to this number in the file, in this round */
     uint32_t quiet_looks;
     task_step settled;
+
+    /* deletion.c: */
+    bool tries_moderators;   /* the sender has not signed it */
+    struct names moderators; /* whose signatures have not been looked for yet */
 
     /* enter.c: */
     struct names members; /* of the conversation */

@@ -15,8 +15,10 @@
 #include "base/assert.h"
 #include "base/hlc.h"
 #include "base/name.h"
+#include "node/core/coordinator/crowd/recount.h"
 #include "node/core/coordinator/members/admission.h"
 #include "node/core/coordinator/attempts.h"
+#include "node/core/coordinator/members/contact.h"
 #include "node/core/coordinator/members/fanout.h"
 #include "node/core/coordinator/levels.h"
 #include "node/core/coordinator/message_row.h"
@@ -52,6 +54,7 @@ struct change {
     struct slice content;  /* an edit's, or a mark */
     struct slice key;      /* the sub-key of what it changes */
     uint8_t kind;          /* enum change_kind */
+    uint32_t flags;        /* enum change_flag */
     struct packed_row row; /* the message's, while the actor's times are read */
     /* What is stored now of what it changes. */
     struct slice sender;
@@ -60,6 +63,8 @@ struct change {
     uint64_t stored_stamp;
     bool is_end_to_end; /* the message is encrypted for devices */
     bool is_moderator;  /* the actor is an admin or an owner; looked up only where it matters */
+    bool has_old_format;
+    bool is_crowded; /* it goes into a row of its own (crowd.h) */
     struct attempts attempts;
     uint8_t pin_pages;  /* looked through … */
     uint32_t pin_count; /* … and found there */
@@ -87,31 +92,36 @@ static bool takes_away(const struct change *change)
     return change->kind == CHANGE_DELETION || change->kind == CHANGE_HIDING;
 }
 
+static bool is_backends(const struct change *change)
+{
+    return change->kind == CHANGE_DELETION && (change->flags & CHANGE_AS_MODERATOR) != 0;
+}
+
 static void change_admit(struct core *core, struct op *op)
 {
     const struct change *change = op->request;
     /* An edit is a new text: it takes the right to send one. */
     enum admission_wants wants = change->kind == CHANGE_EDIT ? ADMIT_SENDING : ADMIT_SPEAKING;
-    admission_begin(core, op, &change->conversation, &change->actor,
-                    takes_away(change) ? ADMIT_MEMBER : wants, change_admitted);
+    if (takes_away(change)) {
+        wants = change->kind == CHANGE_HIDING ? ADMIT_MARKING : ADMIT_MEMBER;
+    }
+    admission_begin(core, op, &change->conversation, is_backends(change) ? NULL : &change->actor,
+                    wants, change_admitted);
 }
 
-static void change_written(struct core *core, struct op *op)
+static void change_answer(struct core *core, struct op *op)
 {
-    struct change *change = op->request;
+    const struct change *change = op->request;
     enum columba_error error = op->status.error;
-    if (attempts_go_on(core, op, &change->attempts)) {
-        /* What an earlier request has stored is found again by its record. */
-        change->stamp = change->attempts.keeps_stamp ? change->stamp : 0;
-        change_admit(core, op);
-        return;
-    }
     if (error == ERR_TOO_LARGE) {
         op->status = (struct message_status){
             .error = error,
             .outcome_unknown = op->status.outcome_unknown,
-            .text = slice_of_text(
-                "the message has reached its limit of reactions and columns: remove one first")};
+            .text = slice_of_text(change->kind == CHANGE_COLUMN
+                                      ? "the message has reached its limit of reactions and "
+                                        "columns: shorten or remove a column"
+                                      : "the message has reached its limit of reactions, which "
+                                        "finalizing the cluster's upgrade lifts")};
     }
     op_reply_status(core, op);
     if (error != COLUMBA_OK) {
@@ -133,6 +143,33 @@ static void change_written(struct core *core, struct op *op)
     struct change_record record = record_of(change);
     fanout_order_of_change(&order, &record, &change->id);
     fanout_begin(core, op, &order, NULL);
+}
+
+static bool may_be_crowded(const struct change *change)
+{
+    return (change->kind == CHANGE_REACTION || change->kind == CHANGE_HIDING) &&
+           !change->has_old_format;
+}
+
+static void change_written(struct core *core, struct op *op)
+{
+    struct change *change = op->request;
+    if (attempts_go_on(core, op, &change->attempts)) {
+        /* What an earlier request has stored is found again by its record. */
+        change->stamp = change->attempts.keeps_stamp ? change->stamp : 0;
+        change_admit(core, op);
+    } else if (op->status.error == ERR_TOO_LARGE && may_be_crowded(change)) {
+        /* Others have filled the row since it was read. A retry finds that out. */
+        op->status.error = ERR_OVERLOADED;
+        change_answer(core, op);
+    } else if (op->status.error == COLUMBA_OK && change->is_crowded &&
+               change->kind == CHANGE_REACTION) {
+        const struct crowd_key key = crowd_key_of(&change->message, &change->actor);
+        op->may_be_applied = true;
+        crowd_recount(core, op, &change->conversation, &key, change->row.row, change_answer);
+    } else {
+        change_answer(core, op);
+    }
 }
 
 /* Above what is stored, and above the members by whom the actor was judged. */
@@ -209,6 +246,21 @@ static bool cell_make(struct op *op, const struct change *change, struct cell *o
     return change->kind != CHANGE_EDIT || cell.value.size > 0;
 }
 
+static struct slice crowded_pack(struct op *op, const struct cell *cell, const struct cell *record)
+{
+    const struct change *change = op->request;
+    const struct crowd_key key = crowd_key_of(&change->message, &change->actor);
+    const size_t size = 3 * (size_t)CROWD_ROW_BYTES;
+    uint8_t *bytes = op_allocate(op, size);
+    if (bytes == NULL) {
+        return slice_of(NULL, 0);
+    }
+    struct writer packed = writer_of(bytes, size);
+    crowd_mark_pack(&packed, &key, cell, change->stored.size > 0);
+    crowd_row_pack(&packed, TABLE_CHANGE, slice_of(change->id.bytes, ID_BYTES), record, 1);
+    return writer_done(&packed);
+}
+
 static struct slice change_pack(struct core *core, struct op *op, struct change *change)
 {
     struct change_record record = record_of(change);
@@ -226,6 +278,9 @@ static struct slice change_pack(struct core *core, struct op *op, struct change 
     cell.timestamp = change->stamp;
     struct cell record_cell = {
         .column = COLUMN_CHANGE_RECORD, .timestamp = change->stamp, .value = slice_of(bytes, size)};
+    if (change->is_crowded) {
+        return crowded_pack(op, &cell, &record_cell);
+    }
     return fragment_change(core, &change->message, &cell, &change->id, &record_cell);
 }
 
@@ -251,20 +306,26 @@ static void change_write(struct core *core, struct op *op)
 
 /* ---- what is there ---- */
 
-static void row_read(struct core *core, struct op *op, enum table table, const struct id *id,
+static void key_read(struct core *core, struct op *op, enum table table, struct slice clustering,
                      op_next *next)
 {
     const struct change *change = op->request;
-    COLUMBA_ASSERT(table == TABLE_MESSAGE || table == TABLE_CHANGE); /* whose keys are ids */
-    uint8_t key[ID_BYTES + 1];
-    uint8_t clustering[ID_BYTES];
-    clustering_of_id(table, id, clustering);
+    uint8_t key[sizeof(struct crowd_key) + 1];
     struct writer keys = writer_of(key, sizeof(key));
-    writer_sized(&keys, slice_of(clustering, ID_BYTES));
+    writer_sized(&keys, clustering);
     struct message_read query = {
         .table = table, .keys = writer_done(&keys), .limit_rows = 1, .limit_bytes = ROW_MAX_BYTES};
     struct partition partition = partition_conversation(&core->cluster, &change->conversation);
     read_start(core, op, &partition, &query, level_reads(core, &change->conversation), next);
+}
+
+static void row_read(struct core *core, struct op *op, enum table table, const struct id *id,
+                     op_next *next)
+{
+    COLUMBA_ASSERT(table == TABLE_MESSAGE || table == TABLE_CHANGE); /* whose keys are ids */
+    uint8_t clustering[ID_BYTES];
+    clustering_of_id(table, id, clustering);
+    key_read(core, op, table, slice_of(clustering, ID_BYTES), next);
 }
 
 /* The row that was read; false: there is none. */
@@ -374,11 +435,11 @@ static void record_was_read(struct core *core, struct op *op)
     change_write(core, op);
 }
 
-/* Devices accept only the sender's signature on the deletion of an encrypted message, so they would
- * keep what a moderator deleted. */
+/* Devices keep an encrypted message unless its deletion is signed. */
 static bool moderates(const struct change *change)
 {
-    return change->is_moderator && !change->is_end_to_end;
+    return change->is_moderator &&
+           (!change->is_end_to_end || (change->flags & CHANGE_ENCRYPTED_TOO) != 0);
 }
 
 /* The sender may edit and delete, a moderator may delete, and any member may do the rest. */
@@ -468,6 +529,74 @@ static bool is_plaintext(const struct change *change)
            (change->content.data[0] & MARK_SEALED) == 0;
 }
 
+static void record_ask(struct core *core, struct op *op)
+{
+    const struct change *change = op->request;
+    row_read(core, op, TABLE_CHANGE, &change->id, record_was_read);
+}
+
+static void contact_was_read(struct core *core, struct op *op)
+{
+    const struct change *change = op->request;
+    if (op->status.error != COLUMBA_OK) {
+        op_finish(core, op);
+    } else if (contact_found_block(op, &change->actor)) {
+        op_refuse(core, op, ERR_NOT_ALLOWED,
+                  "the message's sender does not accept reactions from this user");
+    } else {
+        record_ask(core, op);
+    }
+}
+
+/* A reaction is addressed to the sender, so the sender's block holds in groups too. */
+static void contact_ask(struct core *core, struct op *op)
+{
+    const struct change *change = op->request;
+    if (change->kind != CHANGE_REACTION || change->content.size == 0 || op->admission->is_pair ||
+        slice_equal(change->sender, change->actor_name)) {
+        record_ask(core, op);
+        return;
+    }
+    const struct id sender = id_of_name_beside(&change->conversation, ID_USER, change->sender);
+    contact_read(core, op, &sender, &change->actor, level_for_loading(core, op, &sender),
+                 contact_was_read);
+}
+
+static void mark_was_read(struct core *core, struct op *op)
+{
+    struct change *change = op->request;
+    struct packed_row row;
+    struct cell cell;
+    if (op->status.error != COLUMBA_OK) {
+        op_finish(core, op);
+        return;
+    }
+    if (row_of(op, &row) && row_find(row.row, column_of(change), &cell) &&
+        cell.timestamp > change->stored_stamp) {
+        change->stored_stamp = cell.timestamp;
+        change->new_stamp = stamp_make(core, op, change);
+    }
+    contact_ask(core, op);
+}
+
+/* In a crowded message, what the change replaces may be in the actor's own row. */
+static void mark_ask(struct core *core, struct op *op, struct slice row)
+{
+    struct change *change = op->request;
+    const struct cell cell = {.subkey = change->key, .value = change->content};
+    /* Another node may have learned of the upgrade first. */
+    change->has_old_format = change->has_old_format && !crowd_owns(TABLE_MESSAGE, row);
+    change->is_crowded = may_be_crowded(change) && crowd_takes(row, &cell);
+    if (!change->is_crowded) {
+        contact_ask(core, op);
+    } else if (op_keep(op, row, &change->row.row)) {
+        const struct crowd_key key = crowd_key_of(&change->message, &change->actor);
+        key_read(core, op, TABLE_MARK, slice_of(&key, sizeof(key)), mark_was_read);
+    } else {
+        op_refuse(core, op, ERR_NO_MEMORY, NULL);
+    }
+}
+
 static void message_judge(struct core *core, struct op *op, struct slice row)
 {
     struct change *change = op->request;
@@ -487,8 +616,12 @@ static void message_judge(struct core *core, struct op *op, struct slice row)
     if (error == COLUMBA_OK && !is_deleted) {
         change->new_stamp = stamp_make(core, op, change);
     }
-    if (error == ERR_NOT_THE_SENDER && change->is_moderator) {
-        op_refuse(core, op, error, "only its sender may delete an end-to-end encrypted message");
+    const bool is_moderators = error == ERR_NOT_THE_SENDER && change->is_moderator;
+    const bool is_unsigned = change->is_end_to_end && (change->flags & CHANGE_ONLY_PLAIN) != 0;
+    if (is_moderators || (error == COLUMBA_OK && is_unsigned)) {
+        op_refuse(core, op, is_unsigned ? ERR_NOT_ALLOWED : error,
+                  "the message is end-to-end encrypted, and devices keep it unless the deletion is "
+                  "signed: use columba secure delete, or columba_secure_delete");
     } else if (error != COLUMBA_OK) {
         op_refuse(core, op, error, NULL);
     } else if (is_deleted) {
@@ -500,7 +633,7 @@ static void message_judge(struct core *core, struct op *op, struct slice row)
                   "the message is end-to-end encrypted and this change is not: use columba secure, "
                   "or the calls in columba_secure.h");
     } else {
-        row_read(core, op, TABLE_CHANGE, &change->id, record_was_read);
+        mark_ask(core, op, row);
     }
 }
 
@@ -520,7 +653,8 @@ static void times_were_read(struct core *core, struct op *op)
     if (error != COLUMBA_OK) {
         op_refuse(core, op, error, NULL);
     } else {
-        change->is_moderator = change->kind == CHANGE_DELETION && times.role != MEMBER_PLAIN;
+        change->is_moderator = change->kind == CHANGE_DELETION && times.role != MEMBER_PLAIN &&
+                               !(times.is_blocked && op->admission->has_blocked);
         message_judge(core, op, change->row.row);
     }
 }
@@ -546,7 +680,7 @@ static bool needs_times(const struct op *op, const struct packed_row *row)
 {
     const struct change *change = op->request;
     if (change->kind == CHANGE_DELETION) {
-        return !is_actors(change, row->row);
+        return !is_backends(change) && !is_actors(change, row->row);
     }
     return change->kind != CHANGE_EDIT && !takes_away(change) &&
            reader_message_stamp(row) < op->admission->membership_version;
@@ -658,12 +792,30 @@ static bool key_keep(struct op *op, const struct message_change *request, struct
     return op_keep(op, is_users ? slice_of(user.bytes, ID_BYTES) : request->key, &change->key);
 }
 
+/* Why a user cannot make this request; NULL: they can. */
+static const char *user_problem(const struct message_change *request)
+{
+    struct content edit;
+    if ((request->flags & CHANGE_AS_MODERATOR) != 0) {
+        return "deleting as a moderator needs a service or operator identity";
+    }
+    const bool is_system = request->kind == CHANGE_EDIT &&
+                           content_decode(request->content, &edit) == COLUMBA_OK &&
+                           edit.type == CONTENT_TYPE_SYSTEM;
+    return is_system ? CONTENT_SYSTEM_REFUSAL : NULL;
+}
+
 void request_change(struct core *core, const struct event *event)
 {
     const struct message_change *request = &event->request.message->change;
     enum columba_error error = change_check(core, request);
     if (error != COLUMBA_OK) {
         request_reject(core, event, error, NULL);
+        return;
+    }
+    const char *problem = id_is_zero(&event->request.user) ? NULL : user_problem(request);
+    if (problem != NULL) {
+        request_reject(core, event, ERR_NOT_ALLOWED, problem);
         return;
     }
     struct id actor = id_of_name_beside(&request->conversation, ID_USER, request->actor);
@@ -682,7 +834,10 @@ void request_change(struct core *core, const struct event *event)
                         .id = request->change,
                         .actor = actor,
                         .kind = (uint8_t)request->kind,
+                        .flags = request->flags,
+                        .has_old_format = event->request.has_old_format,
                         .asked_ms = event->clock == 0 ? core->unix_ms : hlc_unix_ms(event->clock)};
+    change->is_moderator = is_backends(change);
     if (!op_keep(op, request->actor, &change->actor_name) || !key_keep(op, request, change) ||
         !op_keep(op, request->content, &change->content)) {
         op_refuse(core, op, ERR_NO_MEMORY, NULL);

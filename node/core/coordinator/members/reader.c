@@ -30,6 +30,9 @@ static bool cell_is_shown(struct slice windows, const struct cell *cell)
     if (cell->column == COLUMN_MESSAGE_PINNED) {
         return !reading_span(windows, &from, &until) || cell->timestamp < until;
     }
+    if (cell->column == COLUMN_MESSAGE_TOTALS) {
+        return !reading_span(windows, &from, &until) || until == UINT64_MAX;
+    }
     bool is_added = cell->column == COLUMN_MESSAGE_EDITED ||
                     cell->column == COLUMN_MESSAGE_REACTION ||
                     cell->column == COLUMN_MESSAGE_APPLICATION;
@@ -145,6 +148,7 @@ bool reader_times_take(struct op *op, const struct id *conversation, struct read
     *out_times = (struct reader_times){
         .conversation = *conversation, .is_known = member.is_known, .is_in = member.is_in};
     out_times->role = member.role;
+    out_times->is_blocked = member.is_blocked;
     return op_keep(op, member.reads, &out_times->windows);
 }
 

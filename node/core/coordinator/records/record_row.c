@@ -171,6 +171,9 @@ static bool text_is_valid(const struct record *record, const struct record_field
                                  : is_name_of(ID_CONVERSATION, field->value,
                                               slice_of(record->owner.bytes, ID_BYTES));
     }
+    if (record->type == TABLE_CONVERSATION && field->column == COLUMN_CONVERSATION_TITLE) {
+        return title_problem(field->value) == NULL;
+    }
     if (field->value.size == 0 || record->type == TABLE_WIDE) {
         return true;
     }
@@ -200,7 +203,9 @@ static const char *value_problem(const struct record *record, const struct recor
         return is_past_id(value, unix_ms) ? NULL : "a field names a message from the future";
     case FORM_BINARY:
     case FORM_SCOPED_ID:
-        return value.size % ID_BYTES == 0 ? NULL : "a field is not a multiple of 16 bytes";
+        return value.size % ID_BYTES == 0 || column->number == COLUMN_MESSAGE_TOTALS
+                   ? NULL
+                   : "a field is not a multiple of 16 bytes";
     case FORM_MARK:
         return value.size == 0 || (value.size > 1 && value.data[0] <= MARK_SEALED)
                    ? NULL

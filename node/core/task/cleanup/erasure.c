@@ -123,6 +123,9 @@ static bool row_is_covered(const struct erasures *erasures, const struct row_key
 {
     struct cell cell;
     struct change_record record;
+    if (key->table == TABLE_MARK && scope_of(erasures, key, key->clustering + ID_BYTES) != 0) {
+        return true;
+    }
     /* Without a name it is only a block, possibly in a conversation that does not exist. */
     if (key->table == TABLE_MEMBER && !row_find(row, COLUMN_MEMBER_NAME, &cell)) {
         return false;
