@@ -170,3 +170,25 @@ def test_an_async_client_survives_cancellation_and_its_first_loop(cluster):
 
     assert asyncio.run(cancel_then_send()) < asyncio.run(cancel_then_send())
     asyncio.run(client.close())
+
+
+def test_a_moderator_deletes_without_being_a_member(cluster):
+    spam = cluster.client("spammer").send("spam", to_user="victim")
+    conversation, moderator = columba.direct("spammer", "victim"), cluster.client("moderator")
+    with pytest.raises(columba.Error):
+        moderator.as_user("victim").delete(conversation, spam, as_moderator=True)
+    moderator.delete(conversation, spam, as_moderator=True)
+    assert next(cluster.client("victim").history(conversation)).deleted
+
+
+@pytest.mark.parametrize("count", [4, 1100])
+def test_all_reactions_are_counted(cluster, eventually, count):
+    star, room = cluster.client("star"), f"stage-{count}"
+    fans = [f"fan-{n}" for n in range(count)]
+    star.create_conversation(room, fans[:100])
+    for first in range(100, count, 100):
+        star.add_members(room, fans[first : first + 100])
+    message = star.send("hello", to=room)
+    for n, fan in enumerate(fans):
+        star.as_user(fan).react(room, message, "+-"[n % 2])
+    eventually(lambda: next(star.history(room)).reaction_counts == dict.fromkeys("+-", count // 2))

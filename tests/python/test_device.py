@@ -155,6 +155,15 @@ def test_flush_reports_rejected_messages(cluster):
     assert [m.text for m in device.history("not yet")] == ["kept"]
 
 
+def test_flush_says_that_nobody_can_decrypt_yet(cluster, eventually):
+    device = cluster.device("early")
+    device.send("hello", to_user="late")
+    eventually(lambda: device.history(columba.direct("early", "late"))[0].failure)
+    with pytest.raises(columba.Error, match="still queued: 1; STALE_MEMBERS"):
+        device.flush(0)
+    assert cluster.device("late").receive(60).text == "hello"
+
+
 def test_files_are_guarded_and_released_by_the_collector(tmp_path, unreachable):
     def device(passphrase="right"):
         return columba.Device("gus", tmp_path, passphrase=passphrase, contacts=unreachable)

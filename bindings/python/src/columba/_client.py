@@ -121,9 +121,20 @@ class BaseClient(Connection):
         await self._modify("edit", conversation, message_id, body=c_body(body))
 
     @operation
-    async def delete(self, conversation: str, message_id: UUID, *, for_me: bool = False) -> None:
-        """Deletes a message for everyone, or hides it from the user."""
-        await self._modify("delete", conversation, message_id, only_for_me=for_me)
+    async def delete(
+        self,
+        conversation: str,
+        message_id: UUID,
+        *,
+        for_me: bool = False,
+        as_moderator: bool = False,
+    ) -> None:
+        """Deletes a message for everyone, or hides it from the user.
+
+        With `as_moderator`, a service deletes anybody's message without being a member.
+        """
+        await self._modify("delete", conversation, message_id, only_for_me=for_me,
+                           flags=lib.COLUMBA_DELETE_AS_MODERATOR if as_moderator else 0)
 
     @operation
     async def react(self, conversation: str, message_id: UUID, reaction: str | None) -> None:

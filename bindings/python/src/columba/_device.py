@@ -244,21 +244,25 @@ class BaseDevice(Encryption):
         """
         timeout = self._timeout if timeout is None else timeout
         if not await self._driver.until(lambda: not self._checked_status().queued, timeout):
-            raise Error("TIMEOUT", f"messages or changes still queued: {self._status().queued}")
+            reasons = self._failures("sending")
+            raise Error("TIMEOUT", f"messages or changes still queued: {self._status().queued}"
+                        + (f"; {reasons[0]}" if reasons else ""))
         if failures := self._take_failures():
             raise failures[0]
         return self._status()
 
-    def _take_failures(self) -> list[Error]:
-        unflushed, self._unflushed = self._unflushed, {}
+    def _failures(self, state: str) -> list[Error]:
         failures = []
-        if self._status().failed:
-            for conversation, first in unflushed.items():
-                with self._list(lib.columba_store_messages, c_string(conversation),
-                                lib.COLUMBA_LIST_MAX_ROWS) as rows:
-                    failures += [each.failure for each in reversed(self._messages(rows))
-                                 if each.failure and each.state == "failed"
-                                 and each.number >= first]
+        for conversation, first in self._unflushed.items():
+            with self._list(lib.columba_store_messages, c_string(conversation),
+                            lib.COLUMBA_LIST_MAX_ROWS) as rows:
+                failures += [each.failure for each in reversed(self._messages(rows))
+                             if each.failure and each.state == state and each.number >= first]
+        return failures
+
+    def _take_failures(self) -> list[Error]:
+        failures = self._failures("failed") if self._status().failed else []
+        self._unflushed = {}
         return failures
 
     def _is_disconnected(self) -> bool:

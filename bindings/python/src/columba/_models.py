@@ -1,6 +1,7 @@
 """Results. They are copies, and stay valid after their client is closed."""
 
-from dataclasses import dataclass
+from collections import Counter
+from dataclasses import dataclass, field
 from datetime import UTC, datetime, timedelta
 from typing import Any, Literal
 from uuid import UUID
@@ -29,7 +30,8 @@ TIME_MAX_MS = 253402300799999  # the end of 9999, where datetime ends too
 class Message:
     """`mentions` and the keys of `reactions` are user ids: see user_id().
 
-    If `problem` is set, the body could not be read and is empty.
+    If `problem` is set, the body could not be read and is empty. `reactions` holds about the
+    first thousand; `reaction_counts` counts all by text, with rare or encrypted ones under "".
     """
 
     id: UUID
@@ -46,6 +48,7 @@ class Message:
     media_url: str | None
     expires_at: datetime | None
     problem: Error | None
+    reaction_counts: dict[str, int] = field(default_factory=dict, kw_only=True)
 
     @property
     def text(self) -> str:
@@ -138,6 +141,16 @@ def to_time(unix_ms: int) -> datetime:
     return EPOCH + timedelta(milliseconds=min(unix_ms, TIME_MAX_MS))
 
 
+def to_reaction_counts(c: CData) -> dict[str, int]:
+    if not (total := c.reaction_totals):
+        return dict(Counter(to_str(r.text) for r in items(c.reactions, c.reaction_count)))
+    counts = {}
+    while total.count:
+        counts[to_str(total.text)] = total.count
+        total += 1
+    return counts
+
+
 def to_message(c: CData, conversation: str) -> Message:
     problem = make_error(c.problem, c.problem_text) if c.problem else None
     is_ciphertext = c.type == lib.COLUMBA_TYPE_SECURE
@@ -158,6 +171,7 @@ def to_message(c: CData, conversation: str) -> Message:
         media_url=to_str(c.media_url) or None,
         expires_at=to_time(c.expires_at_ms) if c.expires_at_ms else None,
         problem=problem,
+        reaction_counts=to_reaction_counts(c),
     )
 
 
