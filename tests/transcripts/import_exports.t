@@ -48,14 +48,17 @@ Archives, also through a pipe and in an ASCII locale. Other files in them are no
   $ LC_ALL=C check chat.zip
   1 messages in 1 conversations with 1 members; 0 bad lines, 0 conversations failed; nothing was written (--dry-run)
     Zo\xc3\xab (esc)
+      can read: Joy
   ! columba: chat.zip: 1 text files are not in the whatsapp format and were skipped, such as list.txt
   $ cat chat.tgz | check -
   1 messages in 1 conversations with 1 members; 0 bad lines, 0 conversations failed; nothing was written (--dry-run)
     Zo\xc3\xab (esc)
+      can read: Joy
   ! columba: -: 1 text files are not in the whatsapp format and were skipped, such as list.txt
   $ check Joy.txt.xz
   1 messages in 1 conversations with 1 members; 0 bad lines, 0 conversations failed; nothing was written (--dry-run)
     Joy
+      can read: Joy
   $ head -c 300 chat.zip >cut.zip; check cut.zip
   ! columba: cut.zip: cannot unpack the archive: it is corrupt or truncated
   [2]
@@ -110,8 +113,8 @@ Wrong options.
   $ for option in --column=who=a --dialect=excel --separator=ab --date-order=dym --content-encoding=rot13 --encoding=none; do
   >   check all.csv $option | head -n 1
   > done
-  ! columba: --column must be FIELD=NAME, where FIELD is conversation_id, message_id, sender_id, recipient_id, message_type, content, media_url, is_encrypted, status, created_at or reply_to, not 'who=a'
-  ! columba: --dialect must be standard, cqlsh, cqlsh-old, dsbulk or postgres-text, not 'excel'
+  ! columba: --column must be FIELD=NAME, where FIELD is conversation_id, message_id, sender_id, recipient_id, message_type, content, media_url, is_encrypted, status, created_at, reply_to, is_deleted, deleted_at or time_of_day, not 'who=a'
+  ! columba: --dialect must be standard, cqlsh, cqlsh-old, dsbulk, postgres-text, mysql or plain, not 'excel'
   ! columba: --separator must be one ASCII character, or tab, not 'ab'
   ! columba: --date-order must be dmy, mdy or ymd, not 'dym'
   ! columba: --content-encoding must be text, hex or base64, not 'rot13'

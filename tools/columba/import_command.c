@@ -1,7 +1,7 @@
 /*
  * import FILE: {"messages", "conversations", "members", "bad_lines", "failed", "differing"}, and
  * "dry_run" where nothing was to be written, and "names" of the first conversations then, or where
- * they were made of another program's file
+ * they were made of another program's file. A dry run adds "readers" (import_readers.h).
  *
  * For each part of the file (chat_log.h), one step after the other, each with many calls under way:
  *   0. what is stored already at the times of the file (chat_alignment.h)
@@ -24,12 +24,15 @@
 #include <string.h>
 #include <time.h>
 
+#include "proto/change.h"
+#include "proto/pair.h"
 #include "tools/import/chat_alignment.h"
 #include "tools/import/chat_columns.h"
 #include "tools/import/chat_log.h"
 #include "tools/import/chat_options.h"
 #include "tools/columba/columba_commands.h"
 #include "tools/common/flight.h"
+#include "tools/columba/import_readers.h"
 #include "tools/columba/live_import.h"
 #include "tools/common/printable.h"
 #include "tools/common/progress.h"
@@ -62,6 +65,7 @@ struct import {
     size_t failed;
     char names[NAMES_SHOWN][COLUMBA_NAME_MAX_BYTES + 1];
     uint64_t members;
+    uint64_t outsiders; /* senders who do not become members */
     uint64_t differing; /* messages that are stored otherwise, which was kept */
     bool is_aborted;
     bool tells_names;
@@ -261,6 +265,11 @@ static void create_conversation(struct import *import, size_t number, const char
             names[count++] = member->name;
         }
     }
+    /* Only an erasure takes a user out of a direct conversation. */
+    if (count < 2 && conversation->members_are_all &&
+        pair_is_named(slice_of_text(conversation->name))) {
+        names[count++] = ERASED_SENDER;
+    }
     const struct columba_conversation_new create = {
         .name = conversation->name,
         .members = names,
@@ -277,7 +286,9 @@ static void find_new(struct import *import)
 {
     for (size_t i = 0; i < import->log.conversation_count && !import->is_aborted; i++) {
         const struct chat_conversation *conversation = &import->log.conversations[i];
-        if (conversation->settings.title || conversation->settings.history) {
+        if (!import_readers_check(import->tool, conversation)) {
+            import->has_failed[i] = true;
+        } else if (conversation->settings.title || conversation->settings.history) {
             submit(import,
                    columba_conversation_get(import->flight.client, conversation->name, NULL), 0, i,
                    0, lookup_landed);
@@ -484,6 +495,20 @@ static void print_names(const struct import *import)
     }
 }
 
+/* Up to the items of "readers", which may not fit in memory. */
+static void print_json_head(struct tool *tool, json_t *outcome)
+{
+    char *text = json_dumps(outcome, JSON_COMPACT);
+    if (text) {
+        text[strlen(text) - 1] = ',';
+    }
+    printable_json(stdout, text ? text : "{\"error\":{\"code\":\"NO_MEMORY\"},");
+    fputs("\"readers\":[", stdout);
+    tool->has_printed = true;
+    free(text);
+    json_decref(outcome);
+}
+
 static void print_outcome(struct import *import, size_t failed, bool is_dry)
 {
     if (import->tool->is_json) {
@@ -498,14 +523,16 @@ static void print_outcome(struct import *import, size_t failed, bool is_dry)
         if (import->tells_names) {
             json_object_set_new(outcome, "names", names_json(import));
         }
-        tool_print_json(import->tool, outcome);
+        (is_dry ? print_json_head : tool_print_json)(import->tool, outcome);
         return;
     }
     printf("%" PRIu64 " messages in %zu conversations with %" PRIu64 " members; %" PRIu64
            " bad lines, %zu conversations failed%s\n",
            import->messages, import->conversations, import->members, import->log.bad_lines, failed,
            is_dry ? "; nothing was written (--dry-run)" : "");
-    print_names(import);
+    if (!is_dry) {
+        print_names(import);
+    }
 }
 
 static enum tool_exit finish(struct import *import)
@@ -533,6 +560,12 @@ static enum tool_exit finish(struct import *import)
                  "the key, the text or the file has changed ('columba verify' lists them)",
                  import->differing);
     }
+    if (import->outsiders > 0 && import->tells_names) {
+        tool_say(import->tool,
+                 "%" PRIu64 " senders had left or may only be quoted, and were not made members; "
+                 "--dry-run lists them",
+                 import->outsiders);
+    }
     print_outcome(import, failed, false);
     return failed > 0 || import->log.bad_lines > 0 || import->differing > 0 ? TOOL_FAILED
                                                                             : TOOL_DONE;
@@ -550,6 +583,7 @@ static void count_part(struct import *import)
         import->conversations++;
         for (size_t m = 0; m < conversation->member_count; m++) {
             import->members += !conversation->members[m].has_left;
+            import->outsiders += conversation->members[m].has_left;
         }
     }
 }
@@ -603,14 +637,22 @@ static enum tool_exit import_log(struct import *import)
 
 static enum tool_exit tell_only(struct import *import)
 {
+    struct disk_table readers = {0};
+    bool is_listed = true;
     do {
         count_part(import);
-    } while (chat_log_next(&import->log));
-    if (import->log.has_failed) {
-        return TOOL_FAILED;
+        for (size_t i = 0; is_listed && i < chat_log_new_conversations(&import->log); i++) {
+            is_listed = import_readers_add(import->tool, &readers, &import->log.conversations[i]);
+        }
+    } while (is_listed && chat_log_next(&import->log));
+    if (is_listed && !import->log.has_failed) {
+        print_outcome(import, 0, true);
+        is_listed = import_readers_print(import->tool, &readers);
+        fputs(import->tool->is_json ? "]}\n" : "", stdout);
     }
-    print_outcome(import, 0, true);
-    return import->log.bad_lines > 0 ? TOOL_FAILED : TOOL_DONE;
+    disk_table_clear(&readers);
+    return !is_listed || import->log.has_failed || import->log.bad_lines > 0 ? TOOL_FAILED
+                                                                             : TOOL_DONE;
 }
 
 /* The file is read first: what is wrong with it is known before anything is written. */
@@ -665,7 +707,7 @@ enum tool_exit import_command(struct tool *tool, int argc, const char **argv)
     const struct poptOption table[] = {
         CHAT_OPTIONS(&options),
         {"dry-run", 0, POPT_ARG_NONE, &way.is_dry, 0,
-         "check FILE and list its conversations without writing anything", NULL},
+         "check FILE and list who could read each conversation, without writing anything", NULL},
         {"live", 0, POPT_ARG_NONE, &way.is_live, 0,
          "test the cluster: replay the messages now while users' devices connect and disconnect, "
          "then check that each device received what was sent",

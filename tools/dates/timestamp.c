@@ -69,6 +69,7 @@ static bool number_parse(const char *text, struct timestamp *time)
     if (number < UNIX_MIN_S) {
         return false;
     }
+    time->is_epoch_assumed = true;
     time->is_utc = true;
     time->ms = number < UNIX_MAX_S ? number * 1000 + fraction_of(decimals) / 1000000 : number;
     while (time->ms >= UNIX_MAX_S * 1000) {
@@ -119,19 +120,63 @@ static bool date_parse(char *text, struct timestamp *time)
     return date_text_parse(slice_of_text(date ? date : text), &time->date) == DATE_PARSED;
 }
 
+static bool count_parse(const char *text, const char *epoch, struct timestamp *time)
+{
+    static const struct {
+        const char *name;
+        int64_t start_ms;
+        bool counts_ticks;
+    } epochs[] = {{"unix", 0, false},
+                  {"apple", 978307200000, false},
+                  {"dotnet", -62135596800000, true},
+                  {"filetime", -11644473600000, true}};
+    for (size_t i = 0; i < sizeof(epochs) / sizeof(epochs[0]); i++) {
+        if (strcmp(epoch, epochs[i].name) == 0 && number_parse(text, time) && time->is_utc) {
+            time->ms = epochs[i].start_ms +
+                       (epochs[i].counts_ticks ? strtoll(text, NULL, 10) / 10000 : time->ms);
+            time->is_epoch_assumed = false;
+            return true;
+        }
+    }
+    return false;
+}
+
+/* strptime lacks %f, and skips the name at %Z. Returns the rest of the text; NULL: no match. */
+static const char *pattern_match(const char *text, const char *format, struct tm *parts,
+                                 struct timestamp *time)
+{
+    while (text) {
+        const char *fraction = strstr(format, "%f");
+        const char *zone = strstr(format, "%Z");
+        const char *own = !zone || (fraction && fraction < zone) ? fraction : zone;
+        char head[DATE_TEXT_MAX_BYTES];
+        snprintf(head, sizeof(head), "%.*s", own ? (int)(own - format) : -1, format);
+        text = strptime(text, head, parts);
+        if (!text || !own) {
+            break;
+        }
+        const size_t size = own == zone ? strcspn(text, " )") : strspn(text, DIGITS);
+        if (own == zone) {
+            snprintf(time->zone, sizeof(time->zone), "%.*s", (int)size, text);
+        } else {
+            time->ms = fraction_of(text) / 1000000;
+        }
+        text += size;
+        format = own + 2;
+    }
+    return text;
+}
+
 static bool format_parse(const char *text, const char *format, struct timestamp *time)
 {
     struct tm parts = {0};
-    const char *fraction = strstr(format, "%f");
-    char head[DATE_TEXT_MAX_BYTES];
-    snprintf(head, sizeof(head), "%.*s", fraction ? (int)(fraction - format) : -1, format);
-    text = strptime(text, head, &parts);
-    if (text && fraction) {
-        time->ms = fraction_of(text) / 1000000;
-        text = strptime(text + strspn(text, DIGITS), fraction + 2, &parts);
+    if (!strchr(format, '%')) {
+        return count_parse(text, format, time);
     }
+    text = pattern_match(text, format, &parts, time);
     time->has_date = true;
-    time->is_utc = strstr(format, "%z") || strstr(format, "%s");
+    time->is_utc = strstr(format, "%z") || strstr(format, "%s") || strcmp(time->zone, "UTC") == 0 ||
+                   strcmp(time->zone, "GMT") == 0 || strcmp(time->zone, "Z") == 0;
     time->ms -= parts.tm_gmtoff * 1000;
     time->date =
         (struct written_date){.fields = {parts.tm_year + 1900, parts.tm_mon + 1, parts.tm_mday},

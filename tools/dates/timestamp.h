@@ -15,10 +15,13 @@ struct timestamp {
     struct written_date date;
     int64_t ms;
     bool has_date;
-    bool is_utc; /* otherwise a local time of an unstated zone */
+    bool is_utc;           /* otherwise a local time */
+    bool is_epoch_assumed; /* a number without a format was taken for a Unix time */
+    char zone[8];          /* what %Z matched, such as "EDT" */
 };
 
-/* `format`: NULL, or a pattern for strptime(3), in which %f is a fraction of a second. */
+/* `format`: NULL, or a pattern for strptime(3), in which %f is a fraction of a second; or what a
+ * number counts: "unix", "apple" (from 2001), "dotnet" or "filetime" (100 ns from 1 or 1601). */
 bool timestamp_parse(struct slice text, const char *format, struct timestamp *out_time);
 bool timestamp_of_uuid(struct slice text, struct timestamp *out_time);
 

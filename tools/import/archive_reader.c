@@ -7,6 +7,8 @@
 #include <string.h>
 #include <unistd.h>
 
+#include "base/utf8.h"
+
 #define BLOCK_BYTES (64u << 10)
 
 #define ARCHIVE_FUNCTIONS(X)                                                                       \
@@ -20,6 +22,10 @@
     X(read_support_format_7zip)                                                                    \
     X(read_support_format_tar)                                                                     \
     X(read_support_format_raw)                                                                     \
+    X(read_set_format_option)                                                                      \
+    X(read_header_position)                                                                        \
+    X(filter_bytes)                                                                                \
+    X(entry_hardlink)                                                                              \
     X(read_open_fd)                                                                                \
     X(read_next_header)                                                                            \
     X(read_data)                                                                                   \
@@ -63,7 +69,8 @@ bool archive_is_recognised(const char *head, size_t size)
             return true;
         }
     }
-    return false;
+    /* RFC 8878, section 3.1.2: a skippable frame, with which pzstd starts. */
+    return size >= 4 && (head[0] & 0xf0) == 0x50 && memcmp(head + 1, "\x2a\x4d\x18", 3) == 0;
 }
 
 static bool fail(struct archive_reader *reader, const char *reason)
@@ -105,6 +112,9 @@ bool archive_reader_open(struct archive_reader *reader, int fd,
     library.read_support_format_7zip(archive);
     library.read_support_format_tar(archive);
     library.read_support_format_raw(archive);
+    /* Otherwise it stops at any block of zeros, and before the checksum of xz, zstd or bzip2. */
+    library.read_set_format_option(archive, "tar", "read_concatenated_archives", "1");
+    reader->encoding = settings->encoding;
     return library.read_open_fd(archive, fd, BLOCK_BYTES) == ARCHIVE_OK ||
            fail(reader, library.error_string(archive));
 }
@@ -119,18 +129,52 @@ void archive_reader_close(struct archive_reader *reader)
     }
 }
 
+static bool has_format(const struct archive_reader *reader, int format)
+{
+    return (library.format(reader->archive) & ARCHIVE_FORMAT_BASE_MASK) == format;
+}
+
+/* Returns the name itself if it is not in that encoding either. */
+static const char *name_convert(struct archive_reader *reader, const char *name)
+{
+    const char *usual = has_format(reader, ARCHIVE_FORMAT_ZIP) ? "CP437" : "CP1252";
+    iconv_t converter = iconv_open("UTF-8", reader->encoding ? reader->encoding : usual);
+    if ((intptr_t)converter == -1) {
+        return name;
+    }
+    char *in = (char *)name;
+    char *out = reader->name;
+    size_t in_bytes = strlen(name);
+    size_t out_bytes = sizeof(reader->name) - 1;
+    const bool is_converted = iconv(converter, &in, &in_bytes, &out, &out_bytes) != (size_t)-1;
+    *out = '\0';
+    iconv_close(converter);
+    return is_converted ? reader->name : name;
+}
+
 static const char *entry_name(struct archive_reader *reader, struct archive_entry *entry)
 {
     const char *name = library.entry_pathname(entry);
-    if (library.format(reader->archive) == ARCHIVE_FORMAT_RAW) {
-        name = library.filter_code(reader->archive, 0) == ARCHIVE_FILTER_NONE ? NULL : "";
-    } else if (name && !name[0]) {
-        name = NULL;
+    if (has_format(reader, ARCHIVE_FORMAT_RAW)) {
+        if (library.filter_code(reader->archive, 0) == ARCHIVE_FILTER_NONE) {
+            fail(reader, NULL);
+            return NULL;
+        }
+        return "";
     }
-    if (!name) {
-        fail(reader, NULL);
+    if (!name || !name[0]) {
+        return ARCHIVE_NO_NAME;
     }
-    return name;
+    return utf8_is_valid(slice_of_text(name)) ? name : name_convert(reader, name);
+}
+
+/* libarchive accepts a tar that breaks off between two members, without its blocks of zeros. */
+static void end_check(struct archive_reader *reader)
+{
+    if (has_format(reader, ARCHIVE_FORMAT_TAR) &&
+        library.filter_bytes(reader->archive, 0) == library.read_header_position(reader->archive)) {
+        fail(reader, "it is truncated");
+    }
 }
 
 const char *archive_reader_next(struct archive_reader *reader)
@@ -139,16 +183,22 @@ const char *archive_reader_next(struct archive_reader *reader)
     locale_t previous = uselocale(reader->utf8);
     const char *name = NULL;
     struct archive_entry *entry;
-    int status;
+    int status = ARCHIVE_OK;
     while (!name && !reader->problem[0] &&
            (status = library.read_next_header(reader->archive, &entry)) != ARCHIVE_EOF) {
         if (status != ARCHIVE_OK && status != ARCHIVE_WARN) {
             fail(reader, library.error_string(reader->archive));
         } else if (bytes_count(reader, &reader->declared_bytes,
-                               (uint64_t)library.entry_size(entry) + ARCHIVE_HEAD_BYTES) &&
-                   library.entry_filetype(entry) == AE_IFREG) {
-            name = entry_name(reader, entry);
+                               (uint64_t)library.entry_size(entry) + ARCHIVE_HEAD_BYTES)) {
+            reader->is_link =
+                library.entry_filetype(entry) == AE_IFLNK || library.entry_hardlink(entry);
+            if (reader->is_link || library.entry_filetype(entry) == AE_IFREG) {
+                name = entry_name(reader, entry);
+            }
         }
+    }
+    if (status == ARCHIVE_EOF) {
+        end_check(reader);
     }
     uselocale(previous);
     return name;

@@ -7,16 +7,21 @@
 #ifndef COLUMBA_CLIENT_TOOLS_ARCHIVE_READER_H
 #define COLUMBA_CLIENT_TOOLS_ARCHIVE_READER_H
 
+#include <limits.h>
 #include <locale.h>
 
 #include "tools/import/byte_source.h"
 
 /* A tar header. */
 #define ARCHIVE_HEAD_BYTES 512
+#define ARCHIVE_NO_NAME "(an unreadable name)"
 
 struct archive_reader {
     struct archive *archive;
     locale_t utf8;
+    const char *encoding; /* of names that are not UTF-8; NULL: the format's default */
+    char name[PATH_MAX];  /* the current one, if it was converted */
+    bool is_link;         /* the current file, which then has no bytes */
     uint64_t bytes_max;
     uint64_t declared_bytes;
     uint64_t read_bytes;
@@ -29,7 +34,7 @@ bool archive_is_recognised(const char *head, size_t size);
 bool archive_reader_open(struct archive_reader *reader, int fd,
                          const struct input_settings *settings);
 void archive_reader_close(struct archive_reader *reader);
-/* The name of the next regular file, "" for a single compressed one. NULL: the end, or failure. */
+/* The name of the next file or link, "" for a single compressed one. NULL: the end, or failure. */
 const char *archive_reader_next(struct archive_reader *reader);
 /* Bytes of that file. 0: its end; -1: failure. */
 ssize_t archive_reader_read(struct archive_reader *reader, void *out_bytes, size_t size);

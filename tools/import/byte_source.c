@@ -130,6 +130,17 @@ static bool count_rest(struct byte_source *source)
         rest);
 }
 
+static bool padding_skip(struct byte_source *source)
+{
+    while (source->may_be_padded && begins_with(source, "", 1)) {
+        source->input_begin++;
+        if (available(source) < 2 && !fill(source, 2)) {
+            return false;
+        }
+    }
+    return true;
+}
+
 static ssize_t read_compressed(struct byte_source *source, void *out_bytes, size_t size)
 {
     z_stream *inflater = &source->inflater;
@@ -151,7 +162,7 @@ static ssize_t read_compressed(struct byte_source *source, void *out_bytes, size
         }
         source->input_begin = source->input_end - inflater->avail_in;
         if (code == Z_STREAM_END) {
-            if (!fill(source, 2)) {
+            if (!fill(source, 2) || !padding_skip(source)) {
                 return -1;
             }
             if (available(source) == 0) {
@@ -310,12 +321,26 @@ ssize_t byte_source_read(struct byte_source *source, void *out_bytes, size_t siz
     return taken > 0 ? (ssize_t)taken : read_some(source, out_bytes, size);
 }
 
+bool byte_source_verify(const struct input_file *file, char *out_problem)
+{
+    struct byte_source source;
+    bool is_sound = byte_source_open_file(&source, file) && begin(&source);
+    source.may_be_padded = true;
+    while (is_sound && source.is_compressed) {
+        is_sound = read_compressed(&source, source.text, sizeof(source.text)) >= 0;
+    }
+    memcpy(out_problem, source.problem, sizeof(source.problem));
+    byte_source_close(&source);
+    return is_sound;
+}
+
 ssize_t byte_source_head(const struct input_file *file, char *out_bytes, size_t size,
                          char *out_problem)
 {
     struct byte_source source;
     size_t used = 0;
     ssize_t got = byte_source_open_file(&source, file) ? 1 : -1;
+    source.may_be_padded = true;
     while (got > 0 && size - used >= 4) {
         got = byte_source_read(&source, out_bytes + used, size - used);
         used += got > 0 ? (size_t)got : 0;

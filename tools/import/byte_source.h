@@ -45,7 +45,8 @@ struct byte_source {
     int fd;
     bool is_compressed;
     bool has_begun;
-    bool at_end; /* of the file */
+    bool may_be_padded; /* with zeros after the compressed data, as tar pads its output */
+    bool at_end;        /* of the file */
     uint8_t *input;
     size_t input_begin; /* of what was read and not yet used */
     size_t input_end;
@@ -69,6 +70,8 @@ ssize_t byte_source_read(struct byte_source *source, void *out_bytes, size_t siz
 /* Reads the start of a file. -1: failed, see `out_problem` (BYTE_SOURCE_PROBLEM_BYTES). */
 ssize_t byte_source_head(const struct input_file *file, char *out_bytes, size_t size,
                          char *out_problem);
+/* Reads a gzip file to its end, where its checksum is. Other files pass. */
+bool byte_source_verify(const struct input_file *file, char *out_problem);
 /* How many bytes compressed data of this size may expand to. */
 uint64_t byte_source_expansion_max(const struct input_settings *settings, uint64_t packed_bytes);
 

@@ -113,6 +113,7 @@ static void sameness_note(const struct walk *walk, const struct columba_message 
     if (!message) {
         return;
     }
+    walk->conversation->has_stored_message = true;
     message->has_stored_columns = stored->is_deleted || chat_columns_match(message, stored);
     struct chat_message expected = *message;
     expected.lacks_parent = message->source_reply_to != NULL; /* the link depends on the file */
@@ -179,6 +180,7 @@ static void page_landed(struct flight *flight, struct columba_future *future, vo
     (void)flight;
     if (code == COLUMBA_ERROR_OK) {
         const struct columba_history_page *page = columba_future_history(future);
+        walk->conversation->exists = true;
         if (page_take(walk, page) && walk->next < walk->conversation->message_count) {
             page_ask(walk, &page->next);
             return;
@@ -229,7 +231,8 @@ static bool legacy_names_adopt(struct chat_log *log, struct tool *tool)
     for (size_t i = 0; i < log->conversation_count; i++) {
         struct chat_conversation *conversation = &log->conversations[i];
         bool is_slack_direct = conversation->members_are_all && conversation->owner &&
-                               strcmp(log->format, "slack") == 0;
+                               strcmp(log->format, "slack") == 0 &&
+                               strncmp(conversation->name, "direct:", strlen("direct:")) == 0;
         if (is_slack_direct && !legacy_name_adopt(log, tool, conversation)) {
             return false;
         }

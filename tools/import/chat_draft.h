@@ -16,7 +16,8 @@ struct chat_draft_member {
     uint32_t member; /* number in the log's senders */
     struct columba_id marker;
     bool has_marker;
-    bool is_named; /* in a list of members, not only as a sender or recipient */
+    bool is_outsider; /* not a member, whatever else the file says */
+    bool is_named;    /* in a list of members, not only as a sender or recipient */
 };
 
 struct chat_draft_created {

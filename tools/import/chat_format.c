@@ -2,12 +2,14 @@
 
 #include <stdlib.h>
 
+#include "tools/import/chat_presence.h"
 #include "tools/import/input.h"
 
 /* Telegram starts with a paragraph, and a spreadsheet may start with a title. */
 #define HEAD_BYTES (16u << 10)
+#define JSON_FILES "*.@(jsonl|ndjson|json)" INPUT_ROTATED
 
-enum format_id { JSONL, CSV, SLACK, TELEGRAM, WHATSAPP, IRC, UNKNOWN };
+enum format_id { JSONL, CSV, SLACK, TELEGRAM, WHATSAPP, IRC, JSON_TABLE, UNKNOWN };
 
 static const struct format {
     const char *name;
@@ -18,14 +20,16 @@ static const struct format {
     bool reads_all_files; /* in one call */
     bool has_attachments; /* which can have the same extension as the chat */
 } formats[] = {
-    [JSONL] = {"jsonl", "line", chat_jsonl_read, "*.@(jsonl|ndjson|json)", "", false, false},
+    [JSONL] = {"jsonl", "line", chat_jsonl_read, JSON_FILES, "", false, false},
     [CSV] = {"csv", "line", chat_csv_read, "*.@(csv|tsv|csv.[0-9]*)", "", true, false},
     [SLACK] = {"slack", "message", chat_slack_read, "*.json", "@(channels|dms|org_users).json",
                true, false},
     [TELEGRAM] = {"telegram", "message", chat_telegram_read, "*.json", "result.json", false, true},
     [WHATSAPP] = {"whatsapp", "line", chat_whatsapp_read, "*.txt", "@(_chat|*WhatsApp*).txt", false,
                   true},
-    [IRC] = {"irc", "line", chat_irc_read, "*.@(log|txt|weechatlog)", "", false, false},
+    [IRC] = {"irc", "line", chat_irc_read, "*.@(log|txt|weechatlog)" INPUT_ROTATED, "", false,
+             false},
+    [JSON_TABLE] = {"jsonl", "line", chat_json_table_read, JSON_FILES, "", true, false},
 };
 
 static enum format_id format_named(const char *name)
@@ -102,7 +106,18 @@ static enum format_id format_of_file(struct chat_reading *reading, const struct 
         return UNKNOWN;
     }
     head[size] = '\0';
-    return format_of_text(head);
+    return chat_json_table_recognises(head, reading->options) ? JSON_TABLE : format_of_text(head);
+}
+
+static bool is_json_table(struct chat_reading *reading)
+{
+    const struct input *input = reading->input;
+    for (size_t i = 0; i < input->count; i++) {
+        if (!input->is_collection || input_file_matches(&input->files[i], JSON_FILES)) {
+            return format_of_file(reading, &input->files[i]) == JSON_TABLE;
+        }
+    }
+    return false;
 }
 
 static enum format_id format_detect(struct chat_reading *reading)
@@ -111,7 +126,7 @@ static enum format_id format_detect(struct chat_reading *reading)
     const struct csv_options *csv = &reading->options->csv;
     enum format_id found = UNKNOWN;
     if (csv->columns || csv->header || csv->separator || csv->dialect) {
-        return CSV;
+        return is_json_table(reading) ? JSON_TABLE : CSV;
     }
     for (enum format_id id = WHATSAPP; input->is_collection && id >= SLACK; id--) {
         for (size_t i = 0; i < input->count; i++) {
@@ -154,6 +169,14 @@ static bool input_read(struct chat_reading *reading, struct input *input)
 {
     const char *name = reading->options->format;
     enum format_id id = name ? format_named(name) : format_detect(reading);
+    if (name && id == JSONL && is_json_table(reading)) {
+        id = JSON_TABLE;
+    }
+    if (input->skipped_others > 0 && id != UNKNOWN && !formats[id].has_attachments) {
+        chat_reading_note(reading,
+                          "%zu files are not named like chat logs and were skipped, such as %s",
+                          input->skipped_others, input->skipped_name);
+    }
     if (input->skipped_archives > 0) {
         chat_reading_note(
             reading, "%zu archives inside it were skipped: import each one that holds messages",
@@ -189,9 +212,14 @@ bool chat_format_read(struct chat_reading *reading)
         return chat_reading_fail(reading, "there is no format '%s'", options->format);
     }
     reading->input = &input;
+    reading->presence = json_object();
+    reading->claims = json_object();
     bool is_read = input_open(&input, options->path, options->input)
-                       ? input_read(reading, &input)
+                       ? input_read(reading, &input) && chat_presence_settle(reading)
                        : chat_reading_fail(reading, "%s", input.problem);
+    json_decref(reading->presence);
+    json_decref(reading->claims);
+    reading->presence = reading->claims = NULL;
     reading->input = NULL;
     reading->file = NULL;
     input_close(&input);

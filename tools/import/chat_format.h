@@ -3,7 +3,7 @@
  *
  *   jsonl     {"conversation", "sender", "ts_ms", "text" or "text_hex"} and, where wanted, "id",
  *             "type", "media_url", "members"; a line with "members" and no "sender" only names
- *             members
+ *             members. Other keys make it a table, which is read like csv
  *   csv       a messages table from a database or a spreadsheet
  *   slack     the export of a workspace or an organisation
  *   telegram  result.json of Telegram Desktop, of one chat or of all
@@ -26,10 +26,12 @@ bool chat_whatsapp_read(struct chat_reading *reading);
 bool chat_irc_read(struct chat_reading *reading);
 /* … and these all of reading->input. */
 bool chat_csv_read(struct chat_reading *reading);
+bool chat_json_table_read(struct chat_reading *reading);
 bool chat_slack_read(struct chat_reading *reading);
 
 /* Whether a line near the start of a file shows the format. */
 bool chat_csv_recognises(const char *line);
+bool chat_json_table_recognises(const char *line, const struct chat_log_options *options);
 bool chat_whatsapp_recognises(const char *line);
 bool chat_irc_recognises(const char *line);
 

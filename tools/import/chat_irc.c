@@ -8,10 +8,13 @@
  * the day is that of the last line that told one ("--- Day changed …"), of the file's name, or of
  * --date; a time that falls by half a day is of the day after. Joins, parts and other events are
  * left out, and so are colour codes. Lines that are not UTF-8 are taken for Windows-1252.
+ *
+ * If all hours are from 1 to 12 and the time falls within a day, the clock has twelve hours.
  */
 #include <ctype.h>
 #include <fnmatch.h>
 #include <inttypes.h>
+#include <limits.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -21,10 +24,14 @@
 #include "base/utf8.h"
 #include "tools/import/chat_format.h"
 #include "tools/import/chat_names.h"
+#include "tools/import/chat_presence.h"
 #include "tools/import/input.h"
 #include "tools/import/line_reader.h"
 
 #define DAY_SECONDS 86400
+#define HALF_DAY_SECONDS (DAY_SECONDS / 2)
+/* The end of summer time, or a bouncer's playback, sets the time back by less. */
+#define FALL_MAX_SECONDS 7200
 #define NICK_BYTES 128
 
 struct irc {
@@ -32,6 +39,8 @@ struct irc {
     char conversation[COLUMBA_NAME_MAX_BYTES + 1];
     struct chat_time day; /* year 0: not known yet */
     int last_second;
+    bool has_twelve_hours;
+    bool is_day_start; /* so 12:05 is just after midnight */
     int64_t last_ms;
     struct text_buffer converted;
     struct text_buffer legacy_text;
@@ -39,6 +48,7 @@ struct irc {
 
 struct irc_stamp {
     struct chat_time time; /* year 0 where it tells no date */
+    bool has_period;       /* AM or PM */
     bool has_zone;
     long offset_s;
 };
@@ -115,6 +125,17 @@ static const char *take_month_day(const struct irc *irc, const char *text,
     return text + 1;
 }
 
+static const char *take_period(const char *text, struct irc_stamp *stamp)
+{
+    const char *word = text + (*text == ' ');
+    const bool is_pm = strncasecmp(word, "pm", 2) == 0;
+    stamp->has_period = (is_pm || strncasecmp(word, "am", 2) == 0) && strchr("]) \t", word[2]);
+    if (stamp->has_period) {
+        stamp->time.second = stamp->time.second % HALF_DAY_SECONDS + (is_pm ? HALF_DAY_SECONDS : 0);
+    }
+    return stamp->has_period ? word + 2 : text;
+}
+
 /* The stamp; what follows it. NULL: there is none. */
 static const char *take_stamp(const struct irc *irc, const char *text, struct irc_stamp *out_stamp)
 {
@@ -133,6 +154,7 @@ static const char *take_stamp(const struct irc *irc, const char *text, struct ir
     if (!text) {
         return NULL;
     }
+    text = take_period(text, out_stamp);
     const char *zoned = *text && strchr("Z+-", *text) ? strptime(text, "%z", &zone) : NULL;
     out_stamp->has_zone = zoned != NULL;
     out_stamp->offset_s = zone.tm_gmtoff;
@@ -168,11 +190,13 @@ static bool take_long_date(const char *text, struct chat_time *out_day)
 static bool tells_day(struct irc *irc, const char *line)
 {
     static const char *const marks[] = {
-        "--- Log opened",         "--- Day changed", "--- Log closed", "**** BEGIN LOGGING AT",
-        "**** ENDING LOGGING AT", "Session Start:",  "Session Close:", "Session Time:"};
+        "--- Log opened",        "--- Day changed",        "--- Log closed",
+        "**** BEGIN LOGGING AT", "**** ENDING LOGGING AT", "Session Start:",
+        "Session Close:",        "Session Time:",          "Session Ident:"};
     for (size_t i = 0; i < sizeof(marks) / sizeof(marks[0]); i++) {
         if (strncmp(line, marks[i], strlen(marks[i])) == 0) {
             if (take_long_date(line, &irc->day)) {
+                irc->is_day_start = strstr(line, "Day changed") || strstr(line, "Session Time");
                 irc->last_second = 0;
             }
             return true;
@@ -192,17 +216,34 @@ static void next_day(struct chat_time *day)
     *day = (struct chat_time){parts.tm_year + 1900, parts.tm_mon + 1, parts.tm_mday, 0};
 }
 
+/* The first time, from the previous line's on, at which a clock of twelve hours shows this. */
+static int second_of_twelve_hours(struct irc *irc, int shown)
+{
+    int second = irc->last_second > 0 || irc->is_day_start ? shown % HALF_DAY_SECONDS : shown;
+    while (second < irc->last_second - FALL_MAX_SECONDS) {
+        second += HALF_DAY_SECONDS;
+    }
+    if (second >= DAY_SECONDS && irc->day.year > 0) {
+        next_day(&irc->day);
+    }
+    irc->is_day_start = true;
+    return second % DAY_SECONDS;
+}
+
 /* The time of a line. False: its day is not known. */
 static bool find_time(struct irc *irc, const struct irc_stamp *zoned, int64_t *out_ms)
 {
     const struct chat_time *stamp = &zoned->time;
+    int second = stamp->second;
     if (stamp->year > 0) {
         irc->day = *stamp;
+    } else if (irc->has_twelve_hours) {
+        second = second_of_twelve_hours(irc, second);
     } else if (stamp->second < irc->last_second - DAY_SECONDS / 2) {
         next_day(&irc->day);
     }
-    irc->last_second = stamp->second;
-    irc->day.second = stamp->second;
+    irc->last_second = second;
+    irc->day.second = second;
     if (irc->day.year <= 0 || !chat_time_ms(&irc->day, irc->last_ms, out_ms)) {
         return false;
     }
@@ -221,6 +262,9 @@ static bool take_nick(const char *text, size_t size, char *out_nick)
 {
     while (size > 0 && strchr("@+%&~! ", text[0])) {
         text++;
+        size--;
+    }
+    while (size > 0 && text[size - 1] == ' ') {
         size--;
     }
     if (size == 0 || size >= NICK_BYTES || memchr(text, ' ', size)) {
@@ -442,8 +486,9 @@ static bool take_line(struct irc *irc, uint64_t number, char *line, size_t size)
     while (size > 0 && line[size - 1] == '\r') {
         line[--size] = '\0';
     }
-    const char *text =
-        legacy_text_find(irc, line) ? as_utf8(irc, line, formatting_strip(line), number) : NULL;
+    const bool has_legacy_text = legacy_text_find(irc, line);
+    chat_line_strip_nul(line, size);
+    const char *text = has_legacy_text ? as_utf8(irc, line, formatting_strip(line), number) : NULL;
     if (!text) {
         return chat_reading_fail(irc->reading, "out of memory");
     }
@@ -501,6 +546,55 @@ static void keep_channel(char *name)
     }
 }
 
+/* A private chat has the other person's name, in everybody's logs. Folders that are named by
+ * numbers are one person's years and months. */
+static bool name_claim(const struct irc *irc)
+{
+    const struct input_file *file = irc->reading->file;
+    char folder[PATH_MAX];
+    size_t size = 0;
+    for (const char *at = file->path; at < input_file_name(file) && size + 1 < sizeof(folder);) {
+        const size_t part = strcspn(at, "/") + 1;
+        if (strspn(at, "0123456789-") + 1 < part) {
+            snprintf(folder + size, sizeof(folder) - size, "%.*s", (int)part, at);
+            size += strlen(folder + size);
+        }
+        at += part;
+    }
+    folder[size] = '\0';
+    return irc->conversation[0] == '#' || chat_name_claim(irc->reading, irc->conversation, folder);
+}
+
+/* Reads up to the first stamp that rules out a clock of twelve hours. False: failed (said). */
+static bool clock_survey(struct irc *irc)
+{
+    struct irc survey = {0};
+    struct irc_stamp stamp;
+    struct line_reader lines;
+    char *line;
+    size_t size;
+    bool is_possible = line_reader_open_file(&lines, irc->reading->file) == 0;
+    while (is_possible && line_reader_next(&lines, &line, &size) == LINE_OK) {
+        if (!tells_day(&survey, line) && take_stamp(&survey, line, &stamp)) {
+            const int hour = stamp.time.second / 3600;
+            is_possible = hour >= 1 && hour <= 12 && stamp.time.month == 0 && !stamp.has_period &&
+                          !stamp.has_zone;
+            irc->has_twelve_hours |= stamp.time.second < survey.last_second - FALL_MAX_SECONDS;
+            survey.last_second = stamp.time.second;
+        }
+    }
+    irc->has_twelve_hours &= is_possible;
+    if (lines.source.problem[0]) {
+        chat_reading_fail(irc->reading, "%s", lines.source.problem);
+    } else if (irc->has_twelve_hours) {
+        chat_reading_note(irc->reading,
+                          "the clock has twelve hours and no AM or PM: the lines keep "
+                          "their order, but their times may be half a day off");
+    }
+    line_reader_close(&lines);
+    return !irc->reading->log->has_failed;
+}
+
 /* The conversation and the day, as the file's name tells them. False: it tells no conversation
  * (said). */
 static bool begin(struct irc *irc)
@@ -525,7 +619,7 @@ bool chat_irc_read(struct chat_reading *reading)
 {
     struct irc irc = {.reading = reading};
     struct line_reader lines;
-    if (!begin(&irc)) {
+    if (!begin(&irc) || !name_claim(&irc) || !clock_survey(&irc)) {
         return false;
     }
     bool goes_on = line_reader_open_file(&lines, reading->file) == 0;

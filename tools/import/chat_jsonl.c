@@ -8,6 +8,7 @@
 
 #include "tools/import/chat_format.h"
 #include "tools/common/envelope.h"
+#include "tools/import/csv_table.h"
 #include "tools/import/line_reader.h"
 
 /* "encrypted" is what `history` tells besides; it follows from the key. */
@@ -258,6 +259,33 @@ static struct chat_heading heading_of(const json_t *object)
     return heading;
 }
 
+static bool is_known_key(const char *key)
+{
+    for (size_t i = 0; i < sizeof(known_keys) / sizeof(known_keys[0]); i++) {
+        if (strcmp(key, known_keys[i]) == 0) {
+            return true;
+        }
+    }
+    return false;
+}
+
+static bool is_deleted(json_t *object)
+{
+    const char *key;
+    const json_t *value;
+    json_object_foreach(object, key, value)
+    {
+        const bool is_set =
+            json_is_true(value) || json_number_value(value) != 0 || json_object_size(value) > 0;
+        const struct slice text =
+            json_is_string(value) ? slice_of_json(value) : slice_of_text(is_set ? "true" : "");
+        if (!is_known_key(key) && csv_key_marks_deleted(slice_of_text(key), text)) {
+            return true;
+        }
+    }
+    return false;
+}
+
 static void tell_unknown(struct chat_reading *reading, uint64_t line, json_t *object,
                          const struct chat_heading *heading)
 {
@@ -268,10 +296,7 @@ static void tell_unknown(struct chat_reading *reading, uint64_t line, json_t *ob
         bool is_known = (heading->kind && strcmp(key, "kind") == 0) ||
                         (heading->history && strcmp(key, "history") == 0) ||
                         (heading->title.size > 0 && strcmp(key, "title") == 0);
-        for (size_t i = 0; i < sizeof(known_keys) / sizeof(known_keys[0]); i++) {
-            is_known |= strcmp(key, known_keys[i]) == 0;
-        }
-        if (!is_known) {
+        if (!is_known && !is_known_key(key)) {
             char what[CHAT_LEFT_OUT_BYTES];
             snprintf(what, sizeof(what), "\"%s\"", key);
             chat_reading_leave_out(reading, line, what);
@@ -366,6 +391,10 @@ static bool take_object(struct chat_reading *reading, uint64_t line, json_t *obj
     }
     bool is_message = json_object_get(object, "sender") || json_object_get(object, "text") ||
                       json_object_get(object, "ts_ms") || !members;
+    if (is_message && is_deleted(object)) {
+        chat_reading_leave_out(reading, line, CSV_DELETED_ROW);
+        return true;
+    }
     return !is_message || take_message(reading, line, object, conversation);
 }
 

@@ -6,6 +6,7 @@
 #include <xxhash.h>
 
 #include "base/assert.h"
+#include "tools/dates/timestamp.h"
 #include "tools/import/chat_draft.h"
 #include "tools/common/envelope.h"
 
@@ -98,6 +99,36 @@ static void sort(struct chat_conversation *conversation)
     }
     qsort(conversation->messages, conversation->message_count, sizeof(struct chat_message),
           time_order);
+}
+
+/* 0: the id does not show an order. */
+static uint64_t row_rank(const struct chat_message *row)
+{
+    struct timestamp time;
+    const char *id = row->source_id ? row->source_id : "";
+    if (timestamp_of_uuid(slice_of_text(id), &time)) {
+        return (uint64_t)time.ms;
+    }
+    return id[strspn(id, "0123456789")] == '\0' ? strtoull(id, NULL, 10) : 0;
+}
+
+static int row_order(const void *left, const void *right)
+{
+    const struct chat_message *a = left;
+    const struct chat_message *b = right;
+    if (a->ts_ms != b->ts_ms || row_rank(a) == row_rank(b)) {
+        return time_order(a, b);
+    }
+    return row_rank(a) < row_rank(b) ? -1 : 1;
+}
+
+static void rows_order_by_id(struct chat_conversation *conversation)
+{
+    for (size_t row = 0; row < conversation->message_count; row++) {
+        conversation->messages[row].place = (uint32_t)row;
+    }
+    qsort(conversation->messages, conversation->message_count, sizeof(struct chat_message),
+          row_order);
 }
 
 static bool is_repeated(const struct chat_message *messages, size_t count,
@@ -233,6 +264,7 @@ struct member_place {
     uint32_t conversation;
     uint32_t member;
     bool is_named; /* as a member, not as a sender */
+    bool is_outsider;
     bool has_marker;
     struct columba_id marker;
 };
@@ -248,6 +280,9 @@ static int place_order(const void *left, const void *right)
         return a->member < b->member ? -1 : 1;
     }
     /* The one that says more first. */
+    if (a->is_outsider != b->is_outsider) {
+        return b->is_outsider - a->is_outsider;
+    }
     return (b->is_named + b->has_marker) - (a->is_named + a->has_marker);
 }
 
@@ -265,6 +300,7 @@ static size_t gather_members(const struct chat_reading *reading, struct member_p
         out_places[count++] = (struct member_place){.conversation = member->conversation,
                                                     .member = member->member,
                                                     .is_named = member->is_named,
+                                                    .is_outsider = member->is_outsider,
                                                     .has_marker = member->has_marker,
                                                     .marker = member->marker};
     }
@@ -283,12 +319,13 @@ static void place_members(struct chat_log *log, const struct member_place *place
         if (conversation->member_count++ == 0) {
             conversation->members = &log->members[used];
         }
-        log->members[used++] =
-            (struct chat_member){.name = log->senders.names[places[i].member],
-                                 .number = places[i].member,
-                                 .marker = places[i].marker,
-                                 .has_marker = places[i].has_marker,
-                                 .has_left = conversation->members_are_all && !places[i].is_named};
+        log->members[used++] = (struct chat_member){
+            .name = log->senders.names[places[i].member],
+            .number = places[i].member,
+            .marker = places[i].marker,
+            .has_marker = places[i].has_marker,
+            .has_left =
+                places[i].is_outsider || (conversation->members_are_all && !places[i].is_named)};
     }
 }
 
@@ -334,6 +371,7 @@ static void settings_add(struct chat_settings *settings, const struct chat_setti
     settings->kind = said->kind ? said->kind : settings->kind;
     settings->history = said->history ? said->history : settings->history;
     settings->title = said->title ? said->title : settings->title;
+    settings->is_name_guessed |= said->is_name_guessed;
 }
 
 bool chat_drafts_assemble(struct chat_reading *reading)
@@ -357,6 +395,7 @@ bool chat_drafts_assemble(struct chat_reading *reading)
         chat_reading_unordered(reading, log->conversations[i].unordered,
                                log->conversations[i].unordered_line);
         if (log->is_table) {
+            rows_order_by_id(&log->conversations[i]);
             drop_repeated_rows(reading, &log->conversations[i]);
         }
         if (!number_messages(reading, &log->conversations[i])) {
@@ -390,7 +429,8 @@ const char *chat_message_difference(const struct chat_message *expected,
     if (got->type != expected->type) {
         return "another type";
     }
-    if (strcmp(got->media_url, expected->media_url ? expected->media_url : "") != 0) {
+    if (strcmp(got->media_url, expected->media_url ? expected->media_url : "") != 0 &&
+        (got->media_url[0] || !expected->may_lack_url)) {
         return "another media URL";
     }
     struct columba_envelope envelope =

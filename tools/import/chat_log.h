@@ -15,7 +15,8 @@
  * ids. A message whose id is one of Columba's (from an export) keeps it.
  *
  * What is out of order within a conversation is sorted, and said: stable, so that equal times keep
- * the order of the file, and turned round where the whole conversation runs newest first.
+ * the order of the file, and turned round where the whole conversation runs newest first. Rows of
+ * a table with equal times are in the order of their ids, if those are numbers or TIMEUUIDs.
  *
  * A bad line is reported by its number and left out. A log that exceeds options->memory_bytes is
  * sorted on disk, and the struct holds one part of it at a time: see chat_log_next.
@@ -65,6 +66,7 @@ struct chat_message {
     bool is_stored;          /* with the same content, so it is not sent again */
     bool has_stored_columns; /* chat_columns.h */
     bool is_ciphertext;      /* the source system encrypted it */
+    bool may_lack_url;       /* where 0.2.0 stored it, which counts as equal */
     bool lacks_parent;       /* source_reply_to is not in the file */
 };
 
@@ -74,7 +76,7 @@ struct chat_member {
     /* Where an export says it: what the member had read, zero for nothing. Else everything. */
     struct columba_id marker;
     bool has_marker;
-    bool has_left; /* has written, and is not among the members, of whom the file names all */
+    bool has_left; /* has written, but is not a member */
 };
 
 /* What a file says of a conversation itself. 0, NULL: not said. */
@@ -82,6 +84,7 @@ struct chat_settings {
     enum columba_kind kind;
     enum columba_history_from history;
     const char *title;
+    bool is_name_guessed; /* another chat can have it too */
 };
 
 struct chat_conversation {
@@ -94,6 +97,8 @@ struct chat_conversation {
     bool members_are_all;   /* that the file names: who else has written has left */
     uint64_t created_at_ms; /* 0: not said */
     struct chat_settings settings;
+    bool exists; /* in the cluster; chat_align sets this and the next */
+    bool has_stored_message;
     size_t unordered; /* messages that stood after a later one */
     uint64_t unordered_line;
     /* If it spans several parts: the id times that this part covers. 0: no bound. */
@@ -140,6 +145,7 @@ struct csv_options {
     char *header;   /* column names, separated by commas */
     char *dialect;
     char *time_format;
+    char *nulls; /* separated by commas */
     char separator;
     enum csv_content content;
 };

@@ -11,6 +11,7 @@
 
 #include "base/assert.h"
 #include "base/utf8.h"
+#include "tools/import/input.h"
 
 #define DAY_SECONDS 86400
 
@@ -111,6 +112,11 @@ static void name_of_part(struct slice part, char *out_name)
                                           ".zip", ".txt", ".log", ".weechatlog", ".json"};
     char name[COLUMBA_NAME_MAX_BYTES + 1];
     snprintf(name, sizeof(name), "%.*s", (int)part.size, (const char *)part.data);
+    for (char *dot = strchr(name, '.'); dot; dot = strchr(dot + 1, '.')) {
+        if (fnmatch(".@(log|txt|weechatlog)" INPUT_ROTATED "?(.gz)", dot, FNM_EXTMATCH) == 0) {
+            dot[1 + strcspn(dot + 1, ".-")] = '\0';
+        }
+    }
     for (size_t i = 0; i < sizeof(endings) / sizeof(endings[0]); i++) {
         size_t size = strlen(name);
         size_t ending = strlen(endings[i]);

@@ -125,7 +125,8 @@ static bool check_csv(struct chat_options *options)
         if (!check_value(
                 tool, "--column", *column, csv_mapping_field(*column) != FIELD_COUNT,
                 "FIELD=NAME, where FIELD is conversation_id, message_id, sender_id, recipient_id, "
-                "message_type, content, media_url, is_encrypted, status, created_at or reply_to")) {
+                "message_type, content, media_url, is_encrypted, status, created_at, reply_to, "
+                "is_deleted, deleted_at or time_of_day")) {
             return false;
         }
     }
@@ -135,7 +136,7 @@ static bool check_csv(struct chat_options *options)
                        "one ASCII character, or tab") &&
            check_value(tool, "--dialect", csv->dialect,
                        csv->dialect && csv_dialect_of_name(csv->dialect) != CSV_DIALECT_COUNT,
-                       "standard, cqlsh, cqlsh-old, dsbulk or postgres-text") &&
+                       "standard, cqlsh, cqlsh-old, dsbulk, postgres-text, mysql or plain") &&
            check_value(tool, "--content-encoding", options->content_encoding,
                        csv->content != CSV_CONTENT_UNSET, "text, hex or base64");
 }
@@ -198,7 +199,7 @@ bool chat_options_read(struct chat_options *options, struct tool *tool, const ch
     progress_begin("reading and sorting", 0);
     bool is_read = chat_log_read(log, &how);
     progress_end();
-    options->makes_names = log->format && strcmp(log->format, "jsonl") != 0;
+    options->makes_names = log->format && (strcmp(log->format, "jsonl") != 0 || log->is_table);
     if (options->bad_lines > CHAT_PROBLEMS_SHOWN) {
         tool_say(tool, "%s: … %" PRIu64 " more bad lines", path,
                  options->bad_lines - CHAT_PROBLEMS_SHOWN);
@@ -241,4 +242,5 @@ void chat_options_clear(struct chat_options *options)
     free(options->csv.header);
     free(options->csv.dialect);
     free(options->csv.time_format);
+    free(options->csv.nulls);
 }

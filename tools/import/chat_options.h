@@ -56,9 +56,14 @@ struct chat_options {
     {"separator", 0, POPT_ARG_STRING, &(options)->separator, 0, \
      "csv: field separator, or tab (default: detected)", "CHAR"}, \
     {"dialect", 0, POPT_ARG_STRING, &(options)->csv.dialect, 0, \
-     "csv: standard, cqlsh, cqlsh-old, dsbulk or postgres-text (default: detected)", "NAME"}, \
+     "csv: standard, cqlsh, cqlsh-old, dsbulk, postgres-text, mysql or plain (default: " \
+     "detected)", "NAME"}, \
+    {"null", 0, POPT_ARG_STRING, &(options)->csv.nulls, 0, \
+     "csv: words that mean no value, except in the content (default: NULL, NA, None and the " \
+     "like)", "WORD,..."}, \
     {"time-format", 0, POPT_ARG_STRING, &(options)->csv.time_format, 0, \
-     "csv: strptime pattern of created_at (default: detected)", "PATTERN"}, \
+     "csv: strptime pattern of created_at, or what its numbers count: unix, dotnet, filetime or " \
+     "apple (default: detected)", "PATTERN"}, \
     {"content-encoding", 0, POPT_ARG_STRING, &(options)->content_encoding, 0, \
      "csv: text (default), or hex or base64 for a binary content column", "NAME"}, \
     {"sort-memory", 0, POPT_ARG_STRING, &(options)->memory, 0, \

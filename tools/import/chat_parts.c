@@ -81,7 +81,8 @@ static bool outline_add(struct chat_reading *outline, struct name_index *seen, c
     char key[COLUMBA_NAME_MAX_BYTES + 2];
     uint32_t known = seen->count;
     uint32_t number;
-    key[0] = (char)('0' + record->member.is_named + record->member.has_marker);
+    key[0] = (char)('0' + record->member.is_named + record->member.has_marker +
+                    4 * record->member.is_outsider);
     memcpy(key + 1, record->user, strlen(record->user) + 1);
     if (!name_index_add(seen, key, &number)) {
         return chat_reading_fail(outline, "out of memory");

@@ -217,6 +217,7 @@ static bool entry_add(struct chat_reading *reading, const char *conversation,
     message.retention_s = entry->retention_s;
     message.has_foreign_id = entry->id.size > 0 && !message.has_own_id;
     message.is_ciphertext = entry->is_ciphertext;
+    message.may_lack_url = entry->may_lack_url;
     reading->log->has_replies |= message.source_reply_to != NULL;
     reading->log->total_messages++;
     return chat_draft_add(reading, conversation, &message) && spool_if_full(reading);
@@ -291,6 +292,33 @@ bool chat_reading_recipient(struct chat_reading *reading, struct slice conversat
                             struct slice recipient, uint64_t line)
 {
     return member_take(reading, conversation, recipient, (struct chat_draft_member){0}, line);
+}
+
+bool chat_reading_outsider(struct chat_reading *reading, struct slice conversation,
+                           struct slice sender)
+{
+    return member_take(reading, conversation, sender,
+                       (struct chat_draft_member){.is_outsider = true}, 0);
+}
+
+bool chat_reading_guessed_name(struct chat_reading *reading, struct slice conversation)
+{
+    char name[COLUMBA_NAME_MAX_BYTES + 1];
+    const struct chat_draft_created draft = {.settings.is_name_guessed = true};
+    return !take_name(reading, 0, "conversation", conversation, name) ||
+           (chat_draft_add_created(reading, name, draft) && spool_if_full(reading));
+}
+
+size_t chat_line_strip_nul(char *line, size_t size)
+{
+    const size_t first = strlen(line);
+    size_t kept = first;
+    for (size_t i = first; i < size; i++) {
+        line[kept] = line[i];
+        kept += line[kept] != '\0';
+    }
+    line[kept] = '\0';
+    return kept - first;
 }
 
 bool chat_reading_created(struct chat_reading *reading, struct slice conversation,

@@ -31,6 +31,7 @@ struct chat_entry {
     int64_t ts_ms;
     uint8_t type; /* 0: text */
     bool is_ciphertext;
+    bool may_lack_url;   /* as in struct chat_message */
     bool may_be_seconds; /* ts_ms is a number that somebody's script wrote */
     uint32_t retention_s;
     uint64_t line;
@@ -65,6 +66,8 @@ struct chat_reading {
     const struct input *input;
     const struct input_file *file; /* that is being read; may be NULL */
     struct chat_spool *spool;      /* NULL while everything fits in memory */
+    json_t *presence;              /* conversation: {user: whether a member} (chat_presence.h) */
+    json_t *claims;                /* conversation: the source that has this name */
     struct chat_draft *drafts;
     size_t draft_count;
     size_t draft_capacity;
@@ -93,6 +96,14 @@ bool chat_reading_member(struct chat_reading *reading, struct slice conversation
 /* A member who, unlike the first named one, does not become the owner. False: no memory. */
 bool chat_reading_recipient(struct chat_reading *reading, struct slice conversation,
                             struct slice recipient, uint64_t line);
+/* A sender who is not a member. False: no memory. */
+bool chat_reading_outsider(struct chat_reading *reading, struct slice conversation,
+                           struct slice sender);
+/* Another chat can have this conversation's name too. False: no memory. */
+bool chat_reading_guessed_name(struct chat_reading *reading, struct slice conversation);
+/* Removes the NUL bytes, which phones and crashes leave in text files, from a line that is followed
+ * by one. Returns how many bytes came after the first. */
+size_t chat_line_strip_nul(char *line, size_t size);
 /* False: no memory. */
 bool chat_reading_created(struct chat_reading *reading, struct slice conversation,
                           const struct chat_heading *heading, uint64_t line);

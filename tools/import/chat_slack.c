@@ -12,6 +12,8 @@
  * between two users go to their direct conversation. People are called by their user name, which
  * is theirs alone. Messages with a subtype of Slack's own are of type system. Those of a thread
  * are replies to its first. A single day's file is taken too.
+ *
+ * A channel's members are exactly those in its list. Without a list, see chat_presence.h.
  */
 #include <ctype.h>
 #include <fnmatch.h>
@@ -23,6 +25,7 @@
 
 #include "tools/import/chat_format.h"
 #include "tools/import/chat_names.h"
+#include "tools/import/chat_presence.h"
 #include "tools/import/input.h"
 #include "tools/import/json_walk.h"
 #include "tools/import/slack_text.h"
@@ -36,6 +39,8 @@ struct slack {
     struct chat_reading *reading;
     json_t *names;    /* id: name, of users and channels */
     json_t *channels; /* path of the folder: conversation */
+    json_t *listed;   /* conversations that have a list of members */
+    bool has_guests;  /* senders from another workspace */
     char conversation[NAME_BYTES];
     uint64_t number; /* of the message in the whole */
 };
@@ -175,8 +180,10 @@ static bool take_members(struct slack *slack, json_t *channel)
     const json_t *member;
     size_t i;
     bool is_good = name_channel(slack, channel);
-    if (direct_name(slack, channel,
-                    (char[NAME_BYTES]){""})) { /* a bot that wrote there is no member */
+    if (json_is_array(members)) {
+        if (json_object_set_new_nocheck(slack->listed, slack->conversation, json_true()) != 0) {
+            return chat_reading_fail(slack->reading, "out of memory");
+        }
         is_good = chat_reading_created(slack->reading, slice_of_text(slack->conversation),
                                        &(struct chat_heading){.members_are_all = true}, 0);
     }
@@ -194,18 +201,53 @@ static bool take_members(struct slack *slack, json_t *channel)
 /* ---- messages ----------------------------------------------------------------------------------
  */
 
-static void sender_of(const struct slack *slack, const json_t *message, char *out_name)
+/* A user of another workspace is in no list of users. Without any list, all keep their ids. */
+static bool guest_name(struct slack *slack, const json_t *message, char *out_name)
+{
+    const char *name = text_of(json_object_get(message, "user_profile"), "name");
+    if (!name[0] || json_object_size(slack->names) == 0 ||
+        json_object_get(slack->names, text_of(message, "user"))) {
+        return false;
+    }
+    chat_name_clean(slice_of_text(name), out_name);
+    if (!slack->has_guests) {
+        chat_reading_note(slack->reading,
+                          "senders from other workspaces, such as %s, have their profile's name, "
+                          "which one of your users may have too; it makes nobody a member",
+                          out_name);
+    }
+    slack->has_guests = true;
+    return true;
+}
+
+/* Bots and guests choose their names, which therefore prove nothing. */
+static enum chat_presence sender_of(struct slack *slack, const json_t *message, char *out_name)
 {
     const char *user = text_of(message, "user");
     const char *name = text_of(message, "username");
     user = user[0] ? user : text_of(json_object_get(message, "comment"), "user");
+    if (guest_name(slack, message, out_name)) {
+        return PRESENCE_UNCERTAIN;
+    }
     if (user[0]) {
         user_name(slack, user, out_name);
-        return;
+        return PRESENCE_WRITES;
     }
     name = name[0] ? name : text_of(json_object_get(message, "bot_profile"), "name");
     name = name[0] ? name : text_of(message, "bot_id");
     chat_name_clean(slice_of_text(name[0] ? name : "slack"), out_name);
+    return PRESENCE_UNCERTAIN;
+}
+
+static bool presence_note(struct slack *slack, const char *sender, enum chat_presence presence,
+                          const char *subtype)
+{
+    const bool leaves =
+        strcmp(subtype, "channel_leave") == 0 || strcmp(subtype, "group_leave") == 0;
+    return json_object_get(slack->listed, slack->conversation) ||
+           (chat_presence_note(slack->reading, slack->conversation, sender, presence) &&
+            (!leaves ||
+             chat_presence_note(slack->reading, slack->conversation, sender, PRESENCE_LEAVES)));
 }
 
 /* Seconds and microseconds; the whole is unique in its channel. */
@@ -285,7 +327,8 @@ static bool take_message(struct slack *slack, json_t *message)
         free(text);
         return chat_reading_fail(reading, "out of memory");
     }
-    sender_of(slack, message, sender);
+    const enum chat_presence presence = sender_of(slack, message, sender);
+    const uint64_t taken = reading->log->total_messages;
     take_file(slack, message, &entry);
     if (json_object_get(message, "reactions")) {
         chat_reading_leave_out(reading, entry.line, "\"reactions\"");
@@ -296,7 +339,9 @@ static bool take_message(struct slack *slack, json_t *message)
     entry.legacy_text = slice_of_text(legacy_text);
     entry.id = slice_of_text(ts);
     entry.reply_to = slice_of_text(strcmp(thread, ts) != 0 ? thread : "");
-    bool goes_on = chat_reading_take(reading, &entry);
+    bool goes_on =
+        chat_reading_take(reading, &entry) &&
+        (reading->log->total_messages == taken || presence_note(slack, sender, presence, subtype));
     free(text);
     free(legacy_text);
     return goes_on;
@@ -354,7 +399,10 @@ static void tell_other_files(struct chat_reading *reading)
 
 bool chat_slack_read(struct chat_reading *reading)
 {
-    struct slack slack = {.reading = reading, .names = json_object(), .channels = json_object()};
+    struct slack slack = {.reading = reading,
+                          .names = json_object(),
+                          .channels = json_object(),
+                          .listed = json_object()};
     bool is_read;
     if (reading->input->is_collection) {
         tell_other_files(reading);
@@ -371,5 +419,6 @@ bool chat_slack_read(struct chat_reading *reading)
     }
     json_decref(slack.names);
     json_decref(slack.channels);
+    json_decref(slack.listed);
     return is_read;
 }

@@ -18,6 +18,7 @@
 
 #include "tools/import/chat_format.h"
 #include "tools/import/chat_names.h"
+#include "tools/import/chat_presence.h"
 #include "tools/import/json_walk.h"
 
 #define NAME_BYTES (COLUMBA_NAME_MAX_BYTES + 1)
@@ -33,6 +34,7 @@ struct telegram {
     int64_t last_ms; /* of the message before, in this chat */
     char *text;      /* of one message, put together */
     size_t text_bytes;
+    json_t *senders; /* of this chat, by the name without id: {name with id: true} */
 };
 
 /* "Ann (user7)", or the one of the two that there is. */
@@ -198,6 +200,41 @@ static void sender_of(const json_t *message, bool is_service, char *out_name)
                  json_is_integer(id) ? number : text_of(message, key), out_name);
 }
 
+/* Service messages name members without their ids. So all of one name leave, and none of several
+ * returns. */
+static bool namesakes_note(struct telegram *telegram, const char *name, enum chat_presence presence)
+{
+    json_t *namesakes = json_object_get(telegram->senders, name ? name : "");
+    const char *user;
+    const json_t *unused;
+    json_object_foreach(namesakes, user, unused)
+    {
+        if ((presence == PRESENCE_LEAVES || json_object_size(namesakes) == 1) &&
+            !chat_presence_note(telegram->reading, telegram->chat, user, presence)) {
+            return false;
+        }
+    }
+    return true;
+}
+
+static bool presence_note(struct telegram *telegram, const json_t *message, const char *name,
+                          const char *sender)
+{
+    const json_t *members = json_object_get(message, "members");
+    const bool leaves = strcmp(text_of(message, "action"), "remove_members") == 0;
+    const bool returns = strcmp(text_of(message, "action"), "invite_members") == 0;
+    if (json_object_set_new_nocheck(json_child(telegram->senders, name), sender, json_true()) !=
+        0) {
+        return chat_reading_fail(telegram->reading, "out of memory");
+    }
+    bool is_noted = chat_presence_note(telegram->reading, telegram->chat, sender, PRESENCE_WRITES);
+    for (size_t i = 0; is_noted && (leaves || returns) && i < json_array_size(members); i++) {
+        is_noted = namesakes_note(telegram, json_string_value(json_array_get(members, i)),
+                                  leaves ? PRESENCE_LEAVES : PRESENCE_RETURNS);
+    }
+    return is_noted;
+}
+
 /* False: no memory. */
 static bool take_message(struct telegram *telegram, const json_t *message)
 {
@@ -235,9 +272,14 @@ static bool take_message(struct telegram *telegram, const json_t *message)
     entry.reply_to = parent_of(message, parent, sizeof(parent));
     entry.type = is_service ? COLUMBA_TYPE_SYSTEM : media_type(message, &file);
     /* "(File not included. …)" stands where the export was made without media. */
-    entry.media_url = slice_of_text(file[0] == '(' ? "" : file);
+    entry.may_lack_url = file[0] == '(';
+    entry.media_url = slice_of_text(entry.may_lack_url ? text_of(message, "file_name") : file);
     tell_left_out(telegram, message);
-    return chat_reading_take(reading, &entry);
+    const uint64_t taken = reading->log->total_messages;
+    return chat_reading_take(reading, &entry) &&
+           (reading->log->total_messages == taken ||
+            presence_note(telegram, message, text_of(message, is_service ? "actor" : "from"),
+                          sender));
 }
 
 /* ---- the document ------------------------------------------------------------------------------
@@ -247,6 +289,7 @@ static bool take_messages(struct telegram *telegram)
 {
     bool is_first = true;
     telegram->last_ms = 0;
+    json_object_clear(telegram->senders);
     if (!json_walk_take(&telegram->walk, '[')) {
         return false;
     }
@@ -296,6 +339,17 @@ static void name_chat(struct telegram *telegram, const struct heading *heading, 
     name_with_id(name[0] || id[0] ? name : "telegram", id, telegram->chat);
 }
 
+/* A private chat has the other side's name and id, in everybody's export. */
+static bool chat_read(struct telegram *telegram, const struct heading *heading)
+{
+    const uint64_t taken = telegram->reading->log->total_messages;
+    const bool is_private = strcmp(heading->type, "personal_chat") == 0 ||
+                            strcmp(heading->type, "bot_chat") == 0 || !heading->id[0];
+    return take_messages(telegram) &&
+           (!is_private || telegram->reading->log->total_messages == taken ||
+            chat_name_claim_for_file(telegram->reading, telegram->chat));
+}
+
 static bool take_member(struct telegram *telegram, const char *key, struct heading *heading)
 {
     json_t *value = json_walk_value(&telegram->walk);
@@ -325,7 +379,7 @@ static bool take_object(struct telegram *telegram, unsigned depth)
         const char *name = json_string_value(key);
         if (strcmp(name, "messages") == 0) {
             name_chat(telegram, &heading, depth > 0);
-            is_good = take_messages(telegram);
+            is_good = chat_read(telegram, &heading);
         } else if (depth == 0 && (strcmp(name, "chats") == 0 || strcmp(name, "left_chats") == 0)) {
             is_good = take_object(telegram, depth + 1);
         } else if (depth == 1 && strcmp(name, "list") == 0) {
@@ -345,6 +399,7 @@ bool chat_telegram_read(struct chat_reading *reading)
         return chat_reading_fail(reading, "out of memory");
     }
     telegram->reading = reading;
+    telegram->senders = json_object();
     bool is_read = json_walk_open(&telegram->walk, reading->file) && take_object(telegram, 0);
     if (telegram->walk.has_failed) {
         chat_reading_fail(reading, "%s", telegram->walk.source.problem);
@@ -352,6 +407,7 @@ bool chat_telegram_read(struct chat_reading *reading)
         is_read = chat_reading_fail(reading, "not a Telegram export: it has no \"messages\"");
     }
     json_walk_close(&telegram->walk);
+    json_decref(telegram->senders);
     free(telegram->text);
     free(telegram);
     return is_read;

@@ -8,6 +8,9 @@
  * The file is read twice: first for the order of day and month, then for its messages. A line
  * without "name:" is one of WhatsApp's own, and left out; so is one whose colon stands within
  * quotation marks, and on iOS a notice in the name of the chat or of the member that it is about.
+ *
+ * A pasted line can look exactly like a message, so one that is older than a line above it does not
+ * make its sender a member.
  */
 #include <ctype.h>
 #include <fnmatch.h>
@@ -18,6 +21,7 @@
 #include "base/utf8.h"
 #include "tools/import/chat_format.h"
 #include "tools/import/chat_names.h"
+#include "tools/import/chat_presence.h"
 #include "tools/import/line_reader.h"
 
 #define NAME_BYTES (COLUMBA_NAME_MAX_BYTES + 1)
@@ -34,11 +38,12 @@ struct whatsapp_head {
     struct written_date date;
     enum whatsapp_style style;
     bool may_be_notice; /* of iOS, and no medium */
+    bool may_be_pasted;
     uint64_t line;
     const char *text; /* the whole behind the stamp */
     size_t name_end;  /* of the sender in the text; 0: nobody's */
     size_t body;
-    size_t legacy_end; /* where 0.1.0 ends the text, at a pasted stamp; 0: at its end */
+    size_t legacy_end; /* where 0.1.0 ends the text, at a pasted stamp or a NUL; 0: at its end */
 };
 
 struct whatsapp {
@@ -50,8 +55,10 @@ struct whatsapp {
     struct whatsapp_head head;      /* the last one */
     struct text_buffer text;        /* of its message, so far */
     struct text_buffer converted;
-    int64_t last_ms;    /* of the last one that was handed over */
-    bool is_in_message; /* a line without a stamp belongs to the last one */
+    int64_t last_ms; /* of the last one that was handed over */
+    int64_t newest_ms;
+    size_t after_nul_bytes; /* of the current line */
+    bool is_in_message;     /* a line without a stamp belongs to the last one */
     bool is_at_end;
     bool has_crlf;
     bool follows_bare_lf; /* iOS ends messages with CRLF, and lines within them with LF */
@@ -235,8 +242,85 @@ static bool is_about(const char *body, const char *sender)
 static bool is_own(const struct whatsapp *chat, const char *sender)
 {
     const struct whatsapp_head *head = &chat->head;
-    return head->name_end == 0 || (is_notice(head) && (strcmp(sender, chat->notice_sender) == 0 ||
-                                                       is_about(head->text + head->body, sender)));
+    const char *body = head->text + head->body;
+    /* A chat of two has the other person's name. Each option of a poll is marked. */
+    const bool is_of_chat =
+        strcmp(sender, chat->notice_sender) == 0 && !strstr(body, "\n" OWN_MARK);
+    return head->name_end == 0 || (is_notice(head) && (is_of_chat || is_about(body, sender)));
+}
+
+/* "Ann", or "Ann, Ben and Cy". */
+static bool names_note(struct whatsapp *chat, char *names, enum chat_presence presence)
+{
+    bool is_noted = true;
+    while (is_noted && names) {
+        is_noted = chat_presence_note(chat->reading, chat->conversation, names, presence);
+        char *comma = strstr(names, ", ");
+        char *end = comma ? comma : strstr(names, " and ");
+        if (!end) {
+            break;
+        }
+        *end = '\0';
+        is_noted =
+            is_noted && chat_presence_note(chat->reading, chat->conversation, names, presence);
+        names = end + strlen(comma ? ", " : " and ");
+        names += strncmp(names, "and ", strlen("and ")) == 0 ? strlen("and ") : 0;
+    }
+    return is_noted;
+}
+
+/* Notes who leaves or returns by one of WhatsApp's own lines. */
+static bool notice_read(struct whatsapp *chat, const char *text)
+{
+    static const struct {
+        const char *before; /* the names; "": they come first */
+        const char *after;
+        enum chat_presence presence;
+    } forms[] = {{"", " left", PRESENCE_LEAVES},
+                 {"", " was removed", PRESENCE_LEAVES},
+                 {" removed ", "", PRESENCE_LEAVES},
+                 {" added ", "", PRESENCE_RETURNS},
+                 {"", " joined using ", PRESENCE_RETURNS},
+                 {"", " hat die Gruppe verlassen", PRESENCE_LEAVES},
+                 {" hat ", " entfernt", PRESENCE_LEAVES},
+                 {"Du hast ", " entfernt", PRESENCE_LEAVES},
+                 {"", " salió", PRESENCE_LEAVES},
+                 {" eliminó a ", "", PRESENCE_LEAVES},
+                 {"Eliminaste a ", "", PRESENCE_LEAVES},
+                 {"", " saiu", PRESENCE_LEAVES},
+                 {" removeu ", "", PRESENCE_LEAVES}};
+    char notice[NAME_BYTES];
+    chat_name_clean(slice_of(text, strcspn(text, "\n")), notice);
+    for (size_t i = 0; i < sizeof(forms) / sizeof(forms[0]); i++) {
+        char *names = strstr(notice, forms[i].before);
+        if (!names) {
+            continue;
+        }
+        names += strlen(forms[i].before);
+        char *end = forms[i].after[0] ? strstr(names, forms[i].after) : names + strlen(names);
+        if (end && end > names && !is_quoted(notice, names)) {
+            *end = '\0';
+            /* A final period may belong to the name, or to the sentence. */
+            const bool is_noted =
+                chat_presence_note(chat->reading, chat->conversation, names, forms[i].presence);
+            end[end[-1] == '.' ? -1 : 0] = '\0';
+            return is_noted && names_note(chat, names, forms[i].presence);
+        }
+    }
+    return true;
+}
+
+static bool entry_take(struct whatsapp *chat, const struct chat_entry *entry)
+{
+    struct chat_reading *reading = chat->reading;
+    const uint64_t taken = reading->log->total_messages;
+    if (!chat_reading_take(reading, entry) || reading->log->total_messages == taken) {
+        return !reading->log->has_failed;
+    }
+    const bool is_uncertain = chat->head.may_be_pasted || entry->ts_ms < chat->newest_ms;
+    chat->newest_ms = is_uncertain ? chat->newest_ms : entry->ts_ms;
+    return chat_presence_note(reading, chat->conversation, (const char *)entry->sender.data,
+                              is_uncertain ? PRESENCE_UNCERTAIN : PRESENCE_WRITES);
 }
 
 /* Ends the current message, if there is one. False: failed (said). */
@@ -255,7 +339,7 @@ static bool hand_over(struct whatsapp *chat)
     chat_name_clean(slice_of(head->text, head->name_end), sender);
     if (is_own(chat, sender)) {
         chat_reading_leave_out(reading, head->line, "a WhatsApp system line");
-        return true;
+        return notice_read(chat, head->text + head->body);
     }
     if (!date_resolve(&head->date, chat->order, chat->dates.now_s, &local_s)) {
         chat_reading_bad(reading, head->line, "invalid date");
@@ -274,7 +358,7 @@ static bool hand_over(struct whatsapp *chat)
         entry.type = chat_type_of_file(file);
         entry.media_url = slice_of_text(file);
     }
-    return chat_reading_take(reading, &entry);
+    return entry_take(chat, &entry);
 }
 
 /* ---- lines -------------------------------------------------------------------------------------
@@ -288,13 +372,19 @@ static bool has_other_form(const struct whatsapp *chat, const struct whatsapp_he
            (head->name_end == 0 && head->date.separator != last->separator);
 }
 
+/* Android copies messages to the clipboard with the stamps of iOS. */
+static bool has_other_style(const struct whatsapp *chat, const struct whatsapp_head *head)
+{
+    return head->style != chat->head.style || has_other_form(chat, head);
+}
+
 /* Whether somebody typed or pasted this stamp into the current message. */
 static bool is_typed(const struct whatsapp *chat, const struct whatsapp_head *head)
 {
     const struct written_date *last = &chat->head.date;
     int64_t last_s;
     int64_t this_s;
-    if (has_other_form(chat, head)) {
+    if (has_other_style(chat, head)) {
         return true;
     }
     return chat->follows_bare_lf && chat->head.style == STYLE_IOS &&
@@ -322,6 +412,16 @@ static bool text_add(struct whatsapp *chat, const char *text)
            chat_reading_fail(chat->reading, "out of memory");
 }
 
+static bool line_add(struct whatsapp *chat, const char *line)
+{
+    const bool is_added = text_add(chat, line);
+    if (chat->after_nul_bytes > 0 && chat->head.legacy_end == 0 &&
+        chat->text.size >= chat->head.body + chat->after_nul_bytes) {
+        chat->head.legacy_end = chat->text.size - chat->after_nul_bytes;
+    }
+    return is_added;
+}
+
 static bool message_begin(struct whatsapp *chat, const struct whatsapp_head *head)
 {
     bool is_first = !chat->head.style;
@@ -334,7 +434,8 @@ static bool message_begin(struct whatsapp *chat, const struct whatsapp_head *hea
     chat->head = *head;
     chat->is_in_message = true;
     chat->text.size = 0;
-    return text_add(chat, head->text);
+    chat->head.may_be_pasted = chat->follows_bare_lf && head->style == STYLE_IOS;
+    return line_add(chat, head->text);
 }
 
 static bool take_line(struct whatsapp *chat, uint64_t number, const char *line)
@@ -344,7 +445,7 @@ static bool take_line(struct whatsapp *chat, uint64_t number, const char *line)
     if (result == DATE_PARSED && !(chat->is_in_message && is_typed(chat, &head))) {
         return message_begin(chat, &head);
     }
-    if (result == DATE_PARSED && head.name_end > 0 && has_other_form(chat, &head) &&
+    if (result == DATE_PARSED && head.name_end > 0 && has_other_style(chat, &head) &&
         !chat->has_mixed_forms) {
         chat->has_mixed_forms = true;
         chat_reading_note(chat->reading,
@@ -357,7 +458,7 @@ static bool take_line(struct whatsapp *chat, uint64_t number, const char *line)
     }
     bool may_begin_message = !line || (result == DATE_UNKNOWN_WORD && head.name_end > 0);
     if (chat->is_in_message && !may_begin_message) {
-        return text_add(chat, "\n") && text_add(chat, line);
+        return text_add(chat, "\n") && line_add(chat, line);
     }
     bool goes_on = hand_over(chat);
     if (!line || *skip_marks(line) != '\0') {
@@ -395,6 +496,7 @@ static bool read_lines(struct whatsapp *chat,
         if (ends_with_cr) {
             line[size - 1] = '\0';
         }
+        chat->after_nul_bytes = line ? chat_line_strip_nul(line, size) : 0;
         goes_on = (result == LINE_OK || result == LINE_TOO_LONG) &&
                   visit(chat, lines.number, line ? line_decode(chat, lines.number, line) : NULL);
         chat->has_crlf |= ends_with_cr;
@@ -412,11 +514,14 @@ bool chat_whatsapp_read(struct chat_reading *reading)
     struct whatsapp chat = {.reading = reading,
                             .dates = {.now_s = (int64_t)(reading->options->now_ms / 1000)},
                             .order = reading->options->date_order};
+    const uint64_t taken = reading->log->total_messages;
     bool is_read = (chat.order || (read_lines(&chat, survey_line) &&
                                    chat_reading_date_order(reading, &chat.dates, &chat.order))) &&
                    read_lines(&chat, take_line);
     chat.is_at_end = true;
-    is_read = is_read && hand_over(&chat);
+    is_read = is_read && hand_over(&chat) &&
+              (reading->log->total_messages == taken ||
+               chat_name_claim_for_file(reading, chat.conversation));
     reading->has_local_times = true;
     free(chat.text.bytes);
     free(chat.converted.bytes);

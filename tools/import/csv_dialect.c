@@ -2,7 +2,7 @@
  * Detects how a CSV file escapes text. The dialects differ in backslashes, so the rows up to a
  * sample of those are read in every dialect. The dialects with the fewest contradictions remain.
  * If they disagree about any text, the writer must show in the times or the file name; otherwise
- * the file is ambiguous and is rejected.
+ * the file is ambiguous and is rejected. So is a file in which quotes could as well be text.
  */
 #include <fnmatch.h>
 #include <stdio.h>
@@ -11,23 +11,26 @@
 #include "tools/import/csv_table.h"
 #include "tools/import/input.h"
 
-#define SAMPLE_BACKSLASHES 20000u
+#define SAMPLE_MARKS 20000u
 #define SAMPLE_TRAILING_LINES 10000u
 
 /* The sample is the input up to this line of this file. */
 struct sample {
     size_t file;
     uint64_t line;
-    uint64_t backslashes;
+    uint64_t marks;
 };
 
 struct trial {
     uint64_t contradictions; /* UINT64_MAX: impossible */
     uint64_t text_hash;
+    uint64_t rows;
+    bool has_escaped_line_feed;
     bool shows_writer;
+    bool shows_quoting; /* in a way that nobody types */
 };
 
-static bool sample_extend(struct sample *sample, struct csv_table *table, size_t file)
+static bool sample_extend(struct sample *sample, struct csv_table *table, size_t file, uint8_t mark)
 {
     struct csv_reader *reader = &table->reader;
     uint64_t line = 1;
@@ -35,12 +38,12 @@ static bool sample_extend(struct sample *sample, struct csv_table *table, size_t
     ssize_t got;
     table->reading->file = &table->reading->input->files[file];
     bool is_open = byte_source_open_file(&reader->source, table->reading->file);
-    while (is_open && sample->backslashes < SAMPLE_BACKSLASHES &&
+    while (is_open && sample->marks < SAMPLE_MARKS &&
            (got = byte_source_read(&reader->source, reader->input, sizeof(reader->input))) > 0) {
         for (ssize_t i = 0; i < got; previous = reader->input[i++]) {
             line += reader->input[i] == '\r' || (reader->input[i] == '\n' && previous != '\r');
-            if (reader->input[i] == '\\') {
-                *sample = (struct sample){file, line, sample->backslashes + 1};
+            if (reader->input[i] == mark) {
+                *sample = (struct sample){file, line, sample->marks + 1};
             }
         }
     }
@@ -55,11 +58,40 @@ static bool time_matches(const struct csv_table *table, const char *pattern)
     return fnmatch(pattern, time, FNM_EXTMATCH) == 0;
 }
 
+static bool is_quoted(const struct csv_table *table, enum csv_field field)
+{
+    const size_t column = table->columns[field];
+    return column > 0 && column <= table->reader.row.count &&
+           table->reader.row.is_quoted[column - 1];
+}
+
+static bool shows_quoting(const struct csv_table *table)
+{
+    const struct slice content = csv_table_field(table, FIELD_CONTENT);
+    return !table->reader.row.problem &&
+           (is_quoted(table, FIELD_SENDER) || is_quoted(table, FIELD_TIME) ||
+            (is_quoted(table, FIELD_CONTENT) && memchr(content.data, '"', content.size)));
+}
+
+/* Other writers have \N too, but MySQL writes neither a header nor zones. */
+static bool shows_mark(const struct csv_table *table)
+{
+    const struct csv_row *row = &table->reader.row;
+    if (table->reader.syntax.dialect != CSV_MYSQL) {
+        return row->has_null_mark;
+    }
+    return (row->has_escaped_line_feed || row->has_null_mark) && table->header_line == 0 &&
+           time_matches(table, "?(* ??:??:[0-9]?)*([.0-9])");
+}
+
 static bool shows_writer(const struct csv_table *table)
 {
     const struct csv_syntax *syntax = &table->reader.syntax;
     switch (syntax->dialect) {
     case CSV_STANDARD: /* PostgreSQL, whose text format has tabs */
+        if (is_quoted(table, FIELD_TIME) && time_matches(table, "* ??:??:??*([.0-9])")) {
+            return false; /* MySQL's are like this */
+        }
         return syntax->separator != '\t' &&
                time_matches(table, "* ??:??:??*([.0-9])?([+-][0-9][0-9]?(:[0-5][0-9]))");
     case CSV_DSBULK:
@@ -80,7 +112,10 @@ static void trial_read(struct trial *trial, struct csv_table *table, uint64_t la
         trial->contradictions += row->problem || row->is_unusual;
         trial->text_hash =
             XXH3_64bits_withSeed(table->reader.text, table->reader.used, trial->text_hash);
-        trial->shows_writer = trial->shows_writer || row->has_null_mark ||
+        trial->rows++;
+        trial->has_escaped_line_feed |= row->has_escaped_line_feed;
+        trial->shows_quoting |= shows_quoting(table);
+        trial->shows_writer = trial->shows_writer || shows_mark(table) ||
                               (row->line < WRITER_ROWS && shows_writer(table));
     }
 }
@@ -111,43 +146,77 @@ static bool dialect_choose(struct chat_reading *reading, const struct trial *tri
                            enum csv_dialect *out_dialect)
 {
     enum csv_dialect best = CSV_STANDARD;
-    for (enum csv_dialect dialect = best; dialect < CSV_DIALECT_COUNT; dialect++) {
+    for (enum csv_dialect dialect = best; dialect <= CSV_MYSQL; dialect++) {
         if (trials[dialect].contradictions < trials[best].contradictions ||
             (trials[dialect].contradictions == trials[best].contradictions &&
              trials[dialect].shows_writer && !trials[best].shows_writer)) {
             best = dialect;
         }
     }
-    for (enum csv_dialect rival = best; !trials[best].shows_writer && rival < CSV_DIALECT_COUNT;
-         rival++) {
+    for (enum csv_dialect rival = best; !trials[best].shows_writer && rival <= CSV_MYSQL; rival++) {
         if (trials[rival].contradictions == trials[best].contradictions &&
             trials[best].contradictions != UINT64_MAX &&
+            (rival != CSV_MYSQL || trials[rival].has_escaped_line_feed) &&
             trials[rival].text_hash != trials[best].text_hash) {
             return chat_reading_fail(
                 reading, "cannot tell what the backslashes mean: pass --dialect standard "
-                         "(they are text), cqlsh, dsbulk or postgres-text");
+                         "(they are text), cqlsh, dsbulk, postgres-text or mysql");
         }
     }
     *out_dialect = best;
     return true;
 }
 
+static struct sample sample_take(struct csv_table *table, uint8_t mark)
+{
+    const struct chat_reading *reading = table->reading;
+    struct sample sample = {0};
+    for (size_t i = 0; i < reading->input->count && sample.marks < SAMPLE_MARKS; i++) {
+        if (!sample_extend(&sample, table, i, mark)) {
+            return (struct sample){0};
+        }
+    }
+    /* Rows after the last mark can still rule a dialect out. */
+    sample.line += SAMPLE_TRAILING_LINES;
+    return sample;
+}
+
+/* If the writer knows no quoting, a text that starts with a quote would swallow other people's rows
+ * up to the next one. Such writers mostly separate with tabs or bars. */
+static bool quotes_may_be_text(struct csv_table *table)
+{
+    const struct sample sample = sample_take(table, '"');
+    if (sample.marks == 0) {
+        return false;
+    }
+    const struct trial quoted = trial_run(table, CSV_STANDARD, &sample);
+    const bool is_usual = strchr(",;", table->reader.syntax.separator) != NULL;
+    if (quoted.shows_quoting && quoted.contradictions == 0) {
+        return false;
+    }
+    const struct trial plain = trial_run(table, CSV_PLAIN, &sample);
+    return plain.contradictions == 0 && plain.text_hash != quoted.text_hash &&
+           (plain.rows != quoted.rows || !is_usual);
+}
+
 bool csv_dialect_detect(struct csv_table *table, enum csv_dialect *out_dialect)
 {
     struct chat_reading *reading = table->reading;
-    struct sample sample = {0};
+    const struct sample sample = sample_take(table, '\\');
     struct trial trials[CSV_DIALECT_COUNT] = {0};
-    for (size_t i = 0; i < reading->input->count && sample.backslashes < SAMPLE_BACKSLASHES; i++) {
-        if (!sample_extend(&sample, table, i)) {
-            return false;
-        }
-    }
-    /* Rows after the last backslash can still rule a dialect out. */
-    sample.line += SAMPLE_TRAILING_LINES;
-    for (enum csv_dialect dialect = 0; sample.backslashes > 0 && dialect < CSV_DIALECT_COUNT;
-         dialect++) {
+    for (enum csv_dialect dialect = 0; sample.marks > 0 && dialect <= CSV_MYSQL; dialect++) {
         trials[dialect] = trial_run(table, dialect, &sample);
     }
     reading->file = NULL;
-    return !reading->log->has_failed && dialect_choose(reading, trials, out_dialect);
+    if (reading->log->has_failed || !dialect_choose(reading, trials, out_dialect)) {
+        return false;
+    }
+    const bool is_ambiguous = *out_dialect == CSV_STANDARD && quotes_may_be_text(table);
+    reading->file = NULL;
+    if (is_ambiguous) {
+        chat_reading_fail(reading,
+                          "cannot tell what the quotes mean: pass --dialect standard "
+                          "(they enclose fields), or postgres-text or plain (they are text)");
+    }
+    return !reading->log->has_failed;
 }

@@ -5,8 +5,8 @@
 
 const char *csv_dialect_name(enum csv_dialect dialect)
 {
-    static const char *const names[] = {"standard", "dsbulk", "cqlsh", "cqlsh-old",
-                                        "postgres-text"};
+    static const char *const names[] = {"standard",      "dsbulk", "cqlsh", "cqlsh-old",
+                                        "postgres-text", "mysql",  "plain"};
     return names[dialect];
 }
 
@@ -70,11 +70,43 @@ static void put(struct csv_reader *reader, int byte)
     }
 }
 
+static bool has_quotes(const struct csv_syntax *syntax)
+{
+    return syntax->dialect == CSV_MYSQL ? syntax->separator != '\t'
+                                        : syntax->dialect < CSV_POSTGRES_TEXT;
+}
+
+/* SELECT … INTO OUTFILE puts a backslash before the byte itself. */
+static void mysql_escape_read(struct csv_reader *reader, bool is_quoted)
+{
+    const int byte = peek(reader);
+    if (!is_quoted && consume(reader, 'N')) {
+        const int next = peek(reader);
+        reader->row.has_null_mark = true;
+        reader->row.is_unusual |=
+            next != reader->syntax.separator && next != '\r' && next != '\n' && next != EOF;
+    } else if (byte == reader->syntax.separator || (byte > 0 && strchr("\\\"\r\n0", byte))) {
+        reader->begin++;
+        reader->line += byte == '\n';
+        reader->row.has_escaped_line_feed |= byte == '\n';
+        put(reader, byte == '0' ? 0 : byte);
+    } else if (consume(reader, 'n') || consume(reader, 't')) { /* from mysql --batch */
+        put(reader, byte == 'n' ? '\n' : '\t');
+        reader->row.is_unusual = true;
+    } else {
+        put(reader, '\\');
+        reader->row.is_unusual = true;
+    }
+}
+
 /* Removes the CSV writer's layer of escapes, after a backslash. */
 static void escape_read(struct csv_reader *reader, bool is_quoted)
 {
     enum csv_dialect dialect = reader->syntax.dialect;
-    if (dialect == CSV_STANDARD || (dialect == CSV_DSBULK && !is_quoted)) {
+    if (dialect == CSV_MYSQL) {
+        mysql_escape_read(reader, is_quoted);
+    } else if (dialect == CSV_STANDARD || dialect == CSV_PLAIN ||
+               (dialect == CSV_DSBULK && !is_quoted)) {
         put(reader, '\\');
     } else if (consume(reader, '\\')) {
         put(reader, '\\');
@@ -115,11 +147,14 @@ static void unquoted_read(struct csv_reader *reader)
 {
     const struct csv_syntax syntax = reader->syntax;
     for (int byte; (byte = peek(reader)) != EOF && byte != syntax.separator && byte != '\n' &&
-                   byte != '\r';) {
+                   (byte != '\r' || syntax.dialect == CSV_MYSQL);) {
         reader->begin++;
+        if (byte == '\r' && peek(reader) == '\n') {
+            return;
+        }
         /* cqlsh escapes every quote, and the standard none with a backslash. */
         if (syntax.dialect == CSV_STANDARD ? byte == '\\' && peek(reader) == '"'
-                                           : byte == '"' && syntax.dialect != CSV_POSTGRES_TEXT) {
+                                           : byte == '"' && syntax.dialect < CSV_POSTGRES_TEXT) {
             reader->row.is_unusual = true;
         }
         if (byte == '\\') {
@@ -168,7 +203,11 @@ static void field_unescape(struct csv_reader *reader, size_t begin)
 static struct slice field_read(struct csv_reader *reader)
 {
     size_t begin = reader->used;
-    if (reader->syntax.dialect != CSV_POSTGRES_TEXT && consume(reader, '"')) {
+    const bool is_quoted = has_quotes(&reader->syntax) && consume(reader, '"');
+    if (reader->row.count < CSV_FIELDS_MAX) {
+        reader->row.is_quoted[reader->row.count] = is_quoted;
+    }
+    if (is_quoted) {
         quoted_read(reader);
         size_t end = reader->used;
         unquoted_read(reader);
@@ -179,7 +218,7 @@ static struct slice field_read(struct csv_reader *reader)
     } else {
         unquoted_read(reader);
     }
-    if (reader->syntax.dialect >= CSV_CQLSH) {
+    if (reader->syntax.dialect >= CSV_CQLSH && reader->syntax.dialect <= CSV_POSTGRES_TEXT) {
         field_unescape(reader, begin);
     }
     return slice_of(reader->text + begin, reader->used - begin);
@@ -190,7 +229,7 @@ static void row_read(struct csv_reader *reader)
     struct csv_row *row = &reader->row;
     row->count = reader->used = 0;
     row->problem = NULL;
-    row->is_unusual = row->has_null_mark = false;
+    row->is_unusual = row->has_null_mark = row->has_escaped_line_feed = false;
     row->line = reader->line++;
     do {
         if (reader->syntax.is_padded && row->count > 0) {

@@ -8,6 +8,8 @@
  *   cqlsh          "say \"hi\", ok"     \\n            \\\\             under Python 3.10 or later
  *   cqlsh-old      "say \"hi\", ok"     \n             \\               under an older Python
  *   postgres-text  say "hi", ok         \n             \\               \N is null
+ *   mysql          "say \"hi\", ok"     \ before it    \\               \N is null; tabs: no quotes
+ *   plain          say "hi", ok         impossible     \                as SQLite's shell writes
  */
 #ifndef COLUMBA_CLIENT_TOOLS_CSV_READER_H
 #define COLUMBA_CLIENT_TOOLS_CSV_READER_H
@@ -26,6 +28,8 @@ enum csv_dialect {
     CSV_CQLSH,
     CSV_CQLSH_OLD,
     CSV_POSTGRES_TEXT,
+    CSV_MYSQL,
+    CSV_PLAIN,
     CSV_DIALECT_COUNT
 };
 
@@ -37,11 +41,13 @@ struct csv_syntax {
 
 struct csv_row {
     struct slice fields[CSV_FIELDS_MAX];
+    bool is_quoted[CSV_FIELDS_MAX];
     size_t count;
     uint64_t line;       /* where it starts */
     const char *problem; /* NULL, or why the fields cannot be trusted */
     bool is_unusual;     /* readable, but this dialect's writer would not have written it */
     bool has_null_mark;  /* \N */
+    bool has_escaped_line_feed;
 };
 
 struct csv_reader {

@@ -7,6 +7,7 @@
 #include "tools/dates/timestamp.h"
 #include "tools/import/chat_format.h"
 #include "tools/import/input.h"
+#include "tools/import/table_value.h"
 
 /* A spreadsheet can have a title and notes above its header. */
 #define HEADER_ROWS_MAX 20
@@ -29,6 +30,10 @@ static const struct {
     {"status", ""},
     {"created_at", "timestamp ts ts_ms sent_at datetime date time"},
     {"reply_to", "reply_to_id reply_to_message_id parent_id"},
+    {"is_deleted",
+     "deleted is_removed removed is_recalled recalled is_unsent del_flag delete_flag"},
+    {"deleted_at", "delete_at deleted_on deleted_time date_deleted removed_at recalled_at"},
+    {"time_of_day", ""},
 };
 
 /* Neither cqlsh nor PostgreSQL writes a header by default. Cassandra sorts non-key columns. */
@@ -91,6 +96,20 @@ static enum csv_field field_named(struct slice name)
     return field;
 }
 
+bool csv_field_marks_deleted(enum csv_field field, struct slice value)
+{
+    if (field == FIELD_STATUS || field == FIELD_TYPE) {
+        return csv_name_is(value, "deleted deleted_for_everyone recalled retracted revoked") ||
+               (field == FIELD_STATUS && csv_name_is(value, "removed"));
+    }
+    return (field == FIELD_IS_DELETED || field == FIELD_DELETED_AT) && table_value_is_set(value);
+}
+
+bool csv_key_marks_deleted(struct slice name, struct slice value)
+{
+    return csv_field_marks_deleted(field_named(name), value) && !table_value_is_null(value, NULL);
+}
+
 enum csv_field csv_mapping_field(const char *mapping)
 {
     const char *equals = strchr(mapping, '=');
@@ -138,17 +157,44 @@ static enum match column_match(char *const *mappings, struct slice name, enum cs
     return csv_name_is(name, fields[field].synonyms) ? BY_SYNONYM : NO_MATCH;
 }
 
+static bool has_column(char *const *mappings, const struct csv_row *row, enum csv_field field)
+{
+    bool is_there = false;
+    for (size_t i = 0; i < row->count && !is_there; i++) {
+        is_there = column_match(mappings, row->fields[i], field) != NO_MATCH;
+    }
+    return is_there;
+}
+
 static size_t known_names_count(char *const *mappings, const struct csv_row *row)
 {
     size_t count = 0;
     for (enum csv_field field = 0; field < FIELD_COUNT; field++) {
-        bool is_there = false;
-        for (size_t i = 0; i < row->count && !is_there; i++) {
-            is_there = column_match(mappings, row->fields[i], field) != NO_MATCH;
-        }
-        count += is_there;
+        count += has_column(mappings, row, field);
     }
     return count;
+}
+
+bool chat_json_table_recognises(const char *line, const struct chat_log_options *options)
+{
+    char *const *mappings = options->csv.columns;
+    struct csv_row keys;
+    json_error_t error;
+    line += strspn(line, " \t\r\n");
+    json_t *object = line[0] != '{' ? NULL
+                                    : json_parse_repaired(slice_of(line, strcspn(line, "\r\n")),
+                                                          JSON_ALLOW_NUL, &error);
+    json_rows_keys(object, &keys);
+    const bool is_log = json_object_get(object, "conversation") &&
+                        json_object_get(object, "sender") && json_object_get(object, "ts_ms") &&
+                        json_object_get(object, "text");
+    const bool is_table = (mappings || !is_log) && has_column(mappings, &keys, FIELD_SENDER) &&
+                          has_column(mappings, &keys, FIELD_CONTENT) &&
+                          has_column(mappings, &keys, FIELD_TIME) &&
+                          (has_column(mappings, &keys, FIELD_CONVERSATION) ||
+                           has_column(mappings, &keys, FIELD_RECIPIENT) || options->conversation);
+    json_decref(object);
+    return is_table;
 }
 
 bool chat_csv_recognises(const char *line)
@@ -208,6 +254,31 @@ static bool require(struct csv_table *table, enum csv_field field, bool has_subs
                              table->unused[0] ? "; the unused columns are " : "", table->unused);
 }
 
+/* From 1; 0: there is none. */
+static size_t column_named(const struct csv_row *header, const char *names)
+{
+    size_t column = header->count;
+    while (column > 0 && !csv_name_is(header->fields[column - 1], names)) {
+        column--;
+    }
+    return column;
+}
+
+/* Spreadsheets often have the date in one column and the time in another. */
+static void date_and_time_map(struct csv_table *table, const struct csv_row *header)
+{
+    char *const *mappings = table->reading->options->csv.columns;
+    const char *mapped = mapping_of(mappings, FIELD_TIME);
+    const size_t date = column_named(header, "date");
+    const size_t time = column_named(header, "time");
+    if (date > 0 && time > 0 && !mapping_of(mappings, FIELD_TIME_OF_DAY) &&
+        (mapped ? csv_name_is(slice_of_text(mapped), "date")
+                : column_named(header, "created_at timestamp ts ts_ms sent_at datetime") == 0)) {
+        table->columns[FIELD_TIME] = date;
+        table->columns[FIELD_TIME_OF_DAY] = time;
+    }
+}
+
 static bool header_map(struct csv_table *table, const struct csv_row *header)
 {
     table->width = header->count;
@@ -215,12 +286,18 @@ static bool header_map(struct csv_table *table, const struct csv_row *header)
            table->width > 1) {
         table->width--;
     }
+    date_and_time_map(table, header);
     for (enum csv_field field = 0; field < FIELD_COUNT; field++) {
         if (!field_map(table, header, field)) {
             return false;
         }
     }
     unused_list(table, header);
+    const size_t conversation = table->columns[FIELD_CONVERSATION];
+    table->is_conversation_given =
+        mapping_of(table->reading->options->csv.columns, FIELD_CONVERSATION) != NULL;
+    table->is_conversation_vague =
+        conversation > 0 && csv_name_is(header->fields[conversation - 1], "channel channel_id");
     return require(table, FIELD_SENDER, false) && require(table, FIELD_CONTENT, false) &&
            require(table, FIELD_TIME, table->columns[FIELD_ID] > 0) &&
            require(table, FIELD_CONVERSATION,
@@ -255,6 +332,40 @@ static void reopen(struct csv_table *table, struct csv_syntax syntax)
     csv_reader_open(&table->reader, table->reading->file, syntax);
 }
 
+/* Values such as "user" and "text" look like names of columns, but no header has a time. */
+static bool has_time(const struct csv_options *options, const struct csv_row *row)
+{
+    struct timestamp time;
+    for (size_t i = 0; i < row->count; i++) {
+        if (timestamp_parse(csv_trim(row->fields[i]), options->time_format, &time)) {
+            return true;
+        }
+    }
+    return false;
+}
+
+/* The separator under which most of the first rows have the width of --header. A text is least
+ * likely to hold tabs, so they win a tie. */
+static char separator_by_width(struct csv_table *table, enum csv_dialect dialect)
+{
+    struct csv_row given;
+    size_t best_rows = 0;
+    char best = '\0';
+    names_split(table->reading->options->csv.header, ",", &given);
+    for (const char *separator = "\t,;|"; *separator; separator++) {
+        size_t rows = 0;
+        reopen(table, (struct csv_syntax){.dialect = dialect, .separator = *separator});
+        for (size_t i = 0; i < HEADER_ROWS_MAX && csv_reader_next(&table->reader); i++) {
+            rows += table->reader.row.count == given.count;
+        }
+        if (rows > best_rows) {
+            best = *separator;
+            best_rows = rows;
+        }
+    }
+    return best;
+}
+
 /* Whether the first rows show the columns under the reader's syntax. If so, maps them and leaves
  * the reader before the first data row. */
 static bool header_find(struct csv_table *table)
@@ -264,7 +375,8 @@ static bool header_find(struct csv_table *table)
     struct csv_row given;
     names_split(options->header ? options->header : "", ",", &given);
     for (size_t i = 0; i < HEADER_ROWS_MAX && csv_reader_next(&table->reader); i++) {
-        if (known_names_count(options->columns, row) >= HEADER_NAMES_MIN) {
+        if (known_names_count(options->columns, row) >= HEADER_NAMES_MIN &&
+            !has_time(options, row)) {
             table->header_line = row->line;
             table->title_rows = i;
             table->reader.syntax.is_padded = is_padded(row);
@@ -294,7 +406,7 @@ static bool continues_previous_file(const struct csv_table *table)
 bool csv_table_open(struct csv_table *table, enum csv_dialect dialect)
 {
     struct chat_reading *reading = table->reading;
-    const char given[] = {reading->options->csv.separator, '\0'};
+    char given[] = {reading->options->csv.separator, '\0'};
     if (continues_previous_file(table)) {
         csv_reader_open(&table->reader, reading->file, table->reader.syntax);
         return true;
@@ -304,6 +416,9 @@ bool csv_table_open(struct csv_table *table, enum csv_dialect dialect)
     csv_reader_open(&table->reader, reading->file, (struct csv_syntax){.separator = ','});
     if (!csv_reader_next(&table->reader)) {
         return true; /* an empty table */
+    }
+    if (!given[0] && reading->options->csv.header) {
+        given[0] = separator_by_width(table, dialect);
     }
     for (const char *separator = given[0] ? given : CSV_SEPARATORS;
          *separator && !reading->log->has_failed; separator++) {
@@ -315,8 +430,34 @@ bool csv_table_open(struct csv_table *table, enum csv_dialect dialect)
     return false;
 }
 
+bool csv_table_open_json(struct csv_table *table)
+{
+    struct chat_reading *reading = table->reading;
+    struct csv_row header;
+    memset(table, 0, offsetof(struct csv_table, reader));
+    table->reading = reading;
+    json_rows_open(&table->json, reading, &header);
+    return header.count == 0 || header_map(table, &header);
+}
+
+static bool json_next(struct csv_table *table)
+{
+    const bool has_row = json_rows_next(&table->json, &table->reader.row);
+    for (enum csv_field field = 0; field < FIELD_COUNT; field++) {
+        if (table->columns[field] > 0 && table->json.is_nested[table->columns[field] - 1]) {
+            table->reader.row.problem = "a value is an object or a list: flatten it with jq, or "
+                                        "choose another key with --column";
+        }
+    }
+    return has_row;
+}
+
 bool csv_table_close(struct csv_table *table)
 {
+    if (table->json.reading) {
+        json_rows_close(&table->json);
+        return !table->reading->log->has_failed;
+    }
     if (table->reader.source.problem[0]) {
         chat_reading_fail(table->reading, "%s", table->reader.source.problem);
     }
@@ -327,6 +468,9 @@ bool csv_table_close(struct csv_table *table)
 bool csv_table_next(struct csv_table *table)
 {
     struct csv_row *row = &table->reader.row;
+    if (table->json.reading) {
+        return json_next(table);
+    }
     if (!csv_reader_next(&table->reader)) {
         return false;
     }
@@ -353,9 +497,6 @@ struct slice csv_table_field(const struct csv_table *table, enum csv_field field
         return value;
     }
     value = csv_trim(value);
-    bool is_null =
-        field != FIELD_SENDER && field != FIELD_CONVERSATION &&
-        (slice_equal(value, slice_of("NULL", 4)) || slice_equal(value, slice_of("null", 4)) ||
-         slice_equal(value, slice_of("\\N", 2)));
+    bool is_null = table_value_is_null(value, table->reading->options->csv.nulls);
     return slice_of(value.data, is_null ? 0 : value.size);
 }

@@ -1,11 +1,13 @@
 /*
- * A CSV file as a messages table: finds the separator and the header, and which column holds what.
+ * A CSV or JSON Lines file as a messages table: finds the separator and the header, and which
+ * column holds what.
  */
 #ifndef COLUMBA_CLIENT_TOOLS_CSV_TABLE_H
 #define COLUMBA_CLIENT_TOOLS_CSV_TABLE_H
 
 #include "tools/import/chat_reading.h"
 #include "tools/import/csv_reader.h"
+#include "tools/import/json_rows.h"
 
 /* In the order of the usual table. */
 enum csv_field {
@@ -20,10 +22,14 @@ enum csv_field {
     FIELD_STATUS,
     FIELD_TIME,
     FIELD_REPLY_TO,
+    FIELD_IS_DELETED,
+    FIELD_DELETED_AT,
+    FIELD_TIME_OF_DAY,
     FIELD_COUNT
 };
 
 #define CSV_NAMES_BYTES 200
+#define CSV_DELETED_ROW "a message marked as \"deleted\""
 
 struct csv_table {
     struct chat_reading *reading;
@@ -33,20 +39,28 @@ struct csv_table {
     size_t title_rows;            /* above the header */
     const char *assumed_header;   /* if the columns were recognised by their values */
     char unused[CSV_NAMES_BYTES]; /* names of the other columns */
+    bool is_conversation_given;   /* by --column */
+    bool is_conversation_vague;   /* "channel" can also be the medium, such as SMS */
+    struct json_rows json;
     struct csv_reader reader;
 };
 
 /* Opens reading->file. False: its columns were not found. Call csv_table_close either way. */
 bool csv_table_open(struct csv_table *table, enum csv_dialect dialect);
+bool csv_table_open_json(struct csv_table *table);
 /* False: the reading has failed (reported). */
 bool csv_table_close(struct csv_table *table);
 /* Reads the next data row into reader.row. One of the wrong width gets a `problem`. */
 bool csv_table_next(struct csv_table *table);
-/* Of the current row; empty if there is no such column. Only the content keeps its spaces. */
+/* Of the current row; empty if there is no such column. Only the content keeps its spaces, and
+ * the words for null. */
 struct slice csv_table_field(const struct csv_table *table, enum csv_field field);
 
 /* Whether `text` is one of the space-separated `names`, ignoring case and punctuation. */
 bool csv_name_is(struct slice text, const char *names);
+/* Whether this value of a field, or under a column's name, says that its message was deleted. */
+bool csv_field_marks_deleted(enum csv_field field, struct slice value);
+bool csv_key_marks_deleted(struct slice name, struct slice value);
 /* The FIELD of a "FIELD=COLUMN" option; FIELD_COUNT if that is malformed. */
 enum csv_field csv_mapping_field(const char *mapping);
 

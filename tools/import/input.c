@@ -50,14 +50,21 @@ bool input_file_matches(const struct input_file *file, const char *pattern)
 /* cqlsh numbers its files "messages.csv.1". */
 static bool may_hold_messages(const char *path)
 {
-    return input_file_matches(&(struct input_file){.path = path},
-                              "[!.]*.@(json|jsonl|ndjson|txt|log|weechatlog|csv|tsv|csv.[0-9]*)");
+    return input_file_matches(
+        &(struct input_file){.path = path},
+        "[!.]*.@(json|jsonl|ndjson|txt|log|weechatlog|csv|tsv|csv.[0-9]*)" INPUT_ROTATED);
 }
 
-static bool has_archive_name(const char *path)
+static void skipped_count(struct input *input, const char *path)
 {
-    return input_file_matches(&(struct input_file){.path = path},
-                              "[!.]*.@(zip|7z|tar|tgz|xz|zst|bz2)");
+    const struct input_file file = {.path = path};
+    if (input_file_matches(&file, "[!.]*.@(zip|7z|tar|tgz|xz|zst|bz2)")) {
+        input->skipped_archives++;
+    } else if (!input_file_matches(&file, "@(.*|*.@(jpg|jpeg|png|gif|webp|mp3|mp4|ogg|pdf))")) {
+        input->skipped_others++;
+        snprintf(input->skipped_name, sizeof(input->skipped_name), "%.255s",
+                 input_file_name(&file));
+    }
 }
 
 static bool file_add(struct input *input, struct input_file file)
@@ -110,7 +117,7 @@ static bool folder_add(struct input *input, const char *folder, int depth)
         } else if (S_ISREG(status.st_mode) && may_hold_messages(path)) {
             is_ok = is_ok && file_add(input, (struct input_file){.path = path});
         } else {
-            input->skipped_archives += has_archive_name(path);
+            skipped_count(input, path);
         }
     }
     free(entries);
@@ -195,10 +202,15 @@ static bool members_add(struct input *input, struct archive_reader *archive, con
             PATH_MAX) {
             return fail(input, "a name in the archive is too long");
         }
+        if (archive->is_link && may_hold_messages(member)) {
+            snprintf(input->problem, sizeof(input->problem),
+                     "%.180s is a link: unpack the archive, and import the folder", name);
+            return false;
+        }
         if (!input->is_collection || may_hold_messages(member)) {
             is_ok = member_add(input, archive, member);
         } else {
-            input->skipped_archives += has_archive_name(member);
+            skipped_count(input, member);
         }
     }
     return is_ok;
@@ -207,6 +219,11 @@ static bool members_add(struct input *input, struct archive_reader *archive, con
 static bool archive_add(struct input *input, const struct input_file *file)
 {
     struct archive_reader archive = {0};
+    struct input_file packed = *file;
+    packed.settings = &input->settings;
+    if (!byte_source_verify(&packed, input->problem)) { /* libarchive ignores gzip's checksum */
+        return false;
+    }
     int fd = file->is_copy ? file->fd : open(file->path, O_RDONLY | O_CLOEXEC);
     if (fd < 0) {
         return fail(input, strerror(errno));
@@ -239,6 +256,25 @@ static int path_compare(const void *left, const void *right)
                   ((const struct input_file *)right)->path);
 }
 
+/* `tar --update` appends a file's new version, and unpacking keeps only that. */
+static void old_versions_drop(struct input *input)
+{
+    size_t last = 0;
+    for (size_t i = 1; i < input->count; i++) {
+        const struct input_file file = input->files[i];
+        if (path_compare(&input->files[last], &file) != 0) {
+            last++;
+            input->files[last] = file;
+        } else if (file.offset + file.size > input->files[last].offset + input->files[last].size) {
+            free((void *)input->files[last].path);
+            input->files[last] = file;
+        } else {
+            free((void *)file.path);
+        }
+    }
+    input->count = last + 1;
+}
+
 bool input_open(struct input *input, const char *path, struct input_settings settings)
 {
     struct stat status = {0};
@@ -258,6 +294,7 @@ bool input_open(struct input *input, const char *path, struct input_settings set
     }
     if (input->count > 1) {
         qsort(input->files, input->count, sizeof(input->files[0]), path_compare);
+        old_versions_drop(input);
     }
     return is_ok;
 }

@@ -13,6 +13,8 @@
 /* Bound the memory of the list. Slack writes one file per channel and day. */
 #define INPUT_FILES_MAX 1000000u
 #define INPUT_NAMES_MAX_BYTES (96u << 20)
+/* What logrotate appends to a name, as a pattern. */
+#define INPUT_ROTATED "?([.-][0-9]*([0-9-]))"
 
 struct input {
     struct input_file *files; /* sorted by path; without hidden files and media */
@@ -20,6 +22,8 @@ struct input {
     size_t capacity;
     size_t names_bytes;
     size_t skipped_archives;
+    size_t skipped_others; /* neither hidden nor media */
+    char skipped_name[256];
     bool is_collection; /* a folder or an archive */
     struct input_settings settings;
     int scratch_fd;

@@ -134,3 +134,11 @@ json_t *json_parse_repaired(struct slice text, size_t flags, json_error_t *out_e
     free(repaired.bytes);
     return value;
 }
+
+json_t *json_child(json_t *parent, const char *key)
+{
+    if (!json_object_get(parent, key)) {
+        json_object_set_new_nocheck(parent, key, json_object());
+    }
+    return json_object_get(parent, key);
+}

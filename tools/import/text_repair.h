@@ -27,5 +27,7 @@ bool text_from_windows_1252(struct slice text, struct text_buffer *buffer);
 /* json_loadb that also accepts unpaired surrogates (as U+FFFD), integers beyond 64 bits (as
  * strings, so that ids keep every digit) and the \xNN escapes that Telegram writes. */
 json_t *json_parse_repaired(struct slice text, size_t flags, json_error_t *out_error);
+/* The object under `key`, which is added if it is missing. NULL: no memory. */
+json_t *json_child(json_t *parent, const char *key);
 
 #endif

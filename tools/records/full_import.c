@@ -181,6 +181,21 @@ static bool line_add(struct full_import *import, const char *line, size_t bytes)
     return is_added;
 }
 
+/* Records are merged as they are read, but gzip's checksum comes last. A pipe cannot be read twice.
+ */
+static bool file_verify(const struct full_import *import)
+{
+    struct stat about;
+    char problem[BYTE_SOURCE_PROBLEM_BYTES];
+    if (strcmp(import->path, "-") == 0 || stat(import->path, &about) != 0 ||
+        !S_ISREG(about.st_mode) ||
+        byte_source_verify(&(struct input_file){.path = import->path}, problem)) {
+        return true;
+    }
+    tool_say(import->tool, "%s: %s", import->path, problem);
+    return false;
+}
+
 static bool lines_import(struct full_import *import)
 {
     char *line;
@@ -234,6 +249,9 @@ enum tool_exit full_import(struct tool *tool, const char *path, bool is_dry_run)
         return tool_wrong(tool, "a full export is imported as it was stored: omit --key-file");
     }
     tool->timeout_ms = tool->timeout_ms > 0 ? tool->timeout_ms : FULL_EXPORT_TIMEOUT_MS;
+    if (!is_dry_run && !file_verify(&import)) {
+        return TOOL_FAILED;
+    }
     if (!is_dry_run && !tool_connect(tool, &result)) {
         return result;
     }

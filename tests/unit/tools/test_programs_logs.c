@@ -290,14 +290,15 @@ static void lines_of_one_time_are_verified_in_any_order(void **state)
     ended(command("verify log"), 2, "5 messages, 1 missing, 0 extra, 0 different\n");
 }
 
-static void a_dry_run_names_twenty_conversations_and_steers_no_terminal(void **state)
+static void a_dry_run_lists_all_conversations_and_steers_no_terminal(void **state)
 {
     (void)state;
     for (unsigned i = 1; i <= 21; i++) {
         file_add("log", "{`conversation`:`c%u\U000e0041`,`members`:[`x`]}\n", i);
     }
-    ended(command("import log --dry-run"), 0, "\n  c20\\u{e0041}\n  … 1 more\n");
-    ended(command("import log --dry-run --format json"), 0, "`c20\\udb40\\udc41`]}");
+    ended(command("import log --dry-run"), 0, "\n  c21\\u{e0041}\n    can read: x\n");
+    ended(command("import log --dry-run --format json"), 0,
+          "`c20\\udb40\\udc41`],`readers`:[{`conversation`:`c1\\uDB40");
     file_add("day.json", "[{`ts`:`1714521659`},{`ts`:`1714521661`}]");
     ended(command("import day.json --format slack --dry-run"), 2, "day.json: message 2: the time");
     assert_non_null(strstr(inside.out, "1 messages"));
@@ -627,7 +628,7 @@ int commands_logs_tests(void)
         COMMANDS_TEST(after_a_failure_of_the_cluster_only_what_was_under_way_is_asked),
         COMMANDS_TEST(only_the_times_of_a_log_are_looked_at_and_what_was_edited_is_not_sent),
         COMMANDS_TEST(lines_of_one_time_are_verified_in_any_order),
-        COMMANDS_TEST(a_dry_run_names_twenty_conversations_and_steers_no_terminal),
+        COMMANDS_TEST(a_dry_run_lists_all_conversations_and_steers_no_terminal),
         COMMANDS_TEST(an_export_that_cannot_be_written_ends_at_once_and_leaves_nothing),
         COMMANDS_TEST(an_export_that_breaks_off_ends_with_its_error),
         COMMANDS_TEST(a_conversation_that_cannot_be_looked_for_is_not_made_without_its_settings),

@@ -7,6 +7,8 @@
 #define CQLSH "log,a,2024-05-01 00:00:00.000+0000,"
 #define POSTGRES "log,a,2024-05-01 02:00:00+02,"
 #define ISO "log,a,2024-05-01T00:00:00Z,"
+#define TABS "chat\tfrom\tts\ttext\n"
+#define TAB_ROW "log\ta\t" MAY_1 "\t"
 #define SAYS(text) "00:00:00 a: " text "|"
 
 static const char *read_csv(const char *content, struct csv_options csv)
@@ -59,6 +61,16 @@ static void an_ambiguous_file_is_rejected_with_the_option_that_settles_it(void *
         const char *outcome;
     } rows[] = {
         {HEADER ISO "x\\\\ny", "--dialect", {.dialect = "cqlsh"}, SAYS("x\ny")},
+        {TABS TAB_ROW "`x\n" TAB_ROW "y`",
+         "--dialect",
+         {.dialect = "postgres-text"},
+         SAYS("`x") SAYS("y`")},
+        {TABS TAB_ROW "`C:\\x`", "--dialect", {.dialect = "plain"}, SAYS("`C:\\x`")},
+        {HEADER ISO "`x\n" ISO "y`", "--dialect", {.dialect = "plain"}, SAYS("`x") SAYS("y`")},
+        {HEADER "`log`,`a`,`2024-05-01 00:00:00`,`x\\\\y`",
+         "--dialect",
+         {.dialect = "mysql"},
+         SAYS("x\\y")},
         {HEADER ISO "0x4142", "--content-encoding", {.content = CSV_CONTENT_HEX}, SAYS("AB")},
         {HEADER "log,a,1/5/24,x", "--date-order", {.time_format = "%d/%m/%y"}, SAYS("x")},
         {ISO "eA==",
@@ -123,10 +135,99 @@ static void a_folder_is_one_table_without_repeated_or_deleted_rows(void **state)
     assert_true(was_said("a repeated row was skipped 1") && was_said("\"deleted\" was skipped 1"));
 }
 
+static void a_table_without_a_header_keeps_every_row(void **state)
+{
+    (void)state;
+    static const struct row rows[] = {
+        {"chat,user," MAY_1 ",text", "[chat] 00:00:00 user: text|"},
+        {TAB_ROW "w, x, y, z", SAYS("w, x, y, z")},
+        {TAB_ROW "`say ``x```", SAYS("say `x`")},
+        {TAB_ROW "`x`\r\\\ny\\\tz\n", SAYS("`x`\r\ny\tz")},
+        {"`log`,`a`,`2024-05-01 00:00:00`,`x\\\ny\\\\`\n`log`,`a`,`2024-05-01 00:00:00`,\\N\r\n",
+         SAYS("x\ny\\") SAYS("")},
+    };
+    for (size_t i = 0; i < sizeof(rows) / sizeof(rows[0]); i++) {
+        assert_string_equal(
+            read_csv(rows[i].content, (struct csv_options){.header = "chat,from,ts,text"}),
+            rows[i].outcome);
+    }
+}
+
+static void a_time_of_another_epoch_or_zone_needs_its_option(void **state)
+{
+    (void)state;
+    static char *const counts[][2] = {{HEADER "log,a,638501184000000000,x", "dotnet"},
+                                      {HEADER "log,a,133589952000000000,x", "filetime"},
+                                      {HEADER "log,a,736214400000000000,x", "apple"},
+                                      {HEADER "log,a,202405010000,x", "%Y%m%d%H%M"}};
+    for (size_t i = 0; i < sizeof(counts) / sizeof(counts[0]); i++) {
+        read_csv(counts[i][0], (struct csv_options){0});
+        assert_true(chat.message_count == 0 && was_said("--time-format"));
+        assert_string_equal(
+            read_csv(counts[i][0], (struct csv_options){.time_format = counts[i][1]}), SAYS("x"));
+    }
+    const char *zoned = HEADER "log,a,2024-11-03 01:30 EST,x\nlog,a,2024-11-03 01:30 EDT,y\n"
+                               "log,a,2024-05-01 00:00 UTC,z";
+    const struct csv_options named = {.time_format = "%F %R %Z"};
+    read_csv(zoned, named);
+    assert_true(chat.bad_lines == 2 && was_said("--timezone"));
+    setenv("TZ", "America/New_York", 1);
+    tzset();
+    const char *read = read_csv(zoned, named);
+    setenv("TZ", "UTC", 1);
+    tzset();
+    assert_string_equal(read, SAYS("z") "2024-11-03 05:30:00 a: y|2024-11-03 06:30:00 a: x|");
+    ROWS(NULL, "Chat,From,Text,Time,Date\nlog,a,x,%s", {"3:04 PM,1.5.2024", "15:04:00 a: x|"},
+         {"15:04,2024-05-01 00:00:00", "15:04:00 a: x|"});
+}
+
+static void rows_of_one_time_follow_their_ids(void **state)
+{
+    (void)state;
+    ROWS(NULL, "id," HEADER "%s", {"10," ISO "y\n9," ISO "x", SAYS("x") SAYS("y")},
+         {"b," ISO "y\na," ISO "x", SAYS("y") SAYS("x")},
+         {"00000000-9415-11ec-b3c8-9f6bdeced846," ISO "y\nff000000-9414-11ec-b3c8-9f6bdeced846," ISO
+          "x",
+          SAYS("x") SAYS("y")});
+}
+
+static void deleted_rows_stay_deleted(void **state)
+{
+    (void)state;
+    read_csv("isDeleted,deleted_at,status," HEADER "t,,," ISO "no\n0,2024-05-02,," ISO
+             "no\n,,Recalled," ISO "no\nFalse,NULL,sent," ISO "x\n,0000-00-00 00:00:00,," ISO "y\n",
+             (struct csv_options){0});
+    has(0, "log", "a@" MAY_1 ":x|a@" MAY_1 ":y|");
+    ROWS(NULL, "{`conversation`:`log`,`sender`:`a`,`ts_ms`:1,`text`:`no`,%s}",
+         {"`deleted`:true",
+          ONCE("`deleted`", "line") ONCE("a message marked as `deleted`", "line")});
+}
+
+static void json_lines_can_be_a_table(void **state)
+{
+    (void)state;
+    ROWS(NULL, "{`room_id`:`log`,`author`:`a`,`sent_at`:" MAY_1 ",`body`:`x`}\n\n%s",
+         {"{`body`:null,`author`:7,`to`:8.0,`sent_at`:`2024-05-01`}",
+          SAYS("x") "[direct:7,8] 00:00:00 7: |"},
+         {"{`deleted`:true}",
+          SAYS("x") "n 0 a message marked as `deleted` was skipped 1 times, first in line 3\n"},
+         {"[]", SAYS("x") "b 3 not a JSON object of at most 2 MiB\n"});
+    write_file("rows", "{`chat`:`log`,`who`:`a`,`ts`:" MAY_1 ",`text`:`x`}\n{`who`:{`id`:1}}");
+    assert_true(read_log(
+        NULL, "rows", (struct chat_log_options){.csv.columns = (char *[]){"sender_id=who", NULL}}));
+    has(0, "log", "a@" MAY_1 ":x|");
+    assert_true(was_said("b 2 a value is an object"));
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(each_writers_escapes_are_detected),
+        cmocka_unit_test(a_table_without_a_header_keeps_every_row),
+        cmocka_unit_test(a_time_of_another_epoch_or_zone_needs_its_option),
+        cmocka_unit_test(rows_of_one_time_follow_their_ids),
+        cmocka_unit_test(deleted_rows_stay_deleted),
+        cmocka_unit_test(json_lines_can_be_a_table),
         cmocka_unit_test(a_spreadsheet_may_have_any_layout),
         cmocka_unit_test(an_ambiguous_file_is_rejected_with_the_option_that_settles_it),
         cmocka_unit_test(a_bad_row_is_named_by_its_line_and_costs_no_other),

@@ -12,6 +12,8 @@ static void whatsapp_tells_messages_from_notices_pasted_lines_and_files(void **s
          {"2024. 5. 1. 오후 7:45 - a: x\r2024. 5. 1. 오후 7:46 - \u200e: y\r\r",
           "19:45:00 a: x|19:46:00 (no name): y|"},
          {"1.5.24\u00a09:00\u00a0-\u00a0a:\u00a0x", "09:00:00 a: x|"},
+         {"[1.5.24 9:00] a: \u200eEncrypted.\n[1.5.24 9:00] a: \u200ePOLL:\nx\n\u200eOPTION: y",
+          "09:00:00 a: \u200ePOLL:\nx\n\u200eOPTION: y|" ONCE("a WhatsApp system line", "line")},
          {"01.05.24 7:45:10: a: x - y", "07:45:10 a: x - y|"},
          {"[1.5.24 9:00] a: see\r\n[1.5.24 9:01] a: x\n[1.5.24 8:00] b: y\r\n",
           "09:00:00 a: see|09:01:00 a: x\n[1.5.24 8:00] b: y|"},
@@ -34,6 +36,14 @@ static void irc_has_colours_zones_and_a_file_for_each_day(void **state)
     (void)state;
     ROWS(NULL, "%s",
          {"[09:00] <a> \00304,12red\003 \002bold\017 \0034,x", "09:00:00 a: red bold ,x|"},
+         {"Session Ident: #a\n[1:00 PM] <a > x", "13:00:00 a: x|"},
+         {"[11:00] <a> x\n[12:30] <a> y\n[11:50] <a> z",
+          "11:00:00 a: x|11:50:00 a: z|12:30:00 a: y|n 3 this message is older than an earlier one "
+          "in its conversation\nn 0 1 messages in 1 conversations were out of time order and have "
+          "been sorted (--sort hides this note)\n"},
+         {"[12:30] <a> x\n[09:00] <a> y\n[12:05] <a> z",
+          "12:30:00 a: x|21:00:00 a: y|2024-05-02 00:05:00 a: z|n 0 the clock has twelve hours and "
+          "no AM or PM: the lines keep their order, but their times may be half a day off\n"},
          {"[2024-05-01T09:00:00+02:00] <a> x", "07:00:00 a: x|"},
          {"[00:00] --- Fri May  3 2024\n[09:00] <a> x", "2024-05-03 09:00:00 a: x|"});
     write_file("znc/#a/2024-05-01.log", "[00:00:00] <a> x\n");

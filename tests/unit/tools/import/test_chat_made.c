@@ -287,7 +287,7 @@ static void what_is_said_names_its_own_line_and_nothing_stays_of_the_line_before
             "whatsapp",
             "\r\n\u200e\nx\n1/5/24 0:00 - a: PTT-1.opus (x)\nand\n1/5/24 0:01 - b: x <y>\n"
             "13/5/24 0:02 - c left\nfor good\n13/13/24 0:03 - a: x\n"
-            "[1/5/24 0:05:06 am] a:  x\n1/5/24 0:07 - : x\n1/5/24 0:08 - a `b` `c: d` e\n"
+            "1/5/24 0:05:06 am - a:  x\n1/5/24 0:07 - : x\n1/5/24 0:08 - a `b` `c: d` e\n"
             "1/5/24 0:09 - a: <attached: >\n1/5/24 0:10 - a: VID-. (x)\n13/5/99 0:11 - a: x"),
         "00:00:00 a: PTT-1.opus (x)\n"
         "and {audio PTT-1.opus}|00:01:00 b: x <y>|00:05:06 a:  x|00:09:00 a: <attached: > {file "

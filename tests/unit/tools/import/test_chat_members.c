@@ -1,0 +1,142 @@
+/*
+ * Who can read an imported conversation: nobody becomes a member on a guess.
+ */
+#include "chat_files.h"
+
+#define TABLE "ts,text,conversation_id,from,to\n"
+#define ROW MAY_1 ",x,"
+
+/* "conversation: member -outsider;" */
+static void members_are(const char *name, struct chat_log_options options, const char *expected)
+{
+    char found[1024] = "";
+    FILE *out = fmemopen(found, sizeof(found), "w");
+    assert_true(read_log(NULL, name, options));
+    for (size_t c = 0; c < chat.conversation_count; c++) {
+        const struct chat_conversation *conversation = &chat.conversations[c];
+        fprintf(out, "%s:", conversation->name);
+        for (size_t i = 0; i < conversation->member_count; i++) {
+            const struct chat_member *member = &conversation->members[i];
+            fprintf(out, " %s%s", member->has_left ? "-" : "", member->name);
+        }
+        fputc(';', out);
+    }
+    fclose(out);
+    assert_string_equal(found, expected);
+}
+
+static void text_gives(const char *content, const char *expected)
+{
+    write_file("log", content);
+    members_are("log", (struct chat_log_options){0}, expected);
+}
+
+static void a_null_is_neither_a_user_nor_a_conversation(void **state)
+{
+    (void)state;
+    text_gives(TABLE ROW "NULL,a,b\n" ROW "`None`,c,d\n" ROW "g,a,NA\n" ROW ",a,a",
+               "direct:a,b: a b;direct:c,d: c d;g: a;notes:a: a;");
+    text_gives(TABLE ROW "NULL,a,b", "direct:a,b: a b;");
+    members_are("log", (struct chat_log_options){.conversation = "all"}, "direct:a,b: a b;");
+    text_gives(TABLE ROW "NA,a,\n" ROW "g,nan,", "");
+    assert_true(chat.bad_lines == 2 && was_said("--null"));
+    members_are("log", (struct chat_log_options){.csv.nulls = ""}, "NA: a;g: nan;");
+}
+
+static void a_placeholder_or_a_medium_does_not_join_private_chats(void **state)
+{
+    (void)state;
+    write_file("log", TABLE ROW "0,a,b\n" ROW "0,a,c");
+    assert_false(read_log(NULL, "log", (struct chat_log_options){0}));
+    members_are("log", (struct chat_log_options){.csv.nulls = "0"},
+                "direct:a,b: a b;direct:a,c: a c;");
+    write_file("log", "ts,text,channel,from,to\n" ROW "web,a,b\n" ROW "web,c,d");
+    assert_false(read_log(NULL, "log", (struct chat_log_options){0}));
+    char *columns[] = {"conversation_id=", NULL};
+    members_are("log", (struct chat_log_options){.csv.columns = columns},
+                "direct:a,b: a b;direct:c,d: c d;");
+    columns[0] = "conversation_id=channel";
+    members_are("log", (struct chat_log_options){.csv.columns = columns}, "web: a b c d;");
+    text_gives(TABLE ROW "0,a,b\n" ROW "0,b,a", "0: a b;");
+}
+
+static void numbers_name_the_right_users(void **state)
+{
+    (void)state;
+    text_gives(TABLE ROW ",1,2.0\n" ROW ",2,1.0\n" ROW "3.0,1,3.0", "direct:1,2: 1 2;3: 1;");
+    text_gives(TABLE ROW "2.0,a,\n" ROW "2.1,1e18,", "2.0: a;2.1: 1e18;");
+    text_gives(TABLE ROW "1.5E+17,a,\n" ROW "g,`1,5e+17`,\n" ROW "g,a,12345678901234568.0", "");
+    assert_int_equal(chat.bad_lines, 3);
+}
+
+static void whatsapp_leaves_out_who_was_quoted_or_has_gone(void **state)
+{
+    (void)state;
+    text_gives("1.5.24 9:00 - a: see\n[1.5.24 9:00] b: x", "log: a;");
+    text_gives("1.5.24 9:00 - a: see\n1.5.24 8:00 - b: x\n1.5.24 8:01 - c: y\n1.5.24 8:02 - a: z",
+               "log: a -b -c;");
+    members_are("log", (struct chat_log_options){.memory_bytes = 1}, "log: a -b -c;");
+    text_gives("[1.5.24 9:00] a: x\r\n[1.5.24 9:00] a: see\n[1.5.24 9:00] b: y\r\n", "log: a -b;");
+    text_gives("[1.5.24 9:00] a: x\n[1.5.24 9:00] b: y\n[1.5.24 9:00] b: \u200eb left",
+               "log: a -b;");
+    text_gives("1.5.24 9:00 - a: x\n1.5.24 9:00 - b: x\n1.5.24 9:00 - c: x\n1.5.24 9:00 - d: x\n"
+               "1.5.24 9:01 - a removed b, c and d.\n1.5.24 9:02 - You added c and e\n1.5.24 9:02 "
+               "- d: a left",
+               "log: a -b c d;");
+}
+
+static void slack_has_its_listed_members_or_else_those_who_stayed(void **state)
+{
+    (void)state;
+    const char *day = "[{`ts`:`1`,`user`:`A`},{`ts`:`2`,`user`:`B`},{`ts`:`3`,`username`:`bot`},"
+                      "{`ts`:`4`,`user`:`X`,`user_profile`:{`name`:`guest`}},"
+                      "{`ts`:`5`,`user`:`A`,`subtype`:`channel_leave`}]";
+    write_file("slack/users.json", "[{`id`:`A`,`name`:`a`},{`id`:`B`,`name`:`b`}]");
+    write_file("slack/channels.json", "[{`name`:`listed`,`members`:[`A`]}]");
+    write_file("slack/listed/2024-05-01.json", day);
+    write_file("slack/unlisted/2024-05-01.json", day);
+    members_are("slack", (struct chat_log_options){0},
+                "listed: a -b -bot -guest;unlisted: -a b -bot -guest;");
+}
+
+static void telegram_leaves_out_who_was_removed(void **state)
+{
+    (void)state;
+    text_gives("{`name`:`g`,`messages`:[{`id`:1,`date_unixtime`:`1`,`from`:`b`,`from_id`:`u2`,"
+               "`file`:`(File not included.)`,`file_name`:`plan.pdf`},"
+               "{`id`:2,`date_unixtime`:`2`,`type`:`service`,`actor`:`a`,`actor_id`:`u1`,"
+               "`action`:`remove_members`,`members`:[null,`b`]}]}",
+               "g: -b (u2) a (u1);");
+    assert_string_equal(chat.messages[0].media_url, "plan.pdf");
+}
+
+static void two_peoples_chats_with_a_third_stay_apart(void **state)
+{
+    (void)state;
+    write_file("phones/a/WhatsApp Chat with c.txt", "1.5.24 9:00 - a: x");
+    write_file("phones/b/WhatsApp Chat with c.txt", "1.5.24 9:00 - b: x");
+    assert_false(read_log(NULL, "phones", (struct chat_log_options){0}));
+    members_are("phones", (struct chat_log_options){.conversation = "c"}, "c: a b;");
+    write_file("irc/a/2023/c.log", "2023-05-01 09:00 <a> x");
+    write_file("irc/a/c.log-20240502", "2024-05-01 09:00 <c> x");
+    write_file("irc/a/c.old", "2024-05-01 09:00 <d> x");
+    members_are("irc", (struct chat_log_options){0}, "c: a c;");
+    assert_true(was_said("skipped, such as c.old"));
+    write_file("irc/b/c.log.1", "2024-05-01 09:00 <b> x");
+    assert_false(read_log(NULL, "irc", (struct chat_log_options){0}));
+    assert_true(was_said("--conversation"));
+}
+
+int main(void)
+{
+    const struct CMUnitTest tests[] = {
+        cmocka_unit_test(a_null_is_neither_a_user_nor_a_conversation),
+        cmocka_unit_test(a_placeholder_or_a_medium_does_not_join_private_chats),
+        cmocka_unit_test(numbers_name_the_right_users),
+        cmocka_unit_test(whatsapp_leaves_out_who_was_quoted_or_has_gone),
+        cmocka_unit_test(slack_has_its_listed_members_or_else_those_who_stayed),
+        cmocka_unit_test(telegram_leaves_out_who_was_removed),
+        cmocka_unit_test(two_peoples_chats_with_a_third_stay_apart),
+    };
+    return cmocka_run_group_tests(tests, make_folder, remove_folder);
+}

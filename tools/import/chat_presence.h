@@ -1,0 +1,29 @@
+/*
+ * Who is a member, for exports that have no list of members: whoever has certainly written, and has
+ * not left since. The others keep their messages, but cannot read the conversation.
+ */
+#ifndef COLUMBA_TOOLS_CHAT_PRESENCE_H
+#define COLUMBA_TOOLS_CHAT_PRESENCE_H
+
+#include "tools/import/chat_reading.h"
+
+enum chat_presence {
+    PRESENCE_WRITES,
+    PRESENCE_UNCERTAIN, /* a line in the user's name that somebody else may have written */
+    PRESENCE_LEAVES,    /* this and the next do nothing for a user who has no line yet */
+    PRESENCE_RETURNS,
+};
+
+/* Call in the order of events. All of these return false after a reported failure. */
+bool chat_presence_note(struct chat_reading *reading, const char *conversation, const char *user,
+                        enum chat_presence presence);
+/* Hands over who is not a member, and forgets all notes. */
+bool chat_presence_settle(struct chat_reading *reading);
+
+/* For a name that different chats can share, such as the other person's. Fails if another `source`
+ * in this input has the name, unless --conversation gave it. */
+bool chat_name_claim(struct chat_reading *reading, const char *conversation, const char *source);
+/* The same for the current file. The import also checks a stored conversation of that name. */
+bool chat_name_claim_for_file(struct chat_reading *reading, const char *conversation);
+
+#endif
