@@ -31,6 +31,8 @@ function(columba_cluster_test name)
 endfunction()
 
 columba_cluster_test(erase)
+columba_cluster_test(erase_final)
+columba_cluster_test(import_access)
 columba_cluster_test(compare LABELS heavy)
 columba_cluster_test(full_export)
 columba_cluster_test(change_stream LABELS heavy)

@@ -9,6 +9,7 @@
 #include "node/core/coordinator/members/members.h"
 #include "node/core/machine/answer.h"
 #include "node/core/request/begin.h"
+#include "node/core/request/import_members.h"
 #include "node/core/request/table.h"
 #include "node/core/state.h"
 #include "proto/pair.h"
@@ -60,7 +61,7 @@ static const char *create_problem(const struct message_conversation_create *requ
     if (!request_names_members(request->members, request->member_count)) {
         return "a member's name " NAME_RULE;
     }
-    if (pair_is_named(request->name) && !pair_fits(request)) {
+    if (pair_is_named(request->name) && !pair_fits(request) && !import_members_lack_peer(request)) {
         return "names that begin with 'direct:' are reserved for the direct conversation of those "
                "two users";
     }
@@ -152,5 +153,9 @@ void request_conversation_create(struct core *core, const struct event *event)
     op->act->has_rivals = !id_is_zero(&event->request.user) && !pair_is_named(request->name);
     op->act->has_rivals = op->act->has_rivals || service_claims(core, op);
     op->act->asked = event->clock;
+    if (request->created_at_ms != 0 && request->by.size == 0) {
+        import_members_begin(core, op);
+        return;
+    }
     act_begin(core, op);
 }

@@ -1,7 +1,7 @@
 /*
  * HISTORY_IMPORT: messages of the past into a conversation that exists, without a fan-out. What is
  * stored stays: messages that are there are compared, and those that differ are counted in the
- * answer.
+ * answer. A message whose sender was erased with their messages is stored as erased.
  *
  *   checked -> conversation exists -> stored ones read and compared -> the others written
  *                      ^--------------- | what is set for the conversation has changed since
@@ -19,14 +19,17 @@
 #include "node/core/request/fragment.h"
 #include "node/core/request/table.h"
 #include "node/core/state.h"
+#include "node/core/task/cleanup/erasure_mark.h"
 #include "node/store/row/key.h"
 #include "node/store/row/message_end.h"
 #include "node/store/row/row.h"
+#include "proto/change.h"
 #include "proto/content.h"
 
 /* A message of the import, in the order of the store. */
 struct item {
     struct id message;
+    struct id sender;
     struct slice content;
     uint8_t clustering[ID_BYTES];
     uint32_t retention_s; /* that it had where it was exported; 0: none */
@@ -41,6 +44,7 @@ struct import {
     uint32_t next; /* from here on they are not compared yet */
     uint32_t differing;
     struct attempts attempts;
+    struct erasure_lookup erasures;
 };
 
 static enum columba_error import_row_check(const struct core *core,
@@ -86,6 +90,15 @@ static void import_answer(struct core *core, struct op *op)
     op_finish(core, op);
 }
 
+static struct slice fragment_erased(struct core *core, const struct item *item)
+{
+    const struct cell cell = {.column = COLUMN_MESSAGE_DELETED,
+                              .value = slice_of_text(ERASED_SENDER)};
+    struct id clustering;
+    memcpy(clustering.bytes, item->clustering, ID_BYTES);
+    return fragment_small(core, TABLE_MESSAGE, &clustering, &cell, 1);
+}
+
 /* What is not stored yet, as one fragment; empty: no memory. */
 static struct slice import_pack(struct core *core, struct import *import,
                                 const struct admission *admission)
@@ -103,7 +116,9 @@ static struct slice import_pack(struct core *core, struct import *import,
             struct admission own = *admission;
             own.retention_s = lifetime_shorter(admission->retention_s, item->retention_s);
             struct slice packed =
-                fragment_message(core, &item->message, item->content, &own, &item->stamp);
+                erasure_lookup_has(&import->erasures, item->sender)
+                    ? fragment_erased(core, item)
+                    : fragment_message(core, &item->message, item->content, &own, &item->stamp);
             writer.failed = writer.failed || packed.size == 0;
             writer_bytes(&writer, packed);
         }
@@ -240,6 +255,22 @@ static void import_admitted(struct core *core, struct op *op)
     }
 }
 
+static void erasures_find(struct core *core, struct op *op)
+{
+    struct import *import = op->request;
+    if (erasure_lookup_run(core, op, &import->erasures, erasures_find)) {
+        admission_begin(core, op, &import->conversation, NULL, ADMIT_MEMBER, import_admitted);
+    }
+}
+
+static struct id sender_of(struct slice bytes)
+{
+    struct content content;
+    const enum columba_error error = content_decode(bytes, &content);
+    COLUMBA_ASSERT(error == COLUMBA_OK); /* import_check */
+    return id_of_name(ID_USER, content.sender);
+}
+
 static int item_compare(const void *a, const void *b)
 {
     const struct item *left = a;
@@ -273,14 +304,18 @@ static bool items_keep(struct op *op, const struct message_history_import *reque
     COLUMBA_ASSERT(request->row_count > 0 &&
                    request->row_count <= WRITE_MAX_ROWS); /* import_check */
     import->items = arena_allocate_array(&op->arena, request->row_count, sizeof(*import->items));
-    if (import->items == NULL) {
+    if (import->items == NULL ||
+        !erasure_lookup_init(op, &import->erasures, id_keyspace(&import->conversation),
+                             request->row_count)) {
         return false;
     }
     import->count = request->row_count;
     for (uint32_t i = 0; i < request->row_count; i++) {
         struct item *item = &import->items[i];
         *item = (struct item){.message = request->rows[i].message,
+                              .sender = sender_of(request->rows[i].content),
                               .retention_s = request->rows[i].lifetime_s};
+        erasure_lookup_add(&import->erasures, item->sender, ERASE_USER_AND_MESSAGES);
         clustering_of_id(TABLE_MESSAGE, &item->message, item->clustering);
         if (!op_keep(op, request->rows[i].content, &item->content)) {
             return false;
@@ -308,5 +343,5 @@ void request_history_import(struct core *core, const struct event *event)
         op_refuse(core, op, ERR_NO_MEMORY, NULL);
         return;
     }
-    admission_begin(core, op, &import->conversation, NULL, ADMIT_MEMBER, import_admitted);
+    erasures_find(core, op);
 }

@@ -1,7 +1,8 @@
 /*
  * INBOX_IMPORT: inbox rows of imported conversations, of any users: one write for each partition,
  * each an operation of its own on behalf of the import's. A marker is written as MARK_READ does it:
- * into the inbox, then into the member's row, where the conversation's others see it.
+ * into the inbox, then into the member's row, where the conversation's others see it. Rows of
+ * erased users and conversations are left out.
  */
 #include "base/assert.h"
 #include "base/hlc.h"
@@ -12,8 +13,12 @@
 #include "node/core/request/fragment.h"
 #include "node/core/request/table.h"
 #include "node/core/state.h"
+#include "node/core/task/cleanup/erasure_mark.h"
 
 struct import {
+    struct erasure_lookup erasures;
+    struct message_inbox_import_row *rows;
+    uint32_t row_count;
     uint32_t parts_left;
 };
 
@@ -129,6 +134,44 @@ static void part_start(struct core *core, struct op *op, const struct message_in
                 inbox_written);
 }
 
+static void erasures_find(struct core *core, struct op *op)
+{
+    struct import *import = op->request;
+    if (!erasure_lookup_run(core, op, &import->erasures, erasures_find)) {
+        return;
+    }
+    /* One more than the parts, so that none of them ends it before all have begun. */
+    import->parts_left = 1;
+    for (uint32_t i = 0; i < import->row_count; i++) {
+        const struct message_inbox_import_row *row = &import->rows[i];
+        if (!erasure_lookup_has(&import->erasures, row->user) &&
+            !erasure_lookup_has(&import->erasures, row->conversation)) {
+            import->parts_left++;
+            part_start(core, op, row);
+        }
+    }
+    part_ends(core, op);
+}
+
+/* False: no memory. */
+static bool rows_keep(struct op *op, const struct message_inbox_import *request)
+{
+    struct import *import = op->request;
+    import->row_count = request->row_count;
+    import->rows = op_allocate(op, request->row_count * sizeof(*import->rows));
+    if (import->rows == NULL ||
+        !erasure_lookup_init(op, &import->erasures, id_keyspace(&request->rows[0].user),
+                             2 * (size_t)request->row_count)) {
+        return false;
+    }
+    for (uint32_t i = 0; i < request->row_count; i++) {
+        import->rows[i] = request->rows[i];
+        erasure_lookup_add(&import->erasures, request->rows[i].user, ERASE_USER);
+        erasure_lookup_add(&import->erasures, request->rows[i].conversation, ERASE_CONVERSATION);
+    }
+    return true;
+}
+
 static const char *import_problem(const struct core *core,
                                   const struct message_inbox_import *request)
 {
@@ -159,10 +202,9 @@ void request_inbox_import(struct core *core, const struct event *event)
     if (op == NULL) {
         return;
     }
-    /* One more than the parts, so that none of them ends it before all have begun. */
-    ((struct import *)op->request)->parts_left = request->row_count + 1;
-    for (uint32_t i = 0; i < request->row_count; i++) {
-        part_start(core, op, &request->rows[i]);
+    if (!rows_keep(op, request)) {
+        op_refuse(core, op, ERR_NO_MEMORY, NULL);
+        return;
     }
-    part_ends(core, op);
+    erasures_find(core, op);
 }

@@ -2,7 +2,7 @@
  * RECORDS_MERGE: merges records into a keyspace with their own write timestamps, as a repair
  * would. So a later change wins, a deletion stays, and a repeat changes nothing.
  *
- *   all validated -> stored rows read and compared -> written, one mutation per partition
+ *   all validated -> erasures looked up -> stored rows read and compared -> written, by partition
  */
 #include "node/core/coordinator/crowd/crowd.h"
 #include "node/core/coordinator/levels.h"
@@ -14,6 +14,7 @@
 #include "node/core/request/begin.h"
 #include "node/core/request/table.h"
 #include "node/core/state.h"
+#include "node/core/task/cleanup/erasure_mark.h"
 #include "node/store/row/message_end.h"
 
 /* In flight for one request. */
@@ -28,6 +29,7 @@ struct merge_item {
 struct records_merge {
     struct row_fetch fetch;
     struct merge_item *items; /* beside fetch.keys */
+    struct erasure_lookup erasures;
     struct parts parts;
     uint32_t written;
     uint32_t differing;
@@ -147,6 +149,39 @@ static bool conversation_is_complete(struct slice row)
            bytes_get_u64_be(cell.value.data) != 0;
 }
 
+static struct row_key key_decode(struct slice bytes)
+{
+    struct row_key key;
+    const bool is_key = row_key_decode(bytes, &key);
+    COLUMBA_ASSERT(is_key); /* record_to_row made it */
+    return key;
+}
+
+/* Leaves of the item what the erasures would have left. A stored row that they would change is a
+ * new holder's of the name, and an import must not erase that. */
+static enum columba_error item_erase(struct op *op, struct merge_item *item, struct slice stored)
+{
+    const struct records_merge *merge = op->request;
+    const struct erasures *erasures = &merge->erasures.found;
+    if (erasures->count == 0 || item->row.size == 0) {
+        return COLUMBA_OK;
+    }
+    const struct row_key key = key_decode(merge->fetch.keys[merge->fetch.visited].key);
+    uint8_t *buffer =
+        op_allocate(op, erasure_mutation_bytes(stored.size > item->row.size ? stored : item->row));
+    if (buffer == NULL) {
+        return ERR_NO_MEMORY;
+    }
+    if (stored.size > 0 && erasure_mutation(erasures, &key, stored, 0, buffer).size > 0) {
+        item->row.size = 0;
+        return COLUMBA_OK;
+    }
+    const struct slice versions[] = {item->row,
+                                     erasure_mutation(erasures, &key, item->row, 0, buffer)};
+    return versions[1].size == 0 ? COLUMBA_OK
+                                 : row_merge(key.table, versions, 2, &op->arena, &item->row);
+}
+
 static bool stored_compare(struct core *core, struct op *op, struct slice stored)
 {
     (void)core;
@@ -157,6 +192,10 @@ static bool stored_compare(struct core *core, struct op *op, struct slice stored
     if (table == TABLE_CONVERSATION &&
         row_find(stored, COLUMN_CONVERSATION_MEMBERSHIP_VERSION, &cell)) {
         item->stored_version = bytes_get_u64_be(cell.value.data);
+    }
+    op->status.error = item_erase(op, item, stored);
+    if (op->status.error != COLUMBA_OK) {
+        return false;
     }
     if (item->row.size == 0 ||
         (table == TABLE_MESSAGE && message_stays(merge, stored, item->row))) {
@@ -177,6 +216,19 @@ static bool stored_compare(struct core *core, struct op *op, struct slice stored
     }
     item->changes_members = table <= TABLE_MEMBER && !slice_equal(merged, stored);
     return op->status.error == COLUMBA_OK;
+}
+
+static void erasures_find(struct core *core, struct op *op)
+{
+    struct records_merge *merge = op->request;
+    if (erasure_lookup_run(core, op, &merge->erasures, erasures_find)) {
+        row_fetch_run(core, op);
+    }
+}
+
+static void candidate_add(void *lookup, struct id subject, enum erasure_scope scope)
+{
+    erasure_lookup_add(lookup, subject, scope);
 }
 
 static enum columba_error record_add(struct core *core, struct op *op, const struct record *record,
@@ -208,6 +260,8 @@ static enum columba_error record_add(struct core *core, struct op *op, const str
         return ERR_INVALID;
     }
     item->row = row;
+    const struct row_key decoded = key_decode(key_slice(&key));
+    erasure_candidates(&decoded, row, candidate_add, &merge->erasures);
     return COLUMBA_OK;
 }
 
@@ -239,8 +293,11 @@ void request_records_merge(struct core *core, const struct event *event)
     struct records_merge *merge = op->request;
     merge->has_old_format = event->request.has_old_format;
     merge->items = op_allocate(op, 2 * (size_t)count * sizeof(*merge->items));
-    enum columba_error error =
-        merge->items != NULL && row_fetch_init(op, count) ? COLUMBA_OK : ERR_NO_MEMORY;
+    const bool has_memory =
+        merge->items != NULL && row_fetch_init(op, count) &&
+        erasure_lookup_init(op, &merge->erasures, event->request.keyspace,
+                            ERASURE_CANDIDATES_MAX(count, request->packed.size));
+    enum columba_error error = has_memory ? COLUMBA_OK : ERR_NO_MEMORY;
     const char *problem = NULL;
     struct reader reader = reader_of(request->packed);
     struct record record;
@@ -256,5 +313,5 @@ void request_records_merge(struct core *core, const struct event *event)
     merge->fetch.level = level_for_loading(core, op, &in_keyspace);
     merge->fetch.visit = stored_compare;
     merge->fetch.done = writes_continue;
-    row_fetch_run(core, op);
+    erasures_find(core, op);
 }

@@ -44,6 +44,7 @@ void erase_poll(struct node *node)
 {
     struct erase *erase = erase_of(node->core);
     if (erase->state == ERASE_SWEPT && node->mode == NODE_NORMAL &&
+        pusher_erase(node, erase->task, &erase->order) &&
         task_running(core_tasks(node->core), TASK_COMPACT) == NULL &&
         job_start(node, TASK_ERASE, erase_finish, erase, NULL, NULL) != NULL) {
         erase->state = ERASE_COMPACTING;

@@ -17,6 +17,7 @@
 #include "node/core/coordinator/register_state.h"
 #include "node/core/core.h"
 #include "node/core/machine/recovery.h"
+#include "node/core/task/cleanup/erasure_mark.h"
 #include "node/shell/backup/backup_set.h"
 #include "node/shell/backup/erasure_ledger.h"
 #include "node/shell/ring/cluster.h"
@@ -282,6 +283,21 @@ static bool row_restore(void *context, struct slice key, struct slice row)
     return restore->error == COLUMBA_OK;
 }
 
+/* So that a later import cannot bring back what was written between the backup and the erasure. */
+static void erasures_mark(struct restore *restore)
+{
+    const struct topology *topology =
+        restore->topology != NULL ? restore->topology : restore->cluster.topology;
+    for (size_t i = 0; i < restore->erasures.count; i++) {
+        struct row_key keys[ERASURE_MARKS_MAX];
+        const size_t count = erasure_marks(&restore->erasures.all[i], keys);
+        for (size_t mark = 0; mark < count && placement_is_used(topology, keys[mark].token);
+             mark++) {
+            inbox_erase(restore, row_key_encode(&keys[mark]));
+        }
+    }
+}
+
 static enum columba_error rows_restore(struct restore *restore)
 {
     static const uint8_t begin[8] = {0};
@@ -296,6 +312,7 @@ static enum columba_error rows_restore(struct restore *restore)
     arena_init(&restore->erased_row, memory_system(), BATCH_BYTES);
     enum columba_error error = union_run(memory_system(), &scan);
     arena_clear(&restore->erased_row);
+    erasures_mark(restore);
     return error == COLUMBA_OK ? restore->error : error;
 }
 

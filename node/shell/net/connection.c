@@ -5,6 +5,7 @@
 #include "base/assert.h"
 #include "base/id_buckets.h"
 #include "base/sm.h"
+#include "node/core/request/import_members.h"
 #include "node/shell/node.h"
 #include "proto/codec.h"
 #include "proto/keyspace.h"
@@ -335,10 +336,13 @@ static bool may_administer(const struct connection *connection, const struct mes
 }
 
 /* The origin is that high only where no older release has been heard of. */
-static bool needs_newer_format(const struct node *node, enum message_type type)
+static bool needs_newer_format(const struct node *node, const struct message *message)
 {
     const struct formats *formats = &node->directory.formats;
-    return (type == MESSAGE_RECORDS_READ || type == MESSAGE_RECORDS_MERGE) &&
+    const enum message_type type = message->type;
+    const bool writes_tombstone = type == MESSAGE_CONVERSATION_CREATE &&
+                                  import_members_lack_peer(&message->conversation_create);
+    return (type == MESSAGE_RECORDS_READ || type == MESSAGE_RECORDS_MERGE || writes_tombstone) &&
            formats->active < RECORDS_SINCE && formats->origin < RECORDS_SINCE;
 }
 
@@ -376,7 +380,7 @@ static void request_handle(struct connection *connection, const struct frame *fr
             frame_refuse(connection, frame, ERR_SHUTTING_DOWN, "");
             return;
         }
-        if (needs_newer_format(node, message->type)) {
+        if (needs_newer_format(node, message)) {
             frame_refuse(connection, frame, ERR_NOT_SUPPORTED,
                          "this needs cluster format 20: run `columbactl upgrade finalize`");
             return;

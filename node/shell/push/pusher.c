@@ -9,6 +9,7 @@
 
 struct push_line {
     struct list link;
+    struct id user;
     struct id conversation;
     struct id message;
     bool is_end;       /* of the message; else `text` wakes somebody */
@@ -17,6 +18,52 @@ struct push_line {
     uint64_t accepted; /* the pusher's, when it was first held */
     char text[];
 };
+
+static bool line_is_erased(const struct push_line *line, const struct erasure *erasure)
+{
+    const struct id *subject = &erasure->subject;
+    if (line->is_end || id_keyspace(&line->conversation) != id_keyspace(subject)) {
+        return false;
+    }
+    return erasure->scope == ERASE_CONVERSATION
+               ? id_equal(&line->conversation, subject)
+               : id_equal(&line->user, subject) || message_id_is_of_sender(&line->message, subject);
+}
+
+static void lines_erase(struct pusher *pusher, struct list *lines)
+{
+    list_for_each_safe(link, lines)
+    {
+        struct push_line *line = container_of(link, struct push_line, link);
+        if (line_is_erased(line, &pusher->erasure)) {
+            list_remove(link);
+            pusher->count--;
+            pusher->held_count -= line->tries > 0;
+            pusher->suspects = 0; /* it may have been the bad one */
+            free(line);
+        }
+    }
+}
+
+static void erasure_apply(struct pusher *pusher)
+{
+    if (pusher->erasure.scope != 0 && pusher->handing == 0) {
+        lines_erase(pusher, &pusher->lines);
+        lines_erase(pusher, &pusher->held);
+        pusher->erasure.scope = 0;
+    }
+}
+
+bool pusher_erase(struct node *node, uint64_t task, const struct erasure *erasure)
+{
+    struct pusher *pusher = &node->pusher;
+    if (pusher->is_open && pusher->erasure_task != task) {
+        pusher->erasure_task = task;
+        pusher->erasure = *erasure;
+    }
+    erasure_apply(pusher);
+    return pusher->erasure.scope == 0;
+}
 
 /* ---- handing over ---- */
 
@@ -256,6 +303,7 @@ static void hand_over(uv_timer_t *timer)
 {
     struct node *node = timer->data;
     struct pusher *pusher = &node->pusher;
+    erasure_apply(pusher);
     held_release(pusher);
     if (list_is_empty(&pusher->lines) || pusher->handing > 0) {
         return;
@@ -304,7 +352,10 @@ static struct push_line *line_make(const struct topology *topology,
     size_t size = text == NULL ? 0 : strlen(text) + 1;
     struct push_line *line = text == NULL ? NULL : malloc(sizeof(*line) + size);
     if (line != NULL) {
-        *line = (struct push_line){.message = target->message};
+        *line = (struct push_line){
+            .user = id_of_name_beside(&target->conversation, ID_USER, target->user),
+            .conversation = target->conversation,
+            .message = target->message};
         memcpy(line->text, text, size);
     }
     free(text);

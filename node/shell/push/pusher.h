@@ -28,6 +28,7 @@
 #include "base/error.h"
 #include "base/list.h"
 #include "node/core/effect.h"
+#include "node/core/task/cleanup/erasure.h"
 
 /* Lines that wait. Beyond it a message is tried again later by the core, which has it on disk. */
 #define PUSHER_LINES_MAX 16384u
@@ -65,7 +66,9 @@ struct push_call {
 };
 
 struct pusher {
-    uv_timer_t timer; /* gathering, or waiting */
+    uv_timer_t timer;       /* gathering, or waiting */
+    struct erasure erasure; /* whose lines are still to be dropped; scope 0: none */
+    uint64_t erasure_task;
     bool is_open;
     bool is_closing;
     struct list lines;
@@ -95,6 +98,9 @@ void pusher_close(struct node *node);
 /* After the loop has let go of the handles. */
 void pusher_clear(struct node *node);
 void pusher_add(struct node *node, const struct push_target *target);
+/* Drops the waiting lines that are to, from or in the subject of this erase task. False: not before
+ * the call in flight has ended. */
+bool pusher_erase(struct node *node, uint64_t task, const struct erasure *erasure);
 
 /* The two kinds of service. */
 void push_command_run(struct node *node);

@@ -33,6 +33,8 @@ struct eraser {
     bool is_stored[KEPT_MAX];
     unsigned kept_count;
     bool is_finishing;
+    bool is_idle; /* its last write has been answered */
+    bool has_imported;
     uint16_t finishing_host;
     bool has_started; /* on that host */
 };
@@ -123,6 +125,7 @@ static void step(void *context, uint64_t argument)
     struct world *world = eraser->world;
     struct host *host = world->hosts[random_under(&eraser->random, world->plan.node_count)];
     if (eraser->is_finishing) {
+        eraser->is_idle = true;
         return;
     }
     if (world->is_calm || host->state != HOST_UP || world_is_lost(world, host->index)) {
@@ -136,6 +139,44 @@ static void step(void *context, uint64_t argument)
         }
         user_write(eraser, host->index);
     }
+}
+
+static void imported(void *context, const struct message *response)
+{
+    struct eraser *eraser = context;
+    eraser->has_imported = actor_outcome(response) == OUTCOME_DONE || eraser->rooms_created < 2;
+    step_later(eraser);
+}
+
+static void doomed_import(struct eraser *eraser)
+{
+    struct world *world = eraser->world;
+    const uint16_t host = (uint16_t)random_under(&eraser->random, world->plan.node_count);
+    if (world->hosts[host]->state != HOST_UP || world_is_lost(world, host)) {
+        return;
+    }
+    const struct slice name = slice_of_text(DOOMED);
+    const struct content content = {.type = CONTENT_TYPE_TEXT, .sender = name, .body = name};
+    const struct id user = id_of_name(ID_USER, name);
+    uint8_t bytes[ACTOR_CONTENT_MAX_BYTES];
+    content_encode(&content, bytes);
+    const struct message_history_row message = {
+        .message = message_id_make(caller_unix_ms(&eraser->caller), 0, &user),
+        .content = slice_of(bytes, content_size(&content))};
+    const struct message_inbox_import_row entry = {
+        .user = user, .conversation = id_of_name(ID_CONVERSATION, name), .last = message.message};
+    struct message request = {.type = MESSAGE_INBOX_IMPORT,
+                              .inbox_import = {.rows = &entry, .row_count = 1}};
+    if (eraser->order.scope != ERASE_CONVERSATION) {
+        request = (struct message){
+            .type = MESSAGE_HISTORY_IMPORT,
+            .history_import = {.conversation =
+                                   id_of_name(ID_CONVERSATION, slice_of_text(eraser->rooms[1])),
+                               .rows = &message,
+                               .row_count = 1}};
+    }
+    eraser->is_idle = false;
+    caller_call(&eraser->caller, host, &request, CALL_TIMEOUT_US, imported, eraser);
 }
 
 bool eraser_finish(struct eraser *eraser)
@@ -156,7 +197,10 @@ bool eraser_finish(struct eraser *eraser)
         }
         eraser->has_started = false;
     }
-    return true;
+    if (eraser != NULL && eraser->is_idle && !eraser->has_imported) {
+        doomed_import(eraser);
+    }
+    return eraser == NULL || eraser->has_imported;
 }
 
 static bool contains(struct slice bytes, const void *part, size_t size)

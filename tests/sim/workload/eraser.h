@@ -1,7 +1,8 @@
 /*
  * Erasure under faults (--with erase). Two users write in two conversations of their own. Halfway
  * through, hosts begin to erase one user with their messages, or one conversation, while the
- * writes go on. In the end every host runs the task, as `columbactl erase` has them do.
+ * writes go on. In the end every host runs the task, as `columbactl erase` has them do. An import
+ * then brings a row that no tombstone covers.
  *
  * Then no row on any host may contain the erased name or texts, also after repair, and every other
  * acknowledged message must still be stored.

@@ -62,6 +62,7 @@ struct act {
     uint32_t conversation_kind; /* 0: by the number of members */
     uint64_t created_at_ms;     /* 0: now */
     struct id owner;            /* of a conversation it makes or finds empty; zero: none */
+    struct id erased_peer;      /* of a direct conversation that an import makes; zero: none */
     struct act_settings settings;
     /* Nothing but a new version, if the conversation exists: everybody reads the members anew. */
     bool only_confirms;

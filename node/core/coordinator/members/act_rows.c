@@ -5,6 +5,7 @@
 #include "node/core/coordinator/members/act_rules.h"
 #include "node/core/coordinator/members/reading.h"
 #include "node/core/state.h"
+#include "node/store/row/erased.h"
 #include "proto/change.h"
 
 #define ROW_BYTES (256u + NAME_MAX_BYTES + READING_BYTES)
@@ -290,6 +291,10 @@ struct slice act_pack(struct core *core, struct op *op, const struct act_outcome
     }
     if (!id_is_zero(&act->heir.user)) {
         heir_row(act, &packed);
+    }
+    if (outcome->is_new && !id_is_zero(&act->erased_peer)) {
+        const struct slice peer = slice_of(act->erased_peer.bytes, ID_BYTES);
+        packed_row_write(&packed, &(struct packed_row){TABLE_MEMBER, peer, row_erased()});
     }
     if (has_record(act) && !record_row(op, &packed)) {
         return slice_of(NULL, 0);

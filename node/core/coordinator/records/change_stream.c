@@ -1,5 +1,6 @@
 #include "node/core/coordinator/records/change_stream.h"
 
+#include "base/assert.h"
 #include "node/core/coordinator/records/record_row.h"
 #include "node/core/machine/answer.h"
 #include "node/core/state.h"
@@ -38,8 +39,10 @@ static bool cursor_advance(const struct record_page *page, struct log_cursor *lo
 {
     struct reader reader = reader_of(log->response.packed);
     struct change_entry entry;
+    COLUMBA_ASSERT(log->has_response && log->response.incarnation != 0);
     log->incarnation = log->response.incarnation;
     while (change_entry_next(&reader, &entry)) {
+        COLUMBA_ASSERT(entry.sequence < log->response.end); /* response_is_valid */
         log->sequence = entry.sequence;
         if (record_key_is_wanted(entry.key, page->keyspace, page->types) &&
             !row_fetch_has_visited(&page->fetch, entry.key)) {
@@ -73,6 +76,8 @@ static bool position_write(struct core *core, struct op *op, struct message_reco
         writer_u64(&writer, log->sequence);
     }
     response->position = writer_done(&writer);
+    COLUMBA_ASSERT(!writer.failed && response->position.size == size);
+    COLUMBA_ASSERT(stream->responses > 0);
     response->nodes_unread = stream->count - stream->responses;
     return true;
 }
@@ -100,6 +105,8 @@ static void logs_read(struct core *core, struct op *op)
     const struct row_fetch *fetch = op->request;
     struct change_stream *stream = stream_of(op);
     struct change_entry entry;
+    COLUMBA_ASSERT(stream->responses + stream->awaited <= stream->count);
+    COLUMBA_ASSERT(fetch->wanted == 0); /* the last response and the deadline exclude each other */
     if (stream->responses == 0) {
         op_refuse(core, op, ERR_UNAVAILABLE, "no node's change log could be read");
         return;
@@ -151,7 +158,9 @@ static void node_responded(struct core *core, struct op *op, uint16_t node,
         log->unlisted = reader_of(log->response.packed);
         stream->responses += log->has_response;
     }
-    if (--stream->awaited == 0) {
+    COLUMBA_ASSERT(stream->awaited > 0);
+    stream->awaited--;
+    if (stream->awaited == 0) {
         logs_read(core, op);
     }
 }
@@ -184,6 +193,7 @@ static void log_request(struct core *core, struct op *op, uint16_t index, enum k
 {
     const struct record_page *page = op->request;
     struct change_stream *stream = stream_of(op);
+    COLUMBA_ASSERT(index < stream->count && stream->count <= NODES_MAX);
     const uint16_t node = core->cluster.handles[index];
     const uint32_t share = ENTRIES_MAX / stream->count;
     const bool is_up = node == core->config.self || core->cluster.peers[node].state == PEER_UP;

@@ -3,10 +3,12 @@
  */
 #include "node/core/task/cleanup/erase.h"
 
+#include "base/assert.h"
 #include "node/core/machine/keyspace_tokens.h"
 #include "node/core/replica/log/fold.h"
 #include "node/core/state.h"
 #include "node/core/task/cleanup/erase_sweep.h"
+#include "node/core/task/cleanup/erasure_mark.h"
 
 #define ERASE_ROW_BYTES (34u + 8u * ERASE_COUNT_KINDS)
 #define SAVE_INTERVAL_MS 1000u
@@ -41,6 +43,7 @@ static void progress_save(struct core *core)
     for (unsigned i = 0; i < ERASE_COUNT_KINDS; i++) {
         writer_u64(&row, erase->counts[i]);
     }
+    COLUMBA_ASSERT(!row.failed && writer_done(&row).size == ERASE_ROW_BYTES);
     if (batch_write(core, EFFECT_PUT, key_slice(&key), writer_done(&row))) {
         erase->save_due_ms = core->now_ms + SAVE_INTERVAL_MS;
     }
@@ -48,6 +51,7 @@ static void progress_save(struct core *core)
 
 static void task_stop(struct core *core, enum columba_error error, const char *text)
 {
+    COLUMBA_ASSERT(error != COLUMBA_OK && core->erase.state < ERASE_SWEPT); /* else the shell's */
     task_end(&core->tasks, task_running(&core->tasks, TASK_ERASE), core->unix_ms, error, text);
     core->erase.state = ERASE_IDLE;
 }
@@ -56,6 +60,7 @@ static void task_stop(struct core *core, enum columba_error error, const char *t
 static void progress_loaded(struct core *core, struct op *op, const struct event *event)
 {
     struct erase loaded = {.state = ERASE_READY, .has_found = true};
+    COLUMBA_ASSERT(core->erase.state == ERASE_BUSY);
     op_end(core, op);
     if (event->read_done.error != COLUMBA_OK) {
         core->erase.state = ERASE_IDLE;
@@ -73,6 +78,7 @@ static void progress_loaded(struct core *core, struct op *op, const struct event
         loaded.counts[i] = reader_u64(&row);
     }
     if (reader_is_done(&row) && format == ERASE_ROW_FORMAT &&
+        loaded.order.scope >= ERASE_CONVERSATION && loaded.order.scope <= ERASE_USER_AND_MESSAGES &&
         loaded.task == task_running(&core->tasks, TASK_ERASE)->id) {
         core->erase = loaded;
     } else {
@@ -82,6 +88,7 @@ static void progress_loaded(struct core *core, struct op *op, const struct event
 
 static void progress_load(struct core *core, struct op *op)
 {
+    COLUMBA_ASSERT(core->erase.state == ERASE_IDLE);
     const struct key_bytes begin = local_meta_key("erase");
     struct key_bytes end = begin;
     end.bytes[end.size++] = 0;
@@ -98,8 +105,19 @@ static void progress_load(struct core *core, struct op *op)
     }
 }
 
+static void marked(struct core *core, struct op *op)
+{
+    struct erase *erase = &core->erase;
+    COLUMBA_ASSERT(erase->state == ERASE_BUSY && !erase->is_marked);
+    erase->is_marked = op->status.error == COLUMBA_OK;
+    erase->state = ERASE_READY;
+    erase->due_ms = core->now_ms + (erase->is_marked ? 0 : ERASE_PAUSE_MS);
+    op_end(core, op);
+}
+
 static void materialised(struct core *core, struct op *op)
 {
+    COLUMBA_ASSERT(core->erase.state == ERASE_BUSY);
     core->erase.state = ERASE_READY;
     core->erase.due_ms = core->now_ms;
     op_end(core, op);
@@ -110,6 +128,7 @@ static void pass_begin(struct core *core, struct op *op)
 {
     struct erase *erase = &core->erase;
     bool is_all;
+    COLUMBA_ASSERT(erase->is_marked && erase->next.size == 0);
     if (!erase->is_materialising) {
         erase->events_end = core->user_log.tail.events_end;
     }
@@ -134,7 +153,12 @@ static void step_begin(struct core *core, struct op *op, struct task *task)
     const uint64_t first = token_keyspace_first(keyspace_of(erase));
     const uint64_t last = token_keyspace_last(keyspace_of(erase));
     const struct key_bytes end = tokens_end_key(last);
-    if (erase->next.size == 0) {
+    COLUMBA_ASSERT(erase->state == ERASE_READY && erase->task == task->id);
+    COLUMBA_ASSERT(!erase->is_materialising || erase->next.size == 0);
+    if (!erase->is_marked) {
+        erase->state = ERASE_BUSY;
+        erasure_marks_write(core, op, &erase->order, marked);
+    } else if (erase->next.size == 0) {
         pass_begin(core, op);
     } else if (slice_compare(key_slice(&erase->next), key_slice(&end)) < 0) {
         task_advance(task, (token_reached(erase) - first) / ((last - first) / ERASE_PROGRESS_TOTAL),
@@ -189,6 +213,7 @@ uint64_t erase_next_due_ms(const struct core *core)
 
 struct task *erase_start(struct core *core, const struct erasure *order)
 {
+    COLUMBA_ASSERT(order->scope >= ERASE_CONVERSATION && order->scope <= ERASE_USER_AND_MESSAGES);
     struct task *task = task_running(&core->tasks, TASK_ERASE);
     if (task != NULL) {
         return erasure_compare(order, &core->erase.order) == 0 ? task : NULL;

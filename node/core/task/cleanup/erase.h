@@ -3,6 +3,8 @@
  * to all replicas, until a whole pass finds nothing. A user is first removed from each
  * conversation in the ordinary way, which notifies the members and appoints a new owner.
  *
+ * The erasure's marks (erasure_mark.h) are written first, so that imports add nothing behind it.
+ *
  * Its progress is stored, so it resumes after a restart. Once it is ERASE_SWEPT, the shell
  * compacts the store and ends the task.
  */
@@ -47,6 +49,7 @@ struct erase {
     uint64_t counts[ERASE_COUNT_KINDS];
     struct key_bytes next; /* empty: a pass is to begin */
     bool has_found;        /* in this pass */
+    bool is_marked;
     bool is_materialising;
     uint32_t events_end;
     uint64_t version; /* of the conversation row that was passed last */

@@ -18,26 +18,35 @@ int erasure_compare(const void *a, const void *b)
     return order != 0 ? order : left->scope - right->scope;
 }
 
-/* The widest scope in which the id is erased; 0: none. Users and conversations never share an id.
- */
-static uint8_t scope_of(const struct erasures *erasures, const struct row_key *key,
-                        const uint8_t *id)
+uint8_t erasure_scope_of(const struct erasures *erasures, const struct id *subject)
 {
-    struct id subject;
-    memcpy(subject.bytes, id, ID_BYTES);
-    id_keyspace_set(&subject, id_keyspace(&key->partition));
     size_t low = 0;
     for (size_t high = erasures->count; low < high;) {
         const size_t middle = low + (high - low) / 2;
-        if (id_compare(&erasures->all[middle].subject, &subject) <= 0) {
+        if (id_compare(&erasures->all[middle].subject, subject) <= 0) {
             low = middle + 1;
         } else {
             high = middle;
         }
     }
-    return low > 0 && id_equal(&erasures->all[low - 1].subject, &subject)
+    return low > 0 && id_equal(&erasures->all[low - 1].subject, subject)
                ? erasures->all[low - 1].scope
                : 0;
+}
+
+static struct id id_at(const uint8_t *bytes)
+{
+    struct id id;
+    memcpy(id.bytes, bytes, ID_BYTES);
+    return id;
+}
+
+static uint8_t scope_of(const struct erasures *erasures, const struct row_key *key,
+                        const uint8_t *id)
+{
+    struct id subject = id_at(id);
+    id_keyspace_set(&subject, id_keyspace(&key->partition));
+    return erasure_scope_of(erasures, &subject);
 }
 
 static uint8_t scope_of_user(const struct erasures *erasures, const struct row_key *key,
@@ -139,6 +148,40 @@ static bool row_is_covered(const struct erasures *erasures, const struct row_key
     return key->table == TABLE_CHANGE && row_find(row, COLUMN_CHANGE_RECORD, &cell) &&
            change_record_decode(cell.value, &record) == COLUMBA_OK &&
            scope_of_user(erasures, key, record.actor) != 0;
+}
+
+static void message_candidates(struct slice row, erasure_visit *visit, void *context)
+{
+    struct row_reader reader;
+    struct cell cell;
+    visit(context, id_of_name(ID_USER, sender_of(row)), ERASE_USER_AND_MESSAGES);
+    (void)row_reader_init(&reader, row);
+    while (row_reader_next(&reader, &cell)) {
+        if (cell.column == COLUMN_MESSAGE_REACTION) {
+            visit(context, id_at(cell.subkey.data), ERASE_USER);
+        }
+    }
+}
+
+void erasure_candidates(const struct row_key *key, struct slice row, erasure_visit *visit,
+                        void *context)
+{
+    struct cell cell;
+    struct change_record record;
+    const bool is_of_user = key->table >= TABLE_USER && key->table != TABLE_RECENT;
+    visit(context, key->partition, is_of_user ? ERASE_USER : ERASE_CONVERSATION);
+    if (key->table == TABLE_MESSAGE) {
+        message_candidates(row, visit, context);
+    } else if (key->table == TABLE_MARK) {
+        visit(context, id_at(key->clustering + ID_BYTES), ERASE_USER);
+    } else if (key->table == TABLE_MEMBER) {
+        visit(context, id_at(key->clustering), ERASE_USER);
+    } else if (key->table == TABLE_INBOX || key->table == TABLE_FOLLOWED) {
+        visit(context, id_at(key->clustering), ERASE_CONVERSATION);
+    } else if (key->table == TABLE_CHANGE && row_find(row, COLUMN_CHANGE_RECORD, &cell) &&
+               change_record_decode(cell.value, &record) == COLUMBA_OK) {
+        visit(context, id_of_name(ID_USER, record.actor), ERASE_USER);
+    }
 }
 
 size_t erasure_mutation_bytes(struct slice row)

@@ -130,6 +130,22 @@ static struct slice merged(uint8_t table, struct slice first, struct slice secon
     return row;
 }
 
+struct candidates {
+    const struct erasures *erasures;
+    size_t count;
+    bool has_erased;
+};
+
+static void candidate_note(void *context, struct id subject, enum erasure_scope scope)
+{
+    struct candidates *candidates = context;
+    subject = id_in(KEYSPACE, subject);
+    const uint8_t erased = erasure_scope_of(candidates->erasures, &subject);
+    candidates->count++;
+    candidates->has_erased |=
+        erased == scope || (erased == ERASE_USER_AND_MESSAGES && scope == ERASE_USER);
+}
+
 static struct slice mutation_of(const struct erasures *erasures, const struct example *example,
                                 struct slice row, uint64_t stamp)
 {
@@ -138,7 +154,14 @@ static struct slice mutation_of(const struct erasures *erasures, const struct ex
                           .clustering_size = (uint8_t)table_clustering_bytes(example->table)};
     memcpy(key.clustering + (key.table == TABLE_MARK ? ID_BYTES : 0),
            id_in(KEYSPACE, example->clustering).bytes, ID_BYTES);
-    return erasure_mutation(erasures, &key, row, stamp, bytes_create(erasure_mutation_bytes(row)));
+    const struct slice mutation =
+        erasure_mutation(erasures, &key, row, stamp, bytes_create(erasure_mutation_bytes(row)));
+    /* An import applies only the erasures that it has looked up. */
+    struct candidates candidates = {.erasures = erasures};
+    erasure_candidates(&key, row, candidate_note, &candidates);
+    assert_true(candidates.has_erased || mutation.size == 0);
+    assert_true(candidates.count <= ERASURE_CANDIDATES_MAX(1, row.size));
+    return mutation;
 }
 
 /* NULL: the scope does to the row what the example says. */

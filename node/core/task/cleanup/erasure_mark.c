@@ -1,0 +1,187 @@
+#include "node/core/task/cleanup/erasure_mark.h"
+
+#include "base/assert.h"
+#include "base/sort.h"
+#include "node/core/coordinator/levels.h"
+#include "node/core/coordinator/read/read.h"
+#include "node/core/coordinator/write.h"
+#include "node/core/machine/answer.h"
+#include "node/core/state.h"
+#include "node/store/row/erased.h"
+
+/* A packed tombstone with its key. */
+#define MARK_BYTES ((size_t)48)
+#define MARKS_PER_READ (READ_KEYS_MAX_BYTES / (1 + ID_BYTES))
+_Static_assert(MARKS_PER_READ <= PAGE_MAX_ROWS, "one page holds all marks of a read");
+
+/* On disk. Names cannot contain control characters. */
+static struct id partition_id(uint16_t keyspace)
+{
+    struct id id = id_of_name(ID_USER, slice_of_text("\nerasures"));
+    id_keyspace_set(&id, keyspace);
+    return id;
+}
+
+/* On disk. The partition gives the keyspace, so its bytes hold the scope. */
+static struct id clustering_of(struct id subject, uint8_t scope)
+{
+    COLUMBA_ASSERT(scope >= ERASE_CONVERSATION && scope <= ERASE_USER_AND_MESSAGES);
+    id_keyspace_set(&subject, scope);
+    return subject;
+}
+
+static struct row_key key_of(struct id subject, uint8_t scope)
+{
+    struct row_key key = {.partition = partition_id(id_keyspace(&subject)),
+                          .table = TABLE_DEVICE,
+                          .clustering_size = ID_BYTES};
+    const struct id clustering = clustering_of(subject, scope);
+    key.token = token_of_partition(PARTITION_USER, &key.partition);
+    memcpy(key.clustering, clustering.bytes, ID_BYTES);
+    return key;
+}
+
+size_t erasure_marks(const struct erasure *erasure, struct row_key out_keys[ERASURE_MARKS_MAX])
+{
+    const size_t count = erasure->scope == ERASE_USER_AND_MESSAGES ? 2 : 1;
+    out_keys[0] = key_of(erasure->subject, ERASE_USER);
+    out_keys[count - 1] = key_of(erasure->subject, erasure->scope);
+    return count;
+}
+
+void erasure_marks_write(struct core *core, struct op *op, const struct erasure *erasure,
+                         op_next *next)
+{
+    struct row_key keys[ERASURE_MARKS_MAX];
+    const size_t count = erasure_marks(erasure, keys);
+    uint8_t *buffer = op_allocate(op, count * MARK_BYTES);
+    if (buffer == NULL) {
+        op->status.error = ERR_NO_MEMORY;
+        next(core, op);
+        return;
+    }
+    struct writer packed = writer_of(buffer, count * MARK_BYTES);
+    for (size_t i = 0; i < count; i++) {
+        const struct packed_row row = {keys[i].table, slice_of(keys[i].clustering, ID_BYTES),
+                                       row_erased()};
+        packed_row_write(&packed, &row);
+    }
+    COLUMBA_ASSERT(!packed.failed);
+    const struct message_write write = {.packed = writer_done(&packed), .is_repair = true};
+    const struct partition partition = partition_user(&core->cluster, &keys[0].partition);
+    write_start(core, op, &partition, &write, CONSISTENCY_QUORUM, next);
+}
+
+bool erasure_lookup_init(struct op *op, struct erasure_lookup *lookup, uint16_t keyspace,
+                         size_t capacity)
+{
+    struct erasure *candidates = op_allocate(op, capacity * sizeof(*candidates));
+    *lookup = (struct erasure_lookup){.found.all = candidates,
+                                      .candidates = candidates,
+                                      .capacity = capacity,
+                                      .keyspace = keyspace};
+    return candidates != NULL;
+}
+
+void erasure_lookup_add(struct erasure_lookup *lookup, struct id subject, enum erasure_scope scope)
+{
+    COLUMBA_ASSERT(lookup->count < lookup->capacity && lookup->requested == 0);
+    id_keyspace_set(&subject, lookup->keyspace);
+    lookup->candidates[lookup->count] = (struct erasure){subject, (uint8_t)scope};
+    lookup->count++;
+}
+
+static int mark_compare(const void *a, const void *b)
+{
+    const struct erasure *left = a;
+    const struct erasure *right = b;
+    const struct id left_key = clustering_of(left->subject, left->scope);
+    const struct id right_key = clustering_of(right->subject, right->scope);
+    return id_compare(&left_key, &right_key);
+}
+
+/* A read names its keys in ascending order, each once. */
+static void candidates_sort(struct erasure_lookup *lookup)
+{
+    struct erasure *all = lookup->candidates;
+    size_t kept = 0;
+    sort_heap(all, lookup->count, sizeof(*all), mark_compare);
+    for (size_t i = 0; i < lookup->count; i++) {
+        if (kept == 0 || erasure_compare(&all[kept - 1], &all[i]) != 0) {
+            all[kept] = all[i];
+            kept++;
+        }
+    }
+    lookup->count = kept;
+}
+
+static void marks_request(struct core *core, struct op *op, struct erasure_lookup *lookup,
+                          op_next *next)
+{
+    uint8_t buffer[READ_KEYS_MAX_BYTES];
+    struct writer keys = writer_of(buffer, sizeof(buffer));
+    const size_t left = lookup->count - lookup->checked;
+    lookup->requested = lookup->checked + (left < MARKS_PER_READ ? left : MARKS_PER_READ);
+    for (size_t i = lookup->checked; i < lookup->requested; i++) {
+        const struct id key =
+            clustering_of(lookup->candidates[i].subject, lookup->candidates[i].scope);
+        writer_sized(&keys, slice_of(key.bytes, ID_BYTES));
+    }
+    COLUMBA_ASSERT(left > 0 && !keys.failed);
+    const struct id id = partition_id(lookup->keyspace);
+    const struct partition partition = partition_user(&core->cluster, &id);
+    const struct message_read query = {.table = TABLE_DEVICE,
+                                       .keys = writer_done(&keys),
+                                       .limit_rows = PAGE_MAX_ROWS,
+                                       .limit_bytes = PAGE_MAX_BYTES};
+    read_start(core, op, &partition, &query, level_for_loading(core, op, &id), next);
+}
+
+/* Moves the candidates that have a mark to the front. */
+static void marks_collect(const struct op *op, struct erasure_lookup *lookup)
+{
+    struct packed_reader reader;
+    struct packed_row row;
+    packed_reader_init(&reader, op->read->packed);
+    bool has_row = packed_reader_next(&reader, &row);
+    for (; lookup->checked < lookup->requested && (has_row || !op->read->more); lookup->checked++) {
+        const struct erasure candidate = lookup->candidates[lookup->checked];
+        const struct id key = clustering_of(candidate.subject, candidate.scope);
+        if (has_row && slice_equal(row.clustering, slice_of(key.bytes, ID_BYTES))) {
+            lookup->candidates[lookup->found.count] = candidate;
+            lookup->found.count += row_is_erased(row.row);
+            has_row = packed_reader_next(&reader, &row);
+        }
+    }
+    COLUMBA_ASSERT(lookup->found.count <= lookup->checked);
+}
+
+bool erasure_lookup_run(struct core *core, struct op *op, struct erasure_lookup *lookup,
+                        op_next *again)
+{
+    if (lookup->requested == 0) {
+        candidates_sort(lookup);
+    } else if (op->status.error != COLUMBA_OK) {
+        op_finish(core, op);
+        return false;
+    } else if (op->read->more && op->read->packed.size == 0) {
+        op_refuse(core, op, ERR_BAD_ANSWER, NULL);
+        return false;
+    } else {
+        marks_collect(op, lookup);
+    }
+    if (lookup->checked < lookup->count) {
+        marks_request(core, op, lookup, again);
+        return false;
+    }
+    sort_heap(lookup->candidates, lookup->found.count, sizeof(struct erasure), erasure_compare);
+    op->status = (struct message_status){.error = COLUMBA_OK};
+    return true;
+}
+
+bool erasure_lookup_has(const struct erasure_lookup *lookup, struct id subject)
+{
+    COLUMBA_ASSERT(lookup->checked == lookup->count);
+    id_keyspace_set(&subject, lookup->keyspace);
+    return erasure_scope_of(&lookup->found, &subject) != 0;
+}

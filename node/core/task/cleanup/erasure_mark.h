@@ -1,0 +1,45 @@
+/*
+ * Marks say who and what was erased in a keyspace. A tombstone protects only a row that existed,
+ * but an import can bring rows that this keyspace never had, so imports look up the marks.
+ *
+ * All marks of a keyspace are in one partition, so that a request needs one read for a thousand
+ * subjects. They are tombstones of devices, of a user that no valid name denotes: every release
+ * that can erase stores, repairs and backs them up, and no listing or export shows them.
+ */
+#ifndef COLUMBA_NODE_CORE_TASK_ERASURE_MARK_H
+#define COLUMBA_NODE_CORE_TASK_ERASURE_MARK_H
+
+#include "node/core/machine/op.h"
+#include "node/core/task/cleanup/erasure.h"
+
+/* Erasing a user with their messages also leaves the mark of ERASE_USER. */
+#define ERASURE_MARKS_MAX 2u
+
+/* Returns how many marks the erasure leaves, in ascending order. Each row is row_erased(). */
+size_t erasure_marks(const struct erasure *erasure, struct row_key out_keys[ERASURE_MARKS_MAX]);
+/* At QUORUM. `next` is called with op->status. */
+void erasure_marks_write(struct core *core, struct op *op, const struct erasure *erasure,
+                         op_next *next);
+
+/* Finds which of a request's possible erasures have happened. It lives in the operation's arena. */
+struct erasure_lookup {
+    struct erasures found; /* once erasure_lookup_run has returned true */
+    struct erasure *candidates;
+    size_t capacity;
+    size_t count;
+    size_t requested; /* candidates whose marks have been requested */
+    size_t checked;
+    uint16_t keyspace;
+};
+
+/* False: no memory. */
+bool erasure_lookup_init(struct op *op, struct erasure_lookup *lookup, uint16_t keyspace,
+                         size_t capacity);
+void erasure_lookup_add(struct erasure_lookup *lookup, struct id subject, enum erasure_scope scope);
+/* True: `found` is complete. False: the operation has failed and is finished, or `again` will be
+ * called and must call this again. */
+bool erasure_lookup_run(struct core *core, struct op *op, struct erasure_lookup *lookup,
+                        op_next *again);
+bool erasure_lookup_has(const struct erasure_lookup *lookup, struct id subject);
+
+#endif
