@@ -35,4 +35,12 @@ bool chat_json_table_recognises(const char *line, const struct chat_log_options 
 bool chat_whatsapp_recognises(const char *line);
 bool chat_irc_recognises(const char *line);
 
+/* Of --column and --dialect. */
+bool chat_csv_mapping_is_valid(const char *mapping);
+bool chat_csv_dialect_exists(const char *name);
+
+#define CHAT_DELETED_ROW "a message marked as \"deleted\""
+/* Whether this value under a column's or key's name says that its message was deleted. */
+bool chat_column_marks_deleted(struct slice name, struct slice value);
+
 #endif

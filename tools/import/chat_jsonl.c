@@ -8,7 +8,6 @@
 
 #include "tools/import/chat_format.h"
 #include "tools/common/envelope.h"
-#include "tools/import/csv_table.h"
 #include "tools/import/line_reader.h"
 
 /* "encrypted" is what `history` tells besides; it follows from the key. */
@@ -279,7 +278,7 @@ static bool is_deleted(json_t *object)
             json_is_true(value) || json_number_value(value) != 0 || json_object_size(value) > 0;
         const struct slice text =
             json_is_string(value) ? slice_of_json(value) : slice_of_text(is_set ? "true" : "");
-        if (!is_known_key(key) && csv_key_marks_deleted(slice_of_text(key), text)) {
+        if (!is_known_key(key) && chat_column_marks_deleted(slice_of_text(key), text)) {
             return true;
         }
     }
@@ -392,7 +391,7 @@ static bool take_object(struct chat_reading *reading, uint64_t line, json_t *obj
     bool is_message = json_object_get(object, "sender") || json_object_get(object, "text") ||
                       json_object_get(object, "ts_ms") || !members;
     if (is_message && is_deleted(object)) {
-        chat_reading_leave_out(reading, line, CSV_DELETED_ROW);
+        chat_reading_leave_out(reading, line, CHAT_DELETED_ROW);
         return true;
     }
     return !is_message || take_message(reading, line, object, conversation);

@@ -9,7 +9,6 @@
 #include "tools/common/progress.h"
 #include "tools/import/chat_format.h"
 #include "tools/import/chat_names.h"
-#include "tools/import/csv_table.h"
 
 /* "YYYY-MM-DD" */
 #define DATE_BYTES 16u
@@ -123,7 +122,7 @@ static bool check_csv(struct chat_options *options)
     }
     for (char **column = csv->columns; column && *column; column++) {
         if (!check_value(
-                tool, "--column", *column, csv_mapping_field(*column) != FIELD_COUNT,
+                tool, "--column", *column, chat_csv_mapping_is_valid(*column),
                 "FIELD=NAME, where FIELD is conversation_id, message_id, sender_id, recipient_id, "
                 "message_type, content, media_url, is_encrypted, status, created_at, reply_to, "
                 "is_deleted, deleted_at or time_of_day")) {
@@ -135,7 +134,7 @@ static bool check_csv(struct chat_options *options)
                            !strpbrk(separator, "\"\\\r\n"),
                        "one ASCII character, or tab") &&
            check_value(tool, "--dialect", csv->dialect,
-                       csv->dialect && csv_dialect_of_name(csv->dialect) != CSV_DIALECT_COUNT,
+                       csv->dialect && chat_csv_dialect_exists(csv->dialect),
                        "standard, cqlsh, cqlsh-old, dsbulk, postgres-text, mysql or plain") &&
            check_value(tool, "--content-encoding", options->content_encoding,
                        csv->content != CSV_CONTENT_UNSET, "text, hex or base64");

@@ -6,8 +6,8 @@
 #define COLUMBA_CLIENT_TOOLS_CSV_TABLE_H
 
 #include "tools/import/chat_reading.h"
-#include "tools/import/csv_reader.h"
-#include "tools/import/json_rows.h"
+#include "tools/import/table/csv_reader.h"
+#include "tools/import/table/json_rows.h"
 
 /* In the order of the usual table. */
 enum csv_field {
@@ -29,7 +29,6 @@ enum csv_field {
 };
 
 #define CSV_NAMES_BYTES 200
-#define CSV_DELETED_ROW "a message marked as \"deleted\""
 
 struct csv_table {
     struct chat_reading *reading;
@@ -58,9 +57,8 @@ struct slice csv_table_field(const struct csv_table *table, enum csv_field field
 
 /* Whether `text` is one of the space-separated `names`, ignoring case and punctuation. */
 bool csv_name_is(struct slice text, const char *names);
-/* Whether this value of a field, or under a column's name, says that its message was deleted. */
+/* Whether this value of a field says that its message was deleted. */
 bool csv_field_marks_deleted(enum csv_field field, struct slice value);
-bool csv_key_marks_deleted(struct slice name, struct slice value);
 /* The FIELD of a "FIELD=COLUMN" option; FIELD_COUNT if that is malformed. */
 enum csv_field csv_mapping_field(const char *mapping);
 

@@ -1,4 +1,4 @@
-#include "tools/import/json_rows.h"
+#include "tools/import/table/json_rows.h"
 
 #include <stdlib.h>
 

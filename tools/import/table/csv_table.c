@@ -1,4 +1,4 @@
-#include "tools/import/csv_table.h"
+#include "tools/import/table/csv_table.h"
 
 #include <ctype.h>
 #include <stdio.h>
@@ -7,7 +7,7 @@
 #include "tools/dates/timestamp.h"
 #include "tools/import/chat_format.h"
 #include "tools/import/input.h"
-#include "tools/import/table_value.h"
+#include "tools/import/table/table_value.h"
 
 /* A spreadsheet can have a title and notes above its header. */
 #define HEADER_ROWS_MAX 20
@@ -105,7 +105,7 @@ bool csv_field_marks_deleted(enum csv_field field, struct slice value)
     return (field == FIELD_IS_DELETED || field == FIELD_DELETED_AT) && table_value_is_set(value);
 }
 
-bool csv_key_marks_deleted(struct slice name, struct slice value)
+bool chat_column_marks_deleted(struct slice name, struct slice value)
 {
     return csv_field_marks_deleted(field_named(name), value) && !table_value_is_null(value, NULL);
 }
@@ -114,6 +114,16 @@ enum csv_field csv_mapping_field(const char *mapping)
 {
     const char *equals = strchr(mapping, '=');
     return equals ? field_named(slice_of(mapping, (size_t)(equals - mapping))) : FIELD_COUNT;
+}
+
+bool chat_csv_mapping_is_valid(const char *mapping)
+{
+    return csv_mapping_field(mapping) != FIELD_COUNT;
+}
+
+bool chat_csv_dialect_exists(const char *name)
+{
+    return csv_dialect_of_name(name) != CSV_DIALECT_COUNT;
 }
 
 static void names_split(const char *line, const char *separators, struct csv_row *out_row)

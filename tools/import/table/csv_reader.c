@@ -1,4 +1,4 @@
-#include "tools/import/csv_reader.h"
+#include "tools/import/table/csv_reader.h"
 
 #include <sodium.h>
 #include <stdio.h>

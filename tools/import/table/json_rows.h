@@ -6,7 +6,7 @@
 #define COLUMBA_TOOLS_JSON_ROWS_H
 
 #include "tools/import/chat_reading.h"
-#include "tools/import/csv_reader.h"
+#include "tools/import/table/csv_reader.h"
 #include "tools/import/line_reader.h"
 
 struct json_rows {

@@ -8,7 +8,7 @@
 #include <stdio.h>
 #include <xxhash.h>
 
-#include "tools/import/csv_table.h"
+#include "tools/import/table/csv_table.h"
 #include "tools/import/input.h"
 
 #define SAMPLE_MARKS 20000u

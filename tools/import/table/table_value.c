@@ -1,4 +1,4 @@
-#include "tools/import/table_value.h"
+#include "tools/import/table/table_value.h"
 
 #include <ctype.h>
 #include <fnmatch.h>

@@ -13,9 +13,9 @@
 #include "tools/dates/timestamp.h"
 #include "tools/import/chat_format.h"
 #include "tools/import/chat_names.h"
-#include "tools/import/csv_table.h"
+#include "tools/import/table/csv_table.h"
 #include "tools/import/input.h"
-#include "tools/import/table_value.h"
+#include "tools/import/table/table_value.h"
 
 /* The survey ends after this many rows, unless their dates depend on the order. */
 #define SURVEY_ROWS 1000u
@@ -350,7 +350,7 @@ static bool row_take(struct csv *csv)
         return true;
     }
     if (is_deleted(csv)) {
-        chat_reading_leave_out(reading, row->line, CSV_DELETED_ROW);
+        chat_reading_leave_out(reading, row->line, CHAT_DELETED_ROW);
         return true;
     }
     if (!values_read(csv, &entry) || !time_read(csv, &entry.ts_ms)) {
