@@ -76,6 +76,7 @@ struct message_write {
     /* Hosts to which it is handed on (core/replica/relay.h). */
     const struct id *relay;
     uint32_t relay_count;
+    uint32_t reserve; /* enum disk_reserve; RESERVE_NONE: every full disk rejects it */
 };
 #define WRITE_FIELDS(F)                                                                            \
     F(U64, topology_version)                                                                       \
@@ -92,7 +93,8 @@ struct message_write {
     F(U64, origin_offset)                                                                          \
     F(U32, outbox_kind)                                                                            \
     F(U64, membership_version)                                                                     \
-    F(IDS, relay, relay_count, REPLICAS_MAX, struct id)
+    F(IDS, relay, relay_count, REPLICAS_MAX, struct id)                                            \
+    F(U32, reserve)
 
 /* Greater than every version: who needs to know loads the members anew. */
 #define MEMBERSHIP_VERSION_UNREAD UINT64_MAX

@@ -223,6 +223,7 @@ void core_step(struct core *core, const struct event *event)
         break;
     case EVENT_DISK:
         core->disk_is_full = event->disk.is_full;
+        core->disk_reserve = (uint8_t)event->disk.reserve;
         break;
     case EVENT_HINTS:
         hints_order(core, event);

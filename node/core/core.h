@@ -156,6 +156,8 @@ void core_config_defaults(struct core_config *out_config);
     X(signals, "ephemeral events (typing, receipts) sent to online members")                       \
     X(fanouts_failed, "fan-outs that missed a quorum for some member and were left for failover")  \
     X(takeovers, "outbox entries taken over by fan-out failover")                                  \
+    X(reserve_writes, "replica writes that a full disk accepted from its reserve")                 \
+    X(rows_cleaned, "rows removed because the node no longer owns them")                           \
     X(outbox_entries, "outbox entries not yet done (now)")                                         \
     X(operations, "coordinated requests in flight (now)")                                          \
     X(operation_bytes, "memory held by coordinated requests (now)")                                \

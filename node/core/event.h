@@ -7,6 +7,7 @@
 #include <stdbool.h>
 #include <stdint.h>
 
+#include "base/disk_reserve.h"
 #include "base/error.h"
 #include "base/id.h"
 #include "base/slice.h"
@@ -82,6 +83,7 @@ struct event {
         } pushed;
         struct {
             bool is_full; /* the replica takes no more writes; it reads, folds and forgets */
+            enum disk_reserve reserve; /* the exceptions, while it is full */
         } disk;
         struct {
             bool are_paused; /* nothing of it is sent, from now on */

@@ -68,6 +68,7 @@ struct core {
     struct clock_record clock_watch;
     struct fastest_clock fastest_clock;
     bool disk_is_full;         /* EVENT_DISK */
+    uint8_t disk_reserve;      /* enum disk_reserve */
     bool is_rebuilding;        /* task/rebuild.h: this replica counts for nothing yet */
     bool is_damage_in_the_way; /* core_damage_is_in_the_way */
     /* Until it was rebuilt it may have promised registers to ballots that it has forgotten. */
@@ -121,6 +122,12 @@ struct core {
 static inline bool others_may_be_late(const struct core *core)
 {
     return core->config.is_unsettled && core->settle_ms == 0;
+}
+
+/* `needed`: enum disk_reserve. */
+static inline bool core_disk_allows(const struct core *core, uint32_t needed)
+{
+    return !core->disk_is_full || (needed != RESERVE_NONE && needed <= core->disk_reserve);
 }
 
 #endif

@@ -40,6 +40,7 @@ static void missed(struct core *core, struct op *op, struct tail *tail)
     hint.write.has_outbox = hint_entry_is_kept(&hint.write, write->has_failed);
     hint.write.membership_version = 0;
     hint.write.is_repair = true;
+    hint.write.reserve = RESERVE_NONE;
     for (unsigned i = 0; i < write->partition.replicas->count; i++) {
         if ((missing & 1u << i) != 0) {
             hints_keep(core, partition_node(&core->cluster, &write->partition, i), &hint);
@@ -201,6 +202,7 @@ static struct message *message_keep(struct core *core, struct op *op,
         return NULL;
     }
     message_fill(core, partition, write, message);
+    message->write.reserve = op->reserve;
     return op_keep(op, write->packed, &message->write.packed) ? message : NULL;
 }
 

@@ -106,6 +106,7 @@ struct op {
     bool may_be_applied;
     /* Where this node was a replica until now, its reads hand on what only this node has. */
     bool hands_on;
+    uint8_t reserve;     /* enum disk_reserve, of its writes */
     uint8_t consistency; /* as asked for; 0: the keyspace's */
     uint8_t stage;       /* enum request_stage */
     /* Free list, the deadline list of its class, user_log.waiting, or who waits for one read. */

@@ -24,6 +24,7 @@ struct op *part_begin(struct core *core, struct op *whole, struct parts *parts, 
     }
     *part = (struct part){.whole = op_reference(whole), .parts = parts, .index = index};
     op->request = part;
+    op->reserve = whole->reserve;
     parts->left++;
     return op;
 }

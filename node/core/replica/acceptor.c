@@ -7,6 +7,7 @@
 #include "node/core/state.h"
 #include "node/store/row/key.h"
 #include "node/store/row/row.h"
+#include "ring/document.h"
 
 /* A ballot that this node judges. */
 struct judging {
@@ -193,6 +194,10 @@ static enum columba_error ballot_check(const struct core *core, const struct mes
     }
     if (!ballot_is_valid(ballot)) {
         return ERR_INVALID;
+    }
+    static const struct id ring = DOCUMENT_REGISTER;
+    if (id_equal(&ballot->partition, &ring) && core_disk_allows(core, RESERVE_FOR_RING)) {
+        return COLUMBA_OK;
     }
     return ballot->step != BALLOT_READ && core->disk_is_full ? ERR_DISK_FULL : COLUMBA_OK;
 }

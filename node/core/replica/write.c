@@ -125,7 +125,7 @@ static enum columba_error write_check(struct core *core, const struct message_wr
     if (write->outbox_kind >= ARRIVAL_HAS_LIFETIME) {
         return ERR_INVALID; /* no outbox and no user's log could hold it */
     }
-    if (core->disk_is_full) {
+    if (!core_disk_allows(core, write->reserve)) {
         return ERR_DISK_FULL;
     }
     if (!batch_has_room(&core->batch) ||
@@ -241,7 +241,7 @@ static enum columba_error write_gather(struct core *core, const struct message_w
                                        uint64_t token, const struct look_messages *messages,
                                        const struct answer_to *to, struct waiter *out_waiter)
 {
-    COLUMBA_ASSERT(core->mode == NODE_SERVING && !core->disk_is_full); /* write_check */
+    COLUMBA_ASSERT(core->mode == NODE_SERVING && core_disk_allows(core, write->reserve));
     if (!recent_has_room(&core->recent, messages->count) ||
         (is_noted(write) && !fold_make_room(core, 1))) {
         return ERR_OVERLOADED;
@@ -250,6 +250,7 @@ static enum columba_error write_gather(struct core *core, const struct message_w
         return ERR_NO_MEMORY;
     }
     core->counters.replica_writes++;
+    core->counters.reserve_writes += core->disk_is_full && write->reserve != RESERVE_NONE;
     *out_waiter = (struct waiter){.kind = WAITER_WRITE, .to = *to};
     look_took(core, write, messages);
     if (write->has_outbox) {

@@ -118,7 +118,7 @@
     X(BYTES, memory_limit_bytes, "memory_limit", "auto", 256 * MIB, 4096 * CONFIG_GIB, "",          \
       "Resident memory that the node stays below. Every size that is `auto` follows from it. auto: 3/4 of the cgroup's limit, or else half of the machine's memory.") \
     X(BYTES, memtable_bytes, "memtable_size", "auto", 1 * MIB, 16 * CONFIG_GIB, "",                 \
-      "Size of the memtable, the writes held in memory before a flush. Each node uses between 3/4 and all of this value. auto is also reduced, down to 64 MiB, to 1/256 of the free disk space.") \
+      "Size of the memtable, the writes held in memory before a flush. Each node uses between 3/4 and all of this value. auto is also reduced, down to 64 MiB, to 1/256 of the free disk space. It never exceeds 1/256 of the disk.") \
     X(BYTES, block_cache_bytes, "block_cache_size", "auto", 1 * MIB, 1024 * CONFIG_GIB, "",         \
       "Size of the cache of data, index and filter blocks.")                                        \
     X(BYTES, history_cache_bytes, "history_cache_size", "auto", 0, 1024 * CONFIG_GIB, "",                 \

@@ -378,6 +378,13 @@ enum columba_error peer_send(struct node *node, uint16_t index, uint64_t request
     COLUMBA_ASSERT(index < node->topology->node_count && index != node->self);
     struct peer *peer = &node->peers[index];
     enum columba_error error = ERR_UNAVAILABLE;
+    struct message older;
+    if (message->type == MESSAGE_WRITE && message->write.reserve != RESERVE_NONE &&
+        peer->protocol_max < PROTOCOL_OF_FORMAT(RESERVE_SINCE)) {
+        older = (struct message){.type = MESSAGE_WRITE, .write = message->write};
+        older.write.reserve = RESERVE_NONE;
+        message = &older;
+    }
     if (peer->state == PEER_READY) {
         error = intake_send_fits(&node->intake, stream_unsent_bytes(&peer->stream))
                     ? stream_send(&peer->stream, message, request_id)

@@ -13,7 +13,8 @@ struct store_shape {
 };
 
 /* `free_bytes` are those of the store's disk when it opens. */
-struct store_shape store_shape_of(const struct config *config, uint64_t free_bytes);
+struct store_shape store_shape_of(const struct config *config, uint64_t free_bytes,
+                                  uint64_t disk_bytes);
 /* Of a store that is opened in this directory now. */
 struct store_shape store_shape_in(const struct config *config, const char *directory);
 

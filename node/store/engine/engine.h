@@ -24,6 +24,7 @@
 #include <stdbool.h>
 
 #include "base/arena.h"
+#include "base/disk_reserve.h"
 #include "base/error.h"
 #include "base/slice.h"
 #include "node/store/engine/damage.h"
@@ -63,6 +64,9 @@ struct engine_stats {
     uint64_t compaction_pending_bytes;
     uint64_t block_cache_bytes;
     uint64_t disk_free_bytes; /* 0: not known, or no disk */
+    /* These two are as `is_full` last found them. */
+    uint64_t disk_writable_bytes;
+    enum disk_reserve disk_reserve;
 };
 
 struct engine {
@@ -165,6 +169,9 @@ struct engine_table {
      * ERR_IO, ERR_NO_MEMORY. NULL: it has no files (memory). */
     enum columba_error (*files_check)(struct engine *engine,
                                       const struct engine_files_watch *watch);
+    /* About how much of its tables the rows from `begin` to before `end` take. NULL: it has no
+     * files. */
+    uint64_t (*range_bytes)(struct engine *engine, struct slice begin, struct slice end);
     const struct engine_log_table *log; /* NULL: it has none (memory) */
 };
 
@@ -231,6 +238,8 @@ struct engine *engine_memory_open(struct memory *memory);
 void engine_memory_crash(struct engine *engine, uint32_t unsynced_kept);
 /* The disk is full, or has room again. */
 void engine_memory_set_full(struct engine *engine, bool is_full);
+/* What is left while it is full; RESERVE_NONE at first. */
+void engine_memory_set_reserve(struct engine *engine, enum disk_reserve reserve);
 /* The row cannot be read from now on, until it is written again. It must be there. */
 void engine_memory_damage(struct engine *engine, enum engine_space space, struct slice key);
 /* How many commits are not synced yet. */

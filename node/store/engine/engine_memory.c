@@ -45,6 +45,7 @@ struct memory_engine {
     uint32_t fail_commit_in;
     bool is_failed;
     atomic_bool is_full; /* set from any thread, for tests */
+    _Atomic enum disk_reserve reserve;
     struct arena merge_arena;
     uint64_t forget_ms;
     uint64_t bytes;
@@ -411,6 +412,7 @@ static void memory_stats(struct engine *engine, struct engine_stats *out_stats)
             memory_engine->spaces[SPACE_ROWS].count + memory_engine->spaces[SPACE_LOCAL].count,
         .commits = memory_engine->commits,
         .rows_written = memory_engine->rows_written,
+        .disk_reserve = atomic_load(&memory_engine->reserve),
     };
 }
 
@@ -548,6 +550,11 @@ void engine_memory_crash(struct engine *engine, uint32_t unsynced_kept)
     journals_forget(memory_engine);
     memory_engine->is_failed = false;
     memory_engine->fail_commit_in = 0;
+}
+
+void engine_memory_set_reserve(struct engine *engine, enum disk_reserve reserve)
+{
+    atomic_store(&memory_engine_of(engine)->reserve, reserve);
 }
 
 void engine_memory_set_full(struct engine *engine, bool is_full)

@@ -36,6 +36,12 @@ int64_t disk_space_room(const struct disk_space *disk, bool was_short)
     return (int64_t)free_bytes - (int64_t)(was_short ? reserve + reserve / 4 : reserve);
 }
 
+uint64_t disk_space_total(const struct disk_space *disk)
+{
+    struct statvfs space;
+    return statvfs(disk->directory, &space) != 0 ? 0 : (uint64_t)space.f_blocks * space.f_frsize;
+}
+
 uint64_t disk_space_free(const struct disk_space *disk)
 {
     struct statvfs space;

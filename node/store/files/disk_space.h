@@ -26,6 +26,8 @@ struct disk_space disk_space_of(const char *directory, uint64_t reserve_bytes,
 int64_t disk_space_room(const struct disk_space *disk, bool was_short);
 /* All that is free, the reserve included; 0 where the file system does not tell. */
 uint64_t disk_space_free(const struct disk_space *disk);
+/* Its size; 0 likewise. */
+uint64_t disk_space_total(const struct disk_space *disk);
 
 #define DISK_RESERVE_MAX_BYTES (UINT64_C(1) << 30)
 

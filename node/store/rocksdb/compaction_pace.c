@@ -73,6 +73,22 @@ struct compaction_backlog compaction_backlog_of(rocksdb_t *database,
         .pending_batches = excess_bytes(&levels, batch_bytes, ratio_of(options)) / batch_bytes};
 }
 
+uint64_t compaction_step_bytes(rocksdb_t *database, rocksdb_column_family_handle_t *family,
+                               rocksdb_options_t *options)
+{
+    const struct levels levels = levels_of(database, family);
+    uint64_t base = 0;
+    uint64_t all_bytes = 0;
+    (void)rocksdb_property_int_cf(database, family, "rocksdb.base-level", &base);
+    for (unsigned level = 0; level < levels.count; level++) {
+        all_bytes += levels.bytes[level];
+    }
+    /* RocksDB ends a step with the table that passes the limit, and what that one overlaps. */
+    const uint64_t deeper_bytes = rocksdb_options_get_max_compaction_bytes(options) / 2 * 3;
+    const uint64_t first_bytes = levels.bytes[0] + levels.bytes[MIN(base, LEVELS_MAX - 1)];
+    return MAX(first_bytes, MIN(deeper_bytes, all_bytes));
+}
+
 void compaction_limits_set(rocksdb_options_t *options)
 {
     /* What RocksDB estimates for one batch when every level is in use. */

@@ -20,5 +20,8 @@ struct compaction_backlog compaction_backlog_of(rocksdb_t *database,
 uint64_t compaction_slowdown(struct compaction_backlog backlog);
 /* Before opening: keeps RocksDB from delaying the commits of a large store that has no backlog. */
 void compaction_limits_set(rocksdb_options_t *options);
+/* The free space that the largest compaction needs now. That of level 0 cannot be divided. */
+uint64_t compaction_step_bytes(rocksdb_t *database, rocksdb_column_family_handle_t *family,
+                               rocksdb_options_t *options);
 
 #endif

@@ -316,6 +316,29 @@ static uint64_t property(void *context, const char *name)
     return sum;
 }
 
+static uint64_t step_bytes(void *context)
+{
+    const struct rocksdb_engine *rocksdb = context;
+    const uint64_t rows = compaction_step_bytes(rocksdb->database, rocksdb->families[SPACE_ROWS],
+                                                rocksdb->setup.rows);
+    const uint64_t local = compaction_step_bytes(rocksdb->database, rocksdb->families[SPACE_LOCAL],
+                                                 rocksdb->setup.local);
+    return rows > local ? rows : local;
+}
+
+static uint64_t range_bytes(struct engine *engine, struct slice begin, struct slice end)
+{
+    const struct rocksdb_engine *rocksdb = rocksdb_engine_of(engine);
+    const char *const keys[] = {(const char *)begin.data, (const char *)end.data};
+    const size_t sizes[] = {begin.size, end.size};
+    uint64_t bytes = 0;
+    char *errptr = NULL;
+    rocksdb_approximate_sizes_cf(rocksdb->database, rocksdb->families[SPACE_ROWS], 1, &keys[0],
+                                 &sizes[0], &keys[1], &sizes[1], &bytes, &errptr);
+    rocksdb_free(errptr);
+    return bytes;
+}
+
 static bool rocksdb_is_full(struct engine *engine, uint64_t coming_bytes)
 {
     struct rocksdb_engine *rocksdb = rocksdb_engine_of(engine);
@@ -338,6 +361,8 @@ static void rocksdb_stats(struct engine *engine, struct engine_stats *out_stats)
         .compaction_pending_bytes = property(rocksdb, "rocksdb.estimate-pending-compaction-bytes"),
         .block_cache_bytes = rocksdb_cache_get_usage(rocksdb->setup.cache),
         .disk_free_bytes = disk_space_free(&rocksdb->room.disk),
+        .disk_writable_bytes = rocksdb->room.writable_bytes,
+        .disk_reserve = rocksdb->room.reserve,
     };
 }
 
@@ -436,6 +461,7 @@ static const struct engine_table rocksdb_table = {
     .damage = rocksdb_damage,
     .snapshot = rocksdb_snapshot,
     .files_check = files_check,
+    .range_bytes = range_bytes,
     .log = &(const struct engine_log_table){.end = log_end, .read = log_read, .apply = log_apply},
 };
 
@@ -479,6 +505,7 @@ static struct rocksdb_engine *rocksdb_engine_create(const struct engine_rocksdb_
     compaction_limits_set(rocksdb->setup.local);
     rocksdb_room_init(&rocksdb->room, &rocksdb->setup, rocksdb->directory, options);
     rocksdb->room.property = property;
+    rocksdb->room.step_bytes = step_bytes;
     rocksdb->room.context = rocksdb;
     for (unsigned i = 0; i < 2; i++) {
         rocksdb->write_options[i] = rocksdb_writeoptions_create();

@@ -3,7 +3,8 @@
  * not say before how much it will write: all tables once, by and large. Progress comes table by
  * table.
  *
- * One that is stopped loses the step that it is in; those before it stay done.
+ * One that is stopped loses the step that it is in; those before it stay done. If a step does not
+ * fit the free space, smaller ones are tried.
  */
 #ifndef COLUMBA_NODE_STORE_ROCKSDB_COMPACT_H
 #define COLUMBA_NODE_STORE_ROCKSDB_COMPACT_H

@@ -63,6 +63,8 @@ _Static_assert(ROCKSDB_PREFIX_BYTES == MEMTABLE_PREFIX_BYTES, "what is read toge
 #define LOGS_KNOWN_OPTION "track_and_verify_wals_in_manifest=true"
 /* It makes no sync quicker, and an idle node would hold a whole memtable of disk for its log. */
 #define NO_PREALLOCATION_OPTION "allow_fallocate=false"
+/* Else one table with a wide range pulls a whole level into a compaction, whatever its size. */
+#define BOUNDED_STEPS_OPTION "ignore_max_compaction_bytes_for_input=false"
 
 /* The rows space is the family every database has. */
 const char *const rocksdb_family_names[SPACES] = {"default", "local"};
@@ -143,7 +145,7 @@ static void levels_set(rocksdb_options_t *space, uint64_t memtable_bytes, uint32
     rocksdb_options_set_max_bytes_for_level_base(space, level0_tables * memtable_bytes);
     rocksdb_options_set_max_bytes_for_level_multiplier(space, LEVEL_RATIO);
     rocksdb_options_set_target_file_size_base(space, table_bytes);
-    rocksdb_options_set_max_compaction_bytes(space, COMPACTION_MAX_TABLES * TABLE_FILE_MAX_BYTES);
+    rocksdb_options_set_max_compaction_bytes(space, COMPACTION_MAX_TABLES * table_bytes);
 }
 
 /* Not everywhere: some file systems refuse it, and RocksDB would fail at the first flush. */
@@ -276,6 +278,8 @@ void rocksdb_setup_init(struct rocksdb_setup *setup, const struct engine_rocksdb
     }
     setup->rows = named_option_add(setup->rows, LOGS_KNOWN_OPTION);
     setup->rows = named_option_add(setup->rows, NO_PREALLOCATION_OPTION);
+    setup->rows = named_option_add(setup->rows, BOUNDED_STEPS_OPTION);
+    setup->local = named_option_add(setup->local, BOUNDED_STEPS_OPTION);
     setup->rows = named_option_add(setup->rows, rocksdb_blocks_option());
 }
 

@@ -4,6 +4,9 @@
  * to open again; what it has yet to write is not free for commits; and while one cannot begin the
  * disk counts as full, for tables would pile up until RocksDB holds commits back without a word.
  *
+ * Only compaction frees space. So commits also stop early enough for the largest compaction to fit,
+ * with a margin for the writes of base/disk_reserve.h.
+ *
  * One thread asks.
  */
 #ifndef COLUMBA_NODE_STORE_ROCKSDB_ROOM_H
@@ -19,6 +22,11 @@ struct rocksdb_room {
     uint64_t refusals;   /* of compactions, as it was looked up … */
     uint64_t looked_ms;  /* … then, on the monotonic clock */
     uint64_t refused_ms; /* until when a compaction counts as waiting */
+    /* As the last rocksdb_room_is_short found them. Any thread may read these two. */
+    _Atomic uint64_t writable_bytes;
+    _Atomic enum disk_reserve reserve;
+    /* The largest compaction_step_bytes of the spaces. */
+    uint64_t (*step_bytes)(void *context);
     /* Sums a number of RocksDB's over the spaces of the open database. */
     uint64_t (*property)(void *context, const char *name);
     void *context;

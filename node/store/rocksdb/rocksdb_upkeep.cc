@@ -90,7 +90,8 @@ class Claims : public EventListener
             bytes += stat(path.c_str(), &table) == 0 ? static_cast<uint64_t>(table.st_size) : 0;
         }
         const std::lock_guard<std::mutex> lock(mutex_);
-        jobs_[job.job_id] = {bytes, job.compaction_reason == CompactionReason::kManualCompaction};
+        jobs_[job.job_id] = {bytes, 0,
+                             job.compaction_reason == CompactionReason::kManualCompaction};
     }
 
     void OnTableFileCreated(const TableFileCreationInfo &table) override
@@ -99,6 +100,7 @@ class Claims : public EventListener
         const auto job = jobs_.find(table.job_id);
         if (job != jobs_.end()) {
             job->second.bytes -= std::min(job->second.bytes, table.file_size);
+            job->second.written_bytes += table.file_size;
             asked_bytes_ += job->second.is_asked ? table.file_size : 0;
         }
     }
@@ -113,9 +115,10 @@ class Claims : public EventListener
     {
         const uint64_t table_bytes = tables.GetTotalSize();
         const std::lock_guard<std::mutex> lock(mutex_);
-        upkeep_use use = {table_bytes, 0, asked_bytes_, tables.GetTotalTrashSize()};
+        upkeep_use use = {table_bytes, 0, asked_bytes_, tables.GetTotalTrashSize(), 0};
         for (const auto &job : jobs_) {
             use.claimed_bytes += job.second.bytes;
+            use.written_bytes += job.second.written_bytes;
         }
         return use;
     }
@@ -123,6 +126,7 @@ class Claims : public EventListener
   private:
     struct Job {
         uint64_t bytes; /* yet to be written */
+        uint64_t written_bytes;
         bool is_asked;
     };
 
@@ -180,9 +184,17 @@ upkeep_use rocksdb_upkeep_use(const rocksdb_options_t *options)
 {
     SstFileManager *tables = options->rep.sst_file_manager.get();
     if (tables == nullptr) {
-        return {0, 0, 0, 0};
+        return {0, 0, 0, 0, 0};
     }
     return static_cast<Claims &>(*options->rep.listeners[0]).Use(*tables);
+}
+
+void rocksdb_upkeep_step_set(rocksdb_t *database, rocksdb_column_family_handle_t *family,
+                             uint64_t bytes)
+{
+    /* It takes effect even if the options file cannot be written. */
+    database->rep->SetOptions(family->rep, {{"max_compaction_bytes", std::to_string(bytes)}})
+        .PermitUncheckedError();
 }
 
 void rocksdb_upkeep_compact(rocksdb_t *database, rocksdb_column_family_handle_t *family,

@@ -23,6 +23,7 @@ struct upkeep_use {
     uint64_t claimed_bytes; /* what compactions under way have yet to write, at most */
     uint64_t asked_bytes;   /* what those that were asked for have written, since it was opened */
     uint64_t trash_bytes;
+    uint64_t written_bytes; /* by compactions in progress */
 };
 
 /* Not watched: zeros. */
@@ -33,5 +34,8 @@ struct upkeep_use rocksdb_upkeep_use(const rocksdb_options_t *options);
 void rocksdb_upkeep_compact(rocksdb_t *database, rocksdb_column_family_handle_t *family,
                             const rocksdb_compactoptions_t *options, bool (*goes_on)(void *context),
                             void *context, char **errptr);
+/* Sets max_compaction_bytes of the open database. */
+void rocksdb_upkeep_step_set(rocksdb_t *database, rocksdb_column_family_handle_t *family,
+                             uint64_t bytes);
 
 #endif

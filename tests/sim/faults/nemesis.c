@@ -339,6 +339,9 @@ static void fault_disk_full(struct nemesis *nemesis)
             trace_note(&world->trace, "host %u: the disk fills up%s", host->index,
                        is_spent ? ", to the last byte" : "");
             engine_memory_set_full(host->engine, true);
+            engine_memory_set_reserve(
+                host->engine,
+                is_spent ? RESERVE_NONE : (enum disk_reserve)(full_us % (RESERVE_FOR_READS + 1)));
             host->no_room_until_us = is_spent ? world_now_us(world) + full_us : 0;
             schedule_after(&world->schedule, full_us, room_returns, host, 0);
         }

@@ -182,6 +182,7 @@ struct host {
     uint64_t compacted_us;
     uint64_t applied_while_full; /* as it was when the core was told that the disk is full */
     bool is_disk_full;           /* as the core was told */
+    enum disk_reserve reserve;   /* likewise */
     uint64_t crashes;
     uint64_t orphaned;
     uint64_t takeovers; /* of earlier lives, as is the next */

@@ -177,12 +177,13 @@ void host_disk_salvage(struct host *host)
     disk_mount(host, copy);
 }
 
-/* What a core takes as a replica. */
+/* What a core takes as a replica, but for writes that name the reserve while there is one. */
 static uint64_t applied(const struct host *host)
 {
     struct core_counters counters;
     core_counters_get(host->core, &counters);
-    return counters.replica_writes + counters.log_events;
+    const uint64_t allowed = host->reserve >= RESERVE_FOR_REMOVAL ? counters.reserve_writes : 0;
+    return counters.replica_writes + counters.log_events - allowed;
 }
 
 static void check_refusals(struct host *host)
@@ -222,7 +223,11 @@ void host_disk_look(struct host *host)
                is_full ? "is full" : "has room again");
     host->disk_looked_us = now_us;
     host->is_disk_full = is_full;
-    core_step(host->core, &(struct event){.type = EVENT_DISK, .disk = {.is_full = is_full}});
+    struct engine_stats stats;
+    host->engine->table->stats(host->engine, &stats);
+    host->reserve = stats.disk_reserve;
+    core_step(host->core, &(struct event){.type = EVENT_DISK,
+                                          .disk = {.is_full = is_full, .reserve = host->reserve}});
     host_effects_drain(host);
     host->applied_while_full = applied(host);
 }

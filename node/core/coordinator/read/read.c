@@ -334,7 +334,8 @@ static void repair_send(struct core *core, struct op *op, unsigned position, str
     read->repaired |= bit_of(position);
     read->awaited |= bit_of(position);
     struct message *message = write_message(
-        core, &read->partition, &(struct message_write){.packed = packed, .is_repair = true});
+        core, &read->partition,
+        &(struct message_write){.packed = packed, .is_repair = true, .reserve = read->reserve});
     mail_ask(core, partition_node(&core->cluster, &read->partition, position), op_reference(op),
              message);
 }
@@ -531,6 +532,19 @@ static void read_stalls(struct core *core, struct op *op)
     }
 }
 
+/* Only as a last resort: a single full replica would otherwise spend its reserve on all that it
+ * misses. False: the read has to fail. */
+static bool read_again_from_reserve(struct core *core, struct op *op)
+{
+    struct coordinated_read *read = op->read;
+    if (read->reserve != RESERVE_NONE || (read->query.flags & READ_FROM_ALL) != 0) {
+        return false;
+    }
+    read->reserve = op->reserve != RESERVE_NONE ? op->reserve : RESERVE_FOR_READS;
+    read_again(core, op);
+    return true;
+}
+
 static void replica_failed(struct core *core, struct op *op, unsigned position,
                            enum columba_error error)
 {
@@ -549,7 +563,9 @@ static void replica_failed(struct core *core, struct op *op, unsigned position,
     uint16_t possible =
         (uint16_t)(partition_alive(&core->cluster, &read->partition) & ~read->failed);
     if (!consistency_is_possible(&read->plan, possible, NULL, NULL)) {
-        read_fail(core, op, error);
+        if (!is_repair || error != ERR_DISK_FULL || !read_again_from_reserve(core, op)) {
+            read_fail(core, op, error);
+        }
         return;
     }
     if (!read_ask_another(core, op) && read->state == READ_ASKING_IN_FULL && read->awaited == 0 &&

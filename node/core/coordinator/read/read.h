@@ -70,6 +70,7 @@ struct coordinated_read {
     uint32_t row_count;
     uint32_t repaired_rows; /* written to replicas that were behind */
     bool more;
+    uint8_t reserve;    /* enum disk_reserve, of its repairs */
     bool leaves_behind; /* FROM_ALL: another replica had no room for what it lacks */
     bool has_channels;  /* BY_ACTIVITY: a replica says that the user follows some, or did */
     struct read_answer answers[]; /* one for each replica */

@@ -264,6 +264,7 @@ void sync_device_store(struct core *core, struct op *op, struct session *session
     session->stored_ms = core->now_ms;
     session->has_moved = false;
     struct partition user = partition_user(&core->cluster, &session->user);
+    op->reserve = core->disk_is_full ? RESERVE_FOR_READS : RESERVE_NONE;
     write_start(core, op, &user, &write, cluster_device_level(&core->cluster, &session->user),
                 done);
 }

@@ -34,6 +34,7 @@ static void removed_tell(struct core *core, uint64_t rows)
     struct clean *clean = &core->clean;
     struct task *task = task_running(&core->tasks, TASK_CLEAN);
     clean->removed += rows;
+    core->counters.rows_cleaned += rows;
     if (task == NULL && rows > 0) {
         task = task_begin(&core->tasks, TASK_CLEAN, core->unix_ms);
     }
@@ -94,6 +95,9 @@ static void keys_found(struct core *core, struct op *op, const struct event *eve
     uint64_t rows = 0;
     bool is_done = event->read_done.error == COLUMBA_OK && core->mode == NODE_SERVING &&
                    batch_has_room(&core->batch);
+    if (event->read_done.row_count > 0 && !core_disk_allows(core, RESERVE_FOR_REMOVAL)) {
+        is_done = false; /* tombstones take space until they are compacted */
+    }
     while (is_done && rows < event->read_done.row_count) {
         struct slice key = reader_sized(&reader);
         COLUMBA_ASSERT(!reader.failed);

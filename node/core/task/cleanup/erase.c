@@ -152,7 +152,8 @@ static void step_begin(struct core *core, struct op *op, struct task *task)
 static bool node_is_ready(const struct core *core)
 {
     return core->mode == NODE_SERVING && !core->is_rebuilding && !core->clock_is_wrong &&
-           !core->clock_is_unconfirmed && !core->disk_is_full && user_log_is_whole(&core->user_log);
+           !core->clock_is_unconfirmed && core_disk_allows(core, RESERVE_FOR_REMOVAL) &&
+           user_log_is_whole(&core->user_log);
 }
 
 void erase_tick(struct core *core)
@@ -178,6 +179,7 @@ void erase_tick(struct core *core)
     if (op != NULL && erase->state == ERASE_IDLE) {
         progress_load(core, op);
     } else if (op != NULL) {
+        op->reserve = RESERVE_FOR_REMOVAL;
         step_begin(core, op, task);
     }
 }

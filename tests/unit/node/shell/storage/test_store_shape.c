@@ -22,16 +22,28 @@ static void the_shape_follows_the_free_space_and_keeps_an_explicit_size(void **s
     for (size_t i = 0; i < sizeof cases / sizeof *cases; i++) {
         struct config config = {.memtable_bytes = cases[i].given_mib * MEBI};
         config.is_auto[CONFIG_memtable_bytes] = cases[i].is_auto;
-        const struct store_shape shape = store_shape_of(&config, cases[i].free_gib * CONFIG_GIB);
+        const struct store_shape shape =
+            store_shape_of(&config, cases[i].free_gib * CONFIG_GIB, 8000 * CONFIG_GIB);
         assert_int_equal(shape.memtable_bytes, cases[i].memtable_mib * MEBI);
         assert_int_equal(shape.level0_tables, cases[i].tables);
     }
+}
+
+static void a_small_disk_gets_small_batches(void **state)
+{
+    (void)state;
+    struct config config = {.memtable_bytes = 256 * MEBI};
+    config.is_auto[CONFIG_memtable_bytes] = true;
+    const struct store_shape shape = store_shape_of(&config, 2 * CONFIG_GIB, 2 * CONFIG_GIB);
+    assert_int_equal(shape.memtable_bytes, 8 * MEBI);
+    assert_int_equal(shape.level0_tables, 8);
 }
 
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(the_shape_follows_the_free_space_and_keeps_an_explicit_size),
+        cmocka_unit_test(a_small_disk_gets_small_batches),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -102,8 +102,8 @@ static void one_that_is_asked_for_says_that_there_is_no_room(void **state)
     struct engine *engine = opened_at(64 * MIB);
     tables_write(engine, TABLES - 1, 6);
     assert_int_equal(engine->table->compact(engine, NULL), ERR_DISK_FULL);
-    assert_false(is_full_with(engine, 6));
-    assert_false(is_full_with(engine, 7)); /* the tables fit between that and the reserve */
+    assert_true(is_full_with(engine, 6));
+    assert_false(is_full_with(engine, 8)); /* the tables fit between that and the reserve */
     assert_int_equal(engine->table->compact(engine, NULL), COLUMBA_OK);
     engine->table->close(engine);
 }
@@ -138,7 +138,7 @@ static void one_that_is_asked_for_says_how_far_it_is_and_can_be_stopped(void **s
     assert_int_equal(engine->table->compact(engine, &watch), ERR_CANCELLED);
     assert_in_range(watched.all_bytes, 2 * MIB, 3 * MIB);
     assert_int_equal(access(first, F_OK), 0);
-    assert_false(engine->table->is_full(engine, 14 * MIB)); /* it claims nothing any more */
+    assert_false(engine->table->is_full(engine, 14 * MIB - 256 * KIB)); /* its claim is gone */
     watched = (struct watched){.calls_max = UINT32_MAX};
     assert_int_equal(engine->table->compact(engine, &watch), COLUMBA_OK);
     assert_in_range(watched.bytes, 2 * MIB, 5 * MIB);
@@ -182,6 +182,14 @@ static uint64_t property(void *context, const char *name)
                                                              : 0;
 }
 
+static uint64_t step;
+
+static uint64_t step_bytes(void *context)
+{
+    (void)context;
+    return step;
+}
+
 /* 30 MiB are free. The reserve is 8; 4 are needed to open again, and 6 may be unflushed. */
 static struct rocksdb_room room_of(struct upkeep_use given)
 {
@@ -194,6 +202,8 @@ static struct rocksdb_room room_of(struct upkeep_use given)
         &(struct engine_rocksdb_options){.memtable_bytes = MIB, .disk_reserve_bytes = 8 * MIB});
     assert_int_equal(allowed, 20 * MIB);
     room.property = property;
+    room.step_bytes = step_bytes;
+    step = 0;
     room.context = &use;
     return room;
 }
@@ -213,7 +223,7 @@ static void commits_have_what_is_above_the_reserve_and_compactions_what_an_openi
     struct rocksdb_room room;
     unflushed = MIB;
     for (size_t i = 0; i < sizeof cases / sizeof *cases; i++) {
-        room = room_of((struct upkeep_use){20 * MIB, 3 * MIB, 50 * MIB, 0});
+        room = room_of((struct upkeep_use){16 * MIB, 2 * MIB, 50 * MIB, 0, 0});
         assert_int_equal(rocksdb_room_is_short(&room, cases[i].coming, cases[i].was_short),
                          cases[i].is_short);
         assert_int_equal(properties_asked, cases[i].asked);
@@ -221,6 +231,49 @@ static void commits_have_what_is_above_the_reserve_and_compactions_what_an_openi
     }
     free_mib = UINT_MAX; /* it is not told */
     assert_true(!rocksdb_room_is_short(&room, 0, true) && allowed == INT64_MAX);
+}
+
+/* The margin is 4 MiB. */
+static void writes_stop_before_the_reserve_shrinks_level_by_level(void **state)
+{
+    (void)state;
+    static const struct {
+        unsigned free_mib, written_mib;
+        bool is_short;
+        enum disk_reserve reserve;
+    } cases[] = {{22, 0, false, RESERVE_FOR_READS},  {21, 0, true, RESERVE_FOR_READS},
+                 {17, 5, false, RESERVE_FOR_READS},  {17, 0, true, RESERVE_FOR_READS},
+                 {16, 0, true, RESERVE_FOR_REMOVAL}, {14, 0, true, RESERVE_FOR_RING},
+                 {4, 0, true, RESERVE_NONE}};
+    unflushed = 0;
+    for (size_t i = 0; i < sizeof cases / sizeof *cases; i++) {
+        struct rocksdb_room room = room_of((struct upkeep_use){
+            .table_bytes = 100 * MIB, .written_bytes = cases[i].written_mib * MIB});
+        step = 10 * MIB;
+        free_mib = cases[i].free_mib;
+        assert_int_equal(rocksdb_room_is_short(&room, 0, false), cases[i].is_short);
+        assert_int_equal(room.reserve, cases[i].reserve);
+    }
+}
+
+static void a_store_far_larger_than_the_free_space_is_compacted_in_steps(void **state)
+{
+    (void)state;
+    struct engine_stats stats;
+    struct engine *engine = opened_at(1024 * MIB);
+    tables_write(engine, 40, 1000);
+    assert_int_equal(engine->table->compact(engine, NULL), COLUMBA_OK);
+    struct engine_batch *batch = engine->table->batch_create(engine);
+    for (uint8_t i = 1; i <= 40; i += 2) {
+        engine->table->batch_remove(batch, slice_of(&i, 1));
+    }
+    assert_int_equal(engine->table->commit(engine, batch, false), COLUMBA_OK);
+    engine->table->batch_destroy(batch);
+    assert_true(is_full_with(engine, 16));
+    assert_int_equal(engine->table->compact(engine, NULL), COLUMBA_OK);
+    engine->table->stats(engine, &stats);
+    assert_in_range(stats.bytes_on_disk, 15 * MIB, 16 * MIB);
+    engine->table->close(engine);
 }
 
 static uint64_t now_ms(void)
@@ -300,7 +353,7 @@ static void one_that_is_asked_for_grows_with_its_work_and_is_cancelled_only_if_i
                  {5, "IO error", "0/15 5/15! ", ERR_IO}};
     rocksdb_column_family_handle_t *const families[2] = {NULL};
     for (size_t i = 0; i < sizeof cases / sizeof *cases; i++) {
-        use = (struct upkeep_use){15, 1, 100, 0};
+        use = (struct upkeep_use){15, 1, 100, 0, 0};
         text[0] = '\0';
         compaction_ends = cases[i].ends;
         assert_int_equal(
@@ -321,6 +374,8 @@ int main(void)
         TEST(one_that_is_asked_for_says_that_there_is_no_room),
         TEST(one_that_is_asked_for_says_how_far_it_is_and_can_be_stopped),
         TEST(commits_have_what_is_above_the_reserve_and_compactions_what_an_opening_leaves),
+        TEST(writes_stop_before_the_reserve_shrinks_level_by_level),
+        TEST(a_store_far_larger_than_the_free_space_is_compacted_in_steps),
         TEST(a_new_refusal_of_a_pending_compaction_counts_until_rocksdb_has_tried_again),
         TEST(one_that_is_asked_for_grows_with_its_work_and_is_cancelled_only_if_it_was),
     };
