@@ -41,5 +41,10 @@ if(COLUMBA_TESTS)
 endif()
 
 if(NOT COLUMBA_CLIENT_ONLY)
-    columba_library(columba_metrics SOURCES metrics.c LIBS PkgConfig::JANSSON)
+    columba_library(columba_metrics SOURCES health.c metrics.c LIBS PkgConfig::JANSSON)
+    columba_unit_test(health_rules LIBS columba_metrics)
+    if(COLUMBA_TESTS)
+        target_compile_definitions(test_health_rules PRIVATE
+            ALERTS_FILE="${CMAKE_SOURCE_DIR}/packaging/monitoring/alerts.yml")
+    endif()
 endif()

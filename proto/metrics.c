@@ -52,11 +52,16 @@ static const struct metric optional_metrics[] = {
      "1 while the cluster uses an older format than this node supports"},
     {"engine", "disk_total_bytes", 1, "disk_size_bytes", "size of the node's disk"},
     {"engine", "disk_writable_bytes", 1, "disk_writable_bytes",
-     "free space above the reserve at which writes are rejected"},
+     "free space that is left before writes are rejected"},
     {"engine", "commit_age_ms", 1e3, "commit_age_seconds",
      "time for which the current commit has been running"},
     {"engine", "commit_median_us", 1e6, "commit_median_seconds",
      "median commit time of the last five to ten seconds"},
+    {"engine", "commit_samples", 1, "commit_samples", "commits on which that median is based"},
+    {"risk", "push_backlog_ms", 1e3, "push_backlog_seconds",
+     "time for which the push service has been failing or behind"},
+    {"risk", "memory_missing_bytes", 1, "memory_missing_bytes",
+     "memory that the node may use beyond the limit of its container"},
     {"traffic", "errors", 1, "request_errors_total",
      "accepted client requests that failed through no fault of the client"},
     {"traffic", "slow", 1, "slow_requests_total", "client requests slower than slow_request"},
@@ -156,6 +161,20 @@ static void states_put(struct output out, const json_t *info)
     }
 }
 
+static void keyspaces_put(struct output out, json_t *sizes)
+{
+    const char *name = NULL;
+    json_t *bytes = NULL;
+    if (json_object_size(sizes) > 0) {
+        family_begin(&out, "keyspace_bytes", "gauge",
+                     "estimated size of a keyspace in the node's tables");
+    }
+    json_object_foreach(sizes, name, bytes)
+    {
+        sample_put(&out, "", LABELS("keyspace", name), json_number_value(bytes));
+    }
+}
+
 static void counters_put(struct output out, json_t *counters, const json_t *texts)
 {
     const char *key = NULL;
@@ -212,6 +231,7 @@ void metrics_write(FILE *out, const json_t *info)
     for (size_t i = 0; i < sizeof optional_metrics / sizeof *optional_metrics; i++) {
         metric_put(output, info, &optional_metrics[i], true);
     }
+    keyspaces_put(output, json_object_get(info, "keyspace_bytes"));
     counters_put(output, json_object_get(info, "counters"), texts);
     counters_put(output, json_object_get(info, "shell"), texts);
     family_begin(&output, "latency_seconds", "histogram", "latency of client requests and commits");

@@ -36,7 +36,7 @@ target_link_libraries(columba_cli PRIVATE columba_chat PkgConfig::SODIUM)
 
 columba_program(columbactl
     FOLDERS columbactl
-    LIBS columba_tool columba_metrics columba_trust PkgConfig::SMARTCOLS)
+    LIBS columba_tool columba_metrics columba_ring columba_trust PkgConfig::SMARTCOLS)
 
 columba_unit_test(chat_log LIBS columba_tool
     SOURCES ${CMAKE_SOURCE_DIR}/tests/unit/tools/import/test_chat_log_bytes.c
@@ -71,7 +71,7 @@ columba_unit_sources(program_tests ${program_tests})
 columba_unit_test(programs LABELS threads
     SOURCES ${program_tests} $<TARGET_OBJECTS:columbactl>
             $<FILTER:$<TARGET_OBJECTS:columba_cli>,EXCLUDE,/columba[.]c[.]o>
-    LIBS columba_records columba_tool columba_chat columba_metrics columba_proto columba_trust PkgConfig::SMARTCOLS
+    LIBS columba_records columba_tool columba_chat columba_metrics columba_proto columba_ring columba_trust PkgConfig::SMARTCOLS
          PkgConfig::SQLITE PkgConfig::QRENCODE ${COLUMBA_FAULTY_CALLS} ${stood_in_for})
 if(COLUMBA_TESTS)
     add_dependencies(test_programs columba_cli columbactl)

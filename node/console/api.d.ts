@@ -7,6 +7,8 @@ export interface Problem {
   kind: string;
   node: string | null;
   text: string;
+  /** Missing from nodes of 0.2.0. */
+  action?: string;
 }
 
 export interface Timing {

@@ -4,17 +4,6 @@
 import { html, show } from "./elements.js";
 import { MISSING, bytes, count, duration } from "./format.js";
 
-const ADVICE = new Map([
-  ["node_down", "Restart or replace it before you stop another node."],
-  ["quorum_lost", "Requests fail until enough replicas are back."],
-  ["slow_disk", "Check the device, and what else writes to it."],
-  ["clock_skew", "Check NTP. Beyond 5 s the node rejects client requests."],
-  ["disk_low", "Free space or add a node before writes are rejected."],
-  ["disk_full", "The node rejects writes until you free space."],
-  ["certificate_expiry", "Rotate its identity. Other nodes do not connect to a node whose certificate has expired."],
-  ["hot_conversation", "Its replicas carry this load alone. See the top conversations and users."],
-]);
-
 /** @param {ClusterNode[]} nodes @param {(activity: Activity) => number} value */
 export function total(nodes, value) {
   return nodes.reduce((sum, { activity }) => sum + (activity ? value(activity) : 0), 0);
@@ -24,7 +13,7 @@ export function total(nodes, value) {
 export function showProblems({ problems }) {
   const banners = ["critical", "warning"]
     .flatMap((severity) => problems.filter((problem) => problem.severity === severity))
-    .map(({ severity, kind, text }) => html("li", severity, html("strong", "", text), ADVICE.get(kind) ?? ""));
+    .map(({ severity, text, action }) => html("li", severity, html("strong", "", text), action ?? ""));
   if (banners.length === 0) banners.push(html("li", "good", html("strong", "", "No problems detected")));
   show("problems", ...banners);
 }

@@ -55,7 +55,8 @@
     X(reads_refused, "reads rejected: limits.reads_queued was reached")                            \
     X(reads_queued, "reads in the reader pool (now)")                                              \
     X(disk_full, "1 while the disk is full and writes are rejected (now)")                         \
-    X(damage, "reads that found corrupt data")                                                     \
+    X(corruption_time, "Unix time at which the node last had corrupt data; 0: never (now)")        \
+    X(damage, "reads and checks that found corrupt data")                                          \
     X(commits, "batches committed")                                                                \
     X(commit_rows, "rows in committed batches")                                                    \
     X(load_permille, "thousandths of one CPU that the core and commit threads use (now)")          \

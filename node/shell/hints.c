@@ -1,6 +1,7 @@
 #include "node/shell/hints.h"
 
 #include "node/shell/node.h"
+#include "node/shell/report/full_disks.h"
 #include "node/shell/report/report.h"
 
 static json_t *hinted_report(const struct topology *topology, uint16_t index,
@@ -22,7 +23,9 @@ json_t *hints_report(const struct node *node)
             json_array_append_new(nodes, hinted_report(topology, i, &hinted));
         }
     }
-    return json_pack("{s:b, s:o}", "paused", core_hints_are_paused(node->core), "nodes", nodes);
+    char full[FULL_DISKS_BYTES];
+    return json_pack("{s:b, s:o, s:s*}", "paused", core_hints_are_paused(node->core), "nodes",
+                     nodes, "full_disks", full_disks_name(node, full) ? full : NULL);
 }
 
 void hints_command(struct node *node, bool are_paused, bool gives_up)

@@ -298,7 +298,8 @@ static int node_serve(struct config *config, const struct arguments *arguments)
         return EXIT_FAILED;
     }
     if (!keys_read(config)) { /* not before: the runner is to have none */
-        return EXIT_USAGE;
+        /* A key service may come up later, and systemd does not restart after EXIT_USAGE. */
+        return *config->data_key_command != '\0' ? EXIT_FAILED : EXIT_USAGE;
     }
     if (!listener_resolve(config, &log)) {
         return EXIT_FAILED;

@@ -13,12 +13,14 @@
 #include "node/core/warm_state.h"
 #include "node/shell/admin/admin.h"
 #include "node/shell/admin/admin_erase.h"
+#include "node/shell/maintenance/reclaim.h"
 #include "node/shell/net/handshake.h"
 #include "node/shell/maintenance/job.h"
 #include "node/shell/backup/snapshots.h"
 #include "node/shell/maintenance/resuming.h"
 #include "node/shell/os/memory_watch.h"
 #include "node/shell/os/open_files.h"
+#include "node/shell/storage/corruption.h"
 #include "node/shell/storage/local_formats.h"
 #include "node/shell/topology/ring_join.h"
 #include "node/shell/topology/upgrade_watch.h"
@@ -245,6 +247,7 @@ static enum columba_error store_open(struct node *node, bool mends, char *out_te
         return error;
     }
     log_error(node->log, "damaged_data", "%s", out_text);
+    corruption_note(node, 1);
     (void)snapshot_of_task_remove(node->directory.path,
                                   DIRECTORY_BACKUP); /* it has the same tables */
     error = mending_run(node, out_text);
@@ -309,6 +312,9 @@ static enum columba_error state_open(struct node *node, const struct node_option
     }
     if (error != COLUMBA_OK) {
         return error;
+    }
+    if (options->accepts_data_loss || options->rebuilds) {
+        audit_local(node, "start", options->accepts_data_loss ? "--accept-data-loss" : "--rebuild");
     }
     const bool keeps_store = options->absences != NULL && options->engine != NULL;
     const struct directory_options directory = {.config = node->config,
@@ -389,6 +395,7 @@ static void links_review(struct node *node)
 static void passports_look(struct node *node)
 {
     if (passport_look(node)) {
+        audit_local(node, "reload", "keys");
         links_review(node);
     }
     gossiper_rekey(node);
@@ -414,6 +421,7 @@ static void sweep_fired(uv_timer_t *timer)
     ring_proposal_look(node);
     ring_look(node);
     erase_poll(node);
+    reclaim_poll(node);
     jobs_look(node);
     rebuild_end(node);
     upgrade_look(node);

@@ -27,6 +27,6 @@ struct totals totals_get(const struct node *node)
 void totals_hand_over(const struct node *node, struct handover *out_handover)
 {
     out_handover->totals = totals_get(node);
-    out_handover->totals.shell.damage = 0; /* the store counts it, and goes on counting */
+    out_handover->totals.shell.damage = node->earlier.shell.damage; /* the store keeps its count */
     out_handover->latencies = node->latencies;
 }

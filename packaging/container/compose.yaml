@@ -9,6 +9,8 @@ x-node: &node
   command: [node]
   depends_on: {keys: {condition: service_completed_successfully}}
   restart: unless-stopped
+  # Without a limit, each node would plan with half of the machine's memory.
+  mem_limit: 1g
   stop_grace_period: 2m
   ulimits: {nofile: 65536}
 

@@ -59,7 +59,9 @@ groups:
           runbook_url: file:///usr/share/doc/columba-node/runbook.md#high-latency
 
       - alert: ColumbaSlowDisk
-        expr: columba_commit_median_seconds >= 0.1 or columba_commit_age_seconds >= 2
+        expr: |
+          (columba_commit_median_seconds >= 0.1 unless columba_commit_samples < 3)
+          or columba_commit_median_seconds >= 2 or columba_commit_age_seconds >= 2
         for: 15s
         labels: {severity: warning}
         annotations:
@@ -105,6 +107,22 @@ groups:
           summary: "{{ $labels.node }} holds writes that other nodes have missed."
           runbook_url: file:///usr/share/doc/columba-node/runbook.md#hint-backlog
 
+      - alert: ColumbaPushBacklog
+        expr: columba_push_backlog_seconds > 15
+        for: 1m
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.node }} is behind with push notifications."
+          runbook_url: file:///usr/share/doc/columba-node/runbook.md#push-backlog
+
+      - alert: ColumbaMemoryLow
+        expr: columba_memory_missing_bytes > 0
+        for: 1m
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.node }} needs more memory than its container allows."
+          runbook_url: file:///usr/share/doc/columba-node/runbook.md#low-memory
+
       - alert: ColumbaRepairOverdue
         expr: columba_repair_age_seconds > 24 * 3600
         for: 5m
@@ -114,7 +132,7 @@ groups:
           runbook_url: file:///usr/share/doc/columba-node/runbook.md#repair-overdue
 
       - alert: ColumbaDataCorruption
-        expr: increase(columba_damage_total[1h]) > 0
+        expr: time() - (columba_corruption_time > 0) < 26 * 3600 or increase(columba_damage_total[1h]) > 0
         labels: {severity: critical}
         annotations:
           summary: "{{ $labels.node }} has read corrupt data."

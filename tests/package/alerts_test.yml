@@ -225,6 +225,45 @@ tests:
 
   - interval: 15s
     input_series:
+      - {series: 'columba_push_backlog_seconds{node="a"}', values: 20+0x70}
+      - {series: 'columba_push_backlog_seconds{node="b"}', values: 10+0x70}
+    alert_rule_test:
+      - alertname: ColumbaPushBacklog
+        eval_time: 2m
+        exp_alerts:
+          - exp_labels: {node: a, severity: warning}
+            exp_annotations:
+              summary: a is behind with push notifications.
+              runbook_url: file:///usr/share/doc/columba-node/runbook.md#push-backlog
+
+  - interval: 15s
+    input_series:
+      - {series: 'columba_memory_missing_bytes{node="a"}', values: 9+0x70}
+      - {series: 'columba_memory_missing_bytes{node="b"}', values: 0+0x70}
+    alert_rule_test:
+      - alertname: ColumbaMemoryLow
+        eval_time: 2m
+        exp_alerts:
+          - exp_labels: {node: a, severity: warning}
+            exp_annotations:
+              summary: a needs more memory than its container allows.
+              runbook_url: file:///usr/share/doc/columba-node/runbook.md#low-memory
+
+  - interval: 15s
+    input_series:
+      - {series: 'columba_corruption_time{node="a"}', values: 1+0x70}
+      - {series: 'columba_corruption_time{node="b"}', values: 0+0x70}
+    alert_rule_test:
+      - alertname: ColumbaDataCorruption
+        eval_time: 2m
+        exp_alerts:
+          - exp_labels: {node: a, severity: critical}
+            exp_annotations:
+              summary: a has read corrupt data.
+              runbook_url: file:///usr/share/doc/columba-node/runbook.md#data-corruption
+
+  - interval: 15s
+    input_series:
       - {series: 'columba_certificate_expiry{node="a"}', values: 1100000+0x70}
       - {series: 'columba_certificate_expiry{node="b"}', values: 0+0x70}
       - {series: 'columba_certificate_expiry{node="c"}', values: 1300000+0x70}

@@ -154,7 +154,7 @@ Without its user or its keys it touches no data.
   $ with 'data_key_command: exit 3'
   $ for how in '' '--check-data data' '--restore backups'; do briefly -c b.yaml $how; echo $?; done
   ! columbad: data_key_command: it failed (exit code 3)
-  1
+  2
   ! columbad: data_key_command: it failed (exit code 3)
   1
   ! columbad: data_key_command: it failed (exit code 3)

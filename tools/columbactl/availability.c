@@ -2,18 +2,24 @@
 
 #include <string.h>
 
+#include "ring/consistency.h"
 #include "tools/columbactl/columbactl_tables.h"
 
-/* A level that this release does not know counts as ALL. */
-static json_int_t replicas_needed(const char *level, json_int_t factor)
+static json_int_t replicas_needed(enum consistency level, json_int_t factor)
 {
-    static const char *const counts[] = {"ONE", "TWO", "THREE"};
-    for (size_t i = 0; i < sizeof counts / sizeof *counts; i++) {
-        if (strstr(level, counts[i]) != NULL) {
-            return (json_int_t)i + 1;
-        }
+    switch (level) {
+    case CONSISTENCY_ONE:
+    case CONSISTENCY_LOCAL_ONE:
+        return 1;
+    case CONSISTENCY_TWO:
+        return 2;
+    case CONSISTENCY_THREE:
+        return 3;
+    case CONSISTENCY_ALL:
+        return factor;
+    default:
+        return consistency_quorum_of((unsigned)factor);
     }
-    return strstr(level, "QUORUM") != NULL ? factor / 2 + 1 : factor;
 }
 
 static json_int_t replicas_usable(const struct survey *survey, const json_t *range,
@@ -31,9 +37,10 @@ static json_int_t replicas_usable(const struct survey *survey, const json_t *ran
 }
 
 static bool range_meets(const struct survey *survey, const json_t *keyspace, const json_t *range,
-                        const json_t *usable, const char *level)
+                        const json_t *usable, enum consistency level)
 {
-    const bool is_local = strstr(level, "LOCAL_") != NULL || strstr(level, "EACH_") != NULL;
+    const bool is_local = level == CONSISTENCY_LOCAL_ONE || level == CONSISTENCY_LOCAL_QUORUM ||
+                          level == CONSISTENCY_EACH_QUORUM;
     json_int_t total_factor = 0;
     json_int_t total_usable = 0;
     const char *datacenter;
@@ -59,10 +66,12 @@ struct shortfall availability_check(const struct survey *survey, const json_t *k
     const json_t *ranges = json_object_get(keyspace, "ranges");
     struct shortfall found = {0};
     for (size_t i = 0; found.ranges == 0 && i < sizeof levels / sizeof *levels; i++) {
+        enum consistency level = CONSISTENCY_ALL; /* for a name that this release does not know */
+        (void)consistency_from_name(slice_of_text(levels[i]), &level);
         found.level = levels[i];
         for (size_t j = 0; j < json_array_size(ranges); j++) {
             found.ranges +=
-                !range_meets(survey, keyspace, json_array_get(ranges, j), usable, levels[i]);
+                !range_meets(survey, keyspace, json_array_get(ranges, j), usable, level);
         }
     }
     return found;

@@ -66,6 +66,18 @@ static void info_latencies(const json_t *latencies)
     }
 }
 
+static void info_keyspaces(json_t *sizes)
+{
+    const char *name;
+    json_t *bytes;
+    json_object_foreach(sizes, name, bytes)
+    {
+        char title[128];
+        snprintf(title, sizeof title, "    keyspace %s", name);
+        line_bytes(title, bytes);
+    }
+}
+
 void show_info(const json_t *answer)
 {
     const json_t *node = json_object_get(answer, "node");
@@ -91,6 +103,7 @@ void show_info(const json_t *answer)
     line_number("Open file limit", integer(answer, "open_files_max"));
     line("Engine", show_text(engine, "name"));
     line_bytes("  on disk", json_object_get(engine, "bytes_on_disk"));
+    info_keyspaces(json_object_get(answer, "keyspace_bytes"));
     line_bytes("  in memory", json_object_get(engine, "bytes_in_memory"));
     line_bytes("  block cache", json_object_get(engine, "block_cache_bytes"));
     line_bytes("  compaction pending", json_object_get(engine, "compaction_pending_bytes"));

@@ -57,6 +57,10 @@ void show_progress(const json_t *task, char out_text[TASK_PROGRESS_BYTES])
     } else if (strcmp(show_text(task, "state"), "running") == 0 && used < TASK_PROGRESS_BYTES) {
         used += (size_t)snprintf(out_text + used, TASK_PROGRESS_BYTES - used, ", %s/s", pace);
     }
+    if (json_object_get(task, "full_disks") != NULL && used < TASK_PROGRESS_BYTES) {
+        used += (size_t)snprintf(out_text + used, TASK_PROGRESS_BYTES - used,
+                                 ", data disk full on %s", show_text(task, "full_disks"));
+    }
     if (json_is_integer(left) && used < TASK_PROGRESS_BYTES) {
         snprintf(out_text + used, TASK_PROGRESS_BYTES - used, ", %" JSON_INTEGER_FORMAT " s left",
                  json_integer_value(left));

@@ -60,9 +60,16 @@ static bool hints_wait(struct tool *tool, const char *node)
             return false;
         }
         const size_t targets = json_array_size(json_object_get(hints, "nodes"));
+        const bool are_stuck = targets > 0 && json_object_get(hints, "full_disks") != NULL;
+        if (are_stuck) {
+            tool_say(tool,
+                     "%s has hints to deliver, but the data disk is full on %s: repeat the erasure "
+                     "when there is space, or after 'columbactl hints truncate --node %s'",
+                     node, show_text(hints, "full_disks"), node);
+        }
         json_decref(hints);
-        if (targets == 0) {
-            return true;
+        if (targets == 0 || are_stuck) {
+            return !are_stuck;
         }
         nanosleep(&(struct timespec){.tv_nsec = HINT_POLL_MS * 1000000L}, NULL);
     }

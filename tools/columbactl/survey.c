@@ -3,6 +3,7 @@
 #include <string.h>
 #include <time.h>
 
+#include "proto/health.h"
 #include "tools/columbactl/columbactl_tables.h"
 
 /* A node that is down costs this much time, unless --timeout is given. */
@@ -173,7 +174,8 @@ const char *survey_exclusion(const struct survey *survey, const char *name, cons
     if (json_is_true(survey_field(node, "info.node.disk_full"))) {
         return "has a full disk";
     }
-    if (json_number_value(survey_field(node, "info.engine.commit_age_ms")) >= STALLED_COMMIT_MS) {
+    if (json_number_value(survey_field(node, "info.engine.commit_age_ms")) >=
+        HEALTH_STALLED_COMMIT_S * 1000) {
         return "has a stalled disk";
     }
     return survey_cut_off_from(survey, name, ignored) != NULL ? "is not connected to every node"

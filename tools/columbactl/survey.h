@@ -7,9 +7,6 @@
 
 #include "tools/common/tool.h"
 
-/* The default write_timeout. */
-#define STALLED_COMMIT_MS 2000
-
 /* node/shell/admin/admin.h describes the responses. */
 struct survey {
     /* By name: the node's entry in `status`, with its own responses added under "info" and

@@ -10,6 +10,7 @@
 #include "node/shell/report/admin_call.h"
 #include "node/shell/maintenance/job.h"
 #include "node/shell/node.h"
+#include "node/shell/report/full_disks.h"
 #include "node/shell/report/report.h"
 #include "node/shell/report/task_report.h"
 #include "node/store/row/key.h"
@@ -280,7 +281,12 @@ static void tasks_run(const struct call *call)
         return;
     }
     task->is_aborted |= aborts && task->state == TASK_RUNNING;
-    answer_json(node, call->request, task_report(task, node->turn.unix_ms));
+    char full[FULL_DISKS_BYTES];
+    json_t *report = task_report(task, node->turn.unix_ms);
+    if (task->state == TASK_RUNNING && full_disks_name(node, full)) {
+        json_object_set_new(report, "full_disks", json_string(full));
+    }
+    answer_json(node, call->request, report);
 }
 
 /* ---- work ---- */

@@ -37,6 +37,9 @@ static enum columba_error erase_finish(struct job *job)
     }
     snprintf(job->text, sizeof(job->text), "%" PRIu64 " rows erased; compaction: %.100s", rows,
              error_text(error));
+    if (error == ERR_DISK_FULL) {
+        job_say_disk_full(job);
+    }
     return error;
 }
 

@@ -120,8 +120,11 @@ void reload_signal_poll(struct node *node)
     const sigset_t set = hangup_set();
     struct config_problem problem;
     json_t *report = NULL;
-    if (node->reload.path != NULL && sigtimedwait(&set, NULL, &(struct timespec){0}) == SIGHUP &&
-        reload(node, &report, &problem) != COLUMBA_OK) {
+    if (node->reload.path == NULL || sigtimedwait(&set, NULL, &(struct timespec){0}) != SIGHUP) {
+        return;
+    }
+    audit_local(node, "reload", "SIGHUP");
+    if (reload(node, &report, &problem) != COLUMBA_OK) {
         log_error(node->log, "reload_failed", "nothing was changed: %s", problem.text);
     }
     json_decref(report);

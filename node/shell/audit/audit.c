@@ -187,6 +187,46 @@ void audit_command(struct node *node, const struct stream *stream,
     line_end(node, line);
 }
 
+void audit_local(struct node *node, const char *act, const char *argument)
+{
+    if (node->audit.file >= 0) {
+        json_t *line = line_new(node);
+        json_object_update_new(line, json_pack("{s:s, s:[s]}", "act", act, "arguments", argument));
+        line_end(node, line);
+    }
+}
+
+void audit_bulk(struct connection *connection, const struct message *request)
+{
+    enum { IMPORT, EXPORT, CHANGES } kind = IMPORT;
+    static const char *const acts[] = {"import", "export", "changes"};
+    if (request->type == MESSAGE_RECORDS_READ) {
+        kind = request->records_read.is_stream ? CHANGES : EXPORT;
+    } else if (request->type != MESSAGE_RECORDS_MERGE && request->type != MESSAGE_HISTORY_IMPORT) {
+        return;
+    }
+    const bool begins_scan = kind == EXPORT && request->records_read.position.size == 0;
+    if (!begins_scan && (connection->audited & 1u << kind) != 0) {
+        return;
+    }
+    connection->audited |= (uint8_t)(1u << kind);
+    const struct topology_keyspace *keyspace =
+        topology_keyspace_by_number(connection->node->topology, connection->keyspace);
+    COLUMBA_ASSERT(keyspace != NULL); /* connections end with the topology that admitted them */
+    struct slice name = keyspace->name;
+    audit_command(connection->node, &connection->stream,
+                  &(struct message_admin){.command = slice_of_text(acts[kind]),
+                                          .arguments = &name,
+                                          .argument_count = 1});
+}
+
+bool audit_is_denial(enum columba_error error)
+{
+    return error == ERR_FORBIDDEN || error == ERR_NOT_A_MEMBER || error == ERR_NOT_ALLOWED ||
+           error == ERR_NOT_THE_SENDER || error == ERR_WRONG_SENDER || error == ERR_UNLINKED ||
+           error == ERR_UNTRUSTED;
+}
+
 void audit_refusal(struct node *node, const struct stream *stream, const char *act,
                    enum columba_error error, const char *text)
 {

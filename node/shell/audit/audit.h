@@ -14,6 +14,8 @@
  *    "role": "member" | "admin" | "owner",            that they are given
  *    "owner": id}                                     who is one now, as maker or heir
  *   { …, "error": "TIMEOUT", "may_be_applied": true}  the same again, if it has failed
+ *   { …, "act": "export" | "changes" | "import", "arguments": [keyspace]}   of a whole keyspace
+ *   {"time": …, "node": …, "act": "reload", "arguments": ["SIGHUP"]}   done on the machine itself
  *   { …, "left_out": 17}                              so many refused ones before it
  *   {"time": …, "node": …, "act": "rotated"}          the first line of a file that was begun anew
  *   { …, "previous": "64 hex"}                        in each: audit_chain.h
@@ -34,6 +36,7 @@
 #include "node/shell/net/stream.h"
 
 struct act_note;
+struct connection;
 struct node;
 
 struct audit {
@@ -53,6 +56,13 @@ void audit_look(struct node *node);
 
 void audit_command(struct node *node, const struct stream *stream,
                    const struct message_admin *command);
+/* A change that came by a signal, a file or a flag, so nobody is known to have made it. */
+void audit_local(struct node *node, const char *act, const char *argument);
+/* Records a request that reads or writes a whole keyspace: the start of each scan, and the first
+ * of its kind on a connection, since one can be continued on any node. Ignores other requests. */
+void audit_bulk(struct connection *connection, const struct message *request);
+/* Whether an error of the core denies access, as opposed to reporting a mistake or a failure. */
+bool audit_is_denial(enum columba_error error);
 void audit_act(struct node *node, const struct act_note *note);
 /* `act`: what was wanted. */
 void audit_refusal(struct node *node, const struct stream *stream, const char *act,

@@ -40,6 +40,7 @@ static enum columba_error defaults_set(struct config_load *load)
             return error == ERR_CONFIGURATION ? ERR_INTERNAL : error;
         }
     }
+    load->config->container_bytes = load->is_file ? machine_memory_cgroup_bytes() : UINT64_MAX;
     memory_plan_apply(load->config,
                       load->is_file ? machine_memory_share_bytes() : MEMORY_NOMINAL_BYTES);
     return COLUMBA_OK;

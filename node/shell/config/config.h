@@ -76,6 +76,7 @@ struct config {
     struct address advertise_address;
     uint32_t lines[CONFIG_OPTION_COUNT]; /* where each was given; 0: it was not */
     bool is_auto[CONFIG_OPTION_COUNT];   /* its value is from memory_plan.h */
+    uint64_t container_bytes; /* the cgroup's memory limit at the start; UINT64_MAX: none */
     bool has_nodes;
     bool has_replication;
     bool is_fanout_lowered;      /* config_legacy.h */

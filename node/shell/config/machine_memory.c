@@ -40,20 +40,34 @@ static uint64_t lowest_limit(const char *mount, const char *controller, const ch
     return lowest;
 }
 
+/* Controllers that share a hierarchy are mounted under their list, often with a link for each. */
+static uint64_t v1_limit(const char *line, const char *mount)
+{
+    char folder[256] = "/";
+    char list[sizeof folder + 2];
+    int group = 0;
+    if (sscanf(line, "%*[0-9]:%254[^:]:%n", folder + 1, &group) != 1 || group == 0) {
+        return UINT64_MAX;
+    }
+    snprintf(list, sizeof list, ",%s,", folder + 1);
+    if (strstr(list, ",memory,") == NULL) {
+        return UINT64_MAX;
+    }
+    const uint64_t listed = lowest_limit(mount, folder, line + group, "memory.limit_in_bytes");
+    const uint64_t linked = lowest_limit(mount, "/memory", line + group, "memory.limit_in_bytes");
+    return MIN(listed, linked);
+}
+
 /* A line is "ID:CONTROLLERS:GROUP"; see cgroups(7). */
 static uint64_t line_limit(const char *line, const char *mount)
 {
-    static const char v1[] = ":memory:";
     static const char v2[] = "0::";
     if (strncmp(line, v2, strlen(v2)) == 0) {
         const uint64_t killed = lowest_limit(mount, "", line + strlen(v2), "memory.max");
         const uint64_t throttled = lowest_limit(mount, "", line + strlen(v2), "memory.high");
         return MIN(killed, throttled);
     }
-    const char *found = strstr(line, v1);
-    return found == NULL
-               ? UINT64_MAX
-               : lowest_limit(mount, "/memory", found + strlen(v1), "memory.limit_in_bytes");
+    return v1_limit(line, mount);
 }
 
 uint64_t cgroup_memory_bytes(const char *membership, const char *mount)
@@ -73,10 +87,15 @@ uint64_t cgroup_memory_bytes(const char *membership, const char *mount)
     return lowest;
 }
 
+uint64_t machine_memory_cgroup_bytes(void)
+{
+    return cgroup_memory_bytes("/proc/self/cgroup", "/sys/fs/cgroup");
+}
+
 /* A cgroup is also charged for socket buffers and the page cache. A machine has other programs. */
 uint64_t machine_memory_share_bytes(void)
 {
     const uint64_t machine = (uint64_t)sysconf(_SC_PHYS_PAGES) * (uint64_t)sysconf(_SC_PAGESIZE);
-    const uint64_t cgroup = cgroup_memory_bytes("/proc/self/cgroup", "/sys/fs/cgroup");
+    const uint64_t cgroup = machine_memory_cgroup_bytes();
     return cgroup < machine ? cgroup / 4 * 3 : machine / 2;
 }

@@ -10,6 +10,8 @@
 /* The lowest limit of the cgroups listed in the file `membership` and of their ancestors, in the
  * hierarchy at `mount`, v1 or v2. UINT64_MAX: there is none. */
 uint64_t cgroup_memory_bytes(const char *membership, const char *mount);
+/* That of this process. */
+uint64_t machine_memory_cgroup_bytes(void);
 /* The value of `memory_limit: auto`. */
 uint64_t machine_memory_share_bytes(void);
 

@@ -192,6 +192,14 @@ void job_say(struct job *job, const char *text)
     snprintf(job->text, sizeof job->text, "%s", text);
 }
 
+void job_say_disk_full(struct job *job)
+{
+    snprintf(job->text, sizeof job->text,
+             "not enough disk space to rewrite the tables in %.70s: delete snapshots or enlarge "
+             "the disk",
+             job->node->directory.path);
+}
+
 enum columba_error job_flush(struct job *job)
 {
     struct engine *engine = job->node->engine;
@@ -209,9 +217,10 @@ enum columba_error job_compact(struct job *job)
     const struct engine_compact_watch watch = {.context = job, .written = compacted_take};
     job_remember(job, json_object()); /* RocksDB keeps nothing of half a compaction */
     const enum columba_error error = engine->table->compact(engine, &watch);
-    if (error != COLUMBA_OK) {
-        job_say(job, error == ERR_DISK_FULL ? "not enough disk space to rewrite the tables"
-                                            : error_text(error));
+    if (error == ERR_DISK_FULL) {
+        job_say_disk_full(job);
+    } else if (error != COLUMBA_OK) {
+        job_say(job, error_text(error));
     }
     return error;
 }

@@ -68,6 +68,8 @@ void job_remember(struct job *job, json_t *state);
 void job_pace(const struct job *job, uint64_t bytes);
 /* Before it ends: what came of it, or what went wrong. */
 void job_say(struct job *job, const char *text);
+/* Of a compaction that ended with ERR_DISK_FULL. */
+void job_say_disk_full(struct job *job);
 
 /* Brings the tasks up to date with their threads, and tells those that are to end. */
 void jobs_look(struct node *node);

@@ -8,6 +8,7 @@
 #include "node/shell/maintenance/job.h"
 #include "node/shell/node.h"
 #include "node/shell/report/report.h"
+#include "node/shell/storage/corruption.h"
 #include "node/shell/storage/storage.h"
 #include "node/shell/backup/snapshots.h"
 
@@ -117,6 +118,9 @@ static void verify_done(struct job *job)
 {
     struct node *node = job->node;
     struct verified *verified = job->context;
+    if (atomic_load(&job->found) > 0) {
+        corruption_note(node, atomic_load(&job->found));
+    }
     if (job->error != COLUMBA_OK) {
         free(verified);
         return;

@@ -3,11 +3,14 @@
 #include <stdlib.h>
 
 #include "base/assert.h"
+#include "node/shell/config/memory_plan.h"
 #include "node/shell/monitor/overview.h"
 #include "node/shell/monitor/risk.h"
 #include "node/shell/monitor/slow_log.h"
 #include "node/shell/monitor/survey.h"
 #include "node/shell/monitor/symptoms.h"
+#include "node/shell/monitor/top.h"
+#include "node/shell/monitor/traffic.h"
 #include "node/shell/node.h"
 #include "node/shell/report/admin_call.h"
 #include "node/shell/report/report.h"
@@ -29,7 +32,7 @@ struct monitor {
     struct traffic traffic;
     struct slow_log slow;
     struct risk risk;
-    struct symptom symptoms[SYMPTOM_KINDS];
+    struct symptoms symptoms;
     struct survey survey;
     uint64_t top_requests[INTAKE_ADMINISTRATION_REQUESTS]; /* ids; they wait for the survey */
     unsigned top_request_count;
@@ -74,30 +77,53 @@ static const char *state_name(struct node *node)
     return member_is_going(self->state) && !self->goes_on ? "leaving" : "normal";
 }
 
+static json_t *disk_report(const struct node *node)
+{
+    const struct disk_usage disk = disk_usage_of(node);
+    const struct recent_latency commits =
+        traffic_recent(&monitor_of(node)->traffic, node, LATENCY_COMMIT);
+    const struct committer *committer = &node->committer;
+    const uint64_t age_ms =
+        committer->is_busy ? (uv_hrtime() - committer->handed_ns) / 1000000U : 0;
+    return json_pack("{s:o, s:I, s:I, s:I, s:I, s:I, s:I}", "directory",
+                     report_text(slice_of_text(node->directory.path)), "disk_free_bytes",
+                     (json_int_t)disk.free_bytes, "disk_total_bytes", (json_int_t)disk.total_bytes,
+                     "disk_writable_bytes", (json_int_t)disk.writable_bytes, "commit_age_ms",
+                     (json_int_t)age_ms, "commit_median_us", (json_int_t)commits.p50_us,
+                     "commit_samples", (json_int_t)commits.count);
+}
+
+/* The part of `info` that is cheap enough to examine every second. */
+static json_t *vitals_report(const struct node *node)
+{
+    const struct monitor *monitor = monitor_of(node);
+    const struct top_rate busiest = top_busiest_conversation(&monitor->top, node_now_ms(node));
+    const uint64_t needed = memory_plan_ceiling_bytes(node->config);
+    const uint64_t allowed = node->config->container_bytes;
+    const uint64_t missing = needed > allowed ? needed - allowed : 0;
+    return json_pack("{s:{s:b}, s:o, s:{s:f, s:f}, s:{s:I, s:I}}", "node", "disk_full",
+                     node->disk.is_full, "engine", disk_report(node), "traffic",
+                     "top_conversation_per_s", busiest.per_s, "top_conversation_share",
+                     busiest.share, "risk", "push_backlog_ms",
+                     (json_int_t)risk_push_backlog_ms(&monitor->risk, node), "memory_missing_bytes",
+                     (json_int_t)missing);
+}
+
 static void info_extend(struct node *node, json_t *info)
 {
     struct monitor *monitor = monitor_of(node);
-    const struct disk_usage disk = symptoms_disk_usage(node);
-    const struct top_rate busiest = top_busiest_conversation(&monitor->top, node_now_ms(node));
-    json_object_update_new(json_object_get(info, "engine"),
-                           json_pack("{s:I, s:I, s:I}", "disk_total_bytes",
-                                     (json_int_t)disk.total_bytes, "disk_writable_bytes",
-                                     (json_int_t)disk.writable_bytes, "commit_age_ms",
-                                     (json_int_t)symptoms_commit_age_ms(node)));
-    json_object_set_new(
-        json_object_get(info, "engine"), "commit_median_us",
-        json_integer((json_int_t)traffic_recent(&monitor->traffic, node, LATENCY_COMMIT).p50_us));
     json_object_set_new(info, "traffic",
-                        json_pack("{s:I, s:I, s:f, s:f, s:o}", "errors",
-                                  (json_int_t)monitor->traffic.errors, "slow",
-                                  (json_int_t)monitor->slow.count, "top_conversation_per_s",
-                                  busiest.per_s, "top_conversation_share", busiest.share, "types",
+                        json_pack("{s:I, s:I, s:o}", "errors", (json_int_t)monitor->traffic.errors,
+                                  "slow", (json_int_t)monitor->slow.count, "types",
                                   traffic_types_report(&monitor->traffic)));
     json_object_update_new(info,
                            json_pack("{s:s?, s:b, s:s, s:o}", "http_address",
                                      *monitor->http_address ? monitor->http_address : NULL, "ready",
                                      monitor_unready_reason(node) == NULL, "state",
                                      state_name(node), "risk", risk_report(&monitor->risk, node)));
+    json_t *vitals = vitals_report(node);
+    json_object_update_recursive(info, vitals);
+    json_decref(vitals);
 }
 
 static json_t *recent_tasks_report(struct node *node)
@@ -118,16 +144,16 @@ static json_t *recent_tasks_report(struct node *node)
 static json_t *activity_report(struct node *node)
 {
     struct monitor *monitor = monitor_of(node);
-    const struct disk_usage disk = symptoms_disk_usage(node);
+    const struct disk_usage disk = disk_usage_of(node);
     json_t *report =
-        json_pack("{s:I, s:I, s:I, s:I, s:I, s:o, s:o, s:o, s:o}", "uptime_ms",
+        json_pack("{s:I, s:I, s:I, s:I, s:I, s:o, s:o, s:o}", "uptime_ms",
                   (json_int_t)(totals_get(node).uptime_ns / 1000000U), "rss_bytes",
                   (json_int_t)report_resident_bytes(), "clients",
                   (json_int_t)node->intake.sides[INTAKE_CLIENTS].connections, "disk_free_bytes",
                   (json_int_t)disk.free_bytes, "disk_total_bytes", (json_int_t)disk.total_bytes,
-                  "problems", symptoms_report(monitor->symptoms, node), "tasks",
-                  recent_tasks_report(node), "top", top_report(&monitor->top, node), "slow",
-                  slow_log_report(&monitor->slow, node, &monitor->names));
+                  "tasks", recent_tasks_report(node), "top", top_report(&monitor->top, node),
+                  "slow", slow_log_report(&monitor->slow, node, &monitor->names));
+    json_object_update_new(report, symptoms_report(node));
     json_object_update_new(report, traffic_recent_report(&monitor->traffic, node));
     return report;
 }
@@ -259,7 +285,9 @@ static void tick_fired(uv_timer_t *timer)
     top_tick(&monitor->top, node);
     traffic_tick(&monitor->traffic, node);
     risk_tick(&monitor->risk, node);
-    symptoms_tick(monitor->symptoms, node, &monitor->traffic, &monitor->top);
+    json_t *vitals = vitals_report(node);
+    symptoms_log(&monitor->symptoms, node, vitals);
+    json_decref(vitals);
     top_requests_answer(node);
 }
 

@@ -4,9 +4,9 @@
 #include <string.h>
 
 #include "node/shell/monitor/top.h"
+#include "proto/health.h"
 
 #define SLOW_ROWS 50U
-#define CLOCK_SKEW_MS 1000
 
 static const char *const top_lists[] = {"conversations", "users"};
 
@@ -113,50 +113,76 @@ static json_t *top_merge(const json_t *nodes)
     return top;
 }
 
-/* Takes the text. Critical problems go first. */
-static void problem_add(json_t *problems, bool is_critical, const char *kind, const char *node,
-                        json_t *text)
+void overview_problems_word(json_t *findings)
 {
-    json_array_insert_new(problems, is_critical ? 0 : json_array_size(problems),
-                          json_pack("{s:s, s:s, s:s?, s:o}", "severity",
-                                    is_critical ? "critical" : "warning", "kind", kind, "node",
-                                    node, "text", text));
-}
-
-static void gossiped_problems_add(json_t *problems, const json_t *node)
-{
-    const char *name = text_at(node, "name");
-    const char *state = text_at(node, "state");
-    if (strcmp(state, "up") != 0 && strcmp(state, "suspect") != 0) {
-        problem_add(problems, true, "node_down", name, json_sprintf("%s is down", name));
-        return;
-    }
-    if (json_is_true(json_object_get(node, "disk_full"))) {
-        problem_add(problems, true, "disk_full", name,
-                    json_sprintf("%s has a full disk and rejects writes", name));
-    }
-    const double offset_ms = number_at(node, "clock_offset_ms");
-    const double skew_ms = offset_ms < 0 ? -offset_ms : offset_ms;
-    const bool is_wrong = json_is_true(json_object_get(node, "clock_wrong"));
-    if (is_wrong || skew_ms > CLOCK_SKEW_MS) {
-        problem_add(problems, is_wrong, "clock_skew", name,
-                    json_sprintf("%s has a clock that is %.1f s %s%s", name, skew_ms / 1e3,
-                                 offset_ms < 0 ? "behind" : "ahead",
-                                 is_wrong ? ", and rejects client requests" : ""));
+    /* /api/cluster has published other names for three kinds. */
+    static const char *const names[][2] = {{"unavailable", "quorum_lost"},
+                                           {"clock_wrong", "clock_skew"},
+                                           {"certificate_expired", "certificate_expiry"}};
+    for (size_t i = 0; i < json_array_size(findings); i++) {
+        json_t *finding = json_array_get(findings, i);
+        if (*text_at(finding, "node") != '\0') {
+            json_object_set_new(
+                finding, "text",
+                json_sprintf("%s %s", text_at(finding, "node"), text_at(finding, "text")));
+        }
+        for (size_t k = 0; k < sizeof names / sizeof *names; k++) {
+            if (strcmp(text_at(finding, "kind"), names[k][0]) == 0) {
+                json_object_set_new(finding, "kind", json_string(names[k][1]));
+            }
+        }
     }
 }
 
-static json_t *problems_merge(const json_t *nodes, const json_t *ranges)
+static void member_examine(json_t *findings, const json_t *member)
 {
-    json_t *problems = rows_collect(nodes, "problems");
-    for (size_t i = json_array_size(nodes); i > 0; i--) {
-        gossiped_problems_add(problems, json_array_get(nodes, i - 1));
+    const struct health health = {.findings = findings, .node = text_at(member, "name")};
+    const char *state = text_at(member, "state");
+    if (strcmp(state, "up") == 0 || strcmp(state, "suspect") == 0) {
+        health_member_examine(&health, member, NULL);
+    } else if (strcmp(state, "left") == 0 && json_is_true(json_object_get(member, "connected"))) {
+        health_report(&health, HEALTH_drained, "is drained and rejects requests");
+    } else {
+        health_report(&health, HEALTH_node_down, "is down");
     }
+}
+
+static void cluster_examine(json_t *findings, const json_t *cluster)
+{
+    const struct health health = {.findings = findings};
+    const json_t *ranges = json_object_get(cluster, "ranges");
     if (number_at(ranges, "unavailable") > 0) {
-        problem_add(problems, true, "quorum_lost", NULL,
-                    json_sprintf("%.0f of %.0f ranges have no quorum",
-                                 number_at(ranges, "unavailable"), number_at(ranges, "total")));
+        health_report(&health, HEALTH_unavailable, "%.0f of %.0f ranges have no quorum",
+                      number_at(ranges, "unavailable"), number_at(ranges, "total"));
     }
+    if (json_is_true(json_object_get(cluster, "ring_changing"))) {
+        health_report(&health, HEALTH_ring_changing, "the ring is changing");
+    }
+    if (json_is_true(json_object_get(cluster, "upgrade_pending"))) {
+        health_report(&health, HEALTH_upgrade_pending, "an upgrade is not finished");
+    }
+}
+
+static json_t *problems_merge(const json_t *cluster)
+{
+    const json_t *nodes = json_object_get(cluster, "nodes");
+    json_t *problems = json_array();
+    json_t *verified = json_array();
+    cluster_examine(problems, cluster);
+    for (size_t i = 0; i < json_array_size(nodes); i++) {
+        const json_t *member = json_array_get(nodes, i);
+        member_examine(problems, member);
+        json_array_append(verified, json_object_get(json_object_get(member, "activity"),
+                                                    "backup_verified_age_ms"));
+    }
+    health_verifications_examine(problems, verified);
+    json_decref(verified);
+    overview_problems_word(problems);
+    json_t *reported = rows_collect(nodes, "problems");
+    for (size_t i = 0; i < json_array_size(reported); i++) {
+        health_insert(problems, json_array_get(reported, i));
+    }
+    json_decref(reported);
     return problems;
 }
 
@@ -169,8 +195,9 @@ void overview_merge(json_t *cluster)
         json_object_set(node, "activity", json_is_object(activity) ? activity : json_null());
         json_decref(activity);
     }
-    json_object_set_new(cluster, "problems",
-                        problems_merge(nodes, json_object_get(cluster, "ranges")));
+    json_object_set_new(cluster, "problems", problems_merge(cluster));
+    json_object_del(cluster, "ring_changing");
+    json_object_del(cluster, "upgrade_pending");
     json_object_set_new(cluster, "tasks", rows_collect(nodes, "tasks"));
     json_object_set_new(cluster, "top", top_merge(nodes));
     json_object_set_new(cluster, "slow", slow_merge(nodes));

@@ -37,10 +37,26 @@ struct range_health risk_ranges(const struct node *node)
     return health;
 }
 
+/* The last call failed, or more notifications wait than this call and the next can carry. */
+static void pushes_tick(struct risk *risk, const struct node *node)
+{
+    if (node->pusher.failures == 0 && node->pusher.count <= 2 * PUSHER_BATCH_LINES) {
+        risk->push_behind_ms = 0;
+    } else if (risk->push_behind_ms == 0) {
+        risk->push_behind_ms = node_now_ms(node);
+    }
+}
+
+uint64_t risk_push_backlog_ms(const struct risk *risk, const struct node *node)
+{
+    return risk->push_behind_ms == 0 ? 0 : node_now_ms(node) - risk->push_behind_ms;
+}
+
 void risk_tick(struct risk *risk, struct node *node)
 {
     struct core_counters counters;
     core_counters_get(node->core, &counters);
+    pushes_tick(risk, node);
     if (counters.comparisons_left == 0 && node->config->repair_bytes_per_s > 0) {
         risk->repair_idle_ms = node_now_ms(node);
     }

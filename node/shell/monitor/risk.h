@@ -13,6 +13,7 @@ struct risk {
         repair_idle_ms;   /* monotonic: when repair last had no backlog, or the process started */
     uint64_t backup_ms;   /* Unix time at which the newest complete backup began; 0: unknown */
     uint64_t verified_ms; /* … at which a verification last found backups, and no problem */
+    uint64_t push_behind_ms; /* monotonic: since when the push service is behind; 0: it is not */
 };
 
 /* Token ranges of all keyspaces. */
@@ -25,6 +26,7 @@ struct range_health {
 
 struct range_health risk_ranges(const struct node *node);
 void risk_tick(struct risk *risk, struct node *node);
+uint64_t risk_push_backlog_ms(const struct risk *risk, const struct node *node);
 /* The "risk" member of `info`. */
 json_t *risk_report(struct risk *risk, struct node *node);
 

@@ -85,6 +85,11 @@ json_t *survey_report(const struct survey *survey, const struct node *node, json
                         json_pack("{s:i, s:i, s:i, s:i}", "total", ranges.total, "under_replicated",
                                   ranges.under_replicated, "at_risk", ranges.at_risk, "unavailable",
                                   ranges.unavailable));
+    const struct formats *formats = &node->directory.formats;
+    json_object_update_new(cluster,
+                           json_pack("{s:b, s:b}", "ring_changing",
+                                     node->topology->is_changing || node->topology->is_parting,
+                                     "upgrade_pending", formats->active < formats->supported));
     free(own_text);
     json_decref(own);
     return cluster;

@@ -1,35 +1,21 @@
-/*
- * Problems that only the node itself can see: a slow disk, a nearly full disk, a hot conversation.
- * Each is logged while it lasts, and shown in the console. The thresholds are also those of
- * packaging/monitoring/alerts.yml.
- */
+/* A node's findings about itself (proto/health.h), for its log and for the console. */
 #ifndef COLUMBA_NODE_SHELL_SYMPTOMS_H
 #define COLUMBA_NODE_SHELL_SYMPTOMS_H
 
-#include "node/shell/monitor/top.h"
-#include "node/shell/monitor/traffic.h"
+#include <jansson.h>
+#include <stdint.h>
 
-#define SYMPTOM_TEXT_BYTES 256U
+#define SYMPTOMS_LOGGED 5U
 
-enum symptom_kind { SYMPTOM_SLOW_DISK, SYMPTOM_DISK_LOW, SYMPTOM_HOT_CONVERSATION, SYMPTOM_KINDS };
+struct node;
 
-struct symptom {
-    char text[SYMPTOM_TEXT_BYTES]; /* empty: the node does not have it */
-    uint64_t log_due_ms;
+struct symptoms {
+    uint64_t log_due_ms[SYMPTOMS_LOGGED];
 };
 
-struct disk_usage {
-    uint64_t total_bytes; /* 0: unknown */
-    uint64_t free_bytes;
-    uint64_t writable_bytes; /* free space above the reserve */
-};
-
-struct disk_usage symptoms_disk_usage(const struct node *node);
-/* How long the current commit has been running; 0 if there is none. */
-uint64_t symptoms_commit_age_ms(const struct node *node);
-void symptoms_tick(struct symptom symptoms[SYMPTOM_KINDS], const struct node *node,
-                   const struct traffic *traffic, const struct top *top);
-/* [{"severity": text, "kind": text, "text": text}, …], also for an expiring certificate. */
-json_t *symptoms_report(const struct symptom symptoms[SYMPTOM_KINDS], const struct node *node);
+/* Logs, while they last, the findings that nothing else logs. `vitals` is a part of `info`. */
+void symptoms_log(struct symptoms *symptoms, const struct node *node, const json_t *vitals);
+/* Members of its activity report: "problems", and what the rules for the cluster need. */
+json_t *symptoms_report(struct node *node);
 
 #endif

@@ -6,6 +6,7 @@
 #include "base/id_buckets.h"
 #include "base/sm.h"
 #include "node/shell/node.h"
+#include "node/shell/report/full_disks.h"
 #include "proto/codec.h"
 #include "proto/keyspace.h"
 #include "proto/request.h"
@@ -115,6 +116,11 @@ static void held_answered(struct connection *connection, struct held *held,
                 ? status_of(error, "this device was unlinked: log in as a new device")
             : answer->type == MESSAGE_STATUS ? *answer
                                              : status_of(error, "");
+        if (audit_is_denial(status.status.error)) {
+            audit_refusal(node, &connection->stream,
+                          message_type_name((enum message_type)held->frame.type),
+                          status.status.error, error_text(status.status.error));
+        }
         held->has_failed = true;
         connection_answer(connection, held->frame.request_id, &status);
     }
@@ -139,7 +145,8 @@ void request_answer(struct node *node, struct request *request, const struct mes
         held_answered(connection, held, message);
         return;
     }
-    connection_answer(connection, asked_id, message);
+    struct explained_status explained;
+    connection_answer(connection, asked_id, full_disks_explain(node, message, &explained));
     resume_consider(connection);
 }
 
@@ -160,11 +167,11 @@ void connection_reply(struct node *node, uint64_t request_id, const struct messa
         node->counters.replies_dropped++;
         return;
     }
-    if (message->type == MESSAGE_STATUS && message->status.error == ERR_FORBIDDEN &&
-        request->connection != NULL) {
+    if (message->type == MESSAGE_STATUS && audit_is_denial(message->status.error) &&
+        request->held == NULL && request->connection != NULL) {
         audit_refusal(node, &request->connection->stream,
-                      message_type_name((enum message_type)request->type), ERR_FORBIDDEN,
-                      error_text(ERR_FORBIDDEN));
+                      message_type_name((enum message_type)request->type), message->status.error,
+                      error_text(message->status.error));
     }
     if (request->held == NULL) {
         latencies_add_request(&node->latencies, (enum message_type)request->type,
@@ -296,6 +303,9 @@ static void request_give(struct connection *connection, const struct frame *fram
                     .keyspace = connection->keyspace,
                     .message = message},
     };
+    if (id_is_zero(&user)) { /* a user's is denied, and recorded as that */
+        audit_bulk(connection, message);
+    }
     if (node->observer != NULL && connection->state == CONNECTION_CLIENT && !is_own) {
         node->observer->request(node, request, message);
     }

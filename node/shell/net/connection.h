@@ -52,6 +52,7 @@ struct connection {
     struct id newcomer;   /* as an administrator it may have this node taken in, and nothing else */
     uint8_t state;        /* enum connection_state */
     bool is_welcomed;     /* ahead of its HELLO */
+    uint8_t audited;      /* a bit for each kind that audit_bulk has recorded */
     uint8_t protocol;     /* the version agreed on in the handshake */
     uint8_t protocol_max; /* the newest that both know */
     uint32_t addresses_version; /* of the address book, at its last WELCOME */

@@ -5,7 +5,9 @@
 #include <unistd.h>
 
 #include "node/shell/node.h"
+#include "node/core/machine/keyspace_tokens.h"
 #include "node/shell/report/report.h"
+#include "node/store/row/key.h"
 
 static json_t *count_json(uint64_t count)
 {
@@ -99,6 +101,22 @@ static json_t *engine_report(const struct node *node)
         (json_int_t)stats.block_cache_bytes, "disk_free_bytes", (json_int_t)stats.disk_free_bytes);
 }
 
+static json_t *keyspace_bytes_report(const struct node *node)
+{
+    struct engine *engine = node->engine;
+    json_t *report = json_object();
+    for (uint16_t i = 0; engine->table->range_bytes != NULL && i < node->topology->keyspace_count;
+         i++) {
+        const struct topology_keyspace *keyspace = &node->topology->keyspaces[i];
+        const struct key_bytes begin = tokens_begin_key(token_keyspace_first(keyspace->number));
+        const struct key_bytes end = tokens_end_key(token_keyspace_last(keyspace->number));
+        json_object_setn_new(
+            report, (const char *)keyspace->name.data, keyspace->name.size,
+            count_json(engine->table->range_bytes(engine, key_slice(&begin), key_slice(&end))));
+    }
+    return report;
+}
+
 static json_t *connections_report(const struct node *node)
 {
     int counts[CONNECTION_STATES] = {0};
@@ -169,6 +187,7 @@ json_t *report_info(struct node *node)
         "clock", clock_watch_report(node));
     if (report != NULL) {
         json_object_update_new(report, process_report(node));
+        json_object_set_new(report, "keyspace_bytes", keyspace_bytes_report(node));
     }
     if (report != NULL && node->observer != NULL) {
         node->observer->info(node, report);

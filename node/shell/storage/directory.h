@@ -10,6 +10,7 @@
  *              "unmet", the hosts that have yet to show that they were restored too
  *   progress.json how far it has come, and the other nodes' directories (progress.h)
  *   ring.history what became of the ring, for people (ring_history.h)
+ *   corruption empty; dated when corrupt data was last found (corruption.h)
  *   restoring/ only while the data are being made out of a backup (restore.h)
  *   verified/  only while the store is checked: a snapshot of it (verify.h)
  *   backup/    … and while a backup is made (backup.h)

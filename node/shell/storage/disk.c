@@ -1,7 +1,11 @@
 #include "node/shell/storage/disk.h"
 
+#include <sys/param.h>
+
 #include "node/shell/node.h"
+#include "node/shell/storage/corruption.h"
 #include "node/shell/storage/storage.h"
+#include "node/store/files/disk_space.h"
 
 static void change_tell(struct node *node)
 {
@@ -31,14 +35,38 @@ static void room_look(struct node *node)
 {
     bool is_full = node->engine->table->is_full(node->engine, coming_bytes(node));
     node->disk.taken_bytes = 0;
-    if (is_full == node->disk.is_full) {
+    struct engine_stats stats = {.disk_reserve = RESERVE_NONE};
+    if (is_full) {
+        node->engine->table->stats(node->engine, &stats);
+    }
+    const bool has_changed = is_full != node->disk.is_full;
+    if (!has_changed && stats.disk_reserve == node->disk.reserve) {
         return;
     }
     node->disk.is_full = is_full;
+    node->disk.reserve = stats.disk_reserve;
     node->counters.disk_full = is_full;
-    change_tell(node);
-    turn_event(node, &(struct event){.type = EVENT_DISK, .disk = {.is_full = is_full}});
-    gossiper_status_set(node);
+    turn_event(node, &(struct event){.type = EVENT_DISK,
+                                     .disk = {.is_full = is_full, .reserve = stats.disk_reserve}});
+    if (has_changed) {
+        change_tell(node);
+        gossiper_status_set(node);
+    }
+}
+
+struct disk_usage disk_usage_of(const struct node *node)
+{
+    if (node->config->engine == ENGINE_MEMORY) {
+        return (struct disk_usage){0};
+    }
+    struct engine_stats stats;
+    node->engine->table->stats(node->engine, &stats);
+    const struct disk_space disk = {.directory = node->directory.store_path};
+    return (struct disk_usage){
+        .total_bytes = disk_space_total(&disk),
+        .free_bytes = stats.disk_free_bytes,
+        .writable_bytes =
+            node->disk.is_full ? 0 : MIN(stats.disk_writable_bytes, stats.disk_free_bytes)};
 }
 
 static void kept_logs_look(struct node *node, uint64_t lost)
@@ -50,6 +78,7 @@ static void kept_logs_look(struct node *node, uint64_t lost)
                   "Check the disk",
                   node->directory.store_path,
                   (unsigned long long)(lost - node->disk.kept_logs_lost));
+        corruption_note(node, 0);
         node->disk.kept_logs_lost = lost;
     }
 }
@@ -60,6 +89,9 @@ static void damage_look(struct node *node)
     struct disk *disk = &node->disk;
     node->engine->table->damage(node->engine, &damage);
     node->counters.damage = damage.count;
+    if (damage.count > 0 || (node->verified != NULL && node->verified->result.damaged > 0)) {
+        node->counters.corruption_time = node->turn.unix_ms / 1000; /* it is still there */
+    }
     kept_logs_look(node, damage.kept_logs_lost);
     if (damage.count == disk->damage_told || node_now_ms(node) < disk->damage_due_ms) {
         return;
@@ -70,6 +102,7 @@ static void damage_look(struct node *node)
               "bookkeeping is skipped. Check the disk",
               node->directory.store_path, (unsigned long long)damage.count,
               (unsigned long long)(damage.count - disk->damage_told), damage.text);
+    corruption_note(node, 0);
     disk->damage_told = damage.count;
     disk->damage_due_ms = node_now_ms(node) + DISK_DAMAGE_TOLD_MS;
 }
@@ -89,6 +122,7 @@ void disk_watch(struct node *node)
     uv_timer_init(&node->loop, &node->disk.timer);
     node->disk.timer.data = node;
     node->disk.is_open = true;
+    corruption_recall(node);
     uv_timer_start(&node->disk.timer, look_fired, DISK_LOOK_MS, DISK_LOOK_MS);
     room_look(node);
 }

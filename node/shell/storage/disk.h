@@ -10,6 +10,7 @@
 #include <stdbool.h>
 #include <uv.h>
 
+#include "base/disk_reserve.h"
 #include "base/limits.h"
 
 #define DISK_LOOK_MS 200u
@@ -27,12 +28,22 @@ struct disk {
     uv_timer_t timer;
     bool is_open;
     bool is_full;
-    uint64_t taken_bytes;    /* for the store, since the last look */
-    uint64_t damage_told;    /* how often there was damage, when it was told last … */
-    uint64_t damage_due_ms;  /* … and when it may be told again */
-    uint64_t kept_logs_lost; /* as it was told */
+    enum disk_reserve reserve; /* RESERVE_NONE unless it is full */
+    uint64_t reclaimed_rows;   /* rows_cleaned when reclaim_poll last acted */
+    uint64_t reclaimed_writes; /* reserve_writes, likewise */
+    uint64_t taken_bytes;      /* for the store, since the last look */
+    uint64_t damage_told;      /* how often there was damage, when it was told last … */
+    uint64_t damage_due_ms;    /* … and when it may be told again */
+    uint64_t kept_logs_lost;   /* as it was told */
 };
 
+struct disk_usage {
+    uint64_t total_bytes; /* 0: unknown */
+    uint64_t free_bytes;
+    uint64_t writable_bytes; /* before writes are rejected */
+};
+
+struct disk_usage disk_usage_of(const struct node *node);
 /* Looks once, then again and again. */
 void disk_watch(struct node *node);
 void disk_close(struct node *node);

@@ -123,7 +123,8 @@ bool ring_awaits(const struct node *node, const struct member_view *views, char 
     } else if (awaited->state == MEMBER_PARTING && !awaited->goes_on) {
         snprintf(out_text, size, "%s has handed over its data and is finishing its requests", name);
     } else {
-        snprintf(out_text, size, "%s is cleaning up ranges that it no longer owns", name);
+        snprintf(out_text, size, "%s is cleaning up ranges that it no longer owns%s", name,
+                 gossiper_disk_is_full(node, index) ? "; its data disk is full" : "");
     }
     return true;
 }

@@ -541,7 +541,7 @@ static void a_store_is_written_anew_with_all_that_can_be_read(void **state)
     assert_int_equal(created(0, (struct node_options){.mends = true}), ERR_IO);
     assert_like(text, "cannot rename */node0/mended to */node0/store: Input/output error");
     assert_string_equal(file_text("node0/store/IDENTITY"), identity);
-    assert_string_equal(names_in("node0"), "lock node.json progress.json store ");
+    assert_string_equal(names_in("node0"), "corruption lock node.json progress.json store ");
 
     log_forget();
     fault_free_bytes = 0;

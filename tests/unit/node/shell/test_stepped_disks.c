@@ -292,7 +292,9 @@ static void no_client_is_shown_what_a_quorum_cannot_be_given(void **state)
     struct shell_client client;
     char name[SHELL_ROOM_BYTES];
     uint8_t content[256];
-    disk_fill(cluster_begin(3));
+    struct engine *store = cluster_begin(3);
+    engine_memory_set_reserve(store, RESERVE_FOR_REMOVAL);
+    disk_fill(store);
     const struct message send = shell_send_make(shell_room(0, name), "alice", "hello", content);
     const struct message read = {
         .type = MESSAGE_HISTORY_READ,
@@ -302,6 +304,10 @@ static void no_client_is_shown_what_a_quorum_cannot_be_given(void **state)
     stepped_stop(2);
     stepped_pass(1000);
     assert_int_equal(shell_client_ask(&client, &read).status.error, ERR_DISK_FULL);
+    engine_memory_set_reserve(store, RESERVE_FOR_READS);
+    stepped_pass(2 * DISK_LOOK_MS);
+    assert_int_equal(shell_client_ask(&client, &read).type, MESSAGE_HISTORY);
+    assert_true(number_in(0, "info", "counters.reserve_writes") > 0);
     shell_client_close(&client);
 }
 
@@ -321,7 +327,9 @@ static void a_full_node_can_leave(void **state)
 static void a_node_can_join_a_full_one(void **state)
 {
     (void)state;
-    disk_fill(cluster_begin(3));
+    struct engine *store = cluster_begin(3);
+    engine_memory_set_reserve(store, RESERVE_FOR_REMOVAL);
+    disk_fill(store);
     stepped_configure_joining(3, 1, SMALL);
     assert_int_equal(stepped_start(3), COLUMBA_OK);
     await_rest(1, 3);

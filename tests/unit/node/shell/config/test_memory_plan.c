@@ -59,6 +59,11 @@ static const char *const tree[][2] = {
     {"slice/b/memory.high", "2000\n"},
     {"memory", NULL},
     {"memory/memory.limit_in_bytes", "1000\n"},
+    {"cpu,memory", NULL},
+    {"cpu,memory/memory.limit_in_bytes", "500\n"},
+    {"v1_shared", "4:cpu,memory:/\n"},
+    {"v1_linked", "4:memory,pids:/\n"},
+    {"v1_named", "4:name=memory:/a:memory:\n"},
     {"by_parent", "0::/slice/a\n"},
     {"by_high", "0::/slice/b\n"},
     {"v1_container", "5:cpu:/slice\n4:memory:/docker/1f\n0::/\n"},
@@ -83,6 +88,9 @@ static void the_lowest_cgroup_limit_counts(void **state)
     assert_int_equal(cgroup_memory_bytes("by_parent", root), 3000);
     assert_int_equal(cgroup_memory_bytes("by_high", root), 2000);
     assert_int_equal(cgroup_memory_bytes("v1_container", root), 1000);
+    assert_int_equal(cgroup_memory_bytes("v1_shared", root), 500);
+    assert_int_equal(cgroup_memory_bytes("v1_linked", root), 1000);
+    assert_int_equal(cgroup_memory_bytes("v1_named", root), UINT64_MAX);
     assert_int_equal(cgroup_memory_bytes("unlimited", root), UINT64_MAX);
     assert_int_equal(cgroup_memory_bytes("missing", root), UINT64_MAX);
     for (size_t i = count; i-- > 0;) {

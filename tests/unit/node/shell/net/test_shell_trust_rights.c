@@ -423,6 +423,7 @@ static void changes_of_members_are_written_down(void **state)
                                          "\"by\":null", NULL});
     act_as("alice", ACT_ADD, "carol", COLUMBA_OK); /* so it is already */
     act_as("carol", ACT_REMOVE, "alice", ERR_NOT_ALLOWED);
+    line_has(file, (const char *const[]){"\"act\":\"MEMBERS_CHANGE\"", "NOT_ALLOWED", NULL});
     act_as("alice", ACT_ADD, "bob", COLUMBA_OK);
     line_has(file, (const char *const[]){"\"who\":\"user\"", "\"key\":\"", "\"act\":\"add\"", room,
                                          by, bob, "\"role\":\"member\"", NULL});

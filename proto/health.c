@@ -1,0 +1,230 @@
+#include "proto/health.h"
+
+#include <stdarg.h>
+#include <stdio.h>
+#include <string.h>
+
+#define HOUR_S 3600.0
+#define DAY_S 86400.0
+
+enum severity { CRITICAL, WARNING, ADVICE };
+static const char *const severity_names[] = {"critical", "warning", "advice"};
+
+static const struct {
+    const char *name;
+    enum severity severity;
+    const char *action;
+} kinds[] = {
+#define X(kind, severity, action) {#kind, severity, action},
+    HEALTH_KINDS(X)
+#undef X
+};
+
+/* ---- findings ---- */
+
+static enum severity severity_of(const json_t *finding)
+{
+    const char *name = json_string_value(json_object_get(finding, "severity"));
+    if (name == NULL || strcmp(name, severity_names[ADVICE]) == 0) {
+        return ADVICE;
+    }
+    return strcmp(name, severity_names[CRITICAL]) == 0 ? CRITICAL : WARNING;
+}
+
+void health_insert(json_t *findings, json_t *finding)
+{
+    size_t at = json_array_size(findings);
+    while (at > 0 && severity_of(json_array_get(findings, at - 1)) > severity_of(finding)) {
+        at--;
+    }
+    json_array_insert(findings, at, finding);
+}
+
+void health_report(const struct health *health, enum health_kind kind, const char *format, ...)
+{
+    va_list arguments;
+    va_start(arguments, format);
+    json_t *text = json_vsprintf(format, arguments);
+    va_end(arguments);
+    json_t *finding = json_pack("{s:s, s:s, s:s?, s:o, s:s}", "severity",
+                                severity_names[kinds[kind].severity], "kind", kinds[kind].name,
+                                "node", health->node, "text", text, "action", kinds[kind].action);
+    health_insert(health->findings, finding);
+    json_decref(finding);
+}
+
+bool health_is_good(const json_t *findings)
+{
+    return severity_of(json_array_get(findings, 0)) == ADVICE;
+}
+
+/* ---- reports ---- */
+
+static const json_t *field(const json_t *info, const char *object, const char *member)
+{
+    return json_object_get(json_object_get(info, object), member);
+}
+
+static double number(const json_t *info, const char *object, const char *member)
+{
+    return json_number_value(field(info, object, member));
+}
+
+struct size {
+    char text[32];
+};
+
+static struct size size_of(double bytes)
+{
+    static const char *const units[] = {"bytes", "KiB", "MiB", "GiB", "TiB"};
+    struct size size;
+    size_t unit = 0;
+    while (bytes >= 1024 && unit + 1 < sizeof units / sizeof *units) {
+        bytes /= 1024;
+        unit++;
+    }
+    snprintf(size.text, sizeof size.text, "%.*f %s", unit > 0, bytes, units[unit]);
+    return size;
+}
+
+static const char *directory_of(const json_t *info)
+{
+    const char *path = json_string_value(field(info, "engine", "directory"));
+    return path != NULL ? path : "its data directory";
+}
+
+/* ---- rules ---- */
+
+void health_member_examine(const struct health *health, const json_t *member, const json_t *info)
+{
+    const double offset_s = json_number_value(json_object_get(member, "clock_offset_ms")) / 1000;
+    if (json_is_true(json_object_get(member, "rebuilding"))) {
+        health_report(health, HEALTH_rebuilding, "is rebuilding and excluded from quorums");
+    }
+    if (json_is_true(json_object_get(member, "disk_full"))) {
+        health_report(health, HEALTH_disk_full, "rejects writes: the disk of %s is full",
+                      directory_of(info));
+    }
+    if (json_is_true(json_object_get(member, "clock_wrong"))) {
+        health_report(health, HEALTH_clock_wrong, "rejects clients: its clock is off by %+.1f s",
+                      offset_s);
+    } else if (offset_s > HEALTH_CLOCK_SKEW_S || offset_s < -HEALTH_CLOCK_SKEW_S) {
+        health_report(health, HEALTH_clock_skew, "has a clock that is off by %+.1f s", offset_s);
+    }
+}
+
+static void space_examine(const struct health *health, const json_t *info)
+{
+    const double writable = number(info, "engine", "disk_writable_bytes");
+    if (!json_is_true(field(info, "node", "disk_full")) &&
+        writable < HEALTH_DISK_LOW_SHARE * number(info, "engine", "disk_total_bytes")) {
+        const struct size free_size = size_of(number(info, "engine", "disk_free_bytes"));
+        const struct size writable_size = size_of(writable);
+        health_report(health, HEALTH_disk_low,
+                      "has a nearly full disk: %s has only %s free, and writes stop after %s more",
+                      directory_of(info), free_size.text, writable_size.text);
+    }
+}
+
+static void commits_examine(const struct health *health, const json_t *info)
+{
+    const double median_s = number(info, "engine", "commit_median_us") / 1e6;
+    const double pending_s = number(info, "engine", "commit_age_ms") / 1000;
+    const json_t *samples = field(info, "engine", "commit_samples");
+    const bool are_few = samples != NULL && json_number_value(samples) < HEALTH_SLOW_COMMITS_MIN;
+    if (pending_s >= HEALTH_STALLED_COMMIT_S) {
+        health_report(health, HEALTH_slow_disk, "has a stalled disk: a commit has waited %.0f ms",
+                      pending_s * 1000);
+    } else if (median_s >= (are_few ? HEALTH_STALLED_COMMIT_S : HEALTH_SLOW_COMMIT_S)) {
+        health_report(health, HEALTH_slow_disk, "has a slow disk: commits take %.0f ms",
+                      median_s * 1000);
+    }
+}
+
+static void corruption_examine(const struct health *health, const json_t *info, double unix_s)
+{
+    const double found_s = number(info, "shell", "corruption_time");
+    const double hours = unix_s > found_s ? (unix_s - found_s) / HOUR_S : 0;
+    if (found_s > 0 && hours < HEALTH_CORRUPTION_HOURS) {
+        health_report(health, HEALTH_corruption, "had corrupt data in %s %.1f hours ago",
+                      directory_of(info), hours);
+    } else if (found_s <= 0 && number(info, "shell", "damage") > 0) { /* 0.2.0 reports no time */
+        health_report(health, HEALTH_corruption, "has read corrupt data");
+    }
+}
+
+static void certificate_examine(const struct health *health, const json_t *info, double unix_s)
+{
+    const double expiry_s = number(info, "shell", "certificate_expiry");
+    const double days = (expiry_s - unix_s) / DAY_S;
+    if (expiry_s > 0 && days <= 0) {
+        health_report(health, HEALTH_certificate_expired, "has an expired certificate");
+    } else if (expiry_s > 0 && days < HEALTH_CERTIFICATE_DAYS) {
+        health_report(health, HEALTH_certificate_expiry,
+                      "has a certificate that expires in %.1f days", days);
+    }
+}
+
+static void backlogs_examine(const struct health *health, const json_t *info)
+{
+    const double hints = number(info, "counters", "hints");
+    const double push_s = number(info, "risk", "push_backlog_ms") / 1000;
+    const double repair_s = number(info, "risk", "repair_age_ms") / 1000;
+    const double backup_s = number(info, "risk", "backup_age_ms") / 1000;
+    if (hints > HEALTH_HINTS_MAX) {
+        health_report(health, HEALTH_hint_backlog, "holds %.0f hints for other nodes", hints);
+    }
+    if (push_s > HEALTH_PUSH_BACKLOG_S) {
+        health_report(health, HEALTH_push_backlog,
+                      "has been behind with push notifications for %.0f s", push_s);
+    }
+    if (repair_s > HEALTH_REPAIR_HOURS * HOUR_S) {
+        health_report(health, HEALTH_repair_overdue, "has ranges unrepaired for %.1f days",
+                      repair_s / DAY_S);
+    }
+    if (backup_s > HEALTH_BACKUP_HOURS * HOUR_S) {
+        health_report(health, HEALTH_backup_old, "was last backed up %.1f days ago",
+                      backup_s / DAY_S);
+    }
+}
+
+static void load_examine(const struct health *health, const json_t *info)
+{
+    const double missing_bytes = number(info, "risk", "memory_missing_bytes");
+    const double per_s = number(info, "traffic", "top_conversation_per_s");
+    const double share = number(info, "traffic", "top_conversation_share");
+    if (missing_bytes > 0) {
+        const struct size missing = size_of(missing_bytes);
+        health_report(health, HEALTH_memory_low,
+                      "may be killed: it needs %s more memory than its container allows",
+                      missing.text);
+    }
+    if (per_s >= HEALTH_HOT_PER_S && share >= HEALTH_HOT_SHARE) {
+        health_report(health, HEALTH_hot_conversation,
+                      "has a hot conversation: %.0f requests per second, %.0f%% of its traffic",
+                      per_s, share * 100);
+    }
+}
+
+void health_verifications_examine(json_t *findings, const json_t *ages_ms)
+{
+    double newest_s = 0;
+    for (size_t i = 0; i < json_array_size(ages_ms); i++) {
+        const double age_s = json_number_value(json_array_get(ages_ms, i)) / 1000;
+        newest_s = i == 0 || age_s < newest_s ? age_s : newest_s;
+    }
+    if (newest_s > HEALTH_BACKUP_HOURS * HOUR_S) {
+        health_report(&(struct health){.findings = findings}, HEALTH_backup_unverified,
+                      "the backups last passed a verification %.1f days ago", newest_s / DAY_S);
+    }
+}
+
+void health_info_examine(const struct health *health, const json_t *info, double unix_s)
+{
+    space_examine(health, info);
+    commits_examine(health, info);
+    corruption_examine(health, info, unix_s);
+    certificate_examine(health, info, unix_s);
+    backlogs_examine(health, info);
+    load_examine(health, info);
+}

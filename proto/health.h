@@ -1,0 +1,89 @@
+/*
+ * The health rules: from a node's `info` report to findings. `columbactl doctor`, the console and
+ * the node's log all use them, and test_health_rules checks packaging/monitoring/alerts.yml against
+ * them.
+ *
+ * Findings are a JSON array of {"severity", "kind", "node", "text", "action"}, the most severe
+ * first. A text continues the node's name: "has a slow disk".
+ */
+#ifndef COLUMBA_PROTO_HEALTH_H
+#define COLUMBA_PROTO_HEALTH_H
+
+#include <jansson.h>
+#include <stdbool.h>
+
+#define HEALTH_DISK_LOW_SHARE 0.1
+/* Ten times a spinning disk's fsync, as the median of enough commits to rule out a hiccup. */
+#define HEALTH_SLOW_COMMIT_S 0.1
+#define HEALTH_SLOW_COMMITS_MIN 3
+/* The default write_timeout. */
+#define HEALTH_STALLED_COMMIT_S 2
+#define HEALTH_CLOCK_SKEW_S 1
+#define HEALTH_CERTIFICATE_DAYS 14
+#define HEALTH_HINTS_MAX 1000
+#define HEALTH_REPAIR_HOURS 24
+#define HEALTH_BACKUP_HOURS 26
+/* So that a daily check sees corruption that was repaired at once. */
+#define HEALTH_CORRUPTION_HOURS 26
+#define HEALTH_HOT_PER_S 50
+#define HEALTH_HOT_SHARE 0.5
+#define HEALTH_PUSH_BACKLOG_S 15
+
+/* X(kind, severity, action). Scripts match on the kinds. Advice is about how the cluster is set
+ * up, and leaves it healthy. */
+/* clang-format off */
+#define HEALTH_KINDS(X) \
+    X(unavailable, CRITICAL, "Bring back the nodes named below. If there are none, add nodes or lower the replication.") \
+    X(node_down, CRITICAL, "Read its log and start it. If it is lost, replace it or run 'columbactl removenode'.") \
+    X(link_down, CRITICAL, "Check TCP and UDP between the two, and look for greeting_refused in their logs.") \
+    X(disk_full, CRITICAL, "Delete snapshots, enlarge the disk, add a node or remove data. Writes then resume.") \
+    X(clock_wrong, CRITICAL, "Correct its clock and check NTP. The node then resumes.") \
+    X(corruption, CRITICAL, "Run 'columbactl verify' and check its disk.") \
+    X(certificate_expired, CRITICAL, "Run 'columbactl keys rotate node NAME' and install the new file before you restart any node.") \
+    X(no_response, WARNING, "Run this command again. If it persists, check the node's load and the route to it.") \
+    X(drained, WARNING, "Restart it.") \
+    X(rebuilding, WARNING, "Stop no other node until it is finished; see 'columbactl tasks list'.") \
+    X(disk_low, WARNING, "Delete old snapshots, enlarge the disk or add nodes.") \
+    X(slow_disk, WARNING, "Check the disk and what else uses it, or lower background_write_rate.") \
+    X(clock_skew, WARNING, "Check NTP. At 5 s the node rejects client requests.") \
+    X(certificate_expiry, WARNING, "Run 'columbactl keys rotate node NAME' and install the new file.") \
+    X(hint_backlog, WARNING, "See for which nodes, and whether delivery is paused: 'columbactl hints list'.") \
+    X(push_backlog, WARNING, "Check the service behind push_url or push_command, and look for 'push' in the node's log.") \
+    X(memory_low, WARNING, "Give the container more memory, or lower memory_limit and explicit sizes.") \
+    X(hot_conversation, WARNING, "Its replicas carry this load alone. 'columbactl top' names it.") \
+    X(repair_overdue, WARNING, "Run 'columbactl repair', and check repair_rate.") \
+    X(backup_old, WARNING, "Run 'columbactl backup', and check the job that should.") \
+    X(backup_unverified, WARNING, "Run 'columbactl backup verify', and check the job that should.") \
+    X(ring_changing, WARNING, "Follow it with 'columbactl topology wait'.") \
+    X(upgrade_pending, WARNING, "'columbactl upgrade status' names the next step.") \
+    X(few_replicas, ADVICE, "With three nodes or more, raise the replication with 'columbactl alter' or 'keyspace alter'.") \
+    X(no_backup, ADVICE, "Set backup_directory, and run 'columbactl backup' regularly.")
+/* clang-format on */
+
+enum health_kind {
+#define X(kind, severity, action) HEALTH_##kind,
+    HEALTH_KINDS(X)
+#undef X
+};
+
+struct health {
+    json_t *findings;
+    const char *node; /* that is being examined; NULL: the cluster */
+};
+
+__attribute__((format(printf, 3, 4))) void health_report(const struct health *health,
+                                                         enum health_kind kind, const char *format,
+                                                         ...);
+/* Adds a reference to a finding that was made elsewhere. */
+void health_insert(json_t *findings, json_t *finding);
+bool health_is_good(const json_t *findings);
+
+/* What gossip tells every node. `member` is an entry of `status`, or the "node" of `info`. `info`
+ * adds detail, and may be NULL. */
+void health_member_examine(const struct health *health, const json_t *member, const json_t *info);
+/* What only the node itself knows. A rule whose fields are missing finds nothing. */
+void health_info_examine(const struct health *health, const json_t *info, double unix_s);
+/* Any node may verify the backups of all. `ages_ms`: an array, from the nodes that have done so. */
+void health_verifications_examine(json_t *findings, const json_t *ages_ms);
+
+#endif

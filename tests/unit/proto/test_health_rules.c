@@ -1,0 +1,122 @@
+/* Each rule begins at its threshold, and the packaged alert has the same one. */
+#include <setjmp.h>
+#include <stdarg.h>
+#include <stddef.h>
+#include <stdint.h>
+#include <stdio.h>
+#include <string.h>
+
+#include <cmocka.h>
+
+#include "proto/health.h"
+
+#define NOW_S 1800000000.0
+#define QUOTED(value) #value
+#define TEXT(threshold) QUOTED(threshold)
+
+static const struct rule {
+    const char *kind;
+    const char *object;
+    const char *member;
+    double good;
+    double bad;
+    const char *alert;
+} rules[] = {
+    {"disk_low", "engine", "disk_writable_bytes", 101, 99,
+     "disk_writable_bytes < " TEXT(HEALTH_DISK_LOW_SHARE) " * columba_disk_size_bytes"},
+    {"slow_disk", "engine", "commit_median_us", 99999, 100000,
+     "commit_median_seconds >= " TEXT(HEALTH_SLOW_COMMIT_S) " unless columba_commit_samples "
+                                                            "< " TEXT(HEALTH_SLOW_COMMITS_MIN) ")"},
+    {"slow_disk", "engine", "commit_age_ms", 1999, 2000,
+     "commit_age_seconds >= " TEXT(HEALTH_STALLED_COMMIT_S) "\n"},
+    {"clock_skew", "node", "clock_offset_ms", -1000, -1001,
+     "clock_offset_seconds) > " TEXT(HEALTH_CLOCK_SKEW_S) "\n"},
+    {"corruption", "shell", "corruption_time", NOW_S - 26 * 3600, NOW_S - 26 * 3600 + 1,
+     "corruption_time > 0) < " TEXT(HEALTH_CORRUPTION_HOURS) " * 3600"},
+    {"certificate_expiry", "shell", "certificate_expiry", NOW_S + 14 * 86400,
+     NOW_S + 14 * 86400 - 1,
+     "certificate_expiry > 0) - time() < " TEXT(HEALTH_CERTIFICATE_DAYS) " * 86400"},
+    {"hint_backlog", "counters", "hints", 1000, 1001, "hints > " TEXT(HEALTH_HINTS_MAX) "\n"},
+    {"push_backlog", "risk", "push_backlog_ms", 15000, 15001,
+     "push_backlog_seconds > " TEXT(HEALTH_PUSH_BACKLOG_S) "\n"},
+    {"repair_overdue", "risk", "repair_age_ms", 86400000, 86400001,
+     "repair_age_seconds > " TEXT(HEALTH_REPAIR_HOURS) " * 3600"},
+    {"backup_old", "risk", "backup_age_ms", 93600000, 93600001,
+     "backup_age_seconds or columba_uptime_seconds) > " TEXT(HEALTH_BACKUP_HOURS) " * 3600"},
+    {"memory_low", "risk", "memory_missing_bytes", 0, 1, "memory_missing_bytes > 0\n"},
+    {"hot_conversation", "traffic", "top_conversation_per_s", 49, 50,
+     "conversation_rate >= " TEXT(HEALTH_HOT_PER_S) " and columba_top_conversation_ratio >= " TEXT(
+         HEALTH_HOT_SHARE) "\n"},
+};
+#define RULES_END (rules + sizeof rules / sizeof *rules)
+
+static json_t *findings_at(const struct rule *rule, double value)
+{
+    const struct health health = {.findings = json_array(), .node = "a"};
+    json_t *info = json_pack("{s:{s:i, s:i}, s:{s:f}}", "engine", "disk_total_bytes", 1000,
+                             "disk_writable_bytes", 500, "traffic", "top_conversation_share", 0.5);
+    json_t *change = json_pack("{s:{s:f}}", rule->object, rule->member, value);
+    assert_int_equal(json_object_update_recursive(info, change), 0);
+    health_member_examine(&health, json_object_get(info, "node"), info);
+    health_info_examine(&health, info, NOW_S);
+    json_decref(change);
+    json_decref(info);
+    return health.findings;
+}
+
+static void each_rule_begins_at_its_threshold(void **state)
+{
+    (void)state;
+    for (const struct rule *rule = rules; rule < RULES_END; rule++) {
+        json_t *good = findings_at(rule, rule->good);
+        json_t *bad = findings_at(rule, rule->bad);
+        assert_true(health_is_good(good));
+        assert_false(health_is_good(bad));
+        assert_int_equal(json_array_size(bad), 1);
+        assert_string_equal(json_string_value(json_object_get(json_array_get(bad, 0), "kind")),
+                            rule->kind);
+        json_decref(good);
+        json_decref(bad);
+    }
+}
+
+static void the_alerts_have_the_same_thresholds(void **state)
+{
+    (void)state;
+    static char alerts[1 << 16];
+    FILE *file = fopen(ALERTS_FILE, "re");
+    assert_non_null(file);
+    assert_in_range(fread(alerts, 1, sizeof alerts - 1, file), 1, sizeof alerts - 2);
+    assert_int_equal(fclose(file), 0);
+    assert_non_null(strstr(
+        alerts, "max by (job) (columba_uptime_seconds)) > " TEXT(HEALTH_BACKUP_HOURS) " * 3600"));
+    for (const struct rule *rule = rules; rule < RULES_END; rule++) {
+        if (strstr(alerts, rule->alert) == NULL) {
+            fail_msg("no alert has: %s", rule->alert);
+        }
+    }
+}
+
+static void the_newest_verification_of_any_node_counts(void **state)
+{
+    (void)state;
+    json_t *findings = json_array();
+    json_t *ages_ms = json_pack("[i, i]", 93600001, 93600000);
+    health_verifications_examine(findings, ages_ms);
+    assert_true(health_is_good(findings));
+    json_array_remove(ages_ms, 1);
+    health_verifications_examine(findings, ages_ms);
+    assert_false(health_is_good(findings));
+    json_decref(ages_ms);
+    json_decref(findings);
+}
+
+int main(void)
+{
+    const struct CMUnitTest tests[] = {
+        cmocka_unit_test(each_rule_begins_at_its_threshold),
+        cmocka_unit_test(the_alerts_have_the_same_thresholds),
+        cmocka_unit_test(the_newest_verification_of_any_node_counts),
+    };
+    return cmocka_run_group_tests(tests, NULL, NULL);
+}
