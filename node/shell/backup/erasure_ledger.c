@@ -7,6 +7,9 @@
 
 #include "base/assert.h"
 #include "node/core/machine/tasks.h"
+#include "node/shell/backup/backup_set.h"
+#include "node/shell/backup/lineage.h"
+#include "node/shell/backup/manifest.h"
 #include "node/shell/backup/s3_objects.h"
 #include "node/shell/config/config.h"
 #include "node/shell/os/path.h"
@@ -35,9 +38,35 @@ static bool entry_create(struct s3 *s3, const char *backups, const struct erasur
     return file >= 0 && close(file) == 0 && folder_sync(folder) && folder_sync(backups);
 }
 
+/* A restore applies every entry, so an entry beside another cluster's backups would erase that
+ * cluster's data. A destination that cannot be listed may not exist yet. */
+static bool is_foreign(const struct config *config)
+{
+    char unlisted[MANIFEST_TEXT_BYTES];
+    char unread[NODE_FILE_TEXT_BYTES];
+    struct s3 s3 = {.config = config};
+    json_t *record = NULL;
+    const json_t *rival = NULL;
+    json_t *parts = backup_parts_list(&s3, config->backup_directory, unlisted);
+    if (parts != NULL && node_file_read(config->data_directory, &record, unread) == COLUMBA_OK) {
+        json_decref(lineage_select(record, parts, &rival));
+    }
+    const bool has_rival = rival != NULL;
+    json_decref(record);
+    json_decref(parts);
+    s3_clear(&s3);
+    return has_rival;
+}
+
 bool erasure_ledger_record(const struct config *config, const struct erasure *erasure,
                            uint64_t unix_ms, char *out_text)
 {
+    if (*config->backup_directory != '\0' && is_foreign(config)) {
+        snprintf(out_text, TASK_TEXT_BYTES,
+                 "cannot record the erasure: backup_directory holds another cluster's backups; "
+                 "give this cluster its own, then repeat the erasure");
+        return false;
+    }
     struct s3 s3 = {.config = config};
     const bool is_recorded = *config->backup_directory == '\0' ||
                              entry_create(&s3, config->backup_directory, erasure, unix_ms);
