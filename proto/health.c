@@ -206,16 +206,16 @@ static void load_examine(const struct health *health, const json_t *info)
     }
 }
 
-void health_verifications_examine(json_t *findings, const json_t *ages_ms)
+void health_verifications_examine(json_t *findings, const json_t *ages_ms, double uptime_ms)
 {
-    double newest_s = 0;
+    double newest_s = uptime_ms / 1000;
     for (size_t i = 0; i < json_array_size(ages_ms); i++) {
         const double age_s = json_number_value(json_array_get(ages_ms, i)) / 1000;
         newest_s = i == 0 || age_s < newest_s ? age_s : newest_s;
     }
     if (newest_s > HEALTH_BACKUP_HOURS * HOUR_S) {
         health_report(&(struct health){.findings = findings}, HEALTH_backup_unverified,
-                      "the backups last passed a verification %.1f days ago", newest_s / DAY_S);
+                      "the backups have not passed a verification for %.1f days", newest_s / DAY_S);
     }
 }
 

@@ -83,7 +83,8 @@ bool health_is_good(const json_t *findings);
 void health_member_examine(const struct health *health, const json_t *member, const json_t *info);
 /* What only the node itself knows. A rule whose fields are missing finds nothing. */
 void health_info_examine(const struct health *health, const json_t *info, double unix_s);
-/* Any node may verify the backups of all. `ages_ms`: an array, from the nodes that have done so. */
-void health_verifications_examine(json_t *findings, const json_t *ages_ms);
+/* Any node may verify the backups of all. `ages_ms`: an array, from the nodes that have done so.
+ * If it is empty, `uptime_ms` counts instead: the longest of any node that has a backup. */
+void health_verifications_examine(json_t *findings, const json_t *ages_ms, double uptime_ms);
 
 #endif

@@ -93,6 +93,7 @@ static void nodes_examine(struct doctor *doctor)
 {
     bool lacks_backup = false;
     bool is_upgrading = false;
+    double uptime_ms = 0;
     json_t *verified = json_array();
     const json_t *node;
     json_object_foreach(doctor->survey->nodes, doctor->health.node, node)
@@ -102,11 +103,15 @@ static void nodes_examine(struct doctor *doctor)
         health_member_examine(&doctor->health, json_object_get(info, "node"), info);
         health_info_examine(&doctor->health, info, (double)time(NULL));
         json_array_append(verified, survey_field(info, "risk.backup_verified_age_ms"));
+        if (json_is_number(survey_field(info, "risk.backup_age_ms")) &&
+            number(info, "uptime_ms") > uptime_ms) {
+            uptime_ms = number(info, "uptime_ms");
+        }
         lacks_backup = lacks_backup || json_is_null(survey_field(node, "info.risk.backup_age_ms"));
         is_upgrading = is_upgrading || number(node, "info.risk.upgrade_pending") > 0;
     }
     doctor->health.node = NULL;
-    health_verifications_examine(doctor->health.findings, verified);
+    health_verifications_examine(doctor->health.findings, verified, uptime_ms);
     json_decref(verified);
     if (is_upgrading) {
         health_report(&doctor->health, HEALTH_upgrade_pending, "an upgrade is not finished");

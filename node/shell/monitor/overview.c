@@ -167,15 +167,20 @@ static json_t *problems_merge(const json_t *cluster)
 {
     const json_t *nodes = json_object_get(cluster, "nodes");
     json_t *problems = json_array();
+    double uptime_ms = 0;
     json_t *verified = json_array();
     cluster_examine(problems, cluster);
     for (size_t i = 0; i < json_array_size(nodes); i++) {
         const json_t *member = json_array_get(nodes, i);
         member_examine(problems, member);
-        json_array_append(verified, json_object_get(json_object_get(member, "activity"),
-                                                    "backup_verified_age_ms"));
+        const json_t *activity = json_object_get(member, "activity");
+        json_array_append(verified, json_object_get(activity, "backup_verified_age_ms"));
+        if (json_is_true(json_object_get(activity, "has_backup")) &&
+            number_at(activity, "uptime_ms") > uptime_ms) {
+            uptime_ms = number_at(activity, "uptime_ms");
+        }
     }
-    health_verifications_examine(problems, verified);
+    health_verifications_examine(problems, verified, uptime_ms);
     json_decref(verified);
     overview_problems_word(problems);
     json_t *reported = rows_collect(nodes, "problems");

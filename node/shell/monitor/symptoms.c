@@ -50,6 +50,9 @@ json_t *symptoms_report(struct node *node)
     json_t *report =
         json_pack("{s:o, s:O*}", "problems", findings, "backup_verified_age_ms",
                   json_object_get(json_object_get(info, "risk"), "backup_verified_age_ms"));
+    if (json_is_number(json_object_get(json_object_get(info, "risk"), "backup_age_ms"))) {
+        json_object_set_new(report, "has_backup", json_true());
+    }
     json_decref(info);
     return report;
 }

@@ -102,10 +102,10 @@ static void the_newest_verification_of_any_node_counts(void **state)
     (void)state;
     json_t *findings = json_array();
     json_t *ages_ms = json_pack("[i, i]", 93600001, 93600000);
-    health_verifications_examine(findings, ages_ms);
+    health_verifications_examine(findings, ages_ms, 93600001);
     assert_true(health_is_good(findings));
     json_array_remove(ages_ms, 1);
-    health_verifications_examine(findings, ages_ms);
+    health_verifications_examine(findings, ages_ms, 0);
     assert_false(health_is_good(findings));
     json_decref(ages_ms);
     json_decref(findings);

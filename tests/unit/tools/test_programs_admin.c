@@ -626,6 +626,7 @@ static void doctor_names_each_fault_and_fails_unless_it_is_advice(void **state)
         {",`counters`:{`hints`:20000}", "20000 hints"},
         {",`risk`:{`repair_age_ms`:259200000}", "unrepaired for 3.0 days"},
         {",`risk`:{`backup_age_ms`:259200000}", "backed up 3.0 days ago"},
+        {",`uptime_ms`:259200000,`risk`:{`backup_age_ms`:1}", "a verification for 3.0 days"},
         {",`risk`:{`upgrade_pending`:1}", "upgrade is not finished"},
         {",`changing`:true,`waits_for`:`d`", "the ring is changing: d"},
     };
