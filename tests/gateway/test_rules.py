@@ -52,6 +52,17 @@ class Rules(Case):
         ben.call("AddMembers", conversation=room, members=[zed.name, "cid"])
         send(zed, room)
 
+    def test_a_user_who_has_left_can_lift_a_block(self) -> None:
+        zed, ben, room = User(unique("zed")), User(unique("ben")), unique("us")
+        zed.call("CreateConversation", conversation=room, members=[ben.name])
+        send(ben, room)
+        inbox(zed), inbox(ben)
+        ben.call("SetContact", user=zed.name, rule=BLOCKED)
+        ben.call("RemoveMembers", conversation=room, members=[ben.name])
+        ben.call("SetContact", user=zed.name, rule=ALLOWED)
+        zed.call("AddMembers", conversation=room, members=[ben.name])
+        send(zed, room)
+
     def test_a_blocked_user_cannot_watch_the_other(self) -> None:
         zed, ben, room = direct()
         zeds = send(zed, room)

@@ -69,7 +69,8 @@ static void pair_written(struct core *core, struct op *op)
     const struct named_direct_block block = {.user = set->user,
                                              .other = set->other,
                                              .pair = set->act.conversation,
-                                             .packed = set->member_row};
+                                             .packed = set->member_row,
+                                             .unblocks = set->rule != CONTACT_BLOCKED};
     named_direct_block(core, op, &block, member_written);
 }
 

@@ -59,11 +59,14 @@ static void members_loaded(struct core *core, struct op *step)
     for (uint32_t i = 0; step->status.error == COLUMBA_OK && i < load->count; i++) {
         is_member = is_member || id_equal(&load->users[i], &block->user);
     }
+    /* A user who has left can lift a block, unless another member may have set it. */
+    const bool frees_other = step->status.error == COLUMBA_OK && block->unblocks &&
+                             load->count == 1 && id_equal(&load->users[0], &block->other);
     /* A hint may be made of it after the whole has ended. */
     if (!op_keep(step, block->packed, &write.packed)) {
         step->status.error = ERR_NO_MEMORY;
     }
-    if (!is_member || step->status.error != COLUMBA_OK) {
+    if (!(is_member || frees_other) || step->status.error != COLUMBA_OK) {
         op_end(core, step);
         return;
     }

@@ -17,6 +17,7 @@ struct named_direct_block {
     struct id other;
     struct id pair;      /* their `direct:` conversation, which is skipped */
     struct slice packed; /* the other's member row, in the operation's arena */
+    bool unblocks;
 };
 
 /* `next` is called with op->status. Repeating it completes what has failed. */
