@@ -249,24 +249,45 @@ static bool is_own(const struct whatsapp *chat, const char *sender)
     return head->name_end == 0 || (is_notice(head) && (is_of_chat || is_about(body, sender)));
 }
 
+/* The first comma, or else a conjunction. NULL: there is one name. */
+static char *separator_find(char *names, size_t *out_size)
+{
+    static const char *const separators[] = {", ", " and ", " und ", " y ", " e "};
+    char *found = NULL;
+    for (size_t i = 0; !found && i < sizeof(separators) / sizeof(separators[0]); i++) {
+        found = strstr(names, separators[i]);
+        *out_size = strlen(separators[i]);
+    }
+    return found;
+}
+
 /* "Ann", or "Ann, Ben and Cy". */
 static bool names_note(struct whatsapp *chat, char *names, enum chat_presence presence)
 {
     bool is_noted = true;
     while (is_noted && names) {
         is_noted = chat_presence_note(chat->reading, chat->conversation, names, presence);
-        char *comma = strstr(names, ", ");
-        char *end = comma ? comma : strstr(names, " and ");
+        size_t separator_size = 0;
+        char *end = separator_find(names, &separator_size);
         if (!end) {
             break;
         }
         *end = '\0';
         is_noted =
             is_noted && chat_presence_note(chat->reading, chat->conversation, names, presence);
-        names = end + strlen(comma ? ", " : " and ");
+        names = end + separator_size;
         names += strncmp(names, "and ", strlen("and ")) == 0 ? strlen("and ") : 0;
     }
     return is_noted;
+}
+
+/* Whether the current line is in order, and so unlikely to be pasted. */
+static bool is_in_order(const struct whatsapp *chat)
+{
+    int64_t local_s;
+    return !chat->head.may_be_pasted &&
+           date_resolve(&chat->head.date, chat->order, chat->dates.now_s, &local_s) &&
+           chat_local_time_ms(local_s, chat->last_ms) >= chat->newest_ms;
 }
 
 /* Notes who leaves or returns by one of WhatsApp's own lines. */
@@ -284,16 +305,18 @@ static bool notice_read(struct whatsapp *chat, const char *text)
                  {"", " hat die Gruppe verlassen", PRESENCE_LEAVES},
                  {" hat ", " entfernt", PRESENCE_LEAVES},
                  {"Du hast ", " entfernt", PRESENCE_LEAVES},
+                 {"", " wurde entfernt", PRESENCE_LEAVES},
                  {"", " salió", PRESENCE_LEAVES},
                  {" eliminó a ", "", PRESENCE_LEAVES},
                  {"Eliminaste a ", "", PRESENCE_LEAVES},
                  {"", " saiu", PRESENCE_LEAVES},
+                 {"", " foi removid", PRESENCE_LEAVES},
                  {" removeu ", "", PRESENCE_LEAVES}};
     char notice[NAME_BYTES];
     chat_name_clean(slice_of(text, strcspn(text, "\n")), notice);
     for (size_t i = 0; i < sizeof(forms) / sizeof(forms[0]); i++) {
         char *names = strstr(notice, forms[i].before);
-        if (!names) {
+        if (!names || (forms[i].presence == PRESENCE_RETURNS && !is_in_order(chat))) {
             continue;
         }
         names += strlen(forms[i].before);

@@ -5,6 +5,7 @@
 
 #define TABLE "ts,text,conversation_id,from,to\n"
 #define ROW MAY_1 ",x,"
+#define THREE_WROTE "1.5.24 9:00 - a: x\n1.5.24 9:00 - b: x\n1.5.24 9:00 - c: x\n1.5.24 9:01 - "
 
 /* "conversation: member -outsider;" */
 static void members_are(const char *name, struct chat_log_options options, const char *expected)
@@ -83,6 +84,12 @@ static void whatsapp_leaves_out_who_was_quoted_or_has_gone(void **state)
                "1.5.24 9:01 - a removed b, c and d.\n1.5.24 9:02 - You added c and e\n1.5.24 9:02 "
                "- d: a left",
                "log: a -b c d;");
+    text_gives(THREE_WROTE "a hat b und c entfernt", "log: a -b -c;");
+    text_gives(THREE_WROTE "a eliminó a b y c", "log: a -b -c;");
+    text_gives(THREE_WROTE "a removeu b e c", "log: a -b -c;");
+    text_gives(THREE_WROTE "b wurde entfernt", "log: a -b c;");
+    text_gives(THREE_WROTE "b foi removido(a)", "log: a -b c;");
+    text_gives(THREE_WROTE "b left\n1.5.24 9:02 - a: see\n1.5.24 8:00 - a added b", "log: a -b c;");
 }
 
 static void slack_has_its_listed_members_or_else_those_who_stayed(void **state)
