@@ -288,13 +288,21 @@ static void erasures_mark(struct restore *restore)
 {
     const struct topology *topology =
         restore->topology != NULL ? restore->topology : restore->cluster.topology;
+    size_t unmarked = 0;
     for (size_t i = 0; i < restore->erasures.count; i++) {
         struct row_key keys[ERASURE_MARKS_MAX];
         const size_t count = erasure_marks(&restore->erasures.all[i], keys);
+        unmarked += count > 0 && !placement_is_used(topology, keys[0].token);
         for (size_t mark = 0; mark < count && placement_is_used(topology, keys[mark].token);
              mark++) {
             inbox_erase(restore, row_key_encode(&keys[mark]));
         }
+    }
+    if (unmarked > 0) {
+        log_warning(restore->options->log, "restoring",
+                    "%zu erasures belong to keyspaces that this backup lacks: if you create those "
+                    "again, repeat the erasures before you import into them",
+                    unmarked);
     }
 }
 

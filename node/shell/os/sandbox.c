@@ -130,7 +130,7 @@ static void files_allow(int rules, const struct config *config, const char *conf
         path_allow(rules, config->data_directory, writes);
     }
     if (*config->backup_directory != '\0' && !path_is_s3(config->backup_directory) &&
-        path_make(config->backup_directory, failed)) {
+        access(config->backup_directory, F_OK) == 0) {
         path_allow(rules, config->backup_directory, writes);
         folder_allow(rules, config->backup_directory, writes); /* its disk may be mounted later */
     }
@@ -355,6 +355,11 @@ static const char *calls_close(void)
 
 void sandbox_enter(const struct config *config, const char *config_path, struct log *log)
 {
+    /* A backup must not depend on whether the sandbox was there to create its folder. */
+    if (*config->backup_directory != '\0' && !path_is_s3(config->backup_directory)) {
+        char failed[PATH_MAX];
+        (void)path_make(config->backup_directory, failed);
+    }
     if (config->sandbox == SANDBOX_OFF || IS_SANITIZED) {
         return;
     }
