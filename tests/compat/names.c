@@ -26,6 +26,9 @@ static int rejected(struct columba_client *client, const struct columba_message_
            is_invalid(columba_send(client, NULL, NULL));
 }
 
+/* Positions keep their meaning when a struct grows, and the manual announces this warning. */
+#pragma GCC diagnostic ignored "-Wmissing-field-initializers"
+
 int main(void)
 {
     const columba_message_send nameless = {0, "", "garden", "", 0, 0, NULL, NULL, 0, NULL, NULL};
