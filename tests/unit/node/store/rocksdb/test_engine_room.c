@@ -92,7 +92,7 @@ static void writes_leave_a_compaction_the_room_that_it_began_with(void **state)
         assert_in_range(i, 0, TRIES_MAX);
         usleep(5000);
     }
-    full_wait(engine, 6, false);
+    full_wait(engine, 9, false); /* the next compaction fits between that and the reserve */
     engine->table->close(engine);
 }
 
