@@ -141,7 +141,26 @@ static bool is_short_read(const struct op *op, const struct message_history *pag
            page->row_count < history->limit && history->looks < LOOKS_MAX;
 }
 
-static void history_page_show(struct core *core, struct op *op)
+static void history_joined(struct core *core, struct op *op);
+
+/* Judges by the decoded rows, because a second pass over their cells would slow every page. */
+static bool join_begin(struct core *core, struct op *op, const struct message_history *page)
+{
+    const struct message_history_read *asked = &((const struct history *)op->request)->asked;
+    for (uint32_t i = 0; i < page->row_count; i++) {
+        if (page->rows[i].totals.data != NULL) {
+            const struct crowd_join join = {.conversation = asked->conversation,
+                                            .reader = asked->reader,
+                                            .level =
+                                                level_for_reading(core, op, &asked->conversation)};
+            crowd_join(core, op, &join, history_joined);
+            return true;
+        }
+    }
+    return false;
+}
+
+static void history_page_show(struct core *core, struct op *op, bool is_joined)
 {
     struct history *history = op->request;
     COLUMBA_ASSERT(history->looks > 0 && history->looks <= LOOKS_MAX);
@@ -161,6 +180,9 @@ static void history_page_show(struct core *core, struct op *op)
     struct message_history page = {.rows = rows, .more = op->read->more};
     if (rows == NULL || !rows_show(core, op, &page, rows)) {
         op_refuse(core, op, ERR_NO_MEMORY, NULL);
+        return;
+    }
+    if (!is_joined && join_begin(core, op, &page)) {
         return;
     }
     if (history->asked.only_pinned && !page.more) {
@@ -187,20 +209,12 @@ static void history_joined(struct core *core, struct op *op)
 {
     struct history *history = op->request;
     history->next = (struct id){{0}}; /* the page may end earlier now */
-    history_page_show(core, op);
+    history_page_show(core, op, true);
 }
 
 static void history_page_read(struct core *core, struct op *op)
 {
-    const struct message_history_read *asked = &((const struct history *)op->request)->asked;
-    if (!crowd_join_is_needed(op)) {
-        history_page_show(core, op);
-        return;
-    }
-    const struct crowd_join join = {.conversation = asked->conversation,
-                                    .reader = asked->reader,
-                                    .level = level_for_reading(core, op, &asked->conversation)};
-    crowd_join(core, op, &join, history_joined);
+    history_page_show(core, op, false);
 }
 
 /*
