@@ -72,6 +72,7 @@ No second chat is the same device.
 
 A new conversation is encrypted. What was typed last is sent before the chat ends.
 
+  $ quietly columba sync bob --secure
   $ keys F2 bob Enter shed Enter; shows 'no messages yet'; shows 'shed  bob'; keys Spades Enter C-c; ends
   ended with 0
   $ columba history shed
