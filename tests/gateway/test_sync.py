@@ -3,6 +3,7 @@
 import itertools
 import json
 import subprocess
+import time
 from concurrent.futures import ThreadPoolExecutor
 
 from support import ROOT, Case, User, eventually, metric, post, unique
@@ -16,15 +17,23 @@ class Sync(Case):
 
     def waiting(self, user, url):
         """A device that syncs until a call fails."""
+        pages = []
+
+        def is_parked():
+            """The first calls may return at once, and a stop between two finds nobody waiting."""
+            before = len(pages)
+            time.sleep(1)
+            return metric("requests_in_flight", url) == 1 and len(pages) == before
 
         def first_error():
             while (response := user.attempt("Sync", url, cursor=user.cursor)).status == 200:
                 user.cursor = json.loads(response.body)["cursor"]
+                pages.append(response)
             return response
 
         user.link(url)
         future = self.background(first_error)
-        eventually(lambda: metric("requests_in_flight", url) == 1)
+        eventually(is_parked)
         return future
 
     def test_events_describe_what_happened(self):
