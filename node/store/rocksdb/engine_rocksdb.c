@@ -14,6 +14,7 @@
 #include <stdatomic.h>
 #include <stdio.h>
 #include <stdlib.h>
+#include <sys/param.h>
 #include <unistd.h>
 
 #include "base/limits.h"
@@ -364,6 +365,9 @@ static void rocksdb_stats(struct engine *engine, struct engine_stats *out_stats)
         .disk_writable_bytes = rocksdb->room.writable_bytes,
         .disk_reserve = rocksdb->room.reserve,
     };
+    /* Writes stop while the memtables still fit, so the warning must count them too. */
+    out_stats->disk_writable_bytes -=
+        MIN(out_stats->disk_writable_bytes, out_stats->bytes_in_memory);
 }
 
 static enum columba_error rocksdb_snapshot(struct engine *engine, const char *directory,

@@ -585,6 +585,8 @@ static void what_is_in_the_log_alone_needs_its_room_once_more(void **state)
     assert_false(engine->table->is_full(engine, 512 * KIB));
     engine->table->batch_put(batch, slice_of_text("key"), slice_of(bytes, sizeof bytes));
     assert_int_equal(engine->table->commit(engine, batch, true), COLUMBA_OK);
+    assert_false(engine->table->is_full(engine, 0));
+    assert_in_range(stats_of(engine).disk_writable_bytes, 256 * KIB, 512 * KIB);
     assert_false(engine->table->is_full(engine, 256 * KIB));
     assert_true(engine->table->is_full(engine, 512 * KIB));
     engine->table->batch_destroy(batch);
