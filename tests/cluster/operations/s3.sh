@@ -21,6 +21,7 @@ backups=s3://bucket/chat
 nodes=() servers=()
 
 cleanup_more() {
+    touch "$work/stop" # or `wait` would wait for a sender
     kill -KILL "${nodes[@]}" "${servers[@]}"
     wait
 } 2>/dev/null
