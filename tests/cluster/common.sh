@@ -117,6 +117,9 @@ up() {
     eval "$environment"
 }
 
+# Gossip has activated the newest cluster format.
+format_is_current() { [[ $(columbactl --format json upgrade status 2>/dev/null) == *'"done"'* ]]; }
+
 # The address of node I.
 address() { echo "127.0.0.$1:$COLUMBA_CLUSTER_PORT"; }
 

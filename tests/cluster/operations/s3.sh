@@ -78,8 +78,7 @@ nodes_start() {
     done
     # shellcheck source=/dev/null
     source "$1/env"
-    is_ready() { [[ $(columbactl --format json upgrade status 2>&1) == *'"done"'* ]]; }
-    eventually 90 is_ready || fail "$(tail -n 30 nodes.log)"
+    eventually 90 format_is_current || fail "$(tail -n 30 nodes.log)"
 }
 
 nodes_kill() {
