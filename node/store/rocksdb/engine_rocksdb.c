@@ -573,6 +573,8 @@ static enum columba_error checked_open(struct rocksdb_engine *rocksdb, const cha
     return error;
 }
 
+#define RECOVERY_BYTES_PER_S (UINT64_C(1) << 36)
+
 enum columba_error engine_rocksdb_open(const struct engine_rocksdb_options *options,
                                        struct engine **out_engine, char *out_text)
 {
@@ -589,7 +591,10 @@ enum columba_error engine_rocksdb_open(const struct engine_rocksdb_options *opti
         snprintf(out_text, ENGINE_TEXT_MAX_BYTES, "out of memory");
         return ERR_NO_MEMORY;
     }
+    /* Recovery flushes what it replays, and there is no commit yet that this could delay. */
+    engine_rocksdb_rate_set(&rocksdb->engine, RECOVERY_BYTES_PER_S);
     error = checked_open(rocksdb, options->directory, false, out_text);
+    engine_rocksdb_rate_set(&rocksdb->engine, options->background_bytes_per_s);
     if (error != COLUMBA_OK) {
         rocksdb_engine_destroy(rocksdb);
         return error;
