@@ -248,7 +248,10 @@ uint64_t repair_rate(const struct core *core, bool is_busy)
 {
     uint64_t rate = core->config.repair_bytes_per_s;
     rate = rate == 0 && core->gain.state == GAIN_UNDER_WAY ? GAIN_BYTES_PER_S : rate;
-    rate *= is_awaited(core) ? REBUILD_FACTOR : 1;
+    if (is_awaited(core)) {
+        /* Any slower, and the ranges of a busy cluster would grow faster than they are copied. */
+        return is_busy ? rate : rate * REBUILD_FACTOR;
+    }
     return is_busy ? (rate + BUSY_FACTOR - 1) / BUSY_FACTOR : rate;
 }
 

@@ -14,6 +14,7 @@
 #define FAILURES_MAX 16u
 /* What is leapt over wrongly is left to comparisons: a sixty-fourth of the ring at most. */
 #define LEAP_PIECES_MAX 64u
+#define LEAP_LACKING_ONE_IN 32u
 
 static uint64_t next_token(const struct streaming *streaming)
 {
@@ -110,11 +111,11 @@ static void chunk_came(struct core *core, const struct chunk *chunk)
     }
 }
 
-/* Where most rows are here, comparing is the cheaper way. Each time in a row it leaps twice as far.
- */
+/* Where nearly all rows are here, comparing is the cheaper way. Half of them are no sign of that:
+ * clients' writes arrive meanwhile. Each time in a row it leaps twice as far. */
 static void leap_judge(struct streaming *streaming, const struct transferred *transferred)
 {
-    if (2 * transferred->had <= transferred->rows) {
+    if (transferred->rows - transferred->had > transferred->rows / LEAP_LACKING_ONE_IN) {
         streaming->leap = 0;
         return;
     }

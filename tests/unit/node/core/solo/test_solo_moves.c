@@ -573,7 +573,7 @@ static void chunks_are_slow_just_while_somebody_is_busy(void **state)
             row_key_encode(&(struct row_key){.token = (i << 58) + 1, .table = TABLE_REGISTER});
         batch_write(solo.core, EFFECT_MERGE, key_slice(&key), row_build(&solo.arena, &cell, 1));
     }
-    const uint64_t pauses_ms[] = {15, 250, 15};
+    const uint64_t pauses_ms[] = {15, 62, 15};
     for (size_t i = 0; i < COUNT_OF(pauses_ms); i++) {
         is_peer_busy = i == 0;
         const uint64_t at_ms = next_answer_ms();

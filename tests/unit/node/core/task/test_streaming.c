@@ -302,6 +302,21 @@ static void what_is_here_is_leapt_over(void **state)
     assert_in_range(counted().bytes_streamed, 1, LONG_MESSAGES / 4 * KEY_PREFIX_BYTES * 2);
 }
 
+/* As after clients have written to the new replica for a while. */
+static void old_rows_are_streamed_among_many_new_ones(void **state)
+{
+    (void)state;
+    others_have(0, LONG_MESSAGES);
+    for (uint32_t first = 0; first < LONG_MESSAGES; first += 50) {
+        messages_put(LOST, first + 10, first + 50, "hello", 5);
+    }
+    race_core(world, 1)->config.compare_rows_max = 200;
+    race_core(world, 2)->config.compare_rows_max = 200;
+    assert_true(rebuild_wait());
+    assert_true(has(LOST, 0, LONG_MESSAGES, "hello"));
+    assert_int_equal(counted().comparison_repairs, 0);
+}
+
 static void it_keeps_to_the_rate_of_repairs(void **state)
 {
     (void)state;
@@ -776,6 +791,7 @@ int main(int argc, char **argv)
         TEST(what_stands_only_in_users_logs_is_folded_first),
         TEST(it_says_nothing_of_what_the_others_have),
         TEST(what_is_here_is_leapt_over),
+        TEST(old_rows_are_streamed_among_many_new_ones),
         TEST(it_keeps_to_the_rate_of_repairs),
         TEST(its_task_shows_how_far_it_is),
         TEST(it_gives_up_where_nobody_answers),
