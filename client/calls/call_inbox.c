@@ -76,7 +76,8 @@ static void inbox_finish(struct columba_future *future)
     future_done(future);
 }
 
-static void lookup_submit(struct columba_future *future, struct part *part, uint32_t entry)
+static void lookup_submit(struct columba_future *future, struct part *part, uint32_t entry,
+                          uint32_t level)
 {
     const struct inbox_state *state = future->state;
     struct id id = id_in(&state->entries[entry].conversation);
@@ -84,8 +85,7 @@ static void lookup_submit(struct columba_future *future, struct part *part, uint
     part->request = (struct client_request){.node = CLIENT_NODE_ANY};
     part->request.message = (struct message){
         .type = MESSAGE_CONVERSATION_GET,
-        .conversation_get = {
-            .conversation = id, .consistency = future->consistency, .only_row = true}};
+        .conversation_get = {.conversation = id, .consistency = level, .only_row = true}};
     call_route(part, PARTITION_CONVERSATION, &id);
     call_submit(future, part);
 }
@@ -151,7 +151,9 @@ static void lookup_next(struct columba_future *future, struct part *part)
         const char *known = name_known(future, &id);
         if (known == NULL) {
             state->under_way++;
-            lookup_submit(future, part, entry);
+            const bool has_level = state->with_titles || future->consistency != 0;
+            lookup_submit(future, part, entry,
+                          has_level ? future->consistency : COLUMBA_CONSISTENCY_ONE);
             return;
         }
         entry_entitle(future, &state->entries[entry], slice_of_text(known), slice_of(NULL, 0));
@@ -162,10 +164,23 @@ static void lookup_next(struct columba_future *future, struct part *part)
     }
 }
 
+/* A name never changes, so one replica can tell it, unless that one missed the creation. */
+static bool lookup_needs_more_replicas(const struct part *part, const struct message *answer)
+{
+    const struct message *asked = &part->request.message;
+    return asked->type == MESSAGE_CONVERSATION_GET &&
+           asked->conversation_get.consistency != part->future->consistency &&
+           (answer == NULL || answer->conversation.name.size == 0);
+}
+
 static void lookup_done(struct part *part, const struct message *answer)
 {
     struct columba_future *future = part->future;
     struct inbox_state *state = future->state;
+    if (lookup_needs_more_replicas(part, answer)) {
+        lookup_submit(future, part, part->index, future->consistency);
+        return;
+    }
     state->under_way--;
     if (answer != NULL && answer->type == MESSAGE_HISTORY) {
         struct message_history_row row = {.is_deleted = false};

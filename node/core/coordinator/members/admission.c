@@ -118,6 +118,13 @@ static bool is_last_word(const struct admission *admission)
     return admission->wants == ADMIT_READING || admission->wants == ADMIT_PRESENT;
 }
 
+static enum consistency admission_level(const struct core *core, const struct op *op)
+{
+    const struct id *conversation = &op->admission->conversation;
+    return is_last_word(op->admission) ? level_reads(core, conversation)
+                                       : level_for_loading(core, op, conversation);
+}
+
 /* Does it take more than being among the members? */
 static bool needs_row(const struct admission *admission)
 {
@@ -134,10 +141,7 @@ static void admission_decide(struct core *core, struct op *op, bool is_in)
     if (is_anybody(admission)) {
         admission_end(core, op, COLUMBA_OK);
     } else if (needs_row(admission) || (!is_in && admission->wants == ADMIT_MARKING)) {
-        member_check(core, op,
-                     is_last_word(admission)
-                         ? level_reads(core, &admission->conversation)
-                         : level_for_loading(core, op, &admission->conversation));
+        member_check(core, op, admission_level(core, op));
     } else {
         admission_end(core, op, is_in ? COLUMBA_OK : ERR_NOT_A_MEMBER);
     }
@@ -167,9 +171,29 @@ static bool load_includes(const struct members_load *load, const struct id *user
     return false;
 }
 
+/* Members that were just read at the keyspace's level are as current as a read of this row. */
+static bool loaded_row_find(const struct op *op, struct packed_row *out_row)
+{
+    const struct admission *admission = op->admission;
+    struct packed_reader reader;
+    if (!is_last_word(admission)) {
+        return false;
+    }
+    COLUMBA_ASSERT(admission->load_confirms);
+    packed_reader_init(&reader, op->read->packed);
+    while (packed_reader_next(&reader, out_row)) {
+        if (out_row->table == TABLE_MEMBER &&
+            slice_equal(out_row->clustering, slice_of(admission->user.bytes, ID_BYTES))) {
+            return true;
+        }
+    }
+    return false;
+}
+
 static void admission_loaded(struct core *core, struct op *op)
 {
     struct admission *admission = op->admission;
+    struct packed_row row;
     others_tell(core, op);
     if (op->status.error != COLUMBA_OK) {
         admission_end(core, op, op->status.error);
@@ -202,6 +226,8 @@ static void admission_loaded(struct core *core, struct op *op)
             .error = ERR_NOT_ALLOWED,
             .text = slice_of_text("the other user was erased and cannot receive messages")};
         admission_end(core, op, ERR_NOT_ALLOWED);
+    } else if (loaded_row_find(op, &row)) {
+        admission_end(core, op, member_judge(op, row.row));
     } else {
         admission_decide(core, op, is_in);
     }
@@ -261,7 +287,7 @@ static void admission_load(struct core *core, struct op *op)
     struct admission *admission = op->admission;
     COLUMBA_ASSERT(list_is_empty(&admission->loading));
     COLUMBA_ASSERT(list_is_empty(&admission->waiting)); /* for what had not begun */
-    enum consistency level = level_for_loading(core, op, &admission->conversation);
+    enum consistency level = admission_level(core, op);
     admission->load_confirms = level == level_reads(core, &admission->conversation);
     list_append(&core->admissions, &admission->loading);
     members_load(core, op, &admission->conversation, level, admission_loaded);

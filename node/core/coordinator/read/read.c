@@ -24,6 +24,7 @@ static const uint16_t moves[] = {[READ_ASKING] = SM_TO(READ_ASKING_IN_FULL) | SM
 /* After so many times speculative_read_ms a silent replica is raced, however slow the others are.
  */
 #define RACE_PATIENCE 5u
+#define ROTATION_CONVERSATIONS_MAX 1024u
 
 static uint16_t bit_of(unsigned position)
 {
@@ -98,6 +99,16 @@ static void read_watch(struct core *core, struct coordinated_read *read)
     list_append(&core->speculation, &read->awaiting);
 }
 
+/* With few conversations in use, replicas take turns, or one busy conversation would load them
+ * unevenly. With many, the load evens out, and each replica that is asked needs a read from its
+ * disk and room in its caches. So a partition is then always read from the same ones. */
+static unsigned read_rotation(const struct core *core, const struct op *op)
+{
+    const struct members_cache *used = &core->members;
+    return used->count >= ROTATION_CONVERSATIONS_MAX || used->count == used->capacity ? 0
+                                                                                      : op->index;
+}
+
 /* This node first, then those that can be reached now, in turn, of this data centre before others;
  * at last those that are still being given what is theirs. */
 static unsigned read_preference(const struct core *core, const struct op *op,
@@ -114,7 +125,7 @@ static unsigned read_preference(const struct core *core, const struct op *op,
     const int farthest = cluster->topology->datacenter_count == 1 ? 1 : 3;
     for (int distance = 0; distance <= farthest; distance++) {
         for (unsigned i = 0; i < replicas; i++) {
-            unsigned position = (i + op->index) % replicas;
+            unsigned position = (i + read_rotation(core, op)) % replicas;
             uint16_t node = partition_node(cluster, partition, position);
             int its = (cluster->peers[node].state == PEER_UP ? 0 : farthest / 2 + 1) +
                       (farthest == 1 ||

@@ -64,12 +64,13 @@ static bool load_start(struct core *core, struct op *op, const struct read_query
     uint8_t end[KEY_PREFIX_BYTES];
     memcpy(end, query->begin.data, sizeof end);
     end[sizeof end - 1] = TABLE_MESSAGE + 1;
+    /* A read marker asks for one message, and then for the members in the same block. */
     const struct read_query newest = {.space = SPACE_ROWS,
                                       .begin = slice_of(query->begin.data, KEY_PREFIX_BYTES),
                                       .end = slice_of(end, sizeof end),
                                       .limit_rows = rows_needed(query),
                                       .limit_bytes = CACHED_PAGE_MAX_BYTES,
-                                      .is_cached_by_caller = true};
+                                      .is_cached_by_caller = query->limit_rows > 1};
     struct page_load *load = op_allocate(op, sizeof *load + read_query_bytes(query));
     if (load == NULL || !effects_read(&core->effects, op_reference(op), &newest)) {
         return false;

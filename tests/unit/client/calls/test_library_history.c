@@ -478,6 +478,40 @@ static void the_newest_message_is_found_behind_pages_without_any(void **state)
     end();
 }
 
+static bool one_replica_lacks_it(struct fake_node *its, const struct message *request,
+                                 struct message *answer)
+{
+    static struct message_inbox_row row;
+    row.conversation = id_of_name(ID_CONVERSATION, slice_of_text("garden"));
+    if (request->type == MESSAGE_INBOX_READ) {
+        *answer = (struct message){.type = MESSAGE_INBOX, .inbox = {.rows = &row, .row_count = 1}};
+    } else if (request->type != MESSAGE_CONVERSATION_GET) {
+        return false;
+    } else if (request->conversation_get.consistency == COLUMBA_CONSISTENCY_ONE) {
+        its->reads++;
+        *answer =
+            (struct message){.type = MESSAGE_STATUS, .status.error = ERR_UNKNOWN_CONVERSATION};
+    } else {
+        *answer = (struct message){
+            .type = MESSAGE_CONVERSATION,
+            .conversation = {.conversation = row.conversation, .name = slice_of_text("garden")}};
+    }
+    return true;
+}
+
+static void a_name_that_one_replica_lacks_comes_from_a_quorum(void **state)
+{
+    (void)state;
+    const struct columba_inbox_read read = {.user = "bob"};
+    begin(FAKE_WELL, NULL);
+    node->script = one_replica_lacks_it;
+    struct columba_future *future = done(columba_inbox(client, &read, NULL));
+    assert_string_equal(columba_future_inbox(future)->entries->name, "garden");
+    assert_int_equal(node->reads, 1);
+    columba_future_destroy(future);
+    end();
+}
+
 static void each_side_of_a_page_in_the_middle_says_where_it_ended(void **state)
 {
     (void)state;
@@ -615,6 +649,7 @@ int main(void)
         cmocka_unit_test(an_edit_is_its_senders_and_leaves_what_the_message_replies_to),
         cmocka_unit_test(an_entry_of_an_inbox_says_each_thing_by_itself),
         cmocka_unit_test(the_newest_message_is_found_behind_pages_without_any),
+        cmocka_unit_test(a_name_that_one_replica_lacks_comes_from_a_quorum),
         cmocka_unit_test(each_side_of_a_page_in_the_middle_says_where_it_ended),
         cmocka_unit_test(
             marks_and_edits_are_opened_by_their_key_alone_and_say_whether_they_were_sealed),

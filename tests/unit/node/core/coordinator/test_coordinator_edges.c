@@ -198,6 +198,31 @@ static void sixteen_conversations_at_once_are_each_read_once_and_the_latest_stay
     assert_int_equal(stage_core(world.stage, N2)->members.count, 16);
 }
 
+static unsigned replicas_that_serve_eight_reads(void)
+{
+    const uint64_t before[] = {counted(N2).replica_reads, counted(N3).replica_reads};
+    for (unsigned i = 0; i < 8; i++) {
+        post(N1, REQUEST(CONVERSATION_GET, .conversation_get.conversation = conversation("u0")));
+    }
+    stage_wait(world.stage, 1);
+    return 1u + (counted(N2).replica_reads > before[0]) + (counted(N3).replica_reads > before[1]);
+}
+
+static void with_many_conversations_each_is_read_from_the_same_replicas(void **state)
+{
+    (void)state;
+    settings.conversations_cached_max = 16;
+    world_begin();
+    for (unsigned i = 0; i < 16; i++) {
+        done(N1, creating(name_of(i), "", "ann"));
+        done(N1, sending(name_of(i), "ann", "hello"));
+        if (i == 0) {
+            assert_int_equal(replicas_that_serve_eight_reads(), 3);
+        }
+    }
+    assert_int_equal(replicas_that_serve_eight_reads(), 2);
+}
+
 static void a_sender_takes_one_place_among_those_of_a_channel_however_much_he_sends_at_once(
     void **state)
 {
@@ -698,6 +723,7 @@ int test_coordinator_edges(void)
         WORLD_TEST(all_of_a_group_follow_the_channel_on_whichever_page_they_are),
         WORLD_TEST(nobody_is_looked_up_of_whom_the_members_at_hand_or_one_replica_say_enough),
         WORLD_TEST(sixteen_conversations_at_once_are_each_read_once_and_the_latest_stay_at_hand),
+        WORLD_TEST(with_many_conversations_each_is_read_from_the_same_replicas),
         WORLD_TEST(a_sender_takes_one_place_among_those_of_a_channel_however_much_he_sends_at_once),
         WORLD_TEST(a_name_that_cannot_be_claimed_is_not_said_to_be_anothers),
         WORLD_TEST(a_channels_log_is_told_the_newest_act_with_each_event_also_by_who_takes_it_over),

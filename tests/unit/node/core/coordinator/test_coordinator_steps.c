@@ -283,8 +283,7 @@ static struct way of_pages(unsigned number)
 {
     const struct way ways[] = {
         {history_of("direct:ann,ben"), "message/a conversation/w"},
-        {REQUEST(HISTORY_READ, .history_read = {CLUB, .reader = BEN}),
-         "conversation/w member/k message/a"},
+        {REQUEST(HISTORY_READ, .history_read = {CLUB, .reader = BEN}), "conversation/k message/a"},
         {REQUEST(HISTORY_READ, .history_read = {CLUB, .without_deleted = true}),
          "message/a message/a"},
         {REQUEST(HISTORY_READ, .history_read = {conversation("news"), .only_pinned = true}),
@@ -295,8 +294,7 @@ static struct way of_pages(unsigned number)
         {REQUEST(INBOX_READ, .inbox_read = {BEN, .conversation = CLUB}),
          "inbox/a followed/a recent/a+ message/a+ member/d+ inbox/a"},
         {inbox_of("gus"), "inbox/a inbox/a"},
-        {REQUEST(MEMBERS_READ, .members_read = {CLUB, .reader = BEN}),
-         "conversation/w member/k member/a"},
+        {REQUEST(MEMBERS_READ, .members_read = {CLUB, .reader = BEN}), "conversation/k member/a"},
         {REQUEST(CONVERSATION_GET, .conversation_get.conversation = CLUB), "conversation/a"},
         {REQUEST(CONTACTS_READ, .contacts_read.user = BEN), "contact/a"},
         {.steps = NULL}};
