@@ -50,7 +50,8 @@ def inbox(nodes: Nodes, plan: Plan, note: Note) -> None:
 
 
 def join(nodes: Nodes, plan: Plan, note: Note) -> None:
-    peak = nodes.load("send", plan.seconds)
+    # A short burst ends before the first flush, and so overstates what the nodes sustain.
+    peak = nodes.load("send", plan.sustain)
     note("sustained", peak)
     half = ("--rate", peak["ops_per_s"] // 2 + 1, "--without-cpu")
     note("before", nodes.load("send", plan.seconds, *half, warmup_s=1))
@@ -61,7 +62,9 @@ def join(nodes: Nodes, plan: Plan, note: Note) -> None:
         )
         try:
             time.sleep(1)  # the generator's warm-up
+            start = time.monotonic()
             nodes.control("add", timeout_s=plan.patience)
+            note("joined", {"finish_s": time.monotonic() - start})
         finally:
             joined.touch()
             note("during", sending.result())
@@ -96,6 +99,6 @@ SCENARIOS = {
         join,
         100,
         WITH_HISTORY,
-        "conversations, a fourth node after two loads of {plan.seconds:g} s",
+        "conversations, a fourth node after {plan.sustain:g} s at the maximum",
     ),
 }

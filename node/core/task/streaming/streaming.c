@@ -8,7 +8,6 @@
 
 /* A chunk waits for two answers and a commit: so many keep a core busy meanwhile. */
 #define CHUNKS_MAX 6u
-#define CHUNKS_BUSY_MAX 2u
 /* After a failure; and so many in a row are time enough for a node that starts to be heard. */
 #define PAUSE_FAILED_MS 250u
 #define FAILURES_MAX 16u
@@ -238,9 +237,7 @@ static void chunk_ask(struct core *core, const struct ring_range *range)
 static bool may_ask(const struct core *core)
 {
     const struct streaming *streaming = &core->streaming;
-    uint32_t chunks_max = streaming->leap > 0  ? 1
-                          : streaming->is_busy ? CHUNKS_BUSY_MAX
-                                               : CHUNKS_MAX;
+    uint32_t chunks_max = streaming->leap > 0 ? 1 : CHUNKS_MAX;
     return streaming->is_under_way && !streaming->is_held && !streaming->is_through &&
            !streaming->is_asking && streaming->chunks < chunks_max && repair_is_allowed(core);
 }

@@ -9,8 +9,7 @@
  * remembers nothing over a crash, and leaps over what turns out to be here already, as after a
  * crash or out of a backup.
  *
- * Several chunks are under way while the nodes have time, two while any of them is busy; their
- * bytes count against the rate of repairs.
+ * Several chunks are under way at once. Their bytes count against the rate of repairs.
  */
 #ifndef COLUMBA_NODE_CORE_TASK_STREAMING_H
 #define COLUMBA_NODE_CORE_TASK_STREAMING_H
