@@ -43,6 +43,7 @@ UNIFORM = [
     Row("inbox", "loads/s, one at a time", "loads"),
     Row("join", "p99 of sends at half load, ms", "before", "p99_us", 1000),
     Row("join", "the same during the join, ms", "during", "p99_us", 1000),
+    Row("join", "duration, s", "joined", "finish_s"),
 ]
 
 
