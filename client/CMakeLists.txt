@@ -13,7 +13,9 @@ set(library_parts columba_client_core columba_mls columba_trust columba_proto co
     PkgConfig::SQLITE ${CMAKE_DL_LIBS})
 
 # For unit tests, which reach what the library does not export.
-columba_library(columba_client FOLDERS calls runtime secure store LIBS ${library_parts} columba_api)
+columba_library(columba_client
+    FOLDERS calls runtime secure store platform/linux platform/native platform/posix
+    LIBS ${library_parts} columba_api)
 
 # libcolumba.so.0 exports what columba.h declares and nothing else.
 add_library(libcolumba SHARED $<TARGET_OBJECTS:columba_client>)
@@ -97,7 +99,8 @@ if(COLUMBA_TESTS)
         target_sources(test_library_${noun} PRIVATE ${CMAKE_SOURCE_DIR}/tests/unit/support/leftovers.c
             ${CMAKE_SOURCE_DIR}/tests/unit/client/support/library_leftovers.c)
     endforeach()
-    target_sources(test_http PRIVATE runtime/http.c ${CMAKE_SOURCE_DIR}/tests/unit/support/leftovers.c)
+    target_sources(test_http PRIVATE platform/native/curl.c
+        ${CMAKE_SOURCE_DIR}/tests/unit/support/leftovers.c)
 endif()
 if(TARGET columba_shell)
     columba_unit_test(library_sealed LIBS libcolumba columba_shell LABELS threads

@@ -1,5 +1,3 @@
-#include <sys/epoll.h>
-
 #include "client/runtime/library.h"
 
 void alarm_init(struct alarm *alarm, void (*ring)(struct alarm *alarm))
@@ -17,11 +15,10 @@ void alarm_set(struct columba_client *client, struct alarm *alarm, uint64_t afte
     library_wake(client);
 }
 
-bool alarm_watch(struct columba_client *client, struct alarm *alarm, int fd)
+bool alarm_watch(struct columba_client *client, struct alarm *alarm, const struct poller *inner)
 {
-    struct epoll_event event = {.events = EPOLLIN, .data.ptr = &client->alarms};
     alarm->is_watching = true;
-    return epoll_ctl(client->epoll_fd, EPOLL_CTL_ADD, fd, &event) == 0;
+    return poller_nest(&client->poller, inner, &client->alarms);
 }
 
 void alarms_hasten(struct columba_client *client)

@@ -1,3 +1,4 @@
+#include <sodium.h>
 #include <stdarg.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -151,7 +152,7 @@ void columba_future_destroy(struct columba_future *future)
     }
     struct columba_client *client = future->client;
     if (future->secret != NULL) {
-        explicit_bzero(future->secret, strlen(future->secret));
+        sodium_memzero(future->secret, strlen(future->secret));
     }
     session_leave(future);
     list_remove(&future->done_link);

@@ -1,5 +1,5 @@
 /*
- * Requests to one HTTP server, one at a time, by libcurl within the client's dispatches.
+ * Requests to one HTTP server, one at a time, by the host within the client's dispatches.
  *
  * The server is not believed: it gets no more room than was given, redirects nobody, and is given
  * up when it stalls. libcurl is loaded when it is first needed, so that programs without HTTP
@@ -11,6 +11,7 @@
 #include "client/runtime/library.h"
 
 #define HTTP_URL_MAX_BYTES 2048u
+#define HTTP_AUTHORIZATION_MAX_BYTES 8192u
 
 enum http_method { HTTP_HEAD, HTTP_GET, HTTP_PUT };
 
@@ -29,5 +30,10 @@ void http_destroy(struct http *http);
  */
 void http_ask(struct http *http, enum http_method method, const char *name, uint8_t *body,
               size_t body_bytes, http_done done);
+
+/* http_rules.c, for hosts. NULL: the endpoint is valid. */
+const char *http_endpoint_problem(const struct columba_endpoint *server);
+void http_status_judge(enum http_method method, long status, const char *url,
+                       struct columba_error_info *out_error);
 
 #endif

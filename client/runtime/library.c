@@ -3,19 +3,10 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
-#include <sys/epoll.h>
-#include <sys/eventfd.h>
-#include <sys/mman.h>
-#include <sys/timerfd.h>
-#include <time.h>
-#include <unistd.h>
 
 #include "base/assert.h"
 #include "client/runtime/library.h"
 #include "client/runtime/resolver.h"
-
-/* More than a turn of a client with some tens of nodes has; the rest comes in the next one. */
-#define EVENTS_PER_TURN 64
 
 /* --- create and destroy ---------------------------------------------------------------------- */
 
@@ -56,7 +47,7 @@ static enum columba_error identity_take(struct columba_client *client,
                                         const struct columba_options *options, char *out_problem)
 {
     struct identity found;
-    const char *path = secure_getenv("COLUMBA_IDENTITY");
+    const char *path = process_variable("COLUMBA_IDENTITY");
     enum columba_error error = COLUMBA_OK;
     if (options->identity != NULL) {
         found = *options->identity;
@@ -82,22 +73,6 @@ static enum columba_error identity_take(struct columba_client *client,
     return client->identity == NULL ? ERR_NO_MEMORY : COLUMBA_OK;
 }
 
-static bool watch(const struct columba_client *client, int fd, uint32_t how, void *mark)
-{
-    struct epoll_event event = {.events = how, .data.ptr = mark};
-    return fd >= 0 && epoll_ctl(client->epoll_fd, EPOLL_CTL_ADD, fd, &event) == 0;
-}
-
-static bool descriptors_open(struct columba_client *client)
-{
-    client->epoll_fd = epoll_create1(EPOLL_CLOEXEC);
-    client->timer_fd = timerfd_create(CLOCK_BOOTTIME, TFD_NONBLOCK | TFD_CLOEXEC);
-    client->wake_fd = eventfd(0, EFD_NONBLOCK | EFD_CLOEXEC);
-    /* The wake-up is edge-triggered: it never has to be read. */
-    return client->epoll_fd >= 0 && watch(client, client->timer_fd, EPOLLIN, &client->timer_fd) &&
-           watch(client, client->wake_fd, EPOLLIN | EPOLLET, &client->wake_fd);
-}
-
 bool library_is_own(const struct columba_client *client)
 {
     return client != NULL && *client->owner != 0;
@@ -113,14 +88,8 @@ const char *library_refusal(const struct columba_client *client)
 
 static bool owner_make(struct columba_client *client)
 {
-    size_t size = (size_t)sysconf(_SC_PAGESIZE);
-    void *page = mmap(NULL, size, PROT_READ | PROT_WRITE, MAP_PRIVATE | MAP_ANONYMOUS, -1, 0);
-    if (page == MAP_FAILED) {
-        return false;
-    }
-    client->owner = page;
-    *client->owner = 1;
-    return madvise(page, size, MADV_WIPEONFORK) == 0;
+    client->owner = process_mark_create();
+    return client->owner != NULL;
 }
 
 void library_log(const struct columba_client *client, enum columba_log_level level,
@@ -145,13 +114,12 @@ static void client_init(struct columba_client *client, const struct columba_opti
                                       .timeout_ms = options->timeout_ms,
                                       .log = options->log,
                                       .log_user = options->log_user,
-                                      .epoll_fd = -1,
-                                      .timer_fd = -1,
-                                      .wake_fd = -1,
+                                      .poller = POLLER_CLOSED,
                                       .armed_ms = UINT64_MAX};
     list_init(&client->dirty);
     list_init(&client->dead);
     list_init(&client->connecting);
+    list_init(&client->held_files);
     list_init(&client->guards);
     list_init(&client->alarms);
     resolver_init(&client->resolver);
@@ -185,7 +153,7 @@ struct columba_client *columba_client_create(const struct columba_options *optio
         error_fill(error, ERR_INTERNAL, "cannot initialise libsodium");
     } else if ((wrong = identity_take(client, options, problem)) != COLUMBA_OK) {
         error_fill(error, wrong, "%s", problem);
-    } else if (!descriptors_open(client)) {
+    } else if (!poller_open(&client->poller)) {
         error_fill(error, ERR_IO, "cannot create file descriptors: %s", strerror(errno));
     } else if (!owner_make(client) || !key_copy(client, options) || !core_make(client, options)) {
         error_fill(error, ERR_NO_MEMORY, "%s", error_text(ERR_NO_MEMORY));
@@ -231,13 +199,6 @@ static void futures_release(struct columba_client *client, struct list *due)
 
 static void callbacks_run_all(struct list *due);
 
-static void descriptor_close(int fd)
-{
-    if (fd >= 0) {
-        close(fd);
-    }
-}
-
 void columba_client_drop_callbacks(struct columba_client *client)
 {
     if (!library_is_own(client)) {
@@ -282,12 +243,8 @@ void library_release(struct columba_client *client)
     arena_clear(&client->decoding);
     name_cache_destroy(client);
     free(client->node_events);
-    descriptor_close(client->epoll_fd);
-    descriptor_close(client->timer_fd);
-    descriptor_close(client->wake_fd);
-    if (client->owner != NULL) {
-        munmap(client->owner, (size_t)sysconf(_SC_PAGESIZE));
-    }
+    poller_close(&client->poller);
+    process_mark_destroy(client->owner);
     free(client);
     if (is_own) {
         callbacks_run_all(&due);
@@ -319,18 +276,8 @@ static void timer_arm(struct columba_client *client)
     if (due_ms >= client->armed_ms) {
         return;
     }
-    struct itimerspec when = {.it_value = {.tv_sec = (time_t)(due_ms / 1000),
-                                           .tv_nsec = (long)(due_ms % 1000) * 1000000 + 1}};
-    timerfd_settime(client->timer_fd, TFD_TIMER_ABSTIME, &when, NULL);
+    poller_set_timer(&client->poller, due_ms);
     client->armed_ms = due_ms;
-}
-
-static void timer_fired(struct columba_client *client)
-{
-    uint64_t times;
-    ssize_t got = read(client->timer_fd, &times, sizeof(times));
-    (void)got; /* nothing to read is as good */
-    client->armed_ms = UINT64_MAX;
 }
 
 void library_wake(struct columba_client *client)
@@ -340,9 +287,7 @@ void library_wake(struct columba_client *client)
     }
     timer_arm(client);
     if (!client->is_woken) {
-        uint64_t one = 1;
-        ssize_t written = write(client->wake_fd, &one, sizeof(one));
-        (void)written; /* it only fails where it would be readable anyway */
+        poller_wake(&client->poller);
         client->is_woken = true;
     }
 }
@@ -430,28 +375,26 @@ void library_effects(struct columba_client *client)
 
 int columba_fd(const struct columba_client *client)
 {
-    return client != NULL ? client->epoll_fd : -1;
+    return client != NULL ? client->poller.fd : -1;
 }
 
 void columba_wake(struct columba_client *client)
 {
-    uint64_t one = 1;
     if (library_is_own(client)) {
-        ssize_t written = write(client->wake_fd, &one, sizeof(one));
-        (void)written; /* it only fails where it would be readable anyway */
+        poller_wake(&client->poller);
     }
 }
 
-static void events_handle(struct columba_client *client, const struct epoll_event *events,
+static void events_handle(struct columba_client *client, const struct poller_event *events,
                           int count)
 {
     for (int i = 0; i < count; i++) {
-        void *mark = events[i].data.ptr;
-        if (mark == &client->timer_fd) {
-            timer_fired(client);
+        void *mark = events[i].mark;
+        if (mark == &client->poller) {
+            client->armed_ms = UINT64_MAX;
         } else if (mark == &client->alarms) {
             alarms_hasten(client);
-        } else if (mark != &client->wake_fd && mark != &client->resolver) {
+        } else if (mark != &client->resolver) {
             socket_ready(client, mark, events[i].events);
         }
     }
@@ -496,7 +439,7 @@ static void turn_end(struct columba_client *client)
 
 int columba_dispatch(struct columba_client *client, int timeout_ms)
 {
-    struct epoll_event events[EVENTS_PER_TURN];
+    struct poller_event events[POLLER_EVENTS_MAX];
     if (!library_is_own(client)) {
         return -1;
     }
@@ -508,7 +451,7 @@ int columba_dispatch(struct columba_client *client, int timeout_ms)
     library_now(client);
     sockets_flush(client);
     timer_arm(client);
-    int count = epoll_wait(client->epoll_fd, events, EVENTS_PER_TURN, timeout_ms);
+    int count = poller_wait(&client->poller, events, timeout_ms);
     client->is_woken = false;
     uint64_t now_ms = library_now(client);
     events_handle(client, events, count);

@@ -6,10 +6,10 @@
  *   library.c      the client: effects of the core carried out, dispatch, events
  *   socket.c       connections: addresses, bytes in and out
  *   socket_buffer.c, socket_channel.c   what socket.c works with: bytes on their way, and sealed
- * ones resolver.c     addresses of names future.c       futures call.c         what all calls have
- * in common call_envelope.c   what a message says beside its text call_*.c       the calls, one
- * group each name_cache.c   names of conversations, by id alarm.c        what the library does of
- * its own accord at a time store/         the device's store (columba_store.h), on top of all of
+ * ones host.h         what the system does future.c       futures call.c         what all calls
+ * have in common call_envelope.c   what a message says beside its text call_*.c       the calls,
+ * one group each name_cache.c   names of conversations, by id alarm.c        what the library does
+ * of its own accord at a time store/         the device's store (columba_store.h), on top of all of
  * these public.c       ids, names of errors and levels
  *
  * The core (client/core) decides; here its effects become system calls and its completions become
@@ -18,7 +18,6 @@
 #ifndef COLUMBA_CLIENT_LIBRARY_H
 #define COLUMBA_CLIENT_LIBRARY_H
 
-#include <poll.h>
 #include <stdbool.h>
 #include <stdint.h>
 
@@ -31,6 +30,7 @@
 #include "client/include/columba_secure.h"
 #include "client/include/columba_store.h"
 #include "client/runtime/arguments.h"
+#include "client/runtime/host.h"
 #include "proto/codec.h"
 #include "proto/delegation.h"
 #include "trust/enrolment.h"
@@ -173,7 +173,10 @@ struct columba_future {
 struct resolver {
     struct ares_channeldata *channel; /* NULL: no name was asked for yet */
     struct list lookups;
-    struct pollfd sockets[RESOLVER_SOCKETS_MAX]; /* those that c-ares waits for */
+    struct resolver_socket {
+        int fd;
+        short events;
+    } sockets[RESOLVER_SOCKETS_MAX]; /* those that c-ares waits for */
     uint32_t socket_count;
     bool is_stale;
 };
@@ -190,7 +193,7 @@ struct alarm {
 
 struct columba_client {
     struct client *core;
-    uint8_t *owner; /* a page that the kernel wipes in a child of fork: 1 in its own process */
+    uint8_t *owner; /* process_mark_create: 1 in its own process */
     columba_log_callback log;
     void *log_user;
     struct seal_key *key;
@@ -201,14 +204,14 @@ struct columba_client {
     uint32_t timeout_ms;
     char first_contact[CLIENT_HOST_MAX_BYTES + 10];
 
-    int epoll_fd;
-    int timer_fd;
-    int wake_fd;
+    struct poller poller;
     uint64_t armed_ms; /* when the timer fires; UINT64_MAX: it does not */
     bool is_woken;
     bool is_dispatching;
     uint32_t done_count; /* futures, since the dispatch began */
     uint32_t dependents; /* open stores and key files: the last of all to be closed frees it */
+
+    struct list held_files; /* struct held_file */
 
     struct list guards;    /* struct text_guard */
     struct list alarms;    /* that are set */
@@ -274,11 +277,6 @@ void library_effects(struct columba_client *client);
 void library_wake(struct columba_client *client);
 /* Drops a reference, the application's or a dependent's. The last one frees the client. */
 void library_release(struct columba_client *client);
-
-/* clocks.c */
-uint64_t library_wall_ms(void);
-/* It goes on while the machine sleeps, as the nodes' time does. */
-uint64_t library_monotonic_ms(void);
 
 /* socket.c */
 void socket_open(struct columba_client *client, uint32_t number, struct slice host, uint16_t port);
@@ -533,10 +531,10 @@ bool secure_own_row(struct columba_secure *secure, const struct id *conversation
 /* alarm.c */
 void alarm_init(struct alarm *alarm, void (*ring)(struct alarm *alarm));
 void alarm_set(struct columba_client *client, struct alarm *alarm, uint64_t after_ms);
-/* While it is set it also rings as soon as `fd` is readable, or that of another one that watches;
- * until `fd` is closed. False: errno. */
-bool alarm_watch(struct columba_client *client, struct alarm *alarm, int fd);
-/* Such a descriptor is readable. */
+/* While it is set it also rings as soon as a descriptor of `inner` is ready, or one of another
+ * alarm that watches; until `inner` is closed. False: errno. */
+bool alarm_watch(struct columba_client *client, struct alarm *alarm, const struct poller *inner);
+/* Such a descriptor is ready. */
 void alarms_hasten(struct columba_client *client);
 void alarm_clear(struct alarm *alarm);
 uint64_t alarms_due_ms(const struct columba_client *client); /* UINT64_MAX: none is set */

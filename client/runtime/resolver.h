@@ -1,13 +1,13 @@
 /*
- * Names of hosts become addresses here, by c-ares: /etc/hosts and DNS, on the client's own
- * descriptor and within its dispatches, so that a name server that does not answer delays nothing
- * but the connection that waits for it. (Other sources of the C library, such as mDNS, are not
- * asked: they block.)
+ * Names of hosts become addresses here, and a name server that does not answer delays nothing but
+ * the connection that waits for it. Linux uses c-ares: /etc/hosts and DNS, on the client's own
+ * descriptor and within its dispatches. (Other sources of the C library, such as mDNS, are not
+ * asked: they block.) Other systems ask their own resolver in a thread.
  *
  *     resolver_ask  ->  once, perhaps before it returns:
  *                       socket_found(addresses) or socket_not_found(why), unless resolver_forget
  *
- * The name servers are read from /etc/resolv.conf when the first name is asked for, and again after
+ * c-ares reads name servers from /etc/resolv.conf when the first name is asked for, and again after
  * a look-up that failed.
  */
 #ifndef COLUMBA_CLIENT_RESOLVER_H

@@ -1,15 +1,9 @@
 #include "client/runtime/socket.h"
 
 #include <errno.h>
-#include <netdb.h>
-#include <netinet/in.h>
-#include <netinet/tcp.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
-#include <sys/epoll.h>
-#include <sys/socket.h>
-#include <unistd.h>
 
 #include "base/assert.h"
 #include "client/runtime/resolver.h"
@@ -32,42 +26,6 @@ static bool sockets_have_room(struct columba_client *client, uint32_t number)
     client->sockets = sockets;
     client->socket_count = count;
     return true;
-}
-
-/* An address as it is written. False: it is a name. */
-static bool address_literal(const char *host, uint16_t port, struct addresses *out_addresses)
-{
-    char service[8];
-    struct addrinfo hints = {.ai_socktype = SOCK_STREAM, .ai_flags = AI_NUMERICHOST};
-    struct addrinfo *found = NULL;
-    snprintf(service, sizeof(service), "%u", port);
-    if (getaddrinfo(host, service, &hints, &found) != 0) {
-        return false;
-    }
-    *out_addresses = (struct addresses){.count = 1};
-    out_addresses->at[0].size = found->ai_addrlen;
-    memcpy(&out_addresses->at[0].bytes, found->ai_addr, found->ai_addrlen);
-    freeaddrinfo(found);
-    return true;
-}
-
-static int descriptor_open(const struct address *address)
-{
-    int on = 1;
-    int fd = socket(address->bytes.ss_family, SOCK_STREAM | SOCK_NONBLOCK | SOCK_CLOEXEC, 0);
-    if (fd < 0) {
-        return -1;
-    }
-    setsockopt(fd, IPPROTO_TCP, TCP_NODELAY, &on, sizeof(on));
-    setsockopt(fd, SOL_SOCKET, SO_KEEPALIVE, &on, sizeof(on));
-    if (connect(fd, (const struct sockaddr *)&address->bytes, address->size) != 0 &&
-        errno != EINPROGRESS) {
-        int failed = errno;
-        close(fd);
-        errno = failed;
-        return -1;
-    }
-    return fd;
 }
 
 static struct socket *socket_at(const struct columba_client *client, uint32_t number)
@@ -98,10 +56,9 @@ static struct socket *socket_create(struct columba_client *client, uint32_t numb
 
 static bool descriptor_watch(struct columba_client *client, struct socket *socket, int fd)
 {
-    struct epoll_event event = {.events = EPOLLIN | EPOLLOUT, .data.ptr = socket};
-    if (epoll_ctl(client->epoll_fd, EPOLL_CTL_ADD, fd, &event) != 0) {
+    if (!poller_add(&client->poller, fd, POLLER_READ | POLLER_WRITE, socket)) {
         int failed = errno;
-        close(fd);
+        tcp_close(&client->poller, fd);
         errno = failed;
         return false;
     }
@@ -118,7 +75,7 @@ static bool address_try_next(struct columba_client *client, struct socket *socke
     COLUMBA_ASSERT(socket->fd < 0 && socket->is_connecting);
     list_remove(&socket->connecting);
     while (addresses->next < addresses->count) {
-        int fd = descriptor_open(&addresses->at[addresses->next++]);
+        int fd = tcp_open(&addresses->at[addresses->next++]);
         if (fd < 0 || !descriptor_watch(client, socket, fd)) {
             continue;
         }
@@ -131,10 +88,15 @@ static bool address_try_next(struct columba_client *client, struct socket *socke
     return false;
 }
 
-static void descriptor_give_up(struct socket *socket)
+static void descriptor_give_up(struct columba_client *client, struct socket *socket)
 {
     if (socket->fd >= 0) {
-        close(socket->fd); /* which also takes it out of epoll */
+        /* A child of fork shares both. Its copy would keep a closed socket in the poller, and its
+         * own closing must leave the poller alone. */
+        if (library_is_own(client)) {
+            poller_remove(&client->poller, socket->fd);
+        }
+        tcp_close(&client->poller, socket->fd);
         socket->fd = -1;
     }
 }
@@ -168,13 +130,13 @@ void socket_not_found(struct columba_client *client, uint32_t number, const char
 void socket_open(struct columba_client *client, uint32_t number, struct slice host, uint16_t port)
 {
     char name[CLIENT_HOST_MAX_BYTES + 1];
-    struct addresses literal;
+    struct addresses literal = {.count = 1};
     COLUMBA_ASSERT(host.size < sizeof(name));
     memcpy(name, host.data, host.size);
     name[host.size] = '\0';
     if (socket_create(client, number, name, port) == NULL) {
         client_closed(client->core, number, ERR_NO_MEMORY, error_text(ERR_NO_MEMORY));
-    } else if (address_literal(name, port, &literal)) {
+    } else if (tcp_address_parse(name, port, &literal.at[0])) {
         socket_found(client, number, &literal);
     } else {
         resolver_ask(client, number, name, port);
@@ -189,7 +151,7 @@ void sockets_tick(struct columba_client *client, uint64_t now_ms)
         if (now_ms < socket->step_ms) {
             continue;
         }
-        descriptor_give_up(socket);
+        descriptor_give_up(client, socket);
         if (!address_try_next(client, socket)) {
             socket_fail(client, socket, ERR_NO_NODE, strerror(errno));
         }
@@ -227,7 +189,7 @@ void socket_close(struct columba_client *client, uint32_t number)
     }
     client->sockets[number] = NULL;
     resolver_forget(client, number);
-    descriptor_give_up(socket);
+    descriptor_give_up(client, socket);
     list_remove(&socket->connecting);
     list_remove(&socket->dirty);
     list_append(&client->dead, &socket->dirty);
@@ -295,9 +257,8 @@ static void socket_watch(struct columba_client *client, struct socket *socket, b
     if (socket->wants_write == wants_write) {
         return;
     }
-    struct epoll_event event = {.events = EPOLLIN | (wants_write ? EPOLLOUT : 0u),
-                                .data.ptr = socket};
-    epoll_ctl(client->epoll_fd, EPOLL_CTL_MOD, socket->fd, &event);
+    poller_change(&client->poller, socket->fd, POLLER_READ | (wants_write ? POLLER_WRITE : 0u),
+                  socket);
     socket->wants_write = wants_write;
 }
 
@@ -312,8 +273,7 @@ static void socket_flush(struct columba_client *client, struct socket *socket)
         return;
     }
     while (out->begin < out->end) {
-        ssize_t sent =
-            send(socket->fd, out->data + out->begin, out->end - out->begin, MSG_NOSIGNAL);
+        ssize_t sent = tcp_send(socket->fd, out->data + out->begin, out->end - out->begin);
         if (sent >= 0) {
             socket_buffer_take(out, (size_t)sent);
         } else if (errno == EAGAIN || errno == EWOULDBLOCK) {
@@ -428,7 +388,7 @@ static void socket_read(struct columba_client *client, struct socket *socket)
             return;
         }
         size_t room = in->capacity - in->end;
-        ssize_t got = recv(socket->fd, in->data + in->end, room, 0);
+        ssize_t got = tcp_receive(socket->fd, in->data + in->end, room);
         if (got < 0 && (errno == EAGAIN || errno == EWOULDBLOCK || errno == EINTR)) {
             return;
         }
@@ -472,11 +432,9 @@ static bool socket_greet(struct columba_client *client, struct socket *socket)
 /* False: it could not be connected; it tries another address, or is gone. */
 static bool socket_connected(struct columba_client *client, struct socket *socket)
 {
-    int failed = 0;
-    socklen_t size = sizeof(failed);
-    getsockopt(socket->fd, SOL_SOCKET, SO_ERROR, &failed, &size);
+    int failed = tcp_connect_error(socket->fd);
     if (failed != 0) {
-        descriptor_give_up(socket);
+        descriptor_give_up(client, socket);
         errno = failed;
         if (!address_try_next(client, socket)) {
             socket_fail(client, socket, ERR_NO_NODE, strerror(errno));
@@ -500,11 +458,11 @@ void socket_ready(struct columba_client *client, struct socket *socket, uint32_t
         if (!socket_connected(client, socket)) {
             return;
         }
-    } else if ((events & EPOLLOUT) != 0) {
+    } else if ((events & POLLER_WRITE) != 0) {
         list_remove(&socket->dirty);
         socket_flush(client, socket);
     }
-    if (socket->fd >= 0 && (events & (EPOLLIN | EPOLLHUP | EPOLLERR)) != 0) {
+    if (socket->fd >= 0 && (events & POLLER_READ) != 0) {
         socket_read(client, socket);
     }
 }

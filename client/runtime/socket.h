@@ -11,8 +11,6 @@
 #ifndef COLUMBA_CLIENT_SOCKET_H
 #define COLUMBA_CLIENT_SOCKET_H
 
-#include <sys/socket.h>
-
 #include "client/runtime/library.h"
 #include "client/runtime/socket_buffer.h"
 #include "trust/channel.h"
@@ -27,8 +25,8 @@
 #define ADDRESS_STEP_MS 900u
 
 struct address {
-    struct sockaddr_storage bytes;
-    socklen_t size;
+    uint64_t bytes[16]; /* a struct sockaddr_storage */
+    uint32_t size;
 };
 
 struct addresses {

@@ -140,7 +140,7 @@ static void timer_is_due_at(uint64_t due_ms)
 {
     struct itimerspec left;
     const uint64_t before_ms = library_monotonic_ms();
-    assert_int_equal(timerfd_gettime(client->timer_fd, &left), 0);
+    assert_int_equal(timerfd_gettime(client->poller.timer_fd, &left), 0);
     assert_in_range(due_ms -
                         (uint64_t)(left.it_value.tv_sec * 1000 + left.it_value.tv_nsec / 1000000),
                     before_ms, library_monotonic_ms() + 1);
@@ -159,8 +159,8 @@ static void the_timer_is_set_to_the_millisecond_of_what_is_next_and_rests_after_
     }
     for (unsigned i = 0; i < 3; i++) {
         alarm_set(client, &alarms[i], 0);
-        assert_int_equal(poll(&(struct pollfd){.fd = client->timer_fd, .events = POLLIN}, 1, 60000),
-                         1);
+        assert_int_equal(
+            poll(&(struct pollfd){.fd = client->poller.timer_fd, .events = POLLIN}, 1, 60000), 1);
         columba_dispatch(client, 0);
         assert_true(rings == i + 1 &&
                     poll(&(struct pollfd){.fd = columba_fd(client), .events = POLLIN}, 1, 0) == 0);

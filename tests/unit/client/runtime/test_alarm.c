@@ -86,10 +86,10 @@ static void only_who_watches_a_descriptor_is_hastened(void **state)
 {
     (void)state;
     const int watched = epoll_create1(0);
-    client.epoll_fd = epoll_create1(0);
+    client.poller.fd = epoll_create1(0);
     second.is_watching = true;
     alarm_init(&second, ring);
-    assert_true(alarm_watch(&client, &third, watched));
+    assert_true(alarm_watch(&client, &third, &(struct poller){.fd = watched}));
     woken = 0;
     alarm_set(&client, &second, 10);
     alarm_set(&client, &third, 20);
@@ -99,7 +99,7 @@ static void only_who_watches_a_descriptor_is_hastened(void **state)
     assert_int_equal(rung, 1);
     assert_int_equal(alarms_due_ms(&client), 1010);
     close(watched);
-    close(client.epoll_fd);
+    close(client.poller.fd);
 }
 
 int main(void)

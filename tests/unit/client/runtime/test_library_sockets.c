@@ -324,10 +324,11 @@ static void a_connection_sends_at_once_and_notices_a_peer_that_is_gone(void **st
     assert_true(is_prompt && is_kept);
 
     /* No program that is started gets it, and no signal ends this one. */
-    const int own[] = {client->sockets[0]->fd, client->epoll_fd, client->timer_fd, client->wake_fd};
+    const int own[] = {client->sockets[0]->fd, client->poller.fd, client->poller.timer_fd,
+                       client->poller.wake_fd};
     for (size_t i = 0; i < sizeof(own) / sizeof(own[0]); i++) {
         assert_int_equal(fcntl(own[i], F_GETFD), FD_CLOEXEC);
-        assert_true(own[i] == client->epoll_fd || (fcntl(own[i], F_GETFL) & O_NONBLOCK) != 0);
+        assert_true(own[i] == client->poller.fd || (fcntl(own[i], F_GETFL) & O_NONBLOCK) != 0);
     }
     signal(SIGPIPE, SIG_DFL);
     shutdown(own[0], SHUT_WR);

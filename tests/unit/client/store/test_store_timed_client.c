@@ -141,10 +141,10 @@ static void a_descriptor_hastens_the_alarms_that_watch_and_no_others(void **stat
         alarm_init(&alarms[i], alarm_note);
         alarm_set(client, &alarms[i], 40 - 10 * i);
     }
-    assert_true(alarm_watch(client, &alarms[0], world.held[0]) &&
-                alarm_watch(client, &alarms[2], world.held[1]));
+    assert_true(alarm_watch(client, &alarms[0], &(struct poller){.fd = world.held[0]}) &&
+                alarm_watch(client, &alarms[2], &(struct poller){.fd = world.held[1]}));
     ground.descriptors_left = 1;
-    assert_false(alarm_watch(client, &alarms[0], world.held[0]));
+    assert_false(alarm_watch(client, &alarms[0], &(struct poller){.fd = world.held[0]}));
     assert_int_equal(write(world.held[0], "x", 1), 1);
     columba_dispatch(client, 0);
     assert_int_equal(rung, 13);

@@ -61,15 +61,15 @@ static void sockets_watch(void *data, ares_socket_t fd, int readable, int writab
     }
     const bool is_known = at < resolver->socket_count;
     if (!readable && !writable) {
-        epoll_ctl(client->epoll_fd, EPOLL_CTL_DEL, fd, NULL);
+        epoll_ctl(client->poller.fd, EPOLL_CTL_DEL, fd, NULL);
         if (is_known) {
             resolver->sockets[at] = resolver->sockets[--resolver->socket_count];
         }
     } else if (at < RESOLVER_SOCKETS_MAX) { /* else its queries time out */
-        resolver->sockets[at] = (struct pollfd){
+        resolver->sockets[at] = (struct resolver_socket){
             .fd = fd, .events = (short)((readable ? POLLIN : 0) | (writable ? POLLOUT : 0))};
         resolver->socket_count += !is_known;
-        epoll_ctl(client->epoll_fd, is_known ? EPOLL_CTL_MOD : EPOLL_CTL_ADD, fd, &event);
+        epoll_ctl(client->poller.fd, is_known ? EPOLL_CTL_MOD : EPOLL_CTL_ADD, fd, &event);
     }
 }
 
@@ -167,7 +167,10 @@ void resolver_turn(struct columba_client *client)
         return;
     }
     /* A copy, because c-ares opens and closes sockets while it handles one. */
-    memcpy(ready, client->resolver.sockets, sizeof(ready));
+    for (nfds_t at = 0; at < count; at++) {
+        const struct resolver_socket *watched = &client->resolver.sockets[at];
+        ready[at] = (struct pollfd){.fd = watched->fd, .events = watched->events};
+    }
     if (poll(ready, count, 0) < 0) {
         count = 0;
     }

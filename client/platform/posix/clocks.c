@@ -2,7 +2,11 @@
  */
 #include <time.h>
 
-#include "client/runtime/library.h"
+#include "client/runtime/host.h"
+
+#ifdef __APPLE__
+#define CLOCK_BOOTTIME CLOCK_MONOTONIC_RAW /* which counts sleep there: clock_gettime(3) */
+#endif
 
 static uint64_t clock_ms(clockid_t which)
 {

@@ -1,16 +1,12 @@
 #include "client/runtime/http.h"
 
-#define CURL_DISABLE_TYPECHECK /* its macros stand in the way of pointers to its functions */
-#include <curl/curl.h>
-#include <dlfcn.h>
 #include <errno.h>
 #include <sodium.h>
 #include <stdio.h>
 #include <stdlib.h>
-#include <sys/epoll.h>
-#include <unistd.h>
 
-#define AUTHORIZATION_MAX_BYTES 8192u
+#include "client/platform/native/curl.h"
+
 #define NAME_ROOM_BYTES 64u
 /* Slower than this for the time of a call is stalled. */
 #define SLOWEST_BYTES_PER_S 1000L
@@ -18,39 +14,16 @@
 #define CHATTER_MAX_BYTES (64u * KIB)
 /* Where libcurl names no time at which it wants a turn. */
 #define TURN_MS 1000L
-/* One request has a resolver's and a socket for each family of addresses. */
-#define SOCKETS_MAX 4
-
-#define CURL_FUNCTIONS(X)                                                                          \
-    X(easy_init)                                                                                   \
-    X(easy_cleanup)                                                                                \
-    X(easy_setopt)                                                                                 \
-    X(easy_getinfo)                                                                                \
-    X(easy_strerror)                                                                               \
-    X(multi_init)                                                                                  \
-    X(multi_cleanup)                                                                               \
-    X(multi_setopt)                                                                                \
-    X(multi_add_handle)                                                                            \
-    X(multi_remove_handle)                                                                         \
-    X(multi_socket_action)                                                                         \
-    X(multi_timeout)                                                                               \
-    X(multi_info_read)
-
-struct curl {
-#define X(name) __typeof__(curl_##name) *name;
-    CURL_FUNCTIONS(X)
-#undef X
-};
 
 struct http {
     struct columba_client *client;
     struct curl curl;
     CURLM *multi;
     CURL *easy;
-    int sockets; /* an epoll of libcurl's, within the client's */
+    struct poller sockets; /* libcurl's, within the client's */
     struct alarm turn;
     struct curl_slist headers[3];
-    char lines[3][AUTHORIZATION_MAX_BYTES + sizeof("Authorization: ")];
+    char lines[3][HTTP_AUTHORIZATION_MAX_BYTES + sizeof("Authorization: ")];
     char url[HTTP_URL_MAX_BYTES + NAME_ROOM_BYTES];
     size_t name_at;
     void *user;
@@ -66,37 +39,12 @@ struct http {
 
 /* ---- libcurl ---- */
 
-static bool function_find(void *library, const char *name, void *out_function)
-{
-    void *found = dlsym(library, name);
-    memcpy(out_function, &found, sizeof(found));
-    return found != NULL;
-}
-
-/* It stays loaded: a thread of its resolver may outlive the request. */
-static bool curl_load(struct curl *curl)
-{
-    void *library = dlopen("libcurl.so.4", RTLD_NOW);
-    library = library != NULL ? library : dlopen("libcurl-gnutls.so.4", RTLD_NOW);
-    bool is_loaded = library != NULL;
-#define X(name) is_loaded = is_loaded && function_find(library, "curl_" #name, &curl->name);
-    CURL_FUNCTIONS(X)
-#undef X
-    return is_loaded;
-}
-
 static int socket_watch(CURL *easy, curl_socket_t fd, int what, void *user, void *of_socket)
 {
-    const struct http *http = user;
-    struct epoll_event event = {.events = (what & CURL_POLL_IN ? EPOLLIN : 0u) |
-                                          (what & CURL_POLL_OUT ? EPOLLOUT : 0u),
-                                .data.fd = fd};
+    struct http *http = user;
     (void)easy;
     (void)of_socket;
-    epoll_ctl(http->sockets, EPOLL_CTL_DEL, fd, NULL);
-    if (what != CURL_POLL_REMOVE) {
-        epoll_ctl(http->sockets, EPOLL_CTL_ADD, fd, &event); /* else the request stalls, and ends */
-    }
+    curl_socket_watch(&http->sockets, fd, what);
     return 0;
 }
 
@@ -124,35 +72,12 @@ static size_t body_take(char *bytes, size_t one, size_t size, void *user)
 
 /* ---- a request ---- */
 
-static void status_judge(const struct http *http, struct columba_error_info *out_error)
-{
-    long status = status_of(http);
-    enum columba_error code = ERR_BAD_ANSWER;
-    const char *text = "the endpoint must answer PUT, HEAD and GET without redirects";
-    if (status == 200 || (http->method == HTTP_PUT && (status == 201 || status == 204))) {
-        code = COLUMBA_OK;
-    } else if (status == 404 || status == 410) {
-        code = ERR_NOT_FOUND;
-        text = "the file is not at this endpoint";
-    } else if (status == 401 || status == 403) {
-        code = ERR_FORBIDDEN;
-        text = "the endpoint rejected the authorization";
-    } else if (status == 413) {
-        code = ERR_TOO_LARGE;
-        text = "the server must accept bodies of 1 MiB";
-    } else if (status == 429 || status >= 500) {
-        code = ERR_UNAVAILABLE;
-        text = "try again later";
-    }
-    error_fill(out_error, code, "HTTP %ld for %.160s: %s", status, http->url, text);
-}
-
 static void request_end(struct http *http, CURLcode result)
 {
     struct columba_error_info error;
     curl_off_t said = 0;
     if (result == CURLE_OK) {
-        status_judge(http, &error);
+        http_status_judge(http->method, status_of(http), http->url, &error);
     } else if (result == CURLE_WRITE_ERROR) {
         error_fill(&error, ERR_BAD_ANSWER, "%.160s: the response is too long", http->url);
     } else {
@@ -171,13 +96,9 @@ static void request_end(struct http *http, CURLcode result)
 static void turn_ring(struct alarm *alarm)
 {
     struct http *http = container_of(alarm, struct http, turn);
-    struct epoll_event ready[SOCKETS_MAX];
     long due_ms = -1;
-    int ignored, count = epoll_wait(http->sockets, ready, SOCKETS_MAX, 0);
-    for (int i = 0; i < count; i++) {
-        http->curl.multi_socket_action(http->multi, ready[i].data.fd, 0, &ignored);
-    }
-    http->curl.multi_socket_action(http->multi, CURL_SOCKET_TIMEOUT, 0, &ignored);
+    int ignored;
+    curl_sockets_serve(&http->curl, http->multi, &http->sockets);
     const CURLMsg *ended = http->curl.multi_info_read(http->multi, &ignored);
     if (ended != NULL || !http->is_begun) {
         request_end(http, ended != NULL ? ended->data.result : CURLE_OUT_OF_MEMORY);
@@ -207,27 +128,6 @@ void http_ask(struct http *http, enum http_method method, const char *name, uint
 }
 
 /* ---- create, destroy ---- */
-
-static const char *server_problem(const struct columba_endpoint *server)
-{
-    const char *url = server->url, *authorization = server->authorization;
-    size_t host_at = url == NULL                        ? 0
-                     : strncmp(url, "https://", 8) == 0 ? 8
-                     : strncmp(url, "http://", 7) == 0  ? 7
-                                                        : 0;
-    if (host_at == 0 || url[host_at] == '\0' || url[host_at] == '/') {
-        return "an endpoint URL must begin with https:// or http:// and a host";
-    }
-    if (strlen(url) > HTTP_URL_MAX_BYTES || strpbrk(url, "@?# \t\r\n") != NULL) {
-        return "an endpoint URL must be a host and a path of at most 2,048 bytes, with no "
-               "password, query or spaces";
-    }
-    if (authorization != NULL && (strlen(authorization) > AUTHORIZATION_MAX_BYTES ||
-                                  strpbrk(authorization, "\r\n") != NULL)) {
-        return "an endpoint's authorization must be one line of at most 8,192 bytes";
-    }
-    return NULL;
-}
 
 /* One without a value is not sent. */
 static void header_set(struct http *http, size_t index, const char *name, const char *value)
@@ -260,7 +160,7 @@ static bool handles_make(struct http *http, const struct columba_endpoint *serve
 struct http *http_create(struct columba_client *client, const struct columba_endpoint *server,
                          void *user, struct columba_error_info *out_error)
 {
-    const char *problem = server_problem(server);
+    const char *problem = http_endpoint_problem(server);
     struct http *http = problem == NULL ? calloc(1, sizeof(*http)) : NULL;
     if (http == NULL) {
         error_fill(out_error, problem != NULL ? ERR_INVALID : ERR_NO_MEMORY, "%s",
@@ -272,12 +172,12 @@ struct http *http_create(struct columba_client *client, const struct columba_end
     http->name_at = (size_t)snprintf(http->url, sizeof(http->url), "%s", server->url);
     http->name_at -= http->url[http->name_at - 1] == '/';
     alarm_init(&http->turn, turn_ring);
-    http->sockets = epoll_create1(EPOLL_CLOEXEC);
-    if (http->sockets < 0 || !alarm_watch(client, &http->turn, http->sockets)) {
+    http->sockets = POLLER_CLOSED;
+    if (!poller_open_inner(&http->sockets) || !alarm_watch(client, &http->turn, &http->sockets)) {
         error_fill(out_error, ERR_IO, "cannot create file descriptors: %s", strerror(errno));
     } else if (!curl_load(&http->curl) || !handles_make(http, server)) {
         error_fill(out_error, ERR_NOT_SUPPORTED,
-                   "endpoints need libcurl 7.87 or later (libcurl.so.4): install it");
+                   "endpoints need libcurl 7.87 or later (" CURL_FILE "): install it");
     } else {
         return http;
     }
@@ -297,9 +197,7 @@ void http_destroy(struct http *http)
         http->curl.easy_cleanup(http->easy);
         http->curl.multi_cleanup(http->multi);
     }
-    if (http->sockets >= 0) {
-        close(http->sockets);
-    }
+    poller_close(&http->sockets);
     sodium_memzero(http, sizeof(*http));
     free(http);
 }

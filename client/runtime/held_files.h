@@ -1,0 +1,25 @@
+/*
+ * The files that a client keeps locked: its stores and key files. iOS ends a suspended application
+ * that holds a lock in a shared container, so a suspended client gives them all up. Another process
+ * may then use them, and nothing that was read from them before is trusted afterwards.
+ */
+#ifndef COLUMBA_CLIENT_RUNTIME_HELD_FILES_H
+#define COLUMBA_CLIENT_RUNTIME_HELD_FILES_H
+
+#include "client/runtime/library.h"
+
+struct held_file {
+    struct list link; /* in client->held_files; a store comes after its key file */
+    bool is_released;
+    void (*release)(struct held_file *file);
+    /* False: it is still released. */
+    bool (*take)(struct held_file *file, struct columba_error_info *out_error);
+};
+
+/* Both do nothing the second time. Call them outside a dispatch, or from a callback of the
+ * application. */
+void held_files_release(struct columba_client *client);
+/* False: all are still released. IN_USE means that another process has one of them. */
+bool held_files_take(struct columba_client *client, struct columba_error_info *out_error);
+
+#endif
