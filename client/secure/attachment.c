@@ -1,12 +1,14 @@
 #include "client/secure/attachment.h"
 
 #include <inttypes.h>
+#include <stdarg.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
 #include "base/assert.h"
 #include "client/runtime/library.h"
+#include "client/runtime/path.h"
 
 #define SCHEME "columba-file:"
 
@@ -36,6 +38,9 @@ static const char *file_name_problem(const char *name)
 static const char *given_name_problem(const char *name)
 {
     const char *problem = file_name_problem(name);
+    if (problem == NULL && path_name_is_reserved(name)) {
+        return "this system does not allow it as a file name";
+    }
     return problem == NULL && (name[0] == '.' || name[0] == '-')
                ? "it would be a hidden file, or be mistaken for an option"
                : problem;
@@ -54,17 +59,34 @@ static bool is_plain(char sign)
            (sign >= '0' && sign <= '9') || sign == '-' || sign == '_' || sign == '.' || sign == '~';
 }
 
-static void put_text(FILE *out, const char *text)
+struct url {
+    char *text;
+    size_t size; /* over the limit: it did not fit */
+};
+
+__attribute__((format(printf, 2, 3))) static void put(struct url *out, const char *format, ...)
+{
+    if (out->size > COLUMBA_MEDIA_URL_MAX_BYTES) {
+        return;
+    }
+    va_list arguments;
+    va_start(arguments, format);
+    out->size += (size_t)vsnprintf(out->text + out->size,
+                                   COLUMBA_MEDIA_URL_MAX_BYTES + 1 - out->size, format, arguments);
+    va_end(arguments);
+}
+
+static void put_text(struct url *out, const char *text)
 {
     for (; *text != '\0'; text++) {
-        fprintf(out, is_plain(*text) ? "%c" : "%%%02X", (unsigned char)*text);
+        put(out, is_plain(*text) ? "%c" : "%%%02X", (unsigned char)*text);
     }
 }
 
-static void put_hex(FILE *out, const uint8_t *bytes, size_t size)
+static void put_hex(struct url *out, const uint8_t *bytes, size_t size)
 {
     for (size_t i = 0; i < size; i++) {
-        fprintf(out, "%02x", bytes[i]);
+        put(out, "%02x", bytes[i]);
     }
 }
 
@@ -72,24 +94,20 @@ bool attachment_write(const struct attachment *attachment,
                       char out_url[COLUMBA_MEDIA_URL_MAX_BYTES + 1])
 {
     const struct columba_attachment *about = &attachment->about;
-    FILE *out = fmemopen(out_url, COLUMBA_MEDIA_URL_MAX_BYTES + 1, "w");
-    if (out == NULL) {
-        return false;
-    }
-    fprintf(out, SCHEME "%s", places[about->place]);
+    struct url *out = &(struct url){.text = out_url};
+    put(out, SCHEME "%s", places[about->place]);
     put_hex(out, attachment->id.bytes, ID_BYTES);
-    fprintf(out, "?key=");
+    put(out, "?key=");
     put_hex(out, attachment->key, sizeof(attachment->key));
-    fprintf(out, "&hash=");
+    put(out, "&hash=");
     put_hex(out, about->hash, sizeof(about->hash));
-    fprintf(out, "&bytes=%" PRIu64 "&owner=", about->bytes);
+    put(out, "&bytes=%" PRIu64 "&owner=", about->bytes);
     put_text(out, attachment->owner);
-    fprintf(out, "&name=");
+    put(out, "&name=");
     put_text(out, about->name);
-    fprintf(out, "&type=");
+    put(out, "&type=");
     put_text(out, about->type);
-    fputc('\0', out);
-    return fclose(out) == 0; /* what did not fit is an error then */
+    return out->size <= COLUMBA_MEDIA_URL_MAX_BYTES;
 }
 
 /* Takes what stands at the beginning of the rest. */
@@ -229,10 +247,7 @@ static const char *place_problem(const struct attachment *attachment,
 bool attachment_to_send(struct columba_future *future, const struct columba_secure_upload *attach,
                         const char *owner, struct attachment *out)
 {
-    const char *slash = strrchr(attach->path, '/');
-    const char *name = attach->name != NULL ? attach->name
-                       : slash != NULL      ? slash + 1
-                                            : attach->path;
+    const char *name = attach->name != NULL ? attach->name : path_last(attach->path);
     const char *type = attach->type != NULL ? attach->type : "application/octet-stream";
     const char *problem = file_name_problem(name);
     if (problem != NULL) {

@@ -7,6 +7,7 @@
 #include <unistd.h>
 
 #include "client/runtime/library.h"
+#include "client/runtime/path.h"
 
 static uint64_t now_s(void *context)
 {
@@ -73,9 +74,7 @@ struct device *device_open(const char *path, const char *user, const char *name,
      * That nothing comes later is the nodes' affair, who take no message of one who is no member.
      */
     device->environment.policy.takes_removed_senders = true;
-    /* A path that begins like one is taken by SQLite for nothing else. */
-    bool is_made = asprintf(&device->path, "%s%s", path[0] == '/' ? "" : "./", path) >= 0;
-    device->path = is_made ? device->path : NULL;
+    device->path = path_copy(path);
     device->user = strdup(user);
     device->name = strdup(name);
     if (device->path == NULL || device->user == NULL || device->name == NULL) {

@@ -13,6 +13,7 @@
 #include <errno.h>
 #include <fcntl.h>
 #include <inttypes.h>
+#include <limits.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <sys/file.h>
@@ -22,6 +23,7 @@
 #include "base/assert.h"
 #include "base/bytes.h"
 #include "client/runtime/file_lock.h"
+#include "client/runtime/path.h"
 #include "client/secure/endpoint.h"
 #include "client/secure/file.h"
 #include "client/secure/job.h"
@@ -241,8 +243,9 @@ static bool hash_is_right(struct transfer *transfer)
  * the id of one that is attached lies nothing but the same, of an attempt that was all but done. */
 static bool part_keep(struct transfer *transfer, int file, const char *path)
 {
-    const unsigned flags = file == transfer->plain ? RENAME_NOREPLACE : 0;
-    if (fsync(file) == 0 && renameat2(AT_FDCWD, transfer->part, AT_FDCWD, path, flags) == 0) {
+    if (host_file_sync(file) &&
+        (file == transfer->plain ? host_file_rename_new(transfer->part, path)
+                                 : rename(transfer->part, path) == 0)) {
         return true;
     }
     file_refuse(transfer, path);
@@ -753,8 +756,7 @@ static void part_open(struct transfer *transfer)
 static bool part_name(struct transfer *transfer, const char *url)
 {
     char name[PART_NAME_BYTES], folder[PATH_MAX];
-    const char *slash = strrchr(transfer->path, '/');
-    const char *last = slash != NULL ? slash + 1 : transfer->path;
+    const char *last = path_last(transfer->path);
     attachment_part_name(url, last, name);
     snprintf(folder, sizeof(folder), "%.*s", (int)(last - transfer->path), transfer->path);
     return text_set(transfer, &transfer->part, folder, "", name);

@@ -8,6 +8,7 @@
 #include <unistd.h>
 
 #include "base/assert.h"
+#include "client/runtime/host.h"
 #include "client/store/replacement.h"
 #include "client/store/vault.h"
 
@@ -111,13 +112,13 @@ bool database_file_ready(const char *path, bool makes)
 {
     struct stat about;
     if (lstat(path, &about) != 0) {
-        return errno == ENOENT && makes && (mknod(path, S_IFREG | 0600, 0) == 0 || errno == EEXIST);
+        return errno == ENOENT && makes && (host_file_create(path) || errno == EEXIST);
     }
     if (S_ISLNK(about.st_mode) || S_ISDIR(about.st_mode)) {
         errno = S_ISLNK(about.st_mode) ? ELOOP : EISDIR;
         return false;
     }
-    return faccessat(AT_FDCWD, path, R_OK | W_OK, AT_EACCESS) == 0;
+    return host_file_is_writable(path);
 }
 
 static bool handle_open(struct database *database, const char *path)
@@ -177,7 +178,8 @@ static struct slice begin_read(struct database *database, uint8_t *bytes)
         return slice_of(bytes, 0);
     }
     const int size = about.st_size < SEALED_MIN_BYTES ? (int)about.st_size : (int)SEALED_MIN_BYTES;
-    if (is_well(database, sqlite3_open_v2(database->path, &database->handle, OPEN_FLAGS, "unix")) &&
+    if (is_well(database,
+                sqlite3_open_v2(database->path, &database->handle, OPEN_FLAGS, host_sqlite_vfs)) &&
         is_well(database,
                 sqlite3_file_control(database->handle, "main", SQLITE_FCNTL_FILE_POINTER, &file)) &&
         file->pMethods->xRead(file, bytes, size, 0) != SQLITE_OK) {
@@ -235,6 +237,9 @@ bool database_open(struct database *database, const char *path, bool is_read_onl
     if ((is_file && !seal_check(database, is_read_only, secret)) || !handle_open(database, path)) {
         return false;
     }
+#ifdef __APPLE__
+    database_do_once(database, "PRAGMA fullfsync = 1"); /* fsync stops at the drive's cache there */
+#endif
     sqlite3_extended_result_codes(database->handle, 1);
     sqlite3_busy_timeout(database->handle, BUSY_MS);
     const char *settings = is_read_only ? "PRAGMA query_only = 1;"
@@ -493,7 +498,7 @@ enum columba_error database_make_sure(struct database *database)
     if (is_well(database, sqlite3_file_control(database->handle, "main",
                                                SQLITE_FCNTL_JOURNAL_POINTER, &log)) &&
         log != NULL && log->pMethods != NULL &&
-        log->pMethods->xSync(log, SQLITE_SYNC_NORMAL) != SQLITE_OK) {
+        log->pMethods->xSync(log, SQLITE_SYNC_FULL) != SQLITE_OK) {
         database_fail_errno(database);
     }
     return database->error;

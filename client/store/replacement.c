@@ -2,10 +2,11 @@
 
 #include <errno.h>
 #include <fcntl.h>
-#include <libgen.h>
 #include <stdio.h>
 #include <unistd.h>
 
+#include "client/runtime/host.h"
+#include "client/runtime/path.h"
 #include "client/store/file_key.h"
 
 bool replacement_init(struct replacement *replacement, const char *target)
@@ -37,12 +38,13 @@ bool replacement_commit(struct replacement *replacement)
 {
     char path[PATH_MAX];
     strcpy(path, replacement->path);
-    int folder = open(dirname(path), O_RDONLY | O_DIRECTORY | O_CLOEXEC);
+    strcpy(path + (path_last(path) - path), "."); /* shorter than the name, which ends in -new */
+    int folder = open(path, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
     if (folder < 0) {
         return false;
     }
-    bool is_done = fsync(replacement->file) == 0 &&
-                   rename(replacement->path, replacement->target) == 0 && fsync(folder) == 0;
+    bool is_done = host_file_sync(replacement->file) &&
+                   rename(replacement->path, replacement->target) == 0 && host_file_sync(folder);
     close(folder);
     return is_done;
 }

@@ -82,6 +82,9 @@ static void file_replace(struct database *database, const struct file_secret *se
     } else {
         database_fail_errno(database);
     }
+    if (!host_replaces_open_files) {
+        database_close(database); /* a reader that opens it now makes the rename fail */
+    }
     if (database->error == COLUMBA_OK && !replacement_commit(&replacement)) {
         database_fail_errno(database);
     }

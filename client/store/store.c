@@ -6,6 +6,7 @@
 
 #include "base/name.h"
 #include "client/runtime/file_lock.h"
+#include "client/runtime/path.h"
 #include "client/store/internal.h"
 #include "client/store/schema.h"
 
@@ -92,14 +93,6 @@ static void store_ring(struct alarm *alarm)
     if (store->callback != NULL) {
         store->callback(store, store->callback_user);
     }
-}
-
-/* A path that begins like one is taken by SQLite for nothing else: ":memory:" would be no file, and
- * what was sent would be gone with the program. */
-static char *path_copy(const char *path)
-{
-    char *copy;
-    return asprintf(&copy, "%s%s", path[0] == '/' ? "" : "./", path) < 0 ? NULL : copy;
 }
 
 static struct columba_store *store_make(struct columba_client *client,

@@ -5,6 +5,7 @@
 #include <stdlib.h>
 
 #include "base/list.h"
+#include "client/runtime/host.h"
 
 /* https://sqlite.org/fileformat2.html#walformat */
 #define LOG_HEADER_BYTES 32
@@ -253,7 +254,7 @@ static int vault_open(sqlite3_vfs *vfs, const char *name, sqlite3_file *given, i
 
 struct vault *vault_create(struct file_key *key)
 {
-    sqlite3_vfs *below = sqlite3_vfs_find("unix");
+    sqlite3_vfs *below = sqlite3_vfs_find(host_sqlite_vfs);
     struct vault *vault = below == NULL ? NULL : malloc(sizeof(*vault));
     if (vault == NULL) {
         sodium_free(key);

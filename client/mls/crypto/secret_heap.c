@@ -7,6 +7,11 @@
 
 #include "base/assert.h"
 
+#ifdef __wasi__ /* which has one thread */
+#define pthread_mutex_lock(mutex) 0
+#define pthread_mutex_unlock(mutex) 0
+#endif
+
 #define PAGE_BYTES 4096u
 #define WORD_BITS 64u
 #define BLOCK_MIN_BYTES 32u
