@@ -128,6 +128,7 @@ if(COLUMBA_TESTS)
 endif()
 columba_unit_test(any_answer LIBS libcolumba columba_proto LABELS threads)
 columba_unit_test(archive LIBS columba_client LABELS threads)
+columba_unit_test(held_files LIBS columba_client LABELS threads)
 columba_unit_test(words LIBS columba_client)
 columba_unit_test(seen LIBS columba_client)
 columba_unit_test(vault LIBS columba_client ${COLUMBA_FAULTY_CALLS}

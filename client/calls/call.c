@@ -1,6 +1,7 @@
 #include <string.h>
 
 #include "base/name.h"
+#include "client/runtime/held_files.h"
 #include "client/runtime/library.h"
 #include "ring/consistency.h"
 #include "proto/content.h"
@@ -67,6 +68,10 @@ struct columba_future *call_begin_own(struct columba_client *client,
                                       const struct columba_call *call)
 {
     struct columba_future *future = call_begin(client, call, call_done_plain);
+    if (call_is_begun(future) && held_files_are_released(client)) {
+        future_refuse(future, ERR_IN_USE, RELEASED_TEXT);
+        return call_end(future);
+    }
     if (!call_is_begun(future) || id_is_zero(&future->delegation.user)) {
         return future;
     }

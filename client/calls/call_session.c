@@ -599,6 +599,25 @@ void session_forget(struct columba_session *session)
     }
 }
 
+void session_restart(struct columba_session *session)
+{
+    if (session->asking != NULL) {
+        future_refuse(session->asking, ERR_CANCELLED, "the client was suspended");
+    }
+    session->delivered.given.count = 0;
+    seen_forget(&session->seen);
+    *session = (struct columba_session){.client = session->client,
+                                        .user = session->user,
+                                        .device = session->device,
+                                        .was_placed = true,
+                                        .delivered = session->delivered,
+                                        .device_name = session->device_name,
+                                        .watched = session->watched,
+                                        .seen = session->seen,
+                                        .opener = session->opener};
+    alarm_init(&session->renewal, renewal_is_due);
+}
+
 /* ---- the interface ---- */
 
 static bool session_fill(struct columba_session *session, const struct columba_session_new *open,

@@ -85,6 +85,12 @@ static void sets_turn(struct seen *seen)
     seen->sets[0] = older;
 }
 
+void seen_forget(struct seen *seen)
+{
+    sets_turn(seen);
+    sets_turn(seen);
+}
+
 void seen_add(struct seen *seen, const struct message_sync_event *event)
 {
     struct seen_set *newer = &seen->sets[0];

@@ -30,6 +30,7 @@ struct seen {
 /* False: no memory; seen_clear all the same. */
 bool seen_init(struct seen *seen);
 void seen_clear(struct seen *seen);
+void seen_forget(struct seen *seen);
 bool seen_has(const struct seen *seen, const struct message_sync_event *event);
 void seen_add(struct seen *seen, const struct message_sync_event *event);
 /* All logs were read to their ends. */

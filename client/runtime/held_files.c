@@ -25,3 +25,9 @@ bool held_files_take(struct columba_client *client, struct columba_error_info *o
     }
     return true;
 }
+
+bool held_files_are_released(const struct columba_client *client)
+{
+    return !list_is_empty(&client->held_files) &&
+           container_of(client->held_files.next, struct held_file, link)->is_released;
+}

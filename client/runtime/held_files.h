@@ -8,6 +8,8 @@
 
 #include "client/runtime/library.h"
 
+#define RELEASED_TEXT "the client is suspended: resume it first"
+
 struct held_file {
     struct list link; /* in client->held_files; a store comes after its key file */
     bool is_released;
@@ -21,5 +23,6 @@ struct held_file {
 void held_files_release(struct columba_client *client);
 /* False: all are still released. IN_USE means that another process has one of them. */
 bool held_files_take(struct columba_client *client, struct columba_error_info *out_error);
+bool held_files_are_released(const struct columba_client *client);
 
 #endif

@@ -458,6 +458,8 @@ void call_mark_delivered(struct columba_future *future, struct slice user,
 
 /* call_session.c: nothing is under way any more. */
 void session_forget(struct columba_session *session);
+/* Cancels its request, and goes on as one that was just opened without a cursor. */
+void session_restart(struct columba_session *session);
 /* Who opens the messages of a session's pages before these are handed out. */
 struct session_opener {
     /* Ends with session_opened, or with session_unopened: then the page comes again. */

@@ -15,21 +15,56 @@ static uint64_t now_s(void *context)
     return library_wall_ms() / 1000;
 }
 
-void device_close(struct device *device)
+static void device_init(struct device *device)
 {
-    if (device == NULL) {
-        return;
-    }
+    list_init(&device->tasks);
+    list_init(&device->groups);
+    arena_init(&device->arena, memory_wiped(), TASK_ARENA_MAX_BYTES);
+    device->lock = -1;
+    device->lock_owner = getpid();
+    device->is_behind = true;
+    device->environment.now_s = now_s;
+    /* What somebody sent before it was removed is read by devices that know of the removal too.
+     * That nothing comes later is the nodes' affair, who take no message of one who is no member.
+     */
+    device->environment.policy.takes_removed_senders = true;
+}
+
+static void device_clear(struct device *device)
+{
     task_release(device);
     while (!list_is_empty(&device->groups)) {
         member_group_close(container_of(device->groups.next, struct member_group, link));
     }
     mls_identity_destroy(device->identity);
-    database_close(&device->database);
+    database_release(&device->database);
     if (device->lock >= 0) {
         file_lock_close(device->lock, device->lock_owner == getpid());
     }
     arena_clear(&device->arena);
+}
+
+void device_release(struct device *device)
+{
+    device_clear(device);
+    *device = (struct device){.database = device->database,
+                              .path = device->path,
+                              .user = device->user,
+                              .name = device->name,
+                              .speaks_as = device->speaks_as,
+                              .judge = device->judge};
+    device_init(device);
+    device->credential_size = credential_make(slice_of_text(device->user),
+                                              slice_of_text(device->name), device->credential);
+}
+
+void device_close(struct device *device)
+{
+    if (device == NULL) {
+        return;
+    }
+    device_clear(device);
+    database_close(&device->database);
     free(device->path);
     free(device->user);
     free(device->name);
@@ -63,17 +98,7 @@ struct device *device_open(const char *path, const char *user, const char *name,
         error_fill(out_error, ERR_NO_MEMORY, "%s", error_text(ERR_NO_MEMORY));
         return NULL;
     }
-    list_init(&device->tasks);
-    list_init(&device->groups);
-    arena_init(&device->arena, memory_wiped(), TASK_ARENA_MAX_BYTES);
-    device->lock = -1;
-    device->lock_owner = getpid();
-    device->is_behind = true;
-    device->environment.now_s = now_s;
-    /* What somebody sent before it was removed is read by devices that know of the removal too.
-     * That nothing comes later is the nodes' affair, who take no message of one who is no member.
-     */
-    device->environment.policy.takes_removed_senders = true;
+    device_init(device);
     device->path = path_copy(path);
     device->user = strdup(user);
     device->name = strdup(name);

@@ -409,6 +409,8 @@ struct device *device_open(const char *path, const char *user, const char *name,
 void device_speak_as(struct device *device, const struct identity *identity);
 /* Tasks that are not done never are. */
 void device_close(struct device *device);
+/* Gives up its file and all that was read from it; its tasks never end. file_open undoes this. */
+void device_release(struct device *device);
 
 /* ---- task.c ---- */
 

@@ -100,7 +100,7 @@ static const struct file_format format = {
 static bool file_take(struct device *device, bool *out_has_made_lock,
                       struct columba_error_info *out_error)
 {
-    if (!database_file_ready(device->path, true)) {
+    if (!database_file_ready(device->path, !device->database.is_released)) {
         error_fill(out_error, ERR_IO, "%s: %s", device->path, strerror(errno));
         return false;
     }
@@ -188,7 +188,10 @@ bool file_open(struct device *device, const struct file_secret *secret,
     if (!file_take(device, &has_made_lock, out_error)) {
         return false;
     }
-    if (database_open(database, device->path, false, secret) && !database->is_foreign) {
+    const bool is_open = database->is_released
+                             ? database_reopen(database, false)
+                             : database_open(database, device->path, false, secret);
+    if (is_open && !database->is_foreign) {
         /* It is ours alone, so its transactions need not take and give back locks. */
         database_do_once(database, "PRAGMA locking_mode = EXCLUSIVE");
     }

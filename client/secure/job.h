@@ -6,6 +6,7 @@
 #define COLUMBA_CLIENT_SECURE_JOB_H
 
 #include "client/include/columba_secure.h"
+#include "client/runtime/held_files.h"
 #include "client/runtime/library.h"
 #include "client/secure/device.h"
 #include "client/store/scrub.h"
@@ -35,6 +36,7 @@ struct columba_secure {
     struct columba_future *sweeping; /* admission.c: a page of the inbox */
     uint64_t sweep_due_ms;
     struct scrub scrub;
+    struct held_file held;
     bool has_tried_to_publish;
     bool is_published;
     uint32_t dependents; /* open stores: the last of all to be closed frees it */

@@ -448,6 +448,51 @@ static struct device *device_of_cluster(const struct columba_client *client,
     return device;
 }
 
+static void work_end(struct columba_secure *secure)
+{
+    scrub_end(&secure->scrub);
+    questions_clear(secure);
+    alarm_clear(&secure->publishing);
+    columba_future_destroy(secure->sweeping);
+    transfers_end(secure);
+    while (!list_is_empty(&secure->jobs)) {
+        struct job *job = container_of(secure->jobs.next, struct job, link);
+        if (job->future != NULL) {
+            job->future->left = NULL;
+            future_refuse(job->future, ERR_CANCELLED, "the device was closed");
+        }
+        job_free(job);
+    }
+}
+
+static void secure_release(struct held_file *held)
+{
+    struct columba_secure *secure = container_of(held, struct columba_secure, held);
+    session_restart(secure->session);
+    work_end(secure);
+    device_release(secure->device);
+    secure->asking = NULL;
+    secure->sweeping = NULL;
+    secure->sweep_due_ms = 0;
+    secure->has_read = false;
+    secure->has_given = false;
+    secure->has_tried_to_publish = false;
+    secure->is_published = false;
+}
+
+static bool secure_take(struct held_file *held, struct columba_error_info *out_error)
+{
+    struct columba_secure *secure = container_of(held, struct columba_secure, held);
+    if (!file_open(secure->device, NULL, out_error)) {
+        device_release(secure->device);
+        return false;
+    }
+    session_restart(secure->session); /* it must be newer than the other process's */
+    scrub_begin(&secure->scrub, secure->client, &secure->device->database);
+    publish(&secure->publishing);
+    return true;
+}
+
 struct columba_secure *columba_secure_open(struct columba_client *client,
                                            const struct columba_secure_new *given,
                                            struct columba_error_info *out_error)
@@ -462,6 +507,10 @@ struct columba_secure *columba_secure_open(struct columba_client *client,
     }
     if (refusal != NULL) {
         error_fill(error, ERR_INVALID, "%s", refusal);
+        return NULL;
+    }
+    if (held_files_are_released(client)) {
+        error_fill(error, ERR_IN_USE, RELEASED_TEXT);
         return NULL;
     }
     struct columba_secure *secure = calloc(1, sizeof(*secure));
@@ -491,6 +540,8 @@ struct columba_secure *columba_secure_open(struct columba_client *client,
     session_open_by(secure->session, &secure->opener);
     secure->guard.encrypts = guard_encrypts;
     client->dependents++;
+    secure->held = (struct held_file){.release = secure_release, .take = secure_take};
+    list_append(&client->held_files, &secure->held.link);
     list_init(&secure->guard.link);
     list_append(&client->guards, &secure->guard.link);
     publish(&secure->publishing);
@@ -508,21 +559,12 @@ void columba_secure_close(struct columba_secure *secure)
         return;
     }
     struct columba_client *client = secure->client;
-    scrub_end(&secure->scrub);
     list_remove(&secure->guard.link);
     columba_session_destroy(secure->session);
-    questions_clear(secure);
-    alarm_clear(&secure->publishing);
-    columba_future_destroy(secure->sweeping);
-    transfers_end(secure);
-    while (!list_is_empty(&secure->jobs)) {
-        struct job *job = container_of(secure->jobs.next, struct job, link);
-        if (job->future != NULL) {
-            job->future->left = NULL;
-            future_refuse(job->future, ERR_CANCELLED, "the device was closed");
-        }
-        job_free(job);
+    if (!secure->held.is_released) {
+        work_end(secure);
     }
+    list_remove(&secure->held.link);
     device_close(secure->device);
     free(secure);
     library_release(client);

@@ -573,23 +573,29 @@ struct archive *archive_create(struct columba_store *store)
         archive->store = store;
         arena_init(&archive->arena, memory_system(), STORE_ARENA_MAX_BYTES);
         alarm_init(&archive->alarm, archive_look);
-        if (store->secure != NULL) {
-            alarm_set(store->client, &archive->alarm, LOOK_FIRST_MS);
-        }
     }
     return archive;
 }
 
-void archive_destroy(struct archive *archive)
+void archive_begin(struct archive *archive)
 {
-    if (archive == NULL) {
-        return;
+    const struct columba_store *store = archive->store;
+    if (store->secure != NULL) {
+        alarm_set(store->client, &archive->alarm, LOOK_FIRST_MS);
     }
+}
+
+void archive_end(struct archive *archive)
+{
     if (archive->run.future != NULL) {
         future_refuse(archive->run.future, ERR_CANCELLED, "the store was closed");
     }
     run_drop(archive);
     alarm_clear(&archive->alarm);
+}
+
+void archive_destroy(struct archive *archive)
+{
     free(archive);
 }
 

@@ -8,6 +8,7 @@
 #include <unistd.h>
 
 #include "base/assert.h"
+#include "client/runtime/held_files.h"
 #include "client/runtime/host.h"
 #include "client/store/replacement.h"
 #include "client/store/vault.h"
@@ -229,12 +230,9 @@ static void gaps_watch(struct database *database)
     }
 }
 
-bool database_open(struct database *database, const char *path, bool is_read_only,
-                   const struct file_secret *secret)
+static bool connection_open(struct database *database, bool is_file, bool is_read_only)
 {
-    *database = (struct database){.path = path, .makes_sure = true};
-    bool is_file = strcmp(path, ":memory:") != 0;
-    if ((is_file && !seal_check(database, is_read_only, secret)) || !handle_open(database, path)) {
+    if (!handle_open(database, database->path)) {
         return false;
     }
 #ifdef __APPLE__
@@ -254,6 +252,40 @@ bool database_open(struct database *database, const char *path, bool is_read_onl
     database_do_once(database, "PRAGMA temp_store = MEMORY");
     database_do_once(database, settings);
     return database->error == COLUMBA_OK;
+}
+
+bool database_open(struct database *database, const char *path, bool is_read_only,
+                   const struct file_secret *secret)
+{
+    *database = (struct database){.path = path, .makes_sure = true};
+    bool is_file = strcmp(path, ":memory:") != 0;
+    return (!is_file || seal_check(database, is_read_only, secret)) &&
+           connection_open(database, is_file, is_read_only);
+}
+
+static bool has_same_key(const struct database *database, struct slice begin)
+{
+    return database->vault == NULL
+               ? !file_is_sealed(begin)
+               : memcmp(begin.data, database->vault->key->header, FILE_HEADER_BYTES) == 0;
+}
+
+bool database_reopen(struct database *database, bool is_read_only)
+{
+    COLUMBA_ASSERT(database->is_released);
+    *database = (struct database){.path = database->path,
+                                  .vault = database->vault,
+                                  .is_sealed = database->is_sealed,
+                                  .makes_sure = true};
+    uint8_t bytes[SEALED_MIN_BYTES];
+    const struct slice begin = begin_read(database, bytes);
+    if (database->error == COLUMBA_OK &&
+        (begin.size < FILE_HEADER_BYTES || !has_same_key(database, begin))) {
+        database_fail(database, ERR_WRONG_KEY,
+                      "it was replaced or got a new key while the client was suspended: close it "
+                      "and open it again");
+    }
+    return database->error == COLUMBA_OK && connection_open(database, true, is_read_only);
 }
 
 int database_lock_open(const char *path, bool *out_is_made)
@@ -317,6 +349,13 @@ bool database_log_empty(struct database *database)
         sqlite3_wal_checkpoint_v2(database->handle, NULL, SQLITE_CHECKPOINT_TRUNCATE, NULL, NULL);
     sqlite3_busy_timeout(database->handle, BUSY_MS);
     return result == SQLITE_OK;
+}
+
+void database_release(struct database *database)
+{
+    handle_close(database);
+    database->handle = NULL;
+    database->is_released = true;
 }
 
 void database_close(struct database *database)
@@ -459,6 +498,10 @@ void database_begin(struct database *database, enum database_use use)
     database->error = COLUMBA_OK;
     database->text[0] = '\0';
     damage_check(database);
+    if (database->is_released) {
+        database_fail(database, ERR_IN_USE, RELEASED_TEXT);
+        return;
+    }
     bool makes_sure = use == DATABASE_MAKE_SURE;
     if (use != DATABASE_READ && makes_sure != database->makes_sure) {
         /* It takes effect as it is prepared, so it cannot be kept like the other statements. */
@@ -478,7 +521,8 @@ enum columba_error database_end(struct database *database)
 {
     database_do(database, "COMMIT", NO_VALUES);
     enum columba_error error = database->error;
-    if (error != COLUMBA_OK && sqlite3_get_autocommit(database->handle) == 0) {
+    if (error != COLUMBA_OK && !database->is_released &&
+        sqlite3_get_autocommit(database->handle) == 0) {
         /* Statements that were broken off would hold it back. */
         for (unsigned i = 0; i < database->statement_count; i++) {
             sqlite3_reset(database->statements[i].prepared);

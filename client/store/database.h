@@ -37,6 +37,7 @@ enum database_use {
 struct database {
     sqlite3 *handle;
     bool is_sealed;
+    bool is_released;
     bool is_foreign;     /* another program's: no setting of ours was written into it */
     struct vault *vault; /* of a sealed one, once its key is known */
     struct page_gap gap;
@@ -59,6 +60,10 @@ bool database_file_ready(const char *path, bool makes);
 bool database_open(struct database *database, const char *path, bool is_read_only,
                    const struct file_secret *secret);
 void database_close(struct database *database);
+/* Closes the file, but keeps its key. Transactions fail with IN_USE until it is opened again. */
+void database_release(struct database *database);
+/* False: database->error says why, and it is to be released again. */
+bool database_reopen(struct database *database, bool is_read_only);
 /* After a refusal: closing will not fold a log that was found into the file. `has_made_lock`: the
  * caller has created PATH-lock, which is removed from beside another program's file. */
 void database_leave_untouched(struct database *database, bool has_made_lock);

@@ -38,6 +38,7 @@
 #define COLUMBA_CLIENT_STORE_INTERNAL_H
 
 #include "client/include/columba_store.h"
+#include "client/runtime/held_files.h"
 #include "client/runtime/library.h"
 #include "client/store/database.h"
 #include "client/store/scrub.h"
@@ -172,6 +173,7 @@ struct columba_store {
     struct columba_secure *secure; /* the application's; NULL: what is sent is not encrypted */
     struct database database;
     struct scrub scrub;
+    struct held_file held;
     int lock;
     bool has_made_lock;
     bool is_read_only;
@@ -284,6 +286,9 @@ bool blocked_has(struct database *database, const char *name);
 /* NULL: no memory. */
 struct archive *archive_create(struct columba_store *store);
 void archive_destroy(struct archive *archive);
+/* Its runs, while the file is open. */
+void archive_begin(struct archive *archive);
+void archive_end(struct archive *archive);
 
 /* ---- titles.c ---- */
 
@@ -297,7 +302,8 @@ void titles_forget(struct columba_store *store);
 
 /* ---- trim.c ---- */
 
-void trim_begin(struct columba_store *store, const struct columba_store_new *open);
+void trim_init(struct columba_store *store, const struct columba_store_new *open);
+void trim_begin(struct columba_store *store);
 void trim_end(struct columba_store *store);
 /* Something has changed: there may be more than is to be kept. */
 void trim_look(struct columba_store *store);
@@ -308,6 +314,8 @@ void trim_look(struct columba_store *store);
 bool lists_show(const struct columba_store *store, const struct id *conversation);
 /* A member of it has got or read something. */
 void lists_heard(struct columba_store *store, const struct id *conversation);
+/* Drops their requests; the next update of a list repeats them. */
+void lists_stop(struct columba_store *store);
 
 /* ---- span.c ---- */
 

@@ -53,6 +53,20 @@ bool lists_show(const struct columba_store *store, const struct id *conversation
     return false;
 }
 
+void lists_stop(struct columba_store *store)
+{
+    list_for_each(link, &store->lists)
+    {
+        struct columba_list *list = container_of(link, struct columba_list, link);
+        loader_end(&list->loader);
+        loader_init(&list->loader, store);
+        receipts_end(&list->receipts);
+        receipts_init(&list->receipts, store);
+        list->receipts.conversation = list->conversation;
+        list->receipts.name = list->name;
+    }
+}
+
 void lists_heard(struct columba_store *store, const struct id *conversation)
 {
     list_for_each(link, &store->lists)

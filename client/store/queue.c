@@ -29,6 +29,10 @@ static bool is_writable(struct columba_store *store, enum columba_error_code *ou
         call_over(store, ERR_INVALID, FORKED_TEXT);
         return false;
     }
+    if (store->held.is_released) {
+        *out_code = call_over(store, ERR_IN_USE, RELEASED_TEXT);
+        return false;
+    }
     if (store->is_read_only) {
         call_over(store, ERR_INVALID, "the store is open read-only");
         return false;

@@ -10,7 +10,7 @@
 #include "client/store/internal.h"
 #include "client/store/schema.h"
 
-/* ---- open ---- */
+/* ---- the file ---- */
 
 static bool name_check(const char *what, const char *name, struct columba_error_info *out_error)
 {
@@ -30,7 +30,7 @@ static enum columba_error error_of_errno(void)
 
 static bool file_make(const struct columba_store *store, struct columba_error_info *out_error)
 {
-    if (!database_file_ready(store->path, !store->is_read_only)) {
+    if (!database_file_ready(store->path, !store->is_read_only && !store->held.is_released)) {
         error_fill(out_error, error_of_errno(), "%s: %s", store->path, strerror(errno));
         return false;
     }
@@ -55,17 +55,19 @@ static bool file_lock(struct columba_store *store, struct columba_error_info *ou
     return is_locked;
 }
 
-static bool database_ready(struct columba_store *store, const struct columba_store_new *open,
+/* `secret` is NULL for a released file, whose key is known. */
+static bool database_ready(struct columba_store *store, const struct file_secret *secret,
                            struct columba_error_info *out_error)
 {
     struct schema_owner owner = {.user = store->user,
                                  .device = store->device,
-                                 .is_searchable = !open->is_unsearchable,
+                                 .is_searchable = store->is_searchable,
                                  .is_secure = store->secure != NULL};
-    const struct file_secret secret = {open->store_key, open->passphrase};
+    const bool is_open =
+        secret == NULL ? database_reopen(&store->database, store->is_read_only)
+                       : database_open(&store->database, store->path, store->is_read_only, secret);
     const bool is_copy =
-        database_open(&store->database, store->path, store->is_read_only, &secret) &&
-        store->is_read_only && migration_copy(&store->database, &schema_format);
+        is_open && store->is_read_only && migration_copy(&store->database, &schema_format);
     if (store->database.error == COLUMBA_OK) {
         const bool writes = is_copy || !store->is_read_only;
         database_begin(&store->database, writes ? DATABASE_MAKE_SURE : DATABASE_READ);
@@ -107,6 +109,7 @@ static struct columba_store *store_make(struct columba_client *client,
     store->leaves_plain = open->leaves_plain;
     store->moves_encrypted = open->moves_encrypted != 0;
     store->lock = -1;
+    store->is_searchable = !open->is_unsearchable;
     store->is_read_only = open->is_read_only;
     store->path = path_copy(open->path);
     store->user = strdup(open->user);
@@ -140,10 +143,101 @@ static void store_free(struct columba_store *store)
     free(store);
 }
 
+/* ---- suspend and resume ---- */
+
+static void work_begin(struct columba_store *store)
+{
+    if (!store->is_read_only) {
+        archive_begin(store->archive);
+        scrub_begin(&store->scrub, store->client, &store->database);
+        trim_begin(store);
+        inbox_begin(store);
+        follower_begin(store);
+        senders_begin(store);
+        markers_begin(store);
+        choices_begin(store);
+        blocked_begin(store);
+        undecided_begin(store);
+        titles_begin(store);
+    }
+}
+
+static void work_end(struct columba_store *store)
+{
+    if (!store->is_read_only) {
+        follower_end(store);
+        inbox_end(store);
+        senders_end(store);
+        markers_end(store);
+        choices_end(store);
+        blocked_end(store);
+        undecided_end(store);
+        titles_end(store);
+        scrub_end(&store->scrub);
+        trim_end(store);
+        archive_end(store->archive);
+    }
+}
+
+/* Another process may change all that the parts have read from the file. */
+static void work_forget(struct columba_store *store)
+{
+    while (!list_is_empty(&store->retries)) {
+        list_remove(store->retries.next);
+    }
+    lists_stop(store);
+    store->follower = (struct follower){0};
+    memset(store->senders, 0, sizeof(store->senders));
+    store->markers = (struct markers){0};
+    store->choices = (struct choices){0};
+    store->blocked = (struct blocked){0};
+    store->undecided = (struct undecided){0};
+    store->titles = (struct titles){0};
+    store->inbox = (struct inbox){0};
+}
+
+static void file_release(struct columba_store *store)
+{
+    database_release(&store->database);
+    if (store->lock >= 0) {
+        file_lock_close(store->lock, true);
+        store->lock = -1;
+    }
+}
+
+static void store_release(struct held_file *held)
+{
+    struct columba_store *store = container_of(held, struct columba_store, held);
+    work_end(store);
+    work_forget(store);
+    file_release(store);
+}
+
+static bool store_take(struct held_file *held, struct columba_error_info *out_error)
+{
+    struct columba_store *store = container_of(held, struct columba_store, held);
+    if (!file_make(store, out_error) || !file_lock(store, out_error) ||
+        !database_ready(store, NULL, out_error)) {
+        file_release(store);
+        return false;
+    }
+    store->is_stopped = false;
+    store->trouble = (struct columba_error_info){.code = COLUMBA_ERROR_OK};
+    work_begin(store);
+    store_changed(store);
+    return true;
+}
+
+/* ---- open and close ---- */
+
 static bool arguments_check(const struct columba_client *client,
                             const struct columba_store_new *open,
                             struct columba_error_info *out_error)
 {
+    if (held_files_are_released(client)) {
+        error_fill(out_error, ERR_IN_USE, RELEASED_TEXT);
+        return false;
+    }
     if (open->path == NULL || open->path[0] == '\0') {
         error_fill(out_error, ERR_INVALID, "a store needs a path, a user and a device");
         return false;
@@ -187,22 +281,15 @@ struct columba_store *columba_store_open(struct columba_client *client,
         store->archive == NULL) {
         error_fill(error, ERR_NO_MEMORY, "%s", error_text(ERR_NO_MEMORY));
     } else if (file_make(store, error) && file_lock(store, error) &&
-               database_ready(store, &open, error)) {
+               database_ready(store, &(struct file_secret){open.store_key, open.passphrase},
+                              error)) {
         error_fill(error, COLUMBA_OK, "%s", "");
         client->dependents++;
         secure_retain(store->secure);
-        if (!store->is_read_only) {
-            scrub_begin(&store->scrub, client, &store->database);
-            trim_begin(store, &open);
-            inbox_begin(store);
-            follower_begin(store);
-            senders_begin(store);
-            markers_begin(store);
-            choices_begin(store);
-            blocked_begin(store);
-            undecided_begin(store);
-            titles_begin(store);
-        }
+        store->held = (struct held_file){.release = store_release, .take = store_take};
+        list_append(&client->held_files, &store->held.link);
+        trim_init(store, &open);
+        work_begin(store);
         return store;
     }
     if (store != NULL) {
@@ -223,18 +310,10 @@ void columba_store_close(struct columba_store *store)
     }
     struct columba_client *client = store->client;
     struct columba_secure *secure = store->secure;
-    if (!store->is_read_only) {
-        follower_end(store);
-        inbox_end(store);
-        senders_end(store);
-        markers_end(store);
-        choices_end(store);
-        blocked_end(store);
-        undecided_end(store);
-        titles_end(store);
-        scrub_end(&store->scrub);
-        trim_end(store);
+    if (!store->held.is_released) {
+        work_end(store);
     }
+    list_remove(&store->held.link);
     alarm_clear(&store->bell);
     alarm_clear(&store->typing.alarm);
     store_free(store);
@@ -280,6 +359,8 @@ void columba_store_status_get(struct columba_store *store, struct columba_store_
     if (database_end(&store->database) == ERR_CORRUPT) {
         out_status->state = COLUMBA_STORE_STOPPED;
         error_fill(&out_status->error, ERR_CORRUPT, "%s", store->database.text);
+    } else if (store->held.is_released) {
+        error_fill(&out_status->error, ERR_IN_USE, RELEASED_TEXT);
     }
 }
 

@@ -281,17 +281,24 @@ static void trim_ring(struct alarm *alarm)
 
 void trim_look(struct columba_store *store)
 {
-    if (!store->is_read_only && store->trim.alarm.due_ms > library_now(store->client) + LOOK_MS) {
+    if (!store->is_read_only && !store->database.is_released &&
+        store->trim.alarm.due_ms > library_now(store->client) + LOOK_MS) {
         alarm_set(store->client, &store->trim.alarm, LOOK_MS);
     }
 }
 
-void trim_begin(struct columba_store *store, const struct columba_store_new *open)
+void trim_init(struct columba_store *store, const struct columba_store_new *open)
 {
     struct trim *trim = &store->trim;
     trim->keep_messages = open->keep_messages;
     trim->keep_ms = open->keep_days * UINT64_C(86400000);
     trim->keep_bytes = open->keep_bytes;
+}
+
+void trim_begin(struct columba_store *store)
+{
+    struct trim *trim = &store->trim;
+    trim->merging = 0;
     alarm_init(&trim->alarm, trim_ring);
     alarm_set(store->client, &trim->alarm, 0);
 }
