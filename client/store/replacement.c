@@ -38,8 +38,8 @@ bool replacement_commit(struct replacement *replacement)
 {
     char path[PATH_MAX];
     strcpy(path, replacement->path);
-    strcpy(path + (path_last(path) - path), "."); /* shorter than the name, which ends in -new */
-    int folder = open(path, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
+    path[path_last(path) - path] = '\0';
+    int folder = open(path[0] != '\0' ? path : ".", O_RDONLY | O_DIRECTORY | O_CLOEXEC);
     if (folder < 0) {
         return false;
     }

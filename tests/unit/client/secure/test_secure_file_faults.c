@@ -5,7 +5,7 @@
 #include "client/secure/attachment.h"
 #include "tests/unit/support/call_faults.h"
 
-#define FILE_CALLS "open pwrite ftruncate fsync renameat2"
+#define FILE_CALLS "open pwrite ftruncate fsync rename renameat2"
 
 static void errands_end(void)
 {
@@ -23,7 +23,7 @@ static void whatever_fails_a_file_has_its_name_only_when_it_is_whole(void **stat
         enum columba_error_code code;
     } faults[] = {{FILE_CALLS, ENOSPC, COLUMBA_ERROR_DISK_FULL},
                   {"fsync", EIO, COLUMBA_ERROR_IO},
-                  {"renameat2", EDQUOT, COLUMBA_ERROR_DISK_FULL},
+                  {"rename renameat2", EDQUOT, COLUMBA_ERROR_DISK_FULL},
                   {"pwrite", EINTR, COLUMBA_ERROR_OK},
                   {"pwrite", FAULT_SHORT, COLUMBA_ERROR_OK},
                   {"calloc", ENOMEM, COLUMBA_ERROR_NO_MEMORY}};
@@ -72,7 +72,7 @@ static void what_is_in_a_directory_already_is_not_written_again(void **state)
     fault_set(FILE_CALLS, 0, 0);
     const char *url = attach(folder);
     fault_end();
-    assert_string_equal(fault_calls_made(), "open open pwrite fsync renameat2 ");
+    assert_string_equal(fault_calls_made(), "open open pwrite fsync rename ");
     fault_set("fsync renameat2", 0, 0);
     assert_int_equal(save(url, folder), COLUMBA_ERROR_OK);
     fault_end();
