@@ -39,6 +39,19 @@ bool curl_load(struct curl *curl)
 
 #endif
 
+bool curl_trust_only(const struct curl *curl, CURL *easy, const char *ca_file)
+{
+#ifdef _WIN32
+    /* Schannel would demand a revocation list, which a private authority rarely publishes. */
+    const CURLcode result =
+        curl->easy_setopt(easy, CURLOPT_SSL_OPTIONS, (long)CURLSSLOPT_REVOKE_BEST_EFFORT);
+#else
+    const CURLcode result = curl->easy_setopt(easy, CURLOPT_CAPATH, NULL);
+#endif
+    return (result == CURLE_OK || result == CURLE_NOT_BUILT_IN) &&
+           curl->easy_setopt(easy, CURLOPT_CAINFO, ca_file) == CURLE_OK;
+}
+
 void curl_socket_watch(struct poller *sockets, curl_socket_t fd, int what)
 {
     const uint32_t events =
@@ -46,6 +59,7 @@ void curl_socket_watch(struct poller *sockets, curl_socket_t fd, int what)
     poller_remove(sockets, (int)fd);
     if (what != CURL_POLL_REMOVE) {
         /* If this fails, the request stalls and times out. */
+        /* NOLINTNEXTLINE(performance-no-int-to-ptr): the mark is the descriptor */
         (void)poller_add(sockets, (int)fd, events, (void *)(intptr_t)fd);
     }
 }

@@ -154,7 +154,7 @@ static bool handles_make(struct http *http, const struct columba_endpoint *serve
            SET(QUICK_EXIT, 1L) /* who gives up does not wait for a name server */ &&
            SET(CONNECTTIMEOUT_MS, timeout_ms) && SET(LOW_SPEED_LIMIT, SLOWEST_BYTES_PER_S) &&
            SET(LOW_SPEED_TIME, (timeout_ms + 999) / 1000) &&
-           (server->ca_file == NULL || (SET(CAINFO, server->ca_file) && SET(CAPATH, NULL)));
+           (server->ca_file == NULL || curl_trust_only(&http->curl, http->easy, server->ca_file));
 }
 
 struct http *http_create(struct columba_client *client, const struct columba_endpoint *server,
