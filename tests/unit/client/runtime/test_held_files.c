@@ -1,9 +1,9 @@
 /* A suspended client gives up its files, another client uses them, and the first one goes on. */
-#include "tests/unit/client/support/store_secure_world.h"
+#include "client/runtime/held_files.h"
 
 #include <glob.h>
 
-#include "client/runtime/held_files.h"
+#include "tests/unit/client/support/store_secure_world.h"
 
 static enum columba_error_code resume(const struct person *person)
 {
