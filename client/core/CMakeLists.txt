@@ -5,6 +5,7 @@ columba_library(columba_client_core
 
 columba_unit_test(seal LIBS columba_client_core PkgConfig::SODIUM)
 columba_unit_test(client_answer LIBS columba_client_core)
+columba_unit_test(client_balancer LIBS columba_client_core)
 columba_unit_test(client_clock LIBS columba_client_core)
 columba_unit_test(client_connection LIBS columba_client_core)
 columba_unit_test(client_request LIBS columba_client_core)

@@ -160,6 +160,26 @@ struct slice client_keyspace_name(const struct client *client)
                                                              : slice_of(NULL, 0);
 }
 
+void client_default_keyspace(struct client *client, struct slice name)
+{
+    COLUMBA_ASSERT(name.size <= sizeof(client->keyspace_name));
+    if (client->topology == NULL && client->config.keyspace.size == 0) {
+        memcpy(client->keyspace_name, name.data, name.size);
+        client->config.keyspace = slice_of(client->keyspace_name, name.size);
+    }
+}
+
+const struct topology_keyspace *client_keyspace(const struct client *client)
+{
+    COLUMBA_ASSERT(client->topology != NULL);
+    return &client->topology->keyspaces[0];
+}
+
+uint16_t client_keyspace_number(const struct client *client)
+{
+    return client->keyspace;
+}
+
 uint32_t client_fanout_members_max(const struct client *client)
 {
     return client->fanout_members_max;

@@ -58,6 +58,7 @@
 #define CLIENT_TEXT_BYTES 512u
 
 struct client;
+struct topology_keyspace;
 
 struct client_contact {
     struct slice host;
@@ -76,6 +77,8 @@ struct client_config {
     uint32_t requests_max;
     bool is_administrator; /* has a place where clients have none; asks ADMIN only */
     uint64_t seed;         /* for jitter and message ids: has to differ between clients */
+    /* The contacts are load balancers or gateways, perhaps over a slow link: README.md. */
+    bool is_single_address;
 };
 
 /* Timeout 10 s, attempt 2.5 s, 1 connection, 16,384 requests. */
@@ -192,6 +195,19 @@ void client_closed(struct client *client, uint32_t connection, enum columba_erro
                    const char *reason);
 /* Closes every connection, forgets why earlier ones failed, and connects again at the next tick. */
 void client_reconnect(struct client *client, const char *reason);
+/* Like client_closed, when a gateway has rejected the login. With `wait_ms` 0, requests fail now;
+ * otherwise they wait for another attempt after that time. */
+void client_rejected(struct client *client, uint32_t connection, enum columba_error error,
+                     const char *reason, uint32_t wait_ms);
+/* Part of a frame has arrived: the link is slow, not dead. */
+void client_heard(struct client *client, uint32_t connection);
+/* Replaces each open connection as soon as only long polls are in flight on it. */
+void client_renew(struct client *client);
+/* Connections that are backing off try again at the next tick. */
+void client_hasten(struct client *client);
+/* Closes every connection. Until client_resume, none opens and requests fail with NO_NODE. */
+void client_suspend(struct client *client);
+void client_resume(struct client *client);
 void client_tick(struct client *client);
 
 bool client_effect_next(struct client *client, struct client_effect *out_effect);
@@ -212,6 +228,10 @@ struct id client_message_id(struct client *client, const struct id *sender);
  * a node has been reached: client_is_ready). */
 bool client_node_find(const struct client *client, struct slice name, uint32_t *out_node);
 bool client_node_is_connected(const struct client *client, uint32_t node);
+/* For a request with a partition that has just succeeded: "HOST:PORT" of the node that served it,
+ * or, if that is no replica, of a replica that has not failed. */
+const char *client_replica_address(const struct client *client,
+                                   const struct client_request *request);
 /* A node has been reached at some time, so the cluster is known. */
 bool client_is_ready(const struct client *client);
 /* Some node can be asked now. */
@@ -220,6 +240,11 @@ bool client_is_connected(const struct client *client);
 struct slice client_cluster_name(const struct client *client);
 /* Of another keyspace than the default one; empty: it is in that, or client_is_ready is to come. */
 struct slice client_keyspace_name(const struct client *client);
+/* Before client_is_ready: the keyspace to use if the configuration names none. */
+void client_default_keyspace(struct client *client, struct slice name);
+/* After client_is_ready: its name and levels, until the next step; and its number. */
+const struct topology_keyspace *client_keyspace(const struct client *client);
+uint16_t client_keyspace_number(const struct client *client);
 /* Of the keyspace; 0 before client_is_ready. */
 uint32_t client_fanout_members_max(const struct client *client);
 /* Requests submitted and not completed. */

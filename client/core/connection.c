@@ -46,9 +46,10 @@ static void requests_release(struct client *client, struct connection *connectio
 
 static uint64_t reconnect_delay(struct client *client, uint32_t failures)
 {
-    uint32_t doublings = failures < 8 ? failures : 8;
+    uint32_t doublings = failures < 11 ? failures : 11;
+    uint64_t max_ms = client->config.is_single_address ? SINGLE_RECONNECT_MAX_MS : RECONNECT_MAX_MS;
     uint64_t delay_ms = (uint64_t)RECONNECT_MIN_MS << (doublings - 1);
-    return client_jitter(client, delay_ms < RECONNECT_MAX_MS ? delay_ms : RECONNECT_MAX_MS);
+    return client_jitter(client, delay_ms < max_ms ? delay_ms : max_ms);
 }
 
 /* Another name of a node is of no use until the one in use, once cut, has failed to connect. */
@@ -76,7 +77,9 @@ static void connection_ended(struct client *client, struct connection *connectio
 {
     struct client_node *node = connection->node;
     bool was_ready = connection->state == CONNECTION_READY;
+    const bool was_planned = connection->retire_by_ms != 0;
     connection_move(connection, CONNECTION_IDLE);
+    connection->retire_by_ms = 0;
     connection->silent = false;
     connection->is_probed = false;
     connection->marks &= MARK_CLOSE;
@@ -88,7 +91,7 @@ static void connection_ended(struct client *client, struct connection *connectio
     if (was_ready) {
         client->ready_count--;
     }
-    if (!node_is_ready(client, node)) {
+    if (!node_is_ready(client, node) && !was_planned) {
         node_tell(client, node, false);
         node_choose_entry(client, node);
         if (connection->failures >= 2) {
@@ -123,6 +126,24 @@ void client_closed(struct client *client, uint32_t number, enum columba_error er
     }
 }
 
+void client_rejected(struct client *client, uint32_t number, enum columba_error error,
+                     const char *reason, uint32_t wait_ms)
+{
+    struct connection *connection = connection_of(client, number);
+    if (connection->state == CONNECTION_IDLE) {
+        return;
+    }
+    if (wait_ms > 0) {
+        connection->failures = 0;
+    } else if (connection->failures < UNREACHABLE_FAILURES) {
+        connection->failures = UNREACHABLE_FAILURES;
+    }
+    connection_ended(client, connection, error, reason);
+    if (wait_ms > 0) {
+        link_due(client, connection, client->now_ms + wait_ms);
+    }
+}
+
 void client_reconnect(struct client *client, const char *reason)
 {
     const uint32_t count = client->node_count * client->config.connections_per_node;
@@ -142,6 +163,42 @@ void client_reconnect(struct client *client, const char *reason)
     }
 }
 
+void client_renew(struct client *client)
+{
+    const uint32_t count = client->node_count * client->config.connections_per_node;
+    for (uint32_t number = 0; number < count; number++) {
+        connection_retire(client, connection_of(client, number));
+    }
+}
+
+void client_hasten(struct client *client)
+{
+    connections_hasten(client, client->now_ms);
+}
+
+void client_suspend(struct client *client)
+{
+    client->is_suspended = true;
+    client_reconnect(client, "the client was suspended");
+    requests_reroute_waiting(client);
+}
+
+void client_resume(struct client *client)
+{
+    COLUMBA_ASSERT(client->is_suspended);
+    client->is_suspended = false;
+    client_reconnect(client, "the client was resumed");
+}
+
+void client_heard(struct client *client, uint32_t number)
+{
+    struct connection *connection = connection_of(client, number);
+    if (client->config.is_single_address) {
+        connection->heard_ms = client->now_ms;
+        connection->silent_since_ms = client->now_ms;
+    }
+}
+
 void client_connected(struct client *client, uint32_t number)
 {
     struct connection *connection = connection_of(client, number);
@@ -150,7 +207,7 @@ void client_connected(struct client *client, uint32_t number)
     }
     connection_move(connection, CONNECTION_HANDSHAKE);
     connection->heard_ms = client->now_ms;
-    link_due(client, connection, client->now_ms + CONNECT_TIMEOUT_MS);
+    link_due(client, connection, client->now_ms + connection_patience_ms(client, connection));
     connection_mark(client, connection, MARK_HELLO);
 }
 
@@ -268,7 +325,7 @@ void client_received(struct client *client, uint32_t number, uint64_t request_id
     if (connection->state == CONNECTION_HANDSHAKE) {
         connection_greeted(client, connection, message);
     } else if (connection->state == CONNECTION_READY) {
-        if (connection->silent) {
+        if (connection->silent && connection->retire_by_ms == 0) {
             connection->silent = false;
             link_due(client, connection, UINT64_MAX);
             if (requests_have_poll(connection)) {
@@ -307,6 +364,32 @@ static void poll_look(struct client *client, struct connection *connection)
     }
 }
 
+static void retirement_look(struct client *client, struct connection *connection)
+{
+    if (requests_are_polls(connection) || client->now_ms >= connection->retire_by_ms) {
+        connection_break(client, connection, ERR_DISCONNECTED, "the connection was replaced");
+    } else {
+        link_due(client, connection, client->now_ms + RETIRE_STEP_MS);
+    }
+}
+
+/* A listed node is met again in one round trip, but each node behind a balancer takes two. */
+static void connection_time_out(struct client *client, struct connection *connection,
+                                const char *reason)
+{
+    if (client->config.is_single_address || (connection->state == CONNECTION_HANDSHAKE &&
+                                             node_may_be_balancer(client, connection->node))) {
+        connection_note_slow(client, connection);
+    }
+    connection_break(client, connection, ERR_TIMEOUT, reason);
+}
+
+static uint32_t silence_max_ms(const struct client *client, const struct connection *connection)
+{
+    return client->config.is_single_address ? connection_patience_ms(client, connection)
+                                            : SILENT_CLOSE_MS;
+}
+
 static void connection_due(struct client *client, struct connection *connection)
 {
     switch ((enum connection_state)connection->state) {
@@ -319,18 +402,22 @@ static void connection_due(struct client *client, struct connection *connection)
         }
         break;
     case CONNECTION_CONNECTING:
-        connection_break(client, connection, ERR_TIMEOUT, "connection timed out");
+        connection_time_out(client, connection, "connection timed out");
         break;
     case CONNECTION_HANDSHAKE:
-        connection_break(client, connection, ERR_TIMEOUT, "the handshake timed out");
+        connection_time_out(client, connection, "the handshake timed out");
         break;
     case CONNECTION_READY:
+        if (connection->retire_by_ms != 0) {
+            retirement_look(client, connection);
+            break;
+        }
         if (!connection->silent) {
             poll_look(client, connection);
             break;
         }
-        if (client->now_ms - connection->silent_since_ms >= SILENT_CLOSE_MS) {
-            connection_break(client, connection, ERR_TIMEOUT, "connected, but not responding");
+        if (client->now_ms - connection->silent_since_ms >= silence_max_ms(client, connection)) {
+            connection_time_out(client, connection, "connected, but not responding");
             break;
         }
         link_due(client, connection, client->now_ms + SILENT_PING_MS);

@@ -34,6 +34,17 @@
  * back at the same moment. */
 #define RECONNECT_MIN_MS 50u
 #define RECONNECT_MAX_MS 2000u
+/* With a single address there is no other node to hurry to, and a phone pays for every packet. */
+#define SINGLE_TIMEOUT_MS 10000u
+#define SINGLE_RECONNECT_MAX_MS 30000u
+#define SINGLE_HEARTBEAT_MS 30000u
+/* Each timeout doubles a connection's time limits, at most so often and for so long. */
+#define SLOW_DOUBLINGS_MAX 2u
+#define SLOW_FOR_MS 600000u
+/* While replicas are really down, clients must not add a handshake to every failed request. */
+#define REDIAL_EACH_MS 5000u
+/* A connection that is being replaced is checked this often for requests in flight. */
+#define RETIRE_STEP_MS 20u
 /* Between attempts of a request that was refused for the moment. */
 #define RETRY_MIN_MS 25u
 #define RETRY_MAX_MS 1000u
@@ -88,6 +99,10 @@ struct connection {
     uint64_t due_ms;    /* CONNECTING, HANDSHAKE: give up; IDLE and wanted: try; silent: ping */
     uint64_t heard_ms;
     uint64_t silent_since_ms;
+    uint64_t slow_until_ms;
+    uint64_t retire_by_ms; /* not 0: it takes no new requests, and is replaced by then */
+    uint64_t redial_after_ms;
+    uint32_t doublings; /* of its time limits, until slow_until_ms */
     uint32_t number;
     uint32_t failures; /* in a row */
     uint8_t state;     /* enum connection_state */
@@ -154,6 +169,7 @@ struct client {
     char keyspace_name[NODE_NAME_MAX_BYTES];
     uint16_t keyspace; /* its number, by which the nodes place what is in it */
     uint32_t contact_count;
+    bool is_suspended;
 
     uint64_t now_ms;
     struct nodes_clock clock;
@@ -210,6 +226,8 @@ void node_add_listed(struct client *client, const struct client_node *node);
 void node_choose_entry(struct client *client, const struct client_node *node);
 void node_tell(struct client *client, struct client_node *node, bool is_up);
 bool node_is_ready(const struct client *client, const struct client_node *node);
+/* The cluster does not list this address, so the next connection may reach another node. */
+bool node_may_be_balancer(const struct client *client, const struct client_node *node);
 /* Every node, or this one, has failed often enough to say so. */
 bool nodes_are_unreachable(const struct client *client, uint32_t index);
 /* Why: a code and a sentence that names each node. */
@@ -226,6 +244,12 @@ void connection_mark_silent(struct client *client, struct connection *connection
 /* A long poll is on it: it is looked at when it has been quiet for connection_quiet_ms. */
 void connection_watch(struct client *client, struct connection *connection);
 uint32_t connection_quiet_ms(const struct client *client);
+/* The time limit for a handshake. With a single address, also for connecting and for silence. */
+uint32_t connection_patience_ms(const struct client *client, const struct connection *connection);
+void connection_note_slow(const struct client *client, struct connection *connection);
+void connection_retire(struct client *client, struct connection *connection);
+/* Connections that are backing off try again by then. */
+void connections_hasten(struct client *client, uint64_t due_ms);
 void connections_bootstrap(struct client *client);
 
 /* connection.c */
@@ -246,6 +270,7 @@ bool request_answered(struct client *client, struct connection *connection, uint
 void request_disconnected(struct client *client, struct client_request *request,
                           const char *reason);
 bool requests_have_poll(const struct connection *connection);
+bool requests_are_polls(const struct connection *connection);
 /* The long polls of a silent connection go to a better one, if there is one. */
 void requests_move_polls(struct client *client, struct connection *connection);
 void requests_tick(struct client *client);

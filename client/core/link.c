@@ -34,10 +34,53 @@ void connection_mark(struct client *client, struct connection *connection, uint8
     }
 }
 
+static uint32_t doublings_now(const struct client *client, const struct connection *connection)
+{
+    return client->now_ms < connection->slow_until_ms ? connection->doublings : 0;
+}
+
+uint32_t connection_patience_ms(const struct client *client, const struct connection *connection)
+{
+    return (client->config.is_single_address ? SINGLE_TIMEOUT_MS : CONNECT_TIMEOUT_MS)
+           << doublings_now(client, connection);
+}
+
+void connection_note_slow(const struct client *client, struct connection *connection)
+{
+    const uint32_t doublings = doublings_now(client, connection);
+    connection->doublings = doublings < SLOW_DOUBLINGS_MAX ? doublings + 1 : doublings;
+    connection->slow_until_ms = client->now_ms + SLOW_FOR_MS;
+}
+
+void connection_retire(struct client *client, struct connection *connection)
+{
+    if (connection->state == CONNECTION_READY && connection->retire_by_ms == 0) {
+        connection->retire_by_ms = client->now_ms + client->config.attempt_timeout_ms;
+        link_due(client, connection, client->now_ms);
+    }
+}
+
+void connections_hasten(struct client *client, uint64_t due_ms)
+{
+    for (uint32_t i = 0; i < client->node_count; i++) {
+        struct connection *connection = &client->nodes[i]->connections[0];
+        if (connection->wanted && connection->state == CONNECTION_IDLE &&
+            due_ms < connection->due_ms) {
+            link_due(client, connection, due_ms);
+        }
+    }
+}
+
 void connection_start(struct client *client, struct connection *connection)
 {
+    if (client->is_suspended) {
+        return;
+    }
+    const uint32_t limit_ms = client->config.is_single_address
+                                  ? connection_patience_ms(client, connection)
+                                  : CONNECT_TIMEOUT_MS;
     connection_move(connection, CONNECTION_CONNECTING);
-    link_due(client, connection, client->now_ms + CONNECT_TIMEOUT_MS);
+    link_due(client, connection, client->now_ms + limit_ms);
     connection_mark(client, connection, MARK_CONNECT);
 }
 
@@ -65,6 +108,9 @@ void connection_mark_silent(struct client *client, struct connection *connection
 uint32_t connection_quiet_ms(const struct client *client)
 {
     const struct client_config *config = &client->config;
+    if (config->is_single_address && config->heartbeat_ms == 0) {
+        return SINGLE_HEARTBEAT_MS;
+    }
     return config->heartbeat_ms != 0 ? config->heartbeat_ms : config->attempt_timeout_ms / 2 + 1;
 }
 

@@ -241,6 +241,13 @@ static bool is_listed_at(const struct topology_node *listed, struct slice addres
     return listed->port == port && slice_equal(listed->address, address);
 }
 
+bool node_may_be_balancer(const struct client *client, const struct client_node *node)
+{
+    return node->index < client->contact_count &&
+           (node->topology_index == TOPOLOGY_NODE_NONE ||
+            !is_listed_at(&client->topology->nodes[node->topology_index], node->host, node->port));
+}
+
 /* A ring that comes from the nodes' configuration keeps its version when an address is changed
  * there. Nodes may disagree for a while: an address that answers is not doubted. */
 static bool tells_of_move(const struct client *client, const struct message_welcome *welcome)
@@ -357,6 +364,19 @@ static bool names_another(const struct client_node *node, const struct message_w
     return false;
 }
 
+/* No entry stands for a listed node, so none is dialled and every request goes to a contact. */
+static enum columba_error topology_take_unmapped(struct client *client,
+                                                 const struct message_welcome *welcome,
+                                                 struct text *problem)
+{
+    const enum columba_error error = topology_take(client, welcome, problem);
+    for (uint16_t i = 0; error == COLUMBA_OK && i < client->topology->node_count; i++) {
+        client->node_of_topology[i] = UINT32_MAX;
+    }
+    client->home = TOPOLOGY_DATACENTER_NONE;
+    return error;
+}
+
 /* Checks who it is and takes over what it knows of the cluster. */
 enum columba_error node_welcomed(struct client *client, struct client_node *node,
                                  const struct message_welcome *welcome, struct text *problem)
@@ -372,6 +392,9 @@ enum columba_error node_welcomed(struct client *client, struct client_node *node
         text_add_slice(problem, expected);
         text_add(problem, "\"");
         return ERR_WRONG_CLUSTER;
+    }
+    if (client->config.is_single_address) {
+        return topology_take_unmapped(client, welcome, problem);
     }
     if (names_another(node, welcome)) {
         text_add(problem, "its name resolves to another node");
@@ -402,7 +425,8 @@ void nodes_moved(struct client *client, const struct message_welcome *welcome)
 {
     char ignored[CLIENT_TEXT_BYTES];
     struct text problem = text_into(ignored, sizeof(ignored));
-    if (welcome->topology_version == client->topology->version &&
+    if (!client->config.is_single_address &&
+        welcome->topology_version == client->topology->version &&
         slice_equal(welcome->cluster_name, client->topology->cluster_name) &&
         topology_take(client, welcome, &problem) == COLUMBA_OK) {
         nodes_map(client);
@@ -479,7 +503,8 @@ static void problem_add(const struct client_node *node, struct text *text,
     text_add(text, ": ");
     text_add(text, node->problem[0] == '\0' ? "not connected yet" : node->problem);
     if (node->last_error == ERR_PROTOCOL_VERSION || node->last_error == ERR_WRONG_CLUSTER ||
-        node->last_error == ERR_UNKNOWN_KEYSPACE || node->last_error == ERR_UNTRUSTED) {
+        node->last_error == ERR_UNKNOWN_KEYSPACE || node->last_error == ERR_UNTRUSTED ||
+        node->last_error == ERR_UNLINKED || node->last_error == ERR_CONFIGURATION) {
         *inout_error = node->last_error;
     }
 }

@@ -180,6 +180,12 @@ static void request_queue(struct client *client, struct client_request *request,
 void request_route(struct client *client, struct client_request *request)
 {
     node_leave(client, request);
+    if (client->is_suspended) {
+        struct text text = error_set(request, ERR_NO_NODE);
+        text_add(&text, "the client is suspended: resume it first");
+        request_finish(client, request);
+        return;
+    }
     struct connection *connection = routing_pick(client, request);
     if (connection != NULL && request->wait_for_connection) {
         request_succeed(client, request, NULL);
@@ -189,6 +195,9 @@ void request_route(struct client *client, struct client_request *request)
         request->state = REQUEST_WAITING;
         heap_insert(&client->due, &request->due, request->deadline_ms);
         list_append(&client->waiting, &request->link);
+        if (client->config.is_single_address) { /* its backoff may outlast the request */
+            connections_hasten(client, (client->now_ms + request->deadline_ms) / 2);
+        }
     }
 }
 
@@ -218,14 +227,40 @@ static void attempt_count(struct client *client, struct client_request *request)
     request->attempts++;
 }
 
+/* Behind a load balancer, the way to another node is another connection. True: one is coming. */
+static bool balancer_redial(struct client *client, const struct client_request *request)
+{
+    struct connection *connection = connection_of(client, request->connection);
+    const bool is_due =
+        request->error.code == ERR_NOT_A_REPLICA || client->now_ms >= connection->redial_after_ms;
+    if (is_due && node_may_be_balancer(client, connection->node) &&
+        (client->config.is_single_address ||
+         (client->ready_count < 2 && !routing_want_more(client)))) {
+        connection->redial_after_ms = client->now_ms + REDIAL_EACH_MS;
+        connection_retire(client, connection);
+    }
+    return connection->retire_by_ms != 0;
+}
+
+static bool is_about_one_node(enum columba_error error)
+{
+    return error == ERR_UNAVAILABLE || error == ERR_NOT_A_REPLICA || error == ERR_SHUTTING_DOWN ||
+           error == ERR_CLOCK_WRONG;
+}
+
 /* Decides what an error means for the request. It has been sent and is on no list. */
 static void request_failed(struct client *client, struct client_request *request)
 {
     attempt_count(client, request);
     bool at_once = request->attempts <= RETRY_AT_ONCE_MAX;
+    const bool redials = request->node == CLIENT_NODE_ANY &&
+                         is_about_one_node(request->error.code) && balancer_redial(client, request);
     switch (request->error.code) {
     case ERR_UNAVAILABLE:
         request->unavailable_attempts++;
+        if (redials && at_once) {
+            break;
+        }
         if (client->ready_count < 2 && at_once && may_be_repeated(request) &&
             routing_want_more(client)) {
             at_once = false; /* the only node that is connected may be the one that is cut off */
@@ -290,6 +325,25 @@ void request_disconnected(struct client *client, struct client_request *request,
     request_failed(client, request);
 }
 
+/* A repeat on the only connection would queue behind the late response and make it void. So the
+ * request waits until its deadline, or until silence closes the connection. A long poll has no
+ * deadline to speak of, and is repeated unless bytes are arriving. */
+static bool attempt_extend(struct client *client, struct client_request *request)
+{
+    struct connection *connection = connection_of(client, request->connection);
+    const uint32_t step_ms = client->config.attempt_timeout_ms;
+    const bool is_quiet = client->now_ms - connection->heard_ms >= step_ms;
+    if (!client->config.is_single_address || (request->waits && is_quiet)) {
+        return false;
+    }
+    if (is_quiet) {
+        connection_mark_silent(client, connection);
+    }
+    heap_insert(&client->due, &request->due,
+                earlier(request->deadline_ms, client->now_ms + step_ms));
+    return true;
+}
+
 /* Asked and not answered for as long as an attempt may take: another node may do better. */
 static void request_attempt_over(struct client *client, struct client_request *request)
 {
@@ -321,6 +375,17 @@ bool requests_have_poll(const struct connection *connection)
         }
     }
     return false;
+}
+
+bool requests_are_polls(const struct connection *connection)
+{
+    list_for_each(link, &connection->sent)
+    {
+        if (!container_of(link, struct client_request, link)->waits) {
+            return false;
+        }
+    }
+    return true;
 }
 
 void requests_move_polls(struct client *client, struct connection *connection)
@@ -497,7 +562,7 @@ static void request_due(struct client *client, struct client_request *request)
         request_expire(client, request);
     } else if (request->state == REQUEST_BACKOFF) {
         request_route(client, request);
-    } else {
+    } else if (!attempt_extend(client, request)) {
         request_attempt_over(client, request);
     }
 }

@@ -8,7 +8,8 @@ static struct connection *ready_connection(const struct client *client, struct c
 {
     for (uint32_t i = 0; i < client->config.connections_per_node; i++) {
         uint32_t place = (turn + i) % client->config.connections_per_node;
-        if (node->connections[place].state == CONNECTION_READY) {
+        if (node->connections[place].state == CONNECTION_READY &&
+            node->connections[place].retire_by_ms == 0) {
             return &node->connections[place];
         }
     }
@@ -88,14 +89,20 @@ static void choose_less_busy(struct choice *choice, struct client *client,
     }
 }
 
-/* Replicas in ring order. The first one that is not connected is wanted: it would be better. */
-static void choose_replica(struct choice *choice, struct client *client,
-                           const struct client_request *request, bool at_home)
+static const struct replica_set *replicas_of(const struct client *client,
+                                             const struct client_request *request)
 {
     struct id partition = request->partition;
     id_keyspace_set(&partition, client->keyspace);
     uint64_t token = token_of_partition(request->partition_kind, &partition);
-    const struct replica_set *replicas = placement_replicas(client->topology, token);
+    return placement_replicas(client->topology, token);
+}
+
+/* Replicas in ring order. The first one that is not connected is wanted: it would be better. */
+static void choose_replica(struct choice *choice, struct client *client,
+                           const struct client_request *request, bool at_home)
+{
+    const struct replica_set *replicas = replicas_of(client, request);
     bool wanted = false;
     for (unsigned i = 0; i < replicas->count; i++) {
         uint32_t index = client->node_of_topology[replicas->node[i]];
@@ -189,4 +196,27 @@ bool routing_want_more(struct client *client)
         }
     }
     return wanted > 0;
+}
+
+const char *client_replica_address(const struct client *client,
+                                   const struct client_request *request)
+{
+    const struct client_node *served = connection_of(client, request->connection)->node;
+    const struct client_node *chosen = served;
+    const struct replica_set *replicas = replicas_of(client, request);
+    for (unsigned i = 0; i < replicas->count; i++) {
+        const uint32_t index = client->node_of_topology[replicas->node[i]];
+        if (index == served->index) {
+            return served->text;
+        }
+        if (index >= client->node_count || index == request->last_node) {
+            continue;
+        }
+        const struct client_node *node = client->nodes[index];
+        if (node->connections[0].failures == 0 &&
+            (chosen == served || !is_there(client, chosen, true))) {
+            chosen = node;
+        }
+    }
+    return chosen->text;
 }

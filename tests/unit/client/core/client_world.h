@@ -46,7 +46,9 @@ struct world {
     unsigned node_count;
     const char *dead_host; /* refuses, while its node may have another name */
     bool has_centres;      /* the first two nodes are in dc1, the others in dc2 */
-    uint16_t keyspace;     /* its number */
+    bool has_balancer;     /* at balancer.example; no other address can be reached */
+    unsigned balanced;
+    uint16_t keyspace; /* its number */
     struct world_node nodes[WORLD_NODES_MAX];
     int node_of_connection[WORLD_CONNECTIONS_MAX]; /* -1: closed */
     bool opened[WORLD_CONNECTIONS_MAX];            /* CONNECT seen, not yet told */
@@ -240,6 +242,11 @@ static inline int world_node_at(const struct world *world, struct slice host)
 static inline void world_connect(struct world *world, const struct client_effect *effect)
 {
     int node = world_node_at(world, effect->connect.host);
+    if (world->has_balancer) {
+        const bool is_balancer = slice_equal(effect->connect.host, world_text("balancer.example"));
+        node = is_balancer ? (int)(world->balanced % world->node_count) : -1;
+        world->balanced += is_balancer;
+    }
     assert_int_equal(world->node_of_connection[effect->connection], -1); /* it was closed */
     world->connect_at_ms[world->connect_count++ % WORLD_LOG_MAX] = world->now_ms;
     if (node >= 0) {
