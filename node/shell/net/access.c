@@ -4,8 +4,8 @@
 #include <xxhash.h>
 
 #include "base/assert.h"
+#include "proto/device_keys.h"
 #include "proto/request.h"
-#include "proto/sharing.h"
 #include "proto/wide.h"
 
 /* The bar and the first bindings of one key; a binding beyond them is written again. */
@@ -69,6 +69,14 @@ static bool delegated_task_init(const struct access *access, const struct access
     return true;
 }
 
+/* A pinned key is never bound: its device is checked instead. */
+static void pin_follow(const struct access *access, struct access_task *task)
+{
+    task->step = ACCESS_PINNED;
+    task->pinned = access->pinned;
+    task->after_check = task->after_check == ACCESS_BIND ? ACCESS_DONE : task->after_check;
+}
+
 bool access_task_init(const struct access *access, const struct access_caller *caller,
                       const struct message *request, struct access_task *out_task)
 {
@@ -93,7 +101,7 @@ bool access_task_init(const struct access *access, const struct access_caller *c
         user = request->device_unlink.user;
         device = request->device_unlink.device;
         step = ACCESS_LIST;
-    } else if (request->type == MESSAGE_SYNC && is_user &&
+    } else if (request->type == MESSAGE_SYNC && is_user && id_is_zero(&access->pinned) &&
                (!id_equal(&request->sync.device, &access->bound) ||
                 caller->now_ms >= access->bound_until_ms)) {
         device = request->sync.device;
@@ -106,6 +114,9 @@ bool access_task_init(const struct access *access, const struct access_caller *c
     *out_task = (struct access_task){
         .step = is_user ? ACCESS_CHECK : step, .after_check = step, .user = user, .device = device};
     memcpy(out_task->own, caller->certificate->key, NOISE_KEY_BYTES);
+    if (!id_is_zero(&access->pinned)) {
+        pin_follow(access, out_task);
+    }
     return true;
 }
 
@@ -117,7 +128,10 @@ void access_task_clear(struct access_task *task)
 enum columba_error access_refusal(const struct access *access, const struct message *request)
 {
     if (id_is_zero(&access->unlinked)) {
-        return COLUMBA_OK;
+        const bool is_other_device = request->type == MESSAGE_SYNC &&
+                                     !id_is_zero(&access->pinned) &&
+                                     !id_equal(&request->sync.device, &access->pinned);
+        return is_other_device ? ERR_FORBIDDEN : COLUMBA_OK;
     }
     return request->type == MESSAGE_SYNC && id_equal(&request->sync.device, &access->unlinked)
                ? ERR_UNLINKED
@@ -126,22 +140,10 @@ enum columba_error access_refusal(const struct access *access, const struct mess
 
 /* ---- questions ---- */
 
-/* No table of an application has an empty name. */
-static struct id partition_of_user(const struct id *user)
-{
-    static const char begin[] = "\0device keys";
-    uint8_t name[sizeof begin + ID_BYTES];
-    memcpy(name, begin, sizeof begin);
-    memcpy(name + sizeof begin, user->bytes, ID_BYTES);
-    struct id partition = sharing_id(ID_WIDE, slice_of(name, sizeof name));
-    id_keyspace_set(&partition, id_keyspace(user));
-    return partition;
-}
-
 static struct message rows_read(const struct access_task *task, struct slice from)
 {
     return (struct message){.type = MESSAGE_WIDE_READ,
-                            .wide_read = {.partition = partition_of_user(&task->user),
+                            .wide_read = {.partition = device_keys_partition(&task->user),
                                           .from = from,
                                           .consistency = task->level}};
 }
@@ -160,7 +162,7 @@ static struct message own_rows_read(struct access_task *task)
 static struct message row_write(struct access_task *task, const uint8_t *key, size_t row_key_bytes)
 {
     const struct wide_column column = {.kind = WIDE_LAST,
-                                       .name = slice_of_text("device"),
+                                       .name = slice_of_text(DEVICE_KEYS_COLUMN),
                                        .value = slice_of(task->device.bytes, ID_BYTES)};
     struct writer columns = writer_of(task->columns, sizeof task->columns);
     wide_column_write(&columns, &column);
@@ -168,7 +170,7 @@ static struct message row_write(struct access_task *task, const uint8_t *key, si
     memcpy(task->row_key, key, NOISE_KEY_BYTES);
     memcpy(task->row_key + NOISE_KEY_BYTES, task->device.bytes, ID_BYTES);
     return (struct message){.type = MESSAGE_WIDE_WRITE,
-                            .wide_write = {.partition = partition_of_user(&task->user),
+                            .wide_write = {.partition = device_keys_partition(&task->user),
                                            .key = slice_of(task->row_key, row_key_bytes),
                                            .columns = writer_done(&columns),
                                            .consistency = task->level}};
@@ -183,6 +185,9 @@ struct message access_question(struct access_task *task)
         return (struct message){
             .type = MESSAGE_DEVICES_READ,
             .devices_read = {.user = task->user, .caller = task->delegation.device}};
+    case ACCESS_PINNED:
+        return (struct message){.type = MESSAGE_DEVICES_READ,
+                                .devices_read = {.user = task->user, .caller = task->pinned}};
     case ACCESS_BIND:
         return row_write(task, task->own, ACCESS_ROW_KEY_BYTES);
     case ACCESS_LIST:
@@ -222,6 +227,10 @@ static void own_rows_take(struct access *access, struct access_task *task,
         if (row->key.size == NOISE_KEY_BYTES && wide_column_next(&columns, &column) &&
             id_from_slice(column.value, &access->unlinked)) {
             task->step = ACCESS_DONE;
+        } else if (row->key.size == DEVICE_KEYS_PIN_BYTES && wide_column_next(&columns, &column) &&
+                   id_from_slice(column.value, &access->pinned) && id_is_zero(&access->unlinked)) {
+            access->checked_until_ms = 0;
+            pin_follow(access, task);
         } else if (task->step == ACCESS_BIND && binds(row, &task->device)) {
             bound_note(access, task, UINT64_MAX);
         }
@@ -237,6 +246,22 @@ static enum columba_error check_failed(struct access *access, struct access_task
         task->is_weak = true;
     } else if (error == ERR_UNAVAILABLE) {
         own_rows_take(access, task, &(struct message_wide_page){.row_count = 0}, now_ms);
+    } else {
+        return error;
+    }
+    return COLUMBA_OK;
+}
+
+/* Without a quorum the device is admitted, for the same reason. No gateway renews it meanwhile. */
+static enum columba_error pinned_checked(struct access *access, struct access_task *task,
+                                         enum columba_error error, uint64_t now_ms)
+{
+    if (error == ERR_UNLINKED) {
+        access->unlinked = access->pinned;
+        task->step = ACCESS_DONE;
+    } else if (error == COLUMBA_OK || error == ERR_UNAVAILABLE) {
+        access->checked_until_ms = now_ms + ACCESS_LEASE_MS;
+        task->step = task->after_check;
     } else {
         return error;
     }
@@ -314,6 +339,9 @@ enum columba_error access_answered(struct access *access, struct access_task *ta
     if (task->step == ACCESS_BIND) { /* a device is served while nothing can be written */
         bound_note(access, task, error == COLUMBA_OK ? UINT64_MAX : now_ms + ACCESS_LEASE_MS);
         return COLUMBA_OK;
+    }
+    if (task->step == ACCESS_PINNED) {
+        return pinned_checked(access, task, error, now_ms);
     }
     if (error == ERR_UNLINKED && !task->is_own_session) {
         return ERR_UNTRUSTED;

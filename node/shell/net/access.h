@@ -6,12 +6,15 @@
  *
  *     KEY DEVICE     the key has opened a session of this device
  *     KEY            the key is barred; the value is the device that was unlinked
+ *     KEY 0          a gateway has certified the key for one device, the value. This pin expires
+ *                    after the certificate, so short-lived keys leave nothing to bar
  *
  * A connection holds a request back while this module asks the core, as a service would:
  *
  *     CHECK   is the connection's key barred? Before its first request, before an unlink, and when
  *             the last answer is ACCESS_LEASE_MS old
  *     DEVICE  the same for a delegated request, which has no key: was its device unlinked?
+ *     PINNED  the same for a pinned key, in place of CHECK once that has found the pin
  *     BIND    before a session of a device that the key is not bound to yet
  *     LIST    before an unlink: the devices that are linked,
  *     SCAN    the next key to be barred,
@@ -37,6 +40,7 @@ struct access {
     uint64_t checked_until_ms;
     uint64_t bound_until_ms; /* no attempt to bind the key to `bound` before */
     struct id bound;
+    struct id pinned;   /* the only device that the key may be; zero: any */
     struct id unlinked; /* the device with which the key was barred; zero: it is not barred */
     struct device_lease *leases; /* of delegated requests; NULL before the first */
 };
@@ -44,6 +48,7 @@ struct access {
 enum access_step {
     ACCESS_CHECK,
     ACCESS_DEVICE,
+    ACCESS_PINNED,
     ACCESS_BIND,
     ACCESS_LIST,
     ACCESS_SCAN,
@@ -61,6 +66,7 @@ struct access_task {
     bool is_own_session; /* the request is a SYNC of the delegation's device */
     struct id user;
     struct id device;
+    struct id pinned;
     uint8_t own[NOISE_KEY_BYTES];
     uint8_t barred[NOISE_KEY_BYTES];        /* last, in the order of keys */
     uint8_t from[ACCESS_ROW_KEY_BYTES + 1]; /* where the page of SCAN begins */

@@ -402,7 +402,9 @@ static void request_handle(struct connection *connection, const struct frame *fr
         }
         if (access_refusal(&connection->access, message) != COLUMBA_OK) {
             wrong_refuse(connection, frame, access_refusal(&connection->access, message),
-                         "this identity's device was unlinked: enrol again with a new key");
+                         id_is_zero(&connection->access.unlinked)
+                             ? "this login is for another device: use the device name in the JWT"
+                             : "this identity's device was unlinked: enrol again with a new key");
             return;
         }
         request = request_take(connection, frame, as);

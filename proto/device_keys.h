@@ -1,0 +1,23 @@
+/* Where the rows are that tie a user's keys to devices. node/shell/net/access.h explains them. */
+#ifndef COLUMBA_PROTO_DEVICE_KEYS_H
+#define COLUMBA_PROTO_DEVICE_KEYS_H
+
+#include "proto/sharing.h"
+
+#define DEVICE_KEYS_COLUMN "device"
+/* The row key of a pin: the public key and a zero, so that it sorts before the key's bindings. */
+#define DEVICE_KEYS_PIN_BYTES 33U
+
+/* No table of an application has an empty name. `user` is in its keyspace. */
+static inline struct id device_keys_partition(const struct id *user)
+{
+    static const char begin[] = "\0device keys";
+    uint8_t name[sizeof begin + ID_BYTES];
+    memcpy(name, begin, sizeof begin);
+    memcpy(name + sizeof begin, user->bytes, ID_BYTES);
+    struct id partition = sharing_id(ID_WIDE, slice_of(name, sizeof name));
+    id_keyspace_set(&partition, id_keyspace(user));
+    return partition;
+}
+
+#endif
