@@ -10,11 +10,11 @@ add_subdirectory(core)
 
 set(library_parts columba_client_core columba_mls columba_trust columba_proto columba_ring
     columba_base PkgConfig::SODIUM PkgConfig::CARES
-    PkgConfig::SQLITE ${CMAKE_DL_LIBS})
+    PkgConfig::SQLITE ${WSLAY_LIBRARY} ${CMAKE_DL_LIBS})
 
 # For unit tests, which reach what the library does not export.
 columba_library(columba_client
-    FOLDERS calls runtime secure store platform/linux platform/native platform/posix
+    FOLDERS calls runtime secure store platform/linux platform/native platform/posix tunnel
     LIBS ${library_parts} columba_api)
 
 # libcolumba.so.0 exports what columba.h declares and nothing else.

@@ -1,7 +1,7 @@
 add_subdirectory(noise)
 
 columba_library(columba_trust
-    SOURCES authority.c certificate.c certify.c channel.c datagram.c identity.c revoked.c
+    SOURCES authority.c certificate.c certify.c channel.c datagram.c identity.c key_request.c revoked.c
         enrolment.c xeddsa.c
     LIBS columba_noise columba_base PkgConfig::SODIUM)
 

@@ -5,6 +5,7 @@ void alarm_init(struct alarm *alarm, void (*ring)(struct alarm *alarm))
     list_init(&alarm->link);
     alarm->ring = ring;
     alarm->is_watching = false;
+    alarm->is_retry = false;
 }
 
 void alarm_set(struct columba_client *client, struct alarm *alarm, uint64_t after_ms)
@@ -27,6 +28,15 @@ void alarms_hasten(struct columba_client *client)
     {
         struct alarm *alarm = container_of(link, struct alarm, link);
         alarm->due_ms = alarm->is_watching ? 0 : alarm->due_ms;
+    }
+}
+
+void alarms_retry(struct columba_client *client)
+{
+    list_for_each(link, &client->alarms)
+    {
+        struct alarm *alarm = container_of(link, struct alarm, link);
+        alarm->due_ms = alarm->is_retry ? 0 : alarm->due_ms;
     }
 }
 

@@ -20,6 +20,7 @@
     X(columba_identity_wish, days)                                                                 \
     X(columba_inbox_choice, draft)                                                                 \
     X(columba_inbox_read, with_titles)                                                             \
+    X(columba_login, ttl_s)                                                                        \
     X(columba_members_change, role)                                                                \
     X(columba_members_read, reader)                                                                \
     X(columba_message_column, change)                                                              \

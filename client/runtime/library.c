@@ -6,9 +6,17 @@
 
 #include "base/assert.h"
 #include "client/runtime/library.h"
+#include "client/runtime/login.h"
 #include "client/runtime/resolver.h"
 
 /* --- create and destroy ---------------------------------------------------------------------- */
+
+static struct client_contact first_contact(const struct columba_options *options)
+{
+    const struct login_options *login = options->login;
+    return login == NULL ? options->contacts[0]
+                         : (struct client_contact){slice_of_text(login->host), login->port};
+}
 
 static bool core_make(struct columba_client *client, const struct columba_options *options)
 {
@@ -23,6 +31,13 @@ static bool core_make(struct columba_client *client, const struct columba_option
     config.heartbeat_ms = options->heartbeat_ms;
     config.requests_max = options->requests_max;
     config.is_administrator = options->is_administrator;
+    config.is_single_address = client->is_single_address;
+    const struct client_contact gateway = first_contact(options);
+    if (options->login != NULL) {
+        config.contacts = &gateway;
+        config.contact_count = 1;
+        config.connections_per_node = 1;
+    }
     randombytes_buf(&config.seed, sizeof(config.seed));
     client->core = client_create(memory_system(), &config);
     return client->core != NULL;
@@ -46,6 +61,9 @@ static bool key_copy(struct columba_client *client, const struct columba_options
 static enum columba_error identity_take(struct columba_client *client,
                                         const struct columba_options *options, char *out_problem)
 {
+    if (options->login != NULL) {
+        return login_create(client, options, out_problem);
+    }
     struct identity found;
     const char *path = process_variable("COLUMBA_IDENTITY");
     enum columba_error error = COLUMBA_OK;
@@ -128,7 +146,9 @@ static void client_init(struct columba_client *client, const struct columba_opti
     list_init(&client->callbacks);
     list_init(&client->events);
     arena_init(&client->decoding, memory_system(), DECODE_ARENA_MAX_BYTES);
-    contact_name(client, &options->contacts[0]);
+    client->is_single_address = options->is_single_address || options->login != NULL;
+    const struct client_contact first = first_contact(options);
+    contact_name(client, &first);
 }
 
 struct columba_client *columba_client_create(const struct columba_options *options,
@@ -218,6 +238,9 @@ void columba_client_destroy(struct columba_client *client)
 {
     if (client != NULL) {
         client->log = NULL; /* the caller may free what it logs to */
+        if (client->login != NULL) {
+            client->login->callback = NULL;
+        }
         library_release(client);
     }
 }
@@ -237,6 +260,7 @@ void library_release(struct columba_client *client)
     futures_release(client, &due);
     client_destroy(client->core);
     sockets_destroy(client);
+    login_destroy(client->login);
     resolver_clear(&client->resolver);
     sodium_free(client->key);
     sodium_free(client->identity);

@@ -27,6 +27,7 @@
 #include "client/core/client.h"
 #include "client/core/seal.h"
 #include "client/include/columba.h"
+#include "client/include/columba_gateway.h"
 #include "client/include/columba_secure.h"
 #include "client/include/columba_store.h"
 #include "client/runtime/arguments.h"
@@ -60,6 +61,8 @@ struct columba_options {
     uint32_t heartbeat_ms;
     uint32_t requests_max;
     bool is_administrator;
+    bool is_single_address;
+    struct login_options *login; /* NULL: none of them is set */
     char cluster_name[COLUMBA_NAME_MAX_BYTES + 1];
     char keyspace[COLUMBA_KEYSPACE_MAX_BYTES + 1];
     struct seal_key *key;      /* locked memory; NULL: none */
@@ -189,6 +192,7 @@ struct alarm {
     uint64_t due_ms;  /* monotonic */
     void (*ring)(struct alarm *alarm);
     bool is_watching; /* alarm_watch */
+    bool is_retry;    /* alarms_retry */
 };
 
 struct columba_client {
@@ -197,8 +201,11 @@ struct columba_client {
     columba_log_callback log;
     void *log_user;
     struct seal_key *key;
-    struct identity *identity; /* NULL: connections are plain */
-    struct memo memo;          /* has rows from the first handshake on */
+    struct identity *identity;  /* NULL: connections are plain */
+    struct memo memo;           /* has rows from the first handshake on */
+    struct client_login *login; /* NULL: no gateway */
+    bool is_single_address;
+    bool is_suspended;
     uint64_t connections_made;
     uint32_t consistency;
     uint32_t timeout_ms;
@@ -260,7 +267,8 @@ enum columba_error key_file_read(const char *path, uint8_t *out_key, char *out_t
 
 /* options.c: in locked memory; NULL: there is none, or no memory. */
 struct identity *identity_copy(const struct identity *identity);
-/* The cluster's first key, which names it for ever. Empty: connections are plain. */
+/* The cluster's first key, which names it for ever. Empty: connections are plain, or the first
+ * login at a gateway is still to come. */
 struct slice library_cluster_key(const struct columba_client *client);
 
 /* library.c */
@@ -538,6 +546,8 @@ void alarm_set(struct columba_client *client, struct alarm *alarm, uint64_t afte
 bool alarm_watch(struct columba_client *client, struct alarm *alarm, const struct poller *inner);
 /* Such a descriptor is ready. */
 void alarms_hasten(struct columba_client *client);
+/* The network is back: the alarms of work that is backing off become due. */
+void alarms_retry(struct columba_client *client);
 void alarm_clear(struct alarm *alarm);
 uint64_t alarms_due_ms(const struct columba_client *client); /* UINT64_MAX: none is set */
 void alarms_ring(struct columba_client *client, uint64_t now_ms);

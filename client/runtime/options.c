@@ -4,6 +4,7 @@
 #include <string.h>
 
 #include "client/runtime/library.h"
+#include "client/runtime/login.h"
 #include "ring/consistency.h"
 
 static enum columba_error_code option_wrong(struct columba_options *options,
@@ -40,6 +41,7 @@ void columba_options_destroy(struct columba_options *options)
     }
     sodium_free(options->key); /* wipes */
     sodium_free(options->identity);
+    login_options_destroy(options->login);
     free(options->contact_text);
     free(options);
 }
@@ -212,7 +214,8 @@ struct identity *identity_copy(const struct identity *identity)
 
 struct slice library_cluster_key(const struct columba_client *client)
 {
-    return client->identity == NULL
+    return client->identity == NULL ||
+                   sodium_is_zero(client->identity->cluster.name, SIGNING_PUBLIC_BYTES)
                ? slice_of(NULL, 0)
                : slice_of(client->identity->cluster.name, SIGNING_PUBLIC_BYTES);
 }

@@ -6,7 +6,10 @@
 #include <string.h>
 
 #include "base/assert.h"
+#include "client/runtime/login.h"
 #include "client/runtime/resolver.h"
+#include "client/runtime/websocket.h"
+#include "proto/tunnel.h"
 
 /* --- open and close -------------------------------------------------------------------------- */
 
@@ -127,6 +130,30 @@ void socket_not_found(struct columba_client *client, uint32_t number, const char
     socket_fail(client, socket, ERR_NO_NODE, why);
 }
 
+static bool socket_is_open(const struct socket *socket)
+{
+    return socket->fd >= 0 || socket->websocket != NULL;
+}
+
+/* Why sending or receiving has just failed. */
+static const char *socket_problem(const struct socket *socket, const char *otherwise)
+{
+    const char *problem = socket->websocket != NULL ? websocket_problem(socket->websocket) : NULL;
+    return problem != NULL ? problem : otherwise;
+}
+
+static void tunnel_open(struct columba_client *client, struct socket *socket)
+{
+    const struct login_options *options = &client->login->options;
+    const struct websocket_target target = {
+        .url = options->url, .ca_file = options->ca_file[0] != '\0' ? options->ca_file : NULL};
+    struct columba_error_info error;
+    socket->websocket = websocket_open(client, &target, socket, &error);
+    if (socket->websocket == NULL) {
+        socket_fail(client, socket, ERR_NO_NODE, error.text);
+    }
+}
+
 void socket_open(struct columba_client *client, uint32_t number, struct slice host, uint16_t port)
 {
     char name[CLIENT_HOST_MAX_BYTES + 1];
@@ -136,6 +163,8 @@ void socket_open(struct columba_client *client, uint32_t number, struct slice ho
     name[host.size] = '\0';
     if (socket_create(client, number, name, port) == NULL) {
         client_closed(client->core, number, ERR_NO_MEMORY, error_text(ERR_NO_MEMORY));
+    } else if (client->login != NULL) {
+        tunnel_open(client, client->sockets[number]);
     } else if (tcp_address_parse(name, port, &literal.at[0])) {
         socket_found(client, number, &literal);
     } else {
@@ -189,6 +218,10 @@ void socket_close(struct columba_client *client, uint32_t number)
     }
     client->sockets[number] = NULL;
     resolver_forget(client, number);
+    if (socket->websocket != NULL) {
+        websocket_close(socket->websocket);
+        socket->websocket = NULL;
+    }
     descriptor_give_up(client, socket);
     list_remove(&socket->connecting);
     list_remove(&socket->dirty);
@@ -219,8 +252,8 @@ static void socket_fail(struct columba_client *client, struct socket *socket,
                         enum columba_error error, const char *reason)
 {
     uint32_t number = socket->number;
-    socket_close(client, number);
     client_closed(client->core, number, error, reason);
+    socket_close(client, number); /* which may free the reason */
     library_effects(client);
 }
 
@@ -254,7 +287,7 @@ void socket_send(struct columba_client *client, uint32_t number, uint64_t reques
 
 static void socket_watch(struct columba_client *client, struct socket *socket, bool wants_write)
 {
-    if (socket->wants_write == wants_write) {
+    if (socket->wants_write == wants_write || socket->websocket != NULL) {
         return;
     }
     poller_change(&client->poller, socket->fd, POLLER_READ | (wants_write ? POLLER_WRITE : 0u),
@@ -273,13 +306,16 @@ static void socket_flush(struct columba_client *client, struct socket *socket)
         return;
     }
     while (out->begin < out->end) {
-        ssize_t sent = tcp_send(socket->fd, out->data + out->begin, out->end - out->begin);
+        ssize_t sent =
+            socket->websocket != NULL
+                ? websocket_send(socket->websocket, out->data + out->begin, out->end - out->begin)
+                : tcp_send(socket->fd, out->data + out->begin, out->end - out->begin);
         if (sent >= 0) {
             socket_buffer_take(out, (size_t)sent);
         } else if (errno == EAGAIN || errno == EWOULDBLOCK) {
             break;
         } else if (errno != EINTR) {
-            socket_fail(client, socket, ERR_DISCONNECTED, strerror(errno));
+            socket_fail(client, socket, ERR_DISCONNECTED, socket_problem(socket, strerror(errno)));
             return;
         }
     }
@@ -330,7 +366,11 @@ static bool frame_received(struct columba_client *client, struct socket *socket,
     if (error != COLUMBA_OK) {
         return frame_refuse(client, socket, error);
     }
+    const bool was_offline = client->is_single_address && !client_is_connected(client->core);
     client_received(client->core, number, frame->request_id, frame->clock, &message);
+    if (was_offline && client_is_connected(client->core)) {
+        alarms_retry(client);
+    }
     library_effects(client);
     return client->sockets[number] == socket;
 }
@@ -379,6 +419,31 @@ static bool records_take(struct columba_client *client, struct socket *socket)
     return frames_take(client, socket);
 }
 
+static bool socket_greet(struct columba_client *client, struct socket *socket);
+
+static void reply_take(struct columba_client *client, struct socket *socket)
+{
+    const struct slice record = slice_of(socket->in.data, socket->in.end);
+    struct columba_error_info error;
+    if (tunnel_record_is_partial(record)) {
+        return;
+    }
+    if (socket_buffer_size(&socket->out) > 0) {
+        socket_fail(client, socket, ERR_NO_NODE, "the server replied before it had the login");
+    } else if (login_replied(client->login, record, &error)) {
+        socket->is_logging_in = false;
+        socket_buffer_take(&socket->in, record.size);
+        socket_greet(client, socket);
+    } else if (error.retryable) {
+        socket_fail(client, socket, ERR_NO_NODE, error.text);
+    } else {
+        socket_close(client, socket->number);
+        client_rejected(client->core, socket->number, (enum columba_error)error.code, error.text,
+                        error.retry_after_ms);
+        library_effects(client);
+    }
+}
+
 static void socket_read(struct columba_client *client, struct socket *socket)
 {
     struct socket_buffer *in = socket->channel == NULL ? &socket->in : &socket->sealed_in;
@@ -388,16 +453,24 @@ static void socket_read(struct columba_client *client, struct socket *socket)
             return;
         }
         size_t room = in->capacity - in->end;
-        ssize_t got = tcp_receive(socket->fd, in->data + in->end, room);
+        ssize_t got = socket->websocket != NULL
+                          ? websocket_receive(socket->websocket, in->data + in->end, room)
+                          : tcp_receive(socket->fd, in->data + in->end, room);
         if (got < 0 && (errno == EAGAIN || errno == EWOULDBLOCK || errno == EINTR)) {
             return;
         }
         if (got <= 0) {
             socket_fail(client, socket, ERR_DISCONNECTED,
-                        got == 0 ? "the node closed the connection" : strerror(errno));
+                        socket_problem(socket, got == 0 ? "the node closed the connection"
+                                                        : strerror(errno)));
             return;
         }
         in->end += (size_t)got;
+        if (socket->is_logging_in) {
+            reply_take(client, socket);
+            return;
+        }
+        client_heard(client->core, socket->number);
         bool goes_on =
             socket->channel == NULL ? frames_take(client, socket) : records_take(client, socket);
         if (!goes_on || (size_t)got < room) {
@@ -416,7 +489,7 @@ static bool socket_greet(struct columba_client *client, struct socket *socket)
     }
     client_connected(client->core, socket->number);
     library_effects(client);
-    if (socket->fd < 0) {
+    if (!socket_is_open(socket)) {
         return false;
     }
     if (socket->channel == NULL) {
@@ -449,12 +522,29 @@ static bool socket_connected(struct columba_client *client, struct socket *socke
     return socket_greet(client, socket);
 }
 
+static void tunnel_connected(struct columba_client *client, struct socket *socket)
+{
+    const char *problem = websocket_problem(socket->websocket);
+    if (problem != NULL) {
+        socket_fail(client, socket, ERR_NO_NODE, problem);
+    } else if (!socket_buffer_reserve(&socket->out, TUNNEL_RECORD_MAX_BYTES)) {
+        socket_fail(client, socket, ERR_NO_MEMORY, error_text(ERR_NO_MEMORY));
+    } else {
+        socket->is_connecting = false;
+        socket->is_logging_in = true;
+        socket->out.end = login_record(client->login, socket->out.data);
+        socket_flush(client, socket);
+    }
+}
+
 void socket_ready(struct columba_client *client, struct socket *socket, uint32_t events)
 {
-    if (socket->fd < 0) {
+    if (!socket_is_open(socket)) {
         return; /* closed earlier in this turn */
     }
-    if (socket->is_connecting) {
+    if (socket->is_connecting && socket->websocket != NULL) {
+        tunnel_connected(client, socket);
+    } else if (socket->is_connecting) {
         if (!socket_connected(client, socket)) {
             return;
         }
@@ -462,7 +552,7 @@ void socket_ready(struct columba_client *client, struct socket *socket, uint32_t
         list_remove(&socket->dirty);
         socket_flush(client, socket);
     }
-    if (socket->fd >= 0 && (events & POLLER_READ) != 0) {
+    if (socket_is_open(socket) && (events & POLLER_READ) != 0) {
         socket_read(client, socket);
     }
 }

@@ -37,6 +37,8 @@ struct addresses {
 
 struct socket {
     int fd; /* -1: its name is being looked up, or closed and to be freed at the end of the turn */
+    struct websocket *websocket; /* instead of fd, to a gateway */
+    bool is_logging_in;          /* `out` and `in` hold the records of login.h */
     uint32_t number;
     struct id called; /* stands for host and port */
     bool is_connecting;

@@ -15,9 +15,8 @@
 struct websocket;
 
 struct websocket_target {
-    const char *url;           /* begins with http:// or https:// */
-    const char *ca_file;       /* NULL: the system's certificate authorities */
-    const char *first_message; /* sent as text, ahead of all bytes */
+    const char *url;     /* begins with http:// or https:// */
+    const char *ca_file; /* NULL: the system's certificate authorities */
 };
 
 /* Copies the target. NULL: out_error says why. */
@@ -29,8 +28,7 @@ void websocket_close(struct websocket *websocket);
 /* As tcp_send and tcp_receive. */
 ssize_t websocket_send(struct websocket *websocket, const void *bytes, size_t size);
 ssize_t websocket_receive(struct websocket *websocket, void *out_bytes, size_t size);
-/* NULL while it is open, otherwise why it has ended. `out_status` is the status code of the
- * server's Close frame, or 0. */
-const char *websocket_problem(const struct websocket *websocket, uint16_t *out_status);
+/* NULL while it is open, otherwise why it has ended. */
+const char *websocket_problem(const struct websocket *websocket);
 
 #endif

@@ -396,8 +396,13 @@ static void published(struct task *task, const struct columba_error_info *error)
                  "other members cannot add this device to conversations yet: %s", error->text);
         library_log(secure->client, COLUMBA_LOG_WARNING, text);
     }
+    /* Such a client rings its retries when it connects, so an offline phone need not keep trying.
+     */
+    const bool is_offline =
+        secure->client->is_single_address && !client_is_connected(secure->client->core);
+    secure->publishing.is_retry = !secure->is_published;
     alarm_set(secure->client, &secure->publishing,
-              error->code == COLUMBA_ERROR_OK ? PUBLISH_EACH_MS : PUBLISH_AGAIN_MS);
+              secure->is_published || is_offline ? PUBLISH_EACH_MS : PUBLISH_AGAIN_MS);
     job_free(job);
     if (secure->is_published) {
         person_update(secure);
@@ -438,10 +443,7 @@ static struct device *device_of_cluster(const struct columba_client *client,
     if (device == NULL) {
         return NULL;
     }
-    database_begin(&device->database, DATABASE_WRITE);
-    database_bind(&device->database, library_cluster_key(client));
-    if (database_end(&device->database) != COLUMBA_OK) {
-        error_fill(out_error, device->database.error, "%s", device->database.text);
+    if (!database_bind_now(&device->database, library_cluster_key(client), out_error)) {
         device_close(device);
         return NULL;
     }
@@ -478,6 +480,13 @@ static void secure_release(struct held_file *held)
     secure->has_given = false;
     secure->has_tried_to_publish = false;
     secure->is_published = false;
+}
+
+static bool secure_bind(struct held_file *held, struct slice cluster,
+                        struct columba_error_info *out_error)
+{
+    const struct columba_secure *secure = container_of(held, struct columba_secure, held);
+    return database_bind_now(&secure->device->database, cluster, out_error);
 }
 
 static bool secure_take(struct held_file *held, struct columba_error_info *out_error)
@@ -540,7 +549,8 @@ struct columba_secure *columba_secure_open(struct columba_client *client,
     session_open_by(secure->session, &secure->opener);
     secure->guard.encrypts = guard_encrypts;
     client->dependents++;
-    secure->held = (struct held_file){.release = secure_release, .take = secure_take};
+    secure->held =
+        (struct held_file){.release = secure_release, .take = secure_take, .bind = secure_bind};
     list_append(&client->held_files, &secure->held.link);
     list_init(&secure->guard.link);
     list_append(&client->guards, &secure->guard.link);

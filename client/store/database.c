@@ -478,6 +478,18 @@ void database_bind(struct database *database, struct slice cluster)
     }
 }
 
+bool database_bind_now(struct database *database, struct slice cluster,
+                       struct columba_error_info *out_error)
+{
+    database_begin(database, DATABASE_WRITE);
+    database_bind(database, cluster);
+    if (database_end(database) != COLUMBA_OK) {
+        error_fill(out_error, database->error, "%s", database->text);
+        return false;
+    }
+    return true;
+}
+
 struct slice column_bytes(sqlite3_stmt *statement, int column)
 {
     const void *data = sqlite3_column_blob(statement, column);

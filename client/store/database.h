@@ -136,6 +136,10 @@ void database_enough(sqlite3_stmt *statement);
 /* A device's file is of the first cluster that it is used with, by the column `cluster_key` of its
  * table `owner`; another one fails with WRONG_CLUSTER. Empty: it is not known which this is. */
 void database_bind(struct database *database, struct slice cluster);
+/* The same in a transaction of its own. */
+struct columba_error_info;
+bool database_bind_now(struct database *database, struct slice cluster,
+                       struct columba_error_info *out_error);
 
 /* Columns of a row, until the next database_row. */
 static inline uint64_t column_number(sqlite3_stmt *statement, int column)

@@ -422,7 +422,7 @@ static void node_reached(struct columba_future *future, void *user)
         return;
     }
     if (error.code != COLUMBA_ERROR_OK) {
-        follower_fail(store, &error);
+        (is_for_good(error.code) ? follower_stop : follower_fail)(store, &error);
         return;
     }
     database_begin(&store->database, DATABASE_WRITE);

@@ -17,6 +17,7 @@ void retry_init(struct retry *retry, struct columba_store *store,
 {
     *retry = (struct retry){.store = store, .again = again};
     alarm_init(&retry->alarm, retry_ring);
+    retry->alarm.is_retry = true;
     list_append(&store->retries, &retry->link);
 }
 

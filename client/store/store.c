@@ -213,6 +213,13 @@ static void store_release(struct held_file *held)
     file_release(store);
 }
 
+static bool store_bind(struct held_file *held, struct slice cluster,
+                       struct columba_error_info *out_error)
+{
+    struct columba_store *store = container_of(held, struct columba_store, held);
+    return store->is_read_only || database_bind_now(&store->database, cluster, out_error);
+}
+
 static bool store_take(struct held_file *held, struct columba_error_info *out_error)
 {
     struct columba_store *store = container_of(held, struct columba_store, held);
@@ -286,7 +293,8 @@ struct columba_store *columba_store_open(struct columba_client *client,
         error_fill(error, COLUMBA_OK, "%s", "");
         client->dependents++;
         secure_retain(store->secure);
-        store->held = (struct held_file){.release = store_release, .take = store_take};
+        store->held =
+            (struct held_file){.release = store_release, .take = store_take, .bind = store_bind};
         list_append(&client->held_files, &store->held.link);
         trim_init(store, &open);
         work_begin(store);

@@ -1,0 +1,17 @@
+/* A device's JSON Web Token (RFC 7519). Only the gateway verifies it. */
+#ifndef COLUMBA_CLIENT_RUNTIME_JWT_H
+#define COLUMBA_CLIENT_RUNTIME_JWT_H
+
+#include "client/runtime/library.h"
+
+struct jwt {
+    char text[COLUMBA_JWT_MAX_BYTES + 1];
+    char user[COLUMBA_NAME_MAX_BYTES + 1]; /* these two are "" without their claim */
+    char device[COLUMBA_NAME_MAX_BYTES + 1];
+};
+
+/* Both ignore white space at the end, and return NULL or the problem. */
+const char *jwt_parse(struct slice text, struct jwt *out_jwt);
+const char *jwt_load(const char *path, struct jwt *out_jwt);
+
+#endif
