@@ -60,7 +60,8 @@ def declarations(build: Path, scratch: Path) -> str:
         (scratch / name).touch()
     text = run("cc", "-E", "-P", "-dD", "-U__GNUC__", "-DCOLUMBA_COMPAT_H", f"-I{scratch}",
                f"-I{INCLUDE}", f"-I{build}/include", "-",
-               stdin="#include <columba_secure.h>\n#include <columba_store.h>\n")
+               stdin="#include <columba_gateway.h>\n"
+                     "#include <columba_secure.h>\n#include <columba_store.h>\n")
     return re.sub(r"^#(?!define COLUMBA_\w+ \d+u?$).*", "", text, flags=re.MULTILINE)
 
 

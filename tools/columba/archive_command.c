@@ -122,7 +122,7 @@ static bool files_open(struct archiving *it)
     const char *user = it->tool->arguments[1];
     struct columba_error_info error;
     char *keys;
-    it->device = it->device ? it->device : command_device();
+    it->device = it->device ? it->device : command_device(it->tool);
     if (!it->path && it->device) {
         it->path = command_store_path(it->tool, user, it->device, true);
     }

@@ -324,7 +324,7 @@ enum tool_exit chat_command(struct tool *tool, int argc, const char **argv)
         POPT_TABLEEND,
     };
     if (tool_parse(tool, argc, argv, table, 1, 1, &result) && tool_connect(tool, &result)) {
-        options.device = options.device ? options.device : command_device();
+        options.device = options.device ? options.device : command_device(tool);
         if (!options.path && options.device) {
             options.path = command_store_path(tool, tool->arguments[0], options.device, true);
         }

@@ -73,6 +73,6 @@ int main(int argc, char **argv)
                        "argument that starts with a dash.",
         .more = more,
     };
-    struct tool tool = {.program = "columba", .manual = &manual};
+    struct tool tool = {.program = "columba", .manual = &manual, .offers_gateway = true};
     return (int)tool_run(&tool, argc, (const char **)(void *)argv, command_table);
 }

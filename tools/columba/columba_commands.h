@@ -102,7 +102,7 @@ bool command_role_from_name(const char *name, enum columba_role *out_role);
 
 /* The name of this terminal as a device, and where its store lies, with the folders above it if
  * `is_new`. The caller's; NULL: no memory, or no folder for it. */
-char *command_device(void);
+char *command_device(const struct tool *tool);
 char *command_store_path(const struct tool *tool, const char *user, const char *device,
                          bool is_new);
 

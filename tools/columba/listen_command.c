@@ -418,7 +418,8 @@ static bool listener_open(struct tool *tool, struct listener *listener, const ch
         return false;
     }
     const struct columba_session_new open = {
-        .user = user, .device = listener->device ? listener->device : DEVICE_DEFAULT};
+        .user = user,
+        .device = listener->device ? listener->device : tool_device(tool, DEVICE_DEFAULT)};
     listener->session = columba_session_open(tool->client, &open, &error);
     if (!listener->session) {
         tool_say_error(tool, "listening", &error);

@@ -52,7 +52,7 @@ static bool files_find(struct tool *tool, struct sealing *sealing)
     } else if (sealing->device) {
         device_add(tool, sealing, sealing->device);
     } else {
-        sealing->device = command_device();
+        sealing->device = command_device(tool);
         device_add(tool, sealing, sealing->device);
         device_add(tool, sealing, SECURE_DEVICE_DEFAULT);
     }

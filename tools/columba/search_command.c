@@ -96,7 +96,7 @@ static bool search_run(struct tool *tool, struct columba_store *store,
 static enum tool_exit options_check(struct tool *tool, struct search_options *options)
 {
     if (options->store == NULL) {
-        char *device = command_device();
+        char *device = command_device(tool);
         options->store =
             device ? command_store_path(tool, tool->arguments[0], device, false) : NULL;
         free(device);
@@ -113,8 +113,11 @@ static enum tool_exit options_check(struct tool *tool, struct search_options *op
 static enum tool_exit search(struct tool *tool, struct search_options *options)
 {
     struct columba_error_info error;
-    enum tool_exit result = options_check(tool, options);
-    if (result != TOOL_DONE || !tool_connect(tool, &result)) {
+    enum tool_exit result = TOOL_DONE;
+    if (tool_connect(tool, &result)) {
+        result = options_check(tool, options);
+    }
+    if (result != TOOL_DONE) {
         return result;
     }
     if (!store_secret_read(tool)) {

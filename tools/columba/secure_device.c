@@ -20,7 +20,7 @@ static const char *linked_name(const struct columba_secure_user *person)
 bool command_is_linked(struct tool *tool, struct columba_secure *secure, const char *device,
                        enum link_advice advice)
 {
-    const char *name = device ? device : SECURE_DEVICE_DEFAULT;
+    const char *name = device ? device : tool_device(tool, SECURE_DEVICE_DEFAULT);
     struct columba_future *told = columba_secure_person(secure, NULL, NULL);
     columba_future_wait(told);
     const struct columba_secure_user *person = columba_future_secure_person(told);
@@ -48,7 +48,7 @@ struct columba_secure *command_secure(struct tool *tool, const char *user, const
     if (!store_secret_read(tool)) {
         return NULL;
     }
-    const char *name = device ? device : SECURE_DEVICE_DEFAULT;
+    const char *name = device ? device : tool_device(tool, SECURE_DEVICE_DEFAULT);
     char *store = keys ? NULL : command_store_path(tool, user, name, true);
     char *path = NULL;
     if (!keys && (!store || asprintf(&path, "%s.keys", store) < 0)) {

@@ -13,8 +13,12 @@
 
 #define HOST_BYTES 100
 
-char *command_device(void)
+char *command_device(const struct tool *tool)
 {
+    const char *named = tool_device(tool, NULL);
+    if (named != NULL) {
+        return strdup(named);
+    }
     char host[HOST_BYTES] = "";
     char *device = NULL;
     gethostname(host, sizeof(host) - 1);

@@ -55,6 +55,10 @@ static bool options_fill(struct tool *tool, struct columba_options *options,
                     out_exit)) {
         return false;
     }
+    if (tool_uses_gateway(tool) && tool_gateway_set(tool, options) != TOOL_DONE) {
+        *out_exit = TOOL_USAGE;
+        return false;
+    }
     if (!keyspace_set(tool, options, out_exit)) {
         return false;
     }
@@ -138,6 +142,9 @@ void tool_clear(struct tool *tool)
     free(tool->consistency);
     free(tool->key_file);
     free(tool->identity);
+    free(tool->gateway);
+    free(tool->jwt_file);
+    free(tool->ca_file);
     free(tool->format);
     free(tool->timeout);
     json_decref(tool->error);

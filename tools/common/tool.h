@@ -53,6 +53,9 @@ struct tool {
     char *consistency;
     char *key_file;
     char *identity;
+    char *gateway;
+    char *jwt_file;
+    char *ca_file;
     char *format;
     char *timeout;
     uint32_t timeout_ms;  /* 0: the library's */
@@ -61,6 +64,7 @@ struct tool {
     int show_help;
     int show_manual;
     bool is_json;
+    bool offers_gateway;    /* has --gateway and its companions */
     bool is_administrator;  /* asks columba_admin only … */
     bool is_about_keyspace; /* … and takes --keyspace all the same */
     bool was_misused;       /* tool_wrong has said so */
@@ -111,6 +115,12 @@ void tool_secret_clear(struct tool_secret *secret);
 /* What --keyspace or its variable says; NULL: nothing. */
 const char *tool_keyspace(const struct tool *tool);
 
+/* tool_gateway.c */
+bool tool_uses_gateway(const struct tool *tool);
+enum tool_exit tool_gateway_set(struct tool *tool, struct columba_options *options);
+/* After tool_connect: the device that the JWT names, if there is one. */
+const char *tool_device(const struct tool *tool, const char *otherwise);
+
 /* ---- options: tool_option.c --------------------------------------------------------------------
  */
 
@@ -120,7 +130,7 @@ const char *tool_keyspace(const struct tool *tool);
 enum tool_exit tool_parse_globals(struct tool *tool, int argc, const char **argv, int *out_argc,
                                   const char ***out_argv);
 /* Fills a table of this many rows with the options that every command takes. */
-#define TOOL_GLOBAL_OPTIONS 11
+#define TOOL_GLOBAL_OPTIONS 14
 void tool_global_options(struct tool *tool, struct poptOption *out_table);
 /* Finds the command of that name; NULL, with a message that suggests the nearest one. */
 const struct tool_command *tool_find_command(struct tool *tool, const char *name);

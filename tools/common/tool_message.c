@@ -98,12 +98,15 @@ enum tool_exit tool_wrong(struct tool *tool, const char *format, ...)
     return TOOL_USAGE;
 }
 
-static const char *advice(const struct columba_error_info *error)
+static const char *advice(const struct tool *tool, const struct columba_error_info *error)
 {
     switch (error->code) {
     case COLUMBA_ERROR_UNKNOWN_CONVERSATION:
         return "; create it with: columba conversation create NAME --member USER...";
     case COLUMBA_ERROR_NO_NODE:
+        if (tool_uses_gateway(tool)) {
+            return "";
+        }
         return strstr(error->text, "authenticate") != NULL
                    ? "; pass an identity of this cluster with --identity or COLUMBA_IDENTITY"
                    : "; pass running nodes with --contact or COLUMBA_CONTACT";
@@ -142,9 +145,10 @@ void tool_say_error(struct tool *tool, const char *doing, const struct columba_e
     if (error->needed > 0 && !is_verdict && !strstr(text, "needed")) {
         snprintf(said, sizeof(said), "%s: %s: %s (%u replicas needed, %u %s)%s", doing, name, text,
                  error->needed, error->received,
-                 error->code == COLUMBA_ERROR_UNAVAILABLE ? "alive" : "answered", advice(error));
+                 error->code == COLUMBA_ERROR_UNAVAILABLE ? "alive" : "answered",
+                 advice(tool, error));
     } else {
-        snprintf(said, sizeof(said), "%s: %s: %s%s", doing, name, text, advice(error));
+        snprintf(said, sizeof(said), "%s: %s: %s%s", doing, name, text, advice(tool, error));
     }
     say_text(tool, said);
     remember_error(tool, doing, text, error);

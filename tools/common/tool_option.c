@@ -32,6 +32,12 @@ void tool_global_options(struct tool *tool, struct poptOption *out_table)
          "authenticate with this identity file (default: $COLUMBA_IDENTITY); without one, "
          "connections are unencrypted",
          "FILE"},
+        {"gateway", 0, POPT_ARG_STRING, &tool->gateway, 0,
+         "connect through this gateway (default with a JWT: $COLUMBA_GATEWAY)", "URL"},
+        {"jwt-file", 0, POPT_ARG_STRING, &tool->jwt_file, 0,
+         "log in there with the JWT in FILE (default: the text of $COLUMBA_JWT)", "FILE"},
+        {"ca-file", 0, POPT_ARG_STRING, &tool->ca_file, 0,
+         "trust these PEM certificates for the gateway", "FILE"},
         {"format", 0, POPT_ARG_STRING, &tool->format, 0,
          "json prints one object on standard output", "text|json"},
         {"timeout", 0, POPT_ARG_STRING, &tool->timeout, 0,
@@ -42,7 +48,14 @@ void tool_global_options(struct tool *tool, struct poptOption *out_table)
          "print the manual page", NULL},
         POPT_TABLEEND,
     };
-    memcpy(out_table, table, sizeof(table));
+    for (size_t i = 0; i < TOOL_GLOBAL_OPTIONS; i++) {
+        const void *value = table[i].arg;
+        if (tool->offers_gateway ||
+            (value != &tool->gateway && value != &tool->jwt_file && value != &tool->ca_file)) {
+            *out_table = table[i];
+            out_table++;
+        }
+    }
 }
 
 static void print_version(const struct tool *tool)

@@ -8,6 +8,7 @@ from uuid import UUID
 
 from ._connection import Connection, create_client, envelope
 from ._interface import Async, Blocking, operation, stream
+from ._jwt import Jwt, first_jwt
 from ._models import InboxEntry, Message, items, to_inbox_entry, to_message
 from ._native import (
     CData,
@@ -37,6 +38,10 @@ class BaseClient(Connection):
         user: str | None = None,
         *,
         contacts: str | None = None,
+        gateway: str | None = None,
+        jwt: Jwt | None = None,
+        ca_file: FilePath | None = None,
+        single_address: bool = False,
         identity_file: FilePath | None = None,
         identity: str | None = None,
         keyspace: str | None = None,
@@ -49,14 +54,19 @@ class BaseClient(Connection):
         `contacts` is "HOST[:PORT],...", and `identity` the text of an identity file. Defaults come
         from COLUMBA_CONTACT, COLUMBA_IDENTITY and COLUMBA_KEYSPACE. With `key_file`, bodies are
         encrypted with that application key. `timeout` is per request, in seconds, with retries.
+
+        With the URL of a `gateway`, it needs only `jwt`: a token, or a function that returns a
+        fresh one and is called in a thread. `ca_file` has the PEM certificates to trust for the
+        gateway. Set `single_address` if the contacts are TCP load balancers.
         """
         self._owner: BaseClient | None = None
         self.user = user
         self._call = struct("call", consistency=c_enum("CONSISTENCY", consistency))
         self._driver = self._driver_type(create_client(
             contacts, timeout, identity_file=identity_file, identity=identity, keyspace=keyspace,
-            key_file=key_file))
-        self._start()
+            key_file=key_file, gateway=gateway, jwt=first_jwt(jwt), ca_file=ca_file,
+            single_address=single_address))
+        self._start(jwt)
 
     def as_user(self, user: str, device: str | None = None) -> Self:
         """For a service: a client with only this user's permissions, which the nodes enforce.

@@ -1,6 +1,8 @@
 """What clients and devices share: the connection, conversations and members."""
 
+import math
 import os
+import time
 import weakref
 from collections.abc import Callable, Iterable
 from typing import Any, Literal, TypeVar
@@ -8,6 +10,7 @@ from uuid import UUID
 
 from ._driver import log
 from ._interface import Resource, operation
+from ._jwt import Jwt, set_jwt, supply_jwts
 from ._models import Member, ReceiptStatus, Role, enum_name, items, to_member, user_id
 from ._native import (
     CData,
@@ -29,7 +32,8 @@ T = TypeVar("T")
 RETENTION_FOREVER = 2**32 - 1
 
 
-def create_client(contacts: str | None, timeout: float, **settings: FilePath | None) -> CData:
+def create_client(contacts: str | None, timeout: float, *, single_address: bool = False,
+                  **settings: FilePath | None) -> CData:
     """Each setting that is not None goes to the columba_options_set_ function of its name."""
     settings["contacts"] = contacts or os.environ.get("COLUMBA_CONTACT") or None
     if settings["keyspace"] is None:
@@ -42,6 +46,8 @@ def create_client(contacts: str | None, timeout: float, **settings: FilePath | N
         for name, value in values.items():
             if code := getattr(lib, f"columba_options_set_{name}")(options, value):
                 raise make_error(code, lib.columba_options_error(options))
+        if single_address:
+            lib.columba_options_set_single_address(options)
         return open_handle(lib.columba_client_create, options)
 
 
@@ -64,8 +70,13 @@ class Connection(Resource):
     _call: CData = ffi.NULL
     _call_as: CData = ffi.NULL
     _secure: CData = ffi.NULL
+    _suspended = False
+    _jwt_set_at = -math.inf  # infinite where a function supplies them
 
-    def _start(self) -> None:
+    def _start(self, jwt: Jwt | None = None) -> None:
+        if callable(jwt):
+            self._jwt_set_at = math.inf
+            supply_jwts(self._driver, jwt)
         self._driver.start()
         weakref.finalize(self, self._driver.finalize)
 
@@ -173,3 +184,28 @@ class Connection(Resource):
         info = ffi.new("struct columba_error_info *")
         if lib.columba_client_set_identity(self._driver.client, c_string(identity), info):
             raise to_error(info)
+
+    @operation
+    async def set_jwt(self, jwt: str) -> None:
+        """Replaces the JWT with another one for the same user and device."""
+        await set_jwt(self._driver.client, jwt)
+        self._jwt_set_at = max(self._jwt_set_at, time.monotonic())
+
+    @operation
+    async def suspend(self) -> None:
+        """Closes the connections and releases a device's files. Calls fail until resume()."""
+        self._suspended = True
+        lib.columba_client_suspend(self._driver.client)
+
+    @operation
+    async def resume(self) -> None:
+        """Reconnects. Raises IN_USE, and stays suspended, while another process has the files."""
+        info = ffi.new("struct columba_error_info *")
+        if lib.columba_client_resume(self._driver.client, info):
+            raise to_error(info)
+        self._suspended = False
+
+    @operation
+    async def network_changed(self) -> None:
+        """Reconnects at once, instead of waiting for the old connection to time out."""
+        lib.columba_client_network_changed(self._driver.client)

@@ -2,6 +2,7 @@
 
 import os
 import tempfile
+import time
 from collections.abc import AsyncIterator, Iterable
 from pathlib import Path
 from uuid import UUID
@@ -11,6 +12,7 @@ from ._connection import create_client, envelope
 from ._driver import log
 from ._encryption import Encryption
 from ._interface import Async, Blocking, operation, shared_stream
+from ._jwt import Jwt, first_jwt
 from ._models import (
     InboxEntry,
     Message,
@@ -59,17 +61,24 @@ class BaseDevice(Encryption):
         user: str,
         folder: FilePath,
         *,
-        name: str = "python",
+        name: str | None = None,
         token: str | None = None,
         passphrase: str | None = None,
         encrypted: bool = True,
         contacts: str | None = None,
+        gateway: str | None = None,
+        jwt: Jwt | None = None,
+        ca_file: FilePath | None = None,
+        single_address: bool = False,
         identity_file: FilePath | None = None,
         keyspace: str | None = None,
         timeout: float = 10,
         move_encrypted: bool = False,
     ) -> None:
         """Opens or creates the device `name` of `user` in `folder`. This works offline.
+
+        `name` defaults to the device in the JWT, or to "python". Without it, a `jwt` function is
+        called at once.
 
         If the folder has no identity yet, `token` is exchanged for one, which blocks and needs a
         node. `passphrase` encrypts the keys and messages in the folder. With `encrypted=False`
@@ -79,7 +88,6 @@ class BaseDevice(Encryption):
         does not count as read. Nodes that lie can then make it appear more than once.
         """
         self.user = user
-        self.name = name
         self._timeout = timeout
         self._move_encrypted = move_encrypted
         self._unflushed: dict[str, int] = {}  # by conversation, the first number since flush()
@@ -90,18 +98,23 @@ class BaseDevice(Encryption):
         saved = Path(folder, "identity")
         if token and not saved.exists():
             with Client(user, contacts=contacts, identity=token, keyspace=keyspace,
+                        gateway=gateway, jwt=jwt, ca_file=ca_file, single_address=single_address,
                         timeout=timeout) as client:
                 save_identity(client, saved)
         if identity_file is None and saved.exists():
             identity_file = saved
-        self._driver = self._driver_type(
-            create_client(contacts, timeout, identity_file=identity_file, keyspace=keyspace))
+        self._driver = self._driver_type(create_client(
+            contacts, timeout, identity_file=identity_file, keyspace=keyspace, gateway=gateway,
+            jwt=first_jwt(jwt, needs_claims=name is None), ca_file=ca_file,
+            single_address=single_address))
+        named = to_str(lib.columba_client_device(self._driver.client))
+        self.name = (named or "python") if name is None else name
         try:
             self._open_files(Path(folder), passphrase, encrypted)
         except BaseException:
             self._driver.resources.close()
             raise
-        self._start()
+        self._start(jwt)
 
     def _open_files(self, folder: Path, passphrase: str | None, encrypted: bool) -> None:
         client, on_close = self._driver.client, self._driver.resources.callback
@@ -150,7 +163,9 @@ class BaseDevice(Encryption):
         """Raises errors that waiting will not cure, and logs the others once."""
         status = self._status()
         error = status.error
-        if error and (status.state == "stopped" or error.code == "UNTRUSTED"):
+        # The status keeps a rejection until the login with the next JWT has succeeded.
+        renewing = time.monotonic() < self._jwt_set_at + self._timeout
+        if error and (status.state == "stopped" or (error.code == "UNTRUSTED" and not renewing)):
             raise error
         if error and error.code != self._logged_code:
             log.warning("%s", error)
@@ -270,6 +285,8 @@ class BaseDevice(Encryption):
         return status.state in ("offline", "stopped") and status.error is not None
 
     async def _drain(self) -> None:
+        if self._suspended:
+            return
         await self._driver.until(lambda: not self._status().queued or self._is_disconnected(),
                                  self._timeout)
         if queued := self._status().queued:
@@ -286,6 +303,8 @@ class BaseDevice(Encryption):
         return next((each for each in messages if each.number not in taken), None)
 
     def _next_incoming(self, allow_plain: bool) -> StoredMessage | None:
+        if self._suspended:
+            return None
         while message := self._next_unclaimed():
             if not message.problem and (message.encrypted or allow_plain or not self._secure):
                 return message
