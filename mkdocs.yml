@@ -34,6 +34,7 @@ nav:
       - how-to/messaging.md
       - how-to/devices.md
       - how-to/gateway.md
+      - how-to/tunnel.md
       - how-to/encryption.md
       - how-to/c-app.md
       - how-to/python.md

@@ -20,6 +20,10 @@ target_include_directories(columba_gateway_input
     PUBLIC ${PROJECT_SOURCE_DIR}/client/include ${PROJECT_BINARY_DIR}/include)
 columba_fuzz_target(gateway_codec LIBS columba_gateway_input)
 columba_fuzz_target(gateway_login LIBS columba_gateway_input)
+columba_library(columba_tunnel_input SOURCES ${PROJECT_SOURCE_DIR}/client/tunnel/websocket_frames.c
+    LIBS columba_proto ${WSLAY_LIBRARY})
+columba_fuzz_target(tunnel LIBS columba_tunnel_input)
+columba_unit_test(tunnel_relay SOURCES tunnel/relay.c LIBS columba_tunnel_input PkgConfig::UV)
 
 columba_program(columba-gateway
     SOURCES call.c command_serve.c command_token.c commands.c fields.c gateway.c http.c
@@ -27,6 +31,8 @@ columba_program(columba-gateway
             methods_conversation.c methods_inbox.c methods_message.c methods_sync.c methods_user.c
             metrics.c reload.c respond.c routes.c sessions.c tls.c
     LIBS columba_gateway_input columba_tool PkgConfig::MICROHTTPD PkgConfig::UV)
+target_sources(columba-gateway PRIVATE tunnel/options.c tunnel/relay.c tunnel/tunnels.c)
+target_link_libraries(columba-gateway PRIVATE columba_tunnel_input)
 
 install(FILES ${schema}
     DESTINATION ${CMAKE_INSTALL_DATADIR}/columba-gateway/proto/columba/v1 COMPONENT program)

@@ -8,6 +8,7 @@
 
 #include "gateway/commands.h"
 #include "gateway/gateway.h"
+#include "gateway/tunnel/options.h"
 
 #define LISTEN_DEFAULT "127.0.0.1:7480"
 #define TIMEOUT_DEFAULT_MS 10000u
@@ -23,6 +24,7 @@ struct serve_options {
     char **origins;
     char *connections;
     char *read_timeout;
+    struct tunnel_options tunnel;
 };
 
 /* What the configuration points to. */
@@ -48,14 +50,14 @@ static bool origins_check(struct tool *tool, char *const *origins)
     return true;
 }
 
-/* An eighth of the descriptors is kept for connections to the nodes. */
-static uint64_t connections_allowed(struct tool *tool, uint64_t wanted)
+/* An eighth of the descriptors is kept for connections to the nodes. A tunnel takes two. */
+static uint64_t connections_allowed(struct tool *tool, uint64_t wanted, bool has_tunnels)
 {
     struct rlimit limit = {0};
     getrlimit(RLIMIT_NOFILE, &limit);
     limit.rlim_cur = limit.rlim_max;
     setrlimit(RLIMIT_NOFILE, &limit);
-    const uint64_t allowed = limit.rlim_max - limit.rlim_max / 8;
+    const uint64_t allowed = (limit.rlim_max - limit.rlim_max / 8) / (has_tunnels ? 2 : 1);
     if (allowed < wanted) {
         tool_say(tool, "serving at most %u connections; raise the limit on open files for more",
                  (unsigned)allowed);
@@ -73,7 +75,8 @@ static bool limits_read(struct tool *tool, const struct serve_options *options,
                      &connections)) {
         return false;
     }
-    http->connections_max = (unsigned)connections_allowed(tool, connections);
+    const bool has_tunnels = options->tunnel.is_enabled || options->files.issuer != NULL;
+    http->connections_max = (unsigned)connections_allowed(tool, connections, has_tunnels);
     return options->read_timeout == NULL ||
            tool_number(tool, "--read-timeout", options->read_timeout, 1, READ_TIMEOUT_MAX_MS,
                        &http->read_timeout_ms);
@@ -162,7 +165,8 @@ static enum tool_exit serve(struct tool *tool, const struct serve_options *optio
         .cors_origins = options->origins,
         .log_format = tool->is_json ? LOG_JSON : LOG_TEXT,
     };
-    if (!origins_check(tool, options->origins) || !limits_read(tool, options, &config.http)) {
+    if (!origins_check(tool, options->origins) || !limits_read(tool, options, &config.http) ||
+        !tunnel_options_read(tool, &options->tunnel, &config)) {
         return TOOL_USAGE;
     }
     const char *address = options->listen != NULL ? options->listen : LISTEN_DEFAULT;
@@ -202,6 +206,20 @@ enum tool_exit serve_command(struct tool *tool, int argc, const char **argv)
          "limit on HTTP connections, and on syncing devices (default 16384)", "N"},
         {"read-timeout", 0, POPT_ARG_STRING, &options.read_timeout, 0,
          "time for a client to send a whole request (default 10000)", "MS"},
+        {"issuer", 0, POPT_ARG_STRING, &options.files.issuer, 0,
+         "serve tunnels, and certify the keys of devices with this issuer identity", "FILE"},
+        {"tunnel", 0, POPT_ARG_NONE, &options.tunnel.is_enabled, 0,
+         "serve tunnels to devices that have identities of their own", NULL},
+        {"certificate-ttl", 0, POPT_ARG_STRING, &options.tunnel.ttl, 0,
+         "longest life of a certificate and of a tunnel (default 3600)", "SECONDS"},
+        {"max-tunnels", 0, POPT_ARG_STRING, &options.tunnel.count, 0,
+         "limit on tunnels (default: three quarters of --max-connections)", "N"},
+        {"max-user-tunnels", 0, POPT_ARG_STRING, &options.tunnel.user_count, 0,
+         "limit for one user; a further tunnel closes the oldest (default 32)", "N"},
+        {"tunnel-ping", 0, POPT_ARG_STRING, &options.tunnel.ping, 0,
+         "ping a silent tunnel after this time, and close it after three times as long (default "
+         "30)",
+         "SECONDS"},
         POPT_TABLEEND,
     };
     struct resources resources = {0};

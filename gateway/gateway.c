@@ -48,10 +48,12 @@ static void on_tick(uv_timer_t *timer)
 {
     struct gateway *gateway = container_of(timer, struct gateway, tick);
     http_tick(&gateway->http);
+    tunnels_tick(gateway);
     sessions_tick(&gateway->sessions);
     if (gateway->is_draining) {
         const bool is_late = uv_now(&gateway->loop) > gateway->drain_deadline_ms;
-        if (gateway->call_count == 0 && (gateway->http.request_count == 0 || is_late)) {
+        if (gateway->call_count == 0 && list_is_empty(&gateway->tunnels.all) &&
+            (gateway->http.request_count == 0 || is_late)) {
             uv_stop(&gateway->loop);
         }
     } else if (gateway->probe == NULL) {
@@ -131,8 +133,11 @@ bool gateway_run(const struct gateway_config *config)
                                 .format = config->log_format,
                                 .write = line_write,
                                 .now_unix_ms = log_now_ms};
-    gateway->http = (struct http_server){
-        .handle = routes_handle, .may_upload = routes_may_upload, .config = config->http};
+    gateway->http = (struct http_server){.handle = routes_handle,
+                                         .may_upload = routes_may_upload,
+                                         .upgraded = tunnels_adopt,
+                                         .config = config->http};
+    tunnels_init(&gateway->tunnels);
     arena_init(&gateway->request_arena, memory_system(), REQUEST_ARENA_BYTES);
     arena_init(&gateway->response_arena, memory_system(), RESPONSE_ARENA_BYTES);
     sessions_init(&gateway->sessions, &gateway->loop, config->options,

@@ -9,12 +9,14 @@
 #include "gateway/keyring.h"
 #include "gateway/metrics.h"
 #include "gateway/sessions.h"
+#include "gateway/tunnel/tunnels.h"
 
 #define CHAT_SERVICE columba__v1__chat_service__descriptor
 #define GATEWAY_SIGNALS 3U
 
 struct gateway_config {
     struct http_config http;
+    struct tunnel_config tunnel;
     const char *url;
     struct columba_options *options;
     struct columba_client *client;
@@ -36,6 +38,7 @@ struct gateway {
     struct columba_uv adapter;
     struct login login;
     struct sessions sessions;
+    struct tunnels tunnels;
     struct arena request_arena; /* one decoded request at a time */
     struct arena response_arena;
     struct columba_future *probe;

@@ -41,6 +41,7 @@ struct connection {
     size_t buffered_bytes; /* of the request's body, later of the response's */
     struct MHD_Response *response;
     unsigned status;
+    struct MHD_UpgradeResponseHandle *upgrade;
 };
 
 static struct connection *connection_of(struct MHD_Connection *handle)
@@ -326,13 +327,41 @@ void http_header_add(struct http_response *response, const char *name, const cha
     response->headers[response->header_count++].value = value;
 }
 
+void http_upgrade_end(struct http_request *request)
+{
+    struct connection *connection = container_of(request, struct connection, request);
+    COLUMBA_ASSERT(connection->upgrade != NULL);
+    MHD_upgrade_action(connection->upgrade, MHD_UPGRADE_ACTION_CLOSE);
+    uv_idle_start(&connection->server->idle, on_idle);
+}
+
+static void on_upgraded(void *context, struct MHD_Connection *handle, void *slot, const char *early,
+                        size_t early_bytes, MHD_socket fd,
+                        struct MHD_UpgradeResponseHandle *upgrade)
+{
+    struct connection *connection = context;
+    (void)handle;
+    (void)slot;
+    (void)early;
+    request_clear(connection);
+    connection->deadline_ms = NO_DEADLINE;
+    connection->upgrade = upgrade;
+    if (early_bytes > 0) { /* a client must wait for the response (RFC 6455, section 4.1) */
+        http_upgrade_end(&connection->request);
+    } else {
+        connection->server->upgraded(connection->server, &connection->request, fd);
+    }
+}
+
 void http_respond(struct http_request *request, const struct http_response *response)
 {
     struct connection *connection = container_of(request, struct connection, request);
     COLUMBA_ASSERT(connection->phase == PHASE_HANDLING || connection->phase == PHASE_SUSPENDED);
     connection->status = response->status;
-    connection->response = MHD_create_response_from_buffer(response->body_bytes, response->body,
-                                                           MHD_RESPMEM_MUST_FREE);
+    connection->response = response->status == HTTP_SWITCHING_PROTOCOLS
+                               ? MHD_create_response_for_upgrade(on_upgraded, connection)
+                               : MHD_create_response_from_buffer(
+                                     response->body_bytes, response->body, MHD_RESPMEM_MUST_FREE);
     if (connection->response == NULL) {
         free(response->body);
     }
@@ -388,7 +417,7 @@ bool http_start(struct http_server *server, uv_loop_t *loop)
     list_init(&server->connections);
     /* clang-format off */
     server->daemon = MHD_start_daemon(
-        MHD_USE_EPOLL | MHD_ALLOW_SUSPEND_RESUME | (has_tls ? MHD_USE_TLS : 0),
+        MHD_USE_EPOLL | MHD_ALLOW_SUSPEND_RESUME | (has_tls ? MHD_USE_TLS : MHD_ALLOW_UPGRADE),
         0, NULL, NULL, on_request, server,
         MHD_OPTION_LISTEN_SOCKET, config->listener,
         MHD_OPTION_CONNECTION_LIMIT, config->connections_max,

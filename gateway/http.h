@@ -30,6 +30,7 @@ struct http_request {
 };
 
 #define HTTP_HEADERS_MAX 12u
+#define HTTP_SWITCHING_PROTOCOLS 101u
 
 struct http_response {
     unsigned status;
@@ -53,6 +54,8 @@ struct http_server {
     void (*handle)(struct http_server *server, struct http_request *request);
     /* Asked before a large body is buffered. */
     bool (*may_upload)(struct http_server *server, const struct http_request *request);
+    /* After a response with HTTP_SWITCHING_PROTOCOLS: lends the socket until http_upgrade_end. */
+    void (*upgraded)(struct http_server *server, struct http_request *request, int fd);
     struct http_config config;
     struct MHD_Daemon *daemon;
     uv_poll_t poll;
@@ -70,12 +73,14 @@ struct http_server {
 bool http_start(struct http_server *server, uv_loop_t *loop);
 /* Enforces the deadlines. */
 void http_tick(struct http_server *server);
-/* Every request must have had its http_respond. */
+/* Every request must have had its http_respond, and every upgrade its end. */
 void http_stop(struct http_server *server);
 
 /* NULL: the request has no such header. */
 const char *http_header(const struct http_request *request, const char *name);
 void http_header_add(struct http_response *response, const char *name, const char *value);
 void http_respond(struct http_request *request, const struct http_response *response);
+/* Closes the connection. */
+void http_upgrade_end(struct http_request *request);
 
 #endif

@@ -112,11 +112,30 @@ static bool identity_load(struct keyring *keyring, const char *path)
     return keyring->identity != NULL;
 }
 
+/* A trial certificate finds a wrong file now, and not at the first login. */
+static bool issuer_load(struct keyring *keyring, const char *path)
+{
+    size_t size = 0;
+    keyring->issuer = path == NULL ? NULL : text_read(keyring, "--issuer", path, &size);
+    if (keyring->issuer == NULL) {
+        return path == NULL;
+    }
+    char secret[COLUMBA_IDENTITY_SECRET_BYTES];
+    char key[COLUMBA_IDENTITY_PUBLIC_BYTES] = "";
+    char text[COLUMBA_IDENTITY_TEXT_BYTES];
+    columba_identity_key(secret, key);
+    sodium_memzero(secret, sizeof(secret));
+    const struct columba_identity_wish wish = {
+        .issuer = keyring->issuer, .user = "trial", .public_key = key};
+    return columba_identity_certify(&wish, text) == COLUMBA_ERROR_OK ||
+           fail(keyring, TOOL_USAGE, "--issuer %s: %s", path, text);
+}
+
 bool keyring_load(struct keyring *keyring, const struct key_files *files)
 {
     *keyring = (struct keyring){.exit = TOOL_DONE};
     return jwt_load(keyring, files) && tls_load(keyring, files) &&
-           identity_load(keyring, files->identity);
+           identity_load(keyring, files->identity) && issuer_load(keyring, files->issuer);
 }
 
 void keyring_clear(struct keyring *keyring)
@@ -124,4 +143,5 @@ void keyring_clear(struct keyring *keyring)
     jws_keys_clear(&keyring->jwt);
     tls_release(keyring->tls);
     text_free(keyring->identity);
+    text_free(keyring->issuer);
 }

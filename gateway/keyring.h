@@ -14,6 +14,7 @@ struct key_files {
     char **jwt; /* ends with NULL */
     char *tls_certificate;
     char *tls_key;
+    char *issuer;
     const char *identity;
 };
 
@@ -21,6 +22,7 @@ struct keyring {
     struct jws_keys jwt;
     struct tls *tls; /* NULL: plain HTTP */
     char *identity;  /* NULL: none */
+    char *issuer;    /* NULL: no keys are certified */
     enum tool_exit exit;
     char problem[KEYRING_TEXT_BYTES];
     char warning[KEYRING_TEXT_BYTES]; /* empty: none */

@@ -113,6 +113,7 @@ static bool times_read(const json_t *payload, struct verified_token *token, stru
         return status_fail(status, STATUS_UNAUTHENTICATED,
                            "the token needs an expiry (exp) in Unix seconds");
     }
+    token->claims.expires_ms = token->expires_s > 0 ? (uint64_t)(token->expires_s * 1000) : 0;
     return not_before == NULL || json_is_number(not_before) ||
            status_fail(status, STATUS_UNAUTHENTICATED, "the token's nbf must be in Unix seconds");
 }

@@ -8,6 +8,7 @@
 #define LOGIN_ADMIN_SCOPE "columba:admin"
 
 struct claims {
+    uint64_t expires_ms;
     char user[COLUMBA_NAME_MAX_BYTES + 1];
     char device[COLUMBA_NAME_MAX_BYTES + 1];
     bool is_admin;

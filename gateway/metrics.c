@@ -54,6 +54,25 @@ static void durations_print(FILE *out, const char *method, const struct method_m
     fprintf(out, DURATION "_count{method=\"%s\"} %" PRIu64 "\n", method, metrics->count);
 }
 
+static void tunnels_print(FILE *out, const struct tunnels *tunnels)
+{
+    single_print(out, PREFIX "tunnels", "gauge", tunnels->count, "Tunnels with a valid token.");
+    single_print(out, PREFIX "tunnels_opened_total", "counter", tunnels->opened,
+                 "Accepted logins.");
+    single_print(out, PREFIX "tunnels_rejected_total", "counter", tunnels->rejected,
+                 "Rejected logins.");
+    single_print(out, PREFIX "tunnels_displaced_total", "counter", tunnels->displaced,
+                 "Tunnels closed because their user had too many.");
+    single_print(out, PREFIX "tunnel_timeouts_total", "counter", tunnels->timeouts,
+                 "Tunnels closed because their client was silent.");
+    single_print(out, PREFIX "tunnel_node_failures_total", "counter", tunnels->totals.node_failures,
+                 "Tunnels whose node could not be reached.");
+    single_print(out, PREFIX "tunnel_received_bytes_total", "counter",
+                 tunnels->totals.received_bytes, "Bytes from clients.");
+    single_print(out, PREFIX "tunnel_sent_bytes_total", "counter", tunnels->totals.sent_bytes,
+                 "Bytes to clients.");
+}
+
 void metrics_print(const struct gateway *gateway, FILE *out)
 {
     size_t resident_bytes = 0;
@@ -68,6 +87,7 @@ void metrics_print(const struct gateway *gateway, FILE *out)
                  "Devices with a session on this gateway.");
     single_print(out, PREFIX "sessions_opened_total", "counter", gateway->sessions.opened,
                  "Sync calls that could not continue a session.");
+    tunnels_print(out, &gateway->tunnels);
     single_print(out, PREFIX "read_timeouts_total", "counter", gateway->http.timeouts,
                  "Requests that arrived too slowly.");
     single_print(out, PREFIX "reload_failures_total", "counter", gateway->failed_reloads,

@@ -8,6 +8,7 @@
 #include "gateway/gzip.h"
 #include "gateway/methods.h"
 #include "gateway/respond.h"
+#include "proto/tunnel.h"
 
 #define SERVICE_PATH "/columba.v1.ChatService/"
 /* Of Connect-Timeout-Ms, by the protocol. */
@@ -217,6 +218,8 @@ void routes_handle(struct http_server *server, struct http_request *request)
         health_route(gateway, request, gateway->is_draining ? "shutting down\n" : problem);
     } else if (strcmp(request->path, "/metrics") == 0) {
         metrics_route(gateway, request);
+    } else if (strcmp(request->path, TUNNEL_PATH) == 0) {
+        tunnels_route(gateway, request);
     } else {
         rpc_route(gateway, request);
     }

@@ -12,6 +12,9 @@ gateway_keys_make() {
     [[ -e $dir/keys/gateway.service ]] ||
         "$bin/columbactl" keys service gateway --in "$dir/keys" >/dev/null
     ln -sf keys/gateway.service "$dir/gateway.identity"
+    [[ -e $dir/keys/gateway.issuer ]] ||
+        "$bin/columbactl" keys issuer gateway --in "$dir/keys" >/dev/null
+    ln -sf keys/gateway.issuer "$dir/gateway.issuer"
     [[ -s $dir/gateway.secret ]] || (umask 077 && head -c 32 /dev/urandom | base64 >"$dir/gateway.secret")
 }
 
@@ -32,7 +35,7 @@ gateway_spawn() {
     : >"$log"
     setsid "$bin/columba-gateway" serve --listen "127.0.0.1:$(gateway_port)" --cors-origin '*' \
         --contact "$(contacts)" --identity "$dir/gateway.identity" --jwt-key "$dir/gateway.secret" \
-        </dev/null >>"$log" 2>&1 9>&- &
+        --issuer "$dir/gateway.issuer" </dev/null >>"$log" 2>&1 9>&- &
     process_note $! "$dir/gateway.pid"
     until grep -q ' ready: ' "$log"; do
         gateway_is_running ||
@@ -64,7 +67,7 @@ gateway_stop() {
 gateway_destroy() {
     [[ -L $dir/gateway.identity ]] || return 0
     gateway_stop KILL
-    rm -f "$dir"/gateway.{identity,secret,url,log,pid}
+    rm -f "$dir"/gateway.{identity,issuer,secret,url,log,pid}
 }
 
 gateway_status() {

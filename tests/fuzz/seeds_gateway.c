@@ -51,6 +51,10 @@ void seeds_of_the_gateway(void)
             field_seed((uint8_t)method, type, &type->fields[i]);
         }
     }
+    static const char login[] = "\x82\x87\0\0\0\0\0\5\1j\0k\0\x89\x80mask";
+    static const char reply[] = "\2\2\0\13\x80\13\1\0\0\0\1\0\1k\0t\0";
+    seed("tunnel", slice_of(login, sizeof(login) - 1));
+    seed("tunnel", slice_of(reply, sizeof(reply) - 1));
     seed("gateway_login",
          slice_of_text(
              "Bearer eyJhbGciOiJIUzI1NiJ9.e30.AAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAA"));

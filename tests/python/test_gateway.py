@@ -1,0 +1,197 @@
+"""Devices that have only a gateway's URL and a JWT."""
+
+import asyncio
+import contextlib
+import random
+import socket
+import subprocess
+import urllib.request
+
+import pytest
+from columba import AsyncClient, Client, Device, Error
+from columba.testing import TIMEOUT, Cluster
+
+NGINX = """daemon off; master_process off; pid nginx.pid; events {}
+http {
+    access_log off; client_body_temp_path .; proxy_temp_path .; fastcgi_temp_path .;
+    uwsgi_temp_path .; scgi_temp_path .;
+    server {
+        listen 127.0.0.1:%d ssl http2; ssl_certificate tls.crt; ssl_certificate_key tls.key;
+        location = /chat/tunnel {
+            proxy_pass %s/tunnel; proxy_http_version 1.1;
+            proxy_set_header Upgrade $http_upgrade; proxy_set_header Connection upgrade;
+        }
+    }
+}"""
+
+
+class Site(Cluster):
+    def __init__(self, nodes):
+        super().__init__(nodes)
+        self.environment["COLUMBA_CLUSTER_GATEWAY_PORT"] = "0"
+        self.run("columba-cluster", "up", "--gateway")
+        self.url = (self.folder / "cluster/gateway.url").read_text().strip()
+
+    def jwt(self, user, device="phone", ttl=3600):
+        return self.run("columba-gateway", "token", user, "--device", device, "--ttl", str(ttl),
+                        "--jwt-key", str(self.folder / "cluster/gateway.secret"))
+
+    def login(self, user, device="phone", **options):
+        usual = {"gateway": self.url, "jwt": self.jwt(user, device), "timeout": TIMEOUT}
+        return Device(user, self.folder / user / device, **usual | options)
+
+    def metric(self, name):
+        with urllib.request.urlopen(self.url + "/metrics") as response:
+            values = dict(line.decode().rsplit(" ", 1) for line in response)
+        return int(values["columba_gateway_" + name])
+
+
+@pytest.fixture(scope="module")
+def site():
+    with Site(4) as site:  # one more than a user has replicas
+        yield site
+
+
+@pytest.fixture
+def https(site, tmp_path, eventually):
+    site.run("openssl", "req", "-x509", "-newkey", "ed25519", "-nodes", "-subj", "/CN=test",
+             "-addext", "subjectAltName=IP:127.0.0.1",
+             "-keyout", tmp_path / "tls.key", "-out", tmp_path / "tls.crt")
+    with socket.create_server(("127.0.0.1", 0)) as probe:
+        port = probe.getsockname()[1]
+    (tmp_path / "nginx.conf").write_text(NGINX % (port, site.url))
+    command = ["/usr/sbin/nginx", "-p", tmp_path, "-c", "nginx.conf", "-e", "stderr"]
+    with subprocess.Popen(command) as nginx:
+        try:
+            eventually((tmp_path / "nginx.pid").exists)
+            yield {"gateway": f"wss://127.0.0.1:{port}/chat/", "ca_file": tmp_path / "tls.crt"}
+        finally:
+            nginx.terminate()
+
+
+def error_of(device):
+    error = device.status().error
+    return error and error.code
+
+
+def test_encrypted_chat_over_tls_with_a_device_that_connects_directly(site, https):
+    bodies = [random.Random(i).randbytes(50000) for i in range(20)]
+    bob = site.device("bob")
+    with site.login("ada", **https) as ada:
+        assert ada.name == "phone"
+        ada.connect()
+        for sender, receiver in (ada, bob), (bob, ada):
+            for body in bodies:
+                sender.send(body, to_user=receiver.user)
+            assert [receiver.receive(TIMEOUT).body for _ in bodies] == bodies
+    with site.login("ada", gateway=https["gateway"]) as ada, pytest.raises(Error, match="certif"):
+        ada.connect()
+
+
+def test_each_user_is_led_to_a_replica_at_the_first_attempt(site):
+    before = site.metric("tunnels_opened_total")
+    for i in range(12):
+        with site.login(f"user{i}", encrypted=False) as device:
+            device.connect()
+    assert site.metric("tunnels_opened_total") == before + 12
+
+
+def test_an_expired_jwt_keeps_the_queue_until_a_new_one_comes(site, eventually):
+    dan, expired = site.device("dan"), site.jwt("cat", ttl=1)
+    with site.login("cat", jwt=expired) as cat:
+        eventually(lambda: error_of(cat) == "UNTRUSTED")
+    with site.login("cat", jwt=expired) as cat:
+        cat.send("written while logged out", to_user="dan")
+        eventually(lambda: error_of(cat) == "UNTRUSTED")
+        with pytest.raises(Error, match="another user"):
+            cat.set_jwt(site.jwt("dan"))
+        cat.set_jwt(site.jwt("cat"))
+        cat.flush()
+        assert dan.receive(TIMEOUT).text == "written while logged out"
+
+
+def test_jwts_are_fetched_as_they_expire(site):
+    fay, calls = site.device("fay"), []
+
+    def fetch():
+        calls.append(1)
+        if len(calls) == 1:
+            raise OSError("the login server is down")
+        return site.jwt("eve", ttl=3)
+
+    with site.login("eve", name="phone", jwt=fetch) as eve:
+        eve.connect()
+        for number in range(600):
+            fay.send(str(number), to_user="eve")
+            assert eve.receive(TIMEOUT).text == str(number)
+            assert not list(eve.incoming(timeout=0.1))
+            if len(calls) > 4:
+                return
+    pytest.fail("the JWT was not renewed")
+
+
+def test_an_async_client_fetches_its_jwt(site):
+    async def main():
+        async with AsyncClient("gil", gateway=site.url, jwt=lambda: site.jwt("gil")) as gil:
+            await gil.send("hello", to_user="hal")
+
+    asyncio.run(main())
+
+
+def test_an_unlinked_device_stops_and_cannot_come_back(site, eventually):
+    with site.login("ida") as phone, site.login("ida", "laptop", encrypted=False) as laptop:
+        phone.connect()
+        laptop.connect()
+        site.run("columba", "devices", "ida", "unlink", "phone")
+        eventually(lambda: phone.status().state == "stopped")
+        laptop.network_changed()
+        laptop.send("still here", to_user="jon")
+        laptop.flush()
+    with site.login("ida") as phone:
+        eventually(lambda: phone.status().state == "stopped")
+        assert error_of(phone) == "UNLINKED"
+
+
+def test_a_suspended_device_gives_up_its_tunnel_and_files(site, eventually):
+    lee = site.device("lee")
+    with site.login("kim") as kim:
+        kim.connect()
+        kim.suspend()
+        eventually(lambda: site.metric("tunnels") == 0)
+        assert not list(kim.incoming(timeout=0.1))
+        with site.login("kim"), pytest.raises(Error, match="IN_USE"):
+            kim.resume()
+        lee.send("while you slept", to_user="kim")
+        kim.resume()
+        assert kim.receive(TIMEOUT).text == "while you slept"
+
+
+def test_files_stay_with_their_cluster(site):
+    with site.login("max") as device:
+        device.connect()
+    with (
+        Site(1) as other,
+        site.login("max", gateway=other.url, jwt=other.jwt("max")) as device,
+        pytest.raises(Error, match="WRONG_CLUSTER"),
+    ):
+        device.connect()
+
+
+def test_options_are_checked(site):
+    with pytest.raises(Error, match="needs a gateway"):
+        Client("ned", jwt=site.jwt("ned"))
+    with pytest.raises(Error, match="not a JWT"):
+        Client("ned", gateway=site.url, jwt="Bearer " + site.jwt("ned"))
+
+
+def test_devices_leave_a_node_that_dies(site):
+    with contextlib.ExitStack() as stack:
+        devices = [stack.enter_context(site.login(f"user{i}", encrypted=False)) for i in range(12)]
+        for device in devices:
+            device.connect()
+        before = site.metric("tunnels_opened_total")
+        site.run("columba-cluster", "kill", "1")
+        for sender, receiver in zip(devices, reversed(devices), strict=True):
+            sender.send("hello", to_user=receiver.user)
+            assert receiver.receive(TIMEOUT).sender == sender.user
+        assert site.metric("tunnels_opened_total") > before
