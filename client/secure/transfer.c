@@ -10,6 +10,8 @@
  * Both end with an error where something fails, and go on when they are called again. Whatever ends
  * the future ends the transfer, which is gone then: whoever has refused returns.
  */
+#include "client/secure/transfer.h"
+
 #include <errno.h>
 #include <fcntl.h>
 #include <inttypes.h>
@@ -50,6 +52,7 @@ struct transfer {
     char *url;                 /* the endpoint's */
     int plain;                 /* -1: not open */
     int sealed;
+    struct transfer_memory memory; /* in place of `plain` and its part */
     struct chunks chunks;
     crypto_generichash_state hash;
     uint8_t (*marks)[MARK_BYTES]; /* attach: the hash up to each chunk, when it got its key */
@@ -228,8 +231,23 @@ static bool write_at(int file, const uint8_t *bytes, size_t size, uint64_t at)
 
 static bool plain_read(struct transfer *transfer)
 {
-    return read_at(transfer->plain, transfer->bytes, plain_size(transfer),
-                   (uint64_t)transfer->chunk * CHUNK_BYTES);
+    const uint64_t at = (uint64_t)transfer->chunk * CHUNK_BYTES;
+    if (transfer->memory.data == NULL) {
+        return read_at(transfer->plain, transfer->bytes, plain_size(transfer), at);
+    }
+    memcpy(transfer->bytes, transfer->memory.data + at, plain_size(transfer));
+    return true;
+}
+
+static bool plain_write(struct transfer *transfer)
+{
+    const uint64_t at = (uint64_t)transfer->chunk * CHUNK_BYTES;
+    if (transfer->memory.data == NULL) {
+        return write_at(transfer->plain, transfer->bytes, plain_size(transfer), at);
+    }
+    COLUMBA_ASSERT(at + plain_size(transfer) <= transfer->memory.size);
+    memcpy(transfer->memory.data + at, transfer->bytes, plain_size(transfer));
+    return true;
 }
 
 static bool hash_is_right(struct transfer *transfer)
@@ -551,11 +569,13 @@ static void retention_told(struct columba_future *asked, void *user)
 static bool plain_open(struct transfer *transfer)
 {
     struct columba_future *future = transfer->future;
-    struct stat about;
-    transfer->plain = open(transfer->path, O_RDONLY | O_CLOEXEC | O_NONBLOCK);
-    if (transfer->plain < 0 || fstat(transfer->plain, &about) != 0) {
-        file_refuse(transfer, transfer->path);
-        return false;
+    struct stat about = {.st_mode = S_IFREG, .st_size = (off_t)transfer->memory.size};
+    if (transfer->memory.data == NULL) {
+        transfer->plain = open(transfer->path, O_RDONLY | O_CLOEXEC | O_NONBLOCK);
+        if (transfer->plain < 0 || fstat(transfer->plain, &about) != 0) {
+            file_refuse(transfer, transfer->path);
+            return false;
+        }
     }
     transfer->attachment.about.bytes = (uint64_t)about.st_size;
     if (!S_ISREG(about.st_mode)) {
@@ -572,9 +592,10 @@ static bool plain_open(struct transfer *transfer)
     return !future->is_done;
 }
 
-struct columba_future *columba_secure_attach(struct columba_secure *secure,
-                                             const struct columba_secure_upload *given,
-                                             const struct columba_call *call)
+struct columba_future *transfer_attach(struct columba_secure *secure,
+                                       const struct columba_secure_upload *given,
+                                       struct transfer_memory memory,
+                                       const struct columba_call *call)
 {
     struct columba_future *future = call_begin_own(secure == NULL ? NULL : secure->client, call);
     struct columba_secure_upload attach;
@@ -594,6 +615,7 @@ struct columba_future *columba_secure_attach(struct columba_secure *secure,
         return call_end(future);
     }
     transfer->attachment = attachment;
+    transfer->memory = memory;
     transfer->lifetime_s = attach.lifetime_s;
     if (text_set(transfer, &transfer->path, attach.path, "", "") &&
         (attach.directory == NULL ||
@@ -611,16 +633,32 @@ struct columba_future *columba_secure_attach(struct columba_secure *secure,
     return call_end(future);
 }
 
+struct columba_future *columba_secure_attach(struct columba_secure *secure,
+                                             const struct columba_secure_upload *given,
+                                             const struct columba_call *call)
+{
+    return transfer_attach(secure, given, (struct transfer_memory){.data = NULL}, call);
+}
+
 /* ---- save ---- */
 
 static void save_step(struct transfer *transfer);
 
+static void part_remove(const struct transfer *transfer)
+{
+    if (transfer->part != NULL) {
+        unlink(transfer->part);
+    }
+}
+
 static void save_end(struct transfer *transfer)
 {
     if (!hash_is_right(transfer)) {
-        unlink(transfer->part);
+        part_remove(transfer);
         future_refuse(transfer->future, ERR_WRONG_KEY,
                       "the received file does not match the hash in the message");
+    } else if (transfer->memory.data != NULL) {
+        transfer_done(transfer);
     } else if (ftruncate(transfer->plain, (off_t)transfer->attachment.about.bytes) != 0) {
         file_refuse(transfer, transfer->part);
     } else if (part_keep(transfer, transfer->plain, transfer->path)) {
@@ -650,15 +688,14 @@ static void chunk_take(struct transfer *transfer, struct slice sealed)
         return;
     }
     if (!is_right) {
-        unlink(transfer->part);
+        part_remove(transfer);
         future_refuse(transfer->future, ERR_WRONG_KEY,
                       "part %" PRIu32 " of %" PRIu32
                       " was altered, truncated or swapped, or the message gives a wrong file size",
                       transfer->chunk + 1, chunk_count(transfer));
         return;
     }
-    if (!write_at(transfer->plain, transfer->bytes, size,
-                  (uint64_t)transfer->chunk * CHUNK_BYTES)) {
+    if (!plain_write(transfer)) {
         file_refuse(transfer, transfer->part);
         return;
     }
@@ -795,9 +832,20 @@ static bool save_begin(struct transfer *transfer, const struct columba_secure_do
     return true;
 }
 
-struct columba_future *columba_secure_save(struct columba_secure *secure,
-                                           const struct columba_secure_download *given,
-                                           const struct columba_call *call)
+static void memory_save_begin(struct transfer *transfer, const struct columba_secure_download *save)
+{
+    COLUMBA_ASSERT(transfer->memory.size == transfer->attachment.about.bytes);
+    COLUMBA_ASSERT(save->path != NULL && save->directory == NULL);
+    if (text_set(transfer, &transfer->path, save->path, "", "") &&
+        endpoint_open(transfer, &save->endpoint, endpoint_gave)) {
+        stream_begin(transfer);
+        transfer_next(transfer, save_step);
+    }
+}
+
+struct columba_future *transfer_save(struct columba_secure *secure,
+                                     const struct columba_secure_download *given,
+                                     struct transfer_memory memory, const struct columba_call *call)
 {
     struct columba_future *future = call_begin_own(secure == NULL ? NULL : secure->client, call);
     struct columba_secure_download save;
@@ -807,10 +855,20 @@ struct columba_future *columba_secure_save(struct columba_secure *secure,
         struct transfer *transfer = transfer_new(secure, future);
         if (transfer != NULL) {
             transfer->attachment = attachment;
-            if (save_begin(transfer, &save)) {
+            transfer->memory = memory;
+            if (memory.data != NULL) {
+                memory_save_begin(transfer, &save);
+            } else if (save_begin(transfer, &save)) {
                 part_open(transfer);
             }
         }
     }
     return call_end(future);
+}
+
+struct columba_future *columba_secure_save(struct columba_secure *secure,
+                                           const struct columba_secure_download *given,
+                                           const struct columba_call *call)
+{
+    return transfer_save(secure, given, (struct transfer_memory){.data = NULL}, call);
 }
