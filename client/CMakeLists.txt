@@ -36,6 +36,8 @@ target_include_directories(libcolumba
            $<BUILD_INTERFACE:${PROJECT_BINARY_DIR}/include>
            $<INSTALL_INTERFACE:${CMAKE_INSTALL_INCLUDEDIR}>)
 
+add_subdirectory(bridge)
+
 file(GLOB public_headers CONFIGURE_DEPENDS include/*.h)
 
 # Its manual pages.

@@ -1,0 +1,12 @@
+columba_library(columba_bridge FOLDERS . LIBS columba_client)
+
+# For the Kotlin package. It contains the client library, and exports only bridge.h.
+add_library(columba-bridge MODULE $<TARGET_OBJECTS:columba_bridge>)
+target_link_libraries(columba-bridge PRIVATE columba_options columba_client)
+target_link_options(columba-bridge PRIVATE -Wl,--exclude-libs,ALL)
+if(COLUMBA_CLIENT_ONLY)
+    set_target_properties(columba_bridge columba-bridge PROPERTIES EXCLUDE_FROM_ALL ON)
+    return()
+endif()
+
+columba_unit_test(bridge LIBS columba_bridge PkgConfig::JANSSON)

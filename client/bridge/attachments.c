@@ -1,0 +1,67 @@
+/* Methods for encrypted files, which cross the bridge as bytes. */
+#include "base/assert.h"
+#include "client/bridge/internal.h"
+#include "client/secure/transfer.h"
+
+static struct columba_endpoint endpoint_of(const struct input *input)
+{
+    return (struct columba_endpoint){.url = input->endpoint.text,
+                                     .authorization = input->authorization.text};
+}
+
+static struct transfer_memory memory_of(const struct bridge_call *call)
+{
+    /* Without memory, the transfer would use the file's name as a path. */
+    COLUMBA_ASSERT(call->file != NULL);
+    return (struct transfer_memory){.data = call->file, .size = call->file_bytes};
+}
+
+static void upload_render(struct bridge_call *call, const struct input *input)
+{
+    (void)input;
+    output_text(&call->result, "mediaUrl", columba_future_secure_file(call->future)->url);
+}
+
+static void upload_begin(struct bridge_call *call, const struct input *input)
+{
+    const struct columba_secure_upload upload = {.size = sizeof(upload),
+                                                 .path = input->name.text,
+                                                 .name = input->name.text,
+                                                 .type = input->type.text,
+                                                 .endpoint = endpoint_of(input),
+                                                 .conversation = input->conversation.text};
+    if (call->file != NULL || bridge_call_reserve(call, 0)) {
+        bridge_await(call, transfer_attach(call->bridge->secure, &upload, memory_of(call), NULL),
+                     upload_render);
+    }
+}
+
+static void download_render(struct bridge_call *call, const struct input *input)
+{
+    (void)input;
+    render_attachment(&call->result, &columba_future_secure_file(call->future)->about);
+    call->returns_file = true;
+}
+
+static void download_begin(struct bridge_call *call, const struct input *input)
+{
+    struct columba_attachment attachment;
+    if (columba_attachment_of(input->media_url.text, &attachment) != COLUMBA_ERROR_OK) {
+        bridge_fail(call, ERR_INVALID, "\"mediaUrl\" is not that of an encrypted attachment");
+        return;
+    }
+    const struct columba_secure_download download = {.size = sizeof(download),
+                                                     .url = input->media_url.text,
+                                                     .path = attachment.name,
+                                                     .endpoint = endpoint_of(input)};
+    if (bridge_call_reserve(call, attachment.bytes)) {
+        bridge_await(call, transfer_save(call->bridge->secure, &download, memory_of(call), NULL),
+                     download_render);
+    }
+}
+
+const struct bridge_method bridge_attachments[] = {
+    {"upload", "name", upload_begin},
+    {"download", "mediaUrl", download_begin},
+    {.name = NULL},
+};

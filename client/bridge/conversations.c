@@ -1,0 +1,140 @@
+/* Methods for conversations and their members, which the nodes answer. */
+#include "client/bridge/internal.h"
+
+static const char *receipt_name(enum columba_receipt_status status)
+{
+    return status == COLUMBA_RECEIPT_READ        ? "read"
+           : status == COLUMBA_RECEIPT_DELIVERED ? "delivered"
+                                                 : "sent";
+}
+
+static void conversation_update(struct bridge_call *call, const struct input *input)
+{
+    const struct input_field *retention = &input->retention_seconds;
+    const bool is_forever = retention->is_set && retention->u32 == 0;
+    const struct columba_conversation_change change = {
+        .size = sizeof(change),
+        .by = call->bridge->user,
+        .conversation = input->conversation.text,
+        .title = input->title.text,
+        .retention_s = is_forever ? COLUMBA_RETENTION_FOREVER : retention->u32};
+    bridge_await(call, columba_conversation_set(call->bridge->client, &change, NULL), NULL);
+}
+
+static void conversation_create(struct bridge_call *call, const struct input *input)
+{
+    const struct columba_conversation_new create = {.size = sizeof(create),
+                                                    .by = call->bridge->user,
+                                                    .name = input->conversation.text,
+                                                    .members = input->members.names,
+                                                    .member_count = input->members.count};
+    bridge_await(call, columba_conversation_create(call->bridge->client, &create, NULL),
+                 input->title.is_set ? conversation_update : NULL);
+}
+
+static struct columba_future *members_request(const struct bridge_call *call,
+                                              const struct columba_id *after)
+{
+    const struct columba_members_read read = {.size = sizeof(read),
+                                              .conversation = call->input.conversation.text,
+                                              .reader = call->bridge->user,
+                                              .after = after};
+    return columba_members(call->bridge->client, &read, NULL);
+}
+
+static void members_render(struct bridge_call *call, const struct input *input)
+{
+    (void)input;
+    const struct columba_member_page *page = columba_future_members(call->future);
+    for (size_t i = 0; i < page->count; i++) {
+        output_open(&call->result, NULL, '{');
+        output_text(&call->result, "user", page->members[i].name);
+        output_text(&call->result, "role", render_role_name(page->members[i].role));
+        output_close(&call->result, '}');
+    }
+    if (page->more && page->count > 0) {
+        bridge_await(call, members_request(call, &page->members[page->count - 1].user),
+                     members_render);
+    } else {
+        output_close(&call->result, ']');
+    }
+}
+
+static void members_list(struct bridge_call *call, const struct input *input)
+{
+    (void)input;
+    output_open(&call->result, "members", '[');
+    bridge_await(call, members_request(call, NULL), members_render);
+}
+
+static struct columba_members_change change_of(const char *by, const struct input *input)
+{
+    return (struct columba_members_change){.by = by,
+                                           .conversation = input->conversation.text,
+                                           .members = input->members.names,
+                                           .member_count = input->members.count};
+}
+
+static void members_add(struct bridge_call *call, const struct input *input)
+{
+    const struct columba_members_change change = change_of(call->bridge->user, input);
+    bridge_await(call, columba_secure_add(call->bridge->secure, &change, NULL), NULL);
+}
+
+static void members_remove(struct bridge_call *call, const struct input *input)
+{
+    const struct columba_members_change change = change_of(call->bridge->user, input);
+    bridge_await(call, columba_secure_remove(call->bridge->secure, &change, NULL), NULL);
+}
+
+static void role_set(struct bridge_call *call, const struct input *input)
+{
+    struct columba_members_change change = change_of(call->bridge->user, input);
+    for (change.role = COLUMBA_ROLE_MEMBER; change.role <= COLUMBA_ROLE_OWNER; change.role++) {
+        if (strcmp(input->role.text, render_role_name(change.role)) == 0) {
+            bridge_await(call, columba_members_set_role(call->bridge->client, &change, NULL), NULL);
+            return;
+        }
+    }
+    bridge_fail(call, ERR_INVALID, "\"role\" must be member, admin or owner");
+}
+
+static void typing_send(struct bridge_call *call, const struct input *input)
+{
+    const struct columba_bridge *bridge = call->bridge;
+    bridge_await(call, columba_typing(bridge->client, bridge->user, input->conversation.text, NULL),
+                 NULL);
+}
+
+static void receipts_render(struct bridge_call *call, const struct input *input)
+{
+    (void)input;
+    const struct columba_receipt_list *list = columba_future_receipts(call->future);
+    output_open(&call->result, "receipts", '[');
+    for (size_t i = 0; i < list->count; i++) {
+        output_open(&call->result, NULL, '{');
+        output_text(&call->result, "user", list->receipts[i].name);
+        output_text(&call->result, "status", receipt_name(list->receipts[i].status));
+        output_close(&call->result, '}');
+    }
+    output_close(&call->result, ']');
+}
+
+static void receipts_list(struct bridge_call *call, const struct input *input)
+{
+    bridge_await(
+        call, columba_receipts(call->bridge->client, input->conversation.text, &input->id.id, NULL),
+        receipts_render);
+}
+
+const struct bridge_method bridge_conversations[] = {
+    {"createConversation", "conversation members", conversation_create},
+    {"updateConversation", "conversation", conversation_update},
+    {"members", "conversation", members_list},
+    {"addMembers", "conversation members", members_add},
+    {"removeMembers", "conversation members", members_remove},
+    {"setRole", "conversation members role", role_set},
+    {"typing", "conversation", typing_send},
+    {"receipts", "conversation id", receipts_list},
+    {.name = NULL},
+};

@@ -1,0 +1,94 @@
+/*
+ * The arguments of a call, parsed by SQLite. A field has the same type in every method, so one
+ * table checks them all before a method runs.
+ */
+#ifndef COLUMBA_CLIENT_BRIDGE_INPUT_H
+#define COLUMBA_CLIENT_BRIDGE_INPUT_H
+
+#include <sqlite3.h>
+
+#include "base/arena.h"
+#include "client/include/columba.h"
+
+/* All zero when the field is absent. */
+struct input_field {
+    bool is_set;
+    union {
+        struct {
+            const char **names;
+            size_t count;
+        };
+        const char *text;
+        bool flag;
+        uint32_t u32;
+        uint64_t u64;
+        struct columba_id id;
+    };
+};
+
+/* X(member, JSON key, type) */
+#define INPUT_FIELDS(X)                                                                            \
+    X(accepted, "accepted", FLAG)                                                                  \
+    X(allow_plain, "allowPlain", FLAG)                                                             \
+    X(archived, "archived", FLAG)                                                                  \
+    X(authorization, "authorization", TEXT)                                                        \
+    X(blocked, "blocked", FLAG)                                                                    \
+    X(ca_file, "caFile", TEXT)                                                                     \
+    X(call, "call", U32)                                                                           \
+    X(contacts, "contacts", TEXT)                                                                  \
+    X(conversation, "conversation", TEXT)                                                          \
+    X(device, "device", TEXT)                                                                      \
+    X(digits, "digits", TEXT)                                                                      \
+    X(draft, "draft", TEXT)                                                                        \
+    X(endpoint, "endpoint", TEXT)                                                                  \
+    X(folder, "folder", TEXT)                                                                      \
+    X(for_me, "forMe", FLAG)                                                                       \
+    X(id, "id", ID)                                                                                \
+    X(identity, "identity", TEXT)                                                                  \
+    X(keyspace, "keyspace", TEXT)                                                                  \
+    X(kind, "kind", TEXT)                                                                          \
+    X(limit, "limit", U32)                                                                         \
+    X(marked_unread, "markedUnread", FLAG)                                                         \
+    X(media_url, "mediaUrl", TEXT)                                                                 \
+    X(members, "members", NAMES)                                                                   \
+    X(mentions, "mentions", NAMES)                                                                 \
+    X(muted_until_ms, "mutedUntilMs", U64)                                                         \
+    X(name, "name", TEXT)                                                                          \
+    X(number, "number", U64)                                                                       \
+    X(passphrase, "passphrase", TEXT)                                                              \
+    X(pinned, "pinned", FLAG)                                                                      \
+    X(reaction, "reaction", TEXT)                                                                  \
+    X(recovery_key, "recoveryKey", TEXT)                                                           \
+    X(reply_to, "replyTo", U64)                                                                    \
+    X(retention_seconds, "retentionSeconds", U32)                                                  \
+    X(role, "role", TEXT)                                                                          \
+    X(text, "text", TEXT)                                                                          \
+    X(timeout_ms, "timeoutMs", U32)                                                                \
+    X(title, "title", TEXT)                                                                        \
+    X(to, "to", TEXT)                                                                              \
+    X(to_user, "toUser", TEXT)                                                                     \
+    X(token, "token", TEXT)                                                                        \
+    X(ttl_seconds, "ttlSeconds", U32)                                                              \
+    X(type, "type", TEXT)                                                                          \
+    X(up_to, "upTo", ID)                                                                           \
+    X(url, "url", TEXT)                                                                            \
+    X(user, "user", TEXT)                                                                          \
+    X(watch, "watch", U32)
+
+struct input {
+    struct arena arena;
+#define INPUT_MEMBER(member, key, type) struct input_field member;
+    INPUT_FIELDS(INPUT_MEMBER)
+#undef INPUT_MEMBER
+};
+
+void input_init(struct input *input);
+/* Wipes the texts. */
+void input_clear(struct input *input);
+/* `parser` is any open database. Unknown keys are ignored. False: see out_error. */
+bool input_parse(struct input *input, sqlite3 *parser, const char *json,
+                 struct columba_error_info *out_error);
+/* `keys` are separated by spaces. False: one is absent, and out_error names it. */
+bool input_require(struct input *input, const char *keys, struct columba_error_info *out_error);
+
+#endif

@@ -1,0 +1,149 @@
+/* Methods that read the device store: once, as a watch, or message by message. */
+#include "base/assert.h"
+#include "client/bridge/internal.h"
+
+static bool kind_is(const struct bridge_call *call, const char *kind)
+{
+    return strcmp(call->input.kind.text, kind) == 0;
+}
+
+/* False: the call has failed. */
+static bool list_open(struct bridge_call *call)
+{
+    struct columba_store *store = call->bridge->store;
+    const char *conversation = call->input.conversation.text;
+    const uint32_t limit = call->input.limit.u32;
+    COLUMBA_ASSERT(call->list == NULL);
+    if (kind_is(call, "inbox")) {
+        call->list = columba_store_conversations(store, limit);
+    } else if (kind_is(call, "requests")) {
+        call->list = columba_store_requests(store, limit);
+    } else if (kind_is(call, "messages")) {
+        call->list = columba_store_messages(store, conversation, limit);
+    } else if (kind_is(call, "search")) {
+        call->list = columba_store_search(store, call->input.text.text, conversation, limit);
+    } else {
+        bridge_fail(call, ERR_INVALID, "\"kind\" must be inbox, requests, messages or search");
+        return false;
+    }
+    return bridge_check(call, call->list != NULL ? COLUMBA_ERROR_OK : COLUMBA_ERROR_INVALID);
+}
+
+static bool list_refresh(struct bridge_call *call)
+{
+    columba_list_update(call->list, NULL);
+    const bool has_failed = columba_store_error(call->bridge->store)[0] != '\0';
+    const enum columba_error_code cause =
+        call->bridge->is_suspended ? COLUMBA_ERROR_IN_USE : COLUMBA_ERROR_IO;
+    return bridge_check(call, has_failed ? cause : COLUMBA_ERROR_OK);
+}
+
+static void row_render(const struct bridge_call *call, size_t row, struct output *output)
+{
+    const struct columba_stored_message *message = columba_list_message(call->list, row);
+    const struct columba_stored_conversation *conversation =
+        columba_list_conversation(call->list, row);
+    COLUMBA_ASSERT(conversation != NULL);
+    if (message != NULL) {
+        render_message(output, call->bridge, message, conversation->name);
+    } else {
+        render_conversation(output, call->bridge, conversation);
+    }
+}
+
+static void page_render(const struct bridge_call *call, struct output *output)
+{
+    output_open(output, "items", '[');
+    for (size_t row = 0; row < columba_list_count(call->list); row++) {
+        output_open(output, NULL, '{');
+        row_render(call, row, output);
+        output_close(output, '}');
+    }
+    output_close(output, ']');
+    output_bool(output, "hasMore", columba_list_has_more(call->list));
+    if (kind_is(call, "messages")) {
+        output_open(output, "conversation", '{');
+        render_conversation(output, call->bridge, columba_list_conversation(call->list, 0));
+        output_close(output, '}');
+    }
+}
+
+static void list_read(struct bridge_call *call, const struct input *input)
+{
+    (void)input;
+    if (list_open(call) && list_refresh(call)) {
+        page_render(call, &call->result);
+    }
+}
+
+static void watch_begin(struct bridge_call *call, const struct input *input)
+{
+    (void)input;
+    call->is_watch = list_open(call);
+}
+
+void bridge_watch_render(struct bridge_call *watch, struct output *output)
+{
+    output_number(output, "watch", watch->id);
+    if (list_refresh(watch)) {
+        output_open(output, "page", '{');
+        page_render(watch, output);
+        output_close(output, '}');
+    } else {
+        render_error(output, "error", watch->error.code, watch->error.text);
+    }
+}
+
+static void watch_set_limit(struct bridge_call *call, const struct input *input)
+{
+    struct bridge_call *watch = bridge_call_find(call->bridge, input->watch.u32);
+    if (watch == NULL || !watch->is_watch) {
+        bridge_fail(call, ERR_NOT_FOUND, "the list is not being watched");
+        return;
+    }
+    watch->report.is_due = true;
+    columba_list_set_limit(watch->list, input->limit.u32);
+}
+
+/* A node could have forged a message that is not encrypted. */
+static bool is_acceptable(const struct columba_message *message, const struct input *input)
+{
+    return message->problem == COLUMBA_ERROR_OK &&
+           (message->is_encrypted || input->allow_plain.flag);
+}
+
+static void message_receive(struct bridge_call *call, const struct input *input)
+{
+    struct columba_store *store = call->bridge->store;
+    if (call->bridge->is_suspended) {
+        bridge_wait(call, message_receive);
+        return;
+    }
+    if (call->list == NULL) {
+        call->list = columba_store_incoming(store, 1);
+    }
+    if (call->list == NULL) {
+        bridge_fail(call, ERR_NO_MEMORY, NULL);
+        return;
+    }
+    if (!list_refresh(call)) {
+        return;
+    }
+    const struct columba_stored_message *oldest = columba_list_message(call->list, 0);
+    if (oldest != NULL && is_acceptable(&oldest->message, input)) {
+        row_render(call, 0, &call->result);
+        return;
+    }
+    /* Skipping a message changes the store, so the next dispatch comes back for the one after. */
+    if (oldest == NULL || bridge_check(call, columba_store_acknowledge(store, oldest->number))) {
+        bridge_wait(call, message_receive);
+    }
+}
+
+const struct bridge_method bridge_lists[] = {
+    {"list", "kind", list_read},
+    {"watch", "kind", watch_begin},
+    {"setLimit", "watch limit", watch_set_limit},
+    {"receive", "", message_receive},
+    {.name = NULL},
+};
