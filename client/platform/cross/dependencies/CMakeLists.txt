@@ -1,0 +1,83 @@
+# The dependencies as static libraries. Their own configure scripts would take longer than
+# compiling them, and most do not know WebAssembly.
+cmake_minimum_required(VERSION 3.25)
+project(columba_dependencies C)
+
+add_compile_options(-w -fvisibility=hidden -ffunction-sections -fdata-sections)
+set(made ${PROJECT_BINARY_DIR}/include)
+
+# dependency(NAME FOLDER FILES pattern… [INCLUDES …] [DEFINES …]), with paths relative to FOLDER.
+function(dependency name folder)
+    cmake_parse_arguments(ARG "" "" "FILES;INCLUDES;DEFINES" ${ARGN})
+    list(TRANSFORM ARG_FILES PREPEND ${SOURCES}/${folder}/)
+    list(TRANSFORM ARG_INCLUDES PREPEND ${SOURCES}/${folder}/)
+    file(GLOB_RECURSE files ${ARG_FILES})
+    add_library(${name} STATIC ${files})
+    target_include_directories(${name} PUBLIC ${made} ${ARG_INCLUDES})
+    target_compile_definitions(${name} PRIVATE ${ARG_DEFINES})
+    set(libraries ${libraries} ${name} PARENT_SCOPE)
+endfunction()
+
+# ---- SQLite ----
+
+set(sqlite_wasm SQLITE_OS_OTHER=1 SQLITE_THREADSAFE=0 SQLITE_TEMP_STORE=3 SQLITE_OMIT_LOCALTIME
+    LONGDOUBLE_TYPE=double)
+set(sqlite_macos HAVE_USLEEP SQLITE_ENABLE_LOCKING_STYLE=0 SQLITE_WITHOUT_ZONEMALLOC)
+configure_file(${SOURCES}/sqlite3/sqlite3.h ${made}/sqlite3.h COPYONLY)
+dependency(sqlite sqlite3 FILES sqlite3.c
+    DEFINES ${sqlite_${SYSTEM}} SQLITE_ENABLE_FTS5 SQLITE_DEFAULT_MEMSTATUS=0 SQLITE_UNTESTABLE
+        SQLITE_OMIT_AUTHORIZATION SQLITE_OMIT_DEPRECATED SQLITE_OMIT_DESERIALIZE
+        SQLITE_OMIT_LOAD_EXTENSION SQLITE_OMIT_PROGRESS_CALLBACK SQLITE_OMIT_SHARED_CACHE
+        SQLITE_OMIT_TRACE SQLITE_OMIT_UTF16)
+target_compile_options(sqlite PRIVATE -Os)
+
+# ---- libsodium ----
+
+# Without an aligned allocator sodium_free would not wipe. WebAssembly emulates 128-bit integers,
+# which is slower than libsodium's 32-bit code.
+set(sodium_wasm _WASI_EMULATED_SIGNAL HAVE_POSIX_MEMALIGN)
+set(sodium_windows HAVE_TI_MODE HAVE_INLINE_ASM)
+set(sodium_macos HAVE_TI_MODE HAVE_INLINE_ASM HAVE_PTHREAD HAVE_SYS_MMAN_H HAVE_MMAP HAVE_MLOCK
+    HAVE_MPROTECT HAVE_POSIX_MEMALIGN HAVE_SAFE_ARC4RANDOM)
+configure_file(${SOURCES}/libsodium/builds/msvc/version.h ${made}/sodium/version.h COPYONLY)
+configure_file(${SOURCES}/libsodium/src/libsodium/include/sodium/export.h ${made}/sodium COPYONLY)
+dependency(sodium libsodium/src/libsodium FILES *.c INCLUDES include
+    DEFINES ${sodium_${SYSTEM}} CONFIGURED=1 NATIVE_LITTLE_ENDIAN _GNU_SOURCE)
+target_include_directories(sodium PRIVATE
+    ${SOURCES}/libsodium/src/libsodium/include/sodium ${made}/sodium)
+target_compile_definitions(sodium PUBLIC SODIUM_STATIC)
+target_compile_options(sodium PRIVATE -O3 -fno-strict-aliasing -fno-strict-overflow)
+
+# ---- the smaller ones ----
+
+include(unistring.cmake)
+
+configure_file(${SOURCES}/xxhash/xxhash.h ${made}/xxhash.h COPYONLY)
+dependency(xxhash xxhash FILES xxhash.c)
+
+if(SYSTEM STREQUAL wasm)
+    # For the checker of the MLS vectors.
+    configure_file(${SOURCES}/jansson/android/jansson_config.h ${made} COPYONLY)
+    dependency(jansson jansson FILES src/*.c INCLUDES src DEFINES HAVE_STDINT_H HAVE_UNISTD_H)
+else()
+    set(wslay_windows HAVE_WINSOCK2_H)
+    set(wslay_macos HAVE_ARPA_INET_H)
+    configure_file(${SOURCES}/wslay/lib/includes/wslay/wslayver.h.in ${made}/wslay/wslayver.h)
+    dependency(wslay wslay/lib FILES *.c INCLUDES includes DEFINES ${wslay_${SYSTEM}})
+
+    # macOS has a libcurl of its own, and needs only the headers.
+    file(COPY ${SOURCES}/curl/include/curl DESTINATION ${made})
+endif()
+
+if(SYSTEM STREQUAL windows)
+    # Schannel brings Windows' own TLS and trusted certificates.
+    dependency(curl curl/lib FILES *.c
+        DEFINES BUILDING_LIBCURL HTTP_ONLY USE_SCHANNEL USE_WINDOWS_SSPI USE_IPV6 UNICODE _UNICODE
+            CURL_DISABLE_ALTSVC CURL_DISABLE_COOKIES CURL_DISABLE_DOH CURL_DISABLE_HSTS
+            CURL_DISABLE_NETRC)
+    target_include_directories(curl PRIVATE ${SOURCES}/curl/lib)
+    target_compile_definitions(curl PUBLIC CURL_STATICLIB)
+    target_compile_options(curl PRIVATE -Os)
+endif()
+
+export(TARGETS ${libraries} FILE dependencies.cmake)
