@@ -58,6 +58,7 @@ dependency(xxhash xxhash FILES xxhash.c)
 if(SYSTEM STREQUAL wasm)
     # For the checker of the MLS vectors.
     configure_file(${SOURCES}/jansson/android/jansson_config.h ${made} COPYONLY)
+    file(CONFIGURE OUTPUT ${made}/jansson_private_config.h CONTENT "")
     dependency(jansson jansson FILES src/*.c INCLUDES src DEFINES HAVE_STDINT_H HAVE_UNISTD_H)
 else()
     set(wslay_windows HAVE_WINSOCK2_H)
