@@ -183,7 +183,8 @@ class TunnelTest(Case):
         phone.link(url)
         laptop.call("UnlinkDevice", url=url, device="phone")
         self.assertIn("was unlinked", run(*direct, "inbox", name).stderr)
-        self.assertEqual(Tunnel(self, url).login(phone.token, key_request(phone.token)[1]), UNLINKED)
+        _, new_key = key_request(phone.token)
+        self.assertEqual(Tunnel(self, url).login(phone.token, new_key), UNLINKED)
         inbox = ["columba", "--gateway", url, "inbox", name]
         self.assertIn("UNLINKED", run(*inbox, COLUMBA_JWT=phone.token).stderr)
         self.assertEqual(run(*inbox, COLUMBA_JWT=laptop.token).returncode, 0)

@@ -52,4 +52,4 @@ def supply_jwts(driver: Driver, fetch: Callable[[], str]) -> None:
 
     callback = ffi.callback("columba_jwt_callback", on_needed)
     lib.columba_client_set_jwt_callback(driver.client, callback, ffi.NULL)
-    driver.resources.callback(lambda: callback)  # keeps it alive for as long as the client
+    driver.resources.callback(lambda _: None, callback)  # it must live as long as the client
