@@ -61,7 +61,7 @@ class BaseDevice(Encryption):
         user: str,
         folder: FilePath,
         *,
-        name: str | None = None,
+        name: str = "python",
         token: str | None = None,
         passphrase: str | None = None,
         encrypted: bool = True,
@@ -77,8 +77,8 @@ class BaseDevice(Encryption):
     ) -> None:
         """Opens or creates the device `name` of `user` in `folder`. This works offline.
 
-        `name` defaults to the device in the JWT, or to "python". Without it, a `jwt` function is
-        called at once.
+        The device in a JWT replaces the default `name`. To learn it, a `jwt` function is called
+        at once.
 
         If the folder has no identity yet, `token` is exchanged for one, which blocks and needs a
         node. `passphrase` encrypts the keys and messages in the folder. With `encrypted=False`
@@ -105,10 +105,10 @@ class BaseDevice(Encryption):
             identity_file = saved
         self._driver = self._driver_type(create_client(
             contacts, timeout, identity_file=identity_file, keyspace=keyspace, gateway=gateway,
-            jwt=first_jwt(jwt, needs_claims=name is None), ca_file=ca_file,
+            jwt=first_jwt(jwt, needs_claims=name == "python"), ca_file=ca_file,
             single_address=single_address))
         named = to_str(lib.columba_client_device(self._driver.client))
-        self.name = (named or "python") if name is None else name
+        self.name = named if named and name == "python" else name
         try:
             self._open_files(Path(folder), passphrase, encrypted)
         except BaseException:
