@@ -7,7 +7,7 @@ The help lists each command with what it does, and then the options of all.
   $ columba --version; columba ping --version
   columba *.*.* (glob)
   columba *.*.* (glob)
-  $ command columba --help >help; head -n 9 help | grep .; tail -n 14 help | grep .
+  $ command columba --help >help; head -n 9 help | grep .; tail -n 19 help | grep .
   usage: columba [OPTION...] COMMAND [ARGUMENT...]
   Messages:
     send             send a message
@@ -22,6 +22,11 @@ The help lists each command with what it does, and then the options of all.
     --identity FILE           authenticate with this identity file (default:
                               $COLUMBA_IDENTITY); without one, connections are
                               unencrypted
+    --gateway URL             connect through this gateway (default with a JWT:
+                              $COLUMBA_GATEWAY)
+    --jwt-file FILE           log in there with the JWT in FILE (default: the text
+                              of $COLUMBA_JWT)
+    --ca-file FILE            trust these PEM certificates for the gateway
     --format text|json        json prints one object on standard output
     --timeout MS              time limit per request, including retries (default
                               10000)
