@@ -44,9 +44,9 @@ export function connect(options: Options): Chat {
       return client.send({ ...message, recipient: recipientOf(message), content }, call);
     },
     async *events(loop) {
-      for await (const page of pages(client, loop)) yield* page.events;
+      for await (const page of pages(client, String(options.url), loop)) yield* page.events;
     },
-    pages: (loop) => pages(client, loop),
+    pages: (loop) => pages(client, String(options.url), loop),
     newIdempotencyKey: (call) => keys.next(call),
   };
 }

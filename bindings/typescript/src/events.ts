@@ -2,6 +2,7 @@
 
 import type { Client } from "@connectrpc/connect";
 import { type ChatService, type Event, EventType, type SyncResponse } from "./gen/columba/v1/chat_pb.js";
+import { pollInTurn } from "./polls.js";
 
 export interface EventOptions {
   /** The cursor of the last page that you stored. The default is the position that the cluster recorded. */
@@ -30,13 +31,15 @@ function remember(seen: Set<string>, event: Event): "new" | "repeated" {
 
 export async function* pages(
   client: Client<typeof ChatService>,
+  gateway: string,
   { cursor, signal }: EventOptions = {},
 ): AsyncGenerator<SyncResponse, void> {
   const seen = new Set<string>();
+  const poll = (turn?: AbortSignal) => client.sync({ cursor }, { signal: turn, timeoutMs: 0 });
   while (!signal?.aborted) {
     let page: SyncResponse;
     try {
-      page = await client.sync({ cursor }, { signal, timeoutMs: 0 });
+      page = await (cursor ? pollInTurn(gateway, poll, signal) : poll(signal));
     } catch (error) {
       if (signal?.aborted) return;
       throw error;
