@@ -1,0 +1,68 @@
+// The entry point for browsers.
+
+import type { Calls } from "../calls.js";
+import { type Device, startDevice } from "../device.js";
+import { DeviceError, storageError } from "../error.js";
+import type { Settings } from "../protocol.js";
+import { locationOf, settingsOf } from "../settings.js";
+import type { DeviceName, DeviceOptions } from "../types.js";
+import { deleteKey } from "./key.js";
+import { followWorkers } from "./line.js";
+import { type LobbyMessage, nameOf } from "./lobby.js";
+import { removeFolder } from "./opfs.js";
+import { FROZEN, ownInTurn } from "./owner.js";
+
+export * from "../exports.js";
+
+function checkSupport(): void {
+  if (!globalThis.navigator?.locks || !navigator.storage?.getDirectory) {
+    throw new DeviceError("NOT_SUPPORTED", "a device needs a current browser, and a page on https:// or localhost");
+  }
+}
+
+/** A frozen tab takes no part, because with the lock it would stall all others. */
+async function run(settings: Settings, calls: Calls): Promise<void> {
+  let active: AbortController | undefined;
+  let owning: Promise<void> | undefined;
+  const start = () => {
+    if (active && !active.signal.aborted) return;
+    active = new AbortController();
+    followWorkers(nameOf(settings), calls, active.signal);
+    owning = ownInTurn(settings, active.signal).catch((error) => calls.end(storageError(error)));
+  };
+  const listeners = new AbortController();
+  const options = { capture: true, signal: listeners.signal };
+  for (const event of ["freeze", "pagehide"]) addEventListener(event, () => active?.abort(FROZEN), options);
+  for (const event of ["resume", "pageshow"]) addEventListener(event, start, options);
+  start();
+  await calls.ended;
+  listeners.abort();
+  active?.abort();
+  await owning;
+}
+
+/** Opens or creates a device. This works offline. Tabs that open the same device share it. */
+export async function openDevice(options: DeviceOptions): Promise<Device> {
+  checkSupport();
+  if (options.passphrase !== undefined) throw new DeviceError("INVALID", "passphrase is only for Node.js: leave it out");
+  const settings = await settingsOf(options, location.href);
+  // Not awaited: Firefox asks the user, who may never answer.
+  navigator.storage.persist?.().catch(() => {});
+  return startDevice(options, settings, run);
+}
+
+/** Deletes a device's keys and messages. Browsers close it in every tab; in Node.js it must be closed. */
+export async function eraseDevice(device: DeviceName): Promise<void> {
+  checkSupport();
+  const where = locationOf(device);
+  const lobby = new BroadcastChannel(nameOf(where));
+  try {
+    const erased = navigator.locks.request(lobby.name, () => deleteKey(lobby.name).then(() => removeFolder(where)));
+    lobby.postMessage({ type: "erase" } satisfies LobbyMessage);
+    await erased;
+  } catch (error) {
+    throw storageError(error);
+  } finally {
+    lobby.close();
+  }
+}

@@ -1,0 +1,54 @@
+// The key of a device's files. IndexedDB keeps it wrapped by a WebCrypto key that scripts cannot export.
+
+import { storageLost } from "../error.js";
+
+const TABLE = "keys";
+const ROW = "store";
+const KEY_BYTES = 32;
+const NONCE_BYTES = 12;
+
+interface WrappedKey {
+  wrapper: CryptoKey;
+  iv: Uint8Array<ArrayBuffer>;
+  wrapped: ArrayBuffer;
+}
+
+function resultOf<T>(request: IDBRequest<T>): Promise<T> {
+  return new Promise((resolve, reject) => {
+    request.onsuccess = () => resolve(request.result);
+    request.onerror = () => reject(request.error!);
+  });
+}
+
+/** `onLost` runs if the browser or a script deletes the database while it is open. */
+export async function openKeyDatabase(name: string, onLost: () => void): Promise<IDBDatabase> {
+  const request = indexedDB.open(name, 1);
+  request.onupgradeneeded = () => request.result.createObjectStore(TABLE);
+  const database = await resultOf(request);
+  database.onclose = onLost;
+  database.onversionchange = onLost;
+  return database;
+}
+
+export async function createKey(database: IDBDatabase): Promise<Uint8Array> {
+  const key = crypto.getRandomValues(new Uint8Array(KEY_BYTES));
+  const iv = crypto.getRandomValues(new Uint8Array(NONCE_BYTES));
+  const wrapper = await crypto.subtle.generateKey({ name: "AES-GCM", length: 256 }, false, ["encrypt", "decrypt"]);
+  const wrapped = await crypto.subtle.encrypt({ name: "AES-GCM", iv }, wrapper, key);
+  const transaction = database.transaction(TABLE, "readwrite", { durability: "strict" });
+  transaction.objectStore(TABLE).put({ wrapper, iv, wrapped } satisfies WrappedKey, ROW);
+  return new Promise((resolve, reject) => {
+    transaction.oncomplete = () => resolve(key);
+    transaction.onabort = () => reject(transaction.error!);
+  });
+}
+
+export async function loadKey(database: IDBDatabase): Promise<Uint8Array> {
+  const row = (await resultOf(database.transaction(TABLE).objectStore(TABLE).get(ROW))) as WrappedKey | undefined;
+  if (!row) throw storageLost("the key of the device's files is gone");
+  return new Uint8Array(await crypto.subtle.decrypt({ name: "AES-GCM", iv: row.iv }, row.wrapper, row.wrapped));
+}
+
+export async function deleteKey(name: string): Promise<void> {
+  await resultOf(indexedDB.deleteDatabase(name));
+}

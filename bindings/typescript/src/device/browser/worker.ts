@@ -1,0 +1,97 @@
+// The worker of a device in a browser. It is bundled as columba-worker.js.
+
+import { Hub } from "../engine/hub.js";
+import { Storage } from "../engine/storage.js";
+import { DeviceError, problemOf, storageError, storageLost } from "../error.js";
+import type { Request, Settings } from "../protocol.js";
+import { createKey, loadKey, openKeyDatabase } from "./key.js";
+import { type LobbyMessage, type ToWorker, type WorkerEnded, hold, nameOf, newId, whenGone } from "./lobby.js";
+import { LogFile } from "./log.js";
+import { openFile, openFolder } from "./opfs.js";
+
+// Opening the files again cures these once their cause is gone.
+const CURABLE: unknown[] = ["DISK_FULL", "IO", "DISPLACED"];
+
+const storage = new Storage();
+let hub: Hub | undefined;
+
+function end(reason?: DeviceError): void {
+  const error = reason && problemOf(reason);
+  hub?.close(error);
+  storage.close();
+  postMessage({ error } satisfies WorkerEnded);
+  close();
+}
+
+async function compile(url: string): Promise<WebAssembly.Module> {
+  try {
+    const response = await fetch(url);
+    if (!response.ok) throw new Error(`HTTP ${response.status}`);
+    const canStream = response.headers.get("Content-Type") === "application/wasm";
+    return await (canStream ? WebAssembly.compileStreaming(response) : WebAssembly.compile(await response.arrayBuffer()));
+  } catch (error) {
+    throw new DeviceError("NOT_FOUND", `cannot load ${url}: ${String(error)}`);
+  }
+}
+
+/** Returns the files' key. */
+async function openStorage(settings: Settings): Promise<Uint8Array> {
+  const folder = await openFolder(settings);
+  const [database] = await Promise.all([
+    openKeyDatabase(nameOf(settings), () => end(storageLost("the browser has cleared the device's storage"))),
+    storage.open((name) => openFile(folder, name).then((file) => (name.endsWith("-wal") ? new LogFile(file) : file))),
+  ]);
+  return storage.isNew ? createKey(database) : loadKey(database);
+}
+
+/** setTimeout would add 4 ms to each task. */
+function scheduler(): (task: () => void) => void {
+  const { port1, port2 } = new MessageChannel();
+  return (task) => {
+    port1.onmessage = task;
+    port2.postMessage(null);
+  };
+}
+
+function serveLine(hub: Hub, line: string): void {
+  const channel = new BroadcastChannel(line);
+  const client = hub.attach((output) => channel.postMessage(output));
+  channel.onmessage = ({ data }: MessageEvent<Request>) => hub.request(client, data);
+  whenGone(line, () => {
+    hub.detach(client);
+    channel.close();
+  });
+}
+
+function serveLobby(hub: Hub, name: string, worker: string): void {
+  const lobby = new BroadcastChannel(name);
+  const announce = () => lobby.postMessage({ type: "worker", worker } satisfies LobbyMessage);
+  lobby.onmessage = ({ data }: MessageEvent<LobbyMessage>) => {
+    if (data.type === "join" && data.worker === worker) serveLine(hub, data.line);
+    if (data.type !== "seek") return;
+    if (data.isOpening && hub.status?.state === "stopped" && CURABLE.includes(hub.status.error?.code)) end();
+    else announce();
+  };
+  announce();
+}
+
+async function start(settings: Settings, moduleUrl: string): Promise<void> {
+  const id = newId();
+  const [module, storeKey] = await Promise.all([compile(moduleUrl), openStorage(settings), hold(id)]);
+  hub = new Hub(settings);
+  await hub.open({
+    module,
+    storage,
+    storeKey,
+    connect: (url) => new WebSocket(url),
+    fillRandom: (bytes) => crypto.getRandomValues(bytes),
+    schedule: scheduler(),
+  });
+  serveLobby(hub, nameOf(settings), id);
+}
+
+onmessage = ({ data }: MessageEvent<ToWorker>) => {
+  if (data === "close") end();
+  else if (data === "online") void hub?.call("networkChanged");
+  else start(data.settings, data.moduleUrl).catch((error) => end(storageError(error)));
+};

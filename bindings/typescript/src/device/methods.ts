@@ -1,0 +1,95 @@
+// The methods that pass through unchanged to the bridge (client/bridge/README.md).
+
+import type { CallOptions, Conversation, NewMessage, PageOf, Person, Query, Role, Status } from "./types.js";
+
+type Call<Input, Output = unknown> = (input: Input, options?: CallOptions) => Promise<Output>;
+type BareCall<Output = unknown, Input = Record<string, never>> = (input?: Input, options?: CallOptions) => Promise<Output>;
+type Members = { conversation: string; members: string[] };
+type Settings = Pick<Conversation, "archived" | "pinned" | "markedUnread" | "mutedUntilMs" | "draft">;
+
+export interface OfflineMethods {
+  /** Resolves when the message is on disk. It is encrypted and sent once, in the background. */
+  send: Call<NewMessage, { number: number; conversation: string }>;
+  edit: Call<{ number: number; text: string }>;
+  delete: Call<{ number: number; forMe?: boolean }>;
+  /** Without `reaction`, removes the user's. */
+  react: Call<{ number: number; reaction?: string }>;
+  /** Queues a failed message or change again. */
+  retry: Call<{ number: number }>;
+  /** Discards a message or change that has failed or not left. */
+  cancel: Call<{ number: number }>;
+  /** Removes a message from `incoming`. */
+  acknowledge: Call<{ number: number }>;
+  /** `upTo` is a message's id; the default is the newest. */
+  markRead: Call<{ conversation: string; upTo?: string }>;
+  updateInbox: Call<{ conversation: string; accepted?: boolean } & Partial<Settings>>;
+  block: Call<{ user: string; blocked: boolean }>;
+  /** The name of the direct conversation with a user. */
+  directName: Call<{ user: string }, { conversation: string }>;
+  /** Reads what the device has stored. */
+  list<Q extends Query>(query: Q, options?: CallOptions): Promise<PageOf<Q>>;
+  status: BareCall<Status>;
+  archiveKey: BareCall<{ recoveryKey: string }>;
+  /** Disconnects, for all tabs. Other calls fail until `resume`. */
+  suspend: BareCall;
+  resume: BareCall;
+  /** Reconnects at once. Browsers do so by themselves. */
+  networkChanged: BareCall;
+}
+
+export interface OnlineMethods {
+  /** Waits, without a timeout, until the device has caught up. From then on, others can encrypt for it. */
+  connect: BareCall<Status>;
+  /** Waits, without a timeout, until the queue is empty. Check `failed` in the result. */
+  flush: BareCall<Status>;
+  createConversation: Call<Members & { title?: string }>;
+  updateConversation: Call<{ conversation: string; title?: string; retentionSeconds?: number }>;
+  members: Call<{ conversation: string }, { members: { user: string; role: Role }[] }>;
+  addMembers: Call<Members>;
+  removeMembers: Call<Members>;
+  setRole: Call<Members & { role: Role }>;
+  typing: Call<{ conversation: string }>;
+  receipts: Call<{ conversation: string; id: string }, { receipts: { user: string; status: "sent" | "delivered" | "read" }[] }>;
+  presence: Call<{ user: string }, { online: boolean; lastSeenMs: number }>;
+  /** The user's devices that the cluster knows, linked or not. */
+  devices: BareCall<{ devices: { name: string; online: boolean; lastSeenMs: number }[] }>;
+  setPushToken: Call<{ token?: string }>;
+  /** A user's linked devices and safety number; by default, those of the device's own user. */
+  person: BareCall<Person, { user?: string }>;
+  /** Records that the user reported this safety number. WRONG_KEY: it differs. Without `digits`, undoes that. */
+  verify: Call<{ user: string; digits?: string }>;
+  /** Digits that are equal for members who see the same group, and the members who cannot read yet. */
+  compare: Call<{ conversation: string }, { epoch: number; deviceCount: number; digits: string; waiting: string[] }>;
+  /** Adds another device of the user, by the digits of its `person()`. */
+  link: Call<{ device: string; digits: string }>;
+  /** Removes a device permanently. */
+  unlink: Call<{ device: string }>;
+  /** Makes this the user's only device, after the others were lost. Its first messages can wait a minute. */
+  resetDevices: BareCall;
+  /** Starts saving the history on the nodes, encrypted under a new recovery key. */
+  createArchive: BareCall<{ recoveryKey: string }>;
+  /** Waits until everything is saved. */
+  syncArchive: BareCall;
+  /** Lets a linked device call `joinArchive` without the key. */
+  shareArchive: Call<{ device: string }>;
+  /** Loads the history. */
+  joinArchive: BareCall<unknown, { recoveryKey?: string }>;
+  deleteArchive: BareCall<unknown, { recoveryKey?: string }>;
+}
+
+export type Methods = OfflineMethods & OnlineMethods;
+
+/** Whether a call may run again when the tab that ran it has died. Even an edit could undo a later one. */
+export type Repeat = "repeatable" | "once";
+
+export const METHODS: Record<keyof Methods, Repeat> = {
+  send: "once", edit: "once", delete: "once", react: "once", retry: "once", cancel: "once", updateInbox: "once",
+  block: "once", markRead: "once", createConversation: "once", updateConversation: "once", addMembers: "once",
+  removeMembers: "once", setRole: "once", setPushToken: "once", verify: "once", link: "once", unlink: "once",
+  resetDevices: "once", createArchive: "once", shareArchive: "once", joinArchive: "once", deleteArchive: "once",
+
+  acknowledge: "repeatable", directName: "repeatable", list: "repeatable", status: "repeatable",
+  archiveKey: "repeatable", suspend: "repeatable", resume: "repeatable", networkChanged: "repeatable",
+  connect: "repeatable", flush: "repeatable", members: "repeatable", typing: "repeatable", receipts: "repeatable",
+  presence: "repeatable", devices: "repeatable", person: "repeatable", compare: "repeatable", syncArchive: "repeatable",
+};

@@ -1,0 +1,170 @@
+// The values that a device accepts and returns. All are plain data.
+
+export interface DeviceName {
+  user: string;
+  device: string;
+  /** The folder for devices' files: a path in Node.js, a name in browsers. The default is "columba-devices". */
+  folder?: string;
+}
+
+/** `user` and `device` default to the token's. Pass both to open without waiting for a token. */
+export interface DeviceOptions extends Partial<DeviceName> {
+  /** A gateway's URL, or several, which are tried in turn. */
+  url: string | readonly string[];
+  /** A JWT, or a function that fetches one. A function is called again when it has failed or its token expires. */
+  token: string | (() => string | Promise<string>);
+  /** Encrypts the files in Node.js. Browsers always encrypt them, with a key of their own. */
+  passphrase?: string;
+  /** The limit for a request to the cluster. */
+  timeoutMs?: number;
+  /** Called at first, and after each change. The default logs errors. */
+  onStatus?: (status: Status) => void;
+  /** A user's devices changed, or the device rejected something. It is reported once, to the open tabs: show it to the user. */
+  onNotice?: (notice: Notice) => void;
+}
+
+export interface Problem {
+  /** One of Columba's error names, or STORAGE_LOST, INTERRUPTED or CLOSED. */
+  code: string;
+  message: string;
+  retryable: boolean;
+}
+
+export interface Status {
+  state: "offline" | "catchingUp" | "live" | "stopped" | "suspended";
+  /** Messages and changes that have not been sent yet. */
+  queued: number;
+  /** Those that were given up: `retry` or `cancel` them. */
+  failed: number;
+  error?: Problem;
+  archive: { exists: boolean; loading: boolean; loaded: number; unsaved: number; error?: Problem };
+}
+
+export interface Notice {
+  user: string;
+  text: string;
+  problem: boolean;
+}
+
+export type MessageState = "received" | "queued" | "sending" | "stored" | "delivered" | "read" | "failed";
+
+/** As its sender describes it: trust neither name nor type. */
+export interface Attachment {
+  name: string;
+  type: string;
+  bytes: number;
+}
+
+export interface Message {
+  /** Identifies the message on this device, also while it is queued. */
+  number: number;
+  /** Identifies it everywhere, once it has left the queue. */
+  id?: string;
+  conversation: string;
+  sender: string;
+  own: boolean;
+  text: string;
+  createdAtMs: number;
+  expiresAtMs?: number;
+  /** The id of the message that it replies to. */
+  replyTo?: string;
+  state: MessageState;
+  /** The state of the user's pending edit, deletion or reaction. */
+  change?: MessageState;
+  /** Why it has failed, or has not left yet. */
+  failure?: Problem;
+  /** If false, the servers can read it and could have forged it. */
+  encrypted: boolean;
+  edited: boolean;
+  deleted: boolean;
+  /** Older messages may be missing between this one and the next in the list. */
+  gapBefore: boolean;
+  mentionsMe: boolean;
+  /** Why this device cannot read it. */
+  problem?: Problem;
+  mediaUrl?: string;
+  attachment?: Attachment;
+  reactions: { text: string; count: number; own: boolean }[];
+}
+
+export interface Conversation {
+  name: string;
+  /** Any member may have chosen it. Let only a `direct` conversation look like a person. */
+  title: string;
+  /** Who added the user to a group, if that is known. */
+  addedBy?: string;
+  /** The user's own, once it is known. */
+  role?: Role;
+  unread: number;
+  /** Who is typing, such as "ann, bob". */
+  typing: string;
+  draft: string;
+  activeMs: number;
+  mutedUntilMs: number;
+  readUpTo?: string;
+  newest?: Message;
+  direct: boolean;
+  encrypted: boolean;
+  archived: boolean;
+  pinned: boolean;
+  markedUnread: boolean;
+  left: boolean;
+  request: boolean;
+}
+
+export type Query = { limit?: number } & (
+  | { kind: "inbox" | "requests" }
+  | { kind: "messages"; conversation: string }
+  | { kind: "search"; text: string; conversation?: string }
+);
+
+export interface Page<Item> {
+  /** Newest first. */
+  items: Item[];
+  hasMore: boolean;
+  /** Set in a list of one conversation's messages. */
+  conversation?: Conversation;
+}
+
+export type PageOf<Q extends Query> = Page<Q["kind"] extends "inbox" | "requests" ? Conversation : Message>;
+
+export interface Watch {
+  /** Shows more or fewer rows, up to 10,000. */
+  setLimit(limit: number): void;
+  close(): void;
+}
+
+export type NewMessage = ({ to: string; toUser?: never } | { toUser: string; to?: never }) & {
+  text?: string;
+  /** A message's number. */
+  replyTo?: number;
+  /** From `upload`. */
+  mediaUrl?: string;
+  mentions?: string[];
+  ttlSeconds?: number;
+};
+
+export interface Person {
+  user: string;
+  devices: { name: string; sinceMs: number }[];
+  /** The safety number. For the device's own user, the digits with which another device links this one. */
+  digits: string;
+  verified: boolean;
+  /** Whether this device is one of its own user's. */
+  linked: boolean;
+  problem?: string;
+}
+
+export type Role = "member" | "admin" | "owner";
+
+/** An HTTP server of yours that stores encrypted attachments, instead of the nodes. */
+export interface Endpoint {
+  endpoint?: string;
+  /** The value of the Authorization header. */
+  authorization?: string;
+}
+
+export interface CallOptions {
+  /** Fails the call with CANCELLED. It may still take effect. */
+  signal?: AbortSignal;
+}
