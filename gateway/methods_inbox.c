@@ -38,6 +38,7 @@ static void entry_fill(struct call *call, const struct columba_inbox_entry *entr
     out->muted_until_ms = (int64_t)entry->muted_until_ms;
     out->draft = output_text(call, entry->draft);
     out->request = entry->is_request;
+    out->added_by = output_text(call, entry->added_by);
 }
 
 static void inbox_fill(struct call *call, void *output)

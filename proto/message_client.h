@@ -309,8 +309,10 @@ struct message_conversation_get {
     /* What its own row says: one that is a channel for nothing but its members' number is not told
      * to be one. For those who ask for its name, a thousand at once. */
     bool only_row;
+    struct id member; /* whose `added_by` and `role` are wanted; zero: nobody's */
 };
-#define CONVERSATION_GET_FIELDS(F) F(NAMED, conversation) F(U32, consistency) F(BOOL, only_row)
+#define CONVERSATION_GET_FIELDS(F)                                                                 \
+    F(NAMED, conversation) F(U32, consistency) F(BOOL, only_row) F(NAMED, member)
 
 struct message_conversation {
     struct id conversation;
@@ -323,7 +325,9 @@ struct message_conversation {
     uint32_t history;  /* enum history_from (proto/act.h) */
     uint32_t may_send; /* enum who_may */
     uint32_t may_add;
-    uint32_t retention_s; /* 0: messages stay */
+    uint32_t retention_s;  /* 0: messages stay */
+    struct slice added_by; /* empty: no other user, or not recorded */
+    uint32_t role;         /* enum member_role; 0: not asked for, or an older node */
 };
 #define CONVERSATION_FIELDS(F)                                                                     \
     F(NAMED, conversation)                                                                         \
@@ -336,17 +340,19 @@ struct message_conversation {
     F(U32, history)                                                                                \
     F(U32, may_send)                                                                               \
     F(U32, may_add)                                                                                \
-    F(U32, retention_s)
+    F(U32, retention_s) F(BYTES, added_by) F(U32, role)
 
 struct message_members_read {
     struct id conversation;
     struct id after; /* user id; zero: from the start */
     uint32_t limit;  /* 0: PAGE_MAX_ROWS */
     uint32_t consistency;
-    struct id reader; /* the user who reads; zero: an administrator */
+    struct id reader;      /* the user who reads; zero: an administrator */
+    bool without_receipts; /* saves looking up who has blocked the reader */
 };
 #define MEMBERS_READ_FIELDS(F)                                                                     \
-    F(NAMED, conversation) F(NAMED, after) F(U32, limit) F(U32, consistency) F(NAMED, reader)
+    F(NAMED, conversation)                                                                         \
+    F(NAMED, after) F(U32, limit) F(U32, consistency) F(NAMED, reader) F(BOOL, without_receipts)
 
 struct message_member_row {
     struct id user;

@@ -86,6 +86,9 @@ static void lookup_submit(struct columba_future *future, struct part *part, uint
     part->request.message = (struct message){
         .type = MESSAGE_CONVERSATION_GET,
         .conversation_get = {.conversation = id, .consistency = level, .only_row = true}};
+    if (state->with_titles) {
+        part->request.message.conversation_get.member = id_of_name(ID_USER, state->user);
+    }
     call_route(part, PARTITION_CONVERSATION, &id);
     call_submit(future, part);
 }
@@ -197,6 +200,9 @@ static void lookup_done(struct part *part, const struct message *answer)
         const struct message_conversation *found = &answer->conversation;
         name_cache_put(future->client, &found->conversation, found->name);
         entry_entitle(future, &state->entries[part->index], found->name, found->title);
+        if (!future->is_done && found->added_by.size > 0) {
+            state->entries[part->index].added_by = call_copy(future, found->added_by);
+        }
         if (future->is_done) {
             return; /* no memory */
         }
@@ -248,6 +254,7 @@ static bool entry_fill(struct columba_future *future, const struct message_inbox
     *entry = (struct columba_inbox_entry){.conversation = id_out(&row->conversation),
                                           .name = "",
                                           .title = "",
+                                          .added_by = "",
                                           .last = id_out(&row->last),
                                           .marker = id_out(&row->marker),
                                           .unread = row->unread,

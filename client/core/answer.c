@@ -2,6 +2,7 @@
 
 #include "base/limits.h"
 #include "base/name.h"
+#include "proto/act.h"
 #include "base/utf8.h"
 #include "proto/record.h"
 #include "proto/request.h"
@@ -53,6 +54,10 @@ static const char *conversation_problem(const struct message_conversation_get *q
 {
     if (!id_equal(&answer->conversation, &question->conversation)) {
         return "another conversation";
+    }
+    if (answer->role > MEMBER_OWNER ||
+        (answer->added_by.size > 0 && name_problem(answer->added_by) != NULL)) {
+        return "an invalid role or user name";
     }
     return name_fits(ID_CONVERSATION, answer->name, &answer->conversation) ? NULL : wrong_name;
 }

@@ -911,8 +911,11 @@ struct columba_inbox_entry {
     /* What people call it: of a direct conversation the other user, if its name tells; of
      * another, with_titles, as it was set; else its name. */
     const char *title;
-    bool is_request;      /* a message request (columba_contact.h) that is not accepted */
-    uint64_t reserved[2]; /* for later versions */
+    bool is_request; /* a message request (columba_contact.h) that is not accepted */
+    /* With with_titles: who added the user. Show it with `title`, which a stranger may have chosen.
+     * "": a `direct:` conversation, no other user did, or it is not recorded. */
+    const char *added_by;
+    uint64_t reserved[1]; /* for later versions */
 };
 
 struct columba_inbox_page {

@@ -238,8 +238,8 @@ COLUMBA_API enum columba_error_code columba_store_reply(struct columba_store *st
  * or has failed, leaves with the new text only. */
 COLUMBA_API enum columba_error_code columba_store_edit(struct columba_store *store, uint64_t number,
                                                        const void *body, size_t body_bytes);
-/* One of the user's messages, for everyone; or any message, only for the user. One that is nowhere
- * but here is as if it had not been written. */
+/* One of the user's messages, or as an admin or owner anybody's, for everyone; or any message, only
+ * for the user. One that is nowhere but here is as if it had not been written. */
 COLUMBA_API enum columba_error_code columba_store_delete(struct columba_store *store,
                                                          uint64_t number, bool only_for_me);
 /* The user's one reaction to a message; NULL or "": none any more. */
@@ -309,7 +309,9 @@ struct columba_stored_conversation {
     /* What people call it: as it was set (columba_conversation_set); else of a direct conversation
      * the other user's name, if that is known, and of others their own. */
     const char *title;
-    uint64_t reserved[3]; /* for later versions */
+    const char *added_by;   /* as in columba_inbox_entry */
+    enum columba_role role; /* the user's; 0: not known */
+    uint64_t reserved[1];   /* for later versions */
 };
 
 /* A list of the user's conversations, but for message requests, the latest activity first; at most

@@ -190,11 +190,13 @@ bool conversation_open(struct columba_store *store, struct columba_future *page,
         .is_marked_unread = column_number(statement, at + 13) != 0,
         .has_left = column_number(statement, at + 16) != 0,
         .is_request = column_number(statement, at + 17) != 0,
+        .role = (enum columba_role)column_number(statement, at + 20),
         .is_encrypted = encrypts(store, &id, column_number(statement, at + 18))};
     struct slice title =
         title_of(store, column_bytes(statement, at + 2), column_bytes(statement, at + 14),
                  column_bytes(statement, at + 15));
     out->title = page->is_done ? NULL : call_copy(page, title);
+    out->added_by = page->is_done ? NULL : call_copy(page, column_bytes(statement, at + 19));
     out->typing = page->is_done ? NULL : typing_names(store, page, &id);
     if (out->name == NULL || out->title == NULL || out->draft == NULL || out->typing == NULL) {
         return false;

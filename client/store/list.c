@@ -187,6 +187,7 @@ static void conversation_of(struct columba_store *store, struct columba_future *
     *out = (struct columba_stored_conversation){.id = id_out(id),
                                                 .name = "",
                                                 .title = "",
+                                                .added_by = "",
                                                 .draft = "",
                                                 .typing = "",
                                                 .is_encrypted = store->secure != NULL};

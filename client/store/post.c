@@ -488,10 +488,18 @@ void post_delete(struct columba_store *store, uint64_t number)
 {
     struct post post;
     if (post_of_number(store, number, &post)) {
+        struct message_history_row row;
+        uint8_t name[COLUMBA_NAME_MAX_BYTES]; /* post_put resets the scratch memory */
+        struct slice sender = slice_of_text(store->user);
+        if (post.state == COLUMBA_MESSAGE_RECEIVED &&
+            post_row(store, &post, &store->scratch, &row)) {
+            struct writer copy = writer_of(name, sizeof(name));
+            writer_bytes(&copy, sender_of(&row).bytes);
+            sender = writer_done(&copy);
+        }
         post_put(store, &post.conversation,
-                 &(struct message_history_row){.message = post.id,
-                                               .is_deleted = true,
-                                               .deleted_sender = slice_of_text(store->user)},
+                 &(struct message_history_row){
+                     .message = post.id, .is_deleted = true, .deleted_sender = sender},
                  post.is_sealed ? ROW_OPENED : ROW_OF_NODES);
     }
 }

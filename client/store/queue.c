@@ -257,13 +257,26 @@ enum columba_error_code columba_store_retry(struct columba_store *store, uint64_
 
 /* ---- edit, delete, react ---- */
 
+/* The nodes decide while the role is unknown or being read again. */
+static bool may_moderate(struct database *database, const struct id *conversation)
+{
+    sqlite3_stmt *found = database_ask(
+        database, "SELECT 1 FROM conversation WHERE id = ?1 AND role = ?2 AND is_titled",
+        VALUES(of_id(conversation), of_number(COLUMBA_ROLE_MEMBER)));
+    const bool is_plain = database_row(database, found);
+    database_enough(found);
+    return !is_plain;
+}
+
 /* What the nodes would refuse, as far as it is known here. */
 static enum columba_error change_problem(struct columba_store *store, const struct post *post,
                                          enum change_kind kind)
 {
     struct message_history_row row;
     bool is_own = post->state != COLUMBA_MESSAGE_RECEIVED;
-    if ((kind == CHANGE_EDIT || kind == CHANGE_DELETION) && !is_own) {
+    if (!is_own &&
+        (kind == CHANGE_EDIT ||
+         (kind == CHANGE_DELETION && !may_moderate(&store->database, &post->conversation)))) {
         return ERR_NOT_THE_SENDER;
     }
     const struct removal removal = changes_removal(&store->database, post->number);

@@ -87,8 +87,12 @@ static const char *const migrations[] = {
      * has acknowledged it. A repeated event therefore does not bring it back. */
     [9] = "ALTER TABLE message ADD COLUMN incoming INTEGER NOT NULL DEFAULT 0;"
           "CREATE INDEX message_incoming ON message (id) WHERE incoming = 1",
-    /* `parent`: the number of the message that this one replies to (reply.c). */
+    /* `parent`: the number of the message that this one replies to (reply.c). `added_by` and
+     * `role` come with the title. */
     [10] = "ALTER TABLE message ADD COLUMN parent INTEGER;"
+           "ALTER TABLE conversation ADD COLUMN added_by TEXT NOT NULL DEFAULT '';"
+           "ALTER TABLE conversation ADD COLUMN role INTEGER NOT NULL DEFAULT 0;"
+           "UPDATE conversation SET is_titled = 0;"
            "CREATE INDEX message_parent ON message (parent) WHERE parent IS NOT NULL",
 };
 

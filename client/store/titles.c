@@ -12,11 +12,16 @@ static bool title_keep(struct titles *titles, const struct message_conversation 
 {
     struct columba_store *store = titles->retry.store;
     const struct value title = {.type = VALUE_TEXT, .bytes = found->title};
+    const struct value added_by = {.type = VALUE_TEXT, .bytes = found->added_by};
+    /* In a channel, a member who inherits the ownership is not notified. */
+    const uint32_t role = found->is_channel && found->role == COLUMBA_ROLE_MEMBER ? 0 : found->role;
     database_begin(&store->database, DATABASE_WRITE);
-    int changed = database_do(&store->database,
-                              "UPDATE conversation SET title = ?2, version = version + 1"
-                              " WHERE id = ?1 AND title != ?2",
-                              VALUES(of_id(&titles->conversation), title));
+    int changed =
+        database_do(&store->database,
+                    "UPDATE conversation SET title = ?2, added_by = ?3, role = ?4,"
+                    " version = version + 1"
+                    " WHERE id = ?1 AND (title, added_by, role) != (?2, ?3, ?4)",
+                    VALUES(of_id(&titles->conversation), title, added_by, of_number(role)));
     bool is_kept = database_end(&store->database) == COLUMBA_OK;
     if (is_kept && changed > 0) {
         store_changed(store);
@@ -80,7 +85,8 @@ static void title_ask(struct titles *titles)
         (struct message){.type = MESSAGE_CONVERSATION_GET,
                          .conversation_get = {.conversation = titles->conversation,
                                               .consistency = COLUMBA_CONSISTENCY_QUORUM,
-                                              .only_row = true}};
+                                              .only_row = true,
+                                              .member = titles->retry.store->user_id}};
     call_route(&future->first, PARTITION_CONVERSATION, &titles->conversation);
     call_submit(future, &future->first);
     titles->is_old = false;

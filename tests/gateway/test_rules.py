@@ -93,6 +93,22 @@ class Rules(Case):
         zed.call("UpdateConversation", conversation=room, title="mum")
         self.assertEqual(inbox(ben)[0]["title"], zed.name)
 
+    def test_a_named_conversation_says_who_added_the_user(self) -> None:
+        for kind in ("DIRECT", "GROUP", "BROADCAST"):
+            zed, ben, cid = (User(unique(name)) for name in ("zed", "ben", "cid"))
+            room = unique("mum")
+            zed.call("CreateConversation", conversation=room, members=[ben.name],
+                     kind=f"CONVERSATION_KIND_{kind}")
+            send(zed, room)
+            self.assertEqual(inbox(ben)[0]["addedBy"], zed.name)
+            self.assertNotIn("addedBy", inbox(zed)[0])
+            zed.call("UpdateConversation", conversation=room, title="mum")
+            zed.call("RemoveMembers", conversation=room, members=[zed.name])
+            ben.call("AddMembers", conversation=room, members=[cid.name])
+            send(ben, room)
+            self.assertEqual(inbox(ben)[0]["addedBy"], zed.name)
+            self.assertEqual(inbox(cid)[0]["addedBy"], ben.name)
+
     def test_a_title_is_kept_in_any_unicode_form(self) -> None:
         ann, ben, room = self.group()
         for title in ("\u09ac\u09be\u09dc\u09bf", "cafe\u0301", "\u2068\u05d0\u2069 & co"):

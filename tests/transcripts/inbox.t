@@ -19,7 +19,7 @@ The newest comes first, with what is unread and how much of it mentions the user
   CONVERSATION UNREAD LAST MESSAGE ID TEXT
   trip 3 @1 TIME ID ben: Three\x0alines\x1b
   work 1 TIME ID ben: Monday
-  quiet\u{e0041} 0 
+  quiet\u{e0041} 0 [added by ben]
   $ columba inbox ann --format json
   {"user":"ann","conversations":[{"conversation":"trip","id":"<id1>","last":"<id2>","last_ts_ms":<now_ms>,"marker":null,"unread":3,"unread_is_at_least":false,"has_left":false,"mentions":1,"message":{"id":"<id2>","sender":"ben","ts_ms":<now_ms>,"text":"Three\nlines\u001B","type":"text","encrypted":false}},{"conversation":"work","id":"<id3>","last":"<id4>","last_ts_ms":<now_ms>,"marker":null,"unread":1,"unread_is_at_least":false,"has_left":false,"mentions":0,"message":{"id":"<id4>","sender":"ben","ts_ms":<now_ms>,"text":"Monday","type":"text","encrypted":false}},{"conversation":"quiet\udb40\udc41","id":"<id5>","last":null,"last_ts_ms":0,"marker":null,"unread":0,"unread_is_at_least":false,"has_left":false,"mentions":0,"message":null}]}
   $ gojq -c '.conversations | all(.last_ts_ms == (.message.ts_ms // 0))' out
@@ -71,7 +71,7 @@ What is chosen stays until it is chosen otherwise, and decides on which lists a 
   $ for list in pinned archived main; do inbox ann --$list | tail -n +2; done
   trip 1 TIME ID ben: Three\x0alines\x1b
   work 0* TIME ID ben: Monday
-  quiet\u{e0041} 0 
+  quiet\u{e0041} 0 [added by ben]
   $ choose trip --pinned no --muted no --draft ''; choose work --archived no
   $ chosen
   {"conversation":"trip"}
@@ -89,7 +89,7 @@ It is said what was deleted, and where the user has left.
   CONVERSATION UNREAD LAST MESSAGE ID TEXT
   trip 1, left TIME ID ben: Three\x0alines\x1b
   work 0 TIME ID ben: [deleted]
-  quiet\u{e0041} 0 
+  quiet\u{e0041} 0 [added by ben]
 
 In a terminal a text is cut at the edge, and a name goes on below.
 

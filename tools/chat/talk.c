@@ -18,6 +18,11 @@ struct talk *chat_talk(struct chat *chat, const struct columba_stored_conversati
     if (talk && (!is_direct(talk) || strcmp(stored->title, stored->name) != 0)) {
         talk_set_title(talk, stored->title);
     }
+    if (talk) {
+        talk->is_group = !is_direct(talk);
+        talk->may_moderate = stored->role > COLUMBA_ROLE_MEMBER;
+        talk_set_added_by(talk, stored->added_by);
+    }
     return talk;
 }
 

@@ -142,6 +142,9 @@ static bool entry_add(struct tool *tool, void *state, const struct columba_inbox
         return false;
     }
     add_choices(object, entry);
+    if (!tool->is_json && entry->added_by[0]) {
+        json_object_set_new(object, "added_by", tool_json_text(entry->added_by));
+    }
     return true;
 }
 
@@ -187,6 +190,8 @@ static void message_text(const struct tool *tool, const json_t *entry, char *out
         bool is_exposed = tool->key_file && json_is_false(json_object_get(message, "encrypted"));
         snprintf(out_text, size, "%s: %s%s", text_of(message, "sender", "?"),
                  is_exposed ? "[not encrypted] " : "", text_of(message, "text", otherwise));
+    } else if (json_object_get(entry, "added_by")) {
+        snprintf(out_text, size, "[added by %s]", text_of(entry, "added_by", ""));
     }
 }
 
@@ -253,7 +258,8 @@ static enum tool_exit show(struct tool *tool, unsigned lists, const char *limit_
         return result;
     }
     json_t *conversations = json_array();
-    const struct columba_inbox_read read = {.user = user, .list = list, .with_previews = true};
+    const struct columba_inbox_read read = {
+        .user = user, .list = list, .with_previews = true, .with_titles = !tool->is_json};
     bool is_read = read_each(tool, read, limit, entry_add, conversations);
     if (is_read && tool->is_json) {
         tool_print_json(tool,

@@ -97,9 +97,14 @@ void screen_react(struct screen *screen, const char *text)
     }
 }
 
+static bool may_delete(const struct screen *screen, const struct post *post)
+{
+    return post->is_own || screen->open->may_moderate;
+}
+
 static bool delete_letter(struct screen *screen, const struct post *post, char letter)
 {
-    if (letter == 'm' || (letter == 'e' && post->is_own)) {
+    if (letter == 'm' || (letter == 'e' && may_delete(screen, post))) {
         finish(screen,
                (struct screen_action){.type = letter == 'm' ? SCREEN_DO_HIDE : SCREEN_DO_DELETE});
         return true;
@@ -168,7 +173,7 @@ void screen_choice_hint(const struct screen *screen, char *out_text, size_t size
         snprintf(out_text, size, " 1 👍 2 ❤ 3 😂 4 😮 5 😢 6 🙏 or yours ");
     } else if (post && screen->mode == SCREEN_IN_DELETION) {
         snprintf(out_text, size, " delete for %sm me only · %sEsc ",
-                 post->is_own ? "e everyone · " : "", post->is_own ? "" : "b block · ");
+                 may_delete(screen, post) ? "e everyone · " : "", post->is_own ? "" : "b block · ");
     } else if (post && screen->mode == SCREEN_IN_CHOICE) {
         snprintf(out_text, size, " %s%s%s%sd delete ",
                  post->state == POST_FAILED ? "s send again · " : "",

@@ -335,12 +335,30 @@ static void draw_list_head(const struct screen *screen, struct picture *picture,
     put(picture, 0, 1, end - 1, STYLE_HEAD, screen->user);
 }
 
+/* Drawn first, so that a long title cannot push it out. Returns where the title has to end. */
+static int draw_added_by(const struct talk *talk, struct picture *picture, int column, int end)
+{
+    char text[COLUMBA_NAME_MAX_BYTES + 16];
+    snprintf(text, sizeof(text), "added by %s", talk->added_by);
+    const int fitting = end - sign_columns(slice_of_text(text));
+    const int least = column + (end - column) / 3;
+    const int begin = fitting > least ? fitting : least;
+    put(picture, 0, begin, end, STYLE_HEAD_FAINT, text);
+    return begin - 1;
+}
+
 static void draw_talk_head(const struct screen *screen, struct picture *picture, int column,
                            const char *help)
 {
     const struct talk *talk = screen->open;
     int end =
         picture_put_right(picture, 0, column + 12, screen->columns, STYLE_HEAD_FAINT, help) - 1;
+    if (talk && talk->added_by && talk->added_by[0]) {
+        end = draw_added_by(talk, picture, column, end);
+    }
+    if (talk && talk->is_group) {
+        column = picture_put(picture, 0, column, end, STYLE_HEAD_FAINT, slice_of_text("#"));
+    }
     if (talk) {
         column = picture_put(picture, 0, column, end, STYLE_HEAD, slice_of_text(talk_title(talk)));
     }

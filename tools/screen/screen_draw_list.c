@@ -127,7 +127,10 @@ static void draw_entry(const struct screen *screen, struct picture *picture, int
         draw_preview(screen, picture, entry, row, end / 3, name_end);
         name_end = end / 3 - 1;
     }
-    put(picture, row, 1, name_end,
+    if (talk->is_group) {
+        put(picture, row, 1, name_end, STYLE_FAINT, "#");
+    }
+    put(picture, row, talk->is_group ? 2 : 1, name_end,
         is_strong           ? STYLE_STRONG
         : talk->is_archived ? STYLE_FAINT
                             : STYLE_TEXT,

@@ -36,6 +36,7 @@ void talk_destroy(struct talk *talk)
         free(talk->reply);
         free(talk->preview);
         free(talk->title);
+        free(talk->added_by);
         free(talk->members);
         free(talk->writer);
         free(talk->name);
@@ -155,6 +156,11 @@ static void replace(char **text, const char *new_text)
 void talk_set_title(struct talk *talk, const char *title)
 {
     replace(&talk->title, title);
+}
+
+void talk_set_added_by(struct talk *talk, const char *user)
+{
+    replace(&talk->added_by, user);
 }
 
 const char *talk_title(const struct talk *talk)

@@ -42,11 +42,14 @@ struct post {
 
 struct talk {
     char *name;
-    char *title;   /* what it is called here; NULL: by its name */
-    char *preview; /* NULL: not known */
-    char *members; /* "bob, carol"; NULL: not known */
+    char *title;    /* what it is called here; NULL: by its name */
+    char *preview;  /* NULL: not known */
+    char *members;  /* "bob, carol"; NULL: not known */
+    char *added_by; /* who added the user; NULL or "": not known */
     uint64_t at_ms;
     uint32_t unread;
+    bool is_group; /* its members choose its title, so it must not look like a person */
+    bool may_moderate;
     bool is_counted;   /* false: a channel, whose unread messages are not */
     bool is_request;   /* a stranger's, and not accepted */
     bool is_encrypted; /* what is written there is */
@@ -84,6 +87,7 @@ struct post *talk_post(const struct talk *talk, uint64_t number);
 struct post *talk_find(const struct talk *talk, const struct columba_id *id);
 
 void talk_set_title(struct talk *talk, const char *title);
+void talk_set_added_by(struct talk *talk, const char *user);
 const char *talk_title(const struct talk *talk);
 void talk_set_preview(struct talk *talk, const char *text);
 void talk_set_members(struct talk *talk, const char *names);

@@ -5,23 +5,31 @@
 #include "base/assert.h"
 #include "node/core/coordinator/members/admission.h"
 #include "node/core/coordinator/levels.h"
+#include "node/core/coordinator/members/member_row.h"
 #include "node/core/coordinator/members/members.h"
 #include "node/core/coordinator/members/reader.h"
 #include "node/core/coordinator/members/reading.h"
+#include "node/core/coordinator/read/read.h"
 #include "node/core/machine/answer.h"
 #include "node/core/request/begin.h"
 #include "node/core/request/table.h"
 #include "node/core/state.h"
+#include "proto/change.h"
+#include "proto/pair.h"
 
 struct asked {
     struct id conversation;
     struct id user; /* zero: an administrator */
     bool only_row;
+    struct id member; /* whose role and addition are wanted; zero: none */
+    uint8_t role;
+    struct slice added_by;
 };
 
 static void conversation_reply(struct core *core, struct op *op)
 {
     const struct members_load *load = op->load;
+    const struct asked *asked = op->request;
     COLUMBA_ASSERT(load != NULL);
     struct message *message = effects_message(&core->effects, MESSAGE_CONVERSATION);
     if (message != NULL) {
@@ -36,14 +44,68 @@ static void conversation_reply(struct core *core, struct op *op)
                                           .history = load->history,
                                           .may_send = load->may_send,
                                           .may_add = load->may_add,
+                                          .added_by = asked->added_by,
+                                          .role = asked->role,
                                           .retention_s = members_retention(core, load)};
     }
     op_reply(core, op, message);
     op_end(core, op);
 }
 
+static void row_ask(struct core *core, struct op *op, enum table table, const struct id *id,
+                    op_next *next)
+{
+    const struct asked *asked = op->request;
+    uint8_t key[1 + ID_BYTES] = {ID_BYTES};
+    memcpy(key + 1, id->bytes, ID_BYTES);
+    const struct message_read query = {.table = table,
+                                       .keys = slice_of(key, sizeof(key)),
+                                       .limit_rows = 1,
+                                       .limit_bytes = ROW_MAX_BYTES};
+    const struct partition partition = partition_conversation(&core->cluster, &asked->conversation);
+    read_start(core, op, &partition, &query, level_for_reading(core, op, &asked->conversation),
+               next);
+}
+
+/* Empty: there is none. */
+static struct slice row_found(const struct op *op)
+{
+    struct packed_reader reader;
+    struct packed_row row;
+    packed_reader_init(&reader, op->read->packed);
+    return packed_reader_next(&reader, &row) ? row.row : slice_of(NULL, 0);
+}
+
+static void addition_read(struct core *core, struct op *op)
+{
+    struct asked *asked = op->request;
+    struct change_record record;
+    struct cell cell;
+    if (op->status.error != COLUMBA_OK) {
+        op_finish(core, op);
+        return;
+    }
+    if (row_find(row_found(op), COLUMN_CHANGE_RECORD, &cell) &&
+        change_record_decode(cell.value, &record) == COLUMBA_OK && record.kind == ACT_CHANGE_KIND) {
+        const struct id actor = id_of_name_beside(&asked->conversation, ID_USER, record.actor);
+        asked->added_by = id_equal(&actor, &asked->member) ? slice_of(NULL, 0) : record.actor;
+    }
+    conversation_reply(core, op);
+}
+
+/* Members choose the name and the title, but not the record of who added whom. */
+static void addition_ask(struct core *core, struct op *op)
+{
+    struct asked *asked = op->request;
+    const struct member_row member = member_row_read(row_found(op));
+    const struct id act = act_id_of_version(member.act);
+    asked->role = member.is_in ? member.role : MEMBER_PLAIN;
+    row_ask(core, op, TABLE_CHANGE, &act, addition_read);
+}
+
 static void times_loaded(struct core *core, struct op *op)
 {
+    const struct asked *asked = op->request;
     struct reader_times times;
     uint64_t from, until;
     if (op->status.error != COLUMBA_OK) {
@@ -57,7 +119,23 @@ static void times_loaded(struct core *core, struct op *op)
     if (reading_span(times.windows, &from, &until) && op->load->title_version >= until) {
         op->load->title = slice_of(NULL, 0); /* the one that it knew is not kept */
     }
-    conversation_reply(core, op);
+    (id_is_zero(&asked->member) ? conversation_reply : addition_ask)(core, op);
+}
+
+static void member_read(struct core *core, struct op *op)
+{
+    (op->status.error == COLUMBA_OK ? addition_ask : op_finish)(core, op);
+}
+
+static void member_ask(struct core *core, struct op *op)
+{
+    struct asked *asked = op->request;
+    if (pair_is_named(op->load->name)) {
+        asked->role = MEMBER_PLAIN;
+        conversation_reply(core, op);
+    } else {
+        row_ask(core, op, TABLE_MEMBER, &asked->member, member_read);
+    }
 }
 
 /* The user's times are read after the title: an act that came before that one is found. */
@@ -68,8 +146,11 @@ static void conversation_loaded(struct core *core, struct op *op)
         op_finish(core, op);
     } else if (!op->load->found || op->load->is_erased) {
         op_refuse(core, op, ERR_UNKNOWN_CONVERSATION, NULL);
-    } else if (op->load->title.size > 0 && !id_is_zero(&asked->user)) {
+    } else if (op->load->title.size > 0 && !id_is_zero(&asked->user) &&
+               !pair_is_named(op->load->name)) { /* nobody leaves a direct one */
         reader_times_load(core, op, &asked->conversation, &asked->user, times_loaded);
+    } else if (!id_is_zero(&asked->member)) {
+        member_ask(core, op);
     } else {
         conversation_reply(core, op);
     }
@@ -99,9 +180,13 @@ void request_conversation_get(struct core *core, const struct event *event)
     if (op == NULL) {
         return;
     }
-    *(struct asked *)op->request = (struct asked){.conversation = request->conversation,
-                                                  .user = event->request.user,
-                                                  .only_row = request->only_row};
+    /* A user learns this only about themselves. */
+    const bool is_own = !id_is_zero(&request->member) && !id_is_zero(&event->request.user);
+    *(struct asked *)op->request =
+        (struct asked){.conversation = request->conversation,
+                       .user = event->request.user,
+                       .member = is_own ? event->request.user : request->member,
+                       .only_row = request->only_row};
     if (id_is_zero(&event->request.user)) {
         conversation_load(core, op);
     } else {

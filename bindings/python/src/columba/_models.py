@@ -74,6 +74,8 @@ class InboxEntry:
     archived: bool
     pinned: bool
     left: bool
+    added_by: str = ""
+    """Who added the user to a group. Show it with `title`, which a stranger may have chosen."""
 
 
 @dataclass(frozen=True)
@@ -187,7 +189,7 @@ def to_stored_message(c: CData, conversation: CData) -> StoredMessage:
 def to_inbox_entry(c: CData, last_message: Message | None) -> InboxEntry:
     """Accepts a columba_inbox_entry or a columba_stored_conversation."""
     return InboxEntry(to_str(c.name), to_str(c.title), c.unread, last_message, c.is_archived,
-                      c.is_pinned, c.has_left)
+                      c.is_pinned, c.has_left, to_str(c.added_by))
 
 
 def to_member(c: CData) -> Member:

@@ -462,6 +462,7 @@ static inline struct message fake_answer(struct fake_node *node, const struct me
             .conversation = {.conversation = request->conversation_get.conversation,
                              .name = fake_name(node, &request->conversation_get.conversation),
                              .title = slice_of_text(node->title),
+                             .role = 1,
                              .kind = 2,
                              .membership_version = 9,
                              .retention_s = 86400}};
