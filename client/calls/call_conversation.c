@@ -1,6 +1,7 @@
 #include <string.h>
 
 #include "base/sort.h"
+#include "client/calls/members_only.h"
 #include "client/runtime/library.h"
 #include "proto/act.h"
 
@@ -258,7 +259,8 @@ static void members_done(struct part *part, const struct message *answer)
     future_done(future);
 }
 
-static void members_submit(struct columba_future *future, const struct columba_members_read *read)
+static void members_submit(struct columba_future *future, const struct columba_members_read *read,
+                           bool without_receipts)
 {
     struct id id;
     if (!call_conversation(future, read->conversation, &id)) {
@@ -269,10 +271,12 @@ static void members_submit(struct columba_future *future, const struct columba_m
         return;
     }
     future->first.request = (struct client_request){.node = CLIENT_NODE_ANY};
-    future->first.request.message = (struct message){
-        .type = MESSAGE_MEMBERS_READ,
-        .members_read = {
-            .conversation = id, .limit = read->limit, .consistency = future->consistency}};
+    future->first.request.message =
+        (struct message){.type = MESSAGE_MEMBERS_READ,
+                         .members_read = {.conversation = id,
+                                          .limit = read->limit,
+                                          .consistency = future->consistency,
+                                          .without_receipts = without_receipts}};
     if (read->after != NULL) {
         future->first.request.message.members_read.after = id_in(read->after);
     }
@@ -281,6 +285,18 @@ static void members_submit(struct columba_future *future, const struct columba_m
     }
     call_route(&future->first, PARTITION_CONVERSATION, &id);
     call_submit(future, &future->first);
+}
+
+struct columba_future *call_members_only(struct columba_client *client,
+                                         const struct columba_members_read *read,
+                                         const struct columba_call *call)
+{
+    struct columba_future *future = call_begin(client, call, members_done);
+    if (!call_is_begun(future)) {
+        return future;
+    }
+    members_submit(future, read, true);
+    return call_end(future);
 }
 
 struct columba_future *columba_members(struct columba_client *client,
@@ -293,7 +309,7 @@ struct columba_future *columba_members(struct columba_client *client,
         return future;
     }
     if (call_arguments(future, read, &own, sizeof(own))) {
-        members_submit(future, &own);
+        members_submit(future, &own, false);
     }
     return call_end(future);
 }

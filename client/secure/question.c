@@ -1,6 +1,7 @@
 /* The device's questions become calls of its client, and what these bring its answers. */
 #include <stdio.h>
 
+#include "client/calls/members_only.h"
 #include "client/secure/job.h"
 
 /* Twice what a task waits for an announced commit. */
@@ -38,7 +39,7 @@ static struct columba_future *ask_call(struct columba_client *client, const stru
     case ASK_CONVERSATION:
         return columba_conversation_get(client, ask->of.name, call);
     case ASK_MEMBERS:
-        return columba_members(client, &ask->of.members, call);
+        return call_members_only(client, &ask->of.members, call);
     case ASK_ADD:
         return columba_members_add(client, &ask->of.change, call);
     case ASK_REMOVE:

@@ -8,6 +8,8 @@
  */
 
 #define AGAIN_MS 5000u
+/* The node reads a contact rule for each member, so a large group is polled less often. */
+#define AGAIN_PER_MEMBER_MS 50u
 /* Members of a group often say so together. */
 #define HEARD_MS 100u
 
@@ -62,6 +64,9 @@ static void members_came(struct columba_future *future, void *user)
     const struct columba_member_page *page = columba_future_members(future);
     bool is_gone = future->client == NULL, is_read = page != NULL;
     uint32_t again_ms = receipts->has_heard ? HEARD_MS : AGAIN_MS;
+    if (is_read && page->count > AGAIN_MS / AGAIN_PER_MEMBER_MS) {
+        again_ms = (uint32_t)page->count * AGAIN_PER_MEMBER_MS;
+    }
     receipts->reading = NULL;
     /* Of more members than a page has, nobody waits for the last one to read. */
     if (!is_gone && is_read && !page->more) {
@@ -108,7 +113,8 @@ void receipts_init(struct receipts *receipts, struct columba_store *store)
 void receipts_want(struct receipts *receipts)
 {
     struct columba_store *store = receipts->retry.store;
-    const struct columba_members_read read = {.conversation = receipts->name};
+    const struct columba_members_read read = {.conversation = receipts->name,
+                                              .reader = store->user};
     bool is_waiting = receipts->reading != NULL || !list_is_empty(&receipts->retry.alarm.link);
     if (store->is_read_only || store->follower.session == NULL || is_waiting ||
         !is_awaited(receipts)) {

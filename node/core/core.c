@@ -4,6 +4,7 @@
 #include "node/core/coordinator/done.h"
 #include "node/core/coordinator/read/read.h"
 #include "node/core/coordinator/sync/sync.h"
+#include "node/core/coordinator/sync/typing_screen.h"
 #include "node/core/machine/answer.h"
 #include "node/core/machine/clock.h"
 #include "node/core/machine/tail.h"
@@ -67,7 +68,7 @@ static void request_from_node(struct core *core, const struct message *message, 
         outbox_done_all(core, &message->outbox_done);
         break;
     case MESSAGE_TELL:
-        replica_tell(core, &message->tell);
+        typing_screen(core, &message->tell);
         sync_signals_go_on(core);
         break;
     case MESSAGE_RELAYED:

@@ -2,6 +2,7 @@
 
 import json
 import subprocess
+from concurrent.futures import ThreadPoolExecutor
 
 from support import Case, User, eventually, unique
 
@@ -30,6 +31,15 @@ def direct() -> tuple[User, User, str]:
     return zed, ben, zed.call("Send", toUser=ben.name, text="hi")["conversation"]
 
 
+def trio() -> tuple[User, User, User, str]:
+    """A group that cid creates after ben has blocked zed."""
+    zed, ben, cid = (User(unique(name)) for name in ("zed", "ben", "cid"))
+    room = unique("trio")
+    ben.call("SetContact", user=zed.name, rule=BLOCKED)
+    cid.call("CreateConversation", conversation=room, members=[ben.name, zed.name])
+    return zed, ben, cid, room
+
+
 class Rules(Case):
     def assert_denied(self, user: User, method: str, **fields: object) -> None:
         self.assert_error(user.ask(method, **fields), 403, "permission_denied")
@@ -51,6 +61,90 @@ class Rules(Case):
         zed.call("RemoveMembers", conversation=room, members=[zed.name])
         ben.call("AddMembers", conversation=room, members=[zed.name, "cid"])
         send(zed, room)
+
+    def test_a_block_holds_in_a_named_direct_conversation_made_later(self) -> None:
+        zed, ben = User(unique("zed")), User(unique("ben"))
+        rooms = [unique("at-once"), unique("added")]
+        ben.call("SetContact", user=zed.name, rule=BLOCKED)
+        ben.call("CreateConversation", conversation=rooms[0], members=[zed.name])
+        ben.call("CreateConversation", conversation=rooms[1], members=[ben.name])
+        ben.call("AddMembers", conversation=rooms[1], members=[zed.name])
+        for room in rooms:
+            self.assert_denied(zed, "Send", conversation=room, text="still here")
+            send(ben, room)
+        eventually(lambda: len(inbox(zed)) == len(inbox(ben)) == 2)
+        ben.call("SetContact", user=zed.name, rule=ALLOWED)
+        for room in rooms:
+            send(zed, room)
+
+    def test_a_block_stops_typing_and_receipts_in_a_group(self) -> None:
+        zed, ben, cid, room = trio()
+        zeds = send(zed, room)
+        for blocker in (User(unique("other")) for _ in range(9)):  # some listen on cid's node
+            cid.call("AddMembers", conversation=room, members=[blocker.name])
+            blocker.call("SetContact", user=zed.name, rule=BLOCKED)
+            blocker.link()
+
+        def first_heard(listener: User, kind: str, *actors: User) -> str:
+            """Signals reach only a waiting Sync, so they are repeated."""
+            listener.link()
+            pool = ThreadPoolExecutor(1)
+            self.addCleanup(pool.shutdown, wait=False)
+            heard = pool.submit(listener.event, kind)
+
+            def signal() -> bool:
+                for actor in actors:
+                    if kind == "READ":
+                        actor.call("MarkRead", **zeds)
+                    else:
+                        actor.call("SendTyping", conversation=room)
+                return heard.done()
+
+            eventually(signal)
+            return heard.result()["actor"]
+
+        self.assertEqual(first_heard(cid, "TYPING", zed), zed.name)
+        self.assertEqual(first_heard(cid, "READ", ben), ben.name)
+        self.assertEqual(first_heard(ben, "TYPING", *[zed] * 5, cid), cid.name)
+        for kind in ("TYPING", "READ"):
+            self.assertEqual(first_heard(zed, kind, *[ben] * 5, cid), cid.name)
+
+    def test_a_block_hides_stored_receipts_in_a_group(self) -> None:
+        zed, ben, cid, room = trio()
+        others = [User(unique("other")) for _ in range(70)]  # more than are looked up at once
+        cid.call("AddMembers", conversation=room, members=[each.name for each in others])
+        zeds = send(zed, room)
+        for user in (ben, *others):
+            user.call("MarkRead", **zeds)
+        for user in others[::2]:
+            user.call("SetContact", user=zed.name, rule=BLOCKED)
+
+        def readers(user: User) -> set[str]:
+            members = user.call("ListMembers", conversation=room)["members"]
+            return {each["user"] for each in members if zeds["messageId"] in each.values()}
+
+        self.assertEqual(readers(zed), {each.name for each in others[1::2]})
+        self.assertEqual(json.dumps(zed.call("GetReceipts", **zeds)).count("STATUS_READ"), 35)
+        self.assertEqual(len(readers(cid)), 71)
+        ben.call("SetContact", user=zed.name, rule=ALLOWED)
+        self.assertIn(ben.name, readers(zed))
+
+    def test_a_block_protects_messages_and_pins_in_a_group(self) -> None:
+        zed, ben, cid, room = trio()
+        bens, cids = send(ben, room), send(cid, room)
+        self.assert_denied(zed, "Pin", **bens)
+        column = ["column", "set", "--to", room, "--message", bens["messageId"], "a", "b"]
+        columba(*column, "--from", cid.name)
+        self.assertRaises(subprocess.CalledProcessError, columba, *column, "--from", zed.name)
+        zed.call("Pin", **cids)
+        zed.call("Pin", unpin=True, **cids)
+        ben.call("Pin", **cids)
+        cid.call("Pin", **bens)
+        self.assert_denied(zed, "Pin", **cids)
+        self.assert_denied(zed, "Pin", unpin=True, **cids)
+        self.assert_denied(zed, "Pin", unpin=True, **bens)
+        ben.call("SetContact", user=cid.name, rule=BLOCKED)
+        cid.call("Pin", unpin=True, **cids)  # the owner still moderates
 
     def test_a_user_who_has_left_can_lift_a_block(self) -> None:
         zed, ben, room = User(unique("zed")), User(unique("ben")), unique("us")

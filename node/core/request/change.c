@@ -18,7 +18,8 @@
 #include "node/core/coordinator/crowd/recount.h"
 #include "node/core/coordinator/members/admission.h"
 #include "node/core/coordinator/attempts.h"
-#include "node/core/coordinator/members/contact.h"
+#include "node/core/coordinator/members/blocks.h"
+#include "node/core/coordinator/members/member_row.h"
 #include "node/core/coordinator/members/fanout.h"
 #include "node/core/coordinator/levels.h"
 #include "node/core/coordinator/message_row.h"
@@ -64,7 +65,9 @@ struct change {
     bool is_end_to_end; /* the message is encrypted for devices */
     bool is_moderator;  /* the actor is an admin or an owner; looked up only where it matters */
     bool has_old_format;
-    bool is_crowded; /* it goes into a row of its own (crowd.h) */
+    bool is_crowded;       /* it goes into a row of its own (crowd.h) */
+    struct id affected[2]; /* whose message or pin it changes */
+    struct blocks blocks;
     struct attempts attempts;
     uint8_t pin_pages;  /* looked through … */
     uint32_t pin_count; /* … and found there */
@@ -535,31 +538,68 @@ static void record_ask(struct core *core, struct op *op)
     row_read(core, op, TABLE_CHANGE, &change->id, record_was_read);
 }
 
-static void contact_was_read(struct core *core, struct op *op)
+static void blocked_refuse(struct core *core, struct op *op)
 {
-    const struct change *change = op->request;
+    op_refuse(core, op, ERR_NOT_ALLOWED,
+              "the user who sent or pinned the message does not accept changes from this user");
+}
+
+/* Otherwise a member could keep a pin up by blocking the admins. */
+static void unpinner_was_read(struct core *core, struct op *op)
+{
+    struct packed_row row;
     if (op->status.error != COLUMBA_OK) {
         op_finish(core, op);
-    } else if (contact_found_block(op, &change->actor)) {
-        op_refuse(core, op, ERR_NOT_ALLOWED,
-                  "the message's sender does not accept reactions from this user");
-    } else {
+    } else if (row_of(op, &row) && member_row_read(row.row).role != MEMBER_PLAIN) {
         record_ask(core, op);
+    } else {
+        blocked_refuse(core, op);
     }
 }
 
-/* A reaction is addressed to the sender, so the sender's block holds in groups too. */
-static void contact_ask(struct core *core, struct op *op)
+static void blocks_judge(struct core *core, struct op *op)
 {
-    const struct change *change = op->request;
-    if (change->kind != CHANGE_REACTION || change->content.size == 0 || op->admission->is_pair ||
-        slice_equal(change->sender, change->actor_name)) {
-        record_ask(core, op);
+    struct change *change = op->request;
+    struct blocks *blocks = &change->blocks;
+    if (!blocks_find(core, op, blocks, blocks_judge)) {
         return;
     }
-    const struct id sender = id_of_name_beside(&change->conversation, ID_USER, change->sender);
-    contact_read(core, op, &sender, &change->actor, level_for_loading(core, op, &sender),
-                 contact_was_read);
+    if (op->status.error != COLUMBA_OK) {
+        op_finish(core, op);
+    } else if (!blocks->found[0] && !blocks->found[blocks->count - 1]) {
+        record_ask(core, op);
+    } else if (change->kind == CHANGE_UNPIN) {
+        reader_times_load(core, op, &change->conversation, &change->actor, unpinner_was_read);
+    } else {
+        blocked_refuse(core, op);
+    }
+}
+
+static void affected_add(struct change *change, struct id user)
+{
+    if (!id_equal(&user, &change->actor)) {
+        change->affected[change->blocks.count] = user;
+        change->blocks.count++;
+    }
+}
+
+/* In a group, a block protects the blocker's messages and pins. The blocked user can still take
+ * back a reaction or a pin of their own. */
+static void contact_ask(struct core *core, struct op *op)
+{
+    struct change *change = op->request;
+    struct id pinner = {{0}};
+    change->blocks = (struct blocks){
+        .direction = BLOCKS_BY_OTHERS, .user = change->actor, .others = change->affected};
+    if (column_of(change) == COLUMN_MESSAGE_PINNED && id_from_slice(change->stored, &pinner)) {
+        affected_add(change, pinner);
+    }
+    const bool is_others_pin = change->blocks.count > 0;
+    if (is_others_pin || change->kind == CHANGE_PIN || change->kind == CHANGE_COLUMN ||
+        (change->kind == CHANGE_REACTION && change->content.size > 0)) {
+        affected_add(change, id_of_name_beside(&change->conversation, ID_USER, change->sender));
+    }
+    (change->blocks.count == 0 || op->admission->is_pair ? record_ask : blocks_judge)(core, op);
 }
 
 static void mark_was_read(struct core *core, struct op *op)

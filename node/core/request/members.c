@@ -4,6 +4,7 @@
  */
 #include "base/assert.h"
 #include "node/core/coordinator/members/admission.h"
+#include "node/core/coordinator/members/blocks.h"
 #include "node/core/coordinator/levels.h"
 #include "node/core/coordinator/members/member_row.h"
 #include "node/core/coordinator/read/read_page.h"
@@ -12,6 +13,14 @@
 #include "node/core/request/page.h"
 #include "node/core/request/table.h"
 #include "node/core/state.h"
+
+struct listing {
+    struct message_members_read asked; /* first: op->request is also read as this */
+    struct message_member_row *rows;
+    uint32_t count;
+    bool more;
+    struct blocks blocks; /* of the members who have receipts, against the reader */
+};
 
 static bool member_row(const struct packed_row *packed, void *out_row)
 {
@@ -57,13 +66,76 @@ static void rows_pass(struct core *core, struct op *op)
     rows_ask(core, op, PAGE_MAX_ROWS);
 }
 
+static bool has_others_receipts(const struct message_member_row *row, const struct id *reader)
+{
+    return !id_is_zero(&row->delivered_up_to) && !id_equal(&row->user, reader);
+}
+
+static void receipts_hide(struct message_member_row *row)
+{
+    row->delivered_up_to = (struct id){{0}};
+    row->read_up_to = (struct id){{0}};
+}
+
+static void listing_screen(struct core *core, struct op *op)
+{
+    struct listing *listing = op->request;
+    if (!blocks_find(core, op, &listing->blocks, listing_screen)) {
+        return;
+    }
+    if (op->status.error != COLUMBA_OK) {
+        op_finish(core, op);
+        return;
+    }
+    const bool *is_blocker = listing->blocks.found;
+    for (uint32_t i = 0; i < listing->count; i++) {
+        if (has_others_receipts(&listing->rows[i], &listing->asked.reader)) {
+            if (*is_blocker) {
+                receipts_hide(&listing->rows[i]);
+            }
+            is_blocker++;
+        }
+    }
+    COLUMBA_ASSERT(is_blocker == listing->blocks.found + listing->blocks.count);
+    struct message *message = effects_message(&core->effects, MESSAGE_MEMBERS);
+    if (message == NULL) {
+        op_refuse(core, op, ERR_NO_MEMORY, NULL);
+        return;
+    }
+    message->members = (struct message_members){
+        .rows = listing->rows, .row_count = listing->count, .more = listing->more};
+    op_reply(core, op, message);
+    op_end(core, op);
+}
+
+/* The page has to outlive this step. False: no memory. */
+static bool listing_keep(struct op *op, const struct message_members *page)
+{
+    struct listing *listing = op->request;
+    struct id *others = op_allocate(op, (page->row_count + 1) * sizeof(*others));
+    listing->rows = op_allocate(op, (page->row_count + 1) * sizeof(*listing->rows));
+    listing->count = page->row_count;
+    listing->more = page->more;
+    listing->blocks = (struct blocks){
+        .direction = BLOCKS_BY_OTHERS, .user = listing->asked.reader, .others = others};
+    bool is_kept = others != NULL && listing->rows != NULL;
+    for (uint32_t i = 0; is_kept && i < page->row_count; i++) {
+        listing->rows[i] = page->rows[i];
+        is_kept = op_keep(op, page->rows[i].name, &listing->rows[i].name);
+        if (has_others_receipts(&page->rows[i], &listing->asked.reader)) {
+            others[listing->blocks.count] = page->rows[i].user;
+            listing->blocks.count++;
+        }
+    }
+    return is_kept;
+}
+
 static void others_receipts_hide(const struct page *page, const struct id *reader)
 {
     struct message_member_row *rows = page->rows;
     for (uint32_t i = 0; i < page->row_count; i++) {
         if (!id_equal(&rows[i].user, reader)) {
-            rows[i].delivered_up_to = (struct id){{0}};
-            rows[i].read_up_to = (struct id){{0}};
+            receipts_hide(&rows[i]);
         }
     }
 }
@@ -80,7 +152,7 @@ static void members_read(struct core *core, struct op *op)
         rows_pass(core, op);
         return;
     }
-    if (!id_is_zero(&asked->reader) && op->admission->is_blocked) {
+    if (asked->without_receipts || (!id_is_zero(&asked->reader) && op->admission->is_blocked)) {
         others_receipts_hide(&page, &asked->reader);
     }
     const bool is_cut = page.row_count > asked->limit;
@@ -88,7 +160,13 @@ static void members_read(struct core *core, struct op *op)
         (struct message_members){.rows = page.rows,
                                  .row_count = is_cut ? asked->limit : page.row_count,
                                  .more = page.more || is_cut};
-    page_reply(core, op, &page);
+    if (id_is_zero(&asked->reader) || op->admission->is_pair) {
+        page_reply(core, op, &page);
+    } else if (listing_keep(op, &page.message->members)) {
+        listing_screen(core, op);
+    } else {
+        op_refuse(core, op, ERR_NO_MEMORY, NULL);
+    }
 }
 
 static void rows_ask(struct core *core, struct op *op, uint32_t limit_rows)
@@ -122,7 +200,7 @@ static void reader_admitted(struct core *core, struct op *op)
 void request_members_read(struct core *core, const struct event *event)
 {
     const struct message_members_read *request = &event->request.message->members_read;
-    struct op *op = request_begin(core, event, request->consistency, sizeof(*request));
+    struct op *op = request_begin(core, event, request->consistency, sizeof(struct listing));
     if (op == NULL) {
         return;
     }

@@ -28,6 +28,8 @@ enum step {
     STEP_BLOCK,
     STEP_PESTER,
     STEP_TRAP,
+    STEP_REOPEN, /* the user creates a named direct conversation */
+    STEP_PESTER_THERE,
     STEP_ALLOW,
     STEP_FLOOD,
     STEPS
@@ -149,7 +151,8 @@ static bool status_check(struct pests *pests, const struct message_status *statu
     if (round->step == STEP_FLOOD) {
         return flood_check(pests, status);
     }
-    if (round->step == STEP_PESTER || round->step == STEP_TRAP) {
+    if (round->step == STEP_PESTER || round->step == STEP_TRAP ||
+        round->step == STEP_PESTER_THERE) {
         demand(pests, !is_done, "who is blocked gets through");
     } else {
         demand(pests, !is_refused, "who is not blocked is refused");
@@ -215,6 +218,16 @@ static void create_ask(struct pests *pests)
                                                          .by = slice_of_text(round->pest)}});
 }
 
+static void reopen_ask(struct pests *pests)
+{
+    const struct slice user = slice_of_text(pests->round.user);
+    const struct message_member member = {slice_of_text(pests->round.pest)};
+    ask(pests,
+        &(struct message){.type = MESSAGE_CONVERSATION_CREATE,
+                          .conversation_create = {
+                              .name = user, .members = &member, .member_count = 1, .by = user}});
+}
+
 static void send_ask(struct pests *pests)
 {
     uint8_t bytes[128];
@@ -225,7 +238,9 @@ static void send_ask(struct pests *pests)
     const struct id sender = id_of_name(ID_USER, content.sender);
     content_encode(&content, bytes);
     struct message request = {.type = MESSAGE_SEND};
-    request.send.conversation = id_of_name(ID_CONVERSATION, slice_of_text(pests->round.direct));
+    const char *name =
+        pests->round.step == STEP_PESTER_THERE ? pests->round.user : pests->round.direct;
+    request.send.conversation = id_of_name(ID_CONVERSATION, slice_of_text(name));
     request.send.message =
         message_id_make(content.created_at_ms, random_under(&pests->random, UINT32_MAX), &sender);
     request.send.content = slice_of(bytes, content_size(&content));
@@ -257,7 +272,7 @@ static void (*const story[STEPS])(struct pests *pests) = {
     [STEP_GREET] = send_ask,    [STEP_APART] = inbox_ask,    [STEP_NOT_IN_MAIN] = inbox_ask,
     [STEP_ACCEPT] = accept_ask, [STEP_ACCEPTED] = inbox_ask, [STEP_BLOCK] = rule_ask,
     [STEP_PESTER] = send_ask,   [STEP_TRAP] = create_ask,    [STEP_ALLOW] = rule_ask,
-    [STEP_FLOOD] = send_ask,
+    [STEP_FLOOD] = send_ask,    [STEP_REOPEN] = reopen_ask,  [STEP_PESTER_THERE] = send_ask,
 };
 
 static void turn(void *context, uint64_t argument)

@@ -32,8 +32,9 @@
 struct act_subject {
     struct id user;
     struct slice name;
-    struct member_row was; /* its slices lie in the operation's arena */
-    bool is_willing;       /* to be added by the actor (invitation.h) */
+    struct member_row was;  /* its slices lie in the operation's arena */
+    bool is_willing;        /* to be added by the actor (invitation.h) */
+    uint64_t blocked_stamp; /* of the actor's block, which a direct conversation copies; 0: none */
 };
 
 /* What is set for all; zero: it stays as it is. */

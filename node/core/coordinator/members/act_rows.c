@@ -116,6 +116,10 @@ static void joined_cells(const struct core *core, const struct act *act, bool is
         cell_put(row, COLUMN_MEMBER_LEFT_AT, act->version, not_left, 8);
         cell_put(row, COLUMN_MEMBER_READS, act->version, reads, size);
     }
+    if (subject->blocked_stamp != 0) {
+        static const uint8_t is_blocked = 1;
+        cell_put(row, COLUMN_MEMBER_BLOCKED, subject->blocked_stamp, &is_blocked, 1);
+    }
 }
 
 static void left_cells(const struct core *core, const struct act *act,

@@ -5,6 +5,8 @@
 #include "node/core/coordinator/done.h"
 #include "node/core/coordinator/hints.h"
 #include "node/core/coordinator/levels.h"
+#include "node/core/coordinator/members/admission.h"
+#include "node/core/coordinator/members/blocks.h"
 #include "node/core/coordinator/members/members.h"
 #include "node/core/machine/partition.h"
 #include "node/core/machine/peer_status.h"
@@ -37,6 +39,7 @@ struct fanout {
     uint32_t told_count;
     fanout_done *done;
     struct tail tail;
+    struct blocks *blocks; /* of a signal's sender */
 };
 
 /* Where devices are served within a data centre (cluster_device_level), its nodes' word counts, and
@@ -496,6 +499,43 @@ static void fanout_to(struct core *core, struct op *op, const struct id *users, 
     }
 }
 
+static void signal_screen(struct core *core, struct op *op)
+{
+    struct fanout *fanout = op->fanout;
+    if (!blocks_find(core, op, fanout->blocks, signal_screen)) {
+        return;
+    }
+    for (uint32_t i = 0; op->status.error == COLUMBA_OK && i < fanout->blocks->count; i++) {
+        if (!fanout->blocks->found[i]) {
+            fanout->told[fanout->told_count] = fanout->told[i];
+            fanout->told_count++;
+        }
+    }
+    fanout_to(core, op, fanout->told, fanout->told_count);
+}
+
+/* A signal skips those whom its sender has blocked. A pair's admission has seen to that. */
+static void group_to(struct core *core, struct op *op, const struct id *users, uint32_t count)
+{
+    struct fanout *fanout = op->fanout;
+    if (!is_signal(&fanout->order) || count == 0 || op->admission->is_pair) {
+        fanout_to(core, op, users, count);
+        return;
+    }
+    fanout->blocks = op_allocate(op, sizeof(*fanout->blocks));
+    fanout->told = op_allocate(op, count * sizeof(*users));
+    if (fanout->blocks == NULL || fanout->told == NULL) {
+        fanout_finish(core, op, false);
+        return;
+    }
+    memcpy(fanout->told, users, count * sizeof(*users));
+    *fanout->blocks = (struct blocks){.direction = BLOCKS_BY_USER,
+                                      .user = fanout->order.sender,
+                                      .others = fanout->told,
+                                      .count = count};
+    signal_screen(core, op);
+}
+
 static void chosen_loaded(struct core *core, struct op *op)
 {
     if (op->status.error != COLUMBA_OK) {
@@ -589,7 +629,7 @@ static void members_loaded(struct core *core, struct op *op)
         return;
     }
     if (!load->is_channel) {
-        fanout_to(core, op, load->users, load->count);
+        group_to(core, op, load->users, load->count);
         return;
     }
     op->fanout->order.is_channel = true;
@@ -721,7 +761,7 @@ void fanout_begin(struct core *core, struct op *op, const struct fanout_order *o
     bool is_fresh =
         members != NULL && !members->is_channel && members->version >= order->membership_version;
     if (is_fresh) {
-        fanout_to(core, op, members->users, members->count);
+        group_to(core, op, members->users, members->count);
         return;
     }
     members_load(core, op, &order->conversation, level_reads(core, &order->conversation),

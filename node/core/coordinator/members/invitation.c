@@ -10,6 +10,7 @@
 #include "node/core/machine/answer.h"
 #include "node/core/machine/parts.h"
 #include "node/core/state.h"
+#include "proto/pair.h"
 
 /* Users who are looked up side by side: at most so many, and such a part of all operations. */
 #define AT_ONCE_MAX 32u
@@ -113,6 +114,53 @@ static bool invitation_begin(struct core *core, struct op *op, uint32_t index)
     return part != NULL;
 }
 
+/* ---- the actor's own block ---- */
+
+/* Whom the act makes the actor's partner in a named direct conversation; NULL: nobody. */
+static struct act_subject *partner_of(const struct op *op)
+{
+    const struct act *act = op->act;
+    const struct members_load *load = op->load;
+    const bool is_direct =
+        load->found ? load->kind == KIND_DIRECT : act->conversation_kind <= KIND_DIRECT;
+    struct act_subject *partner = NULL;
+    uint32_t count = load->count;
+    for (uint32_t i = 0; i < act->subject_count; i++) {
+        struct act_subject *subject = &act->subjects[i];
+        if (act_changes(act, subject)) {
+            count++;
+            partner = id_equal(&subject->user, &act->actor) ? partner : subject;
+        }
+    }
+    return is_direct && count == 2 && !pair_is_named(act->name) ? partner : NULL;
+}
+
+/* The copy has the rule's timestamp, so that lifting the block wins over it. */
+static void own_rule_known(struct core *core, struct op *op)
+{
+    struct act_subject *partner = partner_of(op);
+    COLUMBA_ASSERT(partner != NULL);
+    if (op->status.error != COLUMBA_OK) {
+        op_finish(core, op);
+        return;
+    }
+    partner->blocked_stamp =
+        contact_found_block(op, &partner->user) ? contact_found(op, &partner->user).stamp : 0;
+    op->act->invitations->done(core, op);
+}
+
+static void own_rule_ask(struct core *core, struct op *op)
+{
+    const struct act_subject *partner = partner_of(op);
+    const struct id *actor = &op->act->actor;
+    if (partner == NULL) {
+        op->act->invitations->done(core, op);
+    } else {
+        contact_read(core, op, actor, &partner->user, level_for_loading(core, op, actor),
+                     own_rule_known);
+    }
+}
+
 /* ---- all of them ---- */
 
 static void invitations_next(struct core *core, struct op *op);
@@ -150,7 +198,7 @@ static void invitations_next(struct core *core, struct op *op)
         op->status = all->failure;
         op_finish(core, op);
     } else if (all->next == op->act->subject_count) {
-        all->done(core, op);
+        own_rule_ask(core, op);
     } else {
         some_begin(core, op);
     }

@@ -232,11 +232,11 @@ static struct way of_messages(unsigned number)
          "conversation/w member/w MESSAGE/a message/k+ member/k+"},
         {changing(CHANGE_EDIT, &hello, "ann"), "conversation/w message/k change/k MESSAGE/a"},
         {changing(CHANGE_PIN, &hello, "ben"),
-         "conversation/w message/k member/d change/k pin/k MESSAGE/a"},
+         "conversation/w message/k member/d contact/w change/k pin/k MESSAGE/a"},
         {changing(CHANGE_HIDING, &hello, "ben"), "conversation/w message/k change/k MESSAGE/a"},
         {changing(CHANGE_DELETION, &news, "ann"),
          "conversation/w member/w message/k MESSAGE/a member/k+"},
-        {marking("ben", &hello), "conversation/w message/w INBOX/a MEMBER/a?"},
+        {marking("ben", &hello), "conversation/w message/w INBOX/a MEMBER/a? contact/w+"},
         {REQUEST(MARK_DELIVERED, .mark_delivered = {BEN, &mark, .mark_count = 1}),
          "conversation/w message/w MEMBER/a"},
         {REQUEST(HISTORY_IMPORT, .history_import = {CLUB, &old, .row_count = 1}),
@@ -245,7 +245,7 @@ static struct way of_messages(unsigned number)
          "device/w INBOX/a MEMBER/a?"},
         {REQUEST(INBOX_SET, .inbox_set = {BEN, CLUB, .choices = INBOX_CHOICE_PINNED}),
          "conversation/w inbox/w INBOX/a"},
-        {REQUEST(TYPING, .typing = {CLUB, TEXT("ben")}), "conversation/k"},
+        {REQUEST(TYPING, .typing = {CLUB, TEXT("ben")}), "conversation/k contact/k+"},
         {.steps = NULL}};
     return ways[number];
 }
@@ -253,8 +253,8 @@ static struct way of_messages(unsigned number)
 static struct way of_acts(unsigned number)
 {
     const struct way ways[] = {
-        {creating("new", "ann", "dan"),
-         "conversation/w contact/w INBOX/k CONVERSATION/a conversation/k+ conversation/k+"},
+        {creating("new", "ann", "dan"), "conversation/w contact/w INBOX/k contact/w CONVERSATION/a "
+                                        "conversation/k+ conversation/k+"},
         {acting(ACT_ADD, "club", "ann", "dan"), "conversation/w member/w contact/w INBOX/k "
                                                 "CONVERSATION/a conversation/k+ conversation/k+"},
         {acting(ACT_ADD, "club", "", "cid dan"),
