@@ -77,13 +77,13 @@ enum record_form {
     X(MESSAGE, DELETED, 3, "deleted_sender", NONE, BYTES)                                          \
     X(MESSAGE, REACTION, 4, "reactions", ID, MARK)                                                 \
     X(MESSAGE, APPLICATION, 5, "columns", BYTES, MARK)                                             \
+    X(MESSAGE, TOTALS, 6, "totals", NONE, BINARY)                                                  \
     X(MESSAGE, HIDDEN, 7, "hidden_for", SCOPED_ID, BYTES)                                          \
     X(MESSAGE, PINNED, 8, "pinned_by", NONE, SCOPED_ID)                                            \
     X(MESSAGE, KEPT, 9, "ttl_s", BINARY, U32)                                                      \
-    X(MESSAGE, TOTALS, 12, "totals", NONE, BINARY)                                                 \
     X(MARK, REACTION, 4, "reaction", NONE, MARK)                                                   \
     X(MARK, HIDDEN, 7, "hidden", NONE, BYTES)                                                      \
-    X(TALLY, TOTALS, 12, "totals", NONE, BINARY)                                                   \
+    X(TALLY, TOTALS, 6, "totals", NONE, BINARY)                                                    \
     X(PIN, PINNED, 1, "pinned_by", NONE, SCOPED_ID)                                                \
     X(INBOX, LAST, 1, "last", NONE, ID)                                                            \
     X(INBOX, MARKER, 2, "read_up_to", NONE, ID)                                                    \

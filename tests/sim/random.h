@@ -31,6 +31,7 @@ enum random_stream {
     STREAM_KEYS = 21,
     STREAM_DECEIT = 22,
     STREAM_LATE = 40,
+    STREAM_REACTIONS = 45,
     STREAM_HOST = 1000,
     STREAM_ACTOR = 2000,
     STREAM_AGENT = 3000,

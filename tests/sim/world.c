@@ -10,6 +10,7 @@
 #include "tests/sim/workload/club.h"
 #include "tests/sim/workload/eraser.h"
 #include "tests/sim/faults/late.h"
+#include "tests/sim/faults/reactions.h"
 #include "tests/sim/workload/follower.h"
 #include "tests/sim/workload/importer.h"
 #include "tests/sim/workload/listener.h"
@@ -173,7 +174,8 @@ static void world_create(struct world *world, const struct world_options *option
     uint32_t endpoints = world->plan.node_count + 2 * world->plan.actor_count + 4;
     uint32_t others = listener_count(world) + (world->plan.has_club ? CLUB_CALLERS : 0);
     uint32_t all = endpoints + others + 2 + 2 * WORLD_KEYSPACES + world_has(world, EXTRA_STREAM) +
-                   world_has(world, EXTRA_ERASE) + world_has(world, EXTRA_LATE);
+                   world_has(world, EXTRA_ERASE) + world_has(world, EXTRA_LATE) +
+                   world_has(world, EXTRA_REACTIONS);
     world->network = network_create(&world->schedule, &world->trace, options->seed,
                                     all + (world->plan.has_circle ? CIRCLE_DEVICES : 0));
     network_canary(world->network, slice_of_text(WORLD_CANARY));
@@ -211,6 +213,8 @@ static void world_create(struct world *world, const struct world_options *option
     world->pests = pests_create(world, endpoints + others + 1 + 2 * WORLD_KEYSPACES);
     world->eraser = eraser_create(world, endpoints + others + 2 + 2 * WORLD_KEYSPACES);
     world->late = late_sender_create(world, all - 1 - world_has(world, EXTRA_STREAM));
+    world->reactions = reactions_create(world, all - 1 - world_has(world, EXTRA_STREAM) -
+                                                   world_has(world, EXTRA_LATE));
     world->follower = follower_create(world, all - 1);
     world->circle = circle_create(world, all);
     world->receipts = receipts_create(world, endpoints + others);
@@ -223,6 +227,7 @@ static void world_create(struct world *world, const struct world_options *option
 static void world_destroy(struct world *world)
 {
     late_sender_destroy(world->late);
+    reactions_destroy(world->reactions);
     eraser_destroy(world->eraser);
     follower_destroy(world->follower);
     importer_destroy(world->importer);
@@ -602,6 +607,18 @@ static bool is_repaired(const struct world *world)
     return true;
 }
 
+static void run_reactions(struct world *world)
+{
+    const uint64_t end_us = world_now_us(world) + AUDIT_MAX_US;
+    while (world->reactions != NULL && reactions_rows_problem(world->reactions) != NULL) {
+        if (world_now_us(world) >= end_us) {
+            findings_add(&world->findings, "%s", reactions_rows_problem(world->reactions));
+            return;
+        }
+        run_until(world, world_now_us(world) + SETTLE_QUIET_US);
+    }
+}
+
 static void run_repair(struct world *world)
 {
     uint64_t end_us = world_now_us(world) + AUDIT_MAX_US + world->plan.faults_us;
@@ -617,6 +634,7 @@ static void run_repair(struct world *world)
     if (!is_repaired(world)) {
         findings_add(&world->findings, "the replicas go on comparing");
     }
+    run_reactions(world);
     /* Garbage does not leave all replicas in the same instant. */
     while (world_now_us(world) - world->collected_us < COLLECTION_US &&
            world_now_us(world) < end_us) {

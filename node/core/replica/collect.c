@@ -111,8 +111,8 @@ static void rows_read(struct core *core, struct op *op, const struct event *even
 /* 0: what names them is malformed. */
 static size_t rows_named(const struct message_collect *collect)
 {
-    if (collect->table == TABLE_WIDE) {
-        return clusterings_count(TABLE_WIDE, collect->ids);
+    if (collect_names_keys(collect->table)) {
+        return clusterings_count((uint8_t)collect->table, collect->ids);
     }
     return collect->ids.size % ID_BYTES == 0 ? collect->ids.size / ID_BYTES : 0;
 }
@@ -141,7 +141,7 @@ static enum columba_error collect_check(const struct core *core,
 static struct slice clustering_next(const struct collecting *collecting, struct reader *ids,
                                     uint8_t buffer[ID_BYTES])
 {
-    if (collecting->table == TABLE_WIDE) {
+    if (collect_names_keys(collecting->table)) {
         return reader_sized(ids);
     }
     struct id id = reader_id(ids);

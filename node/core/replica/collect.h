@@ -10,10 +10,15 @@
 #include "node/store/row/schema.h"
 #include "ring/token.h"
 
+/* Are its rows named by sized keys, rather than by ids? */
+static inline bool collect_names_keys(uint32_t table)
+{
+    return table == TABLE_WIDE || table_follows_message(table);
+}
 /* Are there rows in this table that may go? */
 static inline bool collect_takes(uint32_t table)
 {
-    return table == TABLE_MESSAGE || table == TABLE_CHANGE || table == TABLE_WIDE;
+    return table == TABLE_MESSAGE || table == TABLE_CHANGE || collect_names_keys(table);
 }
 static inline uint32_t collect_partition_kind(uint32_t table)
 {

@@ -27,6 +27,7 @@ void request_records_read(struct core *core, const struct event *event)
     page->keyspace = event->request.keyspace;
     page->types = request->types == 0 ? record_types_all() : request->types;
     page->fetch.level = level_for_reading(core, op, &in_keyspace);
+    page->fetch.with_messages = true;
     if (!row_fetch_init(op, request->limit == 0 ? RECORDS_MAX : request->limit)) {
         op_refuse(core, op, ERR_NO_MEMORY, NULL);
     } else if (request->is_stream) {

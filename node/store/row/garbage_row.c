@@ -53,6 +53,9 @@ bool row_is_garbage(struct slice key, struct slice row, const struct garbage_tim
         return times->over_ms != 0 && is_over(key, row, times->over_ms);
     case TABLE_CHANGE:
         return times->recorded_ms != 0 && is_recorded(row, times->recorded_ms);
+    case TABLE_MARK:
+    case TABLE_TALLY:
+        return times->recorded_ms != 0;
     case TABLE_WIDE:
         return times->recorded_ms != 0 && is_gone(row, times->recorded_ms);
     default:

@@ -5,6 +5,8 @@
  *
  * The row of a deleted message is none: nothing else says that it is deleted, whenever its id comes
  * again.
+ *
+ * MARK and TALLY rows are all candidates: whoever orders their removal reads their message first.
  */
 #ifndef COLUMBA_NODE_STORE_GARBAGE_ROW_H
 #define COLUMBA_NODE_STORE_GARBAGE_ROW_H

@@ -50,6 +50,12 @@ uint32_t kept_decode(struct slice content, const struct cell *kept)
     return is_about(kept, name) ? seconds_of(kept) : 0;
 }
 
+#define X(table, name, number, rule, least, most, subkey)                                          \
+    _Static_assert(TABLE_##table != TABLE_MESSAGE || (number) <= COLUMN_MESSAGE_KEPT,              \
+                   "a later column would hide the TTL from may_have_kept");
+SCHEMA_COLUMNS(X)
+#undef X
+
 /* KEPT has the highest column and cells of one size, so one of them is the row's last bytes. Most
  * rows have none, and are told by a look at these. */
 static bool may_have_kept(struct slice row)

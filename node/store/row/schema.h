@@ -33,6 +33,7 @@
 #ifndef COLUMBA_NODE_STORE_SCHEMA_H
 #define COLUMBA_NODE_STORE_SCHEMA_H
 
+#include <stdbool.h>
 #include <stdint.h>
 
 #include "base/limits.h"
@@ -111,14 +112,14 @@
     X(MESSAGE, DELETED, 3, DEAD, 1, NAME_MAX_BYTES, NONE)         /* the sender's name */          \
     X(MESSAGE, REACTION, 4, LWW, 0, REACTION_MARK_MAX_BYTES, ID)  /* sub-key: user id */           \
     X(MESSAGE, APPLICATION, 5, LWW, 0, COLUMN_MARK_MAX_BYTES, NAME) /* sub-key: its name */        \
+    X(MESSAGE, TOTALS, 6, MAX, TOTALS_VERSION_BYTES, TOTALS_MAX_BYTES, NONE)                       \
     X(MESSAGE, HIDDEN, 7, LWW, 0, 0, ID)    /* sub-key: user id, who deleted it for themselves */  \
     X(MESSAGE, PINNED, 8, LWW, 0, 16, NONE) /* who pinned it; empty: it was taken down */          \
     X(MESSAGE, KEPT, 9, MAX, 4, 4, BODY)    /* for how long: message_end.h */                      \
     X(PIN, PINNED, 1, LWW, 0, 16, NONE)     /* the same */                                         \
-    X(MESSAGE, TOTALS, 12, MAX, TOTALS_VERSION_BYTES, TOTALS_MAX_BYTES, NONE)                      \
     X(MARK, REACTION, 4, LWW, 0, REACTION_MARK_MAX_BYTES, NONE)                                    \
     X(MARK, HIDDEN, 7, LWW, 0, 0, NONE)                                                            \
-    X(TALLY, TOTALS, 12, MAX, TOTALS_VERSION_BYTES, TOTALS_MAX_BYTES, NONE)                        \
+    X(TALLY, TOTALS, 6, MAX, TOTALS_VERSION_BYTES, TOTALS_MAX_BYTES, NONE)                         \
     X(CHANGE, RECORD, 1, FIRST, 0, CHANGE_RECORD_MAX_BYTES, NONE) /* proto/change.h: a record */   \
     X(CHANGE, ACT, 2, FIRST, 0, ACT_MAX_BYTES, NONE)              /* proto/act.h */                \
     X(HANDSHAKE, COMMIT, 1, FIRST, 0, ROW_CONTENT_MAX_BYTES, NONE)                                 \
@@ -173,6 +174,12 @@ enum table {
     SCHEMA_TABLES(X)
 #undef X
 };
+
+/* Its keys begin with a message id, and its rows end with that message. */
+static inline bool table_follows_message(uint32_t table)
+{
+    return table == TABLE_MARK || table == TABLE_TALLY;
+}
 
 enum column {
 #define X(table, name, number, rule, least, most, subkey) COLUMN_##table##_##name = (number),

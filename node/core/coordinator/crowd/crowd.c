@@ -1,7 +1,10 @@
 #include "node/core/coordinator/crowd/crowd.h"
 
 #include "base/assert.h"
+#include "node/core/coordinator/read/read.h"
+#include "node/core/state.h"
 #include "node/store/row/key.h"
+#include "node/store/row/message_end.h"
 
 /* An emoji from each member of a full group. The rest of the row's space is left for columns. */
 #define INLINE_MAX_BYTES (33u * KIB)
@@ -26,7 +29,7 @@ bool crowd_owns(uint8_t table, struct slice row)
     if (table == TABLE_MESSAGE) {
         return row_find(row, COLUMN_MESSAGE_TOTALS, &cell);
     }
-    return table == TABLE_MARK || table == TABLE_TALLY;
+    return table_follows_message(table);
 }
 
 bool crowd_takes(struct slice message_row, const struct cell *cell)
@@ -34,6 +37,47 @@ bool crowd_takes(struct slice message_row, const struct cell *cell)
     COLUMBA_ASSERT(cell->subkey.size == ID_BYTES);
     return crowd_owns(TABLE_MESSAGE, message_row) ||
            row_growth_bytes(message_row) + cell_size(cell) > INLINE_MAX_BYTES;
+}
+
+void crowd_message_read(struct core *core, struct op *op, const struct id *conversation,
+                        const struct id *message, enum consistency level, op_next *next)
+{
+    uint8_t key[1 + ID_BYTES] = {ID_BYTES};
+    clustering_of_id(TABLE_MESSAGE, message, key + 1);
+    const struct message_read query = {.table = TABLE_MESSAGE,
+                                       .keys = slice_of(key, sizeof(key)),
+                                       .limit_rows = 1,
+                                       .limit_bytes = ROW_MAX_BYTES};
+    const struct partition partition = partition_conversation(&core->cluster, conversation);
+    read_start(core, op, &partition, &query, level, next);
+}
+
+struct slice crowd_message_found(const struct op *op)
+{
+    COLUMBA_ASSERT(op->status.error == COLUMBA_OK);
+    struct packed_reader reader;
+    struct packed_row row;
+    packed_reader_init(&reader, op->read->packed);
+    return packed_reader_next(&reader, &row) ? row.row : slice_of(NULL, 0);
+}
+
+bool crowd_has_ended(const struct id *message, struct slice row, uint64_t unix_ms)
+{
+    struct row_reader reader;
+    struct cell cell;
+    if (row_find(row, COLUMN_MESSAGE_CONTENT, &cell)) {
+        return message_end_of(message, row, unix_ms) != MESSAGE_LASTS;
+    }
+    /* A read omits the body by the coordinator's clock, which may be ahead of `unix_ms`. */
+    const bool exists = row_reader_init(&reader, row);
+    while (exists && row_reader_next(&reader, &cell)) {
+        if (cell.column == COLUMN_MESSAGE_KEPT &&
+            message_id_unix_ms(message) + ~bytes_get_u32_be(cell.value.data) * UINT64_C(1000) >
+                unix_ms) {
+            return false;
+        }
+    }
+    return true;
 }
 
 struct slice crowd_tally_of(const struct cell *totals)
@@ -69,6 +113,7 @@ void crowd_mark_pack(struct writer *packed, const struct crowd_key *key, const s
     const struct cell mark = {
         .column = cell->column, .timestamp = cell->timestamp, .value = cell->value};
     const size_t first = replaces ? 0 : 1;
+    COLUMBA_ASSERT(!replaces || cell->column == COLUMN_MESSAGE_REACTION);
     uint8_t clustering[ID_BYTES];
     clustering_of_id(TABLE_MESSAGE, &key->message, clustering);
     crowd_row_pack(packed, TABLE_MESSAGE, slice_of(clustering, ID_BYTES), of_message + first,

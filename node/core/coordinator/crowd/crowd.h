@@ -14,6 +14,9 @@
  * of the timestamps counted, so it grows with every change, whatever the clocks say. Nothing is
  * incremented, so no retry counts twice. Each level is written before it is read: of concurrent
  * reactions, the last to write sees all the others, and its version is the greatest.
+ *
+ * MARK and TALLY rows end with their message: records omit them at once, and the next round of
+ * task/cleanup/garbage.h removes them.
  */
 #ifndef COLUMBA_NODE_CORE_COORDINATOR_CROWD_H
 #define COLUMBA_NODE_CORE_COORDINATOR_CROWD_H
@@ -31,6 +34,13 @@ struct crowd_key crowd_key_of(const struct id *message, const struct id *user);
 bool crowd_owns(uint8_t table, struct slice row);
 /* Does this reaction or hiding go into a MARK row, rather than into the message's? */
 bool crowd_takes(struct slice message_row, const struct cell *cell);
+/* Reads the row of the message; `next` is called with op->status. */
+void crowd_message_read(struct core *core, struct op *op, const struct id *conversation,
+                        const struct id *message, enum consistency level, op_next *next);
+/* What that found, within the step; empty: no row. */
+struct slice crowd_message_found(const struct op *op);
+/* Is the message deleted, purged, or expired by that time? */
+bool crowd_has_ended(const struct id *message, struct slice row, uint64_t unix_ms);
 /* The tally of a TOTALS cell. */
 struct slice crowd_tally_of(const struct cell *totals);
 

@@ -94,8 +94,8 @@ static enum columba_error row_join(struct op *op, struct slice marks, struct pac
     struct row_writer added;
     row_writer_init(&added, bytes, size);
     marks_write(&added, marks, &message, COLUMN_MARK_REACTION, 0);
-    marks_write(&added, marks, &message, COLUMN_MARK_HIDDEN, join->keyspace);
     totals_write(&added, row->row);
+    marks_write(&added, marks, &message, COLUMN_MARK_HIDDEN, join->keyspace);
     COLUMBA_ASSERT(!added.writer.failed);
     const struct slice versions[] = {row->row, row_writer_done(&added)};
     return row_merge(TABLE_MESSAGE, versions, 2, &op->arena, &row->row);

@@ -48,7 +48,10 @@ static bool position_write(struct core *core, struct op *op, struct message_reco
     const struct row_fetch *fetch = op->request;
     struct keyspace_scan *scan = scan_of(op);
     if (fetch->visited < fetch->count) {
-        next_set(scan, fetch->keys[fetch->visited].key);
+        const struct fetch_key *next = &fetch->keys[fetch->visited];
+        /* The scan has passed a message that is only read for its reactions. */
+        const bool is_behind = next->is_context && row_key_table(next->key) == TABLE_MESSAGE;
+        next_set(scan, next[is_behind ? 1 : 0].key);
     }
     response->position = key_slice(&scan->next);
     response->more = has_more(scan);

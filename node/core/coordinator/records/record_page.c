@@ -1,5 +1,6 @@
 #include "node/core/coordinator/records/record_page.h"
 
+#include "node/core/coordinator/crowd/crowd.h"
 #include "node/core/coordinator/records/record_row.h"
 #include "node/core/machine/answer.h"
 #include "node/core/state.h"
@@ -14,10 +15,26 @@ bool record_page_offer(struct op *op, struct slice key)
            row_fetch_add(op, key) != NULL;
 }
 
+/* Reactions in rows of their own are left out once their message has ended. */
+static bool row_screen(const struct core *core, struct row_fetch *fetch, struct slice row)
+{
+    struct fetch_key *key = &fetch->keys[fetch->visited];
+    const uint8_t table = row_key_table(key->key);
+    if (table == TABLE_MESSAGE) {
+        const struct id message = clustering_to_id(TABLE_MESSAGE, key->key.data + KEY_PREFIX_BYTES);
+        key->has_ended = crowd_has_ended(&message, row, clock_message_ms(core));
+        return !key->is_context;
+    }
+    return !table_follows_message(table) || !fetch->keys[key->message].has_ended;
+}
+
 static bool row_append(struct core *core, struct op *op, struct slice row)
 {
     struct record_page *page = op->request;
     const struct fetch_key *key = &page->fetch.keys[page->fetch.visited];
+    if (!row_screen(core, &page->fetch, row)) {
+        return true;
+    }
     if (row_fetch_has_progress(&page->fetch) && page->bytes + row.size > RECORD_PAGE_BYTES) {
         return false;
     }

@@ -203,7 +203,8 @@ static const char *value_problem(const struct record *record, const struct recor
         return is_past_id(value, unix_ms) ? NULL : "a field names a message from the future";
     case FORM_BINARY:
     case FORM_SCOPED_ID:
-        return value.size % ID_BYTES == 0 || column->number == COLUMN_MESSAGE_TOTALS
+        return value.size % ID_BYTES == 0 ||
+                       (column->type != TABLE_INBOX && column->number == COLUMN_MESSAGE_TOTALS)
                    ? NULL
                    : "a field is not a multiple of 16 bytes";
     case FORM_MARK:

@@ -11,7 +11,7 @@
 bool row_fetch_init(struct op *op, uint32_t limit)
 {
     struct row_fetch *fetch = op->request;
-    const size_t capacity = 2 * (size_t)limit;
+    const size_t capacity = 3 * (size_t)limit;
     fetch->limit = limit;
     fetch->keys = op_allocate(op, capacity * sizeof(*fetch->keys));
     fetch->slots.count = slots_needed(capacity);
@@ -45,6 +45,18 @@ static struct fetch_key *key_intern(struct op *op, struct slice key)
     return &fetch->keys[*slot - 1];
 }
 
+static const struct fetch_key *message_intern(struct op *op, struct slice key)
+{
+    COLUMBA_ASSERT(key.size > KEY_PREFIX_BYTES + ID_BYTES);
+    uint8_t bytes[KEY_PREFIX_BYTES + ID_BYTES];
+    struct id message;
+    memcpy(message.bytes, key.data + KEY_PREFIX_BYTES, ID_BYTES);
+    memcpy(bytes, key.data, KEY_PREFIX_BYTES);
+    bytes[KEY_PREFIX_BYTES - 1] = TABLE_MESSAGE;
+    clustering_of_id(TABLE_MESSAGE, &message, bytes + KEY_PREFIX_BYTES);
+    return key_intern(op, slice_of(bytes, sizeof(bytes)));
+}
+
 struct fetch_key *row_fetch_add(struct op *op, struct slice key)
 {
     struct row_fetch *fetch = op->request;
@@ -55,9 +67,13 @@ struct fetch_key *row_fetch_add(struct op *op, struct slice key)
     const bool has_context = record_partition_kind(row_key_table(key)) == PARTITION_CONVERSATION;
     const struct fetch_key *context =
         key_intern(op, has_context ? slice_of(conversation, KEY_PREFIX_BYTES) : key);
-    struct fetch_key *added = context == NULL ? NULL : key_intern(op, key);
+    const bool has_message = fetch->with_messages && table_follows_message(row_key_table(key));
+    const struct fetch_key *message =
+        context != NULL && has_message ? message_intern(op, key) : context;
+    struct fetch_key *added = message == NULL ? NULL : key_intern(op, key);
     if (added != NULL && added->is_context) {
         added->is_context = false;
+        added->message = (uint32_t)(message - fetch->keys);
         added->conversation = context->conversation;
         fetch->first = fetch->wanted++ == 0 ? fetch->count - 1 : fetch->first;
     }

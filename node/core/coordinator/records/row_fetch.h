@@ -2,7 +2,8 @@
  * Reads a list of rows from any partitions with ordinary coordinated reads, so the results are
  * merged, repaired and monotonic. Rows are visited in the list's order.
  *
- * A key of a conversation's partition is preceded by the conversation's own row, as context.
+ * A key of a conversation's partition is preceded by the conversation's own row, as context. With
+ * `with_messages`, a MARK or TALLY key is also preceded by its message's.
  */
 #ifndef COLUMBA_NODE_CORE_COORDINATOR_ROW_FETCH_H
 #define COLUMBA_NODE_CORE_COORDINATOR_ROW_FETCH_H
@@ -16,7 +17,9 @@
 struct fetch_key {
     struct slice key;
     uint32_t conversation; /* index of the conversation's row; its own if it has none */
+    uint32_t message;      /* of a MARK or TALLY row: index of its message's */
     bool is_context;
+    bool has_ended; /* of a message, set by the visitor */
 };
 
 struct fetch_read {
@@ -35,6 +38,7 @@ struct row_fetch {
     uint32_t visited;
     struct slots slots;
     enum consistency level;
+    bool with_messages;
     uint32_t first;  /* index of the key that was added first */
     uint64_t due_ms; /* after it, a fetch with progress starts no more reads; 0: never */
     /* The row of keys[visited], empty if there is none. False ends the fetch before this key. */

@@ -1,10 +1,12 @@
 #include "node/core/task/cleanup/erase_sweep.h"
 
+#include "node/core/coordinator/crowd/recount.h"
 #include "node/core/coordinator/members/act.h"
 #include "node/core/coordinator/members/version_row.h"
 #include "node/core/coordinator/write.h"
 #include "node/core/replica/compare.h"
 #include "node/core/state.h"
+#include "node/store/row/erased.h"
 #include "node/store/scan/chunk.h"
 
 /* Between steps while clients' writes are queueing. */
@@ -17,6 +19,7 @@ struct sweep {
     struct partition partition;
     struct writer packed;
     uint8_t *scratch;
+    struct crowd_key mark; /* the user's reaction whose totals are to be corrected; zero: none */
     uint64_t counts[ERASE_COUNT_KINDS];
 };
 
@@ -125,6 +128,44 @@ static struct slice mutation_of(struct core *core, struct sweep *sweep, const st
     return is_here ? mutation : slice_of(NULL, 0);
 }
 
+static void marked_message_read(struct core *core, struct op *op)
+{
+    const struct sweep *sweep = op->request;
+    struct slice row;
+    if (op->status.error != COLUMBA_OK || !crowd_owns(TABLE_MESSAGE, crowd_message_found(op))) {
+        step_finish(core, op);
+    } else if (op_keep(op, crowd_message_found(op), &row)) {
+        crowd_recount(core, op, &sweep->partition.id, &sweep->mark, row, step_finish);
+    } else {
+        step_fail(core, op);
+    }
+}
+
+static void mutations_written(struct core *core, struct op *op)
+{
+    const struct sweep *sweep = op->request;
+    if (op->status.error != COLUMBA_OK || id_is_zero(&sweep->mark.message)) {
+        step_finish(core, op);
+    } else {
+        crowd_message_read(core, op, &sweep->partition.id, &sweep->mark.message, CONSISTENCY_QUORUM,
+                           marked_message_read);
+    }
+}
+
+/* Also one that is erased already: the step that erased it may have failed before its recount. */
+static bool is_subjects_mark(struct core *core, struct sweep *sweep, const struct row_key *key)
+{
+    struct id user;
+    if (key->table != TABLE_MARK) {
+        return false;
+    }
+    memcpy(user.bytes, key->clustering + ID_BYTES, ID_BYTES);
+    id_keyspace_set(&user, id_keyspace(&key->partition));
+    return id_equal(&user, &core->erase.order.subject) &&
+           partition_of_key(&core->cluster, key, &sweep->partition) &&
+           partition_is_here(&core->cluster, &sweep->partition);
+}
+
 static void mutations_write(struct core *core, struct op *op)
 {
     struct sweep *sweep = op->request;
@@ -136,7 +177,7 @@ static void mutations_write(struct core *core, struct op *op)
     if (write.packed.size == 0) {
         step_finish(core, op);
     } else {
-        write_start(core, op, &sweep->partition, &write, CONSISTENCY_QUORUM, step_finish);
+        write_start(core, op, &sweep->partition, &write, CONSISTENCY_QUORUM, mutations_written);
     }
 }
 
@@ -155,12 +196,22 @@ static void chunk_sweep(struct core *core, struct op *op, struct slice chunk)
             step_fail(core, op);
             return;
         }
-        if (row.size == 0 || (has_mutations && (key.token != sweep->partition.token ||
-                                                !id_equal(&key.partition, &sweep->partition.id)))) {
+        if (row.size == 0 || !id_is_zero(&sweep->mark.message) ||
+            (has_mutations && (key.token != sweep->partition.token ||
+                               !id_equal(&key.partition, &sweep->partition.id)))) {
             sweep->next = row_key_encode(&key);
             break;
         }
         const struct slice mutation = mutation_of(core, sweep, &key, row);
+        if (is_subjects_mark(core, sweep, &key)) {
+            memcpy(&sweep->mark, key.clustering, sizeof(sweep->mark));
+            packed_row_write(&sweep->packed,
+                             &(struct packed_row){TABLE_MARK,
+                                                  slice_of(key.clustering, key.clustering_size),
+                                                  row_erased()});
+            sweep->counts[ERASED_REACTIONS] += mutation.size > 0 ? 1 : 0;
+            continue;
+        }
         if (mutation.size == 0) {
             continue;
         }

@@ -4,6 +4,7 @@
 
 #include "base/assert.h"
 #include "base/bytes.h"
+#include "node/core/coordinator/crowd/crowd.h"
 #include "node/core/coordinator/peer_answer.h"
 #include "node/core/machine/mail.h"
 #include "node/core/machine/partition.h"
@@ -49,6 +50,17 @@ static void replica_answered(struct core *core, struct op *op, uint16_t node,
     }
 }
 
+#define MESSAGE_PREFIX_BYTES (KEY_PREFIX_BYTES + ID_BYTES)
+
+/* Is it of the same table and message as the MARK or TALLY row that was taken last? */
+static bool is_of_last_message(const struct garbage *garbage, const struct key_bytes *key)
+{
+    COLUMBA_ASSERT(garbage->key_next > 0);
+    return key->size > MESSAGE_PREFIX_BYTES &&
+           memcmp(key->bytes, garbage->keys[garbage->key_next - 1].bytes, MESSAGE_PREFIX_BYTES) ==
+               0;
+}
+
 /* Those of one conversation and table, from key_next on. */
 static struct message_collect rows_take(struct garbage *garbage)
 {
@@ -65,9 +77,13 @@ static struct message_collect rows_take(struct garbage *garbage)
             (size_t)(ids.end - ids.at) < key.clustering_size + 2u) {
             break;
         }
+        if (table_follows_message(collect.table) &&
+            !is_of_last_message(garbage, &garbage->keys[garbage->key_next])) {
+            break;
+        }
         collect.conversation = key.partition;
         collect.table = key.table;
-        if (key.table == TABLE_WIDE) {
+        if (collect_names_keys(key.table)) {
             writer_sized(&ids, slice_of(key.clustering, key.clustering_size));
         } else {
             struct id id = clustering_to_id((enum table)key.table, key.clustering);
@@ -116,6 +132,56 @@ static bool removal_send(struct core *core, struct op *op, const struct partitio
     return true;
 }
 
+/* A message that lasts may have a hundred thousand more rows. */
+static void message_skip(struct garbage *garbage)
+{
+    while (garbage->key_next < garbage->key_count &&
+           is_of_last_message(garbage, &garbage->keys[garbage->key_next])) {
+        garbage->key_next++;
+    }
+    if (is_of_last_message(garbage, &garbage->from)) {
+        memset(garbage->from.bytes + MESSAGE_PREFIX_BYTES, UINT8_MAX, ID_BYTES + 1);
+        garbage->from.size = MESSAGE_PREFIX_BYTES + ID_BYTES + 1;
+    }
+}
+
+static struct id message_of(const struct message_collect *collect)
+{
+    struct reader keys = reader_of(collect->ids);
+    struct reader key = reader_of(reader_sized(&keys));
+    return reader_id(&key);
+}
+
+static void message_read(struct core *core, struct op *op)
+{
+    const struct message_collect *collect = op->request;
+    const struct id message = message_of(collect);
+    const struct partition partition =
+        partition_conversation(&core->cluster, &collect->conversation);
+    const bool has_ended =
+        op->status.error == COLUMBA_OK &&
+        crowd_has_ended(&message, crowd_message_found(op), core->clock_watch.proved_ms);
+    op_phase_next(op);
+    if (!has_ended || !removal_send(core, op, &partition, collect)) {
+        message_skip(&core->garbage);
+        removed(core, op);
+    }
+}
+
+static void message_ask(struct core *core, struct op *op, const struct message_collect *collect)
+{
+    const struct id message = message_of(collect);
+    struct message_collect *kept = op_allocate(op, sizeof(*kept));
+    if (kept == NULL) {
+        op_end(core, op);
+        return;
+    }
+    *kept = *collect;
+    op->request = kept;
+    core->garbage.is_running = true;
+    crowd_message_read(core, op, &collect->conversation, &message, CONSISTENCY_ALL, message_read);
+}
+
 static void removal_begin(struct core *core)
 {
     struct garbage *garbage = &core->garbage;
@@ -127,6 +193,10 @@ static void removal_begin(struct core *core)
         struct op *op = all_are_up(core, &partition) ? op_begin_coordinated(core) : NULL;
         if (op == NULL) {
             continue; /* the next round finds them again */
+        }
+        if (table_follows_message(collect.table)) {
+            message_ask(core, op, &collect);
+            return;
         }
         garbage->is_running = removal_send(core, op, &partition, &collect);
         if (garbage->is_running) {

@@ -15,6 +15,8 @@
  *
  * A conversation's newest message stays: markers of what was read are held against it.
  *
+ * A message's MARK and TALLY rows (crowd.h) go once a read at ALL finds that it has ended.
+ *
  * Deleted messages keep their rows (docs/internals/design/messages.md).
  */
 #ifndef COLUMBA_NODE_CORE_TASK_GARBAGE_H

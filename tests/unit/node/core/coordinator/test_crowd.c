@@ -13,8 +13,12 @@
 #include <cmocka.h>
 
 #include "base/random.h"
+#include "node/core/task/cleanup/erase.h"
+#include "node/store/engine/engine.h"
+#include "node/store/row/message_end.h"
 #include "proto/change.h"
 #include "proto/content.h"
+#include "proto/record.h"
 #include "proto/tally.h"
 #include "tests/unit/node/core/support/race_world.h"
 #include "tests/unit/node/core/support/races.h"
@@ -45,7 +49,21 @@ static struct {
     bool is_shown;
     size_t own;
     uint64_t totals[TEXTS];
+    uint32_t exported;
+    struct key_bytes position; /* of the export; empty: it is over */
 } race;
+
+static void records_take(const struct message_records *page)
+{
+    struct reader reader = reader_of(page->packed);
+    struct record record;
+    while (record_next(&reader, &record)) {
+        assert_int_not_equal(record.type, TABLE_MESSAGE);
+        race.exported += record.type == TABLE_MARK ? 1 : 0;
+    }
+    race.position.size = page->more ? (uint8_t)page->position.size : 0;
+    memcpy(race.position.bytes, page->position.data, race.position.size);
+}
 
 static void history_take(const struct message_history *page)
 {
@@ -78,6 +96,8 @@ static void answered(void *context, uint64_t call, const struct message *message
     race.error = message->type == MESSAGE_STATUS ? message->status.error : COLUMBA_OK;
     if (message->type == MESSAGE_HISTORY) {
         history_take(&message->history);
+    } else if (message->type == MESSAGE_RECORDS) {
+        records_take(&message->records);
     } else if (call < RACERS && race.error == COLUMBA_OK) {
         race.is_done[call] = true;
     }
@@ -131,13 +151,14 @@ static void history_read(const char *name)
         .history_read = {.conversation = race.conversation, .reader = race.reader}});
 }
 
-static void world_begin(uint64_t seed, FILE *trace)
+static void world_create(uint64_t seed, FILE *trace, uint64_t garbage_round_ms)
 {
     memset(&race, 0, sizeof(race));
     random_init(&race.random, seed);
     struct race_options options = {.fanout_members_max = 4,
                                    .recent_messages = 1024,
-                                   .compares_nothing = true,
+                                   .compares_nothing = garbage_round_ms == 0,
+                                   .garbage_round_ms = garbage_round_ms,
                                    .answered = answered,
                                    .trace = trace};
     for (uint16_t i = 0; i < RACE_NODES; i++) {
@@ -146,15 +167,26 @@ static void world_begin(uint64_t seed, FILE *trace)
     }
     race.world = race_world_create(&options);
     race.conversation = id_of_name(ID_CONVERSATION, slice_of_text("news"));
-    race.message = id_by("hal");
     member_add("hal");
+}
+
+static void message_send(uint32_t lifetime_s)
+{
+    race.message = id_by("hal");
     uint8_t bytes[64];
-    const struct content content = {.type = CONTENT_TYPE_TEXT, .sender = slice_of_text("hal")};
+    const struct content content = {
+        .type = CONTENT_TYPE_TEXT, .sender = slice_of_text("hal"), .lifetime_s = lifetime_s};
     content_encode(&content, bytes);
     must((struct message){.type = MESSAGE_SEND,
                           .send = {.conversation = race.conversation,
                                    .message = race.message,
                                    .content = slice_of(bytes, content_size(&content))}});
+}
+
+static void world_begin(uint64_t seed, FILE *trace)
+{
+    world_create(seed, trace, 0);
+    message_send(0);
 }
 
 /* With columns, so that only a few reactions still fit the row. */
@@ -281,6 +313,112 @@ static void every_member_reacts_and_the_last_hides(void **state)
     race_world_destroy(race.world);
 }
 
+/* Three reactions fit the message's row. */
+static void crowded_send(uint32_t lifetime_s, uint32_t reactions)
+{
+    char name[NAME_BYTES];
+    message_send(lifetime_s);
+    row_fill();
+    for (uint32_t i = 0; i < reactions; i++) {
+        snprintf(name, sizeof(name), "u%u", i);
+        member_add(name);
+        must(change_by(name, CHANGE_REACTION, texts[1]));
+        race_wait(race.world, 1);
+    }
+}
+
+static void time_pass(uint32_t steps, uint32_t step_ms)
+{
+    for (uint32_t i = 0; i < steps; i++) {
+        race_wait(race.world, step_ms);
+        race_settle(race.world);
+    }
+}
+
+static uint32_t marks_exported(void)
+{
+    race.exported = 0;
+    do {
+        must((struct message){.type = MESSAGE_RECORDS_READ,
+                              .records_read = {.types = table_bit(TABLE_MARK),
+                                               .limit = 70,
+                                               .position = key_slice(&race.position)}});
+    } while (race.position.size > 0);
+    return race.exported;
+}
+
+struct census {
+    uint32_t overflow_rows;
+    uint32_t expired_messages;
+};
+
+static bool row_count(void *context, struct slice key, struct slice row)
+{
+    struct census *census = context;
+    census->overflow_rows += table_follows_message(row_key_table(key)) ? 1 : 0;
+    census->expired_messages += stored_row_is_over(key, row, race_unix_ms(race.world)) ? 1 : 0;
+    return true;
+}
+
+static struct census census_take(void)
+{
+    struct census census = {0};
+    const struct key_bytes begin = tokens_begin_key(0);
+    const struct key_bytes end = tokens_end_key(UINT64_MAX);
+    const struct engine_scan scan = {.tier = TIER_ALL,
+                                     .begin = key_slice(&begin),
+                                     .end = key_slice(&end),
+                                     .visit = row_count,
+                                     .context = &census};
+    for (uint16_t i = 0; i < RACE_NODES; i++) {
+        struct engine *engine = race_engine(race.world, i);
+        assert_int_equal(engine->table->scan(engine, &scan), COLUMBA_OK);
+    }
+    return census;
+}
+
+static void reactions_end_with_their_message(void **state)
+{
+    (void)state;
+    world_create(1, NULL, 60000);
+    crowded_send(24 * 3600, 303); /* more than one scan lists */
+    const uint32_t lasting = census_take().overflow_rows;
+    crowded_send(60, 13);
+    crowded_send(0, 303);
+    assert_int_equal(marks_exported(), 610);
+    must(change_by("hal", CHANGE_DELETION, texts[0]));
+    assert_int_equal(marks_exported(), 310);
+    time_pass(70, 1000);
+    assert_int_equal(marks_exported(), 300);
+    assert_int_equal(census_take().expired_messages, RACE_NODES);
+    time_pass(3 * 720, 5000); /* a clock is trusted after an hour */
+    assert_int_equal(census_take().overflow_rows, lasting);
+    assert_int_equal(marks_exported(), 300);
+    race_world_destroy(race.world);
+}
+
+static void user_erase(const char *name, enum erasure_scope scope, uint16_t node)
+{
+    struct core *core = race_core(race.world, node);
+    assert_non_null(erase_start(
+        core, &(struct erasure){id_of_name(ID_USER, slice_of_text(name)), (uint8_t)scope}));
+    time_pass(300, 100);
+    assert_int_equal(erase_of(core)->state, ERASE_SWEPT);
+}
+
+static void an_erased_user_is_not_counted(void **state)
+{
+    (void)state;
+    world_create(1, NULL, 0);
+    crowded_send(0, 12);
+    user_erase("u11", ERASE_USER, 0);
+    history_read("u0");
+    assert_int_equal(race.totals[1], 11);
+    user_erase("hal", ERASE_USER_AND_MESSAGES, 1);
+    assert_int_equal(marks_exported(), 0);
+    race_world_destroy(race.world);
+}
+
 static void rare_and_encrypted_reactions_are_counted_together(void **state)
 {
     (void)state;
@@ -309,6 +447,8 @@ int main(int argc, char **argv)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(concurrent_reactions_are_counted_once),
         cmocka_unit_test(every_member_reacts_and_the_last_hides),
+        cmocka_unit_test(reactions_end_with_their_message),
+        cmocka_unit_test(an_erased_user_is_not_counted),
         cmocka_unit_test(rare_and_encrypted_reactions_are_counted_together),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
