@@ -118,6 +118,13 @@ static void jwt_rejected(struct client_login *login, struct columba_error_info *
 
 /* ---- the exchange ---- */
 
+uint32_t login_wait_ms(struct client_login *login)
+{
+    const bool waits = !login->has_dialled && login->needs_jwt && login->callback != NULL;
+    login->has_dialled = true;
+    return waits ? JWT_WAIT_MS : 0;
+}
+
 size_t login_record(struct client_login *login, uint8_t *out)
 {
     char request[KEY_REQUEST_TEXT_BYTES] = "";

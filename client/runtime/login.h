@@ -37,6 +37,7 @@ struct client_login {
     bool has_sent_jwt;  /* this one */
     bool ends_with_jwt; /* the tunnel that was opened last */
     bool needs_jwt;
+    bool has_dialled;
     bool was_rejected; /* since the last successful login */
 };
 
@@ -49,6 +50,8 @@ void login_destroy(struct client_login *login);
 /* If a JWT is needed, asks for it now and forgets the backoff. Accepts NULL. */
 void login_hasten(struct client_login *login);
 
+/* Before each connection: how long to wait for the application's first JWT instead; 0: dial. */
+uint32_t login_wait_ms(struct client_login *login);
 /* Writes the login record, at most TUNNEL_RECORD_MAX_BYTES, and returns its size. */
 size_t login_record(struct client_login *login, uint8_t *out);
 /* False: the login has failed. An error that is not retryable is for client_rejected, with

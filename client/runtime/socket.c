@@ -144,6 +144,12 @@ static const char *socket_problem(const struct socket *socket, const char *other
 
 static void tunnel_open(struct columba_client *client, struct socket *socket)
 {
+    const uint32_t wait_ms = login_wait_ms(client->login);
+    if (wait_ms > 0) {
+        socket_close(client, socket->number);
+        client_rejected(client->core, socket->number, ERR_NO_NODE, "waiting for a JWT", wait_ms);
+        return;
+    }
     const struct login_options *options = &client->login->options;
     const struct websocket_target target = {
         .url = options->url, .ca_file = options->ca_file[0] != '\0' ? options->ca_file : NULL};

@@ -5,6 +5,7 @@ import contextlib
 import random
 import socket
 import subprocess
+import time
 import urllib.request
 
 import pytest
@@ -130,12 +131,20 @@ def test_jwts_are_fetched_as_they_expire(site):
     pytest.fail("the JWT was not renewed")
 
 
-def test_an_async_client_fetches_its_jwt(site):
+def test_an_async_client_fetches_its_jwt_before_it_dials(site):
+    jwt = site.jwt("gil")
+
+    def fetch():
+        time.sleep(0.2)
+        return jwt
+
     async def main():
-        async with AsyncClient("gil", gateway=site.url, jwt=lambda: site.jwt("gil")) as gil:
+        async with AsyncClient("gil", gateway=site.url, jwt=fetch) as gil:
             await gil.send("hello", to_user="hal")
 
+    before = site.metric("tunnels_rejected_total")
     asyncio.run(main())
+    assert site.metric("tunnels_rejected_total") == before
 
 
 def test_an_unlinked_device_stops_and_cannot_come_back(site, eventually):

@@ -66,7 +66,8 @@ class BaseClient(Connection):
             contacts, timeout, identity_file=identity_file, identity=identity, keyspace=keyspace,
             key_file=key_file, gateway=gateway, jwt=first_jwt(jwt), ca_file=ca_file,
             single_address=single_address))
-        self._start(jwt)
+        self._supply_jwts(jwt)
+        self._start()
 
     def as_user(self, user: str, device: str | None = None) -> Self:
         """For a service: a client with only this user's permissions, which the nodes enforce.

@@ -73,10 +73,12 @@ class Connection(Resource):
     _suspended = False
     _jwt_set_at = -math.inf  # infinite where a function supplies them
 
-    def _start(self, jwt: Jwt | None = None) -> None:
+    def _supply_jwts(self, jwt: Jwt | None) -> None:
         if callable(jwt):
             self._jwt_set_at = math.inf
             supply_jwts(self._driver, jwt)
+
+    def _start(self) -> None:
         self._driver.start()
         weakref.finalize(self, self._driver.finalize)
 

@@ -110,11 +110,12 @@ class BaseDevice(Encryption):
         named = to_str(lib.columba_client_device(self._driver.client))
         self.name = named if named and name == "python" else name
         try:
+            self._supply_jwts(jwt)
             self._open_files(Path(folder), passphrase, encrypted)
         except BaseException:
             self._driver.resources.close()
             raise
-        self._start(jwt)
+        self._start()
 
     def _open_files(self, folder: Path, passphrase: str | None, encrypted: bool) -> None:
         client, on_close = self._driver.client, self._driver.resources.callback
