@@ -687,7 +687,7 @@ static const struct message *only_the_first_is_vouched_for(const struct question
     return question->compare.wants_rows || chunks_asked() == 1 ? answer : NULL;
 }
 
-static void several_chunks_are_under_way_and_two_while_somebody_is_busy(void **state)
+static void several_chunks_are_under_way_even_while_somebody_is_busy(void **state)
 {
     (void)state;
     for (unsigned is_busy = 0; is_busy <= 1; is_busy++) {
@@ -698,7 +698,7 @@ static void several_chunks_are_under_way_and_two_while_somebody_is_busy(void **s
         peers.twist = only_the_first_is_vouched_for;
         rebuilding_start();
         solo_wait(solo.config.write_timeout_ms + SECOND_MS);
-        assert_int_equal(chunks_asked() - 1, is_busy ? 2 : 6);
+        assert_int_equal(chunks_asked() - 1, 6);
     }
 }
 
@@ -801,7 +801,7 @@ int test_solo_repair(void)
         TEST(a_chunk_with_a_row_that_is_none_is_left_to_comparisons_and_no_other),
         TEST(after_a_failure_comes_a_pause_and_only_those_in_a_row_end_the_streaming),
         TEST(a_source_that_is_silent_or_sends_no_chunk_is_not_waited_for),
-        TEST(several_chunks_are_under_way_and_two_while_somebody_is_busy),
+        TEST(several_chunks_are_under_way_even_while_somebody_is_busy),
         TEST(where_most_rows_are_here_it_leaps_ever_further_up_to_a_point),
         TEST(requests_are_taken_by_the_versions_that_were_set),
         TEST(who_gains_ranges_has_settled_when_it_has_them),
