@@ -38,6 +38,7 @@ nav:
       - how-to/encryption.md
       - how-to/c-app.md
       - how-to/python.md
+      - how-to/kotlin.md
       - how-to/typescript.md
       - how-to/rows.md
       - how-to/import-export.md

@@ -1,0 +1,352 @@
+package columba
+
+import kotlinx.coroutines.CoroutineScope
+import kotlinx.coroutines.Dispatchers
+import kotlinx.coroutines.NonCancellable
+import kotlinx.coroutines.cancel
+import kotlinx.coroutines.channels.BufferOverflow
+import kotlinx.coroutines.channels.Channel
+import kotlinx.coroutines.flow.Flow
+import kotlinx.coroutines.flow.MutableSharedFlow
+import kotlinx.coroutines.flow.MutableStateFlow
+import kotlinx.coroutines.flow.channelFlow
+import kotlinx.coroutines.flow.filterNotNull
+import kotlinx.coroutines.flow.flow
+import kotlinx.coroutines.flow.flowOn
+import kotlinx.coroutines.flow.map
+import kotlinx.coroutines.flow.merge
+import kotlinx.coroutines.job
+import kotlinx.coroutines.launch
+import kotlinx.coroutines.runInterruptible
+import kotlinx.coroutines.sync.Mutex
+import kotlinx.coroutines.withContext
+import kotlinx.serialization.json.JsonObject
+import java.nio.file.Files
+
+// Notices can arrive before the application collects them.
+private const val NOTICES_KEPT = 1000
+
+/**
+ * One end-to-end encrypted device of a user, with its messages and its outgoing queue on disk.
+ *
+ * Any thread may call it. Failures are [ColumbaException]s. A cancelled call may still take effect.
+ * Java programs use [FutureDevice].
+ */
+class Device private constructor(options: DeviceOptions, firstToken: String?) : AutoCloseable {
+    lateinit var user: String
+        private set
+    lateinit var name: String
+        private set
+
+    private val scope = CoroutineScope(Dispatchers.IO)
+    private val tokenRequests = Channel<Unit>(Channel.CONFLATED)
+    private val tokenFailure = MutableStateFlow<TokenFailure?>(null)
+    private val lastStatus = MutableStateFlow<Status?>(null)
+    private val notices = MutableSharedFlow<Notice>(NOTICES_KEPT, onBufferOverflow = BufferOverflow.DROP_OLDEST)
+    private val receiving = Mutex()
+    private val driver = Driver(
+        encode(
+            "folder" to options.folder,
+            "url" to options.url,
+            "token" to firstToken,
+            "user" to options.user,
+            "device" to options.device,
+            "passphrase" to options.passphrase,
+            "caFile" to options.caFile,
+            "timeoutMs" to options.timeoutMs,
+        ),
+        options.storeKey,
+        ::onEvent,
+    )
+
+    /** The current [Status] and the [Notice]s since opening, then each new event, until [close]. */
+    val events: Flow<Event> = channelFlow {
+        val forwarding = launch { merge(lastStatus, notices, tokenFailure).filterNotNull().collect(channel::send) }
+        scope.coroutineContext.job.join()
+        forwarding.cancel()
+    }.flowOn(Dispatchers.IO)
+
+    /**
+     * Other users' new messages, for one collector at a time. A message is acknowledged when the collector
+     * returns, so after a crash or an exception it comes again. Buffering the flow gives up that guarantee.
+     *
+     * It skips unreadable messages and, without [allowPlain], unencrypted ones, which a node could forge.
+     */
+    fun incoming(allowPlain: Boolean = false): Flow<Message> = flow {
+        while (true) handleNext(allowPlain) { emit(it) }
+    }
+
+    /** The next message of [incoming], already acknowledged. */
+    suspend fun receive(allowPlain: Boolean = false): Message = handleNext(allowPlain) {}
+
+    /** The conversations: at once from disk, and again after each change. */
+    fun inbox(limit: Int = 100): Flow<Page<Conversation>> = watch("inbox", limit)
+
+    /** As [inbox], for message requests. */
+    fun requests(limit: Int = 100): Flow<Page<Conversation>> = watch("requests", limit)
+
+    /** The newest messages, again after each change. Missing history is fetched while it is collected. */
+    fun messages(conversation: String, limit: Int = 50): Flow<Page<Message>> = watch(
+        "messages",
+        limit,
+        "conversation" to conversation,
+    )
+
+    /** The messages on this device that contain all words of [text]. */
+    fun search(text: String, conversation: String? = null, limit: Int = 50): Flow<Page<Message>> = watch(
+        "search",
+        limit,
+        "text" to text,
+        "conversation" to conversation,
+    )
+
+    suspend fun status(): Status = call("status").decode()
+
+    /** Waits until the device has caught up. From then on, others can encrypt for it. See [events] if it does not. */
+    suspend fun connect(): Status = call("connect").decode()
+
+    /** Waits until the queue is empty. Check [Status.failed] in the result. */
+    suspend fun flush(): Status = call("flush").decode()
+
+    /** Queues a message for the conversation [to] on disk, and returns its number. [replyTo] is a number too. */
+    suspend fun send(
+        to: String,
+        text: String,
+        mediaUrl: String? = null,
+        replyTo: Long? = null,
+        mentions: List<String>? = null,
+        ttlSeconds: Int? = null,
+    ): Long = call(
+        "send",
+        "to" to to,
+        "text" to text,
+        "mediaUrl" to mediaUrl,
+        "replyTo" to replyTo,
+        "mentions" to mentions,
+        "ttlSeconds" to ttlSeconds,
+    ).field("number")
+
+    /** As [send], to the direct conversation with a user, which is created if necessary. */
+    suspend fun sendDirect(toUser: String, text: String, mediaUrl: String? = null): Long = call(
+        "send",
+        "toUser" to toUser,
+        "text" to text,
+        "mediaUrl" to mediaUrl,
+    ).field("number")
+
+    suspend fun reply(message: Message, text: String): Long = send(message.conversation, text, replyTo = message.number)
+
+    /** Stores an encrypted file of up to 16 MiB, and returns a secret `mediaUrl` for [send]. */
+    suspend fun upload(conversation: String, name: String, type: String, bytes: ByteArray): String {
+        val arguments = encode("conversation" to conversation, "name" to name, "type" to type)
+        return driver.call("upload", arguments, bytes).result.field("mediaUrl")
+    }
+
+    suspend fun download(mediaUrl: String): ByteArray =
+        checkNotNull(driver.call("download", encode("mediaUrl" to mediaUrl)).bytes)
+
+    /** The name of the direct conversation with [user]. */
+    suspend fun directName(user: String): String = call("directName", "user" to user).field("conversation")
+
+    suspend fun edit(number: Long, text: String) = perform("edit", "number" to number, "text" to text)
+
+    suspend fun delete(number: Long, forMe: Boolean = false) = perform("delete", "number" to number, "forMe" to forMe)
+
+    /** Sets the user's one reaction to a message. Null removes it. */
+    suspend fun react(number: Long, reaction: String?) = perform("react", "number" to number, "reaction" to reaction)
+
+    /** Queues a failed message or change again. */
+    suspend fun retry(number: Long) = perform("retry", "number" to number)
+
+    /** Discards a message or change that has failed or not left yet. */
+    suspend fun cancel(number: Long) = perform("cancel", "number" to number)
+
+    /** [upTo] is a message's id; the default is the newest. */
+    suspend fun markRead(conversation: String, upTo: String? = null) = perform(
+        "markRead",
+        "conversation" to conversation,
+        "upTo" to upTo,
+    )
+
+    suspend fun updateInbox(conversation: String, change: InboxChange) = perform(
+        "updateInbox",
+        "conversation" to conversation,
+        "archived" to change.archived,
+        "pinned" to change.pinned,
+        "markedUnread" to change.markedUnread,
+        "mutedUntilMs" to change.mutedUntilMs,
+        "draft" to change.draft,
+        "accepted" to change.accepted,
+    )
+
+    suspend fun block(user: String, blocked: Boolean = true) = perform("block", "user" to user, "blocked" to blocked)
+
+    /** The user becomes its owner. An existing conversation gains the missing members. */
+    suspend fun createConversation(conversation: String, members: List<String>, title: String? = null) = perform(
+        "createConversation",
+        "conversation" to conversation,
+        "members" to members,
+        "title" to title,
+    )
+
+    /** Null leaves a setting as it is. A retention of 0 keeps messages. */
+    suspend fun updateConversation(conversation: String, title: String? = null, retentionSeconds: Int? = null) =
+        perform(
+            "updateConversation",
+            "conversation" to conversation,
+            "title" to title,
+            "retentionSeconds" to retentionSeconds,
+        )
+
+    suspend fun members(conversation: String): List<Member> =
+        call("members", "conversation" to conversation).field("members")
+
+    /** They can read what is sent from now on. */
+    suspend fun addMembers(conversation: String, members: List<String>) = perform(
+        "addMembers",
+        "conversation" to conversation,
+        "members" to members,
+    )
+
+    suspend fun removeMembers(conversation: String, members: List<String>) = perform(
+        "removeMembers",
+        "conversation" to conversation,
+        "members" to members,
+    )
+
+    suspend fun setRole(conversation: String, members: List<String>, role: Role) = perform(
+        "setRole",
+        "conversation" to conversation,
+        "members" to members,
+        "role" to role.name.lowercase(),
+    )
+
+    /** Shows the user as typing. Repeat it every five seconds. */
+    suspend fun typing(conversation: String) = perform("typing", "conversation" to conversation)
+
+    suspend fun receipts(conversation: String, id: String): List<Receipt> = call(
+        "receipts",
+        "conversation" to conversation,
+        "id" to id,
+    ).field("receipts")
+
+    suspend fun presence(user: String): Presence = call("presence", "user" to user).decode()
+
+    /** The user's devices that the cluster knows, linked or not. */
+    suspend fun devices(): List<KnownDevice> = call("devices").field("devices")
+
+    /** Null ends push notifications for this device. */
+    suspend fun setPushToken(token: String?) = perform("setPushToken", "token" to token)
+
+    /** A user's linked devices and safety number; by default, those of the device's own user. */
+    suspend fun person(user: String? = null): Person = call("person", "user" to user).decode()
+
+    /** Records the safety number that [user] reported, or throws `WRONG_KEY`. Null undoes it. */
+    suspend fun verify(user: String, digits: String?) = perform("verify", "user" to user, "digits" to digits)
+
+    suspend fun compare(conversation: String): Group = call("compare", "conversation" to conversation).decode()
+
+    /** Admits another device of the user, by the digits of its [person]. */
+    suspend fun link(device: String, digits: String) = perform("link", "device" to device, "digits" to digits)
+
+    /** Removes one of the user's devices permanently. */
+    suspend fun unlink(device: String) = perform("unlink", "device" to device)
+
+    /** Makes this the user's only device, after the others were lost. Contacts are notified. */
+    suspend fun resetDevices() = perform("resetDevices")
+
+    /** Saves the encrypted history on the nodes from now on, and returns its recovery key. */
+    suspend fun createArchive(): String = call("createArchive").field("recoveryKey")
+
+    suspend fun archiveKey(): String = call("archiveKey").field("recoveryKey")
+
+    /** Waits until all history is saved. */
+    suspend fun syncArchive() = perform("syncArchive")
+
+    /** Lets a linked device call [joinArchive] without the key. */
+    suspend fun shareArchive(device: String) = perform("shareArchive", "device" to device)
+
+    /** Loads the history that another device has saved. */
+    suspend fun joinArchive(recoveryKey: String? = null) = perform("joinArchive", "recoveryKey" to recoveryKey)
+
+    suspend fun deleteArchive(recoveryKey: String? = null) = perform("deleteArchive", "recoveryKey" to recoveryKey)
+
+    /** Disconnects and releases the files. Until [resume], flows wait and calls fail. */
+    suspend fun suspend() = perform("suspend")
+
+    /** Throws `IN_USE` while another process has the files. */
+    suspend fun resume() = perform("resume")
+
+    /** Reconnects at once. */
+    suspend fun networkChanged() = perform("networkChanged")
+
+    /** Calls and lists fail with `CANCELLED`. Queued messages go out after the next [open], unless you [flush]. */
+    override fun close() {
+        scope.cancel()
+        driver.close()
+    }
+
+    private suspend fun call(method: String, vararg arguments: Argument) =
+        driver.call(method, encode(*arguments)).result
+
+    private suspend fun perform(method: String, vararg arguments: Argument) {
+        call(method, *arguments)
+    }
+
+    private inline fun <reified T> watch(kind: String, limit: Int, vararg arguments: Argument): Flow<T> =
+        driver.watch(encode("kind" to kind, "limit" to limit, *arguments)).map {
+            it.decode<T>()
+        }
+
+    private suspend fun handleNext(allowPlain: Boolean, handle: suspend (Message) -> Unit): Message {
+        check(receiving.tryLock()) { "another caller is already receiving this device's messages" }
+        try {
+            val message: Message = call("receive", "allowPlain" to allowPlain).decode()
+            handle(message)
+            withContext(NonCancellable) { perform("acknowledge", "number" to message.number) }
+            return message
+        } finally {
+            receiving.unlock()
+        }
+    }
+
+    private fun onEvent(event: JsonObject) {
+        when (event.field<String>("event")) {
+            "status" -> lastStatus.value = event.field<Status>("status")
+            "notice" -> notices.tryEmit(event.decode())
+            "token" -> tokenRequests.trySend(Unit)
+        }
+    }
+
+    private suspend fun start(source: TokenSource) {
+        val owner = driver.open().result
+        user = owner.field("user")
+        name = owner.field("device")
+        scope.launch {
+            // The library repeats its request, with backoff, until it has a token.
+            for (request in tokenRequests) {
+                val outcome = runCatching { perform("setToken", "token" to runInterruptible { source.fetch() }) }
+                tokenFailure.value = outcome.exceptionOrNull()?.let(::TokenFailure)
+            }
+        }
+    }
+
+    companion object {
+        /** Opens or creates the device, which then connects in the background. */
+        suspend fun open(options: DeviceOptions): Device {
+            require(options.storeKey?.size != 0) { "storeKey is empty: give 32 bytes, or null for unencrypted files" }
+            val token = runInterruptible(Dispatchers.IO) {
+                Files.createDirectories(options.folder.toPath())
+                if (options.user == null || options.device == null) options.token.fetch() else null
+            }
+            val device = Device(options, token)
+            try {
+                device.start(options.token)
+            } catch (failure: Throwable) {
+                device.close()
+                throw failure
+            }
+            return device
+        }
+    }
+}

@@ -1,0 +1,30 @@
+package columba
+
+import java.io.File
+
+/** Fetches a JWT from the application's backend. It runs on an I/O thread, and may block or throw. */
+fun interface TokenSource {
+    @Throws(Exception::class)
+    fun fetch(): String
+}
+
+/** [folder] holds one device's keys and messages. [url] is the gateway's. */
+class DeviceOptions(val folder: File, val url: String, val token: TokenSource) {
+    /** The token's `sub` claim. If this and [device] are set, the device opens without a token. */
+    var user: String? = null
+
+    /** The token's `did` claim. */
+    var device: String? = null
+
+    /** 32 random bytes that encrypt the folder's files. Keep them in the system's key store. */
+    var storeKey: ByteArray? = null
+
+    /** Encrypts the files instead of [storeKey]. */
+    var passphrase: String? = null
+
+    /** PEM certificates to trust for the gateway, instead of the system's. */
+    var caFile: File? = null
+
+    /** For each request, with its retries. */
+    var timeoutMs: Int? = null
+}

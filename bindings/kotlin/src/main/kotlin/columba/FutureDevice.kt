@@ -1,0 +1,161 @@
+package columba
+
+import kotlinx.coroutines.CoroutineScope
+import kotlinx.coroutines.CoroutineStart
+import kotlinx.coroutines.Dispatchers
+import kotlinx.coroutines.SupervisorJob
+import kotlinx.coroutines.flow.Flow
+import kotlinx.coroutines.future.future
+import kotlinx.coroutines.runBlocking
+import java.util.concurrent.CompletableFuture
+import java.util.function.Consumer
+
+/**
+ * [Device] for Java: each method returns a [CompletableFuture]. Methods that take a listener call it on an I/O
+ * thread, one value at a time, until their future is cancelled or fails.
+ */
+class FutureDevice(val device: Device) : AutoCloseable by device {
+    /** Blocks while the files are opened. */
+    constructor(options: DeviceOptions) : this(runBlocking { Device.open(options) })
+
+    private val scope = CoroutineScope(SupervisorJob() + Dispatchers.IO)
+
+    fun events(listener: Consumer<Event>) = listen(device.events, listener)
+
+    @JvmOverloads
+    fun incoming(allowPlain: Boolean = false, listener: Consumer<Message>) =
+        listen(device.incoming(allowPlain), listener)
+
+    fun inbox(limit: Int, listener: Consumer<Page<Conversation>>) = listen(device.inbox(limit), listener)
+
+    fun requests(limit: Int, listener: Consumer<Page<Conversation>>) = listen(device.requests(limit), listener)
+
+    fun messages(conversation: String, limit: Int, listener: Consumer<Page<Message>>) =
+        listen(device.messages(conversation, limit), listener)
+
+    fun search(text: String, conversation: String?, limit: Int, listener: Consumer<Page<Message>>) =
+        listen(device.search(text, conversation, limit), listener)
+
+    fun status() = start { device.status() }
+
+    fun connect() = start { device.connect() }
+
+    fun flush() = start { device.flush() }
+
+    @JvmOverloads
+    fun send(
+        to: String,
+        text: String,
+        mediaUrl: String? = null,
+        replyTo: Long? = null,
+        mentions: List<String>? = null,
+        ttlSeconds: Int? = null,
+    ) = start { device.send(to, text, mediaUrl, replyTo, mentions, ttlSeconds) }
+
+    @JvmOverloads
+    fun sendDirect(toUser: String, text: String, mediaUrl: String? = null) =
+        start { device.sendDirect(toUser, text, mediaUrl) }
+
+    fun directName(user: String) = start { device.directName(user) }
+
+    fun edit(number: Long, text: String) = start { device.edit(number, text) }
+
+    @JvmOverloads
+    fun delete(number: Long, forMe: Boolean = false) = start { device.delete(number, forMe) }
+
+    fun react(number: Long, reaction: String?) = start { device.react(number, reaction) }
+
+    fun retry(number: Long) = start { device.retry(number) }
+
+    fun cancel(number: Long) = start { device.cancel(number) }
+
+    @JvmOverloads
+    fun markRead(conversation: String, upTo: String? = null) = start { device.markRead(conversation, upTo) }
+
+    @JvmOverloads
+    fun block(user: String, blocked: Boolean = true) = start { device.block(user, blocked) }
+
+    @JvmOverloads
+    fun createConversation(conversation: String, members: List<String>, title: String? = null) =
+        start { device.createConversation(conversation, members, title) }
+
+    @JvmOverloads
+    fun updateConversation(conversation: String, title: String? = null, retentionSeconds: Int? = null) =
+        start { device.updateConversation(conversation, title, retentionSeconds) }
+
+    fun members(conversation: String) = start { device.members(conversation) }
+
+    fun addMembers(conversation: String, members: List<String>) = start { device.addMembers(conversation, members) }
+
+    fun removeMembers(conversation: String, members: List<String>) = start {
+        device.removeMembers(conversation, members)
+    }
+
+    fun setRole(conversation: String, members: List<String>, role: Role) = start {
+        device.setRole(conversation, members, role)
+    }
+
+    fun typing(conversation: String) = start { device.typing(conversation) }
+
+    fun receipts(conversation: String, id: String) = start { device.receipts(conversation, id) }
+
+    fun presence(user: String) = start { device.presence(user) }
+
+    fun devices() = start { device.devices() }
+
+    fun setPushToken(token: String?) = start { device.setPushToken(token) }
+
+    @JvmOverloads
+    fun person(user: String? = null) = start { device.person(user) }
+
+    fun verify(user: String, digits: String?) = start { device.verify(user, digits) }
+
+    fun compare(conversation: String) = start { device.compare(conversation) }
+
+    fun link(name: String, digits: String) = start { device.link(name, digits) }
+
+    fun unlink(name: String) = start { device.unlink(name) }
+
+    fun resetDevices() = start { device.resetDevices() }
+
+    fun createArchive() = start { device.createArchive() }
+
+    fun archiveKey() = start { device.archiveKey() }
+
+    fun syncArchive() = start { device.syncArchive() }
+
+    fun shareArchive(name: String) = start { device.shareArchive(name) }
+
+    @JvmOverloads
+    fun joinArchive(recoveryKey: String? = null) = start { device.joinArchive(recoveryKey) }
+
+    @JvmOverloads
+    fun deleteArchive(recoveryKey: String? = null) = start { device.deleteArchive(recoveryKey) }
+
+    fun suspend() = start { device.suspend() }
+
+    fun resume() = start { device.resume() }
+
+    fun networkChanged() = start { device.networkChanged() }
+
+    fun reply(message: Message, text: String) = start { device.reply(message, text) }
+
+    fun updateInbox(conversation: String, change: InboxChange) = start { device.updateInbox(conversation, change) }
+
+    fun upload(conversation: String, name: String, type: String, bytes: ByteArray) = start {
+        device.upload(conversation, name, type, bytes)
+    }
+
+    fun download(mediaUrl: String) = start { device.download(mediaUrl) }
+
+    @JvmOverloads
+    fun receive(allowPlain: Boolean = false) = start { device.receive(allowPlain) }
+
+    // Undispatched, so that messages are queued in the order of the calls.
+    private fun <T> start(call: suspend () -> T): CompletableFuture<T> =
+        scope.future(start = CoroutineStart.UNDISPATCHED) { call() }
+
+    private fun <T> listen(flow: Flow<T>, listener: Consumer<T>): CompletableFuture<Unit> = scope.future {
+        flow.collect { listener.accept(it) }
+    }
+}

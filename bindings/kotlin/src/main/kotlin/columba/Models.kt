@@ -1,0 +1,174 @@
+package columba
+
+import kotlinx.serialization.SerialName
+import kotlinx.serialization.Serializable
+
+/** [code] is a name from Columba's error reference, such as `NOT_A_MEMBER`. */
+@Serializable
+data class Failure(val code: String, val message: String, val retryable: Boolean = false)
+
+class ColumbaException(val failure: Failure) : RuntimeException("${failure.code}: ${failure.message}") {
+    val code: String get() = failure.code
+}
+
+/** What [Device.events] reports. */
+sealed interface Event
+
+/** A device that is [STOPPED] can still be read; [Status.error] says why it has stopped. */
+@Serializable
+enum class ConnectionState {
+    OFFLINE,
+
+    @SerialName("catchingUp")
+    CATCHING_UP,
+    LIVE,
+    STOPPED,
+    SUSPENDED,
+}
+
+/** [queued] and [failed] count outgoing messages and changes. */
+@Serializable
+data class Status(
+    val state: ConnectionState,
+    val queued: Int,
+    val failed: Int,
+    val archive: ArchiveStatus,
+    val error: Failure? = null,
+) : Event
+
+/** A user's devices have changed or, if [problem] is set, something was rejected. Show it. */
+@Serializable
+data class Notice(val user: String, val text: String, val problem: Boolean) : Event
+
+/** The [TokenSource] has thrown, or returned an unusable token. It will be called again. */
+data class TokenFailure(val cause: Throwable) : Event
+
+/** [loaded] and [unsaved] count messages. */
+@Serializable
+data class ArchiveStatus(
+    val exists: Boolean,
+    val loading: Boolean,
+    val loaded: Long,
+    val unsaved: Long,
+    val error: Failure? = null,
+)
+
+/** Other users' messages are [RECEIVED]. [DELIVERED] and [READ] mean by all other members. */
+enum class MessageState { RECEIVED, QUEUED, SENDING, STORED, DELIVERED, READ, FAILED }
+
+@Serializable
+data class Message(
+    /** Names the message on this device, and never changes. */
+    val number: Long,
+    /** Names it on all devices; null until it leaves the queue. */
+    val id: String? = null,
+    val conversation: String,
+    val sender: String,
+    val own: Boolean,
+    val text: String,
+    val createdAtMs: Long,
+    val expiresAtMs: Long? = null,
+    /** The [id] of the message that it answers. */
+    val replyTo: String? = null,
+    val state: MessageState,
+    /** The state of the user's pending edit, deletion or reaction. */
+    val change: MessageState? = null,
+    /** Why it has failed, or has not left yet. */
+    val failure: Failure? = null,
+    /** If false, a node could have read or forged it. */
+    val encrypted: Boolean,
+    val edited: Boolean,
+    val deleted: Boolean,
+    /** Messages just before this one may be missing from the device. */
+    val gapBefore: Boolean,
+    val mentionsMe: Boolean,
+    /** Why it cannot be read. */
+    val problem: Failure? = null,
+    val mediaUrl: String? = null,
+    val attachment: Attachment? = null,
+    val reactions: List<Reaction>,
+)
+
+/** As the sender states it: do not use [name] as a path. */
+@Serializable
+data class Attachment(val name: String, val type: String, val bytes: Long)
+
+@Serializable
+data class Reaction(val text: String, val count: Long, val own: Boolean)
+
+@Serializable
+data class Conversation(
+    val name: String,
+    /** Members choose it freely, so show only a [direct] conversation as a person. */
+    val title: String,
+    val direct: Boolean,
+    /** Who brought the user into the group. */
+    val addedBy: String? = null,
+    /** The user's own, once it is known. */
+    val role: Role? = null,
+    val unread: Long,
+    /** Who is typing, such as "ann, bob". */
+    val typing: String,
+    val draft: String,
+    val activeMs: Long,
+    val mutedUntilMs: Long,
+    val readUpTo: String? = null,
+    val newest: Message? = null,
+    val encrypted: Boolean,
+    val archived: Boolean,
+    val pinned: Boolean,
+    val markedUnread: Boolean,
+    val left: Boolean,
+    val request: Boolean,
+)
+
+/** Newest first. A page of [Device.messages] has its [conversation]. */
+@Serializable
+data class Page<T>(val items: List<T>, val hasMore: Boolean, val conversation: Conversation? = null)
+
+/** The user's own settings for a conversation. Those that are null stay as they are. */
+class InboxChange(
+    var archived: Boolean? = null,
+    var pinned: Boolean? = null,
+    var markedUnread: Boolean? = null,
+    var mutedUntilMs: Long? = null,
+    var draft: String? = null,
+    /** Accepts a message request. */
+    var accepted: Boolean? = null,
+)
+
+enum class Role { MEMBER, ADMIN, OWNER }
+
+@Serializable
+data class Member(val user: String, val role: Role)
+
+enum class ReceiptStatus { SENT, DELIVERED, READ }
+
+@Serializable
+data class Receipt(val user: String, val status: ReceiptStatus)
+
+@Serializable
+data class Presence(val online: Boolean, val lastSeenMs: Long)
+
+@Serializable
+data class KnownDevice(val name: String, val online: Boolean, val lastSeenMs: Long)
+
+@Serializable
+data class LinkedDevice(val name: String, val sinceMs: Long)
+
+@Serializable
+data class Person(
+    val user: String,
+    val devices: List<LinkedDevice>,
+    /** The safety number; for the device's own user, the digits that link this device. */
+    val digits: String,
+    val verified: Boolean,
+    /** Whether this device is one of its own user's. */
+    val linked: Boolean,
+    /** Why the device list that the nodes show was rejected. */
+    val problem: String? = null,
+)
+
+/** Members who see the same group have the same [digits]. Those [waiting] cannot read yet. */
+@Serializable
+data class Group(val epoch: Long, val deviceCount: Int, val digits: String, val waiting: List<String>)

@@ -1,0 +1,243 @@
+import columba.Attachment
+import columba.ColumbaException
+import columba.ConnectionState
+import columba.Device
+import columba.DeviceOptions
+import columba.InboxChange
+import columba.Member
+import columba.Message
+import columba.MessageState
+import columba.Notice
+import columba.Reaction
+import columba.Receipt
+import columba.ReceiptStatus
+import columba.Role
+import columba.Status
+import columba.TokenFailure
+import columba.TokenSource
+import kotlinx.coroutines.CoroutineScope
+import kotlinx.coroutines.CoroutineStart
+import kotlinx.coroutines.Dispatchers
+import kotlinx.coroutines.async
+import kotlinx.coroutines.cancelAndJoin
+import kotlinx.coroutines.delay
+import kotlinx.coroutines.flow.collect
+import kotlinx.coroutines.flow.first
+import kotlinx.coroutines.flow.mapNotNull
+import kotlinx.coroutines.launch
+import kotlinx.coroutines.runBlocking
+import kotlinx.coroutines.withContext
+import kotlinx.coroutines.withTimeout
+import java.io.File
+import java.io.IOException
+import java.util.concurrent.atomic.AtomicReference
+import kotlin.random.Random
+import kotlin.test.Test
+import kotlin.test.assertContentEquals
+import kotlin.test.assertEquals
+import kotlin.test.assertFailsWith
+import kotlin.test.assertFalse
+import kotlin.test.assertTrue
+
+/** All tests share the cluster of tests/kotlin/run, so each has users of its own. */
+class DeviceTest {
+    private val opened = mutableListOf<Device>()
+    private val offline = TokenSource { throw IOException("no network") }
+
+    private fun token(user: String, device: String = "phone"): String {
+        val process = ProcessBuilder("columba-cluster", "token", user, device).start()
+        return process.inputStream.reader().readText().trim()
+    }
+
+    private suspend fun open(
+        user: String,
+        name: String = "phone",
+        key: Int = 1,
+        source: TokenSource = TokenSource {
+            token(user, name)
+        },
+    ): Device {
+        val options = DeviceOptions(File("$user-$name"), System.getenv("COLUMBA_GATEWAY"), source)
+        options.user = user
+        options.device = name
+        options.storeKey = Random(key).nextBytes(32)
+        options.timeoutMs = 60_000
+        return Device.open(options).also(opened::add)
+    }
+
+    private suspend fun connect(user: String, name: String = "phone") = open(user, name).also { it.connect() }
+
+    private fun scenario(steps: suspend CoroutineScope.() -> Unit) {
+        try {
+            runBlocking { withTimeout(120_000, steps) }
+        } finally {
+            opened.forEach(Device::close)
+        }
+    }
+
+    private inline fun assertCode(code: String, call: () -> Unit) = assertEquals(
+        code,
+        assertFailsWith<ColumbaException> {
+            call()
+        }.code,
+    )
+
+    private suspend fun Device.awaitMessage(conversation: String, matches: (Message) -> Boolean) =
+        messages(conversation).mapNotNull {
+            it.items.find(matches)
+        }.first()
+
+    @Test
+    fun messagesAndTheirChangesReachTheOtherUser() = scenario {
+        val ada = connect("ada")
+        val ben = connect("ben")
+        val chat = ada.directName("ben")
+        val text = "Gr\u00fc\u00dfe \"\\\n\uD83D\uDD4A"
+        val number = ada.sendDirect("ben", text)
+        val received = ben.receive()
+        assertEquals(listOf(chat, "ada", text), listOf(received.conversation, received.sender, received.text))
+        assertTrue(received.encrypted && !received.own)
+        assertEquals(1, ben.inbox().first().items.single().unread)
+
+        ben.markRead(chat, received.id)
+        ada.awaitMessage(chat) { it.state == MessageState.READ }
+        assertEquals(listOf(Receipt("ben", ReceiptStatus.READ)), ada.receipts(chat, received.id!!))
+        ben.reply(received, "yes")
+        assertEquals(received.id, ada.receive().replyTo)
+        ben.react(received.number, "+")
+        ada.react(number, "+")
+        ada.awaitMessage(chat) { it.reactions == listOf(Reaction("+", 2, own = true)) }
+        ada.edit(number, "herons")
+        assertTrue(ben.search("heron").first { it.items.isNotEmpty() }.items.single().edited)
+        ada.delete(number)
+        ben.awaitMessage(chat) { it.deleted }
+
+        val typist = launch {
+            while (true) {
+                ada.typing(chat)
+                delay(200)
+            }
+        }
+        ben.messages(chat).first { it.conversation?.typing == "ada" }
+        typist.cancelAndJoin()
+        assertTrue(ben.presence("ada").online)
+    }
+
+    @Test
+    fun aGroupSharesFilesAndChangesItsMembers() = scenario {
+        val (cy, di, ed) = listOf("cy", "di", "ed").map { connect(it) }
+        cy.createConversation("garden", listOf("di"), title = "mum")
+        for (size in listOf(0, 200_000)) {
+            val photo = Random(size).nextBytes(size)
+            cy.send("garden", "look", cy.upload("garden", "a.png", "image/png", photo), mentions = listOf("di"))
+            val message = di.receive()
+            assertTrue(message.mentionsMe)
+            assertEquals(Attachment("a.png", "image/png", size.toLong()), message.attachment)
+            assertContentEquals(photo, di.download(message.mediaUrl!!))
+        }
+        val group = di.inbox().mapNotNull { page -> page.items.find { it.title == "mum" && it.role != null } }.first()
+        assertFalse(group.direct)
+        assertEquals("cy", group.addedBy)
+        assertEquals(cy.compare("garden"), di.compare("garden"))
+
+        cy.addMembers("garden", listOf("ed"))
+        cy.setRole("garden", listOf("ed"), Role.ADMIN)
+        assertCode("NOT_ALLOWED") { di.updateConversation("garden", title = "mine") }
+        cy.removeMembers("garden", listOf("di"))
+        assertEquals(setOf(Member("cy", Role.OWNER), Member("ed", Role.ADMIN)), ed.members("garden").toSet())
+        val rejected = di.send("garden", "still here?")
+        assertEquals(1, di.flush().failed)
+        di.retry(rejected)
+        assertEquals(1, di.flush().failed)
+        di.cancel(rejected)
+        assertEquals(0, di.status().failed)
+    }
+
+    @Test
+    fun theQueueSurvivesRestartsAndBadTokens() = scenario {
+        val gil = connect("gil")
+        open("fay", source = offline).use { fay ->
+            fay.sendDirect("gil", "written offline")
+            fay.updateInbox(fay.directName("gil"), InboxChange(pinned = true))
+            fay.events.first { it is TokenFailure && it.cause is IOException }
+            assertCode("IN_USE") { open("fay") }
+        }
+        assertCode("WRONG_KEY") { open("fay", key = 2) }
+
+        val current = AtomicReference(token("fay").replaceAfterLast('.', "A".repeat(43)))
+        val fay = open("fay") { current.get() }
+        fay.events.first { it is Status && it.error?.code == "UNTRUSTED" && it.queued == 1 }
+        assertTrue(fay.inbox().first().items.single().pinned)
+        current.set(token("fay"))
+
+        assertFailsWith<IOException> { gil.incoming().collect { throw IOException("the handler fails") } }
+        assertEquals("written offline", gil.receive().text)
+        fay.networkChanged()
+        fay.sendDirect("gil", "second")
+        assertEquals("second", gil.receive().text)
+    }
+
+    @Test
+    fun aLinkedDeviceRecoversHistoryUntilItIsUnlinked() = scenario {
+        val phone = connect("hal")
+        val ivy = connect("ivy")
+        ivy.sendDirect("hal", "before the laptop")
+        val chat = phone.receive().conversation
+        ivy.verify("hal", phone.person("ivy").digits)
+        assertTrue(ivy.person("hal").verified)
+        val key = phone.createArchive()
+
+        val laptop = connect("hal", "laptop")
+        assertFalse(laptop.person().linked)
+        phone.link("laptop", laptop.person().digits)
+        phone.shareArchive("laptop")
+        laptop.joinArchive()
+        assertEquals(key, laptop.archiveKey())
+        laptop.awaitMessage(chat) { it.text == "before the laptop" }
+        assertEquals(setOf("phone", "laptop"), phone.devices().map { it.name }.toSet())
+        assertFalse(ivy.person("hal").verified)
+        ivy.events.first { it is Notice && it.user == "hal" }
+
+        phone.unlink("laptop")
+        assertCode("UNLINKED") { laptop.incoming().collect() }
+        phone.deleteArchive(key)
+        assertCode("WRONG_KEY") { phone.joinArchive(key) }
+    }
+
+    @Test
+    fun aSuspendedDeviceLendsItsFilesAndThenGoesOn() = scenario {
+        val jo = connect("jo")
+        val kim = connect("kim")
+        val watching = async { jo.awaitMessage("direct:jo,kim") { it.text == "two" } }
+        jo.suspend()
+        assertEquals(ConnectionState.SUSPENDED, jo.status().state)
+        open("jo").use { extension ->
+            kim.sendDirect("jo", "one")
+            assertEquals("one", extension.receive().text)
+            assertCode("IN_USE") { jo.resume() }
+        }
+        kim.sendDirect("jo", "two")
+        jo.resume()
+        assertEquals(watching.await().number, jo.receive().number)
+    }
+
+    @Test
+    fun cancellingAndClosingLeaveNothingWaiting() = scenario {
+        val lu = open("lu", source = offline)
+        // More than the bridge has room for, if they were to stay.
+        repeat(1100) {
+            lu.inbox().first()
+            launch(start = CoroutineStart.UNDISPATCHED) { lu.receive() }.cancelAndJoin()
+        }
+        withContext(Dispatchers.Unconfined) {
+            lu.status()
+            assertFalse(Thread.currentThread().name.startsWith("columba"))
+        }
+        assertCode("INVALID") { lu.messages("").first() }
+        launch(start = CoroutineStart.UNDISPATCHED) { assertCode("CANCELLED") { lu.receive() } }
+        launch { lu.events.collect() }
+        assertFailsWith<IllegalStateException> { lu.receive() }
+        lu.close()
+        assertCode("CANCELLED") { lu.status() }
+    }
+}
