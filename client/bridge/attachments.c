@@ -1,7 +1,7 @@
 /* Methods for encrypted files, which cross the bridge as bytes. */
 #include "base/assert.h"
 #include "client/bridge/internal.h"
-#include "client/secure/transfer.h"
+#include "client/secure/attachment.h"
 
 static struct columba_endpoint endpoint_of(const struct input *input)
 {

@@ -10,8 +10,6 @@
  * Both end with an error where something fails, and go on when they are called again. Whatever ends
  * the future ends the transfer, which is gone then: whoever has refused returns.
  */
-#include "client/secure/transfer.h"
-
 #include <errno.h>
 #include <fcntl.h>
 #include <inttypes.h>
