@@ -175,6 +175,12 @@ void render_conversation(struct output *output, const struct columba_bridge *bri
     output_bool(output, "markedUnread", conversation->is_marked_unread);
     output_bool(output, "left", conversation->has_left);
     output_bool(output, "request", conversation->is_request);
+    if (conversation->added_by != NULL && conversation->added_by[0] != '\0') {
+        output_text(output, "addedBy", conversation->added_by);
+    }
+    if (conversation->role != 0) {
+        output_text(output, "role", render_role_name(conversation->role));
+    }
     if (conversation->newest != NULL) {
         output_open(output, "newest", '{');
         render_message(output, bridge, conversation->newest, conversation->name);
