@@ -99,7 +99,7 @@ Options are checked before the file is read.
   1 ! columba: --devices must be a number from 1 to 1000000, not '1000001'
   $ wrong --live --rate 1000000 --devices 1000000
   2 ! columba: nowhere: No such file or directory
-  $ for command in import verify export 'import --live'; do
+  $ for command in import verify export 'import --live --all-senders'; do
   >   columba $command log --key-file nowhere >shown; echo "$? $(grep -c key-file shown)"
   > done
   2 1
@@ -149,7 +149,7 @@ On a terminal each step has its bar, which is wiped before anything is said.
 A node that does not answer is waited for as long as `--timeout` says.
 
   $ kill -STOP ${node_pids[1]}
-  $ for command in import verify 'import --live'; do
+  $ for command in import verify 'import --live --all-senders'; do
   >   timeout 20 columba $command log --sort --timeout 20 2>/dev/null; echo $?
   > done
   2

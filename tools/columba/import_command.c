@@ -660,6 +660,7 @@ static enum tool_exit tell_only(struct import *import)
 struct import_way {
     int is_dry;
     int is_live;
+    int admits_senders;
     char *rate;
     char *devices;
 };
@@ -669,7 +670,7 @@ static enum tool_exit run(struct import *import, struct chat_options *options,
 {
     enum tool_exit result;
     struct tool *tool = import->tool;
-    struct live_options live = {0};
+    struct live_options live = {.admits_senders = way->admits_senders != 0};
     if ((way->rate && !tool_number(tool, "--rate", way->rate, 1, 1000000, &live.rate_per_s)) ||
         (way->devices &&
          !tool_number(tool, "--devices", way->devices, 1, 1000000, &live.devices_max))) {
@@ -678,9 +679,17 @@ static enum tool_exit run(struct import *import, struct chat_options *options,
     if ((way->rate || way->devices) && !way->is_live) {
         return tool_wrong(tool, "%s applies only with --live", way->rate ? "--rate" : "--devices");
     }
+    if (way->admits_senders && (!way->is_live || way->is_dry || options->membership.others)) {
+        return tool_wrong(
+            tool, "--all-senders applies only with --live, and without --dry-run or --not-member");
+    }
     if (!way->is_live && full_import_applies(tool, options->formats)) {
+        if (options->membership.members || options->membership.others) {
+            return tool_wrong(tool, "--member and --not-member apply only to WhatsApp exports");
+        }
         return full_import(tool, tool->arguments[0], way->is_dry);
     }
+    options->membership.must_be_certain = !way->admits_senders;
     options->needs_whole_log = way->is_live;
     if (!chat_options_read(options, tool, tool->arguments[0], &import->log, &result)) {
         return result;
@@ -708,10 +717,17 @@ enum tool_exit import_command(struct tool *tool, int argc, const char **argv)
         CHAT_OPTIONS(&options),
         {"dry-run", 0, POPT_ARG_NONE, &way.is_dry, 0,
          "check FILE and list who could read each conversation, without writing anything", NULL},
+        {"member", 0, POPT_ARG_ARGV, &options.membership.members, 0,
+         "whatsapp: this sender is a member, although the lines could be pasted; repeatable",
+         "NAME"},
+        {"not-member", 0, POPT_ARG_ARGV, &options.membership.others, 0,
+         "whatsapp: this sender may not read the chat; repeatable", "NAME"},
         {"live", 0, POPT_ARG_NONE, &way.is_live, 0,
          "test the cluster: replay the messages now while users' devices connect and disconnect, "
          "then check that each device received what was sent",
          NULL},
+        {"all-senders", 0, POPT_ARG_NONE, &way.admits_senders, 0,
+         "with --live: make every sender a member, even one who left or was only quoted", NULL},
         {"rate", 0, POPT_ARG_STRING, &way.rate, 0,
          "with --live: messages per second (default: as many as possible)", "N"},
         {"devices", 0, POPT_ARG_STRING, &way.devices, 0,

@@ -7,6 +7,7 @@
 #include <time.h>
 
 #include "tools/common/flight.h"
+#include "tools/columba/import_readers.h"
 #include "tools/columba/live_devices.h"
 #include "tools/common/progress.h"
 
@@ -121,6 +122,9 @@ static void job_landed(struct flight *flight, struct columba_future *future, voi
             return;
         }
         tool_say_error(live->tool, job->message ? "sending" : "marking as read", error);
+        if (error->code == COLUMBA_ERROR_NOT_A_MEMBER && !live->is_aborted) {
+            tool_say(live->tool, "pass --all-senders to add former members again");
+        }
         live->is_aborted = true;
     } else if (job->member && memcmp(&job->mark, &job->member->marker, sizeof(job->mark)) > 0) {
         job->member->marker = job->mark;
@@ -239,8 +243,12 @@ static void conversation_create(struct live *live, struct chat_conversation *con
         names[i] = conversation->members[i].name;
         conversation->members[i].marker = (struct columba_id){{0}};
     }
-    const struct columba_conversation_new create = {
-        .name = conversation->name, .members = names, .member_count = conversation->member_count};
+    /* With a date it is an import, which brings back nobody who was removed. */
+    const uint64_t created_at_ms = live->options.admits_senders ? 0 : (uint64_t)time(NULL) * 1000;
+    const struct columba_conversation_new create = {.name = conversation->name,
+                                                    .members = names,
+                                                    .member_count = conversation->member_count,
+                                                    .created_at_ms = created_at_ms};
     if (!names ||
         !flight_submit(&live->flight, columba_conversation_create(client_of(live), &create, NULL),
                        0, created, live)) {
@@ -575,9 +583,46 @@ static enum tool_exit live_run(struct live *live)
     return live->is_aborted ? TOOL_FAILED : print_outcome(live, seconds);
 }
 
+/* Only members can send, so a replay would let every sender read. */
+static bool senders_check(struct tool *tool, const struct chat_conversation *conversation)
+{
+    for (size_t i = 0; i < conversation->member_count; i++) {
+        if (conversation->members[i].has_left) {
+            tool_say(tool,
+                     "%s wrote in %s but is not a member, and --live sends only as members: pass "
+                     "--all-senders to let every sender read, or import without --live",
+                     conversation->members[i].name, conversation->name);
+            return false;
+        }
+    }
+    return true;
+}
+
+/* A name that comes from the file's may be that of other people's conversation. */
+static bool namesake_check(struct tool *tool, struct chat_conversation *conversation)
+{
+    enum tool_exit ignored;
+    if (!conversation->settings.is_name_guessed) {
+        return true;
+    }
+    if (!tool->client && !tool_connect(tool, &ignored)) {
+        return false;
+    }
+    struct columba_future *found = columba_conversation_get(tool->client, conversation->name, NULL);
+    conversation->exists = columba_future_wait(found) != COLUMBA_ERROR_UNKNOWN_CONVERSATION;
+    columba_future_destroy(found);
+    return import_readers_check(tool, conversation);
+}
+
 enum tool_exit live_import(struct tool *tool, struct chat_log *log,
                            const struct live_options *options)
 {
+    for (size_t i = 0; i < log->conversation_count; i++) {
+        if ((!options->admits_senders && !senders_check(tool, &log->conversations[i])) ||
+            !namesake_check(tool, &log->conversations[i])) {
+            return TOOL_FAILED;
+        }
+    }
     struct live live = {.tool = tool, .log = log, .options = *options};
     enum tool_exit result = live_run(&live);
     live_devices_close(&live.devices);

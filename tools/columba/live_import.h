@@ -18,6 +18,7 @@
 struct live_options {
     uint64_t rate_per_s;  /* 0: as fast as the nodes take them */
     uint64_t devices_max; /* so many users have one, from all over the log; 0: all */
+    bool admits_senders;  /* as members, even if the log or the cluster says that they are none */
 };
 
 /* Prints {"messages", "conversations", "devices", "events", "departures", "seconds", "again",

@@ -150,6 +150,13 @@ struct csv_options {
     enum csv_content content;
 };
 
+/* For senders of whom a WhatsApp export does not tell whether they are members. */
+struct chat_membership {
+    bool must_be_certain; /* the reading fails for such a sender who is in neither list */
+    char **members;       /* ends with NULL, or is NULL */
+    char **others;        /* likewise */
+};
+
 struct chat_log_options {
     const char *path;   /* "-": standard input */
     const char *format; /* NULL: it is detected */
@@ -162,6 +169,7 @@ struct chat_log_options {
     enum date_order date_order;
     struct input_settings input;
     struct csv_options csv;
+    struct chat_membership membership;
     size_t memory_bytes; /* roughly, of one part; 0: no limit */
     chat_log_say say;
     void *user;

@@ -155,6 +155,7 @@ static bool check_all(struct chat_options *options, struct chat_log_options *how
         (!options->expansion_max || tool_number(tool, "--max-expansion", options->expansion_max, 1,
                                                 1000000, &how->input.expansion_max));
     how->csv = options->csv;
+    how->membership = options->membership;
     how->memory_bytes = options->needs_whole_log ? 0 : (size_t)memory_mib << 20;
     return is_valid;
 }
@@ -228,6 +229,8 @@ static void list_free(char **list)
 void chat_options_clear(struct chat_options *options)
 {
     list_free(options->formats);
+    list_free(options->membership.members);
+    list_free(options->membership.others);
     list_free(options->csv.columns);
     free(options->conversation);
     free(options->date);

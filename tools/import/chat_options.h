@@ -24,6 +24,7 @@ struct chat_options {
     char *separator;
     char *content_encoding;
     struct csv_options csv;
+    struct chat_membership membership;
     bool needs_whole_log; /* in memory, whatever its size */
     /* Set by chat_options_read. */
     struct tool *tool;

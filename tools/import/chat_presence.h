@@ -10,14 +10,16 @@
 enum chat_presence {
     PRESENCE_WRITES,
     PRESENCE_UNCERTAIN, /* a line in the user's name that somebody else may have written */
-    PRESENCE_LEAVES,    /* this and the next do nothing for a user who has no line yet */
+    PRESENCE_MAY_WRITE, /* the same, but as likely genuine: the operator has to decide */
+    PRESENCE_LEAVES,    /* this and the next two do nothing for a user who has no line yet */
     PRESENCE_RETURNS,
+    PRESENCE_MAY_RETURN,
 };
 
 /* Call in the order of events. All of these return false after a reported failure. */
 bool chat_presence_note(struct chat_reading *reading, const char *conversation, const char *user,
                         enum chat_presence presence);
-/* Hands over who is not a member, and forgets all notes. */
+/* Hands over who is not a member, and forgets all notes. Applies struct chat_membership. */
 bool chat_presence_settle(struct chat_reading *reading);
 
 /* For a name that different chats can share, such as the other person's. Fails if another `source`

@@ -10,7 +10,7 @@
  * quotation marks, and on iOS a notice in the name of the chat or of the member that it is about.
  *
  * A pasted line can look exactly like a message, so one that is older than a line above it does not
- * make its sender a member.
+ * make its sender a member, and one of the same minute leaves that undecided.
  */
 #include <ctype.h>
 #include <fnmatch.h>
@@ -281,13 +281,25 @@ static bool names_note(struct whatsapp *chat, char *names, enum chat_presence pr
     return is_noted;
 }
 
-/* Whether the current line is in order, and so unlikely to be pasted. */
-static bool is_in_order(const struct whatsapp *chat)
+/* What the current line, with this time, says about its sender. Nobody pastes a line within its own
+ * second, and the line ends of iOS show where a message ends. */
+static enum chat_presence line_presence(const struct whatsapp *chat, int64_t ts_ms)
+{
+    const struct whatsapp_head *head = &chat->head;
+    if (head->may_be_pasted || ts_ms < chat->newest_ms) {
+        return PRESENCE_UNCERTAIN;
+    }
+    const bool is_exact =
+        head->date.clock_fields >= 3 || (head->style == STYLE_IOS && chat->has_crlf);
+    return ts_ms > chat->newest_ms || is_exact ? PRESENCE_WRITES : PRESENCE_MAY_WRITE;
+}
+
+static enum chat_presence notice_presence(const struct whatsapp *chat)
 {
     int64_t local_s;
-    return !chat->head.may_be_pasted &&
-           date_resolve(&chat->head.date, chat->order, chat->dates.now_s, &local_s) &&
-           chat_local_time_ms(local_s, chat->last_ms) >= chat->newest_ms;
+    return date_resolve(&chat->head.date, chat->order, chat->dates.now_s, &local_s)
+               ? line_presence(chat, chat_local_time_ms(local_s, chat->last_ms))
+               : PRESENCE_UNCERTAIN;
 }
 
 /* Notes who leaves or returns by one of WhatsApp's own lines. */
@@ -314,20 +326,24 @@ static bool notice_read(struct whatsapp *chat, const char *text)
                  {" removeu ", "", PRESENCE_LEAVES}};
     char notice[NAME_BYTES];
     chat_name_clean(slice_of(text, strcspn(text, "\n")), notice);
+    const enum chat_presence line = notice_presence(chat);
     for (size_t i = 0; i < sizeof(forms) / sizeof(forms[0]); i++) {
         char *names = strstr(notice, forms[i].before);
-        if (!names || (forms[i].presence == PRESENCE_RETURNS && !is_in_order(chat))) {
+        const bool returns = forms[i].presence == PRESENCE_RETURNS;
+        if (!names || (returns && line == PRESENCE_UNCERTAIN)) {
             continue;
         }
+        const enum chat_presence presence =
+            returns && line == PRESENCE_MAY_WRITE ? PRESENCE_MAY_RETURN : forms[i].presence;
         names += strlen(forms[i].before);
         char *end = forms[i].after[0] ? strstr(names, forms[i].after) : names + strlen(names);
         if (end && end > names && !is_quoted(notice, names)) {
             *end = '\0';
             /* A final period may belong to the name, or to the sentence. */
             const bool is_noted =
-                chat_presence_note(chat->reading, chat->conversation, names, forms[i].presence);
+                chat_presence_note(chat->reading, chat->conversation, names, presence);
             end[end[-1] == '.' ? -1 : 0] = '\0';
-            return is_noted && names_note(chat, names, forms[i].presence);
+            return is_noted && names_note(chat, names, presence);
         }
     }
     return true;
@@ -340,10 +356,10 @@ static bool entry_take(struct whatsapp *chat, const struct chat_entry *entry)
     if (!chat_reading_take(reading, entry) || reading->log->total_messages == taken) {
         return !reading->log->has_failed;
     }
-    const bool is_uncertain = chat->head.may_be_pasted || entry->ts_ms < chat->newest_ms;
-    chat->newest_ms = is_uncertain ? chat->newest_ms : entry->ts_ms;
+    const enum chat_presence presence = line_presence(chat, entry->ts_ms);
+    chat->newest_ms = presence == PRESENCE_UNCERTAIN ? chat->newest_ms : entry->ts_ms;
     return chat_presence_note(reading, chat->conversation, (const char *)entry->sender.data,
-                              is_uncertain ? PRESENCE_UNCERTAIN : PRESENCE_WRITES);
+                              presence);
 }
 
 /* Ends the current message, if there is one. False: failed (said). */

@@ -5,6 +5,7 @@
 
 #define TABLE "ts,text,conversation_id,from,to\n"
 #define ROW MAY_1 ",x,"
+#define B_LEFT "1.5.24 9:00 - a: x\n1.5.24 9:01 - b: x\n1.5.24 9:02 - b left\n"
 #define THREE_WROTE "1.5.24 9:00 - a: x\n1.5.24 9:00 - b: x\n1.5.24 9:00 - c: x\n1.5.24 9:01 - "
 
 /* "conversation: member -outsider;" */
@@ -92,6 +93,44 @@ static void whatsapp_leaves_out_who_was_quoted_or_has_gone(void **state)
     text_gives(THREE_WROTE "b left\n1.5.24 9:02 - a: see\n1.5.24 8:00 - a added b", "log: a -b c;");
 }
 
+static void whatsapp_asks_about_a_line_of_the_same_minute(void **state)
+{
+    (void)state;
+    static const char *const undecided[] = {
+        "1.5.24 9:00 - a: see\n1.5.24 9:00 - b: x\n1.5.24 9:01 - a: secret",
+        "[1.5.24 9:00] a: see\n[1.5.24 9:00] b: x",
+        B_LEFT "1.5.24 9:03 - a: see\n1.5.24 9:03 - b: x",
+        B_LEFT "1.5.24 9:03 - a: see\n1.5.24 9:03 - a added b",
+    };
+    static const char *const certain[] = {
+        "1.5.24 9:00 - a: x\n1.5.24 9:00 - b: x\n1.5.24 9:01 - b: x\n1.5.24 9:01 - a: x",
+        "[1.5.24 9:00] a: x\r\n[1.5.24 9:00] b: x\r\n",
+        "[1.5.24 9:00:05] a: x\n[1.5.24 9:00:05] b: x",
+        B_LEFT "1.5.24 9:02 - a added b",
+    };
+    char *b[] = {"b", NULL};
+    const struct chat_log_options strict = {.membership = {true, NULL, NULL}};
+    const struct chat_log_options with_b = {.membership = {true, b, NULL}};
+    const struct chat_log_options without_b = {.membership = {true, NULL, b}};
+    for (size_t i = 0; i < sizeof(certain) / sizeof(certain[0]); i++) {
+        write_file("log", undecided[i]);
+        assert_false(read_log(NULL, "log", strict));
+        assert_true(was_said("whether 'b' is a member") && was_said("--not-member NAME"));
+        members_are("log", with_b, "log: a b;");
+        members_are("log", without_b, "log: a -b;");
+        write_file("log", certain[i]);
+        members_are("log", strict, "log: a b;");
+        members_are("log", without_b, "log: a -b;");
+    }
+    write_file("log", B_LEFT);
+    assert_false(read_log(NULL, "log", with_b));
+    write_file("log", "1.5.24 9:00 - B: x");
+    assert_false(read_log(NULL, "log", without_b));
+    write_file("log", TABLE ROW "g,b,");
+    assert_false(read_log(NULL, "log", without_b));
+    assert_true(was_said("only to WhatsApp"));
+}
+
 static void slack_has_its_listed_members_or_else_those_who_stayed(void **state)
 {
     (void)state;
@@ -141,6 +180,7 @@ int main(void)
         cmocka_unit_test(a_placeholder_or_a_medium_does_not_join_private_chats),
         cmocka_unit_test(numbers_name_the_right_users),
         cmocka_unit_test(whatsapp_leaves_out_who_was_quoted_or_has_gone),
+        cmocka_unit_test(whatsapp_asks_about_a_line_of_the_same_minute),
         cmocka_unit_test(slack_has_its_listed_members_or_else_those_who_stayed),
         cmocka_unit_test(telegram_leaves_out_who_was_removed),
         cmocka_unit_test(two_peoples_chats_with_a_third_stay_apart),
