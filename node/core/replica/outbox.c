@@ -31,7 +31,7 @@ int outbox_init(struct outbox *outbox, struct memory *memory, uint32_t capacity,
     }
     list_init(&outbox->free_entries);
     list_init(&outbox->free_rows);
-    for (unsigned i = 0; i <= OUTBOX_QUEUE_CONFIRMING; i++) {
+    for (unsigned i = 0; i < OUTBOX_QUEUES_ALL; i++) {
         list_init(&outbox->queues[i]);
     }
     outbox->buckets = memory_allocate(memory, outbox->bucket_count * sizeof(struct list));
@@ -146,31 +146,59 @@ static struct outbox_row *row_take(struct outbox *outbox, uint64_t sequence, uin
 }
 
 /* The rank of this node among the conversation's replicas spreads the take-overs in time. */
-static uint64_t takeover_delay_ms(const struct core *core, const struct outbox_entry *entry)
+static uint64_t takeover_delay_ms(const struct core *core, const struct outbox_entry *entry,
+                                  unsigned doublings)
 {
     struct partition partition = partition_conversation(&core->cluster, &entry->conversation);
     int rank = partition_position(&core->cluster, &partition, core->config.self);
     uint64_t base =
         (uint64_t)core->config.takeover_delay_ms * (rank < 0 ? 1u : (unsigned)rank + 1u);
-    uint64_t delay = base << (entry->tries < OUTBOX_QUEUES ? entry->tries : OUTBOX_QUEUES - 1);
+    uint64_t delay = base << doublings;
     return delay < OUTBOX_BACKOFF_MAX_MS ? delay : OUTBOX_BACKOFF_MAX_MS;
+}
+
+static unsigned queue_of(const struct outbox_entry *entry)
+{
+    uint32_t doublings = entry->tries;
+    if (entry->kind == HAPPENED_PUSH) {
+        if (entry->wait == OUTBOX_WAIT_NEXT) {
+            return OUTBOX_QUEUE_CONFIRMING;
+        }
+        if (entry->tries == 0) {
+            return OUTBOX_QUEUES;
+        }
+        if (entry->tries <= OUTBOX_STEADY_TRIES) {
+            return entry->tries <= OUTBOX_QUICK_TRIES ? OUTBOX_QUEUE_QUICK : OUTBOX_QUEUE_STEADY;
+        }
+        doublings -= OUTBOX_STEADY_TRIES;
+    }
+    return doublings < OUTBOX_QUEUES ? doublings : OUTBOX_QUEUES - 1;
 }
 
 /* In order of due time: almost always at the end, since delays within a queue are alike. */
 static void entry_enqueue(struct core *core, struct outbox_entry *entry)
 {
-    bool is_due = entry->kind == HAPPENED_PUSH && entry->tries == 0;
-    unsigned queue = entry->tries < OUTBOX_QUEUES ? entry->tries : OUTBOX_QUEUES - 1;
-    queue = is_due ? OUTBOX_QUEUES : queue;
-    entry->due_ms = core->now_ms + (is_due ? 0 : takeover_delay_ms(core, entry));
-    if (entry->wait == OUTBOX_WAIT_NEXT) {
+    static const uint32_t fixed_ms[OUTBOX_QUEUES_ALL] = {
+        [OUTBOX_QUEUE_CONFIRMING] = OUTBOX_CONFIRM_MS,
+        [OUTBOX_QUEUE_QUICK] = OUTBOX_QUICK_MS,
+        [OUTBOX_QUEUE_STEADY] = OUTBOX_STEADY_MS,
+    };
+    const unsigned queue = queue_of(entry);
+    entry->due_ms = core->now_ms + (queue < OUTBOX_QUEUES ? takeover_delay_ms(core, entry, queue)
+                                                          : fixed_ms[queue]);
+    if (queue == OUTBOX_QUEUE_CONFIRMING) {
         entry->wait = OUTBOX_WAIT_USED;
-        entry->due_ms = core->now_ms + OUTBOX_CONFIRM_MS;
-        queue = OUTBOX_QUEUE_CONFIRMING;
     }
     /* Out first: it may be the last of the queue it goes into. */
     list_remove(&entry->in_queue);
     list_append(&core->outbox.queues[queue], &entry->in_queue);
+}
+
+static uint32_t age_ms(const struct core *core, const struct id *message)
+{
+    const uint64_t made_ms = message_id_unix_ms(message);
+    const uint64_t age = core->unix_ms > made_ms ? core->unix_ms - made_ms : 0;
+    return age < UINT32_MAX ? (uint32_t)age : UINT32_MAX;
 }
 
 static void entry_add(struct core *core, struct outbox_row *row, const struct outbox_entry *values)
@@ -182,6 +210,7 @@ static void entry_add(struct core *core, struct outbox_row *row, const struct ou
     list_remove(&entry->in_bucket);
     *entry = *values;
     entry->row = row;
+    entry->late_ms = entry->kind == HAPPENED_PUSH ? age_ms(core, &entry->message) : 0;
     list_init(&entry->in_queue);
     list_append(bucket_of(outbox, &entry->message), &entry->in_bucket);
     row->live++;
@@ -352,6 +381,8 @@ void outbox_push_done(struct core *core, const struct id *conversation, const st
     }
     if (!is_done) {
         left_forget(core, entry); /* nobody can tell whom of this time's it did not wake */
+        /* The service is behind, and each try repeats notifications. */
+        entry->tries += entry->tries <= OUTBOX_STEADY_TRIES ? OUTBOX_STEADY_TRIES : 0;
     }
     entry_enqueue(core, entry);
 }
@@ -451,8 +482,7 @@ static struct outbox_entry *queue_due(struct core *core, struct list *queue)
 struct outbox_entry *outbox_try_next(struct core *core)
 {
     struct outbox *outbox = &core->outbox;
-    for (unsigned i = 0; i <= OUTBOX_QUEUE_CONFIRMING && core->now_ms >= outbox->paused_until_ms;
-         i++) {
+    for (unsigned i = 0; i < OUTBOX_QUEUES_ALL && core->now_ms >= outbox->paused_until_ms; i++) {
         struct outbox_entry *entry = queue_due(core, &outbox->queues[i]);
         if (entry != NULL) {
             entry->tries++;
@@ -505,7 +535,7 @@ static bool entry_is_former(const struct core *core, const struct outbox_entry *
 
 bool outbox_has_former(const struct core *core)
 {
-    for (unsigned i = 0; i <= OUTBOX_QUEUE_CONFIRMING; i++) {
+    for (unsigned i = 0; i < OUTBOX_QUEUES_ALL; i++) {
         list_for_each(link, &core->outbox.queues[i])
         {
             const struct outbox_entry *entry = container_of(link, struct outbox_entry, in_queue);
@@ -520,7 +550,7 @@ bool outbox_has_former(const struct core *core)
 uint64_t outbox_next_due_ms(const struct outbox *outbox)
 {
     uint64_t due_ms = UINT64_MAX;
-    for (unsigned i = 0; i <= OUTBOX_QUEUE_CONFIRMING; i++) {
+    for (unsigned i = 0; i < OUTBOX_QUEUES_ALL; i++) {
         if (!list_is_empty(&outbox->queues[i])) {
             const struct outbox_entry *entry =
                 container_of(outbox->queues[i].next, struct outbox_entry, in_queue);

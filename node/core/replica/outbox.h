@@ -38,6 +38,12 @@
 /* A device that listens has this long to confirm a message before it is pushed: a few round trips
  * of a mobile network. */
 #define OUTBOX_CONFIRM_MS 2000u
+/* Somebody waits for a push, and most failures last only as long as a node's start. So it is
+ * retried quickly for a second and steadily for half a minute, before it backs off. */
+#define OUTBOX_QUICK_MS 250u
+#define OUTBOX_QUICK_TRIES 4u
+#define OUTBOX_STEADY_MS 2000u
+#define OUTBOX_STEADY_TRIES 20u
 /* Take-overs under way at once: they must not crowd out clients. */
 #define OUTBOX_TAKEOVERS_MAX 64u
 /* Between two tries of the same entry, at most. */
@@ -67,6 +73,7 @@ struct outbox_entry {
     struct id sender;
     uint8_t kind;          /* enum happening */
     uint8_t wait;          /* enum outbox_wait */
+    uint32_t late_ms;      /* a push's: the age of the message when the entry was added */
     struct list in_bucket; /* or in the free list */
     struct list in_queue;  /* by due_ms within a backoff class */
     struct outbox_row *row;
@@ -85,16 +92,19 @@ struct outbox_row {
 };
 
 /* Retries wait 1, 2, 4, … times the delay: one queue for each, so each is in order; one for
- * what is due at once; and one for pushes that wait for confirmations. */
+ * what is due at once; and one for each fixed delay of pushes. */
 #define OUTBOX_QUEUES 8u
 #define OUTBOX_QUEUE_CONFIRMING (OUTBOX_QUEUES + 1u)
+#define OUTBOX_QUEUE_QUICK (OUTBOX_QUEUES + 2u)
+#define OUTBOX_QUEUE_STEADY (OUTBOX_QUEUES + 3u)
+#define OUTBOX_QUEUES_ALL (OUTBOX_QUEUES + 4u)
 
 struct outbox {
     struct list *buckets;
     uint32_t bucket_count;
     struct list free_entries;
     struct list free_rows;
-    struct list queues[OUTBOX_QUEUE_CONFIRMING + 1];
+    struct list queues[OUTBOX_QUEUES_ALL];
     struct outbox_chunk *chunks;
     uint32_t free_count;
     uint32_t count;

@@ -7,6 +7,7 @@
 #include "base/assert.h"
 #include "base/limits.h"
 #include "proto/change.h"
+#include "tests/sim/workload/pushes.h"
 
 #define ATTEMPTS_MAX 4u
 #define TRIES_MAX 8u /* to find a message of one's own */
@@ -120,6 +121,10 @@ static void attempt(struct changing *changing)
         changing->message->deletion.is_asked && changing->message->deletion.known_at_us < now_us;
     if (changing->change != NULL) {
         model_change_begin(changing->change, now_us);
+    }
+    if (changing->change != NULL && edit == NULL) {
+        pushes_delete(actor->world->pushes, UINT32_MAX, changing->conversation,
+                      &changing->message->id);
     }
     actor_ask(actor, &request, attempt_done, changing);
 }

@@ -6,6 +6,7 @@
 
 #include "base/assert.h"
 #include "proto/change.h"
+#include "tests/sim/workload/pushes.h"
 
 struct putting {
     struct actor *actor;
@@ -83,5 +84,8 @@ void actor_put(struct actor *actor, uint32_t conversation)
         .consistency = level,
     };
     model_change_begin(&putting->put->change, world_now_us(actor->world));
+    if (kind == CHANGE_HIDING) {
+        pushes_delete(actor->world->pushes, actor->user, conversation, &message->id);
+    }
     actor_ask_host(actor, &request, put_done, putting);
 }

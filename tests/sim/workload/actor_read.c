@@ -5,6 +5,7 @@
 #include <stdlib.h>
 
 #include "base/assert.h"
+#include "tests/sim/workload/pushes.h"
 
 #define HISTORY_LIMIT_MAX 60u
 #define HISTORY_SHORT_MAX 6u
@@ -205,6 +206,7 @@ void actor_mark_read(struct actor *actor, uint32_t conversation)
     };
     struct model_mark *marker = &model_member(model, conversation, actor->user)->marker;
     marking->ask = model_mark_asked(marker, &message->id);
+    pushes_read(actor->world->pushes, actor->user, conversation, &message->id);
     struct message request = {.type = MESSAGE_MARK_READ};
     request.mark_read = (struct message_mark_read){
         .user = model->users[actor->user].id,

@@ -148,6 +148,33 @@ void pushes_confirm(struct pushes *pushes, uint32_t user, const struct id *conve
     }
 }
 
+void pushes_read(struct pushes *pushes, uint32_t user, uint32_t conversation,
+                 const struct id *up_to)
+{
+    if (pushes == NULL) {
+        return;
+    }
+    const struct model_conversation *in = &pushes->world->model->conversations[conversation];
+    for (uint32_t i = 0; i < in->message_count && id_compare(&in->messages[i]->id, up_to) <= 0;
+         i++) {
+        pushes_confirm(pushes, user, &in->id, &in->messages[i]->id);
+    }
+}
+
+void pushes_delete(struct pushes *pushes, uint32_t user, uint32_t conversation,
+                   const struct id *message)
+{
+    if (pushes == NULL) {
+        return;
+    }
+    const struct model_conversation *in = &pushes->world->model->conversations[conversation];
+    for (uint32_t i = 0; i < in->member_count; i++) {
+        if (user == UINT32_MAX || user == in->members[i].user) {
+            pushes_confirm(pushes, in->members[i].user, &in->id, message);
+        }
+    }
+}
+
 static int woken_compare(const void *a, const void *b)
 {
     const struct woken *first = a;

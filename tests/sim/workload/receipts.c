@@ -9,6 +9,7 @@
 #include "tests/sim/workload/caller.h"
 #include "tests/sim/workload/channels.h"
 #include "tests/sim/workload/listener.h"
+#include "tests/sim/workload/pushes.h"
 
 /* A node may just have forgotten the conversation's members, or be busy with something else. */
 #define TRIES_MAX 5u
@@ -184,6 +185,8 @@ static void ask(struct receipts *receipts)
     receipts->tries++;
     receipts->ask = model_mark_asked(mark_of(receipts), &receipts->up_to);
     if (receipts->is_read) {
+        pushes_read(receipts->world->pushes, receipts->user, receipts->conversation,
+                    &receipts->up_to);
         request.type = MESSAGE_MARK_READ;
         request.mark_read = (struct message_mark_read){.user = user->id,
                                                        .name = slice_of_text(user->name),

@@ -26,6 +26,9 @@
 /* Members whose devices are looked up side by side, of one message, at most. */
 #define MEMBERS_AT_ONCE 8u
 
+/* Nobody reads a message and puts the phone away in less time. */
+#define REACTION_MS 500u
+
 struct push {
     struct id conversation;
     struct id message;
@@ -39,6 +42,8 @@ struct push {
     struct id *left; /* members whose devices cannot be read now: later again */
     uint32_t left_count;
     uint32_t target_count; /* devices that are being woken */
+    uint64_t arrived_ms;   /* when the members had the message, at the latest */
+    bool is_delayed;       /* it may have been read or deleted since */
     bool may_wait;         /* for confirmations */
     bool has_failed;       /* no memory to say whom to wake */
     bool was_crowded;
@@ -263,20 +268,53 @@ static bool is_request(const struct op *part)
            cell.value.data[0] != 0;
 }
 
+/* A late message that could not move lies behind a read position although nobody has seen it, and
+ * its push is the only notice. So a position counts only at a message that did not come earlier. */
+static bool is_read(const struct push *push, struct slice row)
+{
+    struct cell cell;
+    struct id marker;
+    if (!row_find(row, COLUMN_INBOX_MARKER, &cell) || !id_from_slice(cell.value, &marker)) {
+        return false;
+    }
+    const int order = id_compare(&marker, &push->message);
+    return order == 0 ||
+           (order > 0 && message_id_unix_ms(&marker) + REACTION_MS > push->arrived_ms);
+}
+
+static bool is_obsolete(const struct op *part, const struct push *push)
+{
+    struct packed_row row;
+    struct cell deleted;
+    if (!push->is_delayed || part->status.error != COLUMBA_OK || !choice_find(part, &row)) {
+        return false;
+    }
+    return is_read(push, row.row) || (row_find(row.row, COLUMN_INBOX_DELETED, &deleted) &&
+                                      ids_include(deleted.value, &push->message));
+}
+
 /* What has just come is in the row only when it is folded, which costs more and is seldom needed.
  */
 static void choice_read(struct core *core, struct op *part)
 {
     const struct op *op = part_whole(core, part);
-    if (op == NULL || is_request(part)) {
+    const struct push *push = op == NULL ? NULL : op->request;
+    if (push == NULL || is_request(part) || is_obsolete(part, push)) {
         part_end(core, part);
-    } else if (part->status.error != COLUMBA_OK && !core->config.ignores_contacts) {
+    } else if (part->status.error != COLUMBA_OK &&
+               (push->is_delayed || !core->config.ignores_contacts)) {
         member_put_off(core, op, part);
     } else if (is_muted(core, part)) {
         inbox_ask(core, part, op->request, READ_FOLD, mention_read);
     } else {
         member_wake(core, part, op->request);
     }
+}
+
+/* A deletion is in the row only when it is folded, which the badge then need not do. */
+static void choice_ask(struct core *core, struct op *part, const struct push *push)
+{
+    inbox_ask(core, part, push, push->is_delayed ? READ_FOLD : 0, choice_read);
 }
 
 /* By name: who blocks strangers still hears of those with whom they are in a group. */
@@ -295,7 +333,7 @@ static void sender_known(struct core *core, struct op *part)
     } else if (op == NULL || is_blocked(part, op->request)) {
         part_end(core, part);
     } else {
-        inbox_ask(core, part, op->request, 0, choice_read);
+        choice_ask(core, part, op->request);
     }
 }
 
@@ -306,7 +344,7 @@ static void wishes_ask(struct core *core, const struct op *op, struct op *part)
     COLUMBA_ASSERT(((const struct push_member *)part->request)->target_count > 0);
     const struct id *user = &((const struct push_member *)part->request)->user;
     if (core->config.ignores_contacts || pair_is_named(op->load->name)) {
-        inbox_ask(core, part, push, 0, choice_read);
+        choice_ask(core, part, push);
     } else {
         contact_read(core, part, user, &push->sender, level_reads(core, user), sender_known);
     }
@@ -647,6 +685,9 @@ bool push_begin(struct core *core, const struct outbox_entry *entry, push_ended 
     push->message = entry->message;
     push->sender = entry->sender;
     push->ended = ended;
+    const uint64_t made_ms = message_id_unix_ms(&entry->message);
+    push->arrived_ms = entry->late_ms < UINT32_MAX ? made_ms + entry->late_ms : core->unix_ms;
+    push->is_delayed = entry->tries > 1 || made_ms + REACTION_MS < core->unix_ms;
     push->may_wait = entry->wait == OUTBOX_WAIT_UNUSED;
     outbox_push_take(core, &push->conversation, &push->message);
     members_load(core, op, &push->conversation, level_reads(core, &push->conversation),

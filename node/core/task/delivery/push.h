@@ -2,7 +2,8 @@
  * Push: waking the devices of members who have not confirmed a message that came for them.
  * What wakes them is the shell's (EFFECT_PUSH): a program or an HTTP service of the operator.
  * In a channel only those are woken whom the message mentions by name.
- * Nobody is woken by a message request, nor by whom they have blocked.
+ * Nobody is woken by a message request, nor by whom they have blocked, nor by a message that was
+ * read or deleted while its push waited.
  *
  * The coordinator that has fanned a message out notes that devices are to be woken
  * (replica/outbox.h) before the message's replicas are told that it is done. From then on it

@@ -133,6 +133,85 @@ static void only_a_confirmation_spares_the_push(void **state)
     }
 }
 
+/* Only ben is woken, after the wait for his silent session. */
+static struct id club_with_a_listener(void)
+{
+    solo_reopen(0, 1);
+    const struct id club = club_start();
+    device_set("cy", TEXT("phone"), "");
+    ask(MESSAGE(SYNC, .sync = {.user = user_of("ben"),
+                               .device = id_of_name(ID_DEVICE, TEXT("phone")),
+                               .session = 1}));
+    return club;
+}
+
+static void ben_reads(struct id club, struct id up_to)
+{
+    assert_asked(MESSAGE(MARK_READ, .mark_read = {.user = user_of("ben"),
+                                                  .name = TEXT("ben"),
+                                                  .conversation = club,
+                                                  .up_to = up_to}),
+                 COLUMBA_OK);
+}
+
+static void what_is_read_or_deleted_during_the_wait_is_not_pushed(void **state)
+{
+    (void)state;
+    const struct id club = club_with_a_listener();
+    struct id sent[5];
+    for (size_t i = 0; i < COUNT_OF(sent); i++) {
+        sent[i] = send_text(club, "ann", "hello");
+        solo_wait(10);
+    }
+    ben_reads(club, sent[1]);
+    assert_asked(change_of(club, sent[2], "ann", CHANGE_DELETION, NOTHING), COLUMBA_OK);
+    assert_asked(change_of(club, sent[3], "cy", CHANGE_HIDING, NOTHING), COLUMBA_OK);
+    assert_asked(change_of(club, sent[4], "ben", CHANGE_HIDING, NOTHING), COLUMBA_OK);
+    solo_wait(2 * OUTBOX_CONFIRM_MS);
+    assert_int_equal(solo.woken, 1);
+    assert_id_equal(last_woken.message, sent[3]);
+    assert_int_equal(last_woken.badge, 1);
+    service_answers();
+    assert_int_equal(solo_counters().outbox_entries, 0);
+}
+
+static void a_message_that_arrives_behind_the_read_position_is_pushed(void **state)
+{
+    (void)state;
+    const struct id club = club_with_a_listener();
+    const struct id late = id_at(solo.unix_ms - 1, "ann");
+    ben_reads(club, send_text(club, "ann", "newer"));
+    solo_wait(SECOND_MS);
+    assert_asked(
+        MESSAGE(SEND,
+                .send = {.conversation = club, .message = late, .content = text_of("ann", "late")}),
+        COLUMBA_OK);
+    solo_wait(2 * OUTBOX_CONFIRM_MS);
+    assert_int_equal(solo.woken, 1);
+    assert_id_equal(last_woken.message, late);
+}
+
+static void a_push_follows_a_short_outage_promptly_and_backs_off_in_a_long_one(void **state)
+{
+    (void)state;
+    static const struct {
+        uint32_t outage_ms, within_ms;
+    } cases[] = {{10, 250}, {700, 250}, {5000, 2000}, {25000, 2000}, {300000, 60000}};
+    for (size_t i = 0; i < COUNT_OF(cases); i++) {
+        solo_reopen(2, 2);
+        solo.peers = peers_alike;
+        send_text(club_start(), "ann", "hello");
+        solo_peer_is(1, false);
+        const uint64_t reads = solo_counters().reads;
+        solo_wait(cases[i].outage_ms);
+        assert_int_equal(solo.woken, 0);
+        assert_in_range(solo_counters().reads - reads, 1, 60);
+        solo_peer_is(1, true);
+        solo_wait(cases[i].within_ms);
+        assert_int_equal(solo.woken, 2);
+    }
+}
+
 static void assert_wakes(struct id conversation, const char *expected)
 {
     woken[0] = '\0';
@@ -849,6 +928,9 @@ int test_solo_pushes(void)
     const struct CMUnitTest tests[] = {
         TEST(devices_are_woken_once_and_forgotten_when_the_service_has_them),
         TEST(only_a_confirmation_spares_the_push),
+        TEST(what_is_read_or_deleted_during_the_wait_is_not_pushed),
+        TEST(a_message_that_arrives_behind_the_read_position_is_pushed),
+        TEST(a_push_follows_a_short_outage_promptly_and_backs_off_in_a_long_one),
         TEST(a_token_belongs_to_the_device_that_registered_it_last),
         TEST(the_badge_counts_unread_messages_but_only_mentions_where_muted),
         TEST(a_replica_that_is_down_is_not_waited_for),
