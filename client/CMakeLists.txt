@@ -176,6 +176,7 @@ columba_unit_test(secure LIBS columba_client
         ${CMAKE_SOURCE_DIR}/tests/unit/client/secure/test_secure_commits.c
         ${CMAKE_SOURCE_DIR}/tests/unit/client/secure/test_secure_keeping.c
         ${CMAKE_SOURCE_DIR}/tests/unit/client/secure/test_secure_lies.c
+        ${CMAKE_SOURCE_DIR}/tests/unit/client/secure/test_secure_moves.c
         ${CMAKE_SOURCE_DIR}/tests/unit/client/secure/test_secure_questions.c
         ${CMAKE_SOURCE_DIR}/tests/unit/client/secure/test_secure_tables.c
         ${CMAKE_SOURCE_DIR}/tests/unit/client/secure/test_secure_turns.c

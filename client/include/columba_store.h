@@ -137,10 +137,6 @@ struct columba_store_new {
      * make a new one look plain by forging its first message: show is_encrypted to whoever writes.
      */
     bool leaves_plain;
-    /* Not 0: an end-to-end encrypted message that arrives late gets a new id, as a plain one does,
-     * so that it does not count as read. Nodes that lie can then make it appear more than once.
-     * Needs `size`. */
-    uint64_t moves_encrypted;
 };
 
 /* NULL on failure, with the reason in out_error (which may be NULL), and the file as it was:

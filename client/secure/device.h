@@ -46,6 +46,7 @@
  *   withheld.c   in the same file: messages that were sent, and have not come
  *   backlog.c    in the same file: from which epoch on messages may be unread
  *   envelope.c   in the same file: what an edit keeps of its message
+ *   moves.c      in the same file: late messages that have got a new id
  *   file.c       the device's file: identity, groups, texts
  *   upload.c     in the same file: files on their way
  *   device.c     open and close
@@ -69,8 +70,7 @@
  *   question.c   questions as calls of a client
  *   admission.c  getting into a group, and letting in, between messages
  *   secure.c     all of it on a client: columba_secure.h
- *   store_session.c   for a store: the session that it reads
- *   notice.c     for a store: what its application has to be told
+ *   store_session.c   for a store: the session that it reads, and notices for its application
  *   own_text.c   for a store: what the device sent before there was one
  *   handover.c   a secret for another device of the user
  */
@@ -147,6 +147,7 @@ struct task {
     const char *from;          /* that the nodes say sent it, or changed the message */
     const char *told_name;     /* of the conversation of a message that came, or NULL */
     uint32_t move_after_ms;    /* of a message to send */
+    bool is_queued;            /* by a store, which must save a new id before it is used */
     uint32_t retention_s; /* that a message was sealed with, once it is sent or read; 0: none */
     /* To send: a content (proto/content.h), or a reaction. To read: the sealed one, then the same,
      * until `done` returns. */
@@ -164,6 +165,7 @@ struct task {
     enum columba_error problem;
     const char *problem_text;
     bool was_taken;   /* … the application has had it, and has confirmed that */
+    bool is_copy;     /* … it was accepted under another id: moves.c */
     bool is_proven;   /* deletion_read, hiding_read: a device that may has signed it */
     bool must_commit; /* commit_make begins an epoch, also where nobody comes or goes */
     void (*done)(struct task *task, const struct columba_error_info *error);
@@ -311,6 +313,7 @@ struct device {
     uint32_t retention_s; /* of the conversation, which is asked for before each text */
     bool has_news;        /* the group may have to change before a text is sealed */
 
+    uint64_t unix_ms;    /* moves.c: the nodes' time at their last answer */
     bool awaits_nothing; /* withheld.c: the file need not be asked */
     uint64_t noticed;    /* known.c: notices up to this number were given out; 0: none */
 
@@ -613,6 +616,25 @@ bool label_read(struct slice bytes, struct label *out);
 /* Whether an event's text is what the task reads: of this message, and by whom the nodes say.
  * Nobody but its sender edits a message. */
 bool message_fits(const struct task *task, const struct mls_event *event);
+
+/* ---- moves.c ---- */
+
+/* An MLS extension type for private use (RFC 9420, 17.3). It appears only in capabilities, and says
+ * that the device accepts one copy of a moved message. */
+#define MOVES_EXTENSION 0xf0c1u
+/* Our leaf in device->group is from an older version; a commit renews it. */
+bool moves_are_unannounced(struct device *device);
+/* Before the task's text is encrypted: forbids a move that is unsafe. False: the task has failed,
+ * with TOO_LATE if the message is to move first. */
+bool moves_prepare(struct device *device);
+/* Whether TOO_LATE lets the task's message be sent under another id. */
+bool task_may_move(const struct task *task);
+/* Erases the text under the old id, which no echo or deletion will reach. The task may be over. */
+enum columba_error moves_abandon(struct device *device, const struct task *task);
+/* Inside a transaction, for a decrypted message of device->sender. False: it is a second copy. */
+bool moves_accept(struct device *device, const struct task *task);
+/* Inside the transaction that then prunes the texts below this id. */
+void moves_note_pruning(struct device *device, const struct id *before);
 
 /* ---- commit.c ---- */
 

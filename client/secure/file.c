@@ -9,6 +9,7 @@
 #include <sys/file.h>
 #include <unistd.h>
 
+#include "base/assert.h"
 #include "client/runtime/library.h"
 #include "client/secure/device.h"
 #include "client/secure/envelope.h"
@@ -84,7 +85,12 @@ static const char schema[] =
 
 /* One entry for each format; docs/reference/formats.md names the newest. */
 static const char *const migrations[] = {
-    [12] = NULL,
+    /* moves.c */
+    [13] = "CREATE TABLE moved (conversation BLOB NOT NULL, sender BLOB NOT NULL,"
+           " origin BLOB NOT NULL, message BLOB NOT NULL,"
+           " PRIMARY KEY (conversation, sender, origin)) WITHOUT ROWID;"
+           "CREATE TABLE forgotten (conversation BLOB NOT NULL, sender BLOB NOT NULL,"
+           " newest BLOB NOT NULL, PRIMARY KEY (conversation, sender)) WITHOUT ROWID",
 };
 
 static const struct file_format format = {
@@ -169,6 +175,7 @@ static void texts_begin(struct device *device)
         oldest.bytes[i] = (uint8_t)(before_ms >> (40 - 8 * i));
     }
     texts_again(device);
+    moves_note_pruning(device, &oldest);
     database_do(&device->database, "DELETE FROM texts WHERE message < ?1", VALUES(of_id(&oldest)));
     database_do(
         &device->database,
@@ -209,8 +216,11 @@ bool file_open(struct device *device, const struct file_secret *secret,
     if (database->error != COLUMBA_OK) {
         database_leave_untouched(database, has_made_lock);
         error_fill(out_error, database->error, "%s", database->text);
+        return false;
     }
-    return database->error == COLUMBA_OK;
+    const enum mls_error error = mls_identity_support_extension(device->identity, MOVES_EXTENSION);
+    COLUMBA_ASSERT(error == MLS_OK);
+    return true;
 }
 
 /* ---- records of a group ---- */
@@ -606,6 +616,9 @@ bool file_text(struct device *device, struct task *task)
         is_kept = column_number(statement, 2) == 0;
         task->retention_s = (uint32_t)column_number(statement, 3);
         database_enough(statement);
+    }
+    if (is_there && task->kind == TEXT_MESSAGE && !task->was_taken) {
+        task->is_copy = !moves_accept(device, task);
     }
     if (is_kept) {
         database_do(database,

@@ -53,6 +53,8 @@ struct job {
     uint64_t page;        /* of a message: the session's page that it came with, by its number */
     struct slice *opened; /* of secure_open_content */
     bool is_begun;
+    uint32_t moves;       /* of a late message */
+    uint64_t moved_to_ms; /* from the last TOO_LATE */
     struct arena arena;
 
     /* admission.c: */

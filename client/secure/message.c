@@ -144,7 +144,7 @@ static bool identity_check(struct device *device)
 static void text_seal(struct device *device)
 {
     struct task *task = device_task(device);
-    if (!identity_check(device) || !envelope_restore(device)) {
+    if (!identity_check(device) || !envelope_restore(device) || !moves_prepare(device)) {
         return;
     }
     uint8_t *text = task_allocate(device, TEXT_HEAD_BYTES + task->body.size);
@@ -302,6 +302,7 @@ static void message_admitted(struct device *device)
     if (device->is_over || !file_group(device)) {
         return;
     }
+    is_stale = is_stale || moves_are_unannounced(device);
     if (!is_stale && group_is_at_rest(device)) {
         device->has_news = false;
         device_ask_each(device, 2, news_ask, news_told, news_known);
@@ -360,6 +361,10 @@ static void text_judge(struct device *device)
     const struct task *task = device_task(device);
     if (task->was_taken) {
         unreadable(device, ERR_WRONG_KEY, "it was already delivered to the application");
+    } else if (task->is_copy) {
+        refusal_count_message(device, REFUSED_REPLAY);
+        unreadable(device, ERR_WRONG_KEY,
+                   "it repeats a message that this device received under another id");
     } else if (sender_fits(device)) {
         if (device->sender.size == 0) {
             withheld_note_sent(device, true);

@@ -102,6 +102,11 @@ static void secure_answered(struct columba_future *future, void *user)
             time_renew(secure); /* waiting for the allowance may have taken nearly all of it */
         }
         secure->device->connections = secure->client->connections_made;
+        secure->device->unix_ms = client_unix_ms(secure->client->core);
+        if (future->error.code == COLUMBA_ERROR_TOO_LATE) {
+            struct job *job = container_of(device_task(secure->device), struct job, task);
+            job->moved_to_ms = future->first.request.error.moved_to_ms;
+        }
         const struct columba_error_info error =
             error_explain(&secure->device->ask, columba_future_error(future));
         device_answer(secure->device,

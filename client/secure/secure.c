@@ -114,9 +114,52 @@ static void left_out_log(const struct job *job)
     }
 }
 
+/* The same free bits at the present time, and below the ids of the messages that follow it. */
+static struct id id_at_present(struct client *client, const struct id *old, const struct id *sender)
+{
+    const struct id fresh = client_message_id(client, sender);
+    const uint64_t now_ms = message_id_unix_ms(&fresh);
+    const struct id moved = message_id_at(old, now_ms, sender);
+    return id_compare(&moved, &fresh) <= 0 ? moved : message_id_at(old, now_ms - 1, sender);
+}
+
+/* True: the job has begun again under a new id. That is the one which the nodes name, so that a
+ * repeated call arrives at it too. A store instead finds its new id in the future. */
+static bool job_move(struct job *job)
+{
+    struct task *task = &job->task;
+    struct device *device = job->secure->device;
+    const struct id old = id_in(&task->message);
+    const struct id sender = id_of_name(ID_USER, slice_of_text(device->user));
+    (void)moves_abandon(device, task); /* else the text goes with its age */
+    if (task->is_queued) {
+        const struct id moved = id_at_present(job->secure->client->core, &old, &sender);
+        job->future->message = id_out(&moved);
+        return false;
+    }
+    if (job->moved_to_ms <= message_id_unix_ms(&old)) {
+        return false;
+    }
+    const struct id moved = message_id_at(&old, job->moved_to_ms, &sender);
+    task->message = id_out(&moved);
+    task->move_after_ms = send_move_after_ms(task->move_after_ms >> job->moves, job->moves + 1);
+    job->moves++;
+    device_do(device, task);
+    return true;
+}
+
 static void job_done(struct task *task, const struct columba_error_info *error)
 {
     struct job *job = container_of(task, struct job, task);
+    const bool moves =
+        error->code == COLUMBA_ERROR_TOO_LATE && task_may_move(task) && job->future != NULL;
+    if (moves && job_move(job)) {
+        return;
+    }
+    /* After a failure the caller repeats the first id, which readers know all copies by. */
+    if (error->code == COLUMBA_ERROR_OK && job->moves > 0 && job->future != NULL) {
+        job->future->message = task->message;
+    }
     if (error->code == COLUMBA_ERROR_OK) {
         left_out_log(job);
     }
@@ -607,7 +650,7 @@ static struct job *call_job(struct columba_secure *secure, struct columba_future
     return job;
 }
 
-/* What is sealed says the time of its id. */
+/* What is sealed says the time of its first id. */
 static bool content_time(struct columba_future *future, struct job *job,
                          const struct columba_id *id)
 {
@@ -629,8 +672,10 @@ static void text_timed(struct columba_future *future)
         struct id made = client_message_id(future->client->core, &sender);
         *id = id_out(&made);
     }
-    future->message = *id;
-    if (!has_time || content_time(future, job, id)) {
+    if (!task->is_queued) {
+        future->message = *id;
+    }
+    if (!has_time || task->is_queued || content_time(future, job, id)) {
         job_begin(job);
     } else if (!future->is_done) {
         future_refuse(future, ERR_NO_MEMORY, "%s",
@@ -657,6 +702,7 @@ static void text_begin(struct columba_secure *secure, struct columba_future *fut
     bool is_message = task->begin == message_send && task->kind == TEXT_MESSAGE;
     job->task.kind = task->kind;
     job->task.move_after_ms = task->move_after_ms;
+    job->task.is_queued = task->is_queued;
     job->task.keeps = task->keeps;
     job->task.message = is_message ? made : task->message;
     job->task.change = made;
@@ -678,8 +724,10 @@ struct columba_future *secure_send_content(struct columba_secure *secure, const 
         const struct task text = {.begin = message_send,
                                   .kind = TEXT_MESSAGE,
                                   .body = content,
-                                  .move_after_ms = move_after_ms};
+                                  .move_after_ms = move_after_ms,
+                                  .is_queued = true};
         const struct columba_id id = id_out(message);
+        future->message = (struct columba_id){{0}}; /* until job_move has a new id for it */
         text_begin(secure, future, &text, &id, NULL, conversation);
     }
     return call_end(future);

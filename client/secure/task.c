@@ -89,6 +89,7 @@ void device_do(struct device *device, struct task *task)
     task->problem = COLUMBA_OK;
     task->problem_text = "";
     task->was_taken = false;
+    task->is_copy = false;
     task->is_proven = false;
     list_append(&device->tasks, &task->link);
     tasks_begin(device);

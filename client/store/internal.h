@@ -180,7 +180,6 @@ struct columba_store {
     bool is_secure; /* the file is of a device with keys, also where it is only read */
     bool is_searchable;
     bool leaves_plain;
-    bool moves_encrypted;
     char *path;
     char *user;
     char *device;

@@ -122,6 +122,8 @@ bool post_open(struct columba_store *store, struct columba_future *page, const s
     sealed_show(store, post, &out->message);
     if (post_is_waiting(&post->id)) {
         out->message.id = (struct columba_id){{0}};
+    } else if (post->is_sealed) { /* the content of a moved message has its first id's time */
+        out->message.created_at_ms = message_id_unix_ms(&post->id);
     }
     return true;
 }

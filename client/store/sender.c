@@ -279,15 +279,15 @@ static bool change_take(struct sender *sender)
 
 /* ---- messages that are late ---- */
 
-/* Nodes that lie could make a device repeat an encrypted message, so the application must agree. */
-static bool may_move(const struct sender *sender)
+/* `offered`: the new id for an encrypted message; zero if that must stay (secure/moves.c). */
+static bool may_move(const struct sender *sender, const struct id *offered)
 {
-    return (sender->is_plain || sender->store->moves_encrypted) && sender->moves < SEND_MOVES_MAX;
+    return (sender->is_plain || !id_is_zero(offered)) && sender->moves < SEND_MOVES_MAX;
 }
 
 /* Inside a transaction: gives the sender's message a new id, which queued replies to it follow.
  * False: it cannot have one. */
-static bool message_move(struct sender *sender)
+static bool message_move(struct sender *sender, const struct id *offered)
 {
     struct columba_store *store = sender->store;
     struct post post;
@@ -297,11 +297,19 @@ static bool message_move(struct sender *sender)
         return false;
     }
     const struct id old = post.id;
-    queue_renew(store, &post);
+    if (sender->is_plain) {
+        queue_renew(store, &post);
+    }
     if (!next_find(sender, &post) || !post_row(store, &post, &sender->arena, &row)) {
         return false;
     }
-    post_seal(sender, &post, way_of(store, &post, NULL), &row);
+    if (sender->is_plain) {
+        post_seal(sender, &post, way_of(store, &post, NULL), &row);
+    } else {
+        arena_reset(&store->scratch);
+        post_rewrite(store, &post, offered, row.content);
+        post.id = *offered;
+    }
     post_state(store, post.number, COLUMBA_MESSAGE_SENDING, NULL);
     sender->moves++;
     replies_redirect(store, &post, &old);
@@ -330,6 +338,7 @@ static void sending_answered(struct columba_future *future, void *user)
     struct columba_store *store = sender->store;
     struct columba_error_info error = future->error;
     const uint32_t retention_s = error.code == COLUMBA_ERROR_OK ? future->retention_s : 0;
+    const struct id offered = id_in(&future->message);
     bool is_gone = future->client == NULL;
     sender->sending = NULL;
     columba_future_destroy(future);
@@ -337,12 +346,12 @@ static void sending_answered(struct columba_future *future, void *user)
         return;
     }
     enum columba_message_state state = state_after(&error);
-    const bool moves = error.code == COLUMBA_ERROR_TOO_LATE && may_move(sender);
+    const bool moves = error.code == COLUMBA_ERROR_TOO_LATE && may_move(sender, &offered);
     /* Lost in a power failure, it is sent again as the same message; but a new id must last. */
     database_begin(&store->database, moves ? DATABASE_MAKE_SURE : DATABASE_WRITE);
     if (sender->change.number != 0) {
         change_answered(store, &sender->change, state, &error);
-    } else if (!moves || !message_move(sender)) {
+    } else if (!moves || !message_move(sender, &offered)) {
         post_state(store, sender->number, state, error.code != COLUMBA_ERROR_OK ? &error : NULL);
         post_retain(store, sender->number, retention_s);
     }
@@ -495,9 +504,7 @@ static void sender_go(struct sender *sender)
         sender->moves = sender->number == leaving.post.number ? sender->moves : 0;
         sender->number = leaving.post.number;
         sender->is_plain = leaving.way == WAY_PLAIN;
-        leaving.move_after_ms = may_move(sender)
-                                    ? send_move_after_ms(COLUMBA_MOVE_AFTER_MS, sender->moves)
-                                    : SEND_FOLLOWS_MOVES;
+        leaving.move_after_ms = send_move_after_ms(COLUMBA_MOVE_AFTER_MS, sender->moves);
         sender_wait(sender, message_give(store, &leaving), sending_answered);
         return;
     }

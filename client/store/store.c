@@ -107,7 +107,6 @@ static struct columba_store *store_make(struct columba_client *client,
     store->client = client;
     store->secure = open->secure;
     store->leaves_plain = open->leaves_plain;
-    store->moves_encrypted = open->moves_encrypted != 0;
     store->lock = -1;
     store->is_searchable = !open->is_unsearchable;
     store->is_read_only = open->is_read_only;

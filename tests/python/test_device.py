@@ -1,6 +1,7 @@
 import asyncio
 import gc
 import socket
+import time
 from concurrent.futures import ThreadPoolExecutor
 
 import columba
@@ -45,6 +46,22 @@ def test_an_encrypted_group(cluster, eventually, tmp_path):
     assert list(bob.incoming(timeout=0)) == []
     ada.verify("cyd", cyd.person("ada").digits)
     assert ada.person("cyd").verified
+
+
+def test_a_late_encrypted_message_is_unread(cluster, eventually):
+    backend, slow = cluster.client(), cluster.device("slow")
+    slow.create_conversation("belated", ["swift"])
+    slow.send("fetch me", to="belated")  # it waits, with an id, until swift has a device
+    eventually(lambda: slow.history("belated")[0].id)
+    time.sleep(2.1)  # the age at which an id is late
+    swift = cluster.client("swift")
+    swift.send("where are you?", to="belated")
+    swift.mark_read("belated")
+    phone = cluster.device("swift")
+    got = phone.receive(60)
+    assert (got.text, got.encrypted) == ("fetch me", True)
+    assert [m.sender for m in backend.history("belated")] == ["slow", "swift"]
+    eventually(lambda: [e.unread for e in swift.inbox()] == [1])
 
 
 def test_a_second_device_and_the_archive(cluster, eventually):

@@ -5,6 +5,7 @@
  * fail, after its records are durable.
  */
 #include "client/mls/group/group.h"
+#include "client/mls/group/support.h"
 
 #include <sodium.h>
 
@@ -451,6 +452,12 @@ bool mls_group_next_member(const struct mls_group *group, uint32_t *leaf,
                            struct mls_credential_view *out)
 {
     return next_member(group->current->tree, leaf, out);
+}
+
+bool mls_group_member_supports(const struct mls_group *group, uint32_t leaf, uint16_t extension)
+{
+    const struct mls_leaf_node *node = mls_tree_leaf(group->current->tree, leaf);
+    return node != NULL && mls_types_hold(node->capabilities.extensions, extension);
 }
 
 bool mls_group_next_staged_member(const struct mls_group *group, enum mls_staged_kind kind,

@@ -73,7 +73,6 @@ class BaseDevice(Encryption):
         identity_file: FilePath | None = None,
         keyspace: str | None = None,
         timeout: float = 10,
-        move_encrypted: bool = False,
     ) -> None:
         """Opens or creates the device `name` of `user` in `folder`. This works offline.
 
@@ -83,13 +82,9 @@ class BaseDevice(Encryption):
         If the folder has no identity yet, `token` is exchanged for one, which blocks and needs a
         node. `passphrase` encrypts the keys and messages in the folder. With `encrypted=False`
         the nodes can read what the device sends. The other arguments are those of Client.
-
-        With `move_encrypted`, an encrypted message that arrives late gets a new id, so that it
-        does not count as read. Nodes that lie can then make it appear more than once.
         """
         self.user = user
         self._timeout = timeout
-        self._move_encrypted = move_encrypted
         self._unflushed: dict[str, int] = {}  # by conversation, the first number since flush()
         # For each incoming() loop, the number of its unacknowledged message and who handles it.
         self._claims: dict[object, tuple[int, object]] = {}
@@ -125,8 +120,7 @@ class BaseDevice(Encryption):
                 "secure_new", path=folder / "store.keys", **owner))
             on_close(lib.columba_secure_close, self._secure)
         self._store = open_handle(lib.columba_store_open, client, struct(
-            "store_new", path=folder / "store", secure=self._secure,
-            moves_encrypted=self._move_encrypted, **owner))
+            "store_new", path=folder / "store", secure=self._secure, **owner))
         on_close(lib.columba_store_close, self._store)
         self._incoming = lib.columba_store_incoming(self._store, 1)
         on_close(lib.columba_list_destroy, self._incoming)

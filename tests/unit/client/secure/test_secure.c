@@ -759,5 +759,6 @@ int main(void)
     int failed = cmocka_run_group_tests(tests, NULL, NULL);
     return failed + test_secure_apart() + test_secure_commits() + test_secure_keeping() +
            test_secure_lies() + test_secure_questions() + test_secure_rosters() +
-           test_secure_tables() + test_secure_turns() + test_secure_withheld();
+           test_secure_tables() + test_secure_turns() + test_secure_withheld() +
+           test_secure_moves();
 }

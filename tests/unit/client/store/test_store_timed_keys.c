@@ -3,7 +3,13 @@
 #include "tests/unit/support/trust_cast.h"
 
 /* Behind those, whose parameters have the names of its variables. */
+#include "client/mls/group/group.h" /* first: it has parameters named like the world's `node` */
+
 #include "store_timed_keys.h"
+
+#define group_register device_group_register
+#include "client/secure/job.h"
+#undef group_register
 
 static struct columba_future *archive_call(unsigned number)
 {
@@ -44,23 +50,117 @@ static void an_archives_call_fails_with_any_of_its_transactions_and_keeps_its_le
     assert_non_null(strstr(columba_store_error(store), "create or join one"));
 }
 
-static void nodes_make_a_device_repeat_an_encrypted_message_only_with_consent(void **state)
+static struct id late_id;
+
+static bool one_id_is_too_late(struct fake_node *whose, const struct message *request,
+                               struct message *answer)
+{
+    (void)whose;
+    *answer = (struct message){
+        .type = MESSAGE_STATUS,
+        .status = {.error = ERR_TOO_LATE, .moved_to_ms = message_id_unix_ms(&late_id) + MINUTE}};
+    return request->type == MESSAGE_SEND && request->send.move_after_ms == COLUMBA_MOVE_AFTER_MS &&
+           id_equal(&request->send.message, &late_id);
+}
+
+/* The echo was recorded as a copy of late_id, and nothing is kept under that id. */
+static void assert_has_moved(const struct columba_message *message)
+{
+    struct database *keys = &world.open.secure->device->database;
+    assert_string_equal(message->body, "late");
+    assert_true(message->is_encrypted);
+    assert_true(message->created_at_ms >= message_id_unix_ms(&late_id) + MINUTE);
+    database_begin(keys, DATABASE_READ);
+    sqlite3_stmt *row = database_ask(
+        keys,
+        "SELECT message FROM moved WHERE origin = ?1 AND ?1 NOT IN (SELECT message FROM texts)",
+        VALUES(of_id(&late_id)));
+    assert_true(database_row(keys, row));
+    assert_memory_equal(column_bytes(row, 0).data, &message->id, ID_BYTES);
+    database_enough(row);
+    OK(database_end(keys));
+}
+
+static void a_late_encrypted_message_moves_and_its_reply_follows(void **state)
+{
+    (void)state;
+    alice_says("one");
+    world.refusals[MESSAGE_SEND] =
+        (struct message_status){.error = ERR_TIMEOUT, .outcome_unknown = true};
+    OK(columba_store_reply(store, alice_says("late"),
+                           &(struct columba_message_send){.to = "garden"}, NULL));
+    late_id = world.last[MESSAGE_SEND].send.message;
+    pass(2 * MINUTE);
+    world.refusals[MESSAGE_SEND].error = COLUMBA_OK;
+    world.script = one_id_is_too_late;
+    pass(MINUTE);
+    assert_string_equal(message_at(2)->message.body, "one");
+    assert_has_moved(&message_at(1)->message);
+    const struct columba_id moved = message_at(1)->message.id;
+    assert_memory_equal(&message_at(0)->message.envelope->reply_to, &moved, ID_BYTES);
+}
+
+static void a_late_encrypted_send_without_a_queue_takes_the_id_that_the_nodes_name(void **state)
+{
+    (void)state;
+    alice_says("one");
+    const struct columba_id first = message_at(0)->message.id;
+    const struct columba_id id =
+        columba_message_id_make(columba_message_id_unix_ms(&first), 7, "alice");
+    const struct columba_message_send send = {.size = sizeof(send),
+                                              .to = "garden",
+                                              .body = "late",
+                                              .body_bytes = 4,
+                                              .message = &id,
+                                              .move_after_ms = COLUMBA_MOVE_AFTER_MS};
+    late_id = id_in(&id);
+    world.script = one_id_is_too_late;
+    pass(2 * MINUTE);
+    struct columba_future *sent = columba_secure_send(world.open.secure, &send, NULL);
+    settle();
+    const struct columba_id moved = columba_future_message(sent);
+    ENDS(sent, OK);
+    assert_int_equal(columba_message_id_unix_ms(&moved), message_id_unix_ms(&late_id) + MINUTE);
+    assert_has_moved(&message_at(0)->message);
+}
+
+static void nodes_get_few_copies_of_an_encrypted_message(void **state)
 {
     (void)state;
     alice_says("one");
     world.refusals[MESSAGE_SEND].error = ERR_TOO_LATE;
-    for (unsigned consents = 0; consents <= 1; consents++) {
-        device_closes();
-        world.open.size = sizeof(world.open);
-        world.open.moves_encrypted = consents;
-        device_opens();
-        asked(MESSAGE_SEND);
-        OK(columba_store_send(store, &(struct columba_message_send){.to = "garden"}, NULL));
-        pass(MINUTE);
-        assert_int_equal(asked(MESSAGE_SEND), 1 + consents * SEND_MOVES_MAX);
-        assert_int_equal(world.last[MESSAGE_SEND].send.move_after_ms, SEND_FOLLOWS_MOVES);
-        assert_int_equal(message_at(0)->failure, COLUMBA_ERROR_TOO_LATE);
-    }
+    pass(SECOND);
+    asked(MESSAGE_SEND);
+    alice_says("two");
+    pass(MINUTE);
+    assert_int_equal(asked(MESSAGE_SEND), 1 + SEND_MOVES_MAX);
+    assert_int_equal(world.last[MESSAGE_SEND].send.move_after_ms, SEND_FOLLOWS_MOVES);
+    assert_int_equal(message_at(0)->failure, COLUMBA_ERROR_TOO_LATE);
+}
+
+static void beside_an_older_device_a_message_moves_only_before_it_is_encrypted(void **state)
+{
+    (void)state;
+    bob = keys_of("bob");
+    bob->device->identity->supported_count = 0;
+    ENDS(columba_secure_send(bob, &(struct columba_message_send){.to = "garden"}, NULL), OK);
+    alice_says("one");
+    world.refusals[MESSAGE_REGISTER_READ].error = ERR_UNAVAILABLE;
+    asked(MESSAGE_SEND);
+    alice_says("late");
+    late_id = id_in(&message_at(0)->message.id);
+    pass(2 * MINUTE);
+    world.refusals[MESSAGE_REGISTER_READ].error = COLUMBA_OK;
+    pass(MINUTE);
+    assert_int_equal(asked(MESSAGE_SEND), 1);
+    assert_has_moved(&message_at(0)->message);
+
+    world.refusals[MESSAGE_SEND].error = ERR_TOO_LATE;
+    alice_says("once");
+    pass(MINUTE);
+    assert_int_equal(asked(MESSAGE_SEND), 1);
+    assert_int_equal(world.last[MESSAGE_SEND].send.move_after_ms, SEND_FOLLOWS_MOVES);
+    assert_int_equal(message_at(0)->failure, COLUMBA_ERROR_TOO_LATE);
 }
 
 /* As if the device had opened that much of it. */
@@ -377,7 +477,10 @@ int test_store_timed_keys(void)
 {
     const struct CMUnitTest tests[] = {
         ARCHIVE_TEST(an_archives_call_fails_with_any_of_its_transactions_and_keeps_its_level),
-        ARCHIVE_TEST(nodes_make_a_device_repeat_an_encrypted_message_only_with_consent),
+        ARCHIVE_TEST(a_late_encrypted_message_moves_and_its_reply_follows),
+        ARCHIVE_TEST(a_late_encrypted_send_without_a_queue_takes_the_id_that_the_nodes_name),
+        ARCHIVE_TEST(nodes_get_few_copies_of_an_encrypted_message),
+        ARCHIVE_TEST(beside_an_older_device_a_message_moves_only_before_it_is_encrypted),
         ARCHIVE_TEST(
             many_messages_are_saved_some_at_a_time_and_count_as_saved_when_all_of_those_are),
         ARCHIVE_TEST(what_is_over_or_has_no_text_here_is_not_saved_and_holds_up_nothing),

@@ -1,0 +1,10 @@
+/* What members list in their signed capabilities (RFC 9420, 7.2). Not part of the public API. */
+#ifndef COLUMBA_MLS_GROUP_SUPPORT_H
+#define COLUMBA_MLS_GROUP_SUPPORT_H
+
+#include "client/mls/mls.h"
+
+/* False for an empty leaf. */
+bool mls_group_member_supports(const struct mls_group *group, uint32_t leaf, uint16_t extension);
+
+#endif
