@@ -3,17 +3,20 @@ pkg_check_modules(PROTOBUFC REQUIRED IMPORTED_TARGET libprotobuf-c)
 pkg_check_modules(MICROHTTPD REQUIRED IMPORTED_TARGET libmicrohttpd)
 pkg_check_modules(GNUTLS REQUIRED IMPORTED_TARGET gnutls)
 
-set(schema ${PROJECT_SOURCE_DIR}/proto/columba/v1/chat.proto)
-set(generated ${PROJECT_BINARY_DIR}/include/columba/v1/chat.pb-c)
-add_custom_command(OUTPUT ${generated}.c ${generated}.h DEPENDS ${schema}
-    COMMAND ${PROTOC_C} --c_out=${PROJECT_BINARY_DIR}/include -I ${PROJECT_SOURCE_DIR}/proto ${schema}
+set(schemas chat backend)
+list(TRANSFORM schemas REPLACE ".+" "${PROJECT_BINARY_DIR}/include/columba/v1/\\0.pb-c.c"
+    OUTPUT_VARIABLE generated)
+list(TRANSFORM generated REPLACE "c$" h OUTPUT_VARIABLE generated_headers)
+list(TRANSFORM schemas REPLACE ".+" "${PROJECT_SOURCE_DIR}/proto/columba/v1/\\0.proto")
+add_custom_command(OUTPUT ${generated} ${generated_headers} DEPENDS ${schemas}
+    COMMAND ${PROTOC_C} --c_out=${PROJECT_BINARY_DIR}/include -I ${PROJECT_SOURCE_DIR}/proto ${schemas}
     VERBATIM)
-set_source_files_properties(${generated}.c PROPERTIES COMPILE_OPTIONS -w)
+set_source_files_properties(${generated} PROPERTIES COMPILE_OPTIONS -w)
 
 # What parses untrusted bytes is a library, so that it can be fuzzed.
 columba_library(columba_gateway_input
     SOURCES codec.c codec_json_decode.c codec_json_encode.c gzip.c jws.c login.c status.c
-            surrogates.c ${generated}.c
+            surrogates.c provider/jwks.c ${generated}
     LIBS columba_base PkgConfig::PROTOBUFC PkgConfig::JANSSON PkgConfig::SODIUM PkgConfig::GNUTLS
          PkgConfig::ZLIB)
 target_include_directories(columba_gateway_input
@@ -30,11 +33,13 @@ columba_program(columba-gateway
             http_head.c keyring.c main.c
             methods_conversation.c methods_inbox.c methods_message.c methods_sync.c methods_user.c
             metrics.c reload.c respond.c routes.c sessions.c tls.c
-    LIBS columba_gateway_input columba_tool PkgConfig::MICROHTTPD PkgConfig::UV)
+            backend/erase.c backend/records.c backend/rows.c provider/download.c provider/provider.c
+    LIBS columba_gateway_input columba_records columba_tool PkgConfig::CURL PkgConfig::MICROHTTPD
+         PkgConfig::UV)
 target_sources(columba-gateway PRIVATE tunnel/options.c tunnel/relay.c tunnel/tunnels.c)
 target_link_libraries(columba-gateway PRIVATE columba_tunnel_input)
 
-install(FILES ${schema}
+install(FILES ${schemas}
     DESTINATION ${CMAKE_INSTALL_DATADIR}/columba-gateway/proto/columba/v1 COMPONENT program)
 # The unit names the prefix, which is known only at installation.
 install(CODE "

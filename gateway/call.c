@@ -7,7 +7,7 @@
 #include "gateway/respond.h"
 
 struct call *call_create(struct gateway *gateway, struct http_request *request,
-                         const struct method *method)
+                         const ProtobufCServiceDescriptor *service, const struct method *method)
 {
     struct call *call = malloc(sizeof(*call));
     if (call == NULL) {
@@ -17,7 +17,8 @@ struct call *call_create(struct gateway *gateway, struct http_request *request,
         .gateway = gateway,
         .request = request,
         .method = method,
-        .descriptor = protobuf_c_service_descriptor_get_method_by_name(&CHAT_SERVICE, method->name),
+        .descriptor = protobuf_c_service_descriptor_get_method_by_name(service, method->name),
+        .is_backend = service == &BACKEND_SERVICE,
         .started_ns = uv_hrtime(),
         .client = gateway->config->client,
         .options = COLUMBA_CALL_AS(NULL, NULL),
@@ -58,7 +59,10 @@ void call_finish(struct call *call)
     } else {
         respond_error(gateway, call->request, &call->status);
     }
-    metrics_record(&gateway->metrics[call->descriptor - CHAT_SERVICE.methods], call->status.code,
+    const ptrdiff_t index =
+        call->is_backend ? CHAT_SERVICE.n_methods + (call->descriptor - BACKEND_SERVICE.methods)
+                         : call->descriptor - CHAT_SERVICE.methods;
+    metrics_record(&gateway->metrics[index], call->status.code,
                    (double)(uv_hrtime() - call->started_ns) / 1e9);
     gateway->call_count--;
     columba_future_destroy(call->future);

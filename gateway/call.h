@@ -12,6 +12,7 @@ struct call {
     struct http_request *request;
     const struct method *method;
     const ProtobufCMethodDescriptor *descriptor;
+    bool is_backend; /* of BackendService: it has no claims */
     bool is_json;
     uint64_t started_ns;
     struct claims claims;
@@ -24,6 +25,8 @@ struct call {
     union {
         char conversation[COLUMBA_NAME_MAX_BYTES + 1]; /* of Send */
         struct session *session;                       /* of Sync */
+        struct erasure *erasure;                       /* of Erase */
+        bool is_conditional;                           /* of a write to a row or value */
     };
 };
 
@@ -41,7 +44,7 @@ struct method {
 
 /* NULL: out of memory. */
 struct call *call_create(struct gateway *gateway, struct http_request *request,
-                         const struct method *method);
+                         const ProtobufCServiceDescriptor *service, const struct method *method);
 /* Takes the future, in place of an earlier one. With NULL the call fails at once. */
 void call_await(struct call *call, struct columba_future *future);
 /* Responds with the status or else the result, and frees the call and its future. */

@@ -105,6 +105,10 @@ static bool strings_check(const ProtobufCMessageDescriptor *type, struct slice r
             return status_fail(status, STATUS_INVALID_ARGUMENT,
                                "%s: expected UTF-8 without NUL characters", field->name);
         }
+        if (field != NULL && field->type == PROTOBUF_C_TYPE_MESSAGE &&
+            !strings_check(field->descriptor, payload, status)) {
+            return false;
+        }
     }
     return true;
 }

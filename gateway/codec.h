@@ -1,10 +1,10 @@
 /*
- * Messages of chat.proto to and from bytes, driven by protobuf-c's descriptors. JSON follows
+ * Messages of the API to and from bytes, driven by protobuf-c's descriptors. JSON follows
  * https://protobuf.dev/programming-guides/json/.
  *
- * Only what the schema uses is implemented: bool, uint32, int64, enum, string and bytes, singular,
- * repeated or in a oneof, and in responses also messages. Requests are flat, so decoding never
- * recurses. The fuzz target holds every request type to this.
+ * Only what the schemas use is implemented: bool, uint32, int64, enum, string, bytes and messages,
+ * singular, repeated or in a oneof. No type contains itself, which bounds the recursion. The fuzz
+ * target holds every request type to this.
  */
 #ifndef COLUMBA_GATEWAY_CODEC_H
 #define COLUMBA_GATEWAY_CODEC_H

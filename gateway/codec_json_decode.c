@@ -8,6 +8,8 @@
 
 /* A request is one object with a few arrays. Each costs jansson a hundred times its text. */
 #define CONTAINERS_MAX 16u
+/* For requests with lists of objects, which only backends make. A row holds fewer columns. */
+#define NESTED_CONTAINERS_MAX 8192U
 /* Up to here a double holds every integer. */
 #define EXACT_DOUBLE_MAX 9007199254740992.0
 #define BASE64_DIGITS "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789"
@@ -113,6 +115,23 @@ static bool enum_decode(struct decoder *decoder, const ProtobufCEnumDescriptor *
     return true;
 }
 
+static bool object_decode(struct decoder *decoder, json_t *object, ProtobufCMessage *message);
+
+static bool message_decode(const struct decoder *outer, const ProtobufCMessageDescriptor *type,
+                           const json_t *json, ProtobufCMessage **out_message)
+{
+    struct decoder decoder = {.arena = outer->arena, .status = outer->status, .key = outer->key};
+    ProtobufCMessage *message = codec_message_create(type, decoder.arena);
+    if (message == NULL) {
+        return status_no_memory(decoder.status);
+    }
+    if (!object_decode(&decoder, (json_t *)json, message)) {
+        return false;
+    }
+    *out_message = message;
+    return true;
+}
+
 static bool value_decode(struct decoder *decoder, const ProtobufCFieldDescriptor *field,
                          const json_t *json, void *value)
 {
@@ -122,6 +141,8 @@ static bool value_decode(struct decoder *decoder, const ProtobufCFieldDescriptor
         return string_decode(decoder, json, value);
     case PROTOBUF_C_TYPE_BYTES:
         return bytes_decode(decoder, json, value);
+    case PROTOBUF_C_TYPE_MESSAGE:
+        return message_decode(decoder, field->descriptor, json, value);
     case PROTOBUF_C_TYPE_ENUM:
         return enum_decode(decoder, field->descriptor, json, value);
     case PROTOBUF_C_TYPE_BOOL:
@@ -229,29 +250,39 @@ static bool object_decode(struct decoder *decoder, json_t *object, ProtobufCMess
     return true;
 }
 
-static bool is_shallow(struct slice text)
+static unsigned containers_allowed(const ProtobufCMessageDescriptor *type)
+{
+    for (unsigned i = 0; i < type->n_fields; i++) {
+        if (type->fields[i].type == PROTOBUF_C_TYPE_MESSAGE) {
+            return NESTED_CONTAINERS_MAX;
+        }
+    }
+    return CONTAINERS_MAX;
+}
+
+static bool is_shallow(struct slice text, unsigned containers_max)
 {
     unsigned containers = 0;
     bool is_in_string = false;
-    for (size_t i = 0; i < text.size && containers <= CONTAINERS_MAX; i++) {
+    for (size_t i = 0; i < text.size && containers <= containers_max; i++) {
         const uint8_t byte = text.data[i];
         is_in_string ^= byte == '"';
         containers += !is_in_string && (byte == '{' || byte == '[');
         i += byte == '\\';
     }
-    return containers <= CONTAINERS_MAX;
+    return containers <= containers_max;
 }
 
-static json_t *text_parse(struct slice text, struct arena *arena, struct status *status)
+static json_t *text_parse(struct slice text, unsigned containers_max, struct arena *arena,
+                          struct status *status)
 {
     /* RFC 8259, section 8.1, allows ignoring the byte order mark that Windows tools write. */
     if (text.size >= 3 && memcmp(text.data, "\xef\xbb\xbf", 3) == 0) {
         text = slice_of(text.data + 3, text.size - 3);
     }
-    if (!is_shallow(text)) {
+    if (!is_shallow(text, containers_max)) {
         status_fail(status, STATUS_INVALID_ARGUMENT,
-                    "the body has more than %u nested objects and arrays; requests are flat",
-                    CONTAINERS_MAX);
+                    "the body has more than %u nested objects and arrays", containers_max);
         return NULL;
     }
     text = text.size == 0 ? slice_of_text("{}") : text;
@@ -280,7 +311,7 @@ ProtobufCMessage *codec_decode_json(const ProtobufCMessageDescriptor *type, stru
         return NULL;
     }
     struct decoder decoder = {.arena = arena, .status = status, .key = "the body"};
-    json_t *json = text_parse(bytes, arena, status);
+    json_t *json = text_parse(bytes, containers_allowed(type), arena, status);
     const bool is_valid = json != NULL && object_decode(&decoder, json, message);
     json_decref(json);
     return is_valid ? message : NULL;

@@ -21,6 +21,8 @@ struct serve_options {
     char *listen;
     struct key_files files;
     struct login_rules rules;
+    struct provider_config provider;
+    char *refresh;
     char **origins;
     char *connections;
     char *read_timeout;
@@ -158,15 +160,18 @@ static enum tool_exit serve(struct tool *tool, const struct serve_options *optio
         .url = resources->url,
         .options = resources->client_options,
         .client = tool->client,
+        .keyspace = tool_keyspace(tool),
         .timeout_ms = tool->timeout_ms > 0 ? tool->timeout_ms : TIMEOUT_DEFAULT_MS,
         .files = &options->files,
         .keyring = &resources->keyring,
         .rules = options->rules,
+        .provider = options->provider,
         .cors_origins = options->origins,
         .log_format = tool->is_json ? LOG_JSON : LOG_TEXT,
     };
     if (!origins_check(tool, options->origins) || !limits_read(tool, options, &config.http) ||
-        !tunnel_options_read(tool, &options->tunnel, &config)) {
+        !tunnel_options_read(tool, &options->tunnel, &config) ||
+        !provider_options_read(tool, &options->rules, options->refresh, &config.provider)) {
         return TOOL_USAGE;
     }
     const char *address = options->listen != NULL ? options->listen : LISTEN_DEFAULT;
@@ -196,6 +201,16 @@ enum tool_exit serve_command(struct tool *tool, int argc, const char **argv)
          "NAME"},
         {"jwt-issuer", 0, POPT_ARG_ARGV, &options.rules.issuers, 0,
          "issuer that tokens must name (default: any); repeat it to accept several", "NAME"},
+        {"jwt-user-claim", 0, POPT_ARG_STRING, &options.rules.user_claim, 0,
+         "claim that names the user (default sub)", "NAME"},
+        {"jwt-device-claim", 0, POPT_ARG_STRING, &options.rules.device_claim, 0,
+         "claim that names the device (default did)", "NAME"},
+        {"jwks-url", 0, POPT_ARG_STRING, &options.provider.url, 0,
+         "accept tokens signed with an identity provider's keys; needs --jwt-issuer", "URL"},
+        {"jwks-ca", 0, POPT_ARG_STRING, &options.provider.ca_file, 0,
+         "PEM authorities to trust for that URL (default: the system's)", "FILE"},
+        {"jwks-refresh", 0, POPT_ARG_STRING, &options.refresh, 0,
+         "interval at which those keys are fetched again (default 300)", "SECONDS"},
         {"cors-origin", 0, POPT_ARG_ARGV, &options.origins, 0,
          "allow web pages from this origin, or * for all; repeatable", "ORIGIN"},
         {"tls-cert", 0, POPT_ARG_STRING, &options.files.tls_certificate, 0,
@@ -228,6 +243,7 @@ enum tool_exit serve_command(struct tool *tool, int argc, const char **argv)
         signal(SIGHUP, SIG_IGN); /* until the loop handles it */
         options.files.identity =
             tool->identity != NULL ? tool->identity : getenv("COLUMBA_IDENTITY");
+        options.files.has_provider = options.provider.url != NULL;
         result = resources_load(tool, &options, &resources);
         if (result == TOOL_DONE) {
             result = serve(tool, &options, &resources);

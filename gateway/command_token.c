@@ -14,6 +14,7 @@ struct token_options {
     char *device;
     char *ttl;
     int is_admin;
+    int is_backend;
 };
 
 static bool name_check(struct tool *tool, const char *what, const char *name)
@@ -41,6 +42,14 @@ static json_t *audience_claim(char *const *names)
     return list;
 }
 
+static const char *scope_claim(const struct token_options *options)
+{
+    if (options->is_backend) {
+        return options->is_admin ? LOGIN_ADMIN_SCOPE " " LOGIN_BACKEND_SCOPE : LOGIN_BACKEND_SCOPE;
+    }
+    return options->is_admin ? LOGIN_ADMIN_SCOPE : NULL;
+}
+
 static enum tool_exit token_print(struct tool *tool, const struct token_options *options,
                                   const struct jws_keys *keys)
 {
@@ -55,10 +64,9 @@ static enum tool_exit token_print(struct tool *tool, const struct token_options 
         tool_warn(tool, "warning: a token has one signature; only the first --jwt-key is used");
     }
     const uint64_t expires_s = wall_clock_ms() / 1000 + ttl_s;
-    json_t *payload =
-        json_pack("{ss ss so ss* sI ss*}", "sub", user, "did", device, "aud",
-                  audience_claim(options->audiences), "iss", options->issuer, "exp",
-                  (json_int_t)expires_s, "scope", options->is_admin ? LOGIN_ADMIN_SCOPE : NULL);
+    json_t *payload = json_pack("{ss ss so ss* sI ss*}", "sub", user, "did", device, "aud",
+                                audience_claim(options->audiences), "iss", options->issuer, "exp",
+                                (json_int_t)expires_s, "scope", scope_claim(options));
     char token[JWS_MAX_BYTES];
     const bool is_signed = jws_sign(keys, payload, token);
     json_decref(payload);
@@ -88,6 +96,8 @@ enum tool_exit token_command(struct tool *tool, int argc, const char **argv)
          "SECONDS"},
         {"admin", 0, POPT_ARG_NONE, &options.is_admin, 0,
          "allow reading and managing every conversation", NULL},
+        {"backend", 0, POPT_ARG_NONE, &options.is_backend, 0,
+         "allow BackendService: rows, listing, the change stream and erasure", NULL},
         POPT_TABLEEND,
     };
     enum tool_exit result;

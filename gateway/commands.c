@@ -1,6 +1,11 @@
 #include "gateway/commands.h"
 
+#include <errno.h>
 #include <stdlib.h>
+#include <unistd.h>
+
+#define REFRESH_DEFAULT_S 300U
+#define REFRESH_MAX_S 86400U
 
 enum tool_exit key_files_load(struct tool *tool, const struct key_files *files,
                               struct keyring *keyring)
@@ -15,6 +20,27 @@ enum tool_exit key_files_load(struct tool *tool, const struct key_files *files,
         tool_say(tool, "%s", keyring->problem);
     }
     return keyring->exit;
+}
+
+bool provider_options_read(struct tool *tool, const struct login_rules *rules, const char *refresh,
+                           struct provider_config *config)
+{
+    config->refresh_s = REFRESH_DEFAULT_S;
+    if (config->url == NULL && (config->ca_file != NULL || refresh != NULL)) {
+        tool_wrong(tool, "--jwks-ca and --jwks-refresh need --jwks-url");
+    } else if (config->url != NULL && !download_url_is_safe(config->url)) {
+        tool_wrong(tool, "--jwks-url must be an https:// URL, or http:// on localhost, not '%s'",
+                   config->url);
+    } else if (config->url != NULL && rules->issuers == NULL) {
+        tool_wrong(tool, "--jwks-url needs --jwt-issuer, because a provider may sign for other "
+                         "tenants with the same keys");
+    } else if (config->ca_file != NULL && access(config->ca_file, R_OK) != 0) {
+        tool_wrong(tool, "--jwks-ca: cannot read %s: %s", config->ca_file, strerror(errno));
+    } else {
+        return refresh == NULL ||
+               tool_number(tool, "--jwks-refresh", refresh, 1, REFRESH_MAX_S, &config->refresh_s);
+    }
+    return false;
 }
 
 void options_free(const struct poptOption *table)

@@ -82,6 +82,17 @@ char *output_id(struct call *call, struct columba_id id)
     return text;
 }
 
+char *output_copy(struct call *call, struct slice bytes)
+{
+    char *copy = bytes.size == 0 ? NULL : output_allocate(call, bytes.size + 1);
+    if (copy == NULL) {
+        return "";
+    }
+    memcpy(copy, bytes.data, bytes.size);
+    copy[bytes.size] = '\0';
+    return copy;
+}
+
 char *output_text(struct call *call, const char *text)
 {
     const size_t size = strlen(text);

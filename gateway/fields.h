@@ -22,6 +22,8 @@ const struct columba_id *input_idempotency_key(struct call *call, const char *te
 void *output_allocate(struct call *call, size_t size);
 /* "" for the zero id. */
 char *output_id(struct call *call, struct columba_id id);
+/* The bytes and a NUL. */
+char *output_copy(struct call *call, struct slice bytes);
 /* Native clients can store any bytes; what is not UTF-8 is replaced, so that the page stays
  * readable. */
 char *output_text(struct call *call, const char *text);

@@ -113,7 +113,10 @@ static bool start_and_serve(struct gateway *gateway)
     }
     const bool has_started = http_start(&gateway->http, &gateway->loop);
     if (has_started) {
+        provider_start(&gateway->provider, &config->provider, &gateway->loop, &gateway->login,
+                       &gateway->log);
         serve(gateway);
+        provider_stop(&gateway->provider);
         http_stop(&gateway->http);
     }
     columba_uv_stop(&gateway->adapter, NULL);
@@ -123,7 +126,7 @@ static bool start_and_serve(struct gateway *gateway)
 bool gateway_run(const struct gateway_config *config)
 {
     struct gateway *gateway =
-        calloc(1, sizeof(*gateway) + CHAT_SERVICE.n_methods * sizeof(gateway->metrics[0]));
+        calloc(1, sizeof(*gateway) + GATEWAY_METHODS * sizeof(gateway->metrics[0]));
     if (gateway == NULL || uv_loop_init(&gateway->loop) != 0) {
         free(gateway);
         return false;

@@ -4,14 +4,17 @@
 
 #include "base/arena.h"
 #include "base/log.h"
-#include "columba/v1/chat.pb-c.h"
+#include "columba/v1/backend.pb-c.h"
 #include "gateway/http.h"
 #include "gateway/keyring.h"
 #include "gateway/metrics.h"
+#include "gateway/provider/provider.h"
 #include "gateway/sessions.h"
 #include "gateway/tunnel/tunnels.h"
 
 #define CHAT_SERVICE columba__v1__chat_service__descriptor
+#define BACKEND_SERVICE columba__v1__backend_service__descriptor
+#define GATEWAY_METHODS (CHAT_SERVICE.n_methods + BACKEND_SERVICE.n_methods)
 #define GATEWAY_SIGNALS 3U
 
 struct gateway_config {
@@ -20,10 +23,12 @@ struct gateway_config {
     const char *url;
     struct columba_options *options;
     struct columba_client *client;
-    uint32_t timeout_ms; /* of a call other than Sync */
+    const char *keyspace; /* the client's; NULL: the default */
+    uint32_t timeout_ms;  /* of a call other than Sync */
     const struct key_files *files;
     struct keyring *keyring; /* a reload replaces its content */
     struct login_rules rules;
+    struct provider_config provider;
     char *const *cors_origins; /* ends with NULL, or is NULL */
     enum log_format log_format;
 };
@@ -37,6 +42,7 @@ struct gateway {
     struct http_server http;
     struct columba_uv adapter;
     struct login login;
+    struct provider provider;
     struct sessions sessions;
     struct tunnels tunnels;
     struct arena request_arena; /* one decoded request at a time */
@@ -48,7 +54,7 @@ struct gateway {
     uint64_t drain_deadline_ms;
     uint64_t failed_reloads;
     size_t call_count;
-    struct method_metrics metrics[]; /* in the order of the service's methods */
+    struct method_metrics metrics[]; /* ChatService's methods, then BackendService's */
 };
 
 /* Serves until SIGTERM or SIGINT, then finishes the calls in flight. False: it could not start. */

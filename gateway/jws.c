@@ -2,6 +2,7 @@
 
 #include <gnutls/crypto.h>
 
+#include "base/assert.h"
 #include "gateway/codec.h"
 #include "gateway/surrogates.h"
 
@@ -37,14 +38,19 @@ static gnutls_datum_t datum_of(const uint8_t *data, size_t size)
     return (gnutls_datum_t){(uint8_t *)data, (unsigned)size};
 }
 
-bool jws_keys_init(struct jws_keys *keys, const char *algorithm)
+static const struct jws_algorithm *algorithm_find(const char *name)
 {
-    *keys = (struct jws_keys){0};
-    for (size_t i = 0; i < sizeof(algorithms) / sizeof(algorithms[0]); i++) {
-        if (strcmp(algorithms[i].name, algorithm) == 0) {
-            keys->algorithm = &algorithms[i];
+    for (size_t i = 0; name != NULL && i < sizeof(algorithms) / sizeof(algorithms[0]); i++) {
+        if (strcmp(algorithms[i].name, name) == 0) {
+            return &algorithms[i];
         }
     }
+    return NULL;
+}
+
+bool jws_keys_init(struct jws_keys *keys, const char *algorithm)
+{
+    *keys = (struct jws_keys){.algorithm = algorithm_find(algorithm)};
     return keys->algorithm != NULL;
 }
 
@@ -117,18 +123,20 @@ static const char *secret_load(struct jws_key *key, struct jws_keys *keys, struc
     return NULL;
 }
 
+static bool key_suits(gnutls_pubkey_t key, const struct jws_algorithm *algorithm)
+{
+    unsigned bits = 0;
+    return gnutls_pubkey_get_pk_algorithm(key, &bits) == (int)algorithm->key_type &&
+           bits >= algorithm->bits_min && bits <= algorithm->bits_max;
+}
+
 static const char *public_key_load(struct jws_key *key, const struct jws_algorithm *algorithm,
                                    struct slice file)
 {
     const gnutls_datum_t pem = datum_of(file.data, file.size);
-    unsigned bits = 0;
-    const bool is_valid =
-        gnutls_pubkey_init(&key->public_key) == 0 &&
-        gnutls_pubkey_import(key->public_key, &pem, GNUTLS_X509_FMT_PEM) == 0 &&
-        gnutls_pubkey_get_pk_algorithm(key->public_key, &bits) == (int)algorithm->key_type;
-    return is_valid && bits >= algorithm->bits_min && bits <= algorithm->bits_max
-               ? NULL
-               : algorithm->key_rule;
+    const bool is_valid = gnutls_pubkey_init(&key->public_key) == 0 &&
+                          gnutls_pubkey_import(key->public_key, &pem, GNUTLS_X509_FMT_PEM) == 0;
+    return is_valid && key_suits(key->public_key, algorithm) ? NULL : algorithm->key_rule;
 }
 
 static const char *key_add(struct jws_keys *keys, struct slice file)
@@ -182,6 +190,32 @@ void jws_keys_clear(struct jws_keys *keys)
     sodium_memzero(keys, sizeof(*keys));
 }
 
+static struct id name_of(const char *kid)
+{
+    return kid == NULL ? (struct id){{0}} : id_of_bytes(slice_of_text(kid));
+}
+
+bool jws_set_add(struct jws_set *set, const char *kid, const char *algorithm, gnutls_pubkey_t key)
+{
+    const struct jws_named_key named = {name_of(kid), algorithm_find(algorithm), key};
+    COLUMBA_ASSERT(set->count < JWS_SET_MAX);
+    COLUMBA_ASSERT(named.algorithm != NULL && named.algorithm->key_type != GNUTLS_PK_UNKNOWN);
+    if (!key_suits(key, named.algorithm)) {
+        return false;
+    }
+    set->keys[set->count] = named;
+    set->count++;
+    return true;
+}
+
+void jws_set_clear(struct jws_set *set)
+{
+    for (unsigned i = 0; i < set->count; i++) {
+        gnutls_pubkey_deinit(set->keys[i].public_key);
+    }
+    set->count = 0;
+}
+
 static void mac_compute(const struct jws_key *key, struct slice input, uint8_t *out_mac)
 {
     crypto_auth_hmacsha256_state state = key->hmac;
@@ -222,20 +256,58 @@ static bool key_verify(const struct jws_key *key, const struct jws_algorithm *al
                                             &raw) >= 0;
 }
 
-static bool signature_check(const struct jws_keys *keys, struct slice input, const char *encoded,
+static const struct jws_algorithm *algorithm_of(const json_t *header)
+{
+    return algorithm_find(json_string_value(json_object_get(header, "alg")));
+}
+
+static enum status_code set_verify(const struct jws_set *set, const json_t *header,
+                                   struct slice input, struct slice signature)
+{
+    const struct jws_algorithm *algorithm = algorithm_of(header);
+    const char *kid = json_string_value(json_object_get(header, "kid"));
+    const struct id name = name_of(kid);
+    unsigned tried = 0;
+    COLUMBA_ASSERT(algorithm != NULL && set->count <= JWS_SET_MAX);
+    for (unsigned i = 0; i < set->count && tried < JWS_KEYS_MAX; i++) {
+        const struct jws_named_key *named = &set->keys[i];
+        if (named->algorithm != algorithm || (kid != NULL && !id_equal(&named->name, &name))) {
+            continue;
+        }
+        const struct jws_key key = {.public_key = named->public_key};
+        if (key_verify(&key, named->algorithm, input, signature)) {
+            return STATUS_OK;
+        }
+        tried++;
+    }
+    return kid != NULL && tried > 0 ? STATUS_UNAUTHENTICATED : STATUS_NOT_FOUND;
+}
+
+static bool is_public(const struct jws_algorithm *algorithm)
+{
+    return algorithm != NULL && algorithm->key_type != GNUTLS_PK_UNKNOWN;
+}
+
+static bool signature_check(const struct jws_keys *keys, const struct jws_set *set,
+                            const json_t *header, struct slice input, const char *encoded,
                             struct status *status)
 {
+    const struct jws_algorithm *algorithm = algorithm_of(header);
     uint8_t signature[JWS_MAX_BYTES];
     size_t size = 0;
+    COLUMBA_ASSERT(algorithm != NULL);
     const bool is_base64 = sodium_base642bin(signature, sizeof(signature), encoded, strlen(encoded),
                                              NULL, &size, NULL, BASE64URL) == 0;
-    for (unsigned i = 0; is_base64 && i < keys->count; i++) {
+    for (unsigned i = 0; is_base64 && algorithm == keys->algorithm && i < keys->count; i++) {
         if (key_verify(&keys->keys[i], keys->algorithm, input, slice_of(signature, size))) {
             return true;
         }
     }
-    return status_fail(status, STATUS_UNAUTHENTICATED,
-                       "the token's signature matches none of the gateway's keys");
+    const enum status_code code = is_base64 && set != NULL && is_public(algorithm)
+                                      ? set_verify(set, header, input, slice_of(signature, size))
+                                      : STATUS_UNAUTHENTICATED;
+    return code == STATUS_OK ||
+           status_fail(status, code, "the token's signature matches none of the gateway's keys");
 }
 
 static json_t *part_parse(const char *begin, const char *end, struct status *status)
@@ -258,18 +330,21 @@ static json_t *part_parse(const char *begin, const char *end, struct status *sta
     return json;
 }
 
-static bool header_check(const struct jws_keys *keys, const json_t *header, struct status *status)
+static bool header_check(const struct jws_keys *keys, const struct jws_set *set,
+                         const json_t *header, struct status *status)
 {
-    const char *algorithm = json_string_value(json_object_get(header, "alg"));
-    if (algorithm == NULL || strcmp(algorithm, keys->algorithm->name) != 0) {
+    const struct jws_algorithm *algorithm = algorithm_of(header);
+    const bool is_of_files = keys->count > 0 && algorithm == keys->algorithm;
+    if (!is_of_files && (set == NULL || !is_public(algorithm))) {
         return status_fail(status, STATUS_UNAUTHENTICATED, "the token's algorithm must be %s",
-                           keys->algorithm->name);
+                           set == NULL ? keys->algorithm->name : "RS256, ES256 or EdDSA");
     }
     return json_object_get(header, "crit") == NULL ||
            status_fail(status, STATUS_UNAUTHENTICATED, "the token's crit header is not supported");
 }
 
-json_t *jws_verify(const struct jws_keys *keys, const char *token, struct status *status)
+json_t *jws_verify(const struct jws_keys *keys, const struct jws_set *set, const char *token,
+                   struct status *status)
 {
     const char *first_dot = strchr(token, '.');
     const char *last_dot = strrchr(token, '.');
@@ -280,8 +355,9 @@ json_t *jws_verify(const struct jws_keys *keys, const char *token, struct status
     }
     json_t *header = part_parse(token, first_dot, status);
     const bool is_signed =
-        header != NULL && header_check(keys, header, status) &&
-        signature_check(keys, slice_of(token, (size_t)(last_dot - token)), last_dot + 1, status);
+        header != NULL && header_check(keys, set, header, status) &&
+        signature_check(keys, set, header, slice_of(token, (size_t)(last_dot - token)),
+                        last_dot + 1, status);
     json_decref(header);
     return is_signed ? part_parse(first_dot + 1, last_dot, status) : NULL;
 }

@@ -70,6 +70,11 @@ static bool jwt_load(struct keyring *keyring, const struct key_files *files)
         return fail(keyring, TOOL_USAGE,
                     "--jwt-algorithm must be HS256, RS256, ES256 or EdDSA, not '%s'", algorithm);
     }
+    if (files->has_provider && files->jwt == NULL) {
+        return files->algorithm == NULL ||
+               fail(keyring, TOOL_USAGE,
+                    "--jwt-algorithm applies only to --jwt-key; a provider's keys have their own");
+    }
     char *const from_environment[] = {getenv("COLUMBA_JWT_KEY"), NULL};
     for (char *const *path = files->jwt != NULL ? files->jwt : from_environment; *path != NULL;
          path++) {

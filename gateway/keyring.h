@@ -11,7 +11,8 @@
 /* NULL: the option was not given. */
 struct key_files {
     char *algorithm;
-    char **jwt; /* ends with NULL */
+    char **jwt;        /* ends with NULL */
+    bool has_provider; /* then `jwt` is optional, and has no default */
     char *tls_certificate;
     char *tls_key;
     char *issuer;

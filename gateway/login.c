@@ -18,12 +18,15 @@ struct verified_token {
     uint8_t hash[crypto_generichash_BYTES];
     double not_before_s;
     double expires_s;
+    bool is_backend;
+    bool has_names; /* they are read only for a user's call */
     struct claims claims;
 };
 
 bool login_init(struct login *login, const struct jws_keys *keys, struct login_rules rules)
 {
-    *login = (struct login){keys, rules, calloc(CACHE_SLOTS, sizeof(login->cache[0]))};
+    *login = (struct login){
+        .keys = keys, .rules = rules, .cache = calloc(CACHE_SLOTS, sizeof(login->cache[0]))};
     return login->cache != NULL;
 }
 
@@ -89,6 +92,24 @@ static bool name_read(const json_t *payload, const char *claim, const char *mean
     return true;
 }
 
+/* Many providers let users enter any address, and say here whether it is theirs. */
+static bool email_check(const json_t *payload, struct status *status)
+{
+    const json_t *verified = json_object_get(payload, "email_verified");
+    return verified == NULL || json_is_true(verified) || string_equals(verified, "true") ||
+           status_fail(status, STATUS_UNAUTHENTICATED, "the token's email is not verified");
+}
+
+static bool names_read(const json_t *payload, struct login_rules rules, struct claims *claims,
+                       struct status *status)
+{
+    const char *user = rules.user_claim != NULL ? rules.user_claim : "sub";
+    const char *device = rules.device_claim != NULL ? rules.device_claim : "did";
+    return name_read(payload, user, "user", claims->user, status) &&
+           name_read(payload, device, "device", claims->device, status) &&
+           (strcmp(user, "email") != 0 || email_check(payload, status));
+}
+
 /* Scopes are separated by spaces (RFC 8693, section 4.2), but some providers send a list. */
 static bool has_scope(const json_t *payload, const char *wanted)
 {
@@ -118,14 +139,34 @@ static bool times_read(const json_t *payload, struct verified_token *token, stru
            status_fail(status, STATUS_UNAUTHENTICATED, "the token's nbf must be in Unix seconds");
 }
 
+static json_t *payload_verify(const struct login *login, const char *text, const uint8_t *hash,
+                              struct status *status)
+{
+    struct login_provider *provider = login->provider;
+    json_t *payload =
+        jws_verify(login->keys, provider == NULL ? NULL : &provider->set, text, status);
+    if (payload != NULL || provider == NULL || status->code != STATUS_NOT_FOUND) {
+        return payload;
+    }
+    if (provider->key_request(provider, bytes_get_u64_be(hash))) {
+        status_fail(status, STATUS_UNAVAILABLE,
+                    "the token's key has not been fetched from the identity provider; try again");
+    } else {
+        status_fail(status, STATUS_UNAUTHENTICATED,
+                    "the token's signature matches none of the identity provider's keys");
+    }
+    return NULL;
+}
+
 static bool token_verify(const struct login *login, const char *text, struct verified_token *token,
                          struct status *status)
 {
-    json_t *payload = jws_verify(login->keys, text, status);
-    const bool is_valid = payload != NULL && rules_check(payload, login->rules, status) &&
-                          times_read(payload, token, status) &&
-                          name_read(payload, "sub", "user", token->claims.user, status) &&
-                          name_read(payload, "did", "device", token->claims.device, status);
+    json_t *payload = payload_verify(login, text, token->hash, status);
+    const bool is_valid =
+        payload != NULL && rules_check(payload, login->rules, status) &&
+        times_read(payload, token, status) &&
+        (!token->has_names || names_read(payload, login->rules, &token->claims, status));
+    token->is_backend = has_scope(payload, LOGIN_BACKEND_SCOPE);
     token->claims.is_admin = has_scope(payload, LOGIN_ADMIN_SCOPE);
     json_decref(payload);
     return is_valid;
@@ -142,8 +183,9 @@ static bool time_check(const struct verified_token *token, double now_s, struct 
                        "the token is not valid yet (nbf); check the signer's clock");
 }
 
-const struct claims *login_check(struct login *login, const char *authorization, uint64_t unix_ms,
-                                 struct status *status)
+static const struct verified_token *token_check(struct login *login, const char *authorization,
+                                                uint64_t unix_ms, bool needs_names,
+                                                struct status *status)
 {
     static const char scheme[] = "Bearer ";
     if (authorization == NULL || strncasecmp(authorization, scheme, strlen(scheme)) != 0) {
@@ -153,15 +195,34 @@ const struct claims *login_check(struct login *login, const char *authorization,
     }
     const char *text = authorization + strlen(scheme);
     text += strspn(text, " ");
-    struct verified_token token = {0};
+    struct verified_token token = {.has_names = needs_names};
     crypto_generichash(token.hash, sizeof(token.hash), (const uint8_t *)text, strlen(text), NULL,
                        0);
     struct verified_token *cached = &login->cache[bytes_get_u32_be(token.hash) % CACHE_SLOTS];
-    if (crypto_verify_32(cached->hash, token.hash) != 0) {
+    if (crypto_verify_32(cached->hash, token.hash) != 0 || (needs_names && !cached->has_names)) {
         if (!token_verify(login, text, &token, status)) {
             return NULL;
         }
         *cached = token;
     }
-    return time_check(cached, (double)unix_ms / 1000, status) ? &cached->claims : NULL;
+    return time_check(cached, (double)unix_ms / 1000, status) ? cached : NULL;
+}
+
+const struct claims *login_check(struct login *login, const char *authorization, uint64_t unix_ms,
+                                 struct status *status)
+{
+    const struct verified_token *token = token_check(login, authorization, unix_ms, true, status);
+    return token == NULL ? NULL : &token->claims;
+}
+
+bool login_check_backend(struct login *login, const char *authorization, uint64_t unix_ms,
+                         struct status *status)
+{
+    const struct verified_token *token = token_check(login, authorization, unix_ms, false, status);
+    if (token == NULL) {
+        return false;
+    }
+    return token->is_backend ||
+           status_fail(status, STATUS_PERMISSION_DENIED,
+                       "this method needs a token with the scope " LOGIN_BACKEND_SCOPE);
 }

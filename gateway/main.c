@@ -7,10 +7,11 @@ static const struct tool_command commands[] = {
         .name = "serve",
         .run = serve_command,
         .summary = "serve the chat API over HTTP",
-        .usage = "--jwt-key FILE [OPTION...]",
+        .usage = "--jwt-key FILE | --jwks-url URL [OPTION...]",
         .text = "Serves columba.v1.ChatService over the Connect protocol, in JSON and binary, and "
                 "/livez, /readyz and /metrics. It needs a service identity, and makes each call "
-                "on behalf of the user that the call's JWT names.\n"
+                "on behalf of the user that the call's JWT names. A token with the scope "
+                "columba:backend can also call columba.v1.BackendService.\n"
                 "Prints its URL once it listens. On SIGHUP it reloads its keys, certificate and "
                 "identity. "
                 "On SIGTERM it finishes the calls in flight and "
@@ -39,7 +40,7 @@ int main(int argc, char **argv)
         .description = "A stateless HTTP server through which browsers and backends use a Columba "
                        "cluster without the C library.",
         .more = ".SH FILES\n.TP\n.I /etc/columba/gateway.env\nSettings of the systemd unit.\n"
-                ".TP\n.I /usr/share/columba-gateway/proto/columba/v1/chat.proto\nThe schema of the "
+                ".TP\n.I /usr/share/columba-gateway/proto/columba/v1/\nThe schemas of the "
                 "API.",
     };
     struct tool tool = {.program = "columba-gateway", .manual = &manual};

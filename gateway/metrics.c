@@ -73,6 +73,13 @@ static void tunnels_print(FILE *out, const struct tunnels *tunnels)
                  "Bytes to clients.");
 }
 
+static const char *method_name(unsigned index)
+{
+    return index < CHAT_SERVICE.n_methods
+               ? CHAT_SERVICE.methods[index].name
+               : BACKEND_SERVICE.methods[index - CHAT_SERVICE.n_methods].name;
+}
+
 void metrics_print(const struct gateway *gateway, FILE *out)
 {
     size_t resident_bytes = 0;
@@ -92,14 +99,16 @@ void metrics_print(const struct gateway *gateway, FILE *out)
                  "Requests that arrived too slowly.");
     single_print(out, PREFIX "reload_failures_total", "counter", gateway->failed_reloads,
                  "Reloads that left the previous keys in use.");
+    single_print(out, PREFIX "jwks_failures_total", "counter", gateway->provider.failures,
+                 "Failed fetches of the identity provider's keys.");
     family_print(out, PREFIX "requests_total", "counter", "Finished calls.");
-    for (unsigned i = 0; i < CHAT_SERVICE.n_methods; i++) {
-        calls_print(out, CHAT_SERVICE.methods[i].name, &gateway->metrics[i]);
+    for (unsigned i = 0; i < GATEWAY_METHODS; i++) {
+        calls_print(out, method_name(i), &gateway->metrics[i]);
     }
     family_print(out, DURATION, "histogram", "Time from a complete request to its response.");
-    for (unsigned i = 0; i < CHAT_SERVICE.n_methods; i++) {
+    for (unsigned i = 0; i < GATEWAY_METHODS; i++) {
         if (gateway->metrics[i].count > 0) {
-            durations_print(out, CHAT_SERVICE.methods[i].name, &gateway->metrics[i]);
+            durations_print(out, method_name(i), &gateway->metrics[i]);
         }
     }
 }

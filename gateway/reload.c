@@ -27,6 +27,7 @@ void gateway_reload(struct gateway *gateway)
 {
     struct keyring *keyring = gateway->config->keyring;
     struct keyring fresh;
+    provider_refresh(&gateway->provider);
     if (!keyring_load(&fresh, gateway->config->files) || !identity_renew(gateway, &fresh)) {
         log_error(&gateway->log, "reload_failed", "%s; the previous keys stay in use",
                   fresh.problem);

@@ -4,6 +4,7 @@
 #include <strings.h>
 
 #include "base/wall_clock.h"
+#include "gateway/backend/methods.h"
 #include "gateway/codec.h"
 #include "gateway/gzip.h"
 #include "gateway/methods.h"
@@ -11,16 +12,26 @@
 #include "proto/tunnel.h"
 
 #define SERVICE_PATH "/columba.v1.ChatService/"
+#define BACKEND_PATH "/columba.v1.BackendService/"
 /* Of Connect-Timeout-Ms, by the protocol. */
 #define TIMEOUT_DIGITS_MAX 10u
 
-static const struct method *method_find(const char *name)
+static const struct method *const chat_tables[] = {
+    message_methods, sync_methods, inbox_methods, conversation_methods, user_methods, NULL};
+static const struct method *const backend_tables[] = {row_methods, record_methods, erase_methods,
+                                                      NULL};
+
+static bool is_under(const struct http_request *request, const char *prefix)
 {
-    const struct method *const tables[] = {message_methods, sync_methods, inbox_methods,
-                                           conversation_methods, user_methods};
-    for (size_t i = 0; i < sizeof(tables) / sizeof(tables[0]); i++) {
-        for (const struct method *method = tables[i]; method->name != NULL; method++) {
-            if (strcmp(method->name, name) == 0) {
+    return strncmp(request->path, prefix, strlen(prefix)) == 0;
+}
+
+static const struct method *method_find(const struct http_request *request, const char *prefix,
+                                        const struct method *const *tables)
+{
+    for (; is_under(request, prefix) && *tables != NULL; tables++) {
+        for (const struct method *method = *tables; method->name != NULL; method++) {
+            if (strcmp(method->name, request->path + strlen(prefix)) == 0) {
                 return method;
             }
         }
@@ -90,9 +101,19 @@ static const struct claims *claims_of(struct gateway *gateway, const struct http
                        status);
 }
 
+static bool backend_check(struct gateway *gateway, const struct http_request *request,
+                          struct status *status)
+{
+    return login_check_backend(&gateway->login, http_header(request, "Authorization"),
+                               wall_clock_ms(), status);
+}
+
 /* The nodes decide what the user may do. */
 static bool authenticate(struct call *call)
 {
+    if (call->is_backend) {
+        return backend_check(call->gateway, call->request, &call->status);
+    }
     const struct claims *claims = claims_of(call->gateway, call->request, &call->status);
     if (claims == NULL) {
         return false;
@@ -161,10 +182,11 @@ static void call_start(struct call *call)
 
 static void rpc_route(struct gateway *gateway, struct http_request *request)
 {
-    const bool is_of_service = strncmp(request->path, SERVICE_PATH, strlen(SERVICE_PATH)) == 0;
-    const struct method *method =
-        is_of_service ? method_find(request->path + strlen(SERVICE_PATH)) : NULL;
-    struct call *call = method == NULL ? NULL : call_create(gateway, request, method);
+    const bool is_backend = is_under(request, BACKEND_PATH);
+    const ProtobufCServiceDescriptor *service = is_backend ? &BACKEND_SERVICE : &CHAT_SERVICE;
+    const struct method *method = is_backend ? method_find(request, BACKEND_PATH, backend_tables)
+                                             : method_find(request, SERVICE_PATH, chat_tables);
+    struct call *call = method == NULL ? NULL : call_create(gateway, request, service, method);
     if (call != NULL) {
         call_start(call);
         return;
@@ -215,6 +237,9 @@ void routes_handle(struct http_server *server, struct http_request *request)
         health_route(gateway, request, NULL);
     } else if (strcmp(request->path, "/readyz") == 0) {
         const char *problem = gateway->is_ready ? NULL : "the cluster is not reachable\n";
+        if (!provider_is_ready(&gateway->provider)) {
+            problem = "the identity provider's keys have not been fetched\n";
+        }
         health_route(gateway, request, gateway->is_draining ? "shutting down\n" : problem);
     } else if (strcmp(request->path, "/metrics") == 0) {
         metrics_route(gateway, request);
@@ -228,5 +253,7 @@ void routes_handle(struct http_server *server, struct http_request *request)
 bool routes_may_upload(struct http_server *server, const struct http_request *request)
 {
     struct status ignored;
-    return claims_of(container_of(server, struct gateway, http), request, &ignored) != NULL;
+    struct gateway *gateway = container_of(server, struct gateway, http);
+    return is_under(request, BACKEND_PATH) ? backend_check(gateway, request, &ignored)
+                                           : claims_of(gateway, request, &ignored) != NULL;
 }

@@ -55,6 +55,8 @@ static enum status_code code_of(const struct columba_error_info *error)
     case COLUMBA_ERROR_MESSAGE_DELETED:
     case COLUMBA_ERROR_MESSAGE_EXPIRED:
     case COLUMBA_ERROR_TOO_MANY_PINS:
+    case COLUMBA_ERROR_POSITION_EXPIRED:
+    case COLUMBA_ERROR_CONFIGURATION:
         return STATUS_FAILED_PRECONDITION;
     case COLUMBA_ERROR_ID_CONFLICT:
         return STATUS_ALREADY_EXISTS;

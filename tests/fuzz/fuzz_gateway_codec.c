@@ -1,22 +1,48 @@
 /*
- * The gateway's request bodies. The first byte chooses the method, and its top bit binary over
- * JSON. An accepted request must survive a round trip through both encodings.
+ * The gateway's request bodies. The first byte chooses service and method, and its top bit binary
+ * over JSON. An accepted request must survive a round trip through both encodings.
  */
 #include <stdlib.h>
 
 #include "base/assert.h"
-#include "columba/v1/chat.pb-c.h"
+#include "columba/v1/backend.pb-c.h"
 #include "gateway/codec.h"
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);
 
-static void flatness_check(const ProtobufCMessageDescriptor *type)
+static void shape_check(const ProtobufCMessageDescriptor *type, unsigned levels_left)
 {
     for (unsigned i = 0; i < type->n_fields; i++) {
         const ProtobufCType kind = type->fields[i].type;
+        if (kind == PROTOBUF_C_TYPE_MESSAGE) {
+            COLUMBA_ASSERT(levels_left > 0);
+            shape_check(type->fields[i].descriptor, levels_left - 1);
+            continue;
+        }
         COLUMBA_ASSERT(kind == PROTOBUF_C_TYPE_STRING || kind == PROTOBUF_C_TYPE_BYTES ||
                        kind == PROTOBUF_C_TYPE_BOOL || kind == PROTOBUF_C_TYPE_ENUM ||
                        kind == PROTOBUF_C_TYPE_UINT32 || kind == PROTOBUF_C_TYPE_INT64);
+    }
+}
+
+/* JSON has no place for them. */
+static void unknown_fields_drop(ProtobufCMessage *message)
+{
+    message->n_unknown_fields = 0;
+    for (unsigned i = 0; i < message->descriptor->n_fields; i++) {
+        const ProtobufCFieldDescriptor *field = &message->descriptor->fields[i];
+        if (field->type != PROTOBUF_C_TYPE_MESSAGE) {
+            continue;
+        }
+        void **nested = (void *)((char *)message + field->offset);
+        size_t count = *nested != NULL;
+        if (field->label == PROTOBUF_C_LABEL_REPEATED) {
+            count = *(size_t *)((char *)message + field->quantifier_offset);
+            nested = *nested;
+        }
+        for (size_t k = 0; nested != NULL && k < count; k++) {
+            unknown_fields_drop(nested[k]);
+        }
     }
 }
 
@@ -24,7 +50,7 @@ static void round_trip(ProtobufCMessage *message, struct arena *arena)
 {
     struct status status;
     size_t sizes[3] = {0};
-    message->n_unknown_fields = 0; /* JSON has no place for them */
+    unknown_fields_drop(message);
     char *before = codec_encode_binary(message, &sizes[0]);
     message = codec_decode_binary(message->descriptor, slice_of(before, sizes[0]), arena, &status);
     COLUMBA_ASSERT(message != NULL);
@@ -41,13 +67,16 @@ static void round_trip(ProtobufCMessage *message, struct arena *arena)
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 {
-    const ProtobufCServiceDescriptor *service = &columba__v1__chat_service__descriptor;
     if (size == 0) {
         return 0;
     }
+    const bool is_backend = data[0] & 0x40;
+    const ProtobufCServiceDescriptor *service = is_backend
+                                                    ? &columba__v1__backend_service__descriptor
+                                                    : &columba__v1__chat_service__descriptor;
     const ProtobufCMessageDescriptor *type =
-        service->methods[(data[0] & 0x7fu) % service->n_methods].input;
-    flatness_check(type);
+        service->methods[(data[0] & 0x3fu) % service->n_methods].input;
+    shape_check(type, is_backend ? 2 : 0);
     struct arena arena;
     struct status status = {0};
     arena_init(&arena, memory_system(), 1u << 28);

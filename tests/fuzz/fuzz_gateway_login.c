@@ -1,9 +1,11 @@
-/* The input as an Authorization header, which is never accepted, and as signed claims. */
+/* The input as an Authorization header, which is never accepted, as signed claims, and as a key
+ * set. */
 #include <stdlib.h>
 
 #include "base/assert.h"
 #include "base/name.h"
 #include "gateway/login.h"
+#include "gateway/provider/jwks.h"
 
 #define NOW_MS 1000000u
 
@@ -42,5 +44,9 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
     claims_try(&login, payload);
     json_decref(payload);
     free(text);
+    struct jws_set set;
+    if (jwks_parse(slice_of(data, size), &set) == NULL) {
+        jws_set_clear(&set);
+    }
     return 0;
 }

@@ -3,7 +3,7 @@
 #include <stdlib.h>
 
 #include "base/assert.h"
-#include "columba/v1/chat.pb-c.h"
+#include "columba/v1/backend.pb-c.h"
 #include "gateway/codec.h"
 #include "tests/fuzz/seed.h"
 
@@ -14,6 +14,10 @@ static const char *sample_of(const ProtobufCFieldDescriptor *field)
         return field->label == PROTOBUF_C_LABEL_REPEATED ? "[\"a\",\"\"]" : "\"h\\u00e9\\n\"";
     case PROTOBUF_C_TYPE_BYTES:
         return "\"AP8=\"";
+    case PROTOBUF_C_TYPE_MESSAGE:
+        return field->label == PROTOBUF_C_LABEL_REPEATED
+                   ? "[{\"name\":\"a\",\"data\":\"AP8=\"},{}]"
+                   : "{\"has\":[{\"text\":\"b\",\"rule\":3}]}";
     case PROTOBUF_C_TYPE_BOOL:
         return "true";
     case PROTOBUF_C_TYPE_INT64:
@@ -42,15 +46,24 @@ static void field_seed(uint8_t method, const ProtobufCMessageDescriptor *type,
     arena_clear(&arena);
 }
 
-void seeds_of_the_gateway(void)
+static void service_seed(const ProtobufCServiceDescriptor *service, unsigned bit)
 {
-    const ProtobufCServiceDescriptor *service = &columba__v1__chat_service__descriptor;
     for (unsigned method = 0; method < service->n_methods; method++) {
         const ProtobufCMessageDescriptor *type = service->methods[method].input;
         for (unsigned i = 0; i < type->n_fields; i++) {
-            field_seed((uint8_t)method, type, &type->fields[i]);
+            field_seed((uint8_t)(method | bit), type, &type->fields[i]);
         }
     }
+}
+
+void seeds_of_the_gateway(void)
+{
+    service_seed(&columba__v1__chat_service__descriptor, 0);
+    service_seed(&columba__v1__backend_service__descriptor, 0x40);
+    seed("gateway_login",
+         slice_of_text("{\"keys\":[{\"kty\":\"RSA\",\"n\":\"AQAB\",\"e\":\"AQAB\"},"
+                       "{\"kty\":\"EC\",\"crv\":\"P-256\",\"x\":\"AQ\",\"y\":\"AQ\"},"
+                       "{\"kty\":\"OKP\",\"crv\":\"Ed25519\",\"x\":\"AQ\",\"kid\":\"a\"}]}"));
     static const char login[] = "\x82\x87\0\0\0\0\0\5\1j\0k\0\x89\x80mask";
     static const char reply[] = "\2\2\0\13\x80\13\1\0\0\0\1\0\1k\0t\0";
     seed("tunnel", slice_of(login, sizeof(login) - 1));

@@ -19,6 +19,7 @@ CLUSTER = Path(os.environ["COLUMBA_CLUSTER_DIR"])
 SECRET = Path(os.environ["COLUMBA_JWT_KEY"]).read_text().strip()
 URL = os.environ["COLUMBA_GATEWAY"]
 SERVICE = "/columba.v1.ChatService/"
+BACKEND = "/columba.v1.BackendService/"
 PATIENCE_S = 90
 NUMBERS = itertools.count()
 RANDOM = random.Random(1)
@@ -71,9 +72,9 @@ def fetch(path, body=None, headers=None, url=URL, method=None, tls=None):
         connection.close()
 
 
-def post(method, body="{}", bearer=None, headers=None, **options):
+def post(method, body="{}", bearer=None, headers=None, service=SERVICE, **options):
     usual = {"Content-Type": "application/json", "Authorization": f"Bearer {bearer or token()}"}
-    return fetch(SERVICE + method, body, usual | (headers or {}), **options)
+    return fetch(service + method, body, usual | (headers or {}), **options)
 
 
 def metric(name, url):
@@ -82,13 +83,14 @@ def metric(name, url):
 
 
 class User:
-    def __init__(self, name, **claims):
+    def __init__(self, name, service=SERVICE, **claims):
+        self.service = service
         self.name = name
         self.token = token(sub=name, **claims)
         self.cursor = ""
 
     def attempt(self, method, url=URL, **fields):
-        return post(method, json.dumps(fields), self.token, url=url)
+        return post(method, json.dumps(fields), self.token, service=self.service, url=url)
 
     def ask(self, method, **fields):
         """Retries as the API tells clients to."""

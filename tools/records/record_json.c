@@ -53,7 +53,7 @@ static int fields_add(json_t *json, const struct columba_record *record)
     return json_object_set_new(json, "stamps", stamps) || failed;
 }
 
-static json_t *record_to_json(const struct columba_record *record)
+json_t *record_to_json(const struct columba_record *record)
 {
     const struct record_type *type = record_type_find(record->type);
     const uint64_t expires_at_ms = record->message == NULL ? 0 : record->message->expires_at_ms;

@@ -7,6 +7,8 @@
 #include "base/arena.h"
 #include "tools/common/tool.h"
 
+/* NULL: out of memory. */
+json_t *record_to_json(const struct columba_record *record);
 /* One line each. False: reported. */
 bool record_page_print(struct tool *tool, FILE *out, const struct columba_record_page *page);
 /* The record points into the arena. Returns NULL, or the name of the member that is wrong. */

@@ -1,0 +1,58 @@
+/*
+ * Keeps a login supplied with an identity provider's keys.
+ *
+ * They are fetched at the start, at an interval, and when a token names an unknown key. Such a
+ * token is rejected only once a fetch that began after it has succeeded. Until then it gets
+ * `unavailable`, so neither a rotation nor an outage logs anybody out. A failed fetch changes
+ * nothing.
+ */
+#ifndef COLUMBA_GATEWAY_PROVIDER_PROVIDER_H
+#define COLUMBA_GATEWAY_PROVIDER_PROVIDER_H
+
+#include <uv.h>
+
+#include "base/log.h"
+#include "gateway/login.h"
+#include "gateway/provider/download.h"
+
+/* A token that loses its slot waits for one more fetch. */
+#define PROVIDER_MISS_SLOTS 1024U
+
+struct provider_config {
+    char *url; /* NULL: there is no provider, and the functions below do nothing */
+    char *ca_file;
+    uint64_t refresh_s;
+};
+
+struct provider {
+    struct login_provider keys;
+    const struct provider_config *config;
+    struct login *login;
+    struct log *log;
+    uv_timer_t timer;
+    uv_work_t work;
+    bool is_fetching; /* `download` belongs to the worker thread */
+    bool is_wanted;   /* since the latest fetch began */
+    uint64_t ended_ms;
+    uint64_t fetches;      /* that have begun */
+    uint64_t last_success; /* that fetch's number, from 1 */
+    uint64_t failures;
+    struct provider_miss {
+        uint64_t token;
+        uint64_t fetches; /* when the token was first seen */
+    } misses[PROVIDER_MISS_SLOTS];
+    uint8_t digest[crypto_generichash_BYTES]; /* of the document in use */
+    struct download download;
+};
+
+/* `provider` is zeroed. */
+void provider_start(struct provider *provider, const struct provider_config *config,
+                    uv_loop_t *loop, struct login *login, struct log *log);
+/* Fetches as soon as the pause between fetches allows. */
+void provider_refresh(struct provider *provider);
+/* False until the first fetch has succeeded. */
+bool provider_is_ready(const struct provider *provider);
+/* The loop must run to its end before the provider is freed. */
+void provider_stop(struct provider *provider);
+
+#endif
