@@ -5,23 +5,31 @@ AsyncClient and AsyncDevice have the same methods for asyncio.
 """
 
 from . import _native
+from ._account import Conversation, Presence
 from ._client import AsyncClient, Client
 from ._device import AsyncDevice, Device
+from ._events import Event
 from ._models import (
     InboxEntry,
     Member,
     Message,
+    MessageType,
     Notice,
     Person,
     Status,
     StoredMessage,
+    View,
     direct,
     user_id,
 )
 from ._native import Error
+from ._records import Changes, Field, Record
+from ._rows import Column, Outcome, Row, StoredColumn, Value
 
 __version__ = _native.to_str(_native.lib.columba_version())
 __all__ = [
-    "AsyncClient", "AsyncDevice", "Client", "Device", "Error", "InboxEntry", "Member", "Message",
-    "Notice", "Person", "Status", "StoredMessage", "direct", "user_id",
+    "AsyncClient", "AsyncDevice", "Changes", "Client", "Column", "Conversation", "Device", "Error",
+    "Event", "Field", "InboxEntry", "Member", "Message", "MessageType", "Notice", "Outcome",
+    "Person", "Presence", "Record", "Row", "Status", "StoredColumn", "StoredMessage", "Value",
+    "View", "direct", "user_id",
 ]

@@ -1,19 +1,23 @@
 """The stateless client, for backends and scripts."""
 
 import copy
+import os
 from collections.abc import AsyncIterator, Iterable
 from pathlib import Path
 from typing import Literal, Self
 from uuid import UUID
 
-from ._connection import Connection, create_client, envelope
+from ._connection import create_client, envelope
+from ._erasure import Erasure
+from ._events import Events
 from ._interface import Async, Blocking, operation, stream
 from ._jwt import Jwt, first_jwt
-from ._models import InboxEntry, Message, items, to_inbox_entry, to_message
+from ._models import InboxEntry, Message, MessageType, items, to_inbox_entry, to_message
 from ._native import (
     CData,
     FilePath,
     c_body,
+    c_bytes,
     c_enum,
     c_id,
     c_required_id,
@@ -24,6 +28,8 @@ from ._native import (
     to_str,
     to_uuid,
 )
+from ._records import Records
+from ._rows import Rows
 
 PAGE_ROWS = 200
 
@@ -32,7 +38,7 @@ def copy_identity(future: CData) -> str:
     return to_str(lib.columba_future_identity(future))
 
 
-class BaseClient(Connection):
+class BaseClient(Events, Rows, Records, Erasure):
     def __init__(
         self,
         user: str | None = None,
@@ -61,6 +67,7 @@ class BaseClient(Connection):
         """
         self._owner: BaseClient | None = None
         self.user = user
+        self._keyspace = os.environ.get("COLUMBA_KEYSPACE") if keyspace is None else keyspace
         self._call = struct("call", consistency=c_enum("CONSISTENCY", consistency))
         self._driver = self._driver_type(create_client(
             contacts, timeout, identity_file=identity_file, identity=identity, keyspace=keyspace,
@@ -86,11 +93,6 @@ class BaseClient(Connection):
         view._call.consistency = self._call.consistency
         return view
 
-    def _sender(self) -> str:
-        if self.user is None:
-            raise ValueError("this call needs a user: use Client(user) or client.as_user(user)")
-        return self.user
-
     @operation
     async def connect(self) -> None:
         """Reaches a node now, to report a wrong address or identity early."""
@@ -108,6 +110,7 @@ class BaseClient(Connection):
         ttl: int | None = None,
         media_url: str | None = None,
         message_id: UUID | None = None,
+        type: int = MessageType.TEXT,
     ) -> UUID:
         """Sends to the conversation `to`, or directly `to_user`, and returns the stored id.
 
@@ -116,20 +119,15 @@ class BaseClient(Connection):
         """
         message = struct("message_send", from_=self._sender(), to=to, to_user=to_user,
                          body=c_body(body), media_url=media_url, message=c_id(message_id),
-                         envelope=envelope(reply_to, mentions, ttl),
+                         envelope=envelope(reply_to, mentions, ttl), type=type,
                          move_after_ms=lib.COLUMBA_MOVE_AFTER_MS)
         return await self._fetch(lambda future: to_uuid(lib.columba_future_message(future)),
                                  lib.columba_send, message)
 
-    async def _modify(self, verb: str, conversation: str, message: UUID, **fields: object) -> None:
-        await self._request(getattr(lib, f"columba_{verb}"), struct(
-            f"message_{verb}", from_=self._sender(), conversation=conversation,
-            message=c_required_id(message)[0], **fields))
-
     @operation
     async def edit(self, conversation: str, message_id: UUID, body: str | bytes) -> None:
         """Replaces the body of one of the user's messages."""
-        await self._modify("edit", conversation, message_id, body=c_body(body))
+        await self._modify(lib.columba_edit, "edit", conversation, message_id, body=c_body(body))
 
     @operation
     async def delete(
@@ -144,19 +142,39 @@ class BaseClient(Connection):
 
         With `as_moderator`, a service deletes anybody's message without being a member.
         """
-        await self._modify("delete", conversation, message_id, only_for_me=for_me,
+        await self._modify(lib.columba_delete, "delete", conversation, message_id,
+                           only_for_me=for_me,
                            flags=lib.COLUMBA_DELETE_AS_MODERATOR if as_moderator else 0)
 
     @operation
     async def react(self, conversation: str, message_id: UUID, reaction: str | None) -> None:
         """Sets the user's one reaction to a message. None removes it."""
-        await self._modify("react", conversation, message_id, reaction=reaction)
+        await self._modify(lib.columba_react, "react", conversation, message_id, reaction=reaction)
 
     @operation
     async def mark_read(self, conversation: str, up_to: UUID | None = None) -> None:
         """Moves the read position forward, by default to the newest message."""
         await self._request(lib.columba_mark_read, c_string(self._sender()),
                             c_string(conversation), c_id(up_to))
+
+    @operation
+    async def mark_delivered(self, conversation: str, up_to: UUID) -> None:
+        """Reports messages as delivered to the user, which events() does by itself."""
+        await self._request(lib.columba_mark_delivered, c_string(self._sender()),
+                            c_string(conversation), c_required_id(up_to))
+
+    @operation
+    async def set_column(
+        self, conversation: str, message_id: UUID, name: str, value: str | bytes
+    ) -> None:
+        """Sets one of Message.columns, which any member may do. An empty value removes it."""
+        await self._modify(lib.columba_set_column, "column", conversation, message_id, name=name,
+                           value=c_bytes(value, "a column's value"))
+
+    @operation
+    async def unlink(self, device: str) -> None:
+        """Permanently removes one of the user's devices from the nodes."""
+        await self._request(lib.columba_device_unlink, c_string(self._sender()), c_string(device))
 
     @stream
     async def history(
@@ -167,6 +185,8 @@ class BaseClient(Connection):
         before: UUID | None = None,
         after: UUID | None = None,
         oldest_first: bool = False,
+        only_pinned: bool = False,
+        type: int | None = None,
     ) -> AsyncIterator[Message]:
         """Iterates over messages, newest first, and fetches pages as needed."""
 
@@ -178,7 +198,7 @@ class BaseClient(Connection):
         while limit != 0:
             messages, following = await self._fetch(copy_page, lib.columba_history, struct(
                 "history_read", conversation=conversation, reader=self.user, before=c_id(before),
-                after=c_id(after), oldest_first=oldest_first,
+                after=c_id(after), oldest_first=oldest_first, only_pinned=only_pinned, type=type,
                 limit=min(limit or PAGE_ROWS, PAGE_ROWS)))
             for message in messages:
                 yield message

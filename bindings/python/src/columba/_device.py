@@ -11,13 +11,15 @@ from ._client import Client
 from ._connection import create_client, envelope
 from ._driver import log
 from ._encryption import Encryption
-from ._interface import Async, Blocking, operation, shared_stream
+from ._interface import Async, Blocking, operation, shared_stream, stream
 from ._jwt import Jwt, first_jwt
 from ._models import (
     InboxEntry,
     Message,
+    MessageType,
     Status,
     StoredMessage,
+    View,
     direct,
     to_inbox_entry,
     to_status,
@@ -202,9 +204,10 @@ class BaseDevice(Encryption):
         mentions: Iterable[str] = (),
         ttl: int | None = None,
         media_url: str | None = None,
+        type: int = MessageType.TEXT,
     ) -> int:
         """Queues a message on disk and returns its number. It is sent once, in the background."""
-        return self._enqueue(body, to, to_user, media_url=media_url,
+        return self._enqueue(body, to, to_user, media_url=media_url, type=type,
                              envelope=envelope(reply_to, mentions, ttl))
 
     @operation
@@ -377,12 +380,45 @@ class BaseDevice(Encryption):
             return self._messages(rows)
 
     @operation
-    async def inbox(self, *, limit: int = 100) -> list[InboxEntry]:
-        """The conversations on the device, the most recently active first."""
-        with self._list(lib.columba_store_conversations, row_limit(limit)) as rows:
+    async def inbox(self, *, limit: int = 100, requests: bool = False) -> list[InboxEntry]:
+        """The conversations on the device, or its message requests, the latest activity first."""
+        function = lib.columba_store_requests if requests else lib.columba_store_conversations
+        with self._list(function, row_limit(limit)) as rows:
             found = [lib.columba_list_conversation(rows, i) for i in self._update(rows)]
             return [to_inbox_entry(row, to_stored_message(row.newest, row) if row.newest else None)
                     for row in found]
+
+    @stream
+    async def watch(
+        self, conversation: str, *, limit: int = 50, timeout: float | None = None
+    ) -> AsyncIterator[View]:
+        """Yields the newest messages now and after each change, until none comes for `timeout` s.
+
+        Changes are messages, edits, deletions, reactions, pins, receipts and typing.
+        """
+        rows = self._list(lib.columba_store_messages, c_string(conversation), row_limit(limit))
+        ffi.gc(rows, None)  # the collector would destroy it without the lock
+
+        def typing() -> str:
+            found = lib.columba_list_conversation(rows, 0)
+            return to_str(found.typing) if found else ""
+
+        def has_changed() -> bool:
+            self._checked_status()
+            return bool(lib.columba_list_update(rows, ffi.NULL)) or typing() != view.typing
+
+        with self._driver.owning(rows, lib.columba_list_destroy):
+            while True:
+                view = View(self._messages(rows), typing())
+                yield view
+                if not await self._driver.until(has_changed, timeout):
+                    return
+
+    async def _choose(self, choice: CData) -> None:
+        self._write(lib.columba_store_choose, choice)
+
+    async def _block(self, user: str, blocked: bool) -> None:
+        self._write(lib.columba_store_block, c_string(user), blocked)
 
 
 class Device(BaseDevice, Blocking):

@@ -8,6 +8,7 @@ import abc
 import asyncio
 import contextlib
 import logging
+import math
 import os
 import select
 import threading
@@ -50,6 +51,8 @@ class Driver(abc.ABC):
         self._fd = lib.columba_fd(client)
         self._pid = os.getpid()
         self._closed = False
+        self._owned: dict[CData, CData] = {}
+        self._abandoned: list[CData] = []
 
     @abc.abstractmethod
     def start(self) -> None:
@@ -97,8 +100,25 @@ class Driver(abc.ABC):
         if not self.is_open:
             raise Error("INVALID", "the client belongs to the parent process: create one here")
 
+    @contextlib.contextmanager
+    def owning(self, handle: CData, destroy: CData) -> Iterator[None]:
+        """For a stream, which may be dropped on any thread: a later dispatch frees the handle."""
+        self._owned[handle] = destroy
+        try:
+            yield
+        finally:
+            self._abandoned.append(handle)
+
+    def _release(self) -> None:
+        for handle, destroy in self._owned.items():
+            destroy(handle)
+        self.resources.close()
+
     def _dispatch(self) -> list[CData]:
         """Returns the futures that have completed."""
+        while self._abandoned:
+            handle = self._abandoned.pop()
+            self._owned.pop(handle)(handle)
         lib.columba_dispatch(self.client, 0)
         event = ffi.new("struct columba_event *")
         done = []
@@ -109,15 +129,20 @@ class Driver(abc.ABC):
                 log.info("%s", to_str(event.text))
         return done
 
-    async def result(self, future: CData, copy: Callable[[CData], T]) -> T:
-        """Waits for a C future, copies its result and destroys it."""
+    async def result(self, future: CData, copy: Callable[[CData], T],
+                     timeout: float = math.inf) -> T:
+        """Waits for a C future, copies its result and destroys it, also after a TimeoutError."""
+        deadline = time.monotonic() + timeout
         try:
             while not lib.columba_future_is_done(future):
-                await self._wait(future, None)
+                if (left := deadline - time.monotonic()) <= 0:
+                    raise TimeoutError
+                await self._wait(future, None if left == math.inf else left)
                 self._check_open()
             if lib.columba_future_code(future):
                 error = to_error(lib.columba_future_error(future))
                 error.message_id = to_optional_uuid(lib.columba_future_message(future))
+                error.stamp = lib.columba_future_stamp(future) or None
                 raise error
             return copy(future)
         finally:
@@ -133,6 +158,9 @@ class Driver(abc.ABC):
             await self._wait(None, left)
             self._check_open()
         return True
+
+    async def sleep(self, seconds: float) -> None:
+        await self.until(lambda: False, seconds)
 
 
 class ThreadDriver(Driver):
@@ -156,7 +184,7 @@ class ThreadDriver(Driver):
             with self._lock:
                 self._dispatched.notify_all()
                 if self._closed:
-                    self.resources.close()
+                    self._release()
                     return
                 self._dispatch()
                 if self._closed:  # by the garbage collector, and its wake-up may be consumed
@@ -269,7 +297,7 @@ class LoopDriver(Driver):
             self._loop.remove_reader(self._fd)
             for waiter in self._waiters.values():
                 waiter.set()
-        self.resources.close()
+        self._release()
 
     def finalize(self) -> None:
         if self._loop is not None and self._loop.is_running():

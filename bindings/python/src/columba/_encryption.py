@@ -3,13 +3,13 @@
 import mimetypes
 from pathlib import Path
 
-from ._connection import Connection
+from ._account import Account
 from ._interface import operation
 from ._models import Message, Notice, Person, to_person
 from ._native import CData, Error, FilePath, c_string, ffi, lib, make_error, struct, to_str
 
 
-class Encryption(Connection):
+class Encryption(Account):
     _store: CData
 
     def _keys(self) -> CData:

@@ -3,6 +3,7 @@
 from collections import Counter
 from dataclasses import dataclass, field
 from datetime import UTC, datetime, timedelta
+from enum import IntEnum
 from typing import Any, Literal
 from uuid import UUID
 
@@ -13,6 +14,7 @@ from ._native import (
     ffi,
     lib,
     make_error,
+    to_bytes,
     to_error,
     to_optional_uuid,
     to_str,
@@ -24,6 +26,17 @@ ReceiptStatus = Literal["sent", "delivered", "read"]
 
 EPOCH = datetime.fromtimestamp(0, UTC)
 TIME_MAX_MS = 253402300799999  # the end of 9999, where datetime ends too
+
+
+class MessageType(IntEnum):
+    """An application may use further numbers, up to 255."""
+
+    TEXT = 1
+    IMAGE = 2
+    FILE = 3
+    AUDIO = 4
+    VIDEO = 5
+    SYSTEM = 6
 
 
 @dataclass(frozen=True)
@@ -49,6 +62,9 @@ class Message:
     expires_at: datetime | None
     problem: Error | None
     reaction_counts: dict[str, int] = field(default_factory=dict, kw_only=True)
+    type: int = field(default=MessageType.TEXT, kw_only=True)
+    pinned: bool = field(default=False, kw_only=True)
+    columns: dict[str, bytes] = field(default_factory=dict, kw_only=True)
 
     @property
     def text(self) -> str:
@@ -66,6 +82,14 @@ class StoredMessage(Message):
 
 
 @dataclass(frozen=True)
+class View:
+    """A conversation on a device, newest message first. `typing` is for display: "ann, bob"."""
+
+    messages: list[StoredMessage]
+    typing: str
+
+
+@dataclass(frozen=True)
 class InboxEntry:
     conversation: str
     title: str
@@ -76,6 +100,10 @@ class InboxEntry:
     left: bool
     added_by: str = ""
     """Who added the user to a group. Show it with `title`, which a stranger may have chosen."""
+    request: bool = field(default=False, kw_only=True)
+    marked_unread: bool = field(default=False, kw_only=True)
+    muted_until: datetime | None = field(default=None, kw_only=True)
+    draft: str = field(default="", kw_only=True)
 
 
 @dataclass(frozen=True)
@@ -174,6 +202,10 @@ def to_message(c: CData, conversation: str) -> Message:
         expires_at=to_time(c.expires_at_ms) if c.expires_at_ms else None,
         problem=problem,
         reaction_counts=to_reaction_counts(c),
+        type=c.type,
+        pinned=to_optional_uuid(c.pinned_by) is not None,
+        columns={to_str(each.name): to_bytes(each.value, each.value_bytes)
+                 for each in items(c.columns, c.column_count) if not each.problem},
     )
 
 
@@ -189,7 +221,9 @@ def to_stored_message(c: CData, conversation: CData) -> StoredMessage:
 def to_inbox_entry(c: CData, last_message: Message | None) -> InboxEntry:
     """Accepts a columba_inbox_entry or a columba_stored_conversation."""
     return InboxEntry(to_str(c.name), to_str(c.title), c.unread, last_message, c.is_archived,
-                      c.is_pinned, c.has_left, to_str(c.added_by))
+                      c.is_pinned, c.has_left, to_str(c.added_by), request=c.is_request,
+                      marked_unread=c.is_marked_unread, draft=to_str(c.draft),
+                      muted_until=to_time(c.muted_until_ms) if c.muted_until_ms else None)
 
 
 def to_member(c: CData) -> Member:

@@ -26,6 +26,7 @@ class Error(Exception):
     outcome_unknown: bool = False
     retry_after: float = 0.0
     message_id: UUID | None = None
+    stamp: int | None = None
 
     def __init__(self, code: str, text: str) -> None:
         super().__init__(code, text)
@@ -38,6 +39,10 @@ class Error(Exception):
 
 def to_str(pointer: CData) -> str:
     return str(ffi.string(pointer), errors="replace") if pointer else ""
+
+
+def to_bytes(pointer: CData, size: int) -> bytes:
+    return bytes(ffi.buffer(pointer, size)) if size else b""
 
 
 def to_uuid(value: CData) -> UUID:
@@ -97,10 +102,14 @@ def c_enum(prefix: str, name: str) -> int:
         raise ValueError(f"unknown {prefix.lower()} value {name!r}") from None
 
 
+def c_bytes(value: str | bytes, what: str) -> bytes:
+    if not isinstance(value, str | bytes):
+        raise TypeError(f"{what} must be str or bytes, not {type(value).__name__}")
+    return value.encode() if isinstance(value, str) else value
+
+
 def c_body(body: str | bytes) -> bytes:
-    if not isinstance(body, str | bytes):
-        raise TypeError(f"a message body must be str or bytes, not {type(body).__name__}")
-    return body.encode() if isinstance(body, str) else body
+    return c_bytes(body, "a message body")
 
 
 def milliseconds(seconds: float) -> int:
@@ -123,8 +132,8 @@ def struct(kind: str, /, **fields: Any) -> CData:
             continue
         if isinstance(value, str | Path):
             value = c_string(value)
-        elif isinstance(value, bytes) and name == "body":
-            result.body_bytes = len(value)
+        elif isinstance(value, bytes) and hasattr(result, size := f"{name.rstrip('_')}_bytes"):
+            setattr(result, size, len(value))
             value = ffi.from_buffer(value)
         elif isinstance(value, list):
             referenced.append([c_string(each) for each in value])

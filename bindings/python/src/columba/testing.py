@@ -27,6 +27,7 @@ class Cluster:
     """Real nodes on loopback, with their own port, keys and temporary folder.
 
     `environment` holds the variables that point clients and the command-line tools at them.
+    The change stream is on, unless COLUMBA_CLUSTER_EXTRA names other settings.
     """
 
     def __init__(self, nodes: int = 1) -> None:
@@ -47,6 +48,9 @@ class Cluster:
                 "COLUMBA_IDENTITY": str(self.identity_file),
                 "COLUMBA_KEYSPACE": "",
             }
+            if not os.environ.get("COLUMBA_CLUSTER_EXTRA"):
+                (self.folder / "extra.yaml").write_text("change_retention: 24h\n")
+                self.environment["COLUMBA_CLUSTER_EXTRA"] = str(self.folder / "extra.yaml")
             cleanup.callback(self._destroy)
             self.run("columba-cluster", "up", str(nodes))
             self.run("columbactl", "keys", "issuer", "testing", "--in", str(keys))
