@@ -39,6 +39,7 @@ nav:
       - how-to/c-app.md
       - how-to/python.md
       - how-to/kotlin.md
+      - how-to/backend.md
       - how-to/typescript.md
       - how-to/rows.md
       - how-to/import-export.md
