@@ -1,0 +1,37 @@
+// Which calls go to the next worker. Real tabs rarely die at exactly these moments.
+import assert from "node:assert/strict";
+import { test } from "node:test";
+import { Calls } from "../../../bindings/typescript/dist/device/calls.js";
+import { METHODS } from "../../../bindings/typescript/dist/device/methods.js";
+
+function attach(calls) {
+  const requests = [];
+  calls.receive({ event: "ready" }, (request) => requests.push(request));
+  return requests;
+}
+
+test("after a crash, only reads, watches and unsent calls go on", async () => {
+  const calls = new Calls(() => {});
+  const first = attach(calls);
+  const answered = calls.call("send", { text: "answered" }, METHODS.send);
+  const unanswered = calls.call("send", { text: "unanswered" }, METHODS.send);
+  calls.call("list", { kind: "inbox" }, METHODS.list);
+  calls.watch({ limit: 1 }, () => {}).setLimit(2);
+  calls.watch({ kind: "closed" }, () => {}).close();
+  calls.detach();
+  calls.receive({ id: first[0].id, result: "late" });
+  calls.call("send", { text: "unsent" }, METHODS.send);
+  assert.deepEqual(attach(calls).map(({ input }) => input), [{ kind: "inbox" }, { limit: 2 }, { text: "unsent" }]);
+  await assert.rejects(unanswered, { code: "INTERRUPTED" });
+  assert.equal((await answered).result, "late");
+});
+
+test("a worker that retires passes on the calls that it never saw", async () => {
+  const calls = new Calls(() => {});
+  const first = attach(calls);
+  const seen = calls.call("link", {}, METHODS.link);
+  calls.call("send", {}, METHODS.send);
+  calls.receive({ event: "retired", lastId: first[0].id });
+  assert.deepEqual(attach(calls), [first[1]]);
+  await assert.rejects(seen, { code: "INTERRUPTED" });
+});

@@ -1,0 +1,99 @@
+// The device in Node.js, against the cluster that tests/cluster/web/js_device has started.
+import assert from "node:assert/strict";
+import { spawn } from "node:child_process";
+import { once } from "node:events";
+import fs from "node:fs";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import { createInterface } from "node:readline";
+import { test } from "node:test";
+import { becomes, fails, texts } from "./checks.mjs";
+import { scenarios } from "./scenarios.mjs";
+import { gateway, serveSite } from "./site.mjs";
+import { World } from "./world.mjs";
+
+const { site } = await serveSite();
+let count = 0;
+
+function inWorld(name, body) {
+  test(name, async (t) => {
+    // Too long for a socket's address.
+    const folder = fs.mkdtempSync(join(tmpdir(), "device".repeat(count % 2 ? 20 : 1)));
+    const world = new World({ room: `node-${process.pid}-${count++}`, url: gateway, site, folder });
+    t.after(() => world.close().then(() => fs.rmSync(folder, { recursive: true })));
+    await body(world, world.room, t);
+  });
+}
+
+/** Ada sends in another process, which prints each text that was accepted, and then the error. */
+function startSender(t, { room, url, folder }, ...launcher) {
+  const program = `
+    import { World } from ${JSON.stringify(new URL("./world.mjs", import.meta.url))};
+    const world = new World(${JSON.stringify({ room, url, site, folder })});
+    const ada = await world.online("ada");
+    try {
+      for (let i = 0; i < 500; i++) {
+        await ada.send({ to: world.room, text: String(i) });
+        console.log(String(i));
+        if (i % 3 === 0) await ada.flush({}, { signal: AbortSignal.timeout(200) }).catch(() => {});
+      }
+    } catch (error) {
+      console.log(error.code);
+    }
+    await ada.close();`;
+  const [command, ...rest] = [...launcher, process.execPath, "--input-type=module", "-e", program];
+  const child = spawn(command, rest, { stdio: ["ignore", "pipe", "inherit"] });
+  t.after(() => child.kill("SIGKILL"));
+  const lines = [];
+  createInterface(child.stdout).on("line", (line) => lines.push(line));
+  return { child, lines, closed: once(child, "close") };
+}
+
+const onlyDevice = ({ folder }) => join(folder, fs.readdirSync(folder)[0]);
+
+for (const [name, scenario] of Object.entries(scenarios)) inWorld(name, scenario);
+
+inWorld("a paused process keeps its lock; a killed one loses it, and no message", async (world, to, t) => {
+  const [first, ben] = await world.pair();
+  await fails(world.open("ada"), "IN_USE");
+  await fails(world.erase("ada"), "IN_USE");
+  await first.close();
+  const { child, lines, closed } = startSender(t, world);
+  await becomes(() => lines.length > 10, true);
+  child.kill("SIGSTOP");
+  await fails(world.open("ada"), "IN_USE");
+  child.kill("SIGKILL");
+  await closed;
+
+  const stored = await texts(await world.open("ada"), to);
+  assert.ok(stored.length >= lines.length);
+  await becomes(() => texts(ben, to), stored.map((_, i) => String(i)));
+});
+
+inWorld("a full disk rejects a send, and all that it accepted is readable", async (world, to, t) => {
+  const [first, ben] = await world.pair();
+  await first.close();
+  const { lines, closed } = startSender(t, world, "prlimit", "--fsize=400000");
+  await closed;
+  assert.equal(lines.pop(), "DISK_FULL");
+  await (await world.open("ada")).send({ to, text: "space again" });
+  await becomes(() => texts(ben, to), [...lines, "space again"]);
+});
+
+inWorld("a passphrase encrypts the files", async (world, to) => {
+  const options = { passphrase: "correct horse", url: site };
+  await (await world.open("ada", options)).send({ to, text: "canary" });
+  await world.close();
+  for (const name of fs.readdirSync(onlyDevice(world))) assert.ok(!fs.readFileSync(join(onlyDevice(world), name)).includes("canary"));
+  await fails(world.open("ada", { passphrase: "wrong" }), "WRONG_KEY");
+  assert.deepEqual(await texts(await world.open("ada", options), to), ["canary"]);
+});
+
+inWorld("a missing file is an error, unless the device's creation was interrupted", async (world) => {
+  await (await world.open("ada", { url: site })).close();
+  fs.rmSync(join(onlyDevice(world), "store.keys"));
+  await fails(world.open("ada"), "STORAGE_LOST", "store.keys");
+  fs.truncateSync(join(onlyDevice(world), "store"), 100);
+  fs.truncateSync(join(onlyDevice(world), "creating"), 1);
+  await world.online("ada");
+});

@@ -1,0 +1,7 @@
+// What the tests find in a tab.
+import { connect } from "@columba/client";
+import * as checks from "./checks.mjs";
+import { scenarios } from "./scenarios.mjs";
+import { World } from "./world.mjs";
+
+Object.assign(globalThis, { connect, scenarios, World, ...checks });

@@ -1,0 +1,145 @@
+// What a device does alike in Node.js and in browsers.
+import { becomes, equal, fails, texts } from "./checks.mjs";
+
+const patterned = (size) => Uint8Array.from({ length: size }, (_, i) => (i * i + (i >> 9)) % 251);
+const PHOTO = patterned(1_300_000);
+
+async function holdsPhoto(blob) {
+  const bytes = new Uint8Array(await blob.arrayBuffer());
+  equal([bytes.length, bytes.findIndex((byte, i) => byte !== PHOTO[i])], [PHOTO.length, -1]);
+}
+
+export const scenarios = {
+  async "messages, changes, watches and search"(world, to) {
+    const [ada, ben] = await world.pair();
+    let page;
+    const watch = ben.watch({ kind: "messages", conversation: to, limit: 1 }, (next) => (page = next));
+    const { number } = await ada.send({ to, text: "Crème brûlée? 🍮" });
+    const loop = ben.incoming();
+    const { value: first } = await loop.next();
+    equal([first.sender, first.text, first.encrypted], [ada.user, "Crème brûlée? 🍮", true]);
+    await ada.send({ to, text: "second" });
+    equal((await loop.next()).value.text, "second");
+    await becomes(() => [page.items.map(({ text }) => text), page.hasMore], [["second"], true]);
+    equal(page.conversation.direct, false);
+
+    const found = async (text) => (await ben.list({ kind: "search", text })).items.map(({ id }) => id);
+    equal(await found("CREME bru"), [first.id]);
+    watch.setLimit(5);
+    await ada.edit({ number, text: "Tiramisu?" });
+    await ada.react({ number, reaction: "👍" });
+    await becomes(() => [page.items[1]?.text, page.items[1]?.reactions[0]?.text], ["Tiramisu?", "👍"]);
+    equal([await found("creme"), await found("tiramisu")], [[], [first.id]]);
+
+    await ben.suspend();
+    await ada.delete({ number });
+    await ben.resume();
+    await becomes(() => page.items[1].deleted, true);
+    const waiting = loop.next();
+    await ben.close();
+    equal((await waiting).done, true);
+    await fails(ben.status(), "CLOSED");
+  },
+
+  async "the queue survives offline, and leaves through the next gateway"(world, to) {
+    const [online, ben] = await world.pair();
+    await online.send({ to, text: "before" });
+    await online.flush();
+    await online.close();
+
+    const offline = await world.open("ada", { url: world.site, token: () => new Promise(() => {}) });
+    await Promise.all(["one", "two"].map((text) => offline.send({ to, text })));
+    equal(await texts(offline, to), ["before", "one", "two"]);
+    await fails(offline.flush({}, { signal: AbortSignal.timeout(50) }), "CANCELLED");
+    equal((await offline.status()).queued, 2);
+    await offline.close();
+
+    const lifetimes = [-3600];
+    await world.open("ada", { url: [world.site, world.url], token: () => world.token("ada", undefined, lifetimes.pop()) });
+    await becomes(() => texts(ben, to), ["before", "one", "two"]);
+  },
+
+  async "attachments on the nodes and at an endpoint"(world, to) {
+    const [ada, ben] = await world.pair();
+    const file = new Blob([PHOTO], { type: "image/png" });
+    await ada.send({ to, ...(await ada.upload({ file, name: "heron.png", conversation: to })) });
+    const { attachment, mediaUrl } = (await ben.incoming().next()).value;
+    equal(attachment, { name: "heron.png", type: "image/png", bytes: PHOTO.length });
+    const photo = await ben.download({ mediaUrl });
+    equal(photo.type, "image/png");
+    await holdsPhoto(photo);
+
+    const script = await ben.download(await ada.upload({ file: new Blob([], { type: "image/svg+xml" }) }));
+    equal([script.size, script.type], [0, "application/octet-stream"]);
+
+    const server = { endpoint: `${world.site}/files`, authorization: "Bearer files" };
+    const stored = { ...server, ...(await ada.upload({ file, ...server })) };
+    await holdsPhoto(await ben.download(stored));
+    await fails(ben.download({ ...stored, authorization: "Bearer other" }), "FORBIDDEN");
+    await fails(ben.download({ ...stored, endpoint: `${world.site}/oversized` }), "BAD_ANSWER", "too long");
+    await fails(ben.download({ ...stored, endpoint: `${world.site}/moved` }), "BAD_ANSWER", "redirects");
+  },
+
+  async "safety numbers, linking and unlinking"(world, to) {
+    const notices = [];
+    const [ada, ben] = await world.pair({}, { onNotice: ({ user }) => notices.push(user) });
+    await ada.send({ to, text: "before" });
+    await becomes(() => texts(ben, to), ["before"]);
+    const { digits } = await ada.person({ user: ben.user });
+    await fails(ben.verify({ user: ada.user, digits: digits.replace(/\d/g, "1") }), "WRONG_KEY");
+    await ben.verify({ user: ada.user, digits });
+    equal((await ben.person({ user: ada.user })).verified, true);
+
+    const laptop = await world.online("ada", { device: "laptop" });
+    const own = await laptop.person();
+    equal(own.linked, false);
+    await ada.link({ device: "laptop", digits: own.digits });
+    await ada.createArchive();
+    await ada.shareArchive({ device: "laptop" });
+    await laptop.joinArchive();
+    await laptop.send({ to, text: "after" });
+    for (const device of [ada, ben, laptop]) await becomes(() => texts(device, to), ["before", "after"]);
+    equal((await ben.person({ user: ada.user })).verified, false);
+    await becomes(() => notices.includes(ada.user), true);
+
+    await ada.unlink({ device: "laptop" });
+    await becomes(async () => (await laptop.status()).error?.code, "UNLINKED");
+  },
+
+  async "lost storage is reported, gets new keys, and recovers its history"(world, to) {
+    const [old, ben] = await world.pair();
+    await old.send({ to, text: "before" });
+    await old.flush();
+    await becomes(() => texts(ben, to), ["before"]);
+    const { recoveryKey } = await old.createArchive();
+    await old.syncArchive();
+    const { digits } = await old.person();
+    await old.close();
+    await world.erase("ada");
+
+    const ada = await world.open("ada");
+    await fails(ada.connect(), "STORAGE_LOST", "resetDevices");
+    equal((await ada.status()).error.code, "STORAGE_LOST");
+    equal((await ada.person()).digits === digits, false);
+    await ada.resetDevices();
+    await ada.connect();
+    equal((await ben.person({ user: ada.user })).digits, (await ada.person({ user: ben.user })).digits);
+    await ada.joinArchive({ recoveryKey });
+    await ada.send({ to, text: "after" });
+    for (const device of [ada, ben]) await becomes(() => texts(device, to), ["before", "after"]);
+  },
+
+  async "bad input"(world, to) {
+    for (const url of [undefined, [], "chat", `${world.site}?a`]) await fails(world.open("ada", { url }), "INVALID", "url");
+    for (const token of [undefined, "secret"]) await fails(world.open("ada", { token }), "INVALID", "JWT");
+    await fails(world.open("ada", { device: "" }), "INVALID", "device");
+    await fails(world.open("ada", { token: await world.token("ben") }), "INVALID", "ben");
+    const ada = await world.open("ada");
+    for (const input of ["hello", { to, text: 5 }, { to, text: 5n }, { text: "to nobody" }]) await fails(ada.send(input), "INVALID");
+    await fails(ada.send({ to, text: "x".repeat(70_000) }), "TOO_LARGE");
+    await fails(ada.upload({ file: "heron.png" }), "INVALID", "Blob");
+    await fails(ada.download({ mediaUrl: "nothing" }), "INVALID");
+    await fails(new Promise((resolve, reject) => ada.watch({ kind: "all" }, resolve, reject)), "INVALID", "kind");
+    equal((await ada.status()).queued, 0);
+  },
+};
