@@ -17,7 +17,7 @@ let count = 0;
 
 /** Each test has an origin of its own. Ada is in tabs, and Ben in Node.js. */
 function inTabs(name, options, body) {
-  test(name, options, async (t) => {
+  test(name, { timeout: 300_000, ...options }, async (t) => {
     const { site, files } = await serveSite();
     const settings = { room: `tabs-${process.pid}-${count++}`, url: gateway, site };
     const outside = new World({ ...settings, folder: mkdtempSync(join(tmpdir(), "device")) });
@@ -130,14 +130,16 @@ inTabs("a full quota rejects sends, and loses nothing", needsDevTools, async ({ 
   }
 });
 
-inTabs("eviction stops the open device, and is recognised at the next start", needsDevTools, async ({ site, adaTab }) => {
+inTabs("eviction stops the open device, and is recognised at the next start", needsDevTools, async ({ site, adaTab, newTab }) => {
   const tab = await adaTab();
   await devTools(tab, "Storage.clearDataForOrigin", { origin: site, storageTypes: "all" });
   await stopsWith(tab, "STORAGE_LOST");
   await tab.evaluate(async () => {
     await fails(ada.send({ to, text: "lost" }), "STORAGE_LOST");
     await fails(world.online("ada"), "STORAGE_LOST");
+    await world.close();
   });
+  await (await newTab()).evaluate(() => fails(world.online("ada"), "STORAGE_LOST", "resetDevices"));
 });
 
 inTabs("the files are encrypted, and useless without their key", {}, async ({ newTab }) => (await newTab()).evaluate(async () => {

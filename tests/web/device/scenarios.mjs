@@ -21,7 +21,7 @@ export const scenarios = {
     await ada.send({ to, text: "second" });
     equal((await loop.next()).value.text, "second");
     await becomes(() => [page.items.map(({ text }) => text), page.hasMore], [["second"], true]);
-    equal(page.conversation.direct, false);
+    await becomes(() => [page.conversation.direct, page.conversation.addedBy], [false, ada.user]);
 
     const found = async (text) => (await ben.list({ kind: "search", text })).items.map(({ id }) => id);
     equal(await found("CREME bru"), [first.id]);

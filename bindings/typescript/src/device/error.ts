@@ -38,6 +38,10 @@ export function storageError(error: unknown): DeviceError {
   return new DeviceError("IO", `cannot use the device's storage: ${String(error)}`);
 }
 
+export function storageCleared(): DeviceError {
+  return new DeviceError("STORAGE_LOST", "the browser has cleared the device's storage: reload the page");
+}
+
 export function storageLost(what: string): DeviceError {
   return new DeviceError("STORAGE_LOST", `${what}: call eraseDevice, then set up a new device and join the archive`);
 }

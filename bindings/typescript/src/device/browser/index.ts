@@ -2,15 +2,15 @@
 
 import type { Calls } from "../calls.js";
 import { type Device, startDevice } from "../device.js";
-import { DeviceError, storageError } from "../error.js";
+import { DeviceError, storageCleared, storageError } from "../error.js";
 import type { Settings } from "../protocol.js";
 import { locationOf, settingsOf } from "../settings.js";
 import type { DeviceName, DeviceOptions } from "../types.js";
-import { deleteKey } from "./key.js";
+import { deleteKey, watchKey } from "./key.js";
 import { followWorkers } from "./line.js";
 import { type LobbyMessage, nameOf } from "./lobby.js";
 import { removeFolder } from "./opfs.js";
-import { FROZEN, ownInTurn } from "./owner.js";
+import { AT_ONCE, ownInTurn } from "./owner.js";
 
 export * from "../exports.js";
 
@@ -24,15 +24,22 @@ function checkSupport(): void {
 async function run(settings: Settings, calls: Calls): Promise<void> {
   let active: AbortController | undefined;
   let owning: Promise<void> | undefined;
+  const fail = (error: unknown) => calls.end(storageError(error));
+  // Not left to the worker: Chromium can block it for ever in a call on a file that was cleared.
+  const onLost = () => {
+    active?.abort(AT_ONCE);
+    fail(storageCleared());
+  };
   const start = () => {
     if (active && !active.signal.aborted) return;
     active = new AbortController();
     followWorkers(nameOf(settings), calls, active.signal);
-    owning = ownInTurn(settings, active.signal).catch((error) => calls.end(storageError(error)));
+    owning = ownInTurn(settings, active.signal).catch(fail);
+    watchKey(nameOf(settings), onLost, active.signal).catch(fail);
   };
   const listeners = new AbortController();
   const options = { capture: true, signal: listeners.signal };
-  for (const event of ["freeze", "pagehide"]) addEventListener(event, () => active?.abort(FROZEN), options);
+  for (const event of ["freeze", "pagehide"]) addEventListener(event, () => active?.abort(AT_ONCE), options);
   for (const event of ["resume", "pageshow"]) addEventListener(event, start, options);
   start();
   await calls.ended;

@@ -20,14 +20,19 @@ function resultOf<T>(request: IDBRequest<T>): Promise<T> {
   });
 }
 
-/** `onLost` runs if the browser or a script deletes the database while it is open. */
-export async function openKeyDatabase(name: string, onLost: () => void): Promise<IDBDatabase> {
+export function openKeyDatabase(name: string): Promise<IDBDatabase> {
   const request = indexedDB.open(name, 1);
   request.onupgradeneeded = () => request.result.createObjectStore(TABLE);
-  const database = await resultOf(request);
+  return resultOf(request);
+}
+
+/** `onLost` runs if the browser or a script deletes the key. */
+export async function watchKey(name: string, onLost: () => void, signal: AbortSignal): Promise<void> {
+  const database = await openKeyDatabase(name);
+  if (signal.aborted) return database.close();
+  signal.addEventListener("abort", () => database.close());
   database.onclose = onLost;
   database.onversionchange = onLost;
-  return database;
 }
 
 export async function createKey(database: IDBDatabase): Promise<Uint8Array> {

@@ -4,8 +4,8 @@ import { DeviceError, errorOf } from "../error.js";
 import type { Settings } from "../protocol.js";
 import { type ToWorker, type WorkerEnded, nameOf } from "./lobby.js";
 
-/** The reason of an abort after which this tab may not run any more. */
-export const FROZEN = "frozen";
+/** The reason of an abort that cannot wait for the worker to close. */
+export const AT_ONCE = "at once";
 
 function spawn(): [Worker, URL] {
   // Before version 8, Vite's development server moves this module away from its files.
@@ -30,7 +30,7 @@ async function runWorker(settings: Settings, signal: AbortSignal): Promise<void>
       worker.onerror = ({ message }) => reject(message
         ? new DeviceError("INTERNAL", `the device's worker failed: ${message}`)
         : new DeviceError("NOT_FOUND", "cannot load columba-worker.js: serve it beside your script, from the page's origin"));
-      signal.addEventListener("abort", () => (signal.reason === FROZEN ? resolve() : post("close")), listeners);
+      signal.addEventListener("abort", () => (signal.reason === AT_ONCE ? resolve() : post("close")), listeners);
       addEventListener("online", () => post("online"), listeners);
       post({ settings, moduleUrl: moduleUrl.href });
     });

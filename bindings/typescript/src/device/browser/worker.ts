@@ -2,7 +2,7 @@
 
 import { Hub } from "../engine/hub.js";
 import { Storage } from "../engine/storage.js";
-import { DeviceError, problemOf, storageError, storageLost } from "../error.js";
+import { DeviceError, problemOf, storageCleared, storageError } from "../error.js";
 import type { Request, Settings } from "../protocol.js";
 import { createKey, loadKey, openKeyDatabase } from "./key.js";
 import { type LobbyMessage, type ToWorker, type WorkerEnded, hold, nameOf, newId, whenGone } from "./lobby.js";
@@ -36,12 +36,14 @@ async function compile(url: string): Promise<WebAssembly.Module> {
 
 /** Returns the files' key. */
 async function openStorage(settings: Settings): Promise<Uint8Array> {
+  // A page that was open while Chromium cleared its storage shares no locks with later workers and tabs.
+  if (await navigator.locks.request(nameOf(settings), { ifAvailable: true }, Boolean)) throw storageCleared();
   const folder = await openFolder(settings);
   const [database] = await Promise.all([
-    openKeyDatabase(nameOf(settings), () => end(storageLost("the browser has cleared the device's storage"))),
+    openKeyDatabase(nameOf(settings)),
     storage.open((name) => openFile(folder, name).then((file) => (name.endsWith("-wal") ? new LogFile(file) : file))),
   ]);
-  return storage.isNew ? createKey(database) : loadKey(database);
+  return (storage.isNew ? createKey(database) : loadKey(database)).finally(() => database.close());
 }
 
 /** setTimeout would add 4 ms to each task. */
