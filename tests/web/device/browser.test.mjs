@@ -45,7 +45,8 @@ function inTabs(name, options, body) {
       return ben;
     };
     await body({ ...settings, files, newTab, adaTab, openBen });
-    assert.deepEqual(errors, []);
+    // Firefox counts failed requests among a page's errors.
+    assert.deepEqual(errors.filter(({ message }) => !/connection to .*ws:|Loading Worker from/.test(message)), []);
   });
 }
 
