@@ -34,7 +34,7 @@
     X(multi_info_read)
 
 struct curl {
-#define X(name) __typeof__(curl_##name) *name;
+#define X(name) __typeof__(curl_##name) *(name);
     CURL_FUNCTIONS(X)
 #undef X
 };
