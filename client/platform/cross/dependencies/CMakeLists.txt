@@ -76,6 +76,18 @@ if(SYSTEM STREQUAL windows)
         DEFINES BUILDING_LIBCURL HTTP_ONLY USE_SCHANNEL USE_WINDOWS_SSPI USE_IPV6 UNICODE _UNICODE
             CURL_DISABLE_ALTSVC CURL_DISABLE_COOKIES CURL_DISABLE_DOH CURL_DISABLE_HSTS
             CURL_DISABLE_NETRC)
+    # Most of the time goes into reading Windows' headers. So files that would compile to nothing
+    # are left out, and so are the declarations of vector instructions.
+    set(unused altsvc amigaos asyn-ares bearssl c-hyper cookie curl_gssapi curl_msh3 curl_ngtcp2
+        curl_ntlm_wb curl_path curl_quiche curl_rtmp curl_sasl dict doh file fileinfo ftp
+        ftplistparser gopher gsasl gskit gtls h2h3 hsts imap krb5 krb5_gssapi ldap libssh libssh2
+        mbedtls mbedtls_threadlock mqtt netrc nss openldap openssl pingpong pop3 psl rtsp rustls
+        sectransp smb smtp socks_gssapi spnego_gssapi telnet tftp wolfssh wolfssl)
+    list(JOIN unused | unused)
+    get_target_property(files curl SOURCES)
+    list(FILTER files EXCLUDE REGEX "/(${unused})\\.c$")
+    set_property(TARGET curl PROPERTY SOURCES ${files})
+    target_compile_definitions(curl PRIVATE __X86INTRIN_H NOGDI)
     target_include_directories(curl PRIVATE ${SOURCES}/curl/lib)
     target_compile_definitions(curl PUBLIC CURL_STATICLIB)
     target_compile_options(curl PRIVATE -Os)
