@@ -37,6 +37,7 @@ nav:
       - how-to/tunnel.md
       - how-to/encryption.md
       - how-to/c-app.md
+      - how-to/platforms.md
       - how-to/python.md
       - how-to/kotlin.md
       - how-to/backend.md
