@@ -398,7 +398,7 @@ static void a_store_is_named_by_all_of_the_host_and_two_digits_for_an_odd_byte(v
 {
     (void)state;
     host_name = "workstation-2.example";
-    char *device = command_device();
+    char *device = command_device(&tool);
     host_name = NULL;
     char *path = command_store_path(&(struct tool){0}, "a\t0", device, false);
     assert_non_null(strstr(path, "/a%090/terminal%20of%20workstation-2%2Eexample"));
@@ -430,7 +430,7 @@ static void a_file_that_cannot_be_closed_is_not_written(void **state)
 static void all_files_of_both_devices_are_sealed_up_to_the_first_that_cannot_be(void **state)
 {
     (void)state;
-    char host[100] = "", *device = command_device();
+    char host[100] = "", *device = command_device(&tool);
     gethostname(host, sizeof(host) - 1);
     assert_true(strncmp(device, "terminal of ", 12) == 0 && strcmp(device + 12, host) == 0);
     const char *const devices[] = {device, SECURE_DEVICE_DEFAULT};
