@@ -42,6 +42,7 @@ nav:
       - how-to/kotlin.md
       - how-to/backend.md
       - how-to/typescript.md
+      - how-to/web-chat.md
       - how-to/rows.md
       - how-to/import-export.md
       - how-to/migrate-from-cassandra.md

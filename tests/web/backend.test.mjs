@@ -36,6 +36,9 @@ test("accounts, sessions and tokens", async (t) => {
   assert.equal((await fetch(`${url}/server.js`)).status, 404);
 
   const { session, device } = await (await post("/login", zoe)).json();
+  const deviceFor = async (known) => (await (await post("/login", { ...zoe, device: known })).json()).device;
+  assert.equal(await deviceFor(device), device);
+  assert.match(await deviceFor("phone"), /^web-/);
   const { token } = await (await post("/token", { session })).json();
   const { payload } = await jwtVerify(token, Buffer.from(secret), { audience: "columba" });
   assert.deepEqual([payload.sub, payload.did], [zoe.user, device]);

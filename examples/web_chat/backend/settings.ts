@@ -18,11 +18,13 @@ function parse(): Settings {
   }).values;
   if (!gateway || !keyFile || !accounts) throw new Error("--gateway, --jwt-key and --accounts are required");
   if (!/^\d+$/.test(port) || Number(port) > 65535) throw new Error(`--port must be 0 to 65535, not ${port}`);
-  if (!gateway.every((url) => /^https?:\/\//.test(url))) throw new Error("--gateway must be an http or https URL");
+  if (!gateway.every((url) => url === "/" || /^https?:\/\//.test(url))) {
+    throw new Error("--gateway must be an http or https URL, or / behind a proxy that also serves the page");
+  }
   const secret = Buffer.from(readFileSync(keyFile, "latin1").replace(/[\r\n]+$/, ""), "latin1");
   if (secret.length < SECRET_MIN_BYTES) throw new Error(`${keyFile} has fewer than ${SECRET_MIN_BYTES} bytes`);
   mkdirSync(accounts, { recursive: true, mode: 0o700 });
-  return { gateways: gateway.map((url) => new URL(url).href), secret, accounts, port: Number(port) };
+  return { gateways: gateway.map((url) => (url === "/" ? url : new URL(url).href)), secret, accounts, port: Number(port) };
 }
 
 export function exitWith(error: Error): never {

@@ -1,137 +1,130 @@
-// The signed-in user's state, and the event loop that keeps it current. The components only draw it.
+// The signed-in user's state. The device encrypts, stores, queues and syncs; the components only draw.
 
-import { type Chat, Code, ConnectError, type Event, EventType, type InboxEntry, connect } from "@columba/client";
-import { Conversation } from "./conversation.js";
-import { type Login, fetchToken, forgetLogin } from "./login.js";
+import { type Conversation, type Device, type Notice, type Person, type Status, openDevice } from "@columba/client/device";
+import { OpenConversation } from "./conversation.js";
+import { type Login, Unauthorized, eraseLogin, fetchToken } from "./login.js";
 
-const REFRESH_MS = 3000;
-const EPHEMERAL = [EventType.TYPING, EventType.DELIVERED, EventType.READ];
+const LINK_POLL_MS = 1500;
+const HISTORY_ATTEMPTS = 40;
+const NOTICES_MAX = 20;
+const UNLINK_TIMEOUT_MS = 20_000;
+
+const pause = () => new Promise((resolve) => setTimeout(resolve, LINK_POLL_MS));
+
+function whyStopped({ state, error }: Status): string {
+  return error && (state === "stopped" || error.code === "STORAGE_LOST") ? error.message : "";
+}
 
 export class App {
-  readonly chat: Chat;
-  /** The 100 most recently active conversations; undefined until they are loaded. */
-  inbox?: InboxEntry[];
-  current?: Conversation;
-  userId = "";
-  connected = true;
+  /** Set before `inbox` is. */
+  device!: Device;
+  /** The 100 most recently active conversations; undefined until the device is open. */
+  inbox?: Conversation[];
+  current?: OpenConversation;
+  status?: Status;
+  /** The user's devices; undefined until the cluster has been reached. */
+  me?: Person;
+  notices: Notice[] = [];
   error = "";
-  /** Why the event loop has ended, if it has. */
+  /** Why the device does not work, if it does not. */
   stopped = "";
-  private readonly conversations = new Map<string, Conversation>();
-  private inboxIsStale = true;
-  private inboxIsLoading = false;
+  sessionExpired = false;
+  signingOut = false;
+  readonly drafts = new Map<string, string>();
 
-  constructor(readonly login: Login, readonly redraw: () => void) {
-    this.chat = connect({
-      url: login.gateways,
-      token: () => fetchToken(login),
-      onConnection: (connected) => {
-        this.connected = connected;
-        redraw();
-      },
-    });
+  constructor(readonly login: Login, readonly redraw: () => void) {}
+
+  get online(): boolean {
+    return this.status?.state === "live";
   }
 
   async start(): Promise<void> {
-    void this.refreshPeriodically();
+    const { user, device, gateways } = this.login;
     try {
-      this.userId = (await this.chat.getIdentity({}, { timeoutMs: 0 })).userId;
-      // The inbox is loaded after the first page, so that no message can fall between the two.
-      for await (const page of this.chat.pages()) {
-        for (const event of page.events) this.apply(event);
-        void this.run(Promise.all([this.loadInbox(), this.markRead()]));
-      }
-    } catch (reason) {
-      const error = ConnectError.from(reason);
-      this.stopped = error.code === Code.Aborted ? "This chat is open in another tab." : error.rawMessage;
-      this.redraw();
+      this.device = await openDevice({
+        user,
+        device,
+        url: gateways,
+        token: () => this.token(),
+        onStatus: (status) => this.update({ status, stopped: whyStopped(status) }),
+        onNotice: (notice) => this.update({ notices: [...this.notices, notice].slice(-NOTICES_MAX) }),
+      });
+      this.device.watch({ kind: "inbox" }, ({ items }) => this.update({ inbox: items.filter(({ left }) => !left) }), this.report);
+      await this.awaitLinking();
+    } catch (error) {
+      this.update({ stopped: (error as Error).message });
     }
   }
 
-  /** Redraws now and when the work has ended, and shows its error. */
-  async run(work: Promise<unknown>): Promise<void> {
-    this.redraw();
-    await work.catch((error: unknown) => (this.error = ConnectError.from(error).rawMessage));
+  update(change: Partial<App>): void {
+    Object.assign(this, change);
     this.redraw();
   }
 
-  conversation(name: string): Conversation {
-    const conversation = this.conversations.get(name) ?? new Conversation(name, this.chat, this.login.user);
-    this.conversations.set(name, conversation);
-    return conversation;
+  readonly report = (error: unknown): void => this.update({ error: (error as Error).message });
+
+  /** Redraws when the work has ended, and shows its error. */
+  run(work: Promise<unknown>): void {
+    work.then(this.redraw, this.report);
   }
 
-  get hasUnsent(): boolean {
-    return [...this.conversations.values()].some(({ outbox }) => outbox.length > 0);
-  }
-
-  async open(name: string | undefined): Promise<void> {
-    const opened = (this.current = name ? this.conversation(name) : undefined);
-    if (!opened) return;
-    await Promise.all([opened.loadMembers(), opened.older === undefined ? opened.loadOlder() : undefined]);
-    this.redraw();
-    await this.markRead();
+  /** `found` is the number of a message to scroll to. */
+  open(name: string | undefined, found?: number): void {
+    this.current?.close();
+    this.update({ current: name ? new OpenConversation(this, name, found) : undefined });
   }
 
   /** One other user without a title makes a direct conversation; anything else makes a group. */
   async startConversation(members: string[], title: string, text: string): Promise<string> {
     if (members[0] && members.length === 1 && !title) {
-      return (await this.chat.sendText({ toUser: members[0], text })).conversation;
+      return (await this.device.send({ toUser: members[0], text })).conversation;
     }
     const conversation = crypto.randomUUID();
-    const value = title || [this.login.user, ...members].join(", ");
-    await this.chat.createConversation({ conversation, members });
-    await this.chat.updateConversation({ conversation, newTitle: { case: "title", value } });
-    await this.chat.sendText({ conversation, text });
+    await this.device.createConversation({ conversation, members, title: title || [this.login.user, ...members].join(", ") });
+    await this.device.send({ to: conversation, text });
     return conversation;
   }
 
+  async loadDevices(): Promise<void> {
+    this.update({ me: await this.device.person() });
+  }
+
+  /** Erases the keys even if the cluster is out of reach. Another device can remove this one later. */
   async signOut(): Promise<void> {
-    await this.chat.unlinkDevice({ device: this.login.device }, { timeoutMs: 5000 }).finally(forgetLogin);
-  }
-
-  private apply(event: Event): void {
-    this.inboxIsStale ||= !EPHEMERAL.includes(event.type);
-    if (event.type === EventType.GAP) {
-      for (const conversation of this.conversations.values()) conversation.forgetHistory();
-      void this.run(this.open(this.current?.name));
-    } else if (event.type === EventType.LEFT) {
-      this.conversation(event.conversation).forgetHistory();
-      if (event.conversation === this.current?.name) this.current = undefined;
-    } else if (event.type === EventType.MEMBERS && event.conversation === this.current?.name) {
-      void this.run(this.current.loadMembers());
-    } else {
-      this.conversation(event.conversation).apply(event);
+    const unsent = this.status?.queued ? `, including ${this.status.queued} unsent` : "";
+    if (!confirm(`Sign out? This erases your keys and messages from this browser${unsent}.`)) return;
+    this.update({ signingOut: true });
+    const signal = AbortSignal.timeout(UNLINK_TIMEOUT_MS);
+    if (this.online) {
+      if (this.status?.archive.exists) await this.device.syncArchive({}, { signal }).catch(console.warn);
+      await this.device.unlink({ device: this.login.device }, { signal }).catch(console.warn);
     }
+    await eraseLogin(this.login);
   }
 
-  private async markRead(): Promise<void> {
-    if (!document.hidden) await this.current?.markRead();
-  }
-
-  /** The cluster counts unread messages. One call at a time, so an old response never wins. */
-  private async loadInbox(): Promise<void> {
-    if (this.inboxIsLoading) return;
-    this.inboxIsLoading = true;
+  private async token(): Promise<string> {
     try {
-      while (this.inboxIsStale) {
-        this.inboxIsStale = false;
-        const { entries } = await this.chat.getInbox({ withPreviews: true }, { timeoutMs: 0 });
-        this.inbox = entries.filter(({ left }) => !left);
-        this.redraw();
-      }
-    } finally {
-      this.inboxIsLoading = false;
+      const token = await fetchToken(this.login);
+      this.update({ sessionExpired: false });
+      return token;
+    } catch (error) {
+      if (error instanceof Unauthorized) this.update({ sessionExpired: true });
+      throw error;
     }
   }
 
-  /** Receipt events can be lost, typing indicators expire, and a hidden tab can become visible. */
-  private async refreshPeriodically(): Promise<void> {
-    while (!this.stopped) {
-      const shown = document.hidden ? undefined : this.current;
-      const receipts = shown?.awaitsReceipt ? shown.loadMembers() : undefined;
-      await this.run(Promise.all([receipts, shown?.loadUndecided(), shown?.markRead()]));
-      await new Promise((resolve) => setTimeout(resolve, REFRESH_MS));
+  /** A user's first device links itself. A later one waits for another, which may then share the history. */
+  private async awaitLinking(): Promise<void> {
+    let attempts = 1;
+    for (;;) {
+      await this.device.connect();
+      await this.loadDevices().catch(console.warn);
+      if (this.me?.linked) break;
+      attempts = HISTORY_ATTEMPTS;
+      await pause();
+    }
+    while (attempts-- > 0 && !this.status?.archive.exists && this.me.devices.length > 1) {
+      await this.device.joinArchive().catch(pause);
     }
   }
 }

@@ -1,14 +1,19 @@
-import { type Message, textOf } from "@columba/client";
+import type { Message } from "@columba/client/device";
 import type { JSX } from "preact";
 import type { App } from "./app.js";
-import { type Conversation, type Outgoing, displayText } from "./conversation.js";
+import { AttachmentView } from "./attachment.js";
+import { type OpenConversation, placeholderOf, summaryOf } from "./conversation.js";
+import { LinkedText } from "./links.js";
 import { Icon, colourOf, timeOf } from "./widgets.js";
 
 const QUICK_REACTIONS = ["👍", "❤️", "😂"];
+const TICKS = {
+  received: undefined, failed: undefined, queued: "sending", sending: "sending", stored: "sent", delivered: "delivered", read: "read",
+} as const;
 
 export interface ThreadProps {
   app: App;
-  conversation: Conversation;
+  conversation: OpenConversation;
 }
 
 /** The message that the composer replies to or edits. */
@@ -23,32 +28,36 @@ interface Props extends ThreadProps {
   setTarget: (target: Target) => void;
 }
 
-function ReactionButton({ app, conversation, message, emoji }: Props & { emoji: string }): JSX.Element {
-  const reactions = message.reactions.filter(({ text }) => text === emoji);
-  const count = message.reactionTotals.find(({ text }) => text === emoji)?.count ?? reactions.length;
-  const isOwn = reactions.some(({ userId }) => userId === app.userId);
-  const request = { conversation: conversation.name, messageId: message.id, reaction: isOwn ? "" : emoji };
-  return (
-    <button aria-pressed={isOwn} onClick={() => void app.run(app.chat.react(request))}>
-      {emoji}{count > 0 && ` ${count}`}
-    </button>
-  );
+function ReactionButton({ app, message, emoji }: Props & { emoji: string }): JSX.Element {
+  const { count = 0, own = false } = message.reactions.find(({ text }) => text === emoji) ?? {};
+  const toggle = () => app.run(app.device.react({ number: message.number, reaction: own ? undefined : emoji }));
+  return <button aria-pressed={own} onClick={toggle}>{emoji}{count > 0 && ` ${count}`}</button>;
 }
 
 function Actions(props: Props): JSX.Element {
-  const { app, conversation, message, setTarget } = props;
-  const isOwn = message.sender === app.login.user;
+  const { app, message, setTarget } = props;
   const remove = () => {
-    if (!confirm("Delete this message for everyone?")) return;
-    void app.run(app.chat.delete({ conversation: conversation.name, messageId: message.id }));
+    if (confirm("Delete this message for everyone?")) app.run(app.device.delete({ number: message.number }));
   };
   return (
     <div class="actions">
       {QUICK_REACTIONS.map((emoji) => <ReactionButton key={emoji} {...props} emoji={emoji} />)}
       <button onClick={() => setTarget({ action: "Reply", message })}>Reply</button>
-      {isOwn && textOf(message) && <button onClick={() => setTarget({ action: "Edit", message })}>Edit</button>}
-      {isOwn && <button onClick={remove}>Delete</button>}
+      {message.own && message.text && <button onClick={() => setTarget({ action: "Edit", message })}>Edit</button>}
+      {message.own && <button onClick={remove}>Delete</button>}
     </div>
+  );
+}
+
+/** Why a message or a change has failed, or is still queued although the device is online. */
+function Failure({ app, message: { number, state, change, failure } }: Props): JSX.Element | null {
+  if (state !== "failed" && change !== "failed") return failure && app.online ? <p class="hint">{failure.message}</p> : null;
+  return (
+    <p class="error" role="alert">
+      {failure?.message}
+      <button onClick={() => app.run(app.device.retry({ number }))}>Retry</button>
+      <button onClick={() => app.run(app.device.cancel({ number }))}>Discard</button>
+    </p>
   );
 }
 
@@ -56,47 +65,46 @@ export function Quote({ heading, message }: { heading?: string; message?: Messag
   return (
     <blockquote>
       <strong>{heading ?? message?.sender}</strong>
-      <small>{message ? displayText(message) : "An earlier message"}</small>
+      <small>{message ? summaryOf(message) : "An earlier message"}</small>
     </blockquote>
   );
 }
 
-export function Bubble(props: Props): JSX.Element {
-  const { app, conversation, message, startsRun } = props;
-  const isOwn = message.sender === app.login.user;
-  const showsSender = startsRun && !isOwn && !conversation.name.startsWith("direct:");
-  const emojis = [...new Set([...message.reactionTotals, ...message.reactions].map(({ text }) => text))].filter(Boolean);
+function Content({ app, conversation, message }: Props): JSX.Element {
+  const { replyTo, attachment, mediaUrl, encrypted, text, problem } = message;
+  const placeholder = placeholderOf(message);
+  if (placeholder) return <span class="text absent" title={problem?.message}>{placeholder}</span>;
   return (
-    <article class={`bubble ${isOwn ? "own" : ""} ${startsRun ? "first" : ""}`} tabIndex={0}>
-      {showsSender && <strong class="sender" style={{ color: colourOf(message.sender) }}>{message.sender}</strong>}
-      {message.replyTo && <Quote message={conversation.messages.get(message.replyTo)} />}
-      <bdi class={textOf(message) === undefined ? "text absent" : "text"}>{displayText(message)}</bdi>
-      <time>
-        {message.editNumber > 0 && !message.deleted && "edited "}
-        {timeOf(message.createdAtMs)}
-        {isOwn && <Icon name={conversation.receipt(message)} />}
-      </time>
-      <div class="reactions">{emojis.map((emoji) => <ReactionButton key={emoji} {...props} emoji={emoji} />)}</div>
-      {!message.deleted && <Actions {...props} />}
-    </article>
+    <>
+      {!encrypted && <p class="plain" title="The servers can read this message, and could have forged it.">Not encrypted</p>}
+      {replyTo && <Quote message={conversation.message(replyTo)} />}
+      {attachment && mediaUrl && <AttachmentView key={mediaUrl} app={app} mediaUrl={mediaUrl} {...attachment} />}
+      <LinkedText text={text} />
+    </>
   );
 }
 
-export function OutgoingBubble({ app, conversation, outgoing }: ThreadProps & { outgoing: Outgoing }): JSX.Element {
-  const discard = () => {
-    conversation.outbox = conversation.outbox.filter((each) => each !== outgoing);
-    app.redraw();
-  };
+const reveal = (element: HTMLElement | null) => element?.scrollIntoView({ block: "center" });
+
+export function Bubble(props: Props): JSX.Element {
+  const { conversation, message, startsRun } = props;
+  const { own, sender } = message;
+  const tick = TICKS[message.state];
+  const found = message.number === conversation.found;
+  const outgoing = tick === "sending" || message.state === "failed";
+  const classes = Object.entries({ bubble: true, own, first: startsRun, outgoing, found }).filter(([, applies]) => applies);
   return (
-    <article class="bubble own outgoing">
-      <bdi class="text">{outgoing.text}</bdi>
-      {outgoing.error ? (
-        <p class="error" role="alert">
-          {outgoing.error}
-          <button onClick={() => void app.run(conversation.send(outgoing))}>Retry</button>
-          <button onClick={discard}>Discard</button>
-        </p>
-      ) : <time><Icon name="sending" /></time>}
+    <article class={classes.map(([name]) => name).join(" ")} tabIndex={0} ref={found ? reveal : undefined}>
+      {startsRun && !own && !conversation.entry?.direct && <strong class="sender" style={{ color: colourOf(sender) }}>{sender}</strong>}
+      <Content {...props} />
+      <time>
+        {message.edited && !message.deleted && "edited "}
+        {timeOf(message.createdAtMs)}
+        {tick && <Icon name={tick} />}
+      </time>
+      <div class="reactions">{message.reactions.map(({ text }) => <ReactionButton key={text} {...props} emoji={text} />)}</div>
+      <Failure {...props} />
+      {!message.deleted && <Actions {...props} />}
     </article>
   );
 }

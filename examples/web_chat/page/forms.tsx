@@ -1,19 +1,23 @@
-import { ConnectError } from "@columba/client";
 import type { ComponentChildren, JSX } from "preact";
 import { useLayoutEffect, useRef, useState } from "preact/hooks";
 import type { App } from "./app.js";
 import { logIn } from "./login.js";
+import { IconButton } from "./widgets.js";
 
-type Fields = Record<string, string>;
+export type Fields = Record<string, string>;
 
 /** Is disabled while it submits, and keeps its input if that fails. */
-function Form(props: { submit: (fields: Fields) => Promise<void>; children: ComponentChildren }): JSX.Element {
+export function Form(props: { submit: (fields: Fields) => Promise<unknown>; children: ComponentChildren }): JSX.Element {
   const [status, setStatus] = useState({ busy: false, error: "" });
   const onSubmit = (event: SubmitEvent) => {
     event.preventDefault();
-    const fields = Object.fromEntries(new FormData(event.target as HTMLFormElement, event.submitter)) as Fields;
+    const form = event.target as HTMLFormElement;
+    const fields = Object.fromEntries(new FormData(form, event.submitter)) as Fields;
     setStatus({ busy: true, error: "" });
-    props.submit(fields).catch((error) => setStatus({ busy: false, error: ConnectError.from(error).rawMessage }));
+    props.submit(fields).then(() => {
+      form.reset();
+      setStatus({ busy: false, error: "" });
+    }, (error: Error) => setStatus({ busy: false, error: error.message }));
   };
   return (
     <form onSubmit={onSubmit}>
@@ -40,25 +44,33 @@ export function LoginForm(): JSX.Element {
   );
 }
 
-export function NewChatDialog({ app, close }: { app: App; close: () => void }): JSX.Element {
+export function Dialog({ title, close, children }: { title: string; close: () => void; children: ComponentChildren }): JSX.Element {
   const dialog = useRef<HTMLDialogElement>(null);
   useLayoutEffect(() => dialog.current?.showModal(), []);
+  return (
+    <dialog class="panel" ref={dialog} aria-label={title} onClose={close}>
+      <h1>{title}</h1>
+      {children}
+      <IconButton id="close" name="close" label="Close" onClick={close} />
+    </dialog>
+  );
+}
+
+export function NewChatDialog({ app, close }: { app: App; close: () => void }): JSX.Element {
   const submit = async ({ members = "", title = "", text = "" }: Fields) => {
     const users = members.normalize("NFC").split(",").map((name) => name.trim()).filter(Boolean);
     const conversation = await app.startConversation([...new Set(users)], title.trim(), text);
     close();
-    await app.run(app.open(conversation));
+    app.open(conversation);
   };
   return (
-    <dialog class="panel" ref={dialog} onClose={close}>
+    <Dialog title="New chat" close={close}>
       <Form submit={submit}>
-        <h1>New chat</h1>
         <label>To <input name="members" placeholder="Names, separated by commas" required /></label>
-        <label>Group name <input name="title" placeholder="Optional" /></label>
+        <label>Group name <input name="title" placeholder="Optional, and not encrypted" /></label>
         <label>Message <input name="text" autocomplete="off" required /></label>
         <button class="primary">Send</button>
-        <button type="button" onClick={close}>Cancel</button>
       </Form>
-    </dialog>
+    </Dialog>
   );
 }

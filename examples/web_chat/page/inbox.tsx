@@ -1,54 +1,81 @@
-import type { InboxEntry } from "@columba/client";
+import type { Conversation, Message } from "@columba/client/device";
 import type { JSX } from "preact";
-import { useState } from "preact/hooks";
+import { useEffect, useState } from "preact/hooks";
 import type { App } from "./app.js";
-import { displayText } from "./conversation.js";
+import { summaryOf } from "./conversation.js";
+import { DevicesDialog } from "./devices.js";
 import { NewChatDialog } from "./forms.js";
-import { Avatar, Icon, Typing, dayOf, timeOf } from "./widgets.js";
+import { Avatar, IconButton, Typing, dayOf, timeOf } from "./widgets.js";
 
-function previewOf({ preview, title }: InboxEntry, user: string): string {
-  if (!preview) return "No messages yet";
-  if (preview.sender === title) return displayText(preview);
-  return `${preview.sender === user ? "You" : preview.sender}: ${displayText(preview)}`;
+interface EntryProps extends Partial<Conversation> {
+  app: App;
+  name: string;
+  /** A search result, shown instead of the newest message. */
+  found?: Message;
 }
 
-function Entry({ app, entry }: { app: App; entry: InboxEntry }): JSX.Element {
-  const conversation = app.conversation(entry.conversation);
-  const { typing } = conversation;
-  const atMs = entry.preview?.createdAtMs;
-  const open = () => void app.run(app.open(entry.conversation));
+function Preview({ message, direct }: { message?: Message; direct?: boolean }): JSX.Element {
+  if (!message) return <>No messages yet</>;
+  const sender = message.own ? "You" : !direct && message.sender;
+  return <>{sender && <><bdi>{sender}</bdi>: </>}{summaryOf(message)}</>;
+}
+
+function Entry({ app, name, title = name, direct, typing, unread = 0, newest, found }: EntryProps): JSX.Element {
+  const message = found ?? newest;
+  const isCurrent = name === app.current?.name && (!found || found.number === app.current.found);
   return (
-    <button class="entry" aria-current={conversation === app.current} onClick={open}>
-      <Avatar name={entry.title} />
-      <strong>{entry.title}</strong>
-      <time>{atMs ? dayOf(atMs, timeOf(atMs)) : ""}</time>
-      <small>{typing.length > 0 ? <Typing users={typing} /> : previewOf(entry, app.login.user)}</small>
-      {entry.unread > 0 && <span class="unread">{entry.unread}{entry.unreadIsAtLeast && "+"}</span>}
+    <button class="entry" aria-current={isCurrent} onClick={() => app.open(name, found?.number)}>
+      <Avatar name={title} group={!direct} />
+      <strong>{title}</strong>
+      <time>{message && dayOf(message.createdAtMs, timeOf(message.createdAtMs))}</time>
+      <small>{typing ? <Typing users={typing} /> : <Preview message={message} direct={direct} />}</small>
+      {unread > 0 && <span class="unread">{unread > 999 ? "999+" : unread}</span>}
     </button>
   );
 }
 
+/** The device searches its own store, since the servers cannot read the messages. */
+function SearchResults({ app, text }: { app: App; text: string }): JSX.Element {
+  const [results, setResults] = useState<Message[] | undefined>(undefined);
+  useEffect(() => {
+    const watch = app.device.watch({ kind: "search", text }, ({ items }) => setResults(items), (error) => {
+      setResults([]);
+      if (error.code !== "INVALID") app.report(error); // INVALID: the text has no words
+    });
+    return () => watch.close();
+  }, [text]);
+  const entries = results?.map((message) => {
+    const { title, direct } = app.inbox?.find(({ name }) => name === message.conversation) ?? {};
+    return <Entry key={message.number} app={app} name={message.conversation} title={title} direct={direct} found={message} />;
+  });
+  return <nav class="results">{entries?.length === 0 ? <p class="empty">No messages found.</p> : entries}</nav>;
+}
+
 export function Inbox({ app }: { app: App }): JSX.Element {
-  const [creating, setCreating] = useState(false);
+  const [dialog, setDialog] = useState<"chat" | "devices" | undefined>(undefined);
+  const [search, setSearch] = useState("");
+  const close = () => setDialog(undefined);
   return (
     <aside>
       <header>
         <img src="logo.svg" alt="" width="30" height="30" />
         <h1>Chats</h1>
-        <button id="new-chat" class="round" disabled={!app.inbox} onClick={() => setCreating(true)}>
-          <Icon name="plus" label="New chat" />
-        </button>
+        <IconButton id="new-chat" name="plus" label="New chat" onClick={() => setDialog("chat")} />
       </header>
-      <nav>
-        {app.inbox?.map((entry) => <Entry key={entry.conversation} app={app} entry={entry} />)}
-        {!app.inbox?.length && <p class="empty">{app.inbox ? "No conversations yet." : "Loading…"}</p>}
-      </nav>
+      <input type="search" placeholder="Search messages" onInput={(event) => setSearch(event.currentTarget.value.trim())} />
+      {search ? <SearchResults app={app} text={search} /> : (
+        <nav>
+          {app.inbox?.map((entry) => <Entry key={entry.name} app={app} {...entry} />)}
+          {!app.inbox?.length && <p class="empty">No conversations yet.</p>}
+        </nav>
+      )}
       <footer>
         <Avatar name={app.login.user} />
-        <strong>{app.login.user}</strong>
-        <button id="sign-out" onClick={() => void app.run(app.signOut())}>Sign out</button>
+        <div><strong>{app.login.user}</strong><small id="state">{app.online && app.me ? "Online" : "Connecting…"}</small></div>
+        <button id="devices" onClick={() => setDialog("devices")}>Devices</button>
       </footer>
-      {creating && <NewChatDialog app={app} close={() => setCreating(false)} />}
+      {dialog === "chat" && <NewChatDialog app={app} close={close} />}
+      {dialog === "devices" && <DevicesDialog app={app} close={close} />}
     </aside>
   );
 }

@@ -1,99 +1,71 @@
-import { textOf } from "@columba/client";
 import { Fragment, type JSX } from "preact";
-import { useLayoutEffect, useRef, useState } from "preact/hooks";
-import { Bubble, OutgoingBubble, Quote, type Target, type ThreadProps } from "./bubble.js";
-import { Avatar, Icon, Typing, dayOf } from "./widgets.js";
+import { useEffect, useState } from "preact/hooks";
+import { Bubble, type Target, type ThreadProps } from "./bubble.js";
+import { Composer, type ComposerProps } from "./composer.js";
+import { SafetyDialog } from "./safety.js";
+import { Avatar, Icon, IconButton, Typing, dayOf } from "./widgets.js";
 
-interface Props extends ThreadProps {
-  target?: Target;
-  setTarget: (target?: Target) => void;
+const MEMBERS_REFRESH_MS = 15_000;
+
+/** The device does not store member lists. */
+function useMembers({ app, conversation }: ThreadProps): string[] {
+  const [users, setUsers] = useState<string[]>([]);
+  // A direct conversation exists only once its first message has left.
+  const exists = conversation.timeline.some(({ state }) => state !== "queued" && state !== "sending");
+  useEffect(() => {
+    if (!app.online) return;
+    const load = () => void app.device.members({ conversation: conversation.name })
+      .then(({ members }) => setUsers(members.map(({ user }) => user).sort()), console.warn);
+    const timer = setInterval(() => document.hidden || load(), MEMBERS_REFRESH_MS);
+    load();
+    return () => clearInterval(timer);
+  }, [app.online, exists]);
+  return users;
 }
 
-function Header({ app, conversation }: ThreadProps): JSX.Element {
-  const title = app.inbox?.find((entry) => entry.conversation === conversation.name)?.title ?? "";
-  const { typing, members } = conversation;
+function Header(props: ThreadProps): JSX.Element {
+  const { app, conversation } = props;
+  const { title = "", typing, direct, addedBy } = conversation.entry ?? {};
+  const members = useMembers(props);
+  const [verifying, setVerifying] = useState(false);
   return (
     <header>
-      <button id="back" class="round" onClick={() => void app.run(app.open(undefined))}><Icon name="back" /></button>
-      <Avatar name={title} />
+      <IconButton id="back" name="back" label="Back" onClick={() => app.open(undefined)} />
+      <Avatar name={title} group={!direct} />
       <div>
         <strong>{title}</strong>
-        <small>{typing.length > 0 ? <Typing users={typing} /> : members.map(({ user }) => user).join(", ")}</small>
+        <small>
+          {typing ? <Typing users={typing} /> : <>{addedBy && <>Added by <bdi>{addedBy}</bdi> · </>}{members.join(", ")}</>}
+        </small>
       </div>
+      <button id="safety" class="badge" disabled={!app.online} onClick={() => setVerifying(true)}>
+        <Icon name="lock" label="Safety numbers" /><span>End-to-end encrypted</span>
+      </button>
+      {verifying && <SafetyDialog app={app} members={members} close={() => setVerifying(false)} />}
     </header>
   );
 }
 
-function Timeline(props: Props): JSX.Element {
-  const { app, conversation } = props;
+function Timeline(props: ComposerProps): JSX.Element {
+  const { conversation } = props;
   const bubbles = conversation.timeline.map((message, index, all) => {
     const previous = all[index - 1];
     const startsDay = !previous || dayOf(previous.createdAtMs) !== dayOf(message.createdAtMs);
     return (
-      <Fragment key={message.id}>
+      <Fragment key={message.number}>
+        {previous && message.gapBefore && <p class="day">Some messages are not loaded yet</p>}
         {startsDay && <p class="day">{dayOf(message.createdAtMs)}</p>}
         <Bubble {...props} message={message} startsRun={startsDay || previous.sender !== message.sender} />
       </Fragment>
     );
   });
-  const loadOlder = () => void app.run(conversation.loadOlder());
   return (
     <div id="scroller">
       <div class="timeline" role="log">
-        {conversation.older && <button id="older" class="day" onClick={loadOlder}>Show older messages</button>}
+        {conversation.hasOlder && <button id="older" class="day" onClick={() => conversation.loadOlder()}>Show older messages</button>}
         {bubbles}
-        {conversation.outbox.map((outgoing) => <OutgoingBubble key={outgoing} {...props} outgoing={outgoing} />)}
       </div>
     </div>
-  );
-}
-
-/** A failed edit stays in the composer; a failed send stays in the outbox. */
-async function submit({ app, conversation, target, setTarget }: Props, field: HTMLTextAreaElement): Promise<void> {
-  const text = field.value.trim();
-  if (!text) return;
-  if (target?.action === "Edit") {
-    const content = { case: "text", value: text } as const;
-    await app.chat.edit({ conversation: conversation.name, messageId: target.message.id, content });
-    return setTarget(undefined);
-  }
-  field.value = conversation.draft = "";
-  setTarget(undefined);
-  document.getElementById("scroller")?.scrollTo(0, 0);
-  await conversation.send({ text, replyTo: target?.message.id });
-}
-
-function Composer(props: Props): JSX.Element {
-  const { app, conversation, target, setTarget } = props;
-  const field = useRef<HTMLTextAreaElement>(null);
-  const edited = target?.action === "Edit" ? target.message : undefined;
-  useLayoutEffect(() => {
-    field.current!.value = textOf(edited) ?? conversation.draft;
-    field.current!.focus();
-  }, [target]);
-
-  const send = (event: Event) => {
-    event.preventDefault();
-    void app.run(submit(props, field.current!));
-  };
-  const onKeyDown = (event: KeyboardEvent) => {
-    if (event.key === "Escape") setTarget(undefined);
-    if (event.key === "Enter" && !event.shiftKey && !event.isComposing) send(event);
-  };
-  const onInput = () => {
-    if (edited) return;
-    conversation.draft = field.current!.value;
-    conversation.sendTyping();
-  };
-  return (
-    <form class="composer" onSubmit={send}>
-      {target && <>
-        <Quote heading={target.action} message={target.message} />
-        <button type="button" class="round" onClick={() => setTarget(undefined)}><Icon name="close" /></button>
-      </>}
-      <textarea ref={field} rows={1} dir="auto" placeholder="Write a message" onKeyDown={onKeyDown} onInput={onInput} />
-      <button class="round primary"><Icon name="send" /></button>
-    </form>
   );
 }
 
@@ -103,7 +75,9 @@ export function Thread(props: ThreadProps): JSX.Element {
     <main>
       <Header {...props} />
       <Timeline {...props} setTarget={setTarget} />
-      <Composer {...props} target={target} setTarget={setTarget} />
+      {props.conversation.entry?.left
+        ? <footer>You are no longer a member.</footer>
+        : <Composer {...props} target={target} setTarget={setTarget} />}
     </main>
   );
 }

@@ -2,6 +2,7 @@
 import contextlib
 import os
 import shutil
+import signal
 import subprocess
 import time
 from pathlib import Path
@@ -24,27 +25,46 @@ def cluster(*arguments):
 
 
 @contextlib.contextmanager
-def chromium():
+def chromium(*flags):
     options = webdriver.ChromeOptions()
     options.binary_location = shutil.which("chromium")
     for flag in ("headless", "disable-gpu", "disable-quic", "disable-background-networking",
                  "disable-component-update", "disable-dev-shm-usage", "no-proxy-server",
-                 "host-resolver-rules=MAP * ~NOTFOUND, EXCLUDE 127.0.0.*"):
+                 "host-resolver-rules=MAP * ~NOTFOUND, EXCLUDE 127.0.0.*", *flags):
         options.add_argument(f"--{flag}")
     if os.geteuid() == 0:
         options.add_argument("--no-sandbox")
     options.add_experimental_option("prefs", {"credentials_enable_service": False})
     with webdriver.Chrome(service=Service(shutil.which("chromedriver")), options=options) as driver:
         yield driver
+        if getattr(driver, "crashed", False):
+            return
         # Exceptions and violations of the content security policy. Failed requests are expected.
         errors = [entry for entry in driver.get_log("browser")
-                  if entry["level"] == "SEVERE" and entry["source"] != "network"]
+                  if entry["level"] == "SEVERE" and entry["source"] != "network"
+                  and " WebSocket connection to " not in entry["message"]]
         assert not errors, errors
 
 
+def crash(driver):
+    """Kills all processes of this browser at once, so that none of them saves anything."""
+    pairs = [map(int, line.split()) for line in run("ps", "-eo", "pid=,ppid=").splitlines()]
+    parents = dict(pairs)
+    family = [driver.service.process.pid]
+    for member in family:
+        family += [child for child, parent in parents.items() if parent == member]
+    for process in family[1:]:
+        with contextlib.suppress(ProcessLookupError):
+            os.kill(process, signal.SIGKILL)
+    with contextlib.suppress(exceptions.WebDriverException):
+        driver.execute("quit")  # reaps the browser, whose process id locks the profile
+    driver.crashed = True
+
+
 class Window:
-    def __init__(self, driver, url):
-        driver.switch_to.new_window("window")
+    def __init__(self, driver, url, is_only=False):
+        if not is_only:
+            driver.switch_to.new_window("window")
         driver.set_window_size(1280, 900)
         driver.get(url)
         self._driver = driver

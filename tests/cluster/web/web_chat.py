@@ -1,41 +1,22 @@
-"""web_chat.py URL PID: the browser's part of the test web_chat. PID is the pages' first gateway."""
+"""The browser's part of the test web_chat."""
 import json
 import os
-import signal
-import sys
+from pathlib import Path
 
-from browser import Window, chromium, cluster, run
+import servers
+from browser import chromium, cluster, run
+from chat_page import LAST, STORED, ChatPage, write_photo
+from relay import Relay
 
 BOB = "<b>bob</b>"
 MARKUP = "<img src=x onerror=alert(1)>&amp;"
 DIRECT = f"direct:{BOB},alice"
-STORED = ".bubble:not(.outgoing) .text"
-LAST = ".bubble:last-child"
-# The next Send reaches the cluster, but the page sees a network failure.
-LOSE_A_RESPONSE = """
-const realFetch = fetch;
-window.fetch = async (url, request) => {
-  const response = await realFetch(url, request);
-  if (!url.endsWith("/Send") || !response.ok) return response;
-  window.fetch = realFetch;
-  window.lostOne = true;
-  throw new TypeError("Failed to fetch");
-};"""
+LINK = "https://example.invalid/a_(b)?c=d"
 
 
-def sign_up(driver, url, name):
-    window = Window(driver, url)
-    window.type("[name=user]", name)
-    window.type("[name=password]", "password")
-    window.click("[name=create]")
-    window.mentions("nav", "No conversations")
-    return window
-
-
-def start_chat(window, members, title, text):
-    window.click("#new-chat")
-    window.type("dialog [name=members]", f"{members}\t{title}\t{text}\n")
-    window.shows(STORED, [text])
+def stored_senders():
+    history = json.loads(run("columba", "--format", "json", "history", DIRECT))["messages"]
+    return [message["sender"] for message in sorted(history, key=lambda message: message["id"])]
 
 
 def counts_typing_and_ticks(alice, bob, text, earlier_unread):
@@ -54,12 +35,24 @@ def counts_typing_and_ticks(alice, bob, text, earlier_unread):
     alice.until(sees_typing, "typing")
 
 
+def lose_a_response(alice, bob, link):
+    """Bob is away, so the connection that breaks is Alice's."""
+    count = len(stored_senders())
+    address = bob.driver.current_url
+    bob.driver.get(f"{address}logo.svg")
+    link.lose_response_if = lambda: len(stored_senders()) > count
+    alice.say("lost")
+    alice.until(lambda: not link.lose_response_if, "a lost response")
+    bob.driver.get(address)
+    bob.click(".entry")
+    bob.mentions(STORED, "lost")
+
+
 def talk_through_failures(alice, bob, gateway):
     failures = [
-        lambda: alice.driver.execute_script(LOSE_A_RESPONSE),
         lambda: cluster("kill", "1"),
-        lambda: os.kill(gateway, signal.SIGSTOP),  # so that it dies with sends in flight
-        lambda: os.kill(gateway, signal.SIGKILL),
+        gateway.freeze,  # so that it dies with sends in flight
+        gateway.kill,
     ]
     sent = []
     for number, fail in enumerate(failures):
@@ -70,16 +63,15 @@ def talk_through_failures(alice, bob, gateway):
             sent += texts
     for window in (alice, bob):
         window.shows(".outgoing, .notice", [])
-    assert alice.driver.execute_script("return window.lostOne")
     return sent
 
 
 def everything_is_there_once(windows, sent):
-    history = json.loads(run("columba", "--format", "json", "history", DIRECT))["messages"]
-    stored = [message["text"] for message in sorted(history, key=lambda message: message["id"])]
-    assert sorted(stored) == sorted(sent), stored
-    for window in windows:
-        window.shows(".bubble .text", stored)
+    alice, bob = windows
+    alice.until(lambda: sorted(alice.texts(STORED)) == sorted(sent), sent)
+    shown, own = alice.texts(".bubble .text"), alice.texts(".own .text")
+    bob.shows(".bubble .text", shown)
+    assert stored_senders() == ["alice" if text in own else BOB for text in shown]
 
 
 def change_messages(alice, bob):
@@ -87,7 +79,7 @@ def change_messages(alice, bob):
         window.click(f"{LAST} .text")
         window.click(f"{LAST} .actions button", action)
 
-    start_chat(alice, f"{BOB}, carol", "<i>Trip</i>", "Friday")
+    alice.start_chat(f"{BOB}, carol", "<i>Trip</i>", "Friday")
     bob.click(".entry", "<i>Trip</i>")
     act(alice, "Edit")
     alice.type("textarea", "?\n")
@@ -103,16 +95,110 @@ def change_messages(alice, bob):
     alice.shows(STORED, ["Friday?", "This message was deleted"])
 
 
-def main(url, gateway):
-    with chromium() as driver:
-        alice, bob = sign_up(driver, url, "alice"), sign_up(driver, url, BOB)
+def links_files_and_search(alice, bob):
+    text = f"(see {LINK}), not javascript:alert(1)"
+    alice.say(text)
+    bob.shows(f"{LAST} .text", [text])
+    bob.shows(".text a", [LINK])
+    bob.shows(f'.text a[href="{LINK}"]', [LINK])
+    alice.send_file(write_photo("heron"), "A heron")
+    drawing = Path("<b>drawing.svg").resolve()
+    drawing.write_text('<svg xmlns="http://www.w3.org/2000/svg" width="1" height="1"/>')
+    alice.send_file(drawing, "A drawing")
+    bob.click("button.file", drawing.name)
+    bob.mentions("a.file[download]", drawing.name)
+    bob.shows_photo()
+    bob.type("[type=search]", "BEFO")
+    bob.shows(".results small", ["before"])
+    bob.click(".results .entry")
+    bob.shows(".found .text", ["before"])
+    bob.type("[type=search]", "\b" * 4)
+
+
+def forgeries_stand_out(bob):
+    run("columba", "conversation", "create", "alice", "--by", "mallory", "mallory", BOB)
+    run("columba", "send", "--from", "mallory", "--to", "alice", "It is me")
+    bob.click(".entry:has(.icon.group)", "mallory: It is me")
+    bob.mentions("main header", "Added by mallory")
+    bob.shows(".plain", ["Not encrypted"])
+    bob.click(".entry", "Trip")
+
+
+def compare_safety_numbers(alice, bob):
+    for window in (alice, bob):
+        window.click("#safety")
+    digits = alice.read(".digits")
+    assert len(digits.replace(" ", "")) == 60
+    bob.shows(".digits", [digits])
+    bob.click("dialog button", "The numbers match")
+    bob.shows("dialog .badge", ["Verified"])
+    for window in (alice, bob):
+        window.click("#close")
+
+
+def link_and_remove_a_device(alice, bob, laptop):
+    """Returns the recovery key."""
+    history = alice.texts(STORED)
+    laptop.sign_in("alice")
+    name, digits = laptop.read("#link-code").split("\n")
+    alice.click("#devices")
+    alice.type("[name=code]", f"{name} {'0' * 30}\n")
+    alice.mentions("dialog .error", "digits")
+    alice.type("[name=code]", "\b" * 30 + f"{digits}\n")
+    laptop.click(".entry", "Trip")
+    laptop.shows(STORED, history)
+    laptop.say("From the laptop")
+    for window in (alice, bob):
+        window.shows(STORED, [*history, "From the laptop"])
+    bob.mentions(".security", "alice")
+    bob.click("#safety")
+    bob.mentions("dialog button", "The numbers match")
+    bob.click("#close")
+
+    old_key = alice.read("#recovery-key")
+    alice.confirm(".device button", "Remove")
+    laptop.mentions(".notice", "This device has stopped")
+    alice.shows(".device small", ["This browser"])
+    alice.click("#close")
+    alice.click("#devices")
+    alice.click("#back-up")
+    key = alice.read("#recovery-key")
+    assert key != old_key
+    return key
+
+
+def sign_out_and_recover(alice, bob, recovery_key):
+    history = alice.texts(STORED)
+    alice.confirm("#sign-out")
+    alice.type("[name=user]", "alice\tpass\n")
+    alice.shows(".error", ["Wrong name or password."])
+    alice.type("[name=password]", "word\n")
+    alice.type("[name=key]", recovery_key)
+    alice.confirm("#start-over")
+    alice.shows(".entry strong", ["<i>Trip</i>", BOB])
+    alice.click(".entry", "Trip")
+    alice.say("Back again")
+    for window in (alice, bob):
+        window.shows(STORED, [*history, "Back again"])
+
+
+def main(gateway):
+    link, spare = Relay(gateway.port), Relay(int(os.environ["COLUMBA_GATEWAY"].split(":")[2]))
+    spare.offline = True  # so that the pages use the gateway that will die
+    gateways = [f"http://127.0.0.1:{each.port}" for each in (link, spare)]
+    with servers.backend(*gateways) as backend, chromium() as driver:
+        alice, bob = (ChatPage(driver, f"http://127.0.0.1:{backend.port}") for _ in range(2))
+        alice.sign_up("alice")
+        bob.sign_up(BOB)
         print("- unread counts, typing and read ticks; markup stays text")
-        start_chat(alice, BOB, "", MARKUP)
+        alice.start_chat(BOB, "", MARKUP)
         counts_typing_and_ticks(alice, bob, "before", 1)
         alice.shows(".entry strong", [BOB])
 
         print("- a response is lost, a node dies, the gateway dies")
-        sent = [MARKUP, "before", *talk_through_failures(alice, bob, gateway)]
+        lose_a_response(alice, bob, link)
+        spare.offline = False
+        sent = [MARKUP, "before", "lost", *talk_through_failures(alice, bob, gateway)]
         everything_is_there_once((alice, bob), sent)
 
         print("- the same on what is left, and after a reload")
@@ -124,13 +210,17 @@ def main(url, gateway):
         print("- a group: edit, react, reply, delete")
         change_messages(alice, bob)
 
-        print("- signing out and in")
-        alice.click("#sign-out")
-        alice.type("[name=user]", "alice\tpass\n")
-        alice.shows(".error", ["Wrong name or password."])
-        alice.type("[name=password]", "word\n")
-        alice.shows(".entry strong", ["<i>Trip</i>", BOB])
+        print("- links, files, search, a stranger's group and safety numbers")
+        links_files_and_search(alice, bob)
+        forgeries_stand_out(bob)
+        compare_safety_numbers(alice, bob)
+
+        print("- a second device; signing out, and in with the recovery key")
+        # Another port is another origin, with storage of its own.
+        laptop = ChatPage(driver, f"http://127.0.0.1:{Relay(backend.port).port}")
+        sign_out_and_recover(alice, bob, link_and_remove_a_device(alice, bob, laptop))
 
 
 if __name__ == "__main__":
-    main(sys.argv[1], int(sys.argv[2]))
+    with servers.gateway("gateway") as first:
+        main(first)
