@@ -177,9 +177,12 @@ def sign_out_and_recover(alice, bob, recovery_key):
     alice.confirm("#start-over")
     alice.shows(".entry strong", ["<i>Trip</i>", BOB])
     alice.click(".entry", "Trip")
+    # A send notices the reset at once. An idle device keeps its cached device list for a minute.
+    bob.say("Are you there?")
+    alice.mentions(STORED, "Are you there?")
     alice.say("Back again")
     for window in (alice, bob):
-        window.shows(STORED, [*history, "Back again"])
+        window.shows(STORED, [*history, "Are you there?", "Back again"])
 
 
 def main(gateway):
