@@ -1,36 +1,62 @@
 #include "tools/import/chat_presence.h"
 
-/* True: a member; false: none; JSON's null: undecided; NULL: the user has no line. */
-static json_t *state_after(json_t *state, enum chat_presence presence)
+enum state {
+    STATE_NO_LINE, /* 0, as json_integer_value gives for a missing entry */
+    STATE_MEMBER,
+    STATE_UNDECIDED,
+    STATE_QUOTED, /* not a member, unless the operator says so */
+    STATE_OUT,
+};
+
+static enum state state_of(const json_t *entry)
+{
+    return (enum state)json_integer_value(entry);
+}
+
+static bool is_outsider(enum state state)
+{
+    return state == STATE_QUOTED || state == STATE_OUT;
+}
+
+static enum state state_after(enum state state, enum chat_presence presence)
 {
     switch (presence) {
     case PRESENCE_WRITES:
-        return json_true();
+        return STATE_MEMBER;
     case PRESENCE_UNCERTAIN:
-        return state ? state : json_false();
+        return state == STATE_NO_LINE ? STATE_QUOTED : state;
     case PRESENCE_MAY_WRITE:
-        return json_is_true(state) ? state : json_null();
+        return state == STATE_MEMBER ? state : STATE_UNDECIDED;
     case PRESENCE_MAY_RETURN:
-        return json_is_false(state) ? json_null() : state;
+        return is_outsider(state) ? STATE_UNDECIDED : state;
     case PRESENCE_LEAVES:
+        return state == STATE_NO_LINE ? state : STATE_OUT;
     case PRESENCE_RETURNS:
         break;
     }
-    return state ? json_boolean(presence == PRESENCE_RETURNS) : NULL;
+    return state == STATE_NO_LINE ? state : STATE_MEMBER;
 }
 
 bool chat_presence_note(struct chat_reading *reading, const char *conversation, const char *user,
                         enum chat_presence presence)
 {
     json_t *users = json_child(reading->presence, conversation);
-    json_t *state = state_after(json_object_get(users, user), presence);
-    if (!users || (state && json_object_set_nocheck(users, user, state) != 0)) {
+    const enum state before = state_of(json_object_get(users, user));
+    const enum state state = state_after(before, presence);
+    if (!users ||
+        (state != before && json_object_set_new_nocheck(users, user, json_integer(state)) != 0)) {
         return chat_reading_fail(reading, "out of memory");
     }
     return true;
 }
 
-/* --member brings back nobody who has left: the user may be undecided in another chat. */
+/* --member brings back nobody who has left, because it may be meant for another chat. For the same
+ * reason it admits a quoted sender only where the input is a single chat. */
+static bool may_be_admitted(const struct chat_reading *reading, enum state state)
+{
+    return state == STATE_QUOTED ? json_object_size(reading->presence) == 1 : state != STATE_OUT;
+}
+
 static bool choice_apply(struct chat_reading *reading, const char *user, bool is_member)
 {
     const char *option = is_member ? "--member" : "--not-member";
@@ -42,9 +68,9 @@ static bool choice_apply(struct chat_reading *reading, const char *user, bool is
     }
     json_object_foreach(reading->presence, conversation, users)
     {
-        void *entry = json_object_iter_at(users, user);
-        if (entry && !(is_member && json_is_false(json_object_iter_value(entry)))) {
-            json_object_iter_set_new(users, entry, json_boolean(is_member));
+        json_t *entry = json_object_get(users, user);
+        if (entry && (!is_member || may_be_admitted(reading, state_of(entry)))) {
+            json_integer_set(entry, is_member ? STATE_MEMBER : STATE_OUT);
             is_found = true;
         }
     }
@@ -75,15 +101,15 @@ bool chat_presence_settle(struct chat_reading *reading)
     json_object_foreach(reading->presence, conversation, users)
     {
         const char *user;
-        const json_t *is_member;
-        json_object_foreach(users, user, is_member)
+        const json_t *entry;
+        json_object_foreach(users, user, entry)
         {
-            if (json_is_null(is_member) && membership->must_be_certain) {
+            if (state_of(entry) == STATE_UNDECIDED && membership->must_be_certain) {
                 chat_reading_note(reading, "cannot tell whether '%s' is a member of '%s'", user,
                                   conversation);
                 is_certain = false;
             }
-            if (json_is_false(is_member) &&
+            if (is_outsider(state_of(entry)) &&
                 !chat_reading_outsider(reading, slice_of_text(conversation), slice_of_text(user))) {
                 return false;
             }

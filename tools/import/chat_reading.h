@@ -66,7 +66,7 @@ struct chat_reading {
     const struct input *input;
     const struct input_file *file; /* that is being read; may be NULL */
     struct chat_spool *spool;      /* NULL while everything fits in memory */
-    json_t *presence;              /* conversation: {user: is a member; null: perhaps} */
+    json_t *presence;              /* conversation: {user: enum state} (chat_presence.c) */
     json_t *claims;                /* conversation: the source that has this name */
     struct chat_draft *drafts;
     size_t draft_count;

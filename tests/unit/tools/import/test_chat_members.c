@@ -131,6 +131,21 @@ static void whatsapp_asks_about_a_line_of_the_same_minute(void **state)
     assert_true(was_said("only to WhatsApp"));
 }
 
+static void whatsapp_admits_a_sender_out_of_order_when_told(void **state)
+{
+    (void)state;
+    char *b[] = {"b", NULL};
+    const struct chat_log_options with_b = {.membership = {true, b, NULL}};
+    const char *late = "1.5.24 9:01 - a: x\n1.5.24 9:00 - b: x";
+    text_gives(late, "log: a -b;");
+    members_are("log", with_b, "log: a b;");
+    write_file("log", "1.5.24 9:01 - a: x\n1.5.24 9:00 - b: x\n1.5.24 9:02 - b left");
+    assert_false(read_log(NULL, "log", with_b));
+    write_file("both/one.txt", late);
+    write_file("both/two.txt", "1.5.24 9:00 - a: x\n1.5.24 9:00 - b: x");
+    members_are("both", with_b, "one: a -b;two: a b;");
+}
+
 static void slack_has_its_listed_members_or_else_those_who_stayed(void **state)
 {
     (void)state;
@@ -181,6 +196,7 @@ int main(void)
         cmocka_unit_test(numbers_name_the_right_users),
         cmocka_unit_test(whatsapp_leaves_out_who_was_quoted_or_has_gone),
         cmocka_unit_test(whatsapp_asks_about_a_line_of_the_same_minute),
+        cmocka_unit_test(whatsapp_admits_a_sender_out_of_order_when_told),
         cmocka_unit_test(slack_has_its_listed_members_or_else_those_who_stayed),
         cmocka_unit_test(telegram_leaves_out_who_was_removed),
         cmocka_unit_test(two_peoples_chats_with_a_third_stay_apart),
