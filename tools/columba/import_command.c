@@ -52,6 +52,7 @@
 struct import {
     struct tool *tool;
     struct chat_log log;
+    char *const *excluded; /* by --not-member */
     struct flight flight;
     bool *has_failed;  /* of each conversation */
     bool *is_channel;  /* of each conversation */
@@ -286,7 +287,8 @@ static void find_new(struct import *import)
 {
     for (size_t i = 0; i < import->log.conversation_count && !import->is_aborted; i++) {
         const struct chat_conversation *conversation = &import->log.conversations[i];
-        if (!import_readers_check(import->tool, conversation)) {
+        if (!import_readers_check(import->tool, conversation) ||
+            !import_readers_exclude(import->tool, conversation, import->excluded)) {
             import->has_failed[i] = true;
         } else if (conversation->settings.title || conversation->settings.history) {
             submit(import,
@@ -694,6 +696,7 @@ static enum tool_exit run(struct import *import, struct chat_options *options,
     if (!chat_options_read(options, tool, tool->arguments[0], &import->log, &result)) {
         return result;
     }
+    import->excluded = options->membership.others;
     import->tells_names = way->is_dry || options->makes_names;
     if (way->is_dry) {
         return tell_only(import);

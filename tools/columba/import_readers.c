@@ -137,3 +137,36 @@ bool import_readers_check(struct tool *tool, const struct chat_conversation *con
         conversation->name);
     return false;
 }
+
+struct exclusion {
+    const char *conversation;
+    char *const *names;
+    bool holds;
+};
+
+static bool exclusion_check(struct tool *tool, void *user, const struct columba_member *stored)
+{
+    struct exclusion *exclusion = user;
+    for (size_t i = 0; exclusion->names[i]; i++) {
+        if (strcmp(exclusion->names[i], stored->name) == 0) {
+            tool_say(tool,
+                     "importing %s: '%s' is already a member, and --not-member removes nobody; "
+                     "pass --conversation with another name",
+                     exclusion->conversation, stored->name);
+            exclusion->holds = false;
+        }
+    }
+    return true;
+}
+
+bool import_readers_exclude(struct tool *tool, const struct chat_conversation *conversation,
+                            char *const *names)
+{
+    struct exclusion exclusion = {
+        .conversation = conversation->name, .names = names, .holds = true};
+    if (!names || !conversation->exists) {
+        return true;
+    }
+    return command_each_member(tool, conversation->name, NULL, exclusion_check, &exclusion) &&
+           exclusion.holds;
+}

@@ -9,7 +9,7 @@
 #include "tools/import/chat_log.h"
 #include "tools/import/disk_table.h"
 
-/* The list is on disk, because it follows the totals and can be as long as the input. All three
+/* The list is on disk, because it follows the totals and can be as long as the input. All of these
  * return false after a reported failure. */
 bool import_readers_add(struct tool *tool, struct disk_table *list,
                         const struct chat_conversation *conversation);
@@ -18,5 +18,9 @@ bool import_readers_print(struct tool *tool, struct disk_table *list);
 /* After chat_align. A stored conversation with a guessed name must have one of the file's messages,
  * or exactly its members. */
 bool import_readers_check(struct tool *tool, const struct chat_conversation *conversation);
+/* An import removes nobody, so none of `names` (from --not-member; ends with NULL, or is NULL) may
+ * be a member of the stored conversation. After chat_align. */
+bool import_readers_exclude(struct tool *tool, const struct chat_conversation *conversation,
+                            char *const *names);
 
 #endif
