@@ -22,6 +22,40 @@ _Static_assert(COLUMBA_JWT_MAX_BYTES + KEY_REQUEST_TEXT_BYTES + 8 < TUNNEL_RECOR
 
 /* ---- the JWT ---- */
 
+/* A missing name is reported elsewhere. */
+static bool names_conflict(const char *claimed, const char *name)
+{
+    return claimed[0] != '\0' && name != NULL && name[0] != '\0' && strcmp(claimed, name) != 0;
+}
+
+static bool jwt_fits(const struct client_login *login, const struct jwt *jwt, const char *user,
+                     const char *device)
+{
+    return !login->certifies ||
+           (!names_conflict(jwt->user, user) && !names_conflict(jwt->device, device));
+}
+
+bool login_check_owner(const struct client_login *login, const char *user, const char *device,
+                       struct columba_error_info *out_error)
+{
+    if (login == NULL || jwt_fits(login, &login->options.jwt, user, device)) {
+        return true;
+    }
+    error_fill(out_error, ERR_INVALID,
+               "the JWT is for the user '%s' and the device '%s': use these names, or another JWT",
+               login->options.jwt.user, login->options.jwt.device);
+    return false;
+}
+
+void login_set_owner(struct client_login *login, const char *user, const char *device)
+{
+    COLUMBA_ASSERT(user != NULL && device != NULL);
+    if (login != NULL) {
+        snprintf(login->owner_user, sizeof(login->owner_user), "%s", user);
+        snprintf(login->owner_device, sizeof(login->owner_device), "%s", device);
+    }
+}
+
 /* Open stores and key files belong to one user and device. */
 static const char *jwt_replace(struct client_login *login, const struct jwt *fresh)
 {
@@ -29,6 +63,9 @@ static const char *jwt_replace(struct client_login *login, const struct jwt *fre
     if (jwt->text[0] != '\0' &&
         (strcmp(jwt->user, fresh->user) != 0 || strcmp(jwt->device, fresh->device) != 0)) {
         return "the JWT is for another user or device: create a new client";
+    }
+    if (!jwt_fits(login, fresh, login->owner_user, login->owner_device)) {
+        return "the JWT is for another user or device than the client's files";
     }
     if (strcmp(jwt->text, fresh->text) != 0) {
         *jwt = *fresh;

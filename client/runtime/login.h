@@ -29,6 +29,8 @@ struct login_options {
 struct client_login {
     struct columba_client *client;
     struct login_options options;
+    char owner_user[COLUMBA_NAME_MAX_BYTES + 1]; /* of the opened files; "" before the first */
+    char owner_device[COLUMBA_NAME_MAX_BYTES + 1];
     columba_jwt_callback callback;
     void *callback_user;
     struct alarm alarm; /* to renew, or to ask for a JWT */
@@ -49,6 +51,12 @@ enum columba_error login_create(struct columba_client *client,
 void login_destroy(struct client_login *login);
 /* If a JWT is needed, asks for it now and forgets the backoff. Accepts NULL. */
 void login_hasten(struct client_login *login);
+
+/* Under another device's certificate, the nodes would reject a store's whole queue. So check the
+ * JWT before opening a file, and then set the owner for later JWTs. Both accept a NULL login. */
+bool login_check_owner(const struct client_login *login, const char *user, const char *device,
+                       struct columba_error_info *out_error);
+void login_set_owner(struct client_login *login, const char *user, const char *device);
 
 /* Before each connection: how long to wait for the application's first JWT instead; 0: dial. */
 uint32_t login_wait_ms(struct client_login *login);

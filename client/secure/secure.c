@@ -4,6 +4,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 
+#include "client/runtime/login.h"
 #include "base/name.h"
 #include "client/include/columba_secure.h"
 #include "client/secure/event.h"
@@ -565,6 +566,9 @@ struct columba_secure *columba_secure_open(struct columba_client *client,
         error_fill(error, ERR_IN_USE, RELEASED_TEXT);
         return NULL;
     }
+    if (!login_check_owner(client->login, open.user, open.device, error)) {
+        return NULL;
+    }
     struct columba_secure *secure = calloc(1, sizeof(*secure));
     if (secure == NULL) {
         error_fill(error, ERR_NO_MEMORY, "%s", error_text(ERR_NO_MEMORY));
@@ -592,6 +596,7 @@ struct columba_secure *columba_secure_open(struct columba_client *client,
     session_open_by(secure->session, &secure->opener);
     secure->guard.encrypts = guard_encrypts;
     client->dependents++;
+    login_set_owner(client->login, open.user, open.device);
     secure->held =
         (struct held_file){.release = secure_release, .take = secure_take, .bind = secure_bind};
     list_append(&client->held_files, &secure->held.link);

@@ -4,6 +4,7 @@
 #include <sys/file.h>
 #include <unistd.h>
 
+#include "client/runtime/login.h"
 #include "base/name.h"
 #include "client/runtime/file_lock.h"
 #include "client/runtime/path.h"
@@ -279,7 +280,8 @@ struct columba_store *columba_store_open(struct columba_client *client,
         error_fill(error, ERR_INVALID, "%s", refusal);
         return NULL;
     }
-    if (!arguments_check(client, &open, error)) {
+    if (!arguments_check(client, &open, error) ||
+        !login_check_owner(client->login, open.user, open.device, error)) {
         return NULL;
     }
     struct columba_store *store = store_make(client, &open);
@@ -291,6 +293,7 @@ struct columba_store *columba_store_open(struct columba_client *client,
                               error)) {
         error_fill(error, COLUMBA_OK, "%s", "");
         client->dependents++;
+        login_set_owner(client->login, open.user, open.device);
         secure_retain(store->secure);
         store->held =
             (struct held_file){.release = store_release, .take = store_take, .bind = store_bind};

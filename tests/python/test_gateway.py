@@ -111,6 +111,25 @@ def test_an_expired_jwt_keeps_the_queue_until_a_new_one_comes(site, eventually):
         assert dan.receive(TIMEOUT).text == "written while logged out"
 
 
+@pytest.mark.parametrize("encrypted", [True, False])
+def test_a_jwt_for_other_names_creates_no_files(site, encrypted):
+    for jwt in site.jwt("pia"), site.jwt("oli", "laptop"):
+        with pytest.raises(Error, match="the JWT is for the user"):
+            site.login("oli", name="phone", jwt=jwt, encrypted=encrypted).close()
+    assert not list((site.folder / "oli/phone").iterdir())
+
+
+def test_a_first_jwt_for_other_names_keeps_the_queue(site):
+    rae = site.device("rae")
+    with site.login("quin", name="phone", jwt=None) as quin:
+        quin.send("written before the login", to_user="rae")
+        for jwt in site.jwt("rae"), site.jwt("quin", "laptop"):
+            with pytest.raises(Error, match="another user or device"):
+                quin.set_jwt(jwt)
+        quin.set_jwt(site.jwt("quin"))
+        assert rae.receive(TIMEOUT).text == "written before the login"
+
+
 def test_jwts_are_fetched_as_they_expire(site):
     fay, calls = site.device("fay"), []
 
@@ -191,6 +210,8 @@ def test_options_are_checked(site):
         Client("ned", jwt=site.jwt("ned"))
     with pytest.raises(Error, match="not a JWT"):
         Client("ned", gateway=site.url, jwt="Bearer " + site.jwt("ned"))
+    with pytest.raises(Error, match="needs jwt="):
+        site.login("ned", jwt=None, token=site.jwt("ned"))
 
 
 def test_devices_leave_a_node_that_dies(site):

@@ -85,6 +85,8 @@ class BaseDevice(Encryption):
         node. `passphrase` encrypts the keys and messages in the folder. With `encrypted=False`
         the nodes can read what the device sends. The other arguments are those of Client.
         """
+        if token and gateway and jwt is None:
+            raise Error("INVALID", "a gateway needs jwt=; token= is only for a sign-up token")
         self.user = user
         self._timeout = timeout
         self._unflushed: dict[str, int] = {}  # by conversation, the first number since flush()
