@@ -18,8 +18,10 @@ export const scenarios = {
     const loop = ben.incoming();
     const { value: first } = await loop.next();
     equal([first.sender, first.text, first.encrypted], [ada.user, "Crème brûlée? 🍮", true]);
-    await ada.send({ to, text: "second" });
-    equal((await loop.next()).value.text, "second");
+    await ada.send({ to, text: "second", replyTo: number });
+    const { value: reply } = await loop.next();
+    equal([reply.text, reply.replyTo], ["second", first.id]);
+    await ben.react({ ...reply, reaction: "👍" });
     await becomes(() => [page.items.map(({ text }) => text), page.hasMore], [["second"], true]);
     await becomes(() => [page.conversation.direct, page.conversation.addedBy], [false, ada.user]);
 
@@ -137,6 +139,9 @@ export const scenarios = {
     const ada = await world.open("ada");
     for (const input of ["hello", { to, text: 5 }, { to, text: 5n }, { text: "to nobody" }]) await fails(ada.send(input), "INVALID");
     await fails(ada.send({ to, text: "x".repeat(70_000) }), "TOO_LARGE");
+    await fails(ada.send({ to, text: "secret", ttl: 5 }), "INVALID", '"ttl"');
+    await fails(ada.send({ to, text: "secret", ttlSeconds: NaN }), "INVALID", "NaN");
+    await fails(ada.updateInbox({ conversation: to, pinned: true, mutedUntilMs: Infinity }), "INVALID", "mutedUntilMs");
     await fails(ada.upload({ file: "heron.png" }), "INVALID", "Blob");
     await fails(ada.download({ mediaUrl: "nothing" }), "INVALID");
     await fails(new Promise((resolve, reject) => ada.watch({ kind: "all" }, resolve, reject)), "INVALID", "kind");

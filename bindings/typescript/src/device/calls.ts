@@ -2,6 +2,7 @@
 // may have run goes to the next only if it is repeatable.
 
 import { DeviceError, errorOf, problemOf } from "./error.js";
+import { snapshot } from "./input.js";
 import type { Repeat } from "./methods.js";
 import type { DeviceEvent, ListEvent, Output, Request, Response } from "./protocol.js";
 import type { Watch } from "./types.js";
@@ -22,16 +23,6 @@ interface Pending {
 /** Keeps an exception in the application's callback from interrupting ours. */
 export function notify<T>(callback: ((value: T) => void) | undefined, value: T): void {
   queueMicrotask(() => callback?.(value));
-}
-
-/** A copy, as the request may be sent later, and postMessage rejects the proxies of UI frameworks. */
-function snapshot(method: string, input: unknown): Request["input"] {
-  try {
-    if (typeof input === "object" && input !== null) return JSON.parse(JSON.stringify(input)) as Request["input"];
-  } catch {
-    // Reported below.
-  }
-  throw new DeviceError("INVALID", `${method} takes one object of strings, numbers, booleans and arrays`);
 }
 
 export class Calls {

@@ -22,7 +22,8 @@ export interface OfflineMethods {
   acknowledge: Call<{ number: number }>;
   /** `upTo` is a message's id; the default is the newest. */
   markRead: Call<{ conversation: string; upTo?: string }>;
-  updateInbox: Call<{ conversation: string; accepted?: boolean } & Partial<Settings>>;
+  /** `accepted` moves a message request to the inbox. To decline one, `block` its sender or leave the group. */
+  updateInbox: Call<{ conversation: string; accepted?: true } & Partial<Settings>>;
   block: Call<{ user: string; blocked: boolean }>;
   /** The name of the direct conversation with a user. */
   directName: Call<{ user: string }, { conversation: string }>;
@@ -40,7 +41,10 @@ export interface OfflineMethods {
 export interface OnlineMethods {
   /** Waits, without a timeout, until the device has caught up. From then on, others can encrypt for it. */
   connect: BareCall<Status>;
-  /** Waits, without a timeout, until the queue is empty. Check `failed` in the result. */
+  /**
+   * Waits, without a timeout, until the queue is empty. Check `failed` in the result. A message stays queued while
+   * no recipient has a device.
+   */
   flush: BareCall<Status>;
   createConversation: Call<Members & { title?: string }>;
   updateConversation: Call<{ conversation: string; title?: string; retentionSeconds?: number }>;
