@@ -35,3 +35,16 @@ test("a worker that retires passes on the calls that it never saw", async () => 
   assert.deepEqual(attach(calls), [first[1]]);
   await assert.rejects(seen, { code: "INTERRUPTED" });
 });
+
+test("a destructive call with a misspelt field reaches no worker", async () => {
+  const calls = new Calls(() => {});
+  const requests = attach(calls);
+  const message = { number: 1, sender: "ada", text: "hello" };
+  const typos = { delete: "forme", react: "reactions", markRead: "id", setPushToken: "Token", verify: "digit", deleteArchive: "key" };
+  for (const [method, typo] of Object.entries(typos)) {
+    await assert.rejects(calls.call(method, { [typo]: true }, "once"), { code: "INVALID", message: new RegExp(`no field "${typo}"`) });
+  }
+  await assert.rejects(calls.call("delete", { ...message, for_me: true }, "once"), { code: "INVALID" });
+  calls.call("delete", { ...message, forMe: true }, "once");
+  assert.deepEqual(requests.map(({ input }) => input), [{ ...message, forMe: true }]);
+});

@@ -3,9 +3,41 @@
 
 import { DeviceError } from "./error.js";
 import type { Request } from "./protocol.js";
-import type { NewMessage } from "./types.js";
+import type { Message, NewMessage, Person } from "./types.js";
 
-const SEND_FIELDS: string[] = ["to", "toUser", "text", "replyTo", "mediaUrl", "mentions", "ttlSeconds"] satisfies (keyof NewMessage)[];
+// The methods in which a misspelt optional field would do harm, such as deleting for everyone.
+const FIELDS: Record<string, string[]> = {
+  send: ["to", "toUser", "text", "replyTo", "mediaUrl", "mentions", "ttlSeconds"] satisfies (keyof NewMessage)[],
+  delete: ["number", "forMe"],
+  react: ["number", "reaction"],
+  markRead: ["conversation", "upTo"],
+  updateConversation: ["conversation", "title", "retentionSeconds"],
+  upload: ["file", "name", "type", "conversation", "endpoint", "authorization"],
+  setPushToken: ["token"],
+  verify: ["user", "digits"],
+  deleteArchive: ["recoveryKey"],
+};
+
+const MESSAGE = Object.keys({
+  number: 0, id: 0, conversation: 0, sender: 0, own: 0, text: 0, createdAtMs: 0, expiresAtMs: 0, replyTo: 0, state: 0,
+  change: 0, failure: 0, encrypted: 0, edited: 0, deleted: 0, gapBefore: 0, mentionsMe: 0, problem: 0, mediaUrl: 0,
+  attachment: 0, reactions: 0,
+} satisfies Record<keyof Message, 0>);
+const PERSON = Object.keys({ user: 0, devices: 0, digits: 0, verified: 0, linked: 0, problem: 0 } satisfies Record<keyof Person, 0>);
+
+/** The types allow a whole result as the argument, as in `delete(message)`. */
+function resultFields(method: string, input: object): string[] {
+  if (["delete", "react", "markRead"].includes(method) && "sender" in input) return MESSAGE;
+  return method === "verify" && "devices" in input ? PERSON : [];
+}
+
+function checkFields(method: string, input: object): void {
+  const fields = FIELDS[method];
+  if (!fields) return;
+  const known = [...fields, ...resultFields(method, input)];
+  const unknown = Object.keys(input).find((key) => !known.includes(key));
+  if (unknown) throw new DeviceError("INVALID", `${method} has no field "${unknown}": use ${fields.join(", ")}`);
+}
 
 /** JSON would turn NaN and Infinity into null. */
 function finite(key: string, value: unknown): unknown {
@@ -25,13 +57,8 @@ function copyOf(method: string, input: unknown): Request["input"] {
 /** A copy, as the request may be sent later, and postMessage rejects the proxies of UI frameworks. */
 export function snapshot(method: string, input: unknown): Request["input"] {
   const copy = copyOf(method, input);
-  if (method === "send") {
-    // A misspelt field would send an empty message, or one that never expires.
-    const unknown = Object.keys(copy).find((key) => !SEND_FIELDS.includes(key));
-    if (unknown) throw new DeviceError("INVALID", `send has no field "${unknown}": use ${SEND_FIELDS.join(", ")}`);
-  } else {
-    // The types allow `delete(message)`, and a Message's replyTo is an id instead of a number.
-    delete copy.replyTo;
-  }
+  checkFields(method, copy);
+  // A Message's replyTo is an id instead of a number.
+  if (method !== "send") delete copy.replyTo;
   return copy;
 }
