@@ -61,6 +61,18 @@ export const scenarios = {
     await becomes(() => texts(ben, to), ["before", "one", "two"]);
   },
 
+  async "an expired string token fails the calls that would wait"(world, to) {
+    const ada = await world.open("ada", { token: await world.token("ada", undefined, -3600), onStatus: () => {} });
+    const options = { signal: AbortSignal.timeout(60_000) };
+    for (let i = 0; i < 2; i++) await fails(ada.connect({}, options), "UNTRUSTED");
+    await ada.send({ to, text: "kept" });
+    await fails(ada.flush({}, options), "UNTRUSTED");
+    equal(await texts(ada, to), ["kept"]);
+    await ada.close();
+    const renewed = await world.open("ada", { token: await world.token("ada") });
+    equal((await renewed.connect()).state, "live");
+  },
+
   async "attachments on the nodes and at an endpoint"(world, to) {
     const [ada, ben] = await world.pair();
     const file = new Blob([PHOTO], { type: "image/png" });

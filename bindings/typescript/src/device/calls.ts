@@ -5,7 +5,7 @@ import { DeviceError, errorOf, problemOf } from "./error.js";
 import { snapshot } from "./input.js";
 import type { Repeat } from "./methods.js";
 import type { DeviceEvent, ListEvent, Output, Request, Response } from "./protocol.js";
-import type { Watch } from "./types.js";
+import type { Problem, Watch } from "./types.js";
 
 // As many as the store's queue holds.
 const PENDING_MAX = 10_000;
@@ -31,6 +31,7 @@ export class Calls {
   private onEnded!: (reason: DeviceError) => void;
   private reason?: DeviceError;
   private readonly pending = new Map<number, Pending>();
+  private readonly refusals = new Map<string, Problem | undefined>();
   private lastId = 0;
   private post?: (request: Request) => void;
 
@@ -92,6 +93,17 @@ export class Calls {
     this.post = undefined;
   }
 
+  /** Fails a method's calls, in flight and new, until this is called without a problem. */
+  refuse(method: string, problem: Problem | undefined): void {
+    this.refusals.set(method, problem);
+    if (!problem) return;
+    for (const [id, { request, deliver }] of this.pending) {
+      if (request.method !== method) continue;
+      this.abort(id);
+      deliver({ id, error: problem });
+    }
+  }
+
   end(reason: DeviceError): void {
     this.reason ??= reason;
     this.detach();
@@ -108,7 +120,8 @@ export class Calls {
   }
 
   private add(content: Omit<Request, "id">, repeat: Repeat, deliver: Pending["deliver"]): Request {
-    if (this.reason) throw errorOf(this.reason);
+    const refusal = this.reason ?? this.refusals.get(content.method);
+    if (refusal) throw errorOf(refusal);
     if (this.pending.size >= PENDING_MAX) {
       throw new DeviceError("OVERLOADED", `${PENDING_MAX} calls are in flight: await some of them`, true);
     }

@@ -93,13 +93,24 @@ function errorLogger(): (status: Status) => void {
   };
 }
 
+/** Nothing replaces a rejected string, so these calls would wait for ever. */
+function refuseWaiting(calls: Calls, { state, error, queued }: Status): void {
+  const problem = state === "offline" && error?.code === "UNTRUSTED" ? error : undefined;
+  calls.refuse("connect", problem);
+  calls.refuse("flush", queued > 0 ? problem : undefined);
+}
+
 export async function startDevice(options: DeviceOptions, settings: Settings, run: Runner): Promise<Device> {
   const onStatus = options.onStatus ?? errorLogger();
   let status: Status | undefined;
+  // Until the device has this string and asks for another, an error may be about an earlier token.
+  let fixedToken: "given" | "spent" | undefined;
   const calls = new Calls((event: DeviceEvent) => {
     if (event.event === "token") void supplyToken(calls, options.token, settings);
     else if (event.event === "status") notify(onStatus, (status = event.status));
     else notify(options.onNotice, { user: event.user, text: event.text, problem: event.problem });
+    if (event.event === "token" && fixedToken) fixedToken = "spent";
+    if (fixedToken === "spent" && status) refuseWaiting(calls, status);
   });
   const released = run(settings, calls).catch((error) => calls.end(errorOf(problemOf(error))));
   const closed = new DeviceError("CLOSED", "the device is closed: open it again");
@@ -124,7 +135,10 @@ export async function startDevice(options: DeviceOptions, settings: Settings, ru
   };
   try {
     await device.status();
-    if (typeof options.token === "string") await calls.call("setToken", { token: options.token.trim() }, "repeatable");
+    if (typeof options.token === "string") {
+      await calls.call("setToken", { token: options.token.trim() }, "repeatable");
+      fixedToken = "given";
+    }
     return device;
   } catch (error) {
     await device.close();

@@ -11,7 +11,10 @@ export interface DeviceName {
 export interface DeviceOptions extends Partial<DeviceName> {
   /** A gateway's URL, or several, which are tried in turn. */
   url: string | readonly string[];
-  /** A JWT, or a function that fetches one. A function is called again when it has failed or its token expires. */
+  /**
+   * A JWT, or a function that fetches one. A function is called again when it has failed or its token expires.
+   * Once the gateway rejects a string, `connect` and `flush` fail with UNTRUSTED instead of waiting.
+   */
   token: string | (() => string | Promise<string>);
   /** Encrypts the files in Node.js. Browsers always encrypt them, with a key of their own. */
   passphrase?: string;
