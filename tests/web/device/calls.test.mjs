@@ -3,6 +3,7 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import { Calls } from "../../../bindings/typescript/dist/device/calls.js";
 import { METHODS } from "../../../bindings/typescript/dist/device/methods.js";
+import { checkToken, locationOf } from "../../../bindings/typescript/dist/device/settings.js";
 
 function attach(calls) {
   const requests = [];
@@ -47,4 +48,12 @@ test("a destructive call with a misspelt field reaches no worker", async () => {
   await assert.rejects(calls.call("delete", { ...message, for_me: true }, "once"), { code: "INVALID" });
   calls.call("delete", { ...message, forMe: true }, "once");
   assert.deepEqual(requests.map(({ input }) => input), [{ ...message, forMe: true }]);
+});
+
+test("names that differ only in normalisation share no folder or token", () => {
+  const names = [{ user: "\u00e9", device: "\u00e9" }, { user: "e\u0301", device: "\u00e9" }, { user: "\u00e9", device: "e\u0301" }];
+  assert.equal(new Set(names.map((name) => locationOf(name).subfolder)).size, 3);
+  const token = `e30.${Buffer.from('{"sub":"\u00e9","did":"\u00e9"}').toString("base64url")}.AA`;
+  assert.equal(checkToken(token, names[0]), token);
+  for (const name of names.slice(1)) assert.throws(() => checkToken(token, name), { code: "INVALID" });
 });

@@ -18,7 +18,7 @@ function nonEmpty(value: unknown, what: string): string {
 
 /** Names are hashed, because they can be too long for a file's, hold slashes, or differ only in case. */
 export function locationOf({ user, device, folder = FOLDER_DEFAULT }: DeviceName): Location {
-  const names = [nonEmpty(user, "user").normalize(), nonEmpty(device, "device").normalize()];
+  const names = [nonEmpty(user, "user"), nonEmpty(device, "device")];
   return { folder: nonEmpty(folder, "folder"), subfolder: uuidV5(JSON.stringify(names), NAMESPACE) };
 }
 
@@ -34,7 +34,7 @@ function claimsOf(token: string): { sub?: unknown; did?: unknown } {
 /** Returns the token. A backend whose session has changed hands out another user's. */
 export function checkToken(token: string, { user, device }: DeviceName): string {
   const { sub, did } = claimsOf(token);
-  const [claimed, own] = [[sub, did], [user, device]].map((names) => JSON.stringify(names).normalize());
+  const [claimed, own] = [[sub, did], [user, device]].map((names) => JSON.stringify(names));
   if (claimed !== own) throw new DeviceError("INVALID", `the token's sub and did are ${claimed}, but this device is ${own}`);
   return token.trim();
 }

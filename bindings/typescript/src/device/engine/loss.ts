@@ -19,7 +19,7 @@ export class LossCheck {
     const person = (await this.readOwnPerson()).result as Person | undefined;
     if (!person) return;
     const wasLost = this.problem !== undefined;
-    const isLost = !person.linked && person.devices.some(({ name }) => name.normalize() === this.device.normalize());
+    const isLost = !person.linked && person.devices.some(({ name }) => name === this.device);
     const message = `the keys of device ${JSON.stringify(this.device)} are not in this storage, which may have been ` +
       "cleared or evicted: link a device with a new name, or call resetDevices; then join the archive";
     this.isIntact = !isLost;
