@@ -1,7 +1,9 @@
-// Which calls go to the next worker. Real tabs rarely die at exactly these moments.
+// The device's logic without a cluster, such as which calls go to the next worker.
+// Real tabs rarely die at exactly these moments.
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { Calls } from "../../../bindings/typescript/dist/device/calls.js";
+import { streamImports } from "../../../bindings/typescript/dist/device/engine/streams.js";
 import { METHODS } from "../../../bindings/typescript/dist/device/methods.js";
 import { checkToken, locationOf } from "../../../bindings/typescript/dist/device/settings.js";
 
@@ -56,4 +58,22 @@ test("names that differ only in normalisation share no folder or token", () => {
   const token = `e30.${Buffer.from('{"sub":"\u00e9","did":"\u00e9"}').toString("base64url")}.AA`;
   assert.equal(checkToken(token, names[0]), token);
   for (const name of names.slice(1)) assert.throws(() => checkToken(token, name), { code: "INVALID" });
+});
+
+test("a reconnect stays with a gateway that worked", () => {
+  const sockets = [];
+  const memory = { bytes: () => new Uint8Array(1) };
+  const host = streamImports(memory, { report() {}, forget() {} }, ["a", "b"], (url) => {
+    sockets.push({ url, readyState: 1, OPEN: 1, send() {}, close() {} });
+    return sockets.at(-1);
+  });
+  for (const exchanges of [0, 2, 5, 1, 0]) {
+    host.stream_open(1);
+    for (let i = 0; i < exchanges; i++) {
+      host.stream_send(1, 0, 1);
+      sockets.at(-1).onmessage({ data: new ArrayBuffer(1) });
+    }
+    host.stream_close(1);
+  }
+  assert.deepEqual(sockets.map(({ url }) => url[0]), ["a", "b", "b", "b", "a"]);
 });

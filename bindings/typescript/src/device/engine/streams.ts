@@ -9,10 +9,15 @@ const UNSENT_MAX_BYTES = 1024 * 1024;
 const UNREAD_MAX_BYTES = 64 * 1024 * 1024;
 // Nor does it report that its buffer has drained.
 const DRAIN_CHECK_MS = 10;
+// A gateway that reaches no node still answers the login.
+const WORKING_EXCHANGES = 2;
 
 class Stream {
   /** Why it has ended. */
   problem?: string;
+  /** How often the gateway has answered what was sent. */
+  exchanges = 0;
+  private awaitsAnswer = false;
   private socket?: WebSocket;
   private readonly unread: Uint8Array[] = [];
   private unreadBytes = 0;
@@ -44,6 +49,7 @@ class Stream {
     }
     const message = bytes.slice(0, MESSAGE_MAX_BYTES);
     this.socket.send(message);
+    this.awaitsAnswer = true;
     return message.length;
   }
 
@@ -73,6 +79,8 @@ class Stream {
   private accept(data: unknown): void {
     if (!(data instanceof ArrayBuffer)) return this.end("the server sent text, so it is not a gateway");
     if (this.unreadBytes + data.byteLength > UNREAD_MAX_BYTES) return this.end("the gateway sent more than was requested");
+    if (this.awaitsAnswer) this.exchanges++;
+    this.awaitsAnswer = false;
     this.unread.push(new Uint8Array(data));
     this.unreadBytes += data.byteLength;
     this.report(READABLE);
@@ -85,14 +93,17 @@ class Stream {
   }
 }
 
-/** A stream is named by its mark. Each new one goes to the next gateway. */
+/** A stream is named by its mark. A new one goes to the next gateway only if the last one did not work. */
 export function streamImports(memory: Memory, poller: Poller, gateways: string[], connect: (url: string) => WebSocket) {
   const streams = new Map<number, Stream>();
-  let opened = 0;
+  let current = 0;
+  let last: Stream | undefined;
   return {
     stream_open(mark: number) {
-      const url = `${gateways[opened++ % gateways.length]!.replace(/^http/, "ws")}/tunnel`;
-      streams.set(mark, new Stream(url, connect, (events) => poller.report(mark, events)));
+      if (last && last.exchanges < WORKING_EXCHANGES) current = (current + 1) % gateways.length;
+      const url = `${gateways[current]!.replace(/^http/, "ws")}/tunnel`;
+      last = new Stream(url, connect, (events) => poller.report(mark, events));
+      streams.set(mark, last);
     },
     stream_close(mark: number) {
       streams.get(mark)!.close();
