@@ -122,4 +122,7 @@ void bridge_device_close(struct columba_bridge *bridge);
 extern const struct bridge_method bridge_attachments[], bridge_conversations[], bridge_devices[],
     bridge_lifecycle[], bridge_lists[], bridge_messages[], bridge_recovery[];
 
+/* attachments.c: shortens a name that is too long, and keeps its extension. */
+void bridge_file_name(const char *name, char out[COLUMBA_ATTACHMENT_NAME_MAX_BYTES + 1]);
+
 #endif

@@ -11,8 +11,19 @@
 #include "client/runtime/path.h"
 
 #define SCHEME "columba-file:"
+#define QUOTED_MAX_BYTES 80
 
 /* ---- names ---- */
+
+/* How much of a text an error quotes, in whole characters. */
+static int quoted_bytes(const char *text)
+{
+    size_t size = strnlen(text, QUOTED_MAX_BYTES);
+    while (size > 0 && ((unsigned char)text[size] & 0xc0) == 0x80) {
+        size--;
+    }
+    return (int)size;
+}
 
 static const char *file_name_problem(const char *name)
 {
@@ -251,11 +262,13 @@ bool attachment_to_send(struct columba_future *future, const struct columba_secu
     const char *type = attach->type != NULL ? attach->type : "application/octet-stream";
     const char *problem = file_name_problem(name);
     if (problem != NULL) {
-        future_refuse(future, ERR_INVALID, "the name '%.80s': %s", name, problem);
+        future_refuse(future, ERR_INVALID, "the name '%.*s': %s", quoted_bytes(name), name,
+                      problem);
         return false;
     }
     if (strlen(type) >= sizeof(out->about.type)) {
-        future_refuse(future, ERR_INVALID, "the type '%.80s…' is too long", type);
+        future_refuse(future, ERR_INVALID, "the type '%.*s…' is too long", quoted_bytes(type),
+                      type);
         return false;
     }
     if (attach->directory != NULL && attach->endpoint.url != NULL) {
@@ -281,8 +294,8 @@ bool attachment_to_save(struct columba_future *future, const struct columba_secu
     }
     problem = save->path == NULL ? given_name_problem(out->about.name) : NULL;
     if (problem != NULL) {
-        future_refuse(future, ERR_INVALID, "the file's name '%.80s': %s. Give a path to save it to",
-                      out->about.name, problem);
+        future_refuse(future, ERR_INVALID, "the file's name '%.*s': %s. Give a path to save it to",
+                      quoted_bytes(out->about.name), out->about.name, problem);
         return false;
     }
     problem = place_problem(out, save);

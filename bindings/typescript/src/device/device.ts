@@ -9,7 +9,7 @@ import type { Attachment, CallOptions, DeviceOptions, Endpoint, Message, PageOf,
 
 export interface Upload extends Endpoint {
   file: Blob;
-  /** The default is the name of a File. */
+  /** The default is the name of a File. It is shortened to 255 bytes, and keeps its extension. */
   name?: string;
   /** The nodes keep the file no longer than this conversation's messages. */
   conversation?: string;

@@ -165,6 +165,25 @@ static void every_method_checks_its_required_arguments(void **state)
     }
 }
 
+#define TEN "鸽鸽鸽鸽鸽鸽鸽鸽鸽鸽"
+#define EIGHTY TEN TEN TEN TEN TEN TEN TEN TEN
+
+static void long_file_names_are_cut_between_characters(void **state)
+{
+    char name[COLUMBA_ATTACHMENT_NAME_MAX_BYTES + 1];
+    (void)state;
+    bridge_file_name(EIGHTY TEN TEN ".pdf", name);
+    assert_string_equal(name, EIGHTY "鸽鸽鸽.pdf");
+    bridge_file_name("a." EIGHTY TEN, name);
+    assert_string_equal(name, "a." EIGHTY "鸽鸽鸽鸽");
+    bridge_file_name("a.tar.gz", name);
+    assert_string_equal(name, "a.tar.gz");
+    assert_has(call("upload", "{'name':'" EIGHTY "/" TEN "'}"), "contains a slash");
+    const json_t *error = json_object_get(newest("id", last_id), "error");
+    assert_string_equal(json_string_value(json_object_get(error, "message")),
+                        "the name '" TEN TEN "鸽鸽鸽鸽鸽鸽': it contains a slash");
+}
+
 static void a_binary_body_is_valid_json(void **state)
 {
     const struct columba_message_send binary = {.to = "a", .body = "a\0\xff\xc3", .body_bytes = 4};
@@ -221,6 +240,7 @@ int main(void)
         TEST(a_message_outlasts_failed_openings),
         TEST(bad_arguments_are_named_and_change_nothing),
         TEST(every_method_checks_its_required_arguments),
+        TEST(long_file_names_are_cut_between_characters),
         TEST(a_binary_body_is_valid_json),
         TEST(a_watch_reports_its_own_changes_until_it_is_aborted),
         TEST(calls_are_bounded_and_aborting_makes_room),
