@@ -20,6 +20,8 @@ export class App {
   device!: Device;
   /** The 100 most recently active conversations; undefined until the device is open. */
   inbox?: Conversation[];
+  /** Conversations from strangers, for a user whose contact rule is `ask`. */
+  requests: Conversation[] = [];
   current?: OpenConversation;
   status?: Status;
   /** The user's devices; undefined until the cluster has been reached. */
@@ -50,6 +52,7 @@ export class App {
         onNotice: (notice) => this.update({ notices: [...this.notices, notice].slice(-NOTICES_MAX) }),
       });
       this.device.watch({ kind: "inbox" }, ({ items }) => this.update({ inbox: items.filter(({ left }) => !left) }), this.report);
+      this.device.watch({ kind: "requests" }, ({ items }) => this.update({ requests: items.filter(({ left }) => !left) }), this.report);
       await this.awaitLinking();
     } catch (error) {
       this.update({ stopped: (error as Error).message });

@@ -67,6 +67,12 @@ export function Inbox({ app }: { app: App }): JSX.Element {
         <nav>
           {app.inbox?.map((entry) => <Entry key={entry.name} app={app} {...entry} />)}
           {!app.inbox?.length && <p class="empty">No conversations yet.</p>}
+          {app.requests.length > 0 && (
+            <section id="requests">
+              <p class="empty">Message requests</p>
+              {app.requests.map((entry) => <Entry key={entry.name} app={app} {...entry} />)}
+            </section>
+          )}
         </nav>
       )}
       <footer>

@@ -69,12 +69,18 @@ function Timeline(props: ComposerProps): JSX.Element {
   );
 }
 
+function MessageRequest({ app, conversation }: ThreadProps): JSX.Element {
+  const accept = () => app.run(app.device.updateInbox({ conversation: conversation.name, accepted: true }));
+  return <footer><div>This is a message request.</div><button id="accept" onClick={accept}>Accept</button></footer>;
+}
+
 export function Thread(props: ThreadProps): JSX.Element {
   const [target, setTarget] = useState<Target | undefined>(undefined);
   return (
     <main>
       <Header {...props} />
       <Timeline {...props} setTarget={setTarget} />
+      {props.conversation.entry?.request && <MessageRequest {...props} />}
       {props.conversation.entry?.left
         ? <footer>You are no longer a member.</footer>
         : <Composer {...props} target={target} setTarget={setTarget} />}

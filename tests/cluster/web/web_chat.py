@@ -185,6 +185,16 @@ def sign_out_and_recover(alice, bob, recovery_key):
         window.shows(STORED, [*history, "Are you there?", "Back again"])
 
 
+def accept_a_request(bob):
+    run("columba", "contacts", BOB, "ask", "--strangers")
+    run("columba", "send", "--from", "gus", "--to-user", BOB, "We met at choir")
+    bob.shows("#requests strong", ["gus"])
+    bob.click("#requests .entry")
+    bob.click("#accept")
+    bob.shows("#requests, #accept", [])
+    bob.mentions(".entry strong", "gus")
+
+
 def main(gateway):
     link, spare = Relay(gateway.port), Relay(int(os.environ["COLUMBA_GATEWAY"].split(":")[2]))
     spare.offline = True  # so that the pages use the gateway that will die
@@ -222,6 +232,9 @@ def main(gateway):
         # Another port is another origin, with storage of its own.
         laptop = ChatPage(driver, f"http://127.0.0.1:{Relay(backend.port).port}")
         sign_out_and_recover(alice, bob, link_and_remove_a_device(alice, bob, laptop))
+
+        print("- a message request")
+        accept_a_request(bob)
 
 
 if __name__ == "__main__":
