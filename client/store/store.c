@@ -293,7 +293,9 @@ struct columba_store *columba_store_open(struct columba_client *client,
                               error)) {
         error_fill(error, COLUMBA_OK, "%s", "");
         client->dependents++;
-        login_set_owner(client->login, open.user, open.device);
+        if (!open.is_read_only) { /* a reader sends nothing, and need not name a device */
+            login_set_owner(client->login, open.user, open.device);
+        }
         secure_retain(store->secure);
         store->held =
             (struct held_file){.release = store_release, .take = store_take, .bind = store_bind};
