@@ -499,6 +499,9 @@ void post_delete(struct columba_store *store, uint64_t number)
             writer_bytes(&copy, sender_of(&row).bytes);
             sender = writer_done(&copy);
         }
+        if (post.is_countable) { /* the deletion's event will be no news, and uncount nothing */
+            conversation_uncount(&store->database, &post.conversation, &post.id);
+        }
         post_put(store, &post.conversation,
                  &(struct message_history_row){
                      .message = post.id, .is_deleted = true, .deleted_sender = sender},

@@ -47,6 +47,7 @@ static struct world {
     char names[8][COLUMBA_NAME_MAX_BYTES + 1]; /* of conversations */
     fake_script *script;
     struct message_status refusals[256]; /* by request type */
+    bool is_admin;
     unsigned asked[256];
     struct message last[256]; /* that was asked; what it points to is gone */
     int held_type;            /* its answers are on their way until `arrive` */
@@ -145,6 +146,9 @@ static inline void answer_complete(struct message *answer)
         answer->inbox.rows =
             memcpy(rows, answer->inbox.rows, answer->inbox.row_count * sizeof(rows[0]));
         qsort(rows, answer->inbox.row_count, sizeof(rows[0]), by_newest_message);
+    }
+    if (answer->type == MESSAGE_CONVERSATION && world.is_admin) {
+        answer->conversation.role = COLUMBA_ROLE_ADMIN;
     }
     if (answer->type == MESSAGE_CONTACTS && node->contact.rule == CONTACT_UNSET) {
         answer->contacts.row_count = 0;

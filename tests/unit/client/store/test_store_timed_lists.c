@@ -37,6 +37,24 @@ static uint64_t writes_to(const char *conversation, const char *text)
 
 /* ---- what is unread ---- */
 
+static void an_admins_deletion_leaves_one_unread_message_fewer(void **state)
+{
+    (void)state;
+    has_written("bob", "garden", "2");
+    has_written("alice", "garden", "own");
+    node->inbox[0].last = has_written("bob", "garden", "3");
+    node->inbox[0].unread = 3;
+    world.is_admin = true;
+    device_opens();
+    assert_int_equal(garden()->unread, 3);
+    for (size_t i = 0; i < 2; i++) { /* bob's, then her own */
+        OK(columba_store_delete(store, message_at(i)->number, false));
+        settle();
+        assert_true(node->rows[node->row_count - 1 - i].deleted_sender[0] != '\0');
+        assert_int_equal(garden()->unread, 2);
+    }
+}
+
 static void the_unread_are_the_others_messages_between_marker_and_newest(void **state)
 {
     (void)state;
@@ -759,6 +777,7 @@ static void what_has_failed_leaves_again_in_the_order_in_which_it_was_written(vo
 int test_store_timed_lists(void)
 {
     const struct CMUnitTest tests[] = {
+        TIMED_TEST(an_admins_deletion_leaves_one_unread_message_fewer),
         TIMED_TEST(the_unread_are_the_others_messages_between_marker_and_newest),
         TIMED_TEST(all_is_read_up_to_the_newest_that_the_nodes_have_there),
         TIMED_TEST(what_is_read_while_a_marker_is_on_its_way_is_told_too),
