@@ -29,6 +29,8 @@ static enum state state_after(enum state state, enum chat_presence presence)
         return state == STATE_MEMBER ? state : STATE_UNDECIDED;
     case PRESENCE_MAY_RETURN:
         return is_outsider(state) ? STATE_UNDECIDED : state;
+    case PRESENCE_DOUBTED:
+        return state == STATE_MEMBER ? STATE_UNDECIDED : state;
     case PRESENCE_LEAVES:
         return state == STATE_NO_LINE ? state : STATE_OUT;
     case PRESENCE_RETURNS:
@@ -118,7 +120,7 @@ bool chat_presence_settle(struct chat_reading *reading)
     json_object_clear(reading->presence);
     return is_certain ||
            chat_reading_fail(reading,
-                             "their lines may be pasted into a message of the same minute: "
+                             "their lines may be pasted (same minute, or times out of order): "
                              "pass --member NAME or --not-member NAME for each");
 }
 

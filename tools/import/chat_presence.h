@@ -14,6 +14,7 @@ enum chat_presence {
     PRESENCE_LEAVES,    /* this and the next two do nothing for a user who has no line yet */
     PRESENCE_RETURNS,
     PRESENCE_MAY_RETURN,
+    PRESENCE_DOUBTED, /* the line that made the user a member may have been pasted */
 };
 
 /* Call in the order of events. All of these return false after a reported failure. */

@@ -9,8 +9,9 @@
  * without "name:" is one of WhatsApp's own, and left out; so is one whose colon stands within
  * quotation marks, and on iOS a notice in the name of the chat or of the member that it is about.
  *
- * A pasted line can look exactly like a message, so one that is older than a line above it does not
- * make its sender a member, and one of the same minute leaves that undecided.
+ * A pasted line can look exactly like a message, so a line of the same minute as the one above
+ * leaves undecided whether its sender is a member. So do both sides of a break in the order. Only
+ * the first message cannot be pasted, so a line that is older than it counts as quoted.
  */
 #include <ctype.h>
 #include <fnmatch.h>
@@ -57,8 +58,11 @@ struct whatsapp {
     struct text_buffer converted;
     int64_t last_ms; /* of the last one that was handed over */
     int64_t newest_ms;
-    size_t after_nul_bytes; /* of the current line */
-    bool is_in_message;     /* a line without a stamp belongs to the last one */
+    int64_t first_ms;
+    json_t *admissions;        /* by user, the time of the line that their membership rests on */
+    int64_t admitted_until_ms; /* no admission is later */
+    size_t after_nul_bytes;    /* of the current line */
+    bool is_in_message;        /* a line without a stamp belongs to the last one */
     bool is_at_end;
     bool has_crlf;
     bool follows_bare_lf; /* iOS ends messages with CRLF, and lines within them with LF */
@@ -261,20 +265,58 @@ static char *separator_find(char *names, size_t *out_size)
     return found;
 }
 
+static bool presence_note(struct whatsapp *chat, const char *user, enum chat_presence presence,
+                          int64_t ts_ms)
+{
+    const bool admits = presence == PRESENCE_WRITES || presence == PRESENCE_RETURNS;
+    if (presence == PRESENCE_LEAVES) {
+        json_object_del(chat->admissions, user);
+    } else if (admits && !json_object_get(chat->admissions, user)) {
+        if (json_object_set_new_nocheck(chat->admissions, user, json_integer(ts_ms)) != 0) {
+            return chat_reading_fail(chat->reading, "out of memory");
+        }
+        chat->admitted_until_ms = ts_ms > chat->admitted_until_ms ? ts_ms : chat->admitted_until_ms;
+    }
+    return chat_presence_note(chat->reading, chat->conversation, user, presence);
+}
+
+/* If the current line is genuine, the lines above it that have a later time were pasted. */
+static bool later_admissions_doubt(struct whatsapp *chat, enum chat_presence line, int64_t ts_ms)
+{
+    const char *user;
+    const json_t *admitted_ms;
+    void *next;
+    if (line == PRESENCE_UNCERTAIN || ts_ms >= chat->admitted_until_ms) {
+        return true;
+    }
+    chat->admitted_until_ms = ts_ms;
+    json_object_foreach_safe(chat->admissions, next, user, admitted_ms)
+    {
+        if (json_integer_value(admitted_ms) <= ts_ms) {
+            continue;
+        }
+        if (!chat_presence_note(chat->reading, chat->conversation, user, PRESENCE_DOUBTED)) {
+            return false;
+        }
+        json_object_del(chat->admissions, user);
+    }
+    return true;
+}
+
 /* "Ann", or "Ann, Ben and Cy". */
-static bool names_note(struct whatsapp *chat, char *names, enum chat_presence presence)
+static bool names_note(struct whatsapp *chat, char *names, enum chat_presence presence,
+                       int64_t ts_ms)
 {
     bool is_noted = true;
     while (is_noted && names) {
-        is_noted = chat_presence_note(chat->reading, chat->conversation, names, presence);
+        is_noted = presence_note(chat, names, presence, ts_ms);
         size_t separator_size = 0;
         char *end = separator_find(names, &separator_size);
         if (!end) {
             break;
         }
         *end = '\0';
-        is_noted =
-            is_noted && chat_presence_note(chat->reading, chat->conversation, names, presence);
+        is_noted = is_noted && presence_note(chat, names, presence, ts_ms);
         names = end + separator_size;
         names += strncmp(names, "and ", strlen("and ")) == 0 ? strlen("and ") : 0;
     }
@@ -286,20 +328,25 @@ static bool names_note(struct whatsapp *chat, char *names, enum chat_presence pr
 static enum chat_presence line_presence(const struct whatsapp *chat, int64_t ts_ms)
 {
     const struct whatsapp_head *head = &chat->head;
-    if (head->may_be_pasted || ts_ms < chat->newest_ms) {
+    if (head->may_be_pasted || ts_ms < chat->first_ms) {
         return PRESENCE_UNCERTAIN;
+    }
+    if (ts_ms < chat->newest_ms) {
+        return PRESENCE_MAY_WRITE;
     }
     const bool is_exact =
         head->date.clock_fields >= 3 || (head->style == STYLE_IOS && chat->has_crlf);
     return ts_ms > chat->newest_ms || is_exact ? PRESENCE_WRITES : PRESENCE_MAY_WRITE;
 }
 
-static enum chat_presence notice_presence(const struct whatsapp *chat)
+static enum chat_presence notice_presence(const struct whatsapp *chat, int64_t *out_ts_ms)
 {
     int64_t local_s;
-    return date_resolve(&chat->head.date, chat->order, chat->dates.now_s, &local_s)
-               ? line_presence(chat, chat_local_time_ms(local_s, chat->last_ms))
-               : PRESENCE_UNCERTAIN;
+    if (!date_resolve(&chat->head.date, chat->order, chat->dates.now_s, &local_s)) {
+        return PRESENCE_UNCERTAIN;
+    }
+    *out_ts_ms = chat_local_time_ms(local_s, chat->last_ms);
+    return line_presence(chat, *out_ts_ms);
 }
 
 /* Notes who leaves or returns by one of WhatsApp's own lines. */
@@ -326,7 +373,11 @@ static bool notice_read(struct whatsapp *chat, const char *text)
                  {" removeu ", "", PRESENCE_LEAVES}};
     char notice[NAME_BYTES];
     chat_name_clean(slice_of(text, strcspn(text, "\n")), notice);
-    const enum chat_presence line = notice_presence(chat);
+    int64_t ts_ms = 0;
+    const enum chat_presence line = notice_presence(chat, &ts_ms);
+    if (!later_admissions_doubt(chat, line, ts_ms)) {
+        return false;
+    }
     for (size_t i = 0; i < sizeof(forms) / sizeof(forms[0]); i++) {
         char *names = strstr(notice, forms[i].before);
         const bool returns = forms[i].presence == PRESENCE_RETURNS;
@@ -340,10 +391,9 @@ static bool notice_read(struct whatsapp *chat, const char *text)
         if (end && end > names && !is_quoted(notice, names)) {
             *end = '\0';
             /* A final period may belong to the name, or to the sentence. */
-            const bool is_noted =
-                chat_presence_note(chat->reading, chat->conversation, names, presence);
+            const bool is_noted = presence_note(chat, names, presence, ts_ms);
             end[end[-1] == '.' ? -1 : 0] = '\0';
-            return is_noted && names_note(chat, names, presence);
+            return is_noted && names_note(chat, names, presence, ts_ms);
         }
     }
     return true;
@@ -357,9 +407,12 @@ static bool entry_take(struct whatsapp *chat, const struct chat_entry *entry)
         return !reading->log->has_failed;
     }
     const enum chat_presence presence = line_presence(chat, entry->ts_ms);
-    chat->newest_ms = presence == PRESENCE_UNCERTAIN ? chat->newest_ms : entry->ts_ms;
-    return chat_presence_note(reading, chat->conversation, (const char *)entry->sender.data,
-                              presence);
+    if (presence == PRESENCE_WRITES) {
+        chat->first_ms = chat->first_ms ? chat->first_ms : entry->ts_ms;
+        chat->newest_ms = entry->ts_ms;
+    }
+    return later_admissions_doubt(chat, presence, entry->ts_ms) &&
+           presence_note(chat, (const char *)entry->sender.data, presence, entry->ts_ms);
 }
 
 /* Ends the current message, if there is one. False: failed (said). */
@@ -551,6 +604,7 @@ static bool read_lines(struct whatsapp *chat,
 bool chat_whatsapp_read(struct chat_reading *reading)
 {
     struct whatsapp chat = {.reading = reading,
+                            .admissions = json_object(),
                             .dates = {.now_s = (int64_t)(reading->options->now_ms / 1000)},
                             .order = reading->options->date_order};
     const uint64_t taken = reading->log->total_messages;
@@ -562,6 +616,7 @@ bool chat_whatsapp_read(struct chat_reading *reading)
               (reading->log->total_messages == taken ||
                chat_name_claim_for_file(reading, chat.conversation));
     reading->has_local_times = true;
+    json_decref(chat.admissions);
     free(chat.text.bytes);
     free(chat.converted.bytes);
     return is_read;

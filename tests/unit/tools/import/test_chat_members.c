@@ -146,6 +146,34 @@ static void whatsapp_admits_a_sender_out_of_order_when_told(void **state)
     members_are("both", with_b, "one: a -b;two: a b;");
 }
 
+static void whatsapp_asks_about_both_sides_of_a_break_in_the_order(void **state)
+{
+    (void)state;
+    static const char *const broken[] = {
+        "1.5.24 9:00 - a: see\n1.5.24 23:00 - b: x\n1.5.24 9:05 - c: secret",
+        "1.5.24 9:00 - a: see\n1.5.24 9:30 - b: x\n1.5.24 9:31 - b: y\n1.5.24 9:05 - c: x\n"
+        "1.5.24 9:06 - c: y",
+        "[1.5.24 9:00:00] a: see\n[1.5.24 9:00:30] b: x\n[1.5.24 9:00:10] c: x",
+        B_LEFT "1.5.24 9:03 - a: see\n1.5.24 9:30 - b: x\n1.5.24 9:05 - c: x",
+    };
+    char *b[] = {"b", NULL};
+    char *c[] = {"c", NULL};
+    const struct chat_log_options strict = {.membership = {true, NULL, NULL}};
+    for (size_t i = 0; i < sizeof(broken) / sizeof(broken[0]); i++) {
+        write_file("log", broken[i]);
+        assert_false(read_log(NULL, "log", strict));
+        assert_true(was_said("whether 'b' is") && was_said("whether 'c' is"));
+        members_are("log", (struct chat_log_options){.membership = {true, c, b}}, "log: a -b c;");
+        members_are("log", (struct chat_log_options){.membership = {true, b, c}}, "log: a b -c;");
+    }
+    write_file("log", B_LEFT "1.5.24 9:03 - a: see\n1.5.24 9:30 - a added b\n1.5.24 9:05 - a: x");
+    assert_false(read_log(NULL, "log", strict));
+    assert_true(was_said("whether 'b' is"));
+    write_file("log", "1.5.24 9:00 - a: x\n1.5.24 9:01 - b: x\n1.5.24 9:30 - b: x\n"
+                      "1.5.24 9:05 - c: x\n1.5.24 9:31 - c: x");
+    members_are("log", strict, "log: a b c;");
+}
+
 static void slack_has_its_listed_members_or_else_those_who_stayed(void **state)
 {
     (void)state;
@@ -197,6 +225,7 @@ int main(void)
         cmocka_unit_test(whatsapp_leaves_out_who_was_quoted_or_has_gone),
         cmocka_unit_test(whatsapp_asks_about_a_line_of_the_same_minute),
         cmocka_unit_test(whatsapp_admits_a_sender_out_of_order_when_told),
+        cmocka_unit_test(whatsapp_asks_about_both_sides_of_a_break_in_the_order),
         cmocka_unit_test(slack_has_its_listed_members_or_else_those_who_stayed),
         cmocka_unit_test(telegram_leaves_out_who_was_removed),
         cmocka_unit_test(two_peoples_chats_with_a_third_stay_apart),
