@@ -21,7 +21,7 @@ The newest comes first, with what is unread and how much of it mentions the user
   work 1 TIME ID ben: Monday
   quiet\u{e0041} 0 [added by ben]
   $ columba inbox ann --format json
-  {"user":"ann","conversations":[{"conversation":"trip","id":"<id1>","last":"<id2>","last_ts_ms":<now_ms>,"marker":null,"unread":3,"unread_is_at_least":false,"has_left":false,"mentions":1,"message":{"id":"<id2>","sender":"ben","ts_ms":<now_ms>,"text":"Three\nlines\u001B","type":"text","encrypted":false}},{"conversation":"work","id":"<id3>","last":"<id4>","last_ts_ms":<now_ms>,"marker":null,"unread":1,"unread_is_at_least":false,"has_left":false,"mentions":0,"message":{"id":"<id4>","sender":"ben","ts_ms":<now_ms>,"text":"Monday","type":"text","encrypted":false}},{"conversation":"quiet\udb40\udc41","id":"<id5>","last":null,"last_ts_ms":0,"marker":null,"unread":0,"unread_is_at_least":false,"has_left":false,"mentions":0,"message":null}]}
+  {"user":"ann","conversations":[{"conversation":"trip","id":"<id1>","last":"<id2>","last_ts_ms":<now_ms>,"marker":null,"unread":3,"unread_is_at_least":false,"has_left":false,"mentions":1,"message":{"id":"<id2>","sender":"ben","ts_ms":<now_ms>,"text":"Three\nlines\u001B","type":"text","encrypted":false},"added_by":"ben"},{"conversation":"work","id":"<id3>","last":"<id4>","last_ts_ms":<now_ms>,"marker":null,"unread":1,"unread_is_at_least":false,"has_left":false,"mentions":0,"message":{"id":"<id4>","sender":"ben","ts_ms":<now_ms>,"text":"Monday","type":"text","encrypted":false},"added_by":"ben"},{"conversation":"quiet\udb40\udc41","id":"<id5>","last":null,"last_ts_ms":0,"marker":null,"unread":0,"unread_is_at_least":false,"has_left":false,"mentions":0,"message":null,"added_by":"ben"}]}
   $ gojq -c '.conversations | all(.last_ts_ms == (.message.ts_ms // 0))' out
   true
 
@@ -60,7 +60,7 @@ What is chosen stays until it is chosen otherwise, and decides on which lists a 
 
   $ choose() { columba inbox-set --user ann --conversation "$@"; }
   $ chosen() { command columba inbox ann --format json | gojq -c '.conversations[:2][] |
-  > del(.id, .last, .last_ts_ms, .marker, .unread, .unread_is_at_least, .has_left, .mentions, .message)'; }
+  > del(.id, .last, .last_ts_ms, .marker, .unread, .unread_is_at_least, .has_left, .mentions, .added_by, .message)'; }
   $ choose trip --pinned yes --muted ever --format json
   {"user":"ann","conversation":"trip"}
   $ choose trip --draft 'I wou'

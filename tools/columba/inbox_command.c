@@ -4,8 +4,8 @@
  *   {"user", "conversations": [{"conversation", "id", "last", "last_ts_ms", "marker",
  *    "unread": number, or null for a channel that was left, "unread_is_at_least", "has_left",
  * "mentions", "message": the newest one as in history, or null; and only where it is so:
- * "request", "archived", "pinned", "marked_unread": true, "muted_until_ms", "draft"}, …]}   newest
- * first
+ * "request", "archived", "pinned", "marked_unread": true, "muted_until_ms", "draft",
+ * "added_by"}, …]}   newest first
  */
 #include <libsmartcols/libsmartcols.h>
 #include <stdio.h>
@@ -142,7 +142,7 @@ static bool entry_add(struct tool *tool, void *state, const struct columba_inbox
         return false;
     }
     add_choices(object, entry);
-    if (!tool->is_json && entry->added_by[0]) {
+    if (entry->added_by[0]) {
         json_object_set_new(object, "added_by", tool_json_text(entry->added_by));
     }
     return true;
@@ -259,7 +259,7 @@ static enum tool_exit show(struct tool *tool, unsigned lists, const char *limit_
     }
     json_t *conversations = json_array();
     const struct columba_inbox_read read = {
-        .user = user, .list = list, .with_previews = true, .with_titles = !tool->is_json};
+        .user = user, .list = list, .with_previews = true, .with_titles = true};
     bool is_read = read_each(tool, read, limit, entry_add, conversations);
     if (is_read && tool->is_json) {
         tool_print_json(tool,
