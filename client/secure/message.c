@@ -362,6 +362,13 @@ static void text_judge(struct device *device)
     if (task->was_taken) {
         unreadable(device, ERR_WRONG_KEY, "it was already delivered to the application");
     } else if (task->is_copy) {
+        /* A store that was restored sends again, and its next message names the copy. */
+        if (sender_fits(device)) {
+            const struct id copy = id_in(&task->message);
+            (void)withheld_settle(device, &device->conversation, &copy);
+        } else if (device->is_over) {
+            return;
+        }
         refusal_count_message(device, REFUSED_REPLAY);
         unreadable(device, ERR_WRONG_KEY,
                    "it repeats a message that this device received under another id");
