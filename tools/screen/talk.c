@@ -160,7 +160,7 @@ void talk_set_title(struct talk *talk, const char *title)
 
 void talk_set_added_by(struct talk *talk, const char *user)
 {
-    replace(&talk->added_by, user);
+    replace(&talk->added_by, user ? user : "");
 }
 
 const char *talk_title(const struct talk *talk)
