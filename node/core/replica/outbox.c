@@ -194,13 +194,6 @@ static void entry_enqueue(struct core *core, struct outbox_entry *entry)
     list_append(&core->outbox.queues[queue], &entry->in_queue);
 }
 
-static uint32_t age_ms(const struct core *core, const struct id *message)
-{
-    const uint64_t made_ms = message_id_unix_ms(message);
-    const uint64_t age = core->unix_ms > made_ms ? core->unix_ms - made_ms : 0;
-    return age < UINT32_MAX ? (uint32_t)age : UINT32_MAX;
-}
-
 static void entry_add(struct core *core, struct outbox_row *row, const struct outbox_entry *values)
 {
     struct outbox *outbox = &core->outbox;
@@ -210,7 +203,6 @@ static void entry_add(struct core *core, struct outbox_row *row, const struct ou
     list_remove(&entry->in_bucket);
     *entry = *values;
     entry->row = row;
-    entry->late_ms = entry->kind == HAPPENED_PUSH ? age_ms(core, &entry->message) : 0;
     list_init(&entry->in_queue);
     list_append(bucket_of(outbox, &entry->message), &entry->in_bucket);
     row->live++;

@@ -73,7 +73,6 @@ struct outbox_entry {
     struct id sender;
     uint8_t kind;          /* enum happening */
     uint8_t wait;          /* enum outbox_wait */
-    uint32_t late_ms;      /* a push's: the age of the message when the entry was added */
     struct list in_bucket; /* or in the free list */
     struct list in_queue;  /* by due_ms within a backoff class */
     struct outbox_row *row;

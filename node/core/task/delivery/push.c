@@ -42,7 +42,6 @@ struct push {
     struct id *left; /* members whose devices cannot be read now: later again */
     uint32_t left_count;
     uint32_t target_count; /* devices that are being woken */
-    uint64_t arrived_ms;   /* when the members had the message, at the latest */
     bool is_delayed;       /* it may have been read or deleted since */
     bool may_wait;         /* for confirmations */
     bool has_failed;       /* no memory to say whom to wake */
@@ -269,7 +268,7 @@ static bool is_request(const struct op *part)
 }
 
 /* A late message that could not move lies behind a read position although nobody has seen it, and
- * its push is the only notice. So a position counts only at a message that did not come earlier. */
+ * its push is the only notice. So a position counts only if it names this very message. */
 static bool is_read(const struct push *push, struct slice row)
 {
     struct cell cell;
@@ -277,9 +276,7 @@ static bool is_read(const struct push *push, struct slice row)
     if (!row_find(row, COLUMN_INBOX_MARKER, &cell) || !id_from_slice(cell.value, &marker)) {
         return false;
     }
-    const int order = id_compare(&marker, &push->message);
-    return order == 0 ||
-           (order > 0 && message_id_unix_ms(&marker) + REACTION_MS > push->arrived_ms);
+    return id_equal(&marker, &push->message);
 }
 
 static bool is_obsolete(const struct op *part, const struct push *push)
@@ -686,7 +683,6 @@ bool push_begin(struct core *core, const struct outbox_entry *entry, push_ended 
     push->sender = entry->sender;
     push->ended = ended;
     const uint64_t made_ms = message_id_unix_ms(&entry->message);
-    push->arrived_ms = entry->late_ms < UINT32_MAX ? made_ms + entry->late_ms : core->unix_ms;
     push->is_delayed = entry->tries > 1 || made_ms + REACTION_MS < core->unix_ms;
     push->may_wait = entry->wait == OUTBOX_WAIT_UNUSED;
     outbox_push_take(core, &push->conversation, &push->message);

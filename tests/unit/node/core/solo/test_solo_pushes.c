@@ -163,7 +163,8 @@ static void what_is_read_or_deleted_during_the_wait_is_not_pushed(void **state)
         sent[i] = send_text(club, "ann", "hello");
         solo_wait(10);
     }
-    ben_reads(club, sent[1]);
+    ben_reads(club, sent[0]);
+    assert_asked(change_of(club, sent[1], "ann", CHANGE_DELETION, NOTHING), COLUMBA_OK);
     assert_asked(change_of(club, sent[2], "ann", CHANGE_DELETION, NOTHING), COLUMBA_OK);
     assert_asked(change_of(club, sent[3], "cy", CHANGE_HIDING, NOTHING), COLUMBA_OK);
     assert_asked(change_of(club, sent[4], "ben", CHANGE_HIDING, NOTHING), COLUMBA_OK);
@@ -181,7 +182,7 @@ static void a_message_that_arrives_behind_the_read_position_is_pushed(void **sta
     const struct id club = club_with_a_listener();
     const struct id late = id_at(solo.unix_ms - 1, "ann");
     ben_reads(club, send_text(club, "ann", "newer"));
-    solo_wait(SECOND_MS);
+    solo_wait(10);
     assert_asked(
         MESSAGE(SEND,
                 .send = {.conversation = club, .message = late, .content = text_of("ann", "late")}),
