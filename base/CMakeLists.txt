@@ -1,6 +1,6 @@
 columba_library(columba_base
     SOURCES sort.c arena.c assert.c cursor.c data_keys.c error.c fastest_clock.c heap.c histogram.c hlc.c id.c log.c memory_budget.c
-        memory_system.c name.c utf8.c
+        details.c memory_system.c name.c utf8.c
     LIBS PkgConfig::XXHASH PkgConfig::SODIUM ${UNISTRING_LIBRARY})
 
 if(NOT COLUMBA_CLIENT_ONLY)

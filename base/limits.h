@@ -134,6 +134,12 @@
  * of the inbox; such rows have a cap of their own. */
 #define INBOX_ROW_MAX_BYTES (480u * KIB)
 
+/* Of a profile or a conversation (base/details.h): a hundred of them fit a megabyte. */
+#define AVATAR_MAX_BYTES 2048u
+#define FIELDS_MAX 16u
+#define FIELDS_MAX_BYTES 4096u
+#define FIELDS_ENCODED_MAX_BYTES (FIELDS_MAX_BYTES + 2u * FIELDS_MAX)
+
 /* Replicas of one partition over all data centres. Consistency arithmetic uses bytes and bitmaps.
  */
 #define REPLICAS_MAX 16u

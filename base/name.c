@@ -111,6 +111,11 @@ const char *title_problem(struct slice title)
     if (title.size > NAME_MAX_BYTES) {
         return "has more than 512 bytes";
     }
+    return line_problem(title);
+}
+
+const char *line_problem(struct slice title)
+{
     while (title.size > 0) {
         uint32_t character;
         const size_t size = utf8_character(title, &character);

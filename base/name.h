@@ -28,5 +28,7 @@ const char *name_problem(struct slice name);
  * and the direction marks that keyboards insert. */
 const char *title_problem(struct slice title);
 #define TITLE_RULE "has to be one line of at most 512 bytes of UTF-8, without control characters"
+/* The same without a limit on the length. */
+const char *line_problem(struct slice title);
 
 #endif

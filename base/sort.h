@@ -7,7 +7,7 @@
 
 #include <stddef.h>
 
-#define SORT_ELEMENT_MAX_BYTES 128u
+#define SORT_ELEMENT_MAX_BYTES 192u
 
 /* Negative, zero or positive, as for memcmp. */
 typedef int sort_compare(const void *a, const void *b);

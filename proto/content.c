@@ -162,6 +162,16 @@ uint32_t content_lifetime(struct slice bytes)
     return has_one && content_decode(bytes, &content) == COLUMBA_OK ? content.lifetime_s : 0;
 }
 
+struct id content_parent(struct slice bytes)
+{
+    struct content reply;
+    if (bytes.size < 2 || (bytes.data[1] & FLAG_REPLY) == 0 ||
+        content_decode(bytes, &reply) != COLUMBA_OK) {
+        return (struct id){{0}};
+    }
+    return reply.reply_to;
+}
+
 bool content_mentions(const struct content *content, const struct id *user)
 {
     bool is_mentioned = content->mentions_everybody;

@@ -62,6 +62,9 @@ struct content {
  * there is none. */
 uint32_t content_lifetime(struct slice bytes);
 
+/* The same for what it replies to; zero: nothing. */
+struct id content_parent(struct slice bytes);
+
 /* Is this user mentioned, by name or with everybody? */
 bool content_mentions(const struct content *content, const struct id *user);
 

@@ -8,6 +8,12 @@
 /* The row key of a pin: the public key and a zero, so that it sorts before the key's bindings. */
 #define DEVICE_KEYS_PIN_BYTES 33U
 
+/* The key of the row that says that the user is suspended. It sorts before all others. */
+static inline struct slice device_keys_suspension(void)
+{
+    return slice_of("", 1);
+}
+
 /* No table of an application has an empty name. `user` is in its keyspace. */
 static inline struct id device_keys_partition(const struct id *user)
 {

@@ -34,6 +34,7 @@
  * of the id stands one of the choice; told to that user alone TYPING     a member is writing
  * DELIVERED  a member's devices have got the messages up to this one
  * READ       a member has read up to this message
+ * CLEARING   the user has cleared the conversation up to this message; told to that user alone
  * PUSH       devices are to be woken for this message; in outboxes only
  */
 #define HAPPENINGS(X)                                                                              \
@@ -47,6 +48,7 @@
     X(LEFT, 9, RECORD, LEFT)                                                                       \
     X(MARKER, 13, NOTHING, MARKER)                                                                 \
     X(CHOICE, 15, NOTHING, CHOSEN)                                                                 \
+    X(CLEARING, 19, NOTHING, CLEARED)                                                              \
     X(TYPING, 14, SIGNAL, TYPING)                                                                  \
     X(DELIVERED, 10, SIGNAL, DELIVERED)                                                            \
     X(READ, 11, SIGNAL, READ)                                                                      \

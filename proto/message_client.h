@@ -13,6 +13,13 @@
 #include "base/slice.h"
 
 #define CLIENT_MESSAGES(X)                                                                         \
+    X(CONVERSATION_CLEAR, 8, conversation_clear, ConversationClear) /* -> STATUS */                \
+    X(PROFILE_SET, 9, profile_set, ProfileSet)                      /* -> STATUS */                \
+    X(PROFILE_READ, 10, profile_read, ProfileRead)                  /* -> PROFILE */               \
+    X(PROFILE, 11, profile, Profile)                                                               \
+    X(USER_SUSPEND, 12, user_suspend, UserSuspend) /* -> STATUS */                                 \
+    X(BANS_READ, 13, bans_read, BansRead)          /* -> BANS */                                   \
+    X(BANS, 14, bans, Bans)                                                                        \
     X(SEND, 16, send, Send)                                             /* -> STATUS */            \
     X(CONVERSATION_CREATE, 17, conversation_create, ConversationCreate) /* -> STATUS */            \
     X(CONVERSATION_GET, 18, conversation_get, ConversationGet)          /* -> CONVERSATION */      \
@@ -115,6 +122,9 @@ struct message_wide_read {
     struct slice names;   /* [sized]*: of columns that are wanted; empty: all */
     uint32_t consistency; /* SERIAL too, where the range is of one row */
     struct slice name;    /* as of a REGISTER_CHANGE */
+    /* Not on the wire. A node's own read names its rows in place of a range: [sized]*, ascending.
+     */
+    struct slice keys;
 };
 #define WIDE_READ_FIELDS(F)                                                                        \
     F(NAMED, partition)                                                                            \
@@ -252,7 +262,10 @@ struct message_conversation_create {
     const struct message_member *members;
     uint32_t member_count;
     uint32_t consistency;
-    struct slice by; /* the user who makes it or adds members; empty: an administrator */
+    struct slice by;    /* the user who makes it or adds members; empty: an administrator */
+    struct slice title; /* these three: only of a conversation that is new */
+    struct slice avatar;
+    struct slice fields; /* base/details.h */
 };
 #define CONVERSATION_CREATE_FIELDS(F)                                                              \
     F(BYTES, name)                                                                                 \
@@ -260,7 +273,10 @@ struct message_conversation_create {
     F(U64, created_at_ms)                                                                          \
     F(ROWS, members, member_count, WRITE_MAX_ROWS, member, Member)                                 \
     F(U32, consistency)                                                                            \
-    F(BYTES, by)
+    F(BYTES, by) F(BYTES, title) F(BYTES, avatar) F(BYTES, fields)
+
+/* Kinds of MEMBERS_CHANGE besides those of enum act_kind. */
+enum ban_change { BAN_UNCHANGED = 0, BAN_SET = 5, BAN_LIFT = 6 };
 
 /* An act (proto/act.h) on a conversation that exists. */
 struct message_members_change {
@@ -291,6 +307,10 @@ struct message_conversation_set {
     uint32_t may_add;
     uint32_t consistency;
     uint32_t retention_s; /* RETENTION_FOREVER: messages stay */
+    struct slice avatar;
+    struct slice fields; /* base/details.h */
+    bool sets_avatar;
+    bool sets_fields;
 };
 #define CONVERSATION_SET_FIELDS(F)                                                                 \
     F(NAMED, conversation)                                                                         \
@@ -301,7 +321,7 @@ struct message_conversation_set {
     F(U32, may_send)                                                                               \
     F(U32, may_add)                                                                                \
     F(U32, consistency)                                                                            \
-    F(U32, retention_s)
+    F(U32, retention_s) F(BYTES, avatar) F(BYTES, fields) F(BOOL, sets_avatar) F(BOOL, sets_fields)
 
 struct message_conversation_get {
     struct id conversation;
@@ -328,6 +348,8 @@ struct message_conversation {
     uint32_t retention_s;  /* 0: messages stay */
     struct slice added_by; /* empty: no other user, or not recorded */
     uint32_t role;         /* enum member_role; 0: not asked for, or an older node */
+    struct slice avatar;
+    struct slice fields; /* base/details.h */
 };
 #define CONVERSATION_FIELDS(F)                                                                     \
     F(NAMED, conversation)                                                                         \
@@ -340,7 +362,7 @@ struct message_conversation {
     F(U32, history)                                                                                \
     F(U32, may_send)                                                                               \
     F(U32, may_add)                                                                                \
-    F(U32, retention_s) F(BYTES, added_by) F(U32, role)
+    F(U32, retention_s) F(BYTES, added_by) F(U32, role) F(BYTES, avatar) F(BYTES, fields)
 
 struct message_members_read {
     struct id conversation;
@@ -391,6 +413,8 @@ struct message_history_read {
     bool without_deleted;
     struct id reader; /* the user who reads, without its own deletions; zero: an administrator */
     bool only_pinned; /* then newest first */
+    struct id replies_to; /* only its replies; zero: all messages */
+    bool with_reply_counts;
 };
 #define HISTORY_READ_FIELDS(F)                                                                     \
     F(NAMED, conversation)                                                                         \
@@ -403,7 +427,10 @@ struct message_history_read {
     F(U32, type)                                                                                   \
     F(BOOL, without_deleted)                                                                       \
     F(NAMED, reader)                                                                               \
-    F(BOOL, only_pinned)
+    F(BOOL, only_pinned) F(ID, replies_to) F(BOOL, with_reply_counts)
+
+/* Counting reads the replies, so it stops here. */
+#define REPLY_COUNT_MAX 1000u
 
 struct message_history_row {
     struct id message;
@@ -419,6 +446,8 @@ struct message_history_row {
     uint32_t lifetime_s; /* from the time in its id: the sender's or the conversation's; 0: ever */
     struct id pinned_by; /* zero: it is not pinned */
     struct slice totals; /* of all reactions (proto/tally.h); empty: `marks` has them all */
+    uint32_t reply_count;
+    bool reply_count_is_at_least;
 };
 #define HISTORY_ROW_FIELDS(F)                                                                      \
     F(ID, message)                                                                                 \
@@ -431,7 +460,7 @@ struct message_history_row {
     F(BOOL, is_undecided)                                                                          \
     F(U32, lifetime_s)                                                                             \
     F(NAMED, pinned_by)                                                                            \
-    F(BYTES, totals)
+    F(BYTES, totals) F(U32, reply_count) F(BOOL, reply_count_is_at_least)
 
 /* Rows in the order asked for, perhaps none. `more`: the bound was not reached; go on from `next`,
  * the last id that was looked at. */
@@ -479,6 +508,7 @@ struct message_inbox_row {
     bool is_marked_unread;
     struct slice draft; /* a mark (proto/change.h); empty: none */
     bool is_request;    /* a message request that the user has not accepted */
+    struct id cleared;  /* up to this message; zero: never */
 };
 #define INBOX_ROW_FIELDS(F)                                                                        \
     F(NAMED, conversation)                                                                         \
@@ -494,7 +524,7 @@ struct message_inbox_row {
     F(BOOL, is_pinned)                                                                             \
     F(BOOL, is_marked_unread)                                                                      \
     F(BYTES, draft)                                                                                \
-    F(BOOL, is_request)
+    F(BOOL, is_request) F(ID, cleared)
 
 struct message_inbox {
     const struct message_inbox_row *rows; /* by newest message and conversation, descending */
@@ -600,6 +630,73 @@ struct message_inbox_import {
 };
 #define INBOX_IMPORT_FIELDS(F)                                                                     \
     F(ROWS, rows, row_count, WRITE_MAX_ROWS, inbox_import_row, InboxImportRow) F(U32, consistency)
+
+struct message_conversation_clear {
+    struct id user;
+    struct id conversation;
+    struct id up_to; /* zero: only completes an earlier attempt */
+    uint32_t consistency;
+};
+#define CONVERSATION_CLEAR_FIELDS(F)                                                               \
+    F(NAMED, user) F(NAMED, conversation) F(ID, up_to) F(U32, consistency)
+
+struct message_profile_set {
+    struct slice user; /* name */
+    struct slice display_name;
+    struct slice avatar;
+    struct slice fields; /* base/details.h */
+    bool hides_presence;
+    bool sets_display_name;
+    bool sets_avatar;
+    bool sets_fields;
+    bool sets_presence;
+    uint32_t consistency;
+};
+#define PROFILE_SET_FIELDS(F)                                                                      \
+    F(BYTES, user)                                                                                 \
+    F(BYTES, display_name) F(BYTES, avatar) F(BYTES, fields) F(BOOL, hides_presence)               \
+        F(BOOL, sets_display_name) F(BOOL, sets_avatar) F(BOOL, sets_fields)                       \
+            F(BOOL, sets_presence) F(U32, consistency)
+
+struct message_profile_read {
+    struct id user;
+    uint32_t consistency;
+};
+#define PROFILE_READ_FIELDS(F) F(NAMED, user) F(U32, consistency)
+
+struct message_profile {
+    struct slice display_name;
+    struct slice avatar;
+    struct slice fields; /* base/details.h */
+    bool hides_presence;
+    bool is_suspended;
+};
+#define PROFILE_FIELDS(F)                                                                          \
+    F(BYTES, display_name)                                                                         \
+    F(BYTES, avatar) F(BYTES, fields) F(BOOL, hides_presence) F(BOOL, is_suspended)
+
+struct message_user_suspend {
+    struct slice user; /* name */
+    bool is_suspended;
+};
+#define USER_SUSPEND_FIELDS(F) F(BYTES, user) F(BOOL, is_suspended)
+
+struct message_bans_read {
+    struct id conversation;
+    struct id after;  /* a page's `next`; zero: from the start */
+    struct id reader; /* zero: an administrator */
+    uint32_t limit;   /* 0: PAGE_MAX_ROWS */
+    uint32_t consistency;
+};
+#define BANS_READ_FIELDS(F)                                                                        \
+    F(NAMED, conversation) F(NAMED, after) F(NAMED, reader) F(U32, limit) F(U32, consistency)
+
+struct message_bans {
+    struct slice names; /* [sized]* */
+    bool more;
+    struct id next; /* the last user that was examined */
+};
+#define BANS_FIELDS(F) F(BYTES, names) F(BOOL, more) F(NAMED, next)
 
 /* What stands inside messages. */
 #define CLIENT_ROWS(X)                                                                             \

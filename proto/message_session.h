@@ -104,7 +104,7 @@ struct message_welcome {
     struct slice document;    /* to nodes: who is in the ring (ring/document.h); empty: version 1 */
     uint32_t keyspace_number; /* by which its partitions are placed (keyspace.h) */
     uint64_t progress;        /* to nodes: as in HELLO */
-    uint32_t protocol_max;    /* to nodes: the newest that it knows; 0: `protocol` */
+    uint32_t protocol_max;    /* the newest that it knows; 0: `protocol` */
 };
 #define WELCOME_FIELDS(F)                                                                          \
     F(U32, protocol)                                                                               \

@@ -17,6 +17,8 @@
 /* A cursor names the user's replicas, and some that were. */
 #define POSITIONS_MAX 64u
 #define SYNC_EVENTS_MAX 256u
+/* Every member's devices are sent them, so not all of a thousand. */
+#define SYNC_NAMES_MAX 100u
 
 #define SYNC_MESSAGES(X)                                                                           \
     X(SYNC, 48, sync, Sync) /* -> SYNC_EVENTS */                                                   \
@@ -81,9 +83,14 @@ struct message_sync_event {
     struct id message;   /* or what the kind has in its place (proto/happening.h) */
     uint32_t row;        /* the message it is about: a place in `rows`, from 1; 0: not here */
     struct slice record; /* of a change: proto/change.h; of a signal: who gave it, by name */
+    uint32_t act_kind;   /* of a membership change: enum act_kind; 0: not known */
+    uint32_t user_total;
+    struct slice user_names; /* [sized]*, of at most SYNC_NAMES_MAX of them */
 };
 #define SYNC_EVENT_FIELDS(F)                                                                       \
-    F(U32, kind) F(BOOL, is_own) F(NAMED, conversation) F(ID, message) F(U32, row) F(BYTES, record)
+    F(U32, kind)                                                                                   \
+    F(BOOL, is_own) F(NAMED, conversation) F(ID, message) F(U32, row) F(BYTES, record)             \
+        F(U32, act_kind) F(U32, user_total) F(BYTES, user_names)
 
 struct message_sync_events {
     /* With these events: in the user's log, and in that of the channel that they are from. */
@@ -128,7 +135,7 @@ struct message_presence {
 
 struct message_devices_read {
     struct id user;
-    struct id caller; /* a device: if it was unlinked, the request fails with UNLINKED */
+    struct id caller; /* a device: the request may then fail with UNLINKED or SUSPENDED */
 };
 #define DEVICES_READ_FIELDS(F) F(NAMED, user) F(ID, caller)
 

@@ -45,7 +45,9 @@ enum record_form {
     X(PIN, 6, "pin", "conversation_id", "id", ID)                                                  \
     X(MARK, 7, "reaction", "conversation_id", "key", BINARY)                                       \
     X(TALLY, 8, "tally", "conversation_id", "key", BINARY)                                         \
+    X(USER, 16, "profile", "user_id", NULL, NONE)                                                  \
     X(INBOX, 19, "inbox", "user_id", "conversation_id", SCOPED_ID)                                 \
+    X(POSITION, 20, "suspension", "user_id", NULL, NONE)                                           \
     X(FOLLOWED, 25, "subscription", "user_id", "conversation_id", SCOPED_ID)                       \
     X(RECENT, 26, "channel", "conversation_id", NULL, NONE)                                        \
     X(WIDE, 28, "row", "partition_id", "key", BYTES)                                               \
@@ -64,6 +66,8 @@ enum record_form {
     X(CONVERSATION, HISTORY, 9, "history", NONE, U8)                                               \
     X(CONVERSATION, MAY_SEND, 10, "may_send", NONE, U8)                                            \
     X(CONVERSATION, MAY_ADD, 11, "may_add", NONE, U8)                                              \
+    X(CONVERSATION, AVATAR, 12, "avatar", NONE, BYTES)                                             \
+    X(CONVERSATION, FIELDS, 13, "fields", NONE, BYTES)                                             \
     X(MEMBER, NAME, 1, "name", NONE, BYTES)                                                        \
     X(MEMBER, ROLE, 2, "role", NONE, U8)                                                           \
     X(MEMBER, JOINED_AT, 3, "joined_at_ms", NONE, U64)                                             \
@@ -72,6 +76,8 @@ enum record_form {
     X(MEMBER, READ_UP_TO, 6, "read_up_to", NONE, ID)                                               \
     X(MEMBER, READS, 7, "visible_ranges", NONE, BINARY)                                            \
     X(MEMBER, BLOCKED, 8, "is_blocked", NONE, BOOL)                                                \
+    X(MEMBER, BANNED, 9, "banned_name", NONE, BYTES)                                               \
+    X(MEMBER, CLEARED, 10, "cleared_up_to", NONE, ID)                                              \
     X(MESSAGE, CONTENT, 1, "content", NONE, CONTENT)                                               \
     X(MESSAGE, EDITED, 2, "edit", NONE, EDIT)                                                      \
     X(MESSAGE, DELETED, 3, "deleted_sender", NONE, BYTES)                                          \
@@ -85,6 +91,12 @@ enum record_form {
     X(MARK, HIDDEN, 7, "hidden", NONE, BYTES)                                                      \
     X(TALLY, TOTALS, 6, "totals", NONE, BINARY)                                                    \
     X(PIN, PINNED, 1, "pinned_by", NONE, SCOPED_ID)                                                \
+    X(USER, NAME, 1, "name", NONE, BYTES)                                                          \
+    X(USER, PROFILE, 2, "fields", NONE, BYTES)                                                     \
+    X(USER, DISPLAY_NAME, 3, "display_name", NONE, BYTES)                                          \
+    X(USER, AVATAR, 4, "avatar", NONE, BYTES)                                                      \
+    X(USER, HIDES_PRESENCE, 5, "hides_presence", NONE, BOOL)                                       \
+    X(POSITION, SUSPENDED, 6, "is_suspended", NONE, BOOL)                                          \
     X(INBOX, LAST, 1, "last", NONE, ID)                                                            \
     X(INBOX, MARKER, 2, "read_up_to", NONE, ID)                                                    \
     X(INBOX, FLOOR, 3, "uncounted_up_to", NONE, ID)                                                \
@@ -99,6 +111,7 @@ enum record_form {
     X(INBOX, MENTIONED, 12, "mentioned", NONE, IDS)                                                \
     X(INBOX, LIVES, 13, "unread_ttls", NONE, BINARY)                                               \
     X(INBOX, REQUEST, 14, "is_request", NONE, BOOL)                                                \
+    X(INBOX, CLEARED, 15, "cleared_up_to", NONE, ID)                                               \
     X(INBOX, DRAFT, 16, "draft", NONE, MARK)                                                       \
     X(FOLLOWED, MEMBERSHIP, 1, "membership", NONE, U8)                                             \
     X(WIDE, DELETED, 1, "deleted", NONE, BYTES)                                                    \

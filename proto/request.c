@@ -76,3 +76,28 @@ bool request_may(const struct message *message, const struct id *user)
     }
     return false;
 }
+
+bool request_needs_profiles_format(const struct message *message)
+{
+    switch (message->type) {
+    case MESSAGE_CONVERSATION_CLEAR:
+    case MESSAGE_PROFILE_SET:
+    case MESSAGE_PROFILE_READ:
+    case MESSAGE_USER_SUSPEND:
+    case MESSAGE_BANS_READ:
+        return true;
+    case MESSAGE_MEMBERS_CHANGE:
+        return message->members_change.kind == BAN_SET || message->members_change.kind == BAN_LIFT;
+    case MESSAGE_CONVERSATION_CREATE:
+        return message->conversation_create.title.size > 0 ||
+               message->conversation_create.avatar.size > 0 ||
+               message->conversation_create.fields.size > 0;
+    case MESSAGE_CONVERSATION_SET:
+        return message->conversation_set.sets_avatar || message->conversation_set.sets_fields;
+    case MESSAGE_HISTORY_READ:
+        return message->history_read.with_reply_counts ||
+               !id_is_zero(&message->history_read.replies_to);
+    default:
+        return false;
+    }
+}

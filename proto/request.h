@@ -42,6 +42,11 @@
     X(DEVICE_SET, device_set, STATUS, USER, NAME(user), WRITE)                                     \
     X(CONTACT_SET, contact_set, STATUS, USER, NAME(user), WRITE)                                   \
     X(CONTACTS_READ, contacts_read, CONTACTS, USER, ID(user), READ)                                \
+    X(CONVERSATION_CLEAR, conversation_clear, STATUS, USER, ID(user), WRITE)                       \
+    X(PROFILE_SET, profile_set, STATUS, USER, NAME(user), WRITE)                                   \
+    X(PROFILE_READ, profile_read, PROFILE, ANYBODY, NOBODY, READ)                                  \
+    X(USER_SUSPEND, user_suspend, STATUS, SERVICE, NOBODY, WRITE)                                  \
+    X(BANS_READ, bans_read, BANS, MEMBER, ID(reader), READ)                                        \
     X(REGISTER_READ, register_read, REGISTER_STATE, SHARED, ID(id), READ)                          \
     X(REGISTER_CHANGE, register_change, REGISTER_STATE, SHARED, ID(id), WRITE)                     \
     X(WIDE_WRITE, wide_write, STATUS, SHARED, ID(partition), WRITE)                                \
@@ -72,5 +77,10 @@ const struct request_kind *request_kind_of(uint32_t type);
 /* Whether one who speaks for this user alone may make it: in it nobody else does anything, reads or
  * is written for. Where it may name a reader and does not, that is the user. */
 bool request_may(const struct message *message, const struct id *user);
+
+/* The cluster format that has profiles, conversation details, threads, bans and suspension. */
+#define PROFILES_SINCE 21u
+/* Does the request need that format? An older node would silently ignore its new fields. */
+bool request_needs_profiles_format(const struct message *message);
 
 #endif

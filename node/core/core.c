@@ -185,6 +185,7 @@ static void time_run(struct core *core)
     garbage_tick(core);
     change_trim_tick(core);
     erase_tick(core);
+    thread_backfill_tick(core);
 }
 
 void core_step(struct core *core, const struct event *event)
@@ -295,6 +296,7 @@ uint64_t core_next_deadline_ms(const struct core *core)
     due_ms = earlier(due_ms, tombstone_probe_due_ms(core));
     due_ms = earlier(due_ms, trim_next_due_ms(core));
     due_ms = earlier(due_ms, garbage_next_due_ms(core));
+    due_ms = earlier(due_ms, thread_backfill_due_ms(core));
     due_ms = earlier(due_ms, erase_next_due_ms(core));
     due_ms = earlier(due_ms, hint_replay_next_due_ms(core));
     due_ms = core->logs_take.is_begun ? earlier(due_ms, logs_take_next_due_ms(core)) : due_ms;

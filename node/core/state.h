@@ -32,6 +32,7 @@
 #include "node/core/replica/recent.h"
 #include "node/core/replica/session/session.h"
 #include "node/core/replica/log/user_log.h"
+#include "node/core/replica/thread_index.h"
 #include "node/core/replica/version_cache.h"
 #include "node/core/task/cleanup/clean.h"
 #include "node/core/task/streaming/gain.h"
@@ -43,6 +44,7 @@
 #include "node/core/task/streaming/streaming.h"
 #include "node/core/task/delivery/takeover.h"
 #include "node/core/task/cleanup/trim.h"
+#include "node/core/task/thread_backfill.h"
 
 /* Says how wrong this node's clock is; more is cut. */
 #define CLOCK_TEXT_BYTES 192u
@@ -91,6 +93,7 @@ struct core {
     struct dead_runs dead_runs;
     struct tombstone_probe tombstone_probe;
     struct history_cache history_cache;
+    struct thread_index thread_index;
     struct written_rows written_rows;
     struct changes changes; /* since they were taken last */
     struct sessions sessions;
@@ -112,6 +115,7 @@ struct core {
     struct clean clean;
     struct garbage garbage;
     struct erase erase;
+    struct thread_backfill thread_backfill;
     uint64_t digest_keys; /* made so far */
     uint64_t settle_ms;   /* Unix time of core_settle */
 

@@ -10,6 +10,7 @@
 #include "base/id_buckets.h"
 #include "base/wall_clock.h"
 #include "node/core/retune.h"
+#include "node/core/task/thread_backfill.h"
 #include "node/core/warm_state.h"
 #include "node/shell/admin/admin.h"
 #include "node/shell/admin/admin_erase.h"
@@ -362,6 +363,9 @@ static enum columba_error state_open(struct node *node, const struct node_option
     core_memory_init(&node->core_memory);
     node->core = core_create(&node->core_memory.memory, &core_config, node->topology);
     node->core_memory.has_tables = true;
+    if (node->core != NULL) {
+        core_format_set(node->core, node->directory.formats.active);
+    }
     /* A rebuild follows the recovery of a corrupt store, which loses rows. */
     if (node->core != NULL && !core_config.is_rebuilding) {
         warm_state_give(options->warm, node->core);

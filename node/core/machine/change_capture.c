@@ -1,5 +1,6 @@
 #include "node/core/machine/change_capture.h"
 
+#include "node/core/machine/suspension.h"
 #include "node/core/state.h"
 #include "proto/record.h"
 
@@ -13,7 +14,7 @@ void change_capture_init(struct change_capture *capture, const struct core_confi
 
 bool change_capture_add(struct core *core, struct slice row_key)
 {
-    if (record_type_find(row_key_table(row_key)) == NULL) {
+    if (record_type_find(row_key_table(row_key)) == NULL || key_is_of_device(row_key)) {
         return true;
     }
     const size_t size = sizeof(uint64_t) + row_key.size;

@@ -45,6 +45,7 @@ struct members_load;
 struct joining;
 struct pins;
 struct recount;
+struct thread_read;
 struct watermark;
 
 /* index 24 bits, generation 24 bits, phase 16 bits. 0 names nothing. */
@@ -135,10 +136,11 @@ struct op {
     struct shared_read *shared_read;
     struct activity_read *activity;
     struct pins *pins;
-    union { /* no request needs two of them */
+    union { /* no request needs two of them at once */
         struct watermark *watermark;
         struct joining *joining;
         struct recount *recount;
+        struct thread_read *thread_read;
     };
     struct previews *previews;
     struct channel_rows *channels;

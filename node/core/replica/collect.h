@@ -13,7 +13,7 @@
 /* Are its rows named by sized keys, rather than by ids? */
 static inline bool collect_names_keys(uint32_t table)
 {
-    return table == TABLE_WIDE || table_follows_message(table);
+    return table == TABLE_WIDE || table == TABLE_THREAD || table_follows_message(table);
 }
 /* Are there rows in this table that may go? */
 static inline bool collect_takes(uint32_t table)

@@ -41,6 +41,8 @@ static void conversation_reply(struct core *core, struct op *op)
                                           .membership_version = load->version,
                                           .is_channel = load->is_channel,
                                           .title = load->title,
+                                          .avatar = load->avatar,
+                                          .fields = load->fields,
                                           .history = load->history,
                                           .may_send = load->may_send,
                                           .may_add = load->may_add,
@@ -119,6 +121,10 @@ static void times_loaded(struct core *core, struct op *op)
     if (reading_span(times.windows, &from, &until) && op->load->title_version >= until) {
         op->load->title = slice_of(NULL, 0); /* the one that it knew is not kept */
     }
+    if (reading_span(times.windows, &from, &until)) {
+        op->load->avatar.size = op->load->avatar_version < until ? op->load->avatar.size : 0;
+        op->load->fields.size = op->load->fields_version < until ? op->load->fields.size : 0;
+    }
     (id_is_zero(&asked->member) ? conversation_reply : addition_ask)(core, op);
 }
 
@@ -138,6 +144,11 @@ static void member_ask(struct core *core, struct op *op)
     }
 }
 
+static bool has_details(const struct members_load *load)
+{
+    return load->title.size > 0 || load->avatar.size > 0 || load->fields.size > 0;
+}
+
 /* The user's times are read after the title: an act that came before that one is found. */
 static void conversation_loaded(struct core *core, struct op *op)
 {
@@ -146,7 +157,7 @@ static void conversation_loaded(struct core *core, struct op *op)
         op_finish(core, op);
     } else if (!op->load->found || op->load->is_erased) {
         op_refuse(core, op, ERR_UNKNOWN_CONVERSATION, NULL);
-    } else if (op->load->title.size > 0 && !id_is_zero(&asked->user) &&
+    } else if (has_details(op->load) && !id_is_zero(&asked->user) &&
                !pair_is_named(op->load->name)) { /* nobody leaves a direct one */
         reader_times_load(core, op, &asked->conversation, &asked->user, times_loaded);
     } else if (!id_is_zero(&asked->member)) {

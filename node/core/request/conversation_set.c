@@ -3,6 +3,7 @@
  * (coordinator/act.h).
  */
 #include "base/assert.h"
+#include "base/details.h"
 #include "base/name.h"
 #include "node/core/coordinator/members/act.h"
 #include "node/core/machine/answer.h"
@@ -29,6 +30,9 @@ static const char *set_problem(const struct message_conversation_set *request)
         request->retention_s != RETENTION_FOREVER) {
         return "retention must be at most ten years, or unlimited";
     }
+    if (request->sets_avatar || request->sets_fields) {
+        return details_problem(request->avatar, request->fields);
+    }
     if (!request->sets_title && request->history == 0 && request->may_send == 0 &&
         request->may_add == 0 && request->retention_s == 0) {
         return "no setting was given";
@@ -48,11 +52,15 @@ static bool set_keep(struct op *op, const struct message_conversation_set *reque
     *act = (struct act){.conversation = request->conversation,
                         .kind = ACT_SET,
                         .settings = {.has_title = request->sets_title,
+                                     .has_avatar = request->sets_avatar,
+                                     .has_fields = request->sets_fields,
                                      .history = (uint8_t)request->history,
                                      .may_send = (uint8_t)request->may_send,
                                      .may_add = (uint8_t)request->may_add,
                                      .retention_s = request->retention_s}};
     return act_actor_keep(op, act, request->by) &&
+           op_keep(op, request->avatar, &act->settings.avatar) &&
+           op_keep(op, request->fields, &act->settings.fields) &&
            op_keep(op, request->title, &act->settings.title) && act_subjects_keep(op, act, NULL, 0);
 }
 

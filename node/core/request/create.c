@@ -3,6 +3,7 @@
  * one act (coordinator/act.h). Who makes it is its owner; if nobody says so, who is named first.
  */
 #include "base/assert.h"
+#include "base/details.h"
 #include "base/name.h"
 #include "node/core/coordinator/levels.h"
 #include "node/core/coordinator/members/act.h"
@@ -65,7 +66,21 @@ static const char *create_problem(const struct message_conversation_create *requ
         return "names that begin with 'direct:' are reserved for the direct conversation of those "
                "two users";
     }
-    return NULL;
+    if (title_problem(request->title) != NULL) {
+        return "a title " TITLE_RULE;
+    }
+    return details_problem(request->avatar, request->fields);
+}
+
+static bool details_keep(struct op *op, const struct message_conversation_create *request)
+{
+    struct act_settings *settings = &op->act->settings;
+    settings->has_title = request->title.size > 0;
+    settings->has_avatar = request->avatar.size > 0;
+    settings->has_fields = request->fields.size > 0;
+    return op_keep(op, request->title, &settings->title) &&
+           op_keep(op, request->avatar, &settings->avatar) &&
+           op_keep(op, request->fields, &settings->fields);
 }
 
 /* Whoever makes it is in it. */
@@ -120,7 +135,7 @@ static bool create_keep(struct op *op, const struct message_conversation_create 
                         .created_at_ms = request->created_at_ms,
                         .owner = owner_of(request, &conversation)};
     return op_keep(op, request->name, &act->name) && act_actor_keep(op, act, request->by) &&
-           members_keep(op, request);
+           members_keep(op, request) && details_keep(op, request);
 }
 
 /* A service that acts for a user claims the name as that user would. A claim needs a quorum of all

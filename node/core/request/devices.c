@@ -6,9 +6,11 @@
  * that row was written: both are a quorum's word, and good to a minute or two.
  */
 #include "node/core/coordinator/members/contact.h"
+#include "node/core/coordinator/read/read_one.h"
 #include "node/core/coordinator/sync/device_row.h"
 #include "node/core/coordinator/read/read_page.h"
 #include "node/core/machine/answer.h"
+#include "node/core/machine/suspension.h"
 #include "node/core/request/begin.h"
 #include "node/core/request/table.h"
 #include "node/core/state.h"
@@ -110,6 +112,8 @@ static void page_read(struct core *core, struct op *op)
         op_refuse(core, op, ERR_NO_MEMORY, NULL);
     } else if (listing->caller_is_unlinked) {
         op_refuse(core, op, ERR_UNLINKED, NULL);
+    } else if (!id_is_zero(&listing->caller) && suspension_is_set(read_first_row(op))) {
+        op_refuse(core, op, ERR_SUSPENDED, NULL);
     } else if (op->read->more &&
                (!listing->more || id_compare(&listing->after, &listing->caller) < 0)) {
         page_ask(core, op);
@@ -133,6 +137,18 @@ static void page_ask(struct core *core, struct op *op)
                     cluster_device_level(&core->cluster, &listing->user), page_read);
 }
 
+static void profile_known(struct core *core, struct op *op)
+{
+    struct cell hides;
+    if (op->status.error != COLUMBA_OK) {
+        op_finish(core, op);
+        return;
+    }
+    const bool is_hidden = row_find(read_first_row(op), COLUMN_USER_HIDES_PRESENCE, &hides) &&
+                           hides.value.data[0] != 0;
+    (is_hidden ? listing_reply : page_ask)(core, op);
+}
+
 /* To a blocked user the other looks like somebody who was never seen. */
 static void contact_known(struct core *core, struct op *op)
 {
@@ -142,7 +158,8 @@ static void contact_known(struct core *core, struct op *op)
     } else if (contact_found_block(op, &listing->watcher)) {
         listing_reply(core, op);
     } else {
-        page_ask(core, op);
+        read_user_row(core, op, &listing->user, TABLE_USER, NULL,
+                      cluster_device_level(&core->cluster, &listing->user), profile_known);
     }
 }
 

@@ -2,8 +2,11 @@
 
 #include "base/assert.h"
 #include "base/hlc.h"
+#include "node/core/coordinator/levels.h"
 #include "node/core/coordinator/members/admission.h"
 #include "node/core/coordinator/message_row.h"
+#include "node/core/coordinator/write.h"
+#include "node/core/machine/answer.h"
 #include "node/core/machine/clock.h"
 #include "node/core/state.h"
 #include "node/store/row/key.h"
@@ -114,4 +117,22 @@ struct slice fragment_small(struct core *core, enum table table, const struct id
                                           .row = row});
     COLUMBA_ASSERT(!packed.failed);
     return writer_done(&packed);
+}
+
+void fragment_write(struct core *core, struct op *op, const struct partition *partition,
+                    const struct small_write *small, op_next *done)
+{
+    const struct packed_row row = {(uint8_t)small->table, small->clustering,
+                                   cells_row(core, small->cells, small->count)};
+    uint8_t *space = effects_allocate(&core->effects, packed_row_size(&row));
+    if (row.row.size == 0 || space == NULL) {
+        op_refuse(core, op, ERR_NO_MEMORY, NULL);
+        return;
+    }
+    struct writer out = writer_of(space, packed_row_size(&row));
+    packed_row_write(&out, &row);
+    const struct message_write write = {.packed = writer_done(&out),
+                                        .outbox_kind = small->event_kind,
+                                        .outbox_message = small->event_message};
+    write_start(core, op, partition, &write, level_for_writing(core, op, &partition->id), done);
 }

@@ -17,6 +17,18 @@ struct slice fragment_message(struct core *core, const struct id *message, struc
 /* A row keyed by one id, with a few cells. Empty: no memory. */
 struct slice fragment_small(struct core *core, enum table table, const struct id *clustering,
                             const struct cell *cells, unsigned count);
+/* Writes one row with a few cells, or fails the request if there is no memory. */
+struct partition;
+struct small_write {
+    enum table table;
+    struct slice clustering; /* at most an id */
+    const struct cell *cells;
+    unsigned count;
+    uint8_t event_kind; /* for the devices of the partition's user; 0: none */
+    struct id event_message;
+};
+void fragment_write(struct core *core, struct op *op, const struct partition *partition,
+                    const struct small_write *small, op_next *done);
 
 /* A message's row with one cell, and the row of the change that made it; of a pin also the row
  * that it is found by. Empty: no memory. */

@@ -15,6 +15,7 @@
 #include "node/core/coordinator/levels.h"
 #include "node/core/coordinator/message_row.h"
 #include "node/core/coordinator/messages/pins.h"
+#include "node/core/coordinator/messages/thread_read.h"
 #include "node/core/coordinator/read/read.h"
 #include "node/core/coordinator/read/read_living.h"
 #include "node/core/coordinator/members/reader.h"
@@ -23,6 +24,7 @@
 #include "node/core/machine/clock.h"
 #include "node/core/request/begin.h"
 #include "node/core/request/page.h"
+#include "node/core/request/reply_counts.h"
 #include "node/core/request/table.h"
 #include "node/core/state.h"
 #include "node/store/row/key.h"
@@ -122,6 +124,11 @@ static void history_existence_known(struct core *core, struct op *op)
 static void history_answer(struct core *core, struct op *op, const struct message_history *page)
 {
     COLUMBA_ASSERT(page->row_count <= ((const struct history *)op->request)->limit);
+    const struct message_history_read *request = &((const struct history *)op->request)->asked;
+    if (request->with_reply_counts && page->row_count != 0) {
+        reply_counts_respond(core, op, request, page);
+        return;
+    }
     struct message *message = effects_message(&core->effects, MESSAGE_HISTORY);
     if (message == NULL) {
         op_refuse(core, op, ERR_NO_MEMORY, NULL);
@@ -248,6 +255,30 @@ static bool history_meets_run(const struct core *core, const struct id *conversa
     return dead_runs_ahead(&core->dead_runs, conversation, &view, begin, query->end) != NULL;
 }
 
+static void thread_was_read(struct core *core, struct op *op)
+{
+    ((struct history *)op->request)->next = op->thread_read->last.reply;
+    history_page_read(core, op);
+}
+
+static void thread_ask(struct core *core, struct op *op, uint32_t limit)
+{
+    const struct message_history_read *request = &((const struct history *)op->request)->asked;
+    struct thread_read *read = op_allocate(op, sizeof(*read));
+    if (read == NULL) {
+        op_refuse(core, op, ERR_NO_MEMORY, NULL);
+        return;
+    }
+    *read = (struct thread_read){.conversation = request->conversation,
+                                 .level = level_for_reading(core, op, &request->conversation),
+                                 .after = {request->replies_to, request->after},
+                                 .before = {request->replies_to, request->before},
+                                 .oldest_first = request->oldest_first,
+                                 .limit = limit,
+                                 .done = thread_was_read};
+    thread_read_start(core, op, read);
+}
+
 static void history_look(struct core *core, struct op *op)
 {
     struct history *history = op->request;
@@ -264,6 +295,10 @@ static void history_look(struct core *core, struct op *op)
                                           (asked->oldest_first ? READ_BACKWARDS : 0)};
     history->looks++;
     history->next = (struct id){{0}};
+    if (!id_is_zero(&asked->replies_to)) {
+        thread_ask(core, op, query.limit_rows);
+        return;
+    }
     history_bounds(asked, begin, end, &query);
     if (asked->only_pinned) {
         pins_load(core, op, &asked->conversation, &query,
@@ -306,6 +341,9 @@ static void history_admitted(struct core *core, struct op *op)
     if (id_compare(&after, &asked->after) > 0) {
         asked->after = after;
     }
+    if (id_compare(&op->admission->cleared, &asked->after) > 0) {
+        asked->after = op->admission->cleared;
+    }
     if (!id_is_zero(&before) &&
         (id_is_zero(&asked->before) || id_compare(&before, &asked->before) < 0)) {
         asked->before = before;
@@ -322,6 +360,10 @@ void request_history_read(struct core *core, const struct event *event)
     const struct message_history_read *request = &event->request.message->history_read;
     if (request->only_pinned && request->oldest_first) {
         request_reject(core, event, ERR_INVALID, "pinned messages can only be read newest first");
+        return;
+    }
+    if (request->only_pinned && !id_is_zero(&request->replies_to)) {
+        request_reject(core, event, ERR_INVALID, "replies_to cannot be combined with only_pinned");
         return;
     }
     struct op *op = request_begin(core, event, request->consistency, sizeof(struct history));

@@ -73,6 +73,9 @@ static void choice_show(const struct cell *cell, struct message_inbox_row *row)
     case COLUMN_INBOX_REQUEST:
         row->is_request = flag_of(cell);
         break;
+    case COLUMN_INBOX_CLEARED:
+        id_from_slice(cell->value, &row->cleared);
+        break;
     case COLUMN_INBOX_DRAFT:
         row->draft = cell->value;
         break;
@@ -255,7 +258,7 @@ static void previews_ask(struct core *core, struct op *op)
         const struct message_inbox_row *row = &page->rows[i];
         queries[i] = (struct preview_query){
             .conversation = row->conversation,
-            .message = row->last,
+            .message = id_compare(&row->last, &row->cleared) > 0 ? row->last : (struct id){{0}},
             .is_channel =
                 op->channels != NULL && channel_rows_include(op->channels, &row->conversation)};
     }

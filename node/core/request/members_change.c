@@ -9,6 +9,11 @@
 #include "node/core/request/table.h"
 #include "node/core/state.h"
 
+static bool is_ban(const struct message_members_change *request)
+{
+    return request->kind == BAN_SET || request->kind == BAN_LIFT;
+}
+
 static bool role_fits(const struct message_members_change *request)
 {
     bool is_role = request->role >= MEMBER_PLAIN && request->role <= MEMBER_OWNER;
@@ -17,8 +22,8 @@ static bool role_fits(const struct message_members_change *request)
 
 static const char *change_problem(const struct message_members_change *request)
 {
-    if (request->kind < ACT_ADD || request->kind > ACT_ROLE) {
-        return "the change must be 1 (add), 2 (remove) or 3 (set role)";
+    if ((request->kind < ACT_ADD || request->kind > ACT_ROLE) && !is_ban(request)) {
+        return "the change must be 1 (add), 2 (remove), 3 (set role), 5 (ban) or 6 (unban)";
     }
     if (!role_fits(request)) {
         return "the role must be 1 (member), 2 (admin) or 3 (owner)";
@@ -39,7 +44,7 @@ static const char *change_problem(const struct message_members_change *request)
 static bool change_keep(struct op *op, const struct message_members_change *request)
 {
     COLUMBA_ASSERT(request->member_count > 0 && request->member_count <= ACT_SUBJECTS_MAX);
-    COLUMBA_ASSERT(request->kind >= ACT_ADD && request->kind <= ACT_ROLE && role_fits(request));
+    COLUMBA_ASSERT(request->kind >= ACT_ADD && request->kind <= BAN_LIFT && role_fits(request));
     struct act *act = op->act = op_allocate(op, sizeof(*act));
     if (act == NULL) {
         return false;
@@ -47,6 +52,10 @@ static bool change_keep(struct op *op, const struct message_members_change *requ
     *act = (struct act){.conversation = request->conversation,
                         .kind = (uint8_t)request->kind,
                         .role = request->role == 0 ? MEMBER_PLAIN : (uint8_t)request->role};
+    if (is_ban(request)) {
+        act->kind = ACT_REMOVE;
+        act->ban = (uint8_t)request->kind;
+    }
     act->owner = id_of_name_beside(&act->conversation, ID_USER, request->members[0].name);
     return act_actor_keep(op, act, request->by) &&
            act_subjects_keep(op, act, request->members, request->member_count);

@@ -231,6 +231,24 @@ static void candidate_add(void *lookup, struct id subject, enum erasure_scope sc
     erasure_lookup_add(lookup, subject, scope);
 }
 
+static bool needs_profiles_format(uint8_t table, struct slice row)
+{
+    struct cell cell;
+    switch (table) {
+    case TABLE_CONVERSATION:
+        return row_find(row, COLUMN_CONVERSATION_AVATAR, &cell) ||
+               row_find(row, COLUMN_CONVERSATION_FIELDS, &cell);
+    case TABLE_MEMBER:
+        return row_find(row, COLUMN_MEMBER_BANNED, &cell) ||
+               row_find(row, COLUMN_MEMBER_CLEARED, &cell);
+    case TABLE_INBOX:
+    case TABLE_RECENT:
+        return row_find(row, COLUMN_INBOX_CLEARED, &cell);
+    default:
+        return table == TABLE_USER || table == TABLE_POSITION;
+    }
+}
+
 static enum columba_error record_add(struct core *core, struct op *op, const struct record *record,
                                      uint16_t keyspace, const char **problem)
 {
@@ -248,6 +266,10 @@ static enum columba_error record_add(struct core *core, struct op *op, const str
     if (merge->has_old_format && crowd_owns(record->type, row)) {
         *problem = "a message has more reactions than this cluster's format holds: finalize the "
                    "upgrade first";
+        return ERR_NOT_SUPPORTED;
+    }
+    if (merge->has_old_format && needs_profiles_format(record->type, row)) {
+        *problem = "a record needs cluster format 21: run `columbactl upgrade finalize`";
         return ERR_NOT_SUPPORTED;
     }
     const struct fetch_key *added = row_fetch_add(op, key_slice(&key));

@@ -113,6 +113,7 @@ static void wide_look(struct core *core, struct op *op)
     const struct message_read query = {.table = TABLE_WIDE,
                                        .begin = asked->from,
                                        .end = asked->to,
+                                       .keys = asked->keys,
                                        .limit_rows = reading->limit,
                                        .limit_bytes = WIDE_PAGE_MAX_BYTES,
                                        .flags = asked->backwards ? READ_BACKWARDS : 0};
@@ -157,6 +158,7 @@ void request_wide_read(struct core *core, const struct event *event)
     reading->limit = page_limit(request->limit, PAGE_MAX_ROWS);
     if (!op_keep(op, request->from, &reading->asked.from) ||
         !op_keep(op, request->to, &reading->asked.to) ||
+        !op_keep(op, request->keys, &reading->asked.keys) ||
         !op_keep(op, request->names, &reading->asked.names)) {
         op_refuse(core, op, ERR_NO_MEMORY, NULL);
         return;

@@ -11,6 +11,7 @@
 #include <unistd.h>
 
 #include "base/assert.h"
+#include "base/name.h"
 #include "base/utf8.h"
 #include "base/wall_clock.h"
 #include "node/shell/node.h"
@@ -200,6 +201,13 @@ void audit_bulk(struct connection *connection, const struct message *request)
 {
     enum { IMPORT, EXPORT, CHANGES } kind = IMPORT;
     static const char *const acts[] = {"import", "export", "changes"};
+    if (request->type == MESSAGE_USER_SUSPEND && name_problem(request->user_suspend.user) == NULL) {
+        const struct message_admin suspend = {
+            .command = slice_of_text(request->user_suspend.is_suspended ? "suspend" : "unsuspend"),
+            .arguments = &request->user_suspend.user,
+            .argument_count = 1};
+        audit_command(connection->node, &connection->stream, &suspend);
+    }
     if (request->type == MESSAGE_RECORDS_READ) {
         kind = request->records_read.is_stream ? CHANGES : EXPORT;
     } else if (request->type != MESSAGE_RECORDS_MERGE && request->type != MESSAGE_HISTORY_IMPORT) {
@@ -224,7 +232,7 @@ bool audit_is_denial(enum columba_error error)
 {
     return error == ERR_FORBIDDEN || error == ERR_NOT_A_MEMBER || error == ERR_NOT_ALLOWED ||
            error == ERR_NOT_THE_SENDER || error == ERR_WRONG_SENDER || error == ERR_UNLINKED ||
-           error == ERR_UNTRUSTED;
+           error == ERR_UNTRUSTED || error == ERR_SUSPENDED;
 }
 
 void audit_refusal(struct node *node, const struct stream *stream, const char *act,

@@ -8,7 +8,7 @@
 #include "proto/request.h"
 #include "proto/wide.h"
 
-/* The bar and the first bindings of one key; a binding beyond them is written again. */
+/* More than a check names. */
 #define CHECK_ROWS 16u
 /* Devices per connection whose last check is cached. A collision only costs another check. */
 #define LEASES_MAX 32768u
@@ -53,12 +53,12 @@ static bool delegated_task_init(const struct access *access, const struct access
 {
     const struct delegation *as = caller->delegation;
     const bool unlinks = request->type == MESSAGE_DEVICE_UNLINK;
-    const bool checks = !id_is_zero(&as->device) && (unlinks || !lease_is_valid(access, caller));
-    if ((!checks && !unlinks) || !request_may(request, &as->user)) {
+    const bool checks = unlinks || !lease_is_valid(access, caller);
+    if (!checks || !request_may(request, &as->user)) {
         return false;
     }
     *out_task = (struct access_task){
-        .step = checks ? ACCESS_DEVICE : ACCESS_LIST,
+        .step = ACCESS_DEVICE,
         .after_check = unlinks ? ACCESS_LIST : ACCESS_DONE,
         .delegation = *as,
         .is_own_session =
@@ -150,10 +150,19 @@ static struct message rows_read(const struct access_task *task, struct slice fro
 
 static struct message own_rows_read(struct access_task *task)
 {
-    struct message read = rows_read(task, slice_of(task->own, NOISE_KEY_BYTES));
-    memset(task->row_key, 0xff, sizeof task->row_key);
-    memcpy(task->row_key, task->own, NOISE_KEY_BYTES);
-    read.wide_read.to = slice_of(task->row_key, sizeof task->row_key);
+    struct message read = rows_read(task, slice_of(NULL, 0));
+    struct writer keys = writer_of(task->row_key, sizeof task->row_key);
+    uint8_t key[ACCESS_ROW_KEY_BYTES] = {0};
+    memcpy(key, task->own, NOISE_KEY_BYTES);
+    writer_sized(&keys, device_keys_suspension());
+    writer_sized(&keys, slice_of(key, NOISE_KEY_BYTES));
+    writer_sized(&keys, slice_of(key, DEVICE_KEYS_PIN_BYTES));
+    if (task->after_check == ACCESS_BIND) {
+        memcpy(key + NOISE_KEY_BYTES, task->device.bytes, ID_BYTES);
+        writer_sized(&keys, slice_of(key, sizeof key));
+    }
+    COLUMBA_ASSERT(!keys.failed);
+    read.wide_read.keys = writer_done(&keys);
     read.wide_read.limit = CHECK_ROWS;
     read.wide_read.consistency = task->is_weak ? CONSISTENCY_ONE : task->level;
     return read;
@@ -176,6 +185,12 @@ static struct message row_write(struct access_task *task, const uint8_t *key, si
                                            .consistency = task->level}};
 }
 
+/* Without a device, an id that no device has: the read then checks only for a suspension. */
+static struct id delegated_caller(const struct access_task *task)
+{
+    return id_is_zero(&task->delegation.device) ? task->user : task->delegation.device;
+}
+
 struct message access_question(struct access_task *task)
 {
     switch (task->step) {
@@ -184,7 +199,7 @@ struct message access_question(struct access_task *task)
     case ACCESS_DEVICE:
         return (struct message){
             .type = MESSAGE_DEVICES_READ,
-            .devices_read = {.user = task->user, .caller = task->delegation.device}};
+            .devices_read = {.user = task->user, .caller = delegated_caller(task)}};
     case ACCESS_PINNED:
         return (struct message){.type = MESSAGE_DEVICES_READ,
                                 .devices_read = {.user = task->user, .caller = task->pinned}};
@@ -346,7 +361,9 @@ enum columba_error access_answered(struct access *access, struct access_task *ta
     if (error == ERR_UNLINKED && !task->is_own_session) {
         return ERR_UNTRUSTED;
     }
-    if (error != COLUMBA_OK) {
+    const bool is_excused = error == ERR_UNAVAILABLE && task->step == ACCESS_DEVICE &&
+                            id_is_zero(&task->delegation.device); /* as in check_failed */
+    if (error != COLUMBA_OK && !is_excused) {
         return task->step == ACCESS_CHECK ? check_failed(access, task, error, now_ms) : error;
     }
     if (task->step == ACCESS_DEVICE) {
@@ -364,6 +381,10 @@ enum columba_error access_answered(struct access *access, struct access_task *ta
     }
     COLUMBA_ASSERT(answer->type == MESSAGE_WIDE_PAGE);
     if (task->step == ACCESS_CHECK) {
+        if (answer->wide_page.row_count > 0 &&
+            slice_equal(answer->wide_page.rows[0].key, device_keys_suspension())) {
+            return ERR_SUSPENDED;
+        }
         own_rows_take(access, task, &answer->wide_page, now_ms);
     } else {
         scan_take(task, &answer->wide_page);

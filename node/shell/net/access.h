@@ -8,6 +8,7 @@
  *     KEY            the key is barred; the value is the device that was unlinked
  *     KEY 0          a gateway has certified the key for one device, the value. This pin expires
  *                    after the certificate, so short-lived keys leave nothing to bar
+ *     0              the user is suspended (node/core/request/suspend.c)
  *
  * A connection holds a request back while this module asks the core, as a service would:
  *
@@ -19,6 +20,8 @@
  *     LIST    before an unlink: the devices that are linked,
  *     SCAN    the next key to be barred,
  *     BAR     and its row. The unlink follows the bars, so a call that failed can be repeated
+ *
+ * The first three also find a suspension. That is not cached, so lifting it holds at once.
  *
  * An unlink spares the caller's own key, and a key that is the only one of another linked device:
  * several devices may share one identity.
@@ -73,7 +76,7 @@ struct access_task {
     size_t from_bytes;
     struct id *linked;
     uint32_t linked_count;
-    uint8_t row_key[ACCESS_ROW_KEY_BYTES + 1]; /* these two belong to access_question's message */
+    uint8_t row_key[3 * ACCESS_ROW_KEY_BYTES]; /* these two belong to access_question's message */
     uint8_t columns[64];
 };
 

@@ -29,7 +29,7 @@ struct message greeting_welcome(const struct node *node, const struct topology_k
         .type = MESSAGE_WELCOME,
         .welcome =
             {.protocol = protocol,
-             .protocol_max = is_to_node ? PROTOCOL_VERSION_MAX : 0,
+             .protocol_max = PROTOCOL_VERSION_MAX,
              .host_id = topology->nodes[node->self].host_id,
              .cluster_name = topology->cluster_name,
              .software = slice_of_text(NODE_SOFTWARE),

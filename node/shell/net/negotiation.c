@@ -1,5 +1,6 @@
 #include "node/shell/net/negotiation.h"
 
+#include "node/core/task/thread_backfill.h"
 #include "node/shell/node.h"
 
 static bool is_from_node(const struct message_hello *hello)
@@ -91,6 +92,7 @@ bool negotiation_formats_set(struct node *node, struct formats formats)
         }
         return false;
     }
+    core_format_set(node->core, formats.active);
     change_log(node, &before);
     gossiper_formats_set(node);
     if (formats.active > before.active) {

@@ -32,6 +32,7 @@ static inline bool table_is_erasable(uint8_t table)
     case TABLE_PIN:
     case TABLE_MARK:
     case TABLE_TALLY:
+    case TABLE_USER:
     case TABLE_DEVICE:
     case TABLE_INBOX:
     case TABLE_POSITION:

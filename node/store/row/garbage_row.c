@@ -46,6 +46,13 @@ static bool is_gone(struct slice row, uint64_t unix_ms)
     return is_read && !row_reader_failed(&reader);
 }
 
+static bool reply_has_expired(struct slice row, uint64_t unix_ms)
+{
+    struct cell cell;
+    return row_find(row, COLUMN_THREAD_EXPIRES, &cell) &&
+           bytes_get_u64_be(cell.value.data) <= unix_ms;
+}
+
 bool row_is_garbage(struct slice key, struct slice row, const struct garbage_times *times)
 {
     switch (row_key_table(key)) {
@@ -53,6 +60,8 @@ bool row_is_garbage(struct slice key, struct slice row, const struct garbage_tim
         return times->over_ms != 0 && is_over(key, row, times->over_ms);
     case TABLE_CHANGE:
         return times->recorded_ms != 0 && is_recorded(row, times->recorded_ms);
+    case TABLE_THREAD:
+        return times->recorded_ms != 0 && reply_has_expired(row, times->recorded_ms);
     case TABLE_MARK:
     case TABLE_TALLY:
         return times->recorded_ms != 0;

@@ -67,6 +67,7 @@
     X(PIN, 6, 16)      /* message id, bits inverted, as of its message */                          \
     X(MARK, 7, 32)     /* message id, user id: core/coordinator/crowd/crowd.h */                   \
     X(TALLY, 8, 17)    /* message id, first byte of user ids */                                    \
+    X(THREAD, 9, 32)   /* parent id, reply id, both inverted: core/replica/thread_index.h */       \
     X(HANDSHAKE, 4, 8) /* epoch, u64 big-endian */                                                 \
     X(USER, 16, 0)                                                                                 \
     X(DEVICE, 17, 16)      /* device id */                                                         \
@@ -99,6 +100,8 @@
     X(CONVERSATION, HISTORY, 9, LWW, 1, 1, NONE)   /* enum history_from (proto/act.h) */           \
     X(CONVERSATION, MAY_SEND, 10, LWW, 1, 1, NONE) /* enum who_may */                              \
     X(CONVERSATION, MAY_ADD, 11, LWW, 1, 1, NONE)                                                  \
+    X(CONVERSATION, AVATAR, 12, LWW, 0, AVATAR_MAX_BYTES, NONE)                                    \
+    X(CONVERSATION, FIELDS, 13, LWW, 0, FIELDS_ENCODED_MAX_BYTES, NONE) /* base/details.h */       \
     X(MEMBER, NAME, 1, FIRST, 0, NAME_MAX_BYTES, NONE) /* the user's name, UTF-8 */                \
     X(MEMBER, ROLE, 2, LWW, 1, 1, NONE)                /* enum member_role (proto/act.h) */        \
     X(MEMBER, JOINED_AT, 3, LWW, 8, 8, NONE)           /* Unix ms */                               \
@@ -107,6 +110,8 @@
     X(MEMBER, READ_UP_TO, 6, MAX, 16, 16, NONE)        /* message id */                            \
     X(MEMBER, READS, 7, LWW, 16, READING_WINDOWS_MAX * 16, NONE)  /* coordinator/reading.h */      \
     X(MEMBER, BLOCKED, 8, LWW, 1, 1, NONE)                        /* 1: by the other of a pair */  \
+    X(MEMBER, BANNED, 9, LWW, 0, NAME_MAX_BYTES, NONE)            /* the name; empty: lifted */    \
+    X(MEMBER, CLEARED, 10, MAX, 16, 16, NONE)                     /* message id */                 \
     X(MESSAGE, CONTENT, 1, FIRST, 1, ROW_CONTENT_MAX_BYTES, NONE) /* proto/content.h, one cell */  \
     X(MESSAGE, EDITED, 2, LWW, 0, ROW_CONTENT_MAX_BYTES, NONE)    /* proto/change.h: an edit */    \
     X(MESSAGE, DELETED, 3, DEAD, 1, NAME_MAX_BYTES, NONE)         /* the sender's name */          \
@@ -120,11 +125,15 @@
     X(MARK, REACTION, 4, LWW, 0, REACTION_MARK_MAX_BYTES, NONE)                                    \
     X(MARK, HIDDEN, 7, LWW, 0, 0, NONE)                                                            \
     X(TALLY, TOTALS, 6, MAX, TOTALS_VERSION_BYTES, TOTALS_MAX_BYTES, NONE)                         \
+    X(THREAD, EXPIRES, 1, MAX, 8, 8, NONE)                        /* Unix ms, at the latest */     \
     X(CHANGE, RECORD, 1, FIRST, 0, CHANGE_RECORD_MAX_BYTES, NONE) /* proto/change.h: a record */   \
     X(CHANGE, ACT, 2, FIRST, 0, ACT_MAX_BYTES, NONE)              /* proto/act.h */                \
     X(HANDSHAKE, COMMIT, 1, FIRST, 0, ROW_CONTENT_MAX_BYTES, NONE)                                 \
     X(USER, NAME, 1, FIRST, 0, NAME_MAX_BYTES, NONE)                                               \
     X(USER, PROFILE, 2, LWW, 0, 16384, NONE)                                                       \
+    X(USER, DISPLAY_NAME, 3, LWW, 0, NAME_MAX_BYTES, NONE)                                         \
+    X(USER, AVATAR, 4, LWW, 0, AVATAR_MAX_BYTES, NONE)                                             \
+    X(USER, HIDES_PRESENCE, 5, LWW, 1, 1, NONE)                                                    \
     X(DEVICE, PROFILE, 1, LWW, 0, 16384, NONE)                                                     \
     X(DEVICE, PUSH, 2, LWW, 0, 2 * NAME_MAX_BYTES + PUSH_TOKEN_MAX_BYTES + 16,                     \
       NONE) /* device.c */                                                                         \
@@ -145,6 +154,7 @@
     X(INBOX, MENTIONED, 12, SET, 16, MENTION_IDS_MAX * 16, NONE) /* message ids, ascending */      \
     X(INBOX, LIVES, 13, SET, 16, UNREAD_IDS_MAX * 16, NONE)      /* inbox_life_of, ascending */    \
     X(INBOX, REQUEST, 14, LWW, 1, 1, NONE)                       /* 1: not accepted yet */         \
+    X(INBOX, CLEARED, 15, MAX, 16, 16, NONE)                     /* message id */                  \
     X(INBOX, DRAFT, 16, LWW, 0, DRAFT_MARK_MAX_BYTES, NONE)      /* proto/change.h: a mark */      \
     X(NEWEST, PLACES, 1, HIGHEST, 32, NEWEST_PLACES_MAX * 32, NONE)                                \
     X(POSITION, CONFIRMED, 1, MAX, 1, 4096, NONE) /* these: core/coordinator/device_row.h */       \
@@ -152,6 +162,7 @@
     X(POSITION, NAME, 3, FIRST, 0, NAME_MAX_BYTES, NONE)                                           \
     X(POSITION, UNLINKED, 4, MAX, 8, 8, NONE)  /* Unix ms */                                       \
     X(POSITION, CAUGHT_UP, 5, MAX, 8, 8, NONE) /* Unix ms */                                       \
+    X(POSITION, SUSPENDED, 6, LWW, 1, 1, NONE) /* core/request/suspend.c */                        \
     X(FOLLOWED, MEMBERSHIP, 1, LWW, 1, 1,                                                          \
       NONE) /* enum inbox_membership; of the user: no device */                                    \
     X(FOLLOWED, CONFIRMED, 2, MAX, 1, 1024, NONE) /* of a device: as that of POSITION */           \

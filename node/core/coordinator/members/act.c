@@ -404,6 +404,7 @@ static void act_carry_out(struct core *core, struct op *op)
     bool tells_channel = outcome.is_channel && act->kind == ACT_ADD;
     /* What is made by nobody in person, an import say, is told by its first message. */
     act->is_told = !tells_channel && !(outcome.is_new && act->by.size == 0);
+    act->is_told = act->is_told && !act_only_bans(act);
     act->takes_owner = act->takes_owner || heir_is_needed(act);
     act->was_channel = outcome.is_new || !outcome.becomes_channel;
     act->version = version_above(core, newest_seen(act, op->load));
@@ -575,7 +576,7 @@ static bool member_keep(struct op *op, struct slice row, struct member_row *out)
     member.name = name;
     member.reads = reads;
     *out = member;
-    return true;
+    return op_keep(op, member.banned_name, &out->banned_name);
 }
 
 static bool row_take(struct op *op, const struct packed_row *row)

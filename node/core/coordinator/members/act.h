@@ -39,6 +39,10 @@ struct act_subject {
 
 /* What is set for all; zero: it stays as it is. */
 struct act_settings {
+    bool has_avatar;
+    bool has_fields;
+    struct slice avatar;
+    struct slice fields; /* base/details.h */
     bool has_title;
     struct slice title; /* empty: none any more */
     uint8_t history;    /* enum history_from */
@@ -51,6 +55,7 @@ struct act {
     struct id conversation;
     uint8_t kind;    /* enum act_kind */
     uint8_t role;    /* ADD, ROLE: enum member_role */
+    uint8_t ban;     /* REMOVE: enum ban_change. Lifting one removes nobody */
     struct slice by; /* empty: an administrator of the cluster, who may do everything */
     struct id actor;
     uint64_t asked;               /* the stamp of the asker's frame; 0: it had none */

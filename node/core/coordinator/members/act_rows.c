@@ -58,13 +58,21 @@ static void settings_cells(const struct act *act, struct row_writer *row)
     if (settings->may_add != 0) {
         cell_put(row, COLUMN_CONVERSATION_MAY_ADD, act->version, &settings->may_add, 1);
     }
+    if (settings->has_avatar) {
+        cell_put(row, COLUMN_CONVERSATION_AVATAR, act->version, settings->avatar.data,
+                 settings->avatar.size);
+    }
+    if (settings->has_fields) {
+        cell_put(row, COLUMN_CONVERSATION_FIELDS, act->version, settings->fields.data,
+                 settings->fields.size);
+    }
 }
 
 /* The row of the conversation, as far as the act changes it. */
 static void conversation_row(const struct core *core, const struct act *act,
                              const struct act_outcome *outcome, struct writer *packed)
 {
-    uint8_t buffer[ROW_BYTES + NAME_MAX_BYTES];
+    uint8_t buffer[ROW_BYTES + NAME_MAX_BYTES + AVATAR_MAX_BYTES + FIELDS_ENCODED_MAX_BYTES];
     uint8_t created_at[8];
     uint8_t version[8];
     struct row_writer row;
@@ -86,7 +94,9 @@ static void conversation_row(const struct core *core, const struct act *act,
     if (outcome->becomes_channel) {
         cell_put(&row, COLUMN_CONVERSATION_CHANNEL_SINCE, act->version, version, 8);
     }
-    settings_cells(act, &row);
+    if (outcome->is_new || !act->creates) { /* else any member could set them */
+        settings_cells(act, &row);
+    }
     COLUMBA_ASSERT(act->version != 0 && !row.writer.failed);
     row_put(packed, TABLE_CONVERSATION, slice_of(NULL, 0), &row);
 }
@@ -160,6 +170,22 @@ static void member_row_put(const struct core *core, const struct act *act,
     row_put(packed, TABLE_MEMBER, slice_of(subject->user.bytes, ID_BYTES), &row);
 }
 
+/* It also says that the user is out, which overrides an addition that only one replica has. */
+static void ban_row(const struct core *core, const struct act *act,
+                    const struct act_subject *subject, struct writer *packed)
+{
+    uint8_t bytes[ROW_BYTES];
+    struct row_writer cells;
+    struct act_subject out = *subject;
+    out.was.is_in = true;
+    out.was.reads = subject->was.is_known ? subject->was.reads : reading_nothing();
+    row_writer_init(&cells, bytes, sizeof(bytes));
+    left_cells(core, act, &out, &cells);
+    cell_put(&cells, COLUMN_MEMBER_BANNED, act->version, subject->name.data,
+             act->ban == BAN_SET ? subject->name.size : 0);
+    row_put(packed, TABLE_MEMBER, slice_of(out.user.bytes, ID_BYTES), &cells);
+}
+
 /* Whoever the last owner hands the conversation on to. */
 static void heir_row(const struct act *act, struct writer *packed)
 {
@@ -175,6 +201,7 @@ static void heir_row(const struct act *act, struct writer *packed)
 static size_t pack_bytes(const struct act *act)
 {
     size_t size = 1280 + act->name.size + 2 * act->by.size + act->settings.title.size;
+    size += act->settings.avatar.size + act->settings.fields.size;
     for (uint32_t i = 0; i < act->subject_count; i++) {
         size += 160 + ID_BYTES + act->subjects[i].name.size + act->subjects[i].was.reads.size;
     }
@@ -289,7 +316,9 @@ struct slice act_pack(struct core *core, struct op *op, const struct act_outcome
     struct writer packed = writer_of(buffer, size);
     conversation_row(core, act, outcome, &packed);
     for (uint32_t i = 0; i < act->subject_count; i++) {
-        if (act_changes(act, &act->subjects[i])) {
+        if (act_changes_ban(act, &act->subjects[i])) {
+            ban_row(core, act, &act->subjects[i], &packed);
+        } else if (act_changes(act, &act->subjects[i])) {
             member_row_put(core, act, outcome, &act->subjects[i], &packed);
         }
     }

@@ -26,6 +26,9 @@ static bool is_of_the_past(const struct act *act)
 bool act_changes(const struct act *act, const struct act_subject *subject)
 {
     const struct member_row *was = &subject->was;
+    if (act->ban == BAN_LIFT || was->banned_name.size > 0) {
+        return false;
+    }
     switch ((enum act_kind)act->kind) {
     case ACT_ADD:
         return is_of_the_past(act) ? !was->is_known : !was->is_in;
@@ -37,6 +40,22 @@ bool act_changes(const struct act *act, const struct act_subject *subject)
         break;
     }
     return false;
+}
+
+bool act_changes_ban(const struct act *act, const struct act_subject *subject)
+{
+    /* An act that bans an owner may go on as one that appoints the successor. */
+    return act->kind == ACT_REMOVE && !subject->was.is_erased &&
+           act->ban == (subject->was.banned_name.size > 0 ? BAN_LIFT : BAN_SET);
+}
+
+bool act_only_bans(const struct act *act)
+{
+    bool only_bans = act->ban != BAN_UNCHANGED;
+    for (uint32_t i = 0; only_bans && i < act->subject_count; i++) {
+        only_bans = !act_changes(act, &act->subjects[i]);
+    }
+    return only_bans;
 }
 
 static struct act_verdict verdict(enum columba_error error, const char *text,
@@ -54,6 +73,14 @@ static struct act_verdict subjects_judge(const struct act *act)
         if (act->kind == ACT_ADD && subject->was.is_erased) {
             return verdict(ERR_NOT_ALLOWED, "was erased and cannot rejoin this conversation",
                            subject);
+        }
+        if (act->kind == ACT_ADD && subject->was.banned_name.size > 0 && !is_of_the_past(act)) {
+            return verdict(ERR_NOT_ALLOWED, "is banned from this conversation: lift the ban first",
+                           subject);
+        }
+        if (act->ban != BAN_UNCHANGED) {
+            found.changes |= act_changes_ban(act, subject);
+            continue;
         }
         bool is_there = act->kind == ACT_ADD ||
                         (act->kind == ACT_REMOVE ? subject->was.is_known : subject->was.is_in);
@@ -99,7 +126,7 @@ static struct act_verdict actor_judge(const struct act *act)
         break;
     case ACT_REMOVE:
         for (uint32_t i = 0; i < act->subject_count; i++) {
-            if (act->subjects[i].was.is_in && !may_remove(act, &act->subjects[i])) {
+            if (act_changes(act, &act->subjects[i]) && !may_remove(act, &act->subjects[i])) {
                 return verdict(
                     ERR_NOT_ALLOWED,
                     "can be removed only by an owner; admins may remove ordinary members only",
@@ -132,6 +159,7 @@ static struct act_verdict actor_judge(const struct act *act)
 static bool repeats_leaving(const struct act *act)
 {
     bool repeats = act->kind == ACT_REMOVE && act->actor_was.is_known;
+    repeats = repeats && act->ban == BAN_UNCHANGED;
     for (uint32_t i = 0; repeats && i < act->subject_count; i++) {
         const struct member_row *was = &act->subjects[i].was;
         repeats = was->is_known && !was->is_in && was->newest <= act->actor_was.newest;
@@ -146,6 +174,12 @@ struct act_verdict act_judge(const struct act *act)
         return act->is_pair /* as in admission.h */
                    ? verdict(ERR_UNKNOWN_CONVERSATION, NULL, NULL)
                    : verdict(ERR_NOT_A_MEMBER, "the acting user is not in the conversation", NULL);
+    }
+    if (act->ban != BAN_UNCHANGED && act->by.size > 0 && act->actor_was.role == MEMBER_PLAIN) {
+        return verdict(ERR_NOT_ALLOWED, "only admins and owners may ban and unban", NULL);
+    }
+    if (act->ban == BAN_SET && act_subject_find(act, &act->actor) != NULL) {
+        return verdict(ERR_INVALID, "users cannot ban themselves: leave instead", NULL);
     }
     struct act_verdict found = subjects_judge(act);
     if (found.error != COLUMBA_OK || !found.changes) {

@@ -5,6 +5,7 @@
  *   add     any member, or as it is set admins and owners; with another role than a plain member's:
  *           owners
  *   remove  oneself: everybody; a plain member: admins and owners; others: owners
+ *   ban     as remove, but only admins and owners; a banned user cannot be added by anybody
  *   role    owners
  *   set     admins and owners; in a direct conversation of two users both, but neither may
  *           restrict sending
@@ -32,5 +33,8 @@ void act_refuse(struct core *core, struct op *op, const struct act_verdict *verd
 struct act_subject *act_subject_find(const struct act *act, const struct id *user);
 /* Does the act change this member? */
 bool act_changes(const struct act *act, const struct act_subject *subject);
+bool act_changes_ban(const struct act *act, const struct act_subject *subject);
+/* Does it set or lift bans without removing anybody? Members are not notified of that. */
+bool act_only_bans(const struct act *act);
 
 #endif

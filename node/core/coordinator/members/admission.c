@@ -44,6 +44,8 @@ static enum columba_error member_judge(struct op *op, struct slice row)
     COLUMBA_ASSERT(!is_anybody(admission));
     struct member_row member = member_row_read(row);
     admission->is_erased = member.is_erased;
+    admission->cleared = member.cleared;
+    admission->role = member.role;
     /* The flag stays behind when a named direct conversation becomes a group. */
     admission->is_blocked = member.is_blocked && (admission->is_pair || admission->has_blocked);
     if (admission->wants == ADMIT_READING && member.is_known) {

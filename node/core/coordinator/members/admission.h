@@ -37,6 +37,8 @@ struct admission {
     bool is_erased;       /* the conversation, or the user's membership */
     uint32_t retention_s; /* of what is sent there; 0: for ever */
     struct slice reads;   /* ADMIT_READING: coordinator/reading.h */
+    struct id cleared;    /* these two are known where the user's row was read */
+    uint8_t role;
 
     op_next *next;
     uint8_t wants;        /* enum admission_wants */

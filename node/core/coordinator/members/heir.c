@@ -9,6 +9,7 @@
 bool heir_is_needed(const struct act *act)
 {
     bool takes = act->kind == ACT_REMOVE || (act->kind == ACT_ROLE && act->role != MEMBER_OWNER);
+    takes = takes && act->ban != BAN_LIFT;
     for (uint32_t i = 0; takes && i < act->subject_count; i++) {
         const struct member_row *was = &act->subjects[i].was;
         if (was->is_in && was->role == MEMBER_OWNER) {

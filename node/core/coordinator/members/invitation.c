@@ -6,6 +6,7 @@
 #include "node/core/coordinator/levels.h"
 #include "node/core/coordinator/members/members.h"
 #include "node/core/coordinator/members/throttle.h"
+#include "node/core/coordinator/read/read.h"
 #include "node/core/coordinator/write.h"
 #include "node/core/machine/answer.h"
 #include "node/core/machine/parts.h"
@@ -161,6 +162,43 @@ static void own_rule_ask(struct core *core, struct op *op)
     }
 }
 
+/* ---- a named direct conversation that a backend creates ---- */
+
+static void pair_rows_read(struct core *core, struct op *op)
+{
+    struct packed_reader reader;
+    struct packed_row row;
+    struct cell flag;
+    struct id blocked;
+    if (op->status.error != COLUMBA_OK) {
+        op_finish(core, op);
+        return;
+    }
+    packed_reader_init(&reader, op->read->packed);
+    while (packed_reader_next(&reader, &row) && id_from_slice(row.clustering, &blocked)) {
+        struct act_subject *subject = act_subject_find(op->act, &blocked);
+        if (subject != NULL && row_find(row.row, COLUMN_MEMBER_BLOCKED, &flag)) {
+            subject->blocked_stamp = flag.value.data[0] != 0 ? flag.timestamp : 0;
+        }
+    }
+    op->act->look_done(core, op);
+}
+
+/* Their `direct:` conversation has the blocks of both users, even if it does not exist. */
+static void pair_rows_ask(struct core *core, struct op *op, op_next *next)
+{
+    struct act *act = op->act;
+    uint8_t name[NAME_MAX_BYTES];
+    const size_t size = pair_name(act->subjects[0].name, act->subjects[1].name, name);
+    const struct id pair =
+        id_of_name_beside(&act->conversation, ID_CONVERSATION, slice_of(name, size));
+    const struct partition place = partition_conversation(&core->cluster, &pair);
+    const struct message_read query = {
+        .table = TABLE_MEMBER, .limit_rows = 2, .limit_bytes = PAGE_MAX_BYTES};
+    act->look_done = next;
+    read_start(core, op, &place, &query, level_for_loading(core, op, &pair), pair_rows_read);
+}
+
 /* ---- all of them ---- */
 
 static void invitations_next(struct core *core, struct op *op);
@@ -218,6 +256,11 @@ static bool invitations_count(struct core *core, struct op *op)
 void invitations_check(struct core *core, struct op *op, op_next *next)
 {
     struct act *act = op->act;
+    if (!core->config.ignores_contacts && act->kind == ACT_ADD && id_is_zero(&act->actor) &&
+        act->subject_count == 2 && partner_of(op) != NULL) {
+        pair_rows_ask(core, op, next);
+        return;
+    }
     if (act->kind != ACT_ADD || act->by.size == 0 || core->config.ignores_contacts) {
         next(core, op);
         return;

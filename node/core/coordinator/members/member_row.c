@@ -1,6 +1,7 @@
 #include "node/core/coordinator/members/member_row.h"
 
 #include "base/bytes.h"
+#include "node/core/coordinator/members/reading.h"
 #include "node/store/row/erased.h"
 #include "proto/act.h"
 
@@ -31,6 +32,12 @@ static void cell_take(struct member_row *member, const struct cell *cell)
     case COLUMN_MEMBER_READS:
         member->reads = cell->value;
         break;
+    case COLUMN_MEMBER_BANNED:
+        member->banned_name = cell->value;
+        break;
+    case COLUMN_MEMBER_CLEARED:
+        (void)id_from_slice(cell->value, &member->cleared);
+        break;
     default:
         break;
     }
@@ -52,5 +59,11 @@ struct member_row member_row_read(struct slice row)
     /* A replica that missed the act may have just a marker of the member's. */
     member.is_known = member.name.size > 0;
     member.is_in = member.is_in && member.is_known;
+    /* An addition that lost the race with a ban may have reached one replica, with a later version.
+     */
+    if (member.is_in && member.banned_name.size > 0) {
+        member.is_in = false;
+        member.reads = reading_nothing();
+    }
     return member;
 }

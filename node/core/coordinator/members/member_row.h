@@ -6,6 +6,7 @@
 
 #include <stdbool.h>
 
+#include "base/id.h"
 #include "node/store/row/row.h"
 
 #define MEMBER_BLOCKED_TEXT "the other user does not accept messages from this user"
@@ -18,9 +19,11 @@ struct member_row {
     uint8_t role;    /* enum member_role */
     struct slice name;
     uint64_t joined_at_ms;
-    uint64_t act;       /* the version that brought it in */
-    uint64_t newest;    /* the highest stamp of its cells */
-    struct slice reads; /* coordinator/reading.h */
+    uint64_t act;             /* the version that brought it in */
+    uint64_t newest;          /* the highest stamp of its cells */
+    struct slice reads;       /* coordinator/reading.h */
+    struct slice banned_name; /* empty: not banned. A user who was never in may be */
+    struct id cleared;        /* messages up to this one are hidden from the user */
 };
 
 /* Views into the row. An empty row is that of nobody. */

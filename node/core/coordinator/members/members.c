@@ -25,6 +25,9 @@ static uint64_t cell_u64(const struct cell *cell)
 bool member_is_in(struct slice row)
 {
     struct cell cell;
+    if (row_find(row, COLUMN_MEMBER_BANNED, &cell) && cell.value.size > 0) {
+        return false;
+    }
     return row_find(row, COLUMN_MEMBER_JOINED_AT, &cell) &&
            (!row_find(row, COLUMN_MEMBER_LEFT_AT, &cell) || cell_u64(&cell) == 0);
 }
@@ -118,6 +121,14 @@ static bool conversation_row_take(struct op *op, struct slice row)
             break;
         case COLUMN_CONVERSATION_CHANNEL_SINCE:
             load->channel_since = cell_u64(&cell);
+            break;
+        case COLUMN_CONVERSATION_AVATAR:
+            is_kept = op_keep(op, cell.value, &load->avatar) && is_kept;
+            load->avatar_version = cell.timestamp;
+            break;
+        case COLUMN_CONVERSATION_FIELDS:
+            is_kept = op_keep(op, cell.value, &load->fields) && is_kept;
+            load->fields_version = cell.timestamp;
             break;
         case COLUMN_CONVERSATION_TITLE:
             is_kept = is_kept && op_keep(op, cell.value, &load->title);

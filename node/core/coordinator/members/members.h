@@ -37,8 +37,12 @@ struct members_load {
     uint64_t version;
     struct slice title;
     uint64_t title_version; /* of the act that set it */
-    uint8_t history;        /* enum history_from */
-    uint8_t may_send;       /* enum who_may */
+    struct slice avatar;
+    uint64_t avatar_version;
+    struct slice fields;
+    uint64_t fields_version;
+    uint8_t history;  /* enum history_from */
+    uint8_t may_send; /* enum who_may */
     uint8_t may_add;
     bool has_blocked;       /* one of the two has blocked the other */
     uint32_t retention_s;   /* of what is sent; 0: for ever */

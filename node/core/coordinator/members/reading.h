@@ -24,6 +24,12 @@
 size_t reading_open(struct slice windows, uint64_t from, uint8_t out_bytes[READING_BYTES]);
 /* The member leaves. */
 size_t reading_close(struct slice windows, uint64_t until, uint8_t out_bytes[READING_BYTES]);
+/* One empty window. */
+static inline struct slice reading_nothing(void)
+{
+    static const uint8_t window[16];
+    return slice_of(window, sizeof(window));
+}
 bool reading_includes(struct slice windows, uint64_t stamp);
 /* From the first window's beginning to the last one's end. False: since ever, and for ever. */
 bool reading_span(struct slice windows, uint64_t *out_from, uint64_t *out_until);

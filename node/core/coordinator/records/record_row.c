@@ -1,9 +1,11 @@
 #include "node/core/coordinator/records/record_row.h"
 
 #include "base/assert.h"
+#include "base/details.h"
 #include "base/hlc.h"
 #include "base/name.h"
 #include "node/core/machine/clock.h"
+#include "node/core/machine/suspension.h"
 #include "node/store/row/erased.h"
 #include "node/store/row/message_end.h"
 #include "proto/change.h"
@@ -33,12 +35,18 @@ enum partition_kind record_partition_kind(uint8_t table)
     return table < TABLE_USER ? PARTITION_CONVERSATION : PARTITION_USER;
 }
 
+/* A stored key ends with so many zeros, the id of no device, that a record's key lacks. */
+static size_t padding_bytes(uint8_t table)
+{
+    return table == TABLE_FOLLOWED || table == TABLE_POSITION ? ID_BYTES : 0;
+}
+
 bool record_key_is_wanted(struct slice key, uint16_t keyspace, uint64_t types)
 {
     static const uint8_t no_device[ID_BYTES];
     struct row_key decoded;
     if (!row_key_decode(key, &decoded) || (types & table_bit(decoded.table)) == 0 ||
-        id_keyspace(&decoded.partition) != keyspace) {
+        id_keyspace(&decoded.partition) != keyspace || key_is_of_device(key)) {
         return false;
     }
     if (decoded.table == TABLE_FOLLOWED) {
@@ -120,8 +128,7 @@ bool record_from_row(struct slice key, struct slice row, uint64_t unix_ms, struc
     *out_record = (struct record){
         .type = decoded.table,
         .owner = decoded.partition,
-        .key =
-            slice_of(buffer, decoded.table == TABLE_FOLLOWED ? ID_BYTES : decoded.clustering_size),
+        .key = slice_of(buffer, decoded.clustering_size - padding_bytes(decoded.table)),
         .fields = writer_done(&fields)};
     return true;
 }
@@ -163,6 +170,18 @@ static bool is_choice(const struct record_column *column, struct slice value)
     return choices == NULL;
 }
 
+static bool profile_text_is_valid(const struct record *record, const struct record_field *field)
+{
+    switch (field->column) {
+    case COLUMN_USER_NAME:
+        return is_name_of(ID_USER, field->value, slice_of(record->owner.bytes, ID_BYTES));
+    case COLUMN_USER_PROFILE:
+        return fields_problem(field->value) == NULL;
+    default:
+        return line_problem(field->value) == NULL;
+    }
+}
+
 static bool text_is_valid(const struct record *record, const struct record_field *field)
 {
     if (record->type == TABLE_CONVERSATION && field->column == COLUMN_CONVERSATION_NAME) {
@@ -173,6 +192,13 @@ static bool text_is_valid(const struct record *record, const struct record_field
     }
     if (record->type == TABLE_CONVERSATION && field->column == COLUMN_CONVERSATION_TITLE) {
         return title_problem(field->value) == NULL;
+    }
+    if (record->type == TABLE_CONVERSATION) {
+        return (field->column == COLUMN_CONVERSATION_AVATAR ? avatar_problem
+                                                            : fields_problem)(field->value) == NULL;
+    }
+    if (record->type == TABLE_USER) {
+        return profile_text_is_valid(record, field);
     }
     if (field->value.size == 0 || record->type == TABLE_WIDE) {
         return true;
@@ -245,7 +271,7 @@ static const char *key_make(const struct record *record, uint16_t keyspace, uint
                             struct key_bytes *out_key)
 {
     const struct record_type *type = record_type_find(record->type);
-    const size_t size = record->key.size + (record->type == TABLE_FOLLOWED ? ID_BYTES : 0);
+    const size_t size = record->key.size + padding_bytes(record->type);
     if (type == NULL || !table_clustering_fits(record->type, size)) {
         return "a record has an unknown type or a key of the wrong size";
     }

@@ -570,7 +570,7 @@ static void device_loaded(struct core *core, struct op *op)
     op_phase_next(op);
     if (error != COLUMBA_OK) {
         sync_refuse(core, op, session, error);
-        if (error == ERR_UNLINKED) {
+        if (error == ERR_UNLINKED || error == ERR_SUSPENDED) {
             session_remove(core, session, error);
         }
         return;

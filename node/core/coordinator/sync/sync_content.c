@@ -12,6 +12,7 @@
 #include "node/core/coordinator/members/reading.h"
 #include "node/core/coordinator/read/shared_read.h"
 #include "node/core/coordinator/sync/sync.h"
+#include "node/core/coordinator/sync/sync_names.h"
 #include "node/core/machine/clock.h"
 #include "node/core/state.h"
 #include "node/store/row/key.h"
@@ -154,6 +155,9 @@ static bool record_take(struct op *op, const struct packed_row *packed, const st
     struct slice kept;
     struct cell cell;
     struct id change;
+    if (!sync_act_take(op, &group->conversation, packed)) {
+        return false;
+    }
     if (!id_from_slice(packed->clustering, &change) ||
         !row_find(packed->row, COLUMN_CHANGE_RECORD, &cell) ||
         change_record_decode(cell.value, &record) != COLUMBA_OK) {
@@ -472,11 +476,15 @@ static struct slice group_keys(struct core *core, const struct sync *sync,
     return slice_of(keys, unique * (size_t)KEY_BYTES);
 }
 
-/* Counts the first items that have what they need. True: no more of them fit an answer. */
+/* Counts the first items that have what they need. True: no more of them fit an answer, or the
+ * next one needs its names. */
 static bool wanted_count(struct sync *sync)
 {
     COLUMBA_ASSERT(sync->wanted <= sync->reach && sync->reach <= sync->item_count);
     while (sync->wanted < sync->reach && sync->items[sync->wanted].awaits == 0) {
+        if (sync_names_are_due(&sync->items[sync->wanted])) {
+            return true;
+        }
         size_t bytes = sync->content_bytes + sync->items[sync->wanted].row_bytes;
         if (bytes > SYNC_CONTENT_BYTES && sync->wanted > 0) {
             return true;
@@ -487,11 +495,24 @@ static bool wanted_count(struct sync *sync)
     return false;
 }
 
+static void names_read(struct core *core, struct op *op)
+{
+    struct sync *sync = op->request;
+    if (op->status.error == COLUMBA_OK && !sync_names_take(op, &sync->items[sync->wanted])) {
+        op->status = (struct message_status){.error = ERR_NO_MEMORY};
+    }
+    (op->status.error == COLUMBA_OK ? group_load : sync->content_done)(core, op);
+}
+
 static void group_load(struct core *core, struct op *op)
 {
     struct sync *sync = op->request;
     struct group group;
     if (wanted_count(sync) || !group_next(sync, &group)) {
+        if (sync->wanted < sync->reach && sync_names_are_due(&sync->items[sync->wanted])) {
+            sync_names_read(core, op, &sync->items[sync->wanted], names_read);
+            return;
+        }
         op->status.error = COLUMBA_OK;
         sync->content_done(core, op);
         return;
@@ -584,6 +605,9 @@ struct message_sync_event *sync_content_show(struct core *core, const struct syn
                                         .conversation = item->event.conversation,
                                         .message = item->event.message,
                                         .row = places[item->row],
+                                        .act_kind = item->act.kind,
+                                        .user_total = item->act.user_count,
+                                        .user_names = item->names,
                                         .record = item->record};
     }
     out_events->events = events;

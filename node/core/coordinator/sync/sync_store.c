@@ -11,6 +11,7 @@
 #include "node/core/coordinator/read/read.h"
 #include "node/core/coordinator/sync/sync.h"
 #include "node/core/coordinator/write.h"
+#include "node/core/machine/suspension.h"
 #include "node/core/state.h"
 #include "node/store/row/row.h"
 
@@ -84,6 +85,18 @@ void sync_gap_find(const struct core *core, struct session *session)
     }
 }
 
+/* Is the user suspended? Leaves the reader in front of the device's row. */
+static bool suspension_take(struct packed_reader *rows, const struct id *device)
+{
+    struct packed_reader ahead = *rows;
+    struct packed_row first;
+    if (!packed_reader_next(&ahead, &first) || !suspension_has_clustering(first.clustering.data)) {
+        return false;
+    }
+    *rows = id_is_zero(device) ? *rows : ahead;
+    return suspension_is_set(first.row);
+}
+
 static void device_read(struct core *core, struct op *op)
 {
     struct sync *sync = op->request;
@@ -93,6 +106,9 @@ static void device_read(struct core *core, struct op *op)
     struct device_row row = {.seen_ms = 0};
     if (op->status.error == COLUMBA_OK && session != NULL) {
         packed_reader_init(&reader, op->read->packed);
+        if (suspension_take(&reader, &sync->device)) {
+            op->status.error = ERR_SUSPENDED;
+        }
         bool is_there = packed_reader_next(&reader, &packed) && device_row_show(&packed, &row);
         bool is_linked = is_there && device_is_linked(&row);
         if (row.unlinked_ms != 0) {
@@ -111,11 +127,12 @@ static void device_read(struct core *core, struct op *op)
 static void device_ask(struct core *core, struct op *op)
 {
     const struct sync *sync = op->request;
-    uint8_t key[1 + ID_BYTES] = {ID_BYTES};
-    memcpy(key + 1, sync->device.bytes, ID_BYTES);
+    uint8_t keys[2][1 + ID_BYTES] = {{ID_BYTES}, {ID_BYTES}}; /* the suspension's is zero */
+    const uint32_t key_count = id_is_zero(&sync->device) ? 1 : 2;
+    memcpy(keys[1] + 1, sync->device.bytes, ID_BYTES);
     struct message_read query = {.table = TABLE_POSITION,
-                                 .keys = slice_of(key, sizeof(key)),
-                                 .limit_rows = 1,
+                                 .keys = slice_of(keys, key_count * sizeof(keys[0])),
+                                 .limit_rows = key_count,
                                  .limit_bytes = PAGE_MAX_BYTES};
     struct partition user = partition_user(&core->cluster, &sync->user);
     read_start(core, op, &user, &query, cluster_device_level(&core->cluster, &sync->user),

@@ -7,6 +7,7 @@
 #include "base/id_buckets.h"
 #include "node/core/machine/answer.h"
 #include "node/core/machine/partition.h"
+#include "node/core/machine/suspension.h"
 #include "node/core/state.h"
 #include "node/store/row/erased.h"
 
@@ -194,10 +195,30 @@ bool session_meets(struct core *core, const struct id *user, const struct id *de
     return true;
 }
 
+/* The row may be a late copy of a suspension that was lifted. So the devices get an error that they
+ * retry, and their new sessions read the current state. */
+static void sessions_reopen(struct core *core, const struct id *user)
+{
+    struct sessions *all = &core->sessions;
+    all->unlink_batch = core->batch.open;
+    for (struct session *open = session_of_user(all, user, NULL); open != NULL;
+         open = session_of_user(all, user, NULL)) {
+        struct op *request = op_find_running(core, open->asking);
+        if (request != NULL) {
+            core_refuse(core, request->connection, request->request_id, ERR_OVERLOADED, NULL);
+            request->connection = 0;
+        }
+        session_remove(core, open, ERR_OVERLOADED);
+    }
+}
+
 void sessions_meet_row(struct core *core, const struct id *user, const struct packed_row *row)
 {
     struct id device;
     struct cell cell;
+    if (suspension_is_set(row->row)) {
+        sessions_reopen(core, user);
+    }
     if (!id_from_slice(row->clustering, &device) ||
         !(row_find(row->row, COLUMN_POSITION_UNLINKED, &cell) || row_is_erased(row->row))) {
         return;

@@ -61,6 +61,22 @@ static uint64_t stamp_above(uint64_t stored, uint64_t stamp)
     return stored < stamp ? stamp : stored + 1;
 }
 
+static bool has_value(struct slice row, uint8_t column)
+{
+    struct cell found;
+    return row_find(row, column, &found) && found.value.size > 0;
+}
+
+/* Only a cell that exists, because an older format lacks the column. */
+static void cell_blank(struct row_writer *out, struct slice row, uint8_t column, uint64_t stamp)
+{
+    struct cell found;
+    if (row_find(row, column, &found)) {
+        row_writer_cell(out, &(struct cell){.column = column,
+                                            .timestamp = stamp_above(found.timestamp, stamp)});
+    }
+}
+
 static void conversation_erase(struct row_writer *out, struct slice row, uint64_t stamp)
 {
     struct cell name;
@@ -69,7 +85,8 @@ static void conversation_erase(struct row_writer *out, struct slice row, uint64_
     uint8_t raised[sizeof(uint64_t)];
     (void)row_find(row, COLUMN_CONVERSATION_TITLE, &title);
     if (row_find(row, COLUMN_CONVERSATION_NAME, &name) && name.value.size == 0 &&
-        title.value.size == 0) {
+        title.value.size == 0 && !has_value(row, COLUMN_CONVERSATION_AVATAR) &&
+        !has_value(row, COLUMN_CONVERSATION_FIELDS)) {
         return;
     }
     if (row_find(row, COLUMN_CONVERSATION_MEMBERSHIP_VERSION, &version)) {
@@ -81,6 +98,8 @@ static void conversation_erase(struct row_writer *out, struct slice row, uint64_
                                         .value = slice_of(raised, sizeof(raised))});
     row_writer_cell(out, &(struct cell){.column = COLUMN_CONVERSATION_TITLE,
                                         .timestamp = stamp_above(title.timestamp, stamp)});
+    cell_blank(out, row, COLUMN_CONVERSATION_AVATAR, stamp);
+    cell_blank(out, row, COLUMN_CONVERSATION_FIELDS, stamp);
 }
 
 /* A replica may have an edit without its message. Empty: the row does not say. */
@@ -135,8 +154,12 @@ static bool row_is_covered(const struct erasures *erasures, const struct row_key
     if (key->table == TABLE_MARK && scope_of(erasures, key, key->clustering + ID_BYTES) != 0) {
         return true;
     }
+    if (key->table == TABLE_POSITION && row_find(row, COLUMN_POSITION_SUSPENDED, &cell)) {
+        return false; /* erasing a user must not let them in again */
+    }
     /* Without a name it is only a block, possibly in a conversation that does not exist. */
-    if (key->table == TABLE_MEMBER && !row_find(row, COLUMN_MEMBER_NAME, &cell)) {
+    if (key->table == TABLE_MEMBER && !row_find(row, COLUMN_MEMBER_NAME, &cell) &&
+        !row_find(row, COLUMN_MEMBER_BANNED, &cell)) {
         return false;
     }
     if (scope_of(erasures, key, key->partition.bytes) != 0) {

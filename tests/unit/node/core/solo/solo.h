@@ -156,6 +156,8 @@ int test_solo_answers(void);
 int test_solo_requests(void);
 int test_solo_members(void);
 int test_solo_told(void);
+int test_solo_threads(void);
+int test_solo_moderation(void);
 int test_solo_peers(void);
 int test_solo_pages(void);
 int test_solo_rows(void);

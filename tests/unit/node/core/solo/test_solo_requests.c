@@ -38,7 +38,7 @@ static const struct message *ask_on(uint64_t connection, const struct message *r
 static struct sample {
     const struct message *request;
     bool has_level, writes;
-} samples[40];
+} samples[48];
 static unsigned sample_count;
 
 static void sample_add(const struct message *request, bool has_level)
@@ -103,6 +103,15 @@ static void samples_make(uint32_t level)
     LEVELED(DEVICE_SET, device_set, name, TEXT("phone"));
     LEVELED(CONTACT_SET, contact_set, name, ben.name, .rule = CONTACT_ASKS);
     LEVELED(CONTACTS_READ, contacts_read, ann);
+    LEVELED(SEND, send, club, id_at(solo.unix_ms, "ann"),
+            .content = content_of((struct content){.type = 1, .sender = name, .reply_to = hello}));
+    LEVELED(HISTORY_READ, history_read, club, .replies_to = hello);
+    LEVELED(HISTORY_READ, history_read, club, .with_reply_counts = true);
+    LEVELED(CONVERSATION_CLEAR, conversation_clear, ann, club, .up_to = hello);
+    LEVELED(PROFILE_SET, profile_set, name, name, .sets_display_name = true);
+    LEVELED(PROFILE_READ, profile_read, ann);
+    LEVELED(BANS_READ, bans_read, club);
+    SAMPLE(USER_SUSPEND, user_suspend, TEXT("cy"), .is_suspended = true);
     SAMPLE(REGISTER_READ, register_read, .id = ROWS);
     SAMPLE(REGISTER_CHANGE, register_change, ROWS, device, .value = name);
     LEVELED(WIDE_WRITE, wide_write, ROWS, name, .columns = city,

@@ -67,6 +67,15 @@ static struct message request_of_alice(enum message_type type, uint8_t *buffer)
     case MESSAGE_DEVICE_SET:
         request.device_set.user = name;
         break;
+    case MESSAGE_CONVERSATION_CLEAR:
+        request.conversation_clear.user = alice;
+        break;
+    case MESSAGE_PROFILE_SET:
+        request.profile_set.user = name;
+        break;
+    case MESSAGE_BANS_READ:
+        request.bans_read.reader = alice;
+        break;
     case MESSAGE_CONTACT_SET:
         request.contact_set.user = name;
         break;

@@ -1,0 +1,26 @@
+#include "node/core/coordinator/read/read_one.h"
+
+#include "base/assert.h"
+#include "node/core/state.h"
+
+void read_user_row(struct core *core, struct op *op, const struct id *user, enum table table,
+                   const struct id *key, enum consistency level, op_next *done)
+{
+    uint8_t sized[1 + ID_BYTES] = {ID_BYTES};
+    struct message_read query = {.table = table, .limit_rows = 1, .limit_bytes = ROW_MAX_BYTES};
+    if (key != NULL) {
+        memcpy(sized + 1, key->bytes, ID_BYTES);
+        query.keys = slice_of(sized, sizeof(sized));
+    }
+    const struct partition partition = partition_user(&core->cluster, user);
+    read_start(core, op, &partition, &query, level, done);
+}
+
+struct slice read_first_row(const struct op *op)
+{
+    COLUMBA_ASSERT(op->status.error == COLUMBA_OK);
+    struct packed_reader reader;
+    struct packed_row row;
+    packed_reader_init(&reader, op->read->packed);
+    return packed_reader_next(&reader, &row) ? row.row : slice_of(NULL, 0);
+}

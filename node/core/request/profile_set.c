@@ -1,0 +1,107 @@
+/*
+ * PROFILE_SET: each part of a profile is a cell of the user's row. The row is read first, so that a
+ * later call wins whatever the clocks say.
+ */
+#include "base/assert.h"
+#include "base/details.h"
+#include "base/name.h"
+#include "node/core/coordinator/levels.h"
+#include "node/core/coordinator/read/read_one.h"
+#include "node/core/machine/answer.h"
+#include "node/core/machine/clock.h"
+#include "node/core/request/begin.h"
+#include "node/core/request/fragment.h"
+#include "node/core/request/table.h"
+#include "node/core/state.h"
+#include "node/store/row/erased.h"
+
+struct profile_set {
+    struct id user;
+    struct cell cells[COLUMN_USER_HIDES_PRESENCE];
+    unsigned count;
+};
+
+static void stored_read(struct core *core, struct op *op)
+{
+    struct profile_set *set = op->request;
+    if (op->status.error != COLUMBA_OK) {
+        op_finish(core, op);
+        return;
+    }
+    const struct slice row = read_first_row(op);
+    if (row_is_erased(row)) {
+        op_refuse(core, op, ERR_NOT_ALLOWED, "this user was erased: use a new name");
+        return;
+    }
+    for (unsigned i = 0; i < set->count; i++) {
+        struct cell stored;
+        const bool is_stored = row_find(row, set->cells[i].column, &stored);
+        set->cells[i].timestamp = clock_stamp_above(core, is_stored ? stored.timestamp : 0);
+    }
+    const struct small_write write = {
+        .table = TABLE_USER, .cells = set->cells, .count = set->count};
+    const struct partition partition = partition_user(&core->cluster, &set->user);
+    fragment_write(core, op, &partition, &write, op_finish);
+}
+
+/* False: no memory. */
+static bool cell_add(struct op *op, bool is_set, uint8_t column, struct slice value)
+{
+    struct profile_set *set = op->request;
+    COLUMBA_ASSERT(set->count < column); /* they ascend */
+    if (!is_set) {
+        return true;
+    }
+    struct cell *cell = &set->cells[set->count];
+    set->count++;
+    cell->column = column;
+    return op_keep(op, value, &cell->value);
+}
+
+static const char *set_problem(const struct message_profile_set *request)
+{
+    if (name_problem(request->user) != NULL) {
+        return "the user's name " NAME_RULE;
+    }
+    if (title_problem(request->display_name) != NULL) {
+        return "a display name " TITLE_RULE;
+    }
+    if (!request->sets_display_name && !request->sets_avatar && !request->sets_fields &&
+        !request->sets_presence) {
+        return "no part of the profile was given";
+    }
+    return details_problem(request->avatar, request->fields);
+}
+
+void request_profile_set(struct core *core, const struct event *event)
+{
+    const struct message_profile_set *request = &event->request.message->profile_set;
+    const char *problem = set_problem(request);
+    if (problem != NULL) {
+        request_reject(core, event, ERR_INVALID, problem);
+        return;
+    }
+    struct id user = id_of_name(ID_USER, request->user);
+    id_keyspace_set(&user, event->request.keyspace);
+    const size_t bytes = request->display_name.size + request->avatar.size + request->fields.size;
+    if (!request_within_quota(core, event, &user, bytes)) {
+        return;
+    }
+    struct op *op = request_begin(core, event, request->consistency, sizeof(struct profile_set));
+    if (op == NULL) {
+        return;
+    }
+    const uint8_t hides = request->hides_presence;
+    ((struct profile_set *)op->request)->user = user;
+    if (!cell_add(op, true, COLUMN_USER_NAME, request->user) ||
+        !cell_add(op, request->sets_fields, COLUMN_USER_PROFILE, request->fields) ||
+        !cell_add(op, request->sets_display_name, COLUMN_USER_DISPLAY_NAME,
+                  request->display_name) ||
+        !cell_add(op, request->sets_avatar, COLUMN_USER_AVATAR, request->avatar) ||
+        !cell_add(op, request->sets_presence, COLUMN_USER_HIDES_PRESENCE, slice_of(&hides, 1))) {
+        op_refuse(core, op, ERR_NO_MEMORY, NULL);
+        return;
+    }
+    read_user_row(core, op, &user, TABLE_USER, NULL, level_for_loading(core, op, &user),
+                  stored_read);
+}

@@ -1,0 +1,115 @@
+/* Bans and suspension against late replicas, and input that the library would not send. */
+#include "solo.h"
+
+#define CLUB conversation_of("club")
+
+static void an_addition_that_surfaces_after_a_ban_admits_nobody(void **state)
+{
+    (void)state;
+    const struct id eve = user_of("eve");
+    conversation_make("club", "ann", "ben", "eve", NULL);
+    members_change(CLUB, BAN_SET, "eve");
+    const struct cell rejoined = {COLUMN_MEMBER_LEFT_AT,
+                                  .timestamp = hlc_of_unix_ms(solo.unix_ms + 5),
+                                  .value = u64_bytes(0)};
+    assert_peer_asked(
+        write_of(PARTITION_CONVERSATION, CLUB, packed_of(TABLE_MEMBER, id_bytes(eve), rejoined)),
+        COLUMBA_OK);
+    for (unsigned i = 0; i < 2; i++) {
+        solo_start();
+        send_text(CLUB, "ann", "secret");
+        assert_asked(MESSAGE(SEND, .send = {CLUB, id_at(solo.unix_ms, "eve"),
+                                            .content = text_of("eve", "")}),
+                     ERR_NOT_A_MEMBER);
+        assert_int_equal(
+            ask(MESSAGE(HISTORY_READ, .history_read = {CLUB, .reader = eve}))->history.row_count,
+            0);
+        members_change(CLUB, BAN_LIFT, "eve");
+    }
+}
+
+static void an_import_does_not_undo_a_ban(void **state)
+{
+    (void)state;
+    const struct message_member members[] = {{TEXT("eve")}, {TEXT("cy")}};
+    conversation_make("club", "ann", NULL);
+    members_change(CLUB, BAN_SET, "eve");
+    assert_asked(MESSAGE(CONVERSATION_CREATE,
+                         .conversation_create = {TEXT("club"), .created_at_ms = 1,
+                                                 .members = members, .member_count = 2}),
+                 COLUMBA_OK);
+    assert_int_equal(
+        ask(MESSAGE(MEMBERS_READ, .members_read = {.conversation = CLUB}))->members.row_count, 2);
+}
+
+static void a_late_copy_of_a_lifted_suspension_locks_nobody_out(void **state)
+{
+    (void)state;
+    const struct id eve = user_of("eve");
+    const struct message *sync = MESSAGE(SYNC, .sync = {eve, CLUB, .session = 1});
+    const struct cell old = {COLUMN_POSITION_SUSPENDED, .timestamp = 1, .value = TEXT("\1")};
+    assert_asked(MESSAGE(USER_SUSPEND, .user_suspend = {TEXT("eve"), true}), COLUMBA_OK);
+    assert_asked(sync, ERR_SUSPENDED);
+    assert_asked(MESSAGE(USER_SUSPEND, .user_suspend = {TEXT("eve"), false}), COLUMBA_OK);
+    assert_asked(sync, COLUMBA_OK);
+    assert_peer_asked(
+        write_of(PARTITION_USER, eve, packed_of(TABLE_POSITION, id_bytes((struct id){{0}}), old)),
+        COLUMBA_OK);
+    assert_asked(sync, COLUMBA_OK);
+}
+
+static void assert_details(struct slice avatar, struct slice fields, enum columba_error error)
+{
+    assert_asked(
+        MESSAGE(PROFILE_SET, .profile_set = {TEXT("ann"), .avatar = avatar, .fields = fields,
+                                             .sets_avatar = true, .sets_fields = true}),
+        error);
+    assert_asked(MESSAGE(CONVERSATION_CREATE,
+                         .conversation_create = {letters(NAME_MAX_BYTES), .by = TEXT("ann"),
+                                                 .title = letters(NAME_MAX_BYTES), .avatar = avatar,
+                                                 .fields = fields}),
+                 error);
+    assert_asked(
+        MESSAGE(CONVERSATION_SET, .conversation_set = {CLUB, .avatar = avatar, .fields = fields,
+                                                       .sets_avatar = true, .sets_fields = true}),
+        error);
+}
+
+static struct slice fields_of(unsigned count, size_t bytes_each)
+{
+    struct writer fields = writer_with(count * (bytes_each + 2));
+    for (unsigned i = 0; i < count; i++) {
+        writer_u8(&fields, (uint8_t)('a' + i));
+        writer_u8(&fields, 0);
+        writer_bytes(&fields, letters(bytes_each - 1));
+        writer_u8(&fields, 0);
+    }
+    return writer_done(&fields);
+}
+
+static void details_are_accepted_up_to_their_limits(void **state)
+{
+    (void)state;
+    conversation_make("club", "ann", NULL);
+    assert_details(letters(AVATAR_MAX_BYTES), fields_of(FIELDS_MAX, FIELDS_MAX_BYTES / FIELDS_MAX),
+                   COLUMBA_OK);
+    assert_details(letters(AVATAR_MAX_BYTES + 1), NOTHING, ERR_INVALID);
+    assert_details(TEXT("two\nlines"), NOTHING, ERR_INVALID);
+    assert_details(NOTHING, fields_of(FIELDS_MAX + 1, 1), ERR_INVALID);
+    assert_details(NOTHING, fields_of(1, FIELDS_MAX_BYTES + 1), ERR_INVALID);
+    assert_details(NOTHING, slice_of("a\0b", 3), ERR_INVALID);
+    assert_details(NOTHING, slice_of("\0b", 3), ERR_INVALID);
+    assert_details(NOTHING, slice_of("a\0\xff", 4), ERR_INVALID);
+    assert_details(NOTHING, slice_of("a\0b\0a\0c", 8), ERR_INVALID);
+}
+
+int test_solo_moderation(void)
+{
+    const struct CMUnitTest tests[] = {
+        TEST(an_addition_that_surfaces_after_a_ban_admits_nobody),
+        TEST(an_import_does_not_undo_a_ban),
+        TEST(a_late_copy_of_a_lifted_suspension_locks_nobody_out),
+        TEST(details_are_accepted_up_to_their_limits),
+    };
+    return cmocka_run_group_tests_name("moderation", tests, NULL, NULL);
+}
