@@ -1,6 +1,7 @@
 #include <string.h>
 
 #include "base/sort.h"
+#include "client/calls/details.h"
 #include "client/calls/members_only.h"
 #include "client/runtime/library.h"
 #include "proto/act.h"
@@ -20,6 +21,9 @@ struct create_state {
     uint32_t kind;
     uint64_t created_at_ms;
     struct slice by;
+    struct slice title;
+    struct slice avatar;
+    struct slice fields;
     const struct message_member *members;
     size_t member_count;
     size_t people; /* that are named, who makes it among them: each once */
@@ -91,6 +95,9 @@ static void create_next(struct columba_future *future)
                                                  .members = state->members + state->member_next,
                                                  .member_count = count,
                                                  .consistency = future->consistency,
+                                                 .title = state->title,
+                                                 .avatar = state->avatar,
+                                                 .fields = state->fields,
                                                  .by = state->by}};
     state->member_next += count;
     call_route(part, PARTITION_CONVERSATION, &state->id);
@@ -141,6 +148,9 @@ static void create_submit(struct columba_future *future,
     }
     const void *copy = call_copy(future, name);
     if (copy == NULL || !call_user(future, "creator", create->by, &state->by) ||
+        !call_title(future, "title", create->title, &state->title) ||
+        !call_avatar(future, create->avatar, &state->avatar) ||
+        !call_fields(future, create->fields, &state->fields) ||
         !call_members(future, create->members, create->member_count, &state->members)) {
         return;
     }
@@ -183,29 +193,11 @@ struct columba_future *columba_conversation_create(struct columba_client *client
 static void get_done(struct part *part, const struct message *answer)
 {
     struct columba_future *future = part->future;
-    if (!call_part_ok(part)) {
+    if (!call_part_ok(part) ||
+        !call_conversation_fill(future, &answer->conversation, &future->result.conversation)) {
         return;
     }
-    const struct message_conversation *found = &answer->conversation;
-    const char *name = call_copy(future, found->name);
-    const char *title = call_copy(future, found->title);
-    if (name == NULL || title == NULL) {
-        return;
-    }
-    name_cache_put(future->client, &found->conversation, found->name);
     future->result_kind = RESULT_CONVERSATION;
-    future->result.conversation =
-        (struct columba_conversation){.id = id_out(&found->conversation),
-                                      .name = name,
-                                      .kind = (enum columba_kind)found->kind,
-                                      .created_at_ms = found->created_at_ms,
-                                      .membership_version = found->membership_version,
-                                      .is_channel = found->is_channel,
-                                      .title = title,
-                                      .history = (enum columba_history_from)found->history,
-                                      .may_send = (enum columba_who)found->may_send,
-                                      .may_add = (enum columba_who)found->may_add,
-                                      .retention_s = found->retention_s};
     future_done(future);
 }
 

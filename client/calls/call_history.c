@@ -284,6 +284,8 @@ static bool message_fill(struct columba_future *future, const struct id *convers
                                     .from = "",
                                     .media_url = "",
                                     .problem_text = "",
+                                    .reply_count = row->reply_count,
+                                    .reply_count_is_at_least = row->reply_count_is_at_least,
                                     .envelope = &call_no_envelope};
     if (row->is_deleted) {
         return deleted_fill(future, row, out);
@@ -381,6 +383,8 @@ static bool bounds_check(struct columba_future *future, const struct columba_his
         future_refuse(future, ERR_INVALID,
                       "reading around a message or a time cannot be combined with before, after or "
                       "only_pinned");
+    } else if (read->replies_to != NULL && columba_id_is_zero(read->replies_to)) {
+        future_refuse(future, ERR_INVALID, "replies_to is zero: give the id of a message");
     } else if (read->only_pinned && read->oldest_first) {
         future_refuse(future, ERR_INVALID, "pinned messages can only be read newest first");
     } else {
@@ -405,7 +409,11 @@ static bool question_make(struct columba_future *future, const struct columba_hi
                                                   .type = read->type,
                                                   .without_deleted = read->without_deleted,
                                                   .only_pinned = read->only_pinned,
+                                                  .with_reply_counts = read->with_reply_counts,
                                                   .consistency = future->consistency};
+    if (read->replies_to != NULL) {
+        out_question->replies_to = id_in(read->replies_to);
+    }
     if (read->from != NULL) {
         if (!call_name(future, "sender", read->from, &name)) {
             return false;

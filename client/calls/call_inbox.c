@@ -267,6 +267,12 @@ static bool entry_fill(struct columba_future *future, const struct message_inbox
                                           .is_marked_unread = row->is_marked_unread,
                                           .muted_until_ms = row->muted_until_ms,
                                           .mentions = row->mentions};
+    if (!id_is_zero(&row->cleared)) {
+        entry->cleared_up_to = call_copy(future, slice_of(row->cleared.bytes, ID_BYTES));
+        if (entry->cleared_up_to == NULL) {
+            return false;
+        }
+    }
     return draft_fill(future, row, entry) &&
            (i >= page->preview_count ||
             preview_fill(future, &row->conversation, &page->previews[i], entry));

@@ -3,6 +3,7 @@
  * more than one request takes. And what is set for all of them.
  */
 #include "base/name.h"
+#include "client/calls/details.h"
 #include "client/runtime/library.h"
 #include "proto/act.h"
 #include "proto/pair.h"
@@ -60,7 +61,7 @@ static void change_done(struct part *part, const struct message *answer)
 }
 
 static void change_submit(struct columba_future *future,
-                          const struct columba_members_change *change, enum act_kind kind)
+                          const struct columba_members_change *change, uint32_t kind)
 {
     struct change_state *state = arena_allocate_zero(&future->arena, sizeof(*state));
     struct id conversation;
@@ -93,7 +94,7 @@ static void change_submit(struct columba_future *future,
 
 static struct columba_future *members_change(struct columba_client *client,
                                              const struct columba_members_change *change,
-                                             enum act_kind kind, const struct columba_call *call)
+                                             uint32_t kind, const struct columba_call *call)
 {
     struct columba_future *future = call_begin(client, call, change_done);
     if (!call_is_begun(future)) {
@@ -127,6 +128,20 @@ struct columba_future *columba_members_set_role(struct columba_client *client,
     return members_change(client, change, ACT_ROLE, call);
 }
 
+struct columba_future *columba_members_ban(struct columba_client *client,
+                                           const struct columba_members_change *change,
+                                           const struct columba_call *call)
+{
+    return members_change(client, change, BAN_SET, call);
+}
+
+struct columba_future *columba_members_unban(struct columba_client *client,
+                                             const struct columba_members_change *change,
+                                             const struct columba_call *call)
+{
+    return members_change(client, change, BAN_LIFT, call);
+}
+
 /* --- what is set for all -----------------------------------------------------------------------
  */
 
@@ -151,24 +166,13 @@ static bool settings_check(struct columba_future *future,
     return is_kept;
 }
 
-static bool title_keep(struct columba_future *future, const char *given, struct slice *out_title)
-{
-    const struct slice title = slice_of_text(given != NULL ? given : "");
-    const char *problem = title_problem(title);
-    if (problem != NULL) {
-        future_refuse(future, title.size > NAME_MAX_BYTES ? ERR_TOO_LARGE : ERR_INVALID,
-                      "the title %s", problem);
-        return false;
-    }
-    *out_title = slice_of(call_copy(future, title), title.size);
-    return out_title->data != NULL;
-}
-
 static void set_submit(struct columba_future *future,
                        const struct columba_conversation_change *change)
 {
     struct id conversation;
     struct message_conversation_set request = {.sets_title = change->title != NULL,
+                                               .sets_avatar = change->avatar != NULL,
+                                               .sets_fields = change->fields != NULL,
                                                .history = (uint32_t)change->history,
                                                .may_send = (uint32_t)change->may_send,
                                                .may_add = (uint32_t)change->may_add,
@@ -177,7 +181,9 @@ static void set_submit(struct columba_future *future,
     if (!call_conversation(future, change->conversation, &conversation) ||
         !settings_check(future, change) ||
         !call_user(future, "acting user", change->by, &request.by) ||
-        !title_keep(future, change->title, &request.title)) {
+        !call_title(future, "title", change->title, &request.title) ||
+        !call_avatar(future, change->avatar, &request.avatar) ||
+        !call_fields(future, change->fields, &request.fields)) {
         return;
     }
     request.conversation = conversation;

@@ -107,6 +107,7 @@ static bool event_fill(struct columba_future *future, const struct session_item 
         (struct columba_session_event){.type = event_type(item),
                                        .conversation = id_out(&event->conversation),
                                        .is_own = event->is_own,
+                                       .membership = item->membership,
                                        .name = call_copy(future, slice_of_text(name ? name : "")),
                                        .by = call_copy(future, item->by)};
     if (out->name == NULL || out->by == NULL) {
@@ -403,6 +404,7 @@ static void item_make(struct columba_future *future, const struct message_sync_e
     enum happening_about about = happening_about(event->kind);
     *out = (struct session_item){.event = *event};
     out->event.record = slice_of(call_copy(future, event->record), event->record.size);
+    out->membership = session_membership_make(future, event);
     if (future->is_done) {
         return;
     }

@@ -1,4 +1,6 @@
+#include "client/calls/details.h"
 #include "client/calls/session_item.h"
+#include "proto/happening.h"
 
 bool session_row_keep(struct columba_future *future, const struct message_history_row *row,
                       struct message_history_row *out)
@@ -18,4 +20,21 @@ bool session_item_row_set(struct columba_future *future, struct session_item *it
     struct message_history_row *kept = call_allocate(future, 1, sizeof(*kept));
     item->row = kept;
     return kept != NULL && session_row_keep(future, row, kept);
+}
+
+const struct columba_membership *session_membership_make(struct columba_future *future,
+                                                         const struct message_sync_event *event)
+{
+    if (happening_about(event->kind) != ABOUT_RECORD ||
+        event->act_kind < COLUMBA_MEMBERSHIP_ADDED ||
+        event->act_kind > COLUMBA_MEMBERSHIP_SETTINGS) {
+        return NULL;
+    }
+    struct columba_membership *made = call_allocate(future, 1, sizeof(*made));
+    if (made != NULL) {
+        *made = (struct columba_membership){.kind = (enum columba_membership_kind)event->act_kind,
+                                            .total = event->user_total};
+        made->users = call_names_get(future, event->user_names, &made->user_count);
+    }
+    return made;
 }

@@ -11,6 +11,7 @@ struct session_item {
     struct slice by;                       /* who did it; empty: not known, or the message says */
     struct id subject;                     /* the message it is about; zero: none */
     const struct message_history_row *row; /* that message; NULL: it did not come along */
+    const struct columba_membership *membership;
     bool is_gone; /* it is over, or the user has deleted it for themselves: nothing is told */
     size_t place; /* of its event among the page's; SIZE_MAX: it was dropped */
     enum row_origin origin; /* as the session's opener says */
@@ -21,5 +22,8 @@ bool session_row_keep(struct columba_future *future, const struct message_histor
                       struct message_history_row *out);
 bool session_item_row_set(struct columba_future *future, struct session_item *item,
                           const struct message_history_row *row);
+/* What a membership event says. NULL: nothing, or the future has failed. */
+const struct columba_membership *session_membership_make(struct columba_future *future,
+                                                         const struct message_sync_event *event);
 
 #endif

@@ -1,5 +1,6 @@
 #include "client/core/answer.h"
 
+#include "base/details.h"
 #include "base/limits.h"
 #include "base/name.h"
 #include "proto/act.h"
@@ -58,6 +59,9 @@ static const char *conversation_problem(const struct message_conversation_get *q
     if (answer->role > MEMBER_OWNER ||
         (answer->added_by.size > 0 && name_problem(answer->added_by) != NULL)) {
         return "an invalid role or user name";
+    }
+    if (details_problem(answer->avatar, answer->fields) != NULL) {
+        return "an invalid avatar or invalid fields";
     }
     return name_fits(ID_CONVERSATION, answer->name, &answer->conversation) ? NULL : wrong_name;
 }
@@ -288,6 +292,44 @@ static const char *contacts_problem(const struct message_contacts_read *question
     return answer->more && id_compare(&answer->next, &question->after) <= 0 ? no_way : NULL;
 }
 
+static const char *profile_problem(const struct message_profile *profile)
+{
+    return title_problem(profile->display_name) != NULL ||
+                   details_problem(profile->avatar, profile->fields) != NULL
+               ? "an invalid profile"
+               : NULL;
+}
+
+static bool names_are_valid(struct slice sized, uint32_t count_max)
+{
+    struct reader names = reader_of(sized);
+    for (uint32_t seen = 0; reader_left(&names) > 0; seen++) {
+        if (seen == count_max || name_problem(reader_sized(&names)) != NULL) {
+            return false;
+        }
+    }
+    return true;
+}
+
+static const char *bans_problem(const struct message_bans_read *read,
+                                const struct message_bans *bans)
+{
+    if (!names_are_valid(bans->names, limit_or(read->limit, PAGE_MAX_ROWS))) {
+        return "invalid names, or more than were requested";
+    }
+    return bans->more && id_compare(&bans->next, &read->after) <= 0 ? no_way : NULL;
+}
+
+static bool memberships_are_valid(const struct message_sync_events *page)
+{
+    for (uint32_t i = 0; i < page->event_count; i++) {
+        if (!names_are_valid(page->events[i].user_names, SYNC_NAMES_MAX)) {
+            return false;
+        }
+    }
+    return true;
+}
+
 static bool record_is_valid(const struct record *record, uint64_t types)
 {
     struct reader fields = reader_of(record->fields);
@@ -341,7 +383,14 @@ const char *answer_problem(const struct message *question, const struct message 
         return contacts_problem(&question->contacts_read, &answer->contacts);
     case MESSAGE_RECORDS:
         return records_problem(&question->records_read, &answer->records);
+    case MESSAGE_PROFILE:
+        return profile_problem(&answer->profile);
+    case MESSAGE_BANS:
+        return bans_problem(&question->bans_read, &answer->bans);
     case MESSAGE_SYNC_EVENTS:
+        if (!memberships_are_valid(&answer->sync_events)) {
+            return "invalid names in a membership event";
+        }
         return sync_problem(&question->sync, &answer->sync_events);
     case MESSAGE_REGISTER_STATE:
         return register_problem(question, &answer->register_state);

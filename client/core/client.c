@@ -302,3 +302,8 @@ bool client_effect_next(struct client *client, struct client_effect *out_effect)
     }
     return false;
 }
+
+struct slice client_keyspace_asked(const struct client *client)
+{
+    return client->config.keyspace;
+}

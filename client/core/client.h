@@ -250,4 +250,7 @@ uint32_t client_fanout_members_max(const struct client *client);
 /* Requests submitted and not completed. */
 uint32_t client_in_flight(const struct client *client);
 
+/* As configured, also for an administrator, whose WELCOME names none. Empty: the default one. */
+struct slice client_keyspace_asked(const struct client *client);
+
 #endif

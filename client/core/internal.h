@@ -98,6 +98,7 @@ struct connection {
     struct list sent;   /* requests that wait for their answer */
     uint64_t due_ms;    /* CONNECTING, HANDSHAKE: give up; IDLE and wanted: try; silent: ping */
     uint64_t heard_ms;
+    uint32_t protocol_max; /* the newest that the node knows */
     uint64_t silent_since_ms;
     uint64_t slow_until_ms;
     uint64_t retire_by_ms; /* not 0: it takes no new requests, and is replaced by then */

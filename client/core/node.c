@@ -504,7 +504,8 @@ static void problem_add(const struct client_node *node, struct text *text,
     text_add(text, node->problem[0] == '\0' ? "not connected yet" : node->problem);
     if (node->last_error == ERR_PROTOCOL_VERSION || node->last_error == ERR_WRONG_CLUSTER ||
         node->last_error == ERR_UNKNOWN_KEYSPACE || node->last_error == ERR_UNTRUSTED ||
-        node->last_error == ERR_UNLINKED || node->last_error == ERR_CONFIGURATION) {
+        node->last_error == ERR_UNLINKED || node->last_error == ERR_CONFIGURATION ||
+        node->last_error == ERR_SUSPENDED) {
         *inout_error = node->last_error;
     }
 }

@@ -594,6 +594,16 @@ enum columba_kind {
     COLUMBA_KIND_BROADCAST = 3,
 };
 
+#define COLUMBA_AVATAR_MAX_BYTES 2048
+#define COLUMBA_FIELDS_MAX 16
+#define COLUMBA_FIELDS_MAX_BYTES 4096 /* all names and values together */
+
+/* An application's field of a conversation or a profile. A list ends with a NULL name. */
+struct columba_attribute {
+    const char *name;  /* as that of a message's column; unique in its list */
+    const char *value; /* UTF-8 */
+};
+
 struct columba_conversation_new {
     size_t size; /* 0, or sizeof */
     const char *name;
@@ -604,6 +614,10 @@ struct columba_conversation_new {
     /* The user who makes it: a member too, and its owner. Members are told of it. NULL: an
      * administrator or an import; the first member is the owner, and the first message tells. */
     const char *by;
+    /* As in columba_conversation_change; ignored if the conversation exists. They need `size`. */
+    const char *title;
+    const char *avatar;
+    const struct columba_attribute *fields;
 };
 
 /* Creates a conversation. One that exists gets the members it lacks (as columba_members_add);
@@ -635,6 +649,8 @@ struct columba_conversation_change {
      * their ids (as `lifetime_s` of an envelope; the shorter one counts). At most
      * COLUMBA_LIFETIME_MAX_S, or COLUMBA_RETENTION_FOREVER. */
     uint32_t retention_s;
+    const char *avatar;                     /* one line, usually a URL; "": none. Needs `size` */
+    const struct columba_attribute *fields; /* replaces all fields. Needs `size` */
 };
 
 /* Sets what holds for all members: admins and owners may, in a direct conversation both. Whoever
@@ -662,7 +678,8 @@ struct columba_conversation {
     enum columba_who may_send;
     enum columba_who may_add;
     uint32_t retention_s; /* its own or, if shorter, the keyspace's; 0: messages stay */
-    uint64_t reserved[2]; /* for later versions */
+    const char *avatar;   /* "": none */
+    const struct columba_attribute *fields; /* never NULL */
 };
 
 /* UNKNOWN_CONVERSATION. */
@@ -755,7 +772,12 @@ struct columba_history_read {
      * Neither goes with before, after or only_pinned. NULL, 0: none. */
     const struct columba_id *around;
     uint64_t at_ms;
+    /* A thread: only the direct replies to this message, without deleted ones. INVALID with
+     * only_pinned. This and the next need `size`. */
+    const struct columba_id *replies_to;
+    bool with_reply_counts; /* fills in reply_count, for which the node reads the replies */
 };
+#define COLUMBA_REPLY_COUNT_MAX 1000
 
 struct columba_reaction {
     struct columba_id user;
@@ -817,7 +839,9 @@ struct columba_message {
     /* NULL: `reactions` is complete. Otherwise that has about the first thousand and the reader's
      * own, and these count all: most frequent first, up to one whose count is 0. */
     const struct columba_reaction_total *reaction_totals;
-    uint64_t reserved[1]; /* for later versions */
+    /* With with_reply_counts: the messages in its thread, up to COLUMBA_REPLY_COUNT_MAX. */
+    uint32_t reply_count;
+    bool reply_count_is_at_least; /* counting stopped, and there may be more */
 };
 
 struct columba_history_page {
@@ -915,7 +939,7 @@ struct columba_inbox_entry {
     /* With with_titles: who added the user. Show it with `title`, which a stranger may have chosen.
      * "": a `direct:` conversation, no other user did, or it is not recorded. */
     const char *added_by;
-    uint64_t reserved[1]; /* for later versions */
+    const struct columba_id *cleared_up_to; /* by columba_conversation_clear; NULL: never */
 };
 
 struct columba_inbox_page {

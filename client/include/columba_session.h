@@ -107,11 +107,31 @@ enum columba_session_event_type {
      * user's own have not signed, and they are refused, or a message of `by` has not come. No
      * conversation. */
     COLUMBA_SESSION_DEVICES = 25,
+    /* The user has cleared, and so read, the conversation up to `message`, of which only the id is
+     * there. */
+    COLUMBA_SESSION_CLEARED = 26,
     /* Something that this version of the library does not know: read the conversation anew. */
     COLUMBA_SESSION_OTHER = 255,
 };
 
 #define COLUMBA_FOLLOWED_MAX 500
+
+enum columba_membership_kind {
+    COLUMBA_MEMBERSHIP_ADDED = 1,
+    COLUMBA_MEMBERSHIP_REMOVED = 2, /* also: left, or banned */
+    COLUMBA_MEMBERSHIP_ROLE = 3,
+    COLUMBA_MEMBERSHIP_SETTINGS = 4, /* title, avatar, fields or rules; no users */
+};
+
+#define COLUMBA_MEMBERSHIP_USERS_MAX 100
+
+struct columba_membership {
+    enum columba_membership_kind kind;
+    const char *const *users; /* at most COLUMBA_MEMBERSHIP_USERS_MAX, without erased ones */
+    size_t user_count;
+    size_t total;         /* users affected, named or not */
+    uint64_t reserved[2]; /* for later versions */
+};
 
 struct columba_session_event {
     enum columba_session_event_type type;
@@ -124,7 +144,9 @@ struct columba_session_event {
     /* Of EDITED, REACTION, COLUMN, PINNED, UNPINNED: the change's id, as columba_future_change has
      * it; else zero. */
     struct columba_id change;
-    uint64_t reserved[2]; /* for later versions */
+    /* Of MEMBERS, JOINED and LEFT: what changed, and for whom. NULL: not known. */
+    const struct columba_membership *membership;
+    uint64_t reserved[1]; /* for later versions */
 };
 
 struct columba_session_page {

@@ -29,6 +29,7 @@
     X(columba_message_pin, change)                                                                 \
     X(columba_message_react, change)                                                               \
     X(columba_message_send, to_user)                                                               \
+    X(columba_profile_change, hides_presence)                                                      \
     X(columba_records_read, limit)                                                                 \
     X(columba_row_condition, lacks_count)                                                          \
     X(columba_row_range, column_count)                                                             \

@@ -313,6 +313,22 @@ const struct columba_contact_page *columba_future_contacts(const struct columba_
     return has_result(future, RESULT_CONTACTS) ? &future->result.contacts : NULL;
 }
 
+const struct columba_profile_list *columba_future_profiles(const struct columba_future *future)
+{
+    return has_result(future, RESULT_PROFILES) ? &future->result.profiles : NULL;
+}
+
+const struct columba_conversation_list *columba_future_conversations(
+    const struct columba_future *future)
+{
+    return has_result(future, RESULT_CONVERSATIONS) ? &future->result.conversations : NULL;
+}
+
+const struct columba_ban_page *columba_future_bans(const struct columba_future *future)
+{
+    return has_result(future, RESULT_BANS) ? &future->result.bans : NULL;
+}
+
 const struct columba_record_page *columba_future_records(const struct columba_future *future)
 {
     return has_result(future, RESULT_RECORDS) ? &future->result.records : NULL;

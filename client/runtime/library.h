@@ -28,6 +28,8 @@
 #include "client/core/seal.h"
 #include "client/include/columba.h"
 #include "client/include/columba_gateway.h"
+#include "client/include/columba_moderation.h"
+#include "client/include/columba_profile.h"
 #include "client/include/columba_secure.h"
 #include "client/include/columba_store.h"
 #include "client/runtime/arguments.h"
@@ -109,6 +111,10 @@ enum result_kind {
     RESULT_GROUP,
     RESULT_FILE,
     RESULT_IDENTITY,
+    RESULT_PROFILES,
+    RESULT_CONVERSATIONS,
+    RESULT_BANS,
+    RESULT_ERASE,
 };
 
 struct columba_future {
@@ -166,6 +172,9 @@ struct columba_future {
         struct columba_secure_user person;
         struct columba_secure_group group;
         struct columba_secure_file file;
+        struct columba_profile_list profiles;
+        struct columba_conversation_list conversations;
+        struct columba_ban_page bans;
     } result;
 };
 
