@@ -232,7 +232,8 @@ static void plan_pests(struct world *world)
 {
     struct world_plan *plan = &world->plan;
     plan->has_pests = world_has(world, EXTRA_PESTS) && plan->climate == CLIMATE_FOUL;
-    plan->core.ignores_contacts = !world_has(world, EXTRA_PESTS);
+    plan->core.ignores_contacts =
+        !world_has(world, EXTRA_PESTS) && !world_has(world, EXTRA_COMMUNITY);
     if (plan->has_pests) {
         plan->core.wakes_devices = true;
         plan->core.outbox_entries_max = 8192;

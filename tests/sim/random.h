@@ -32,6 +32,7 @@ enum random_stream {
     STREAM_DECEIT = 22,
     STREAM_LATE = 40,
     STREAM_REACTIONS = 45,
+    STREAM_COMMUNITY = 50,
     STREAM_HOST = 1000,
     STREAM_ACTOR = 2000,
     STREAM_AGENT = 3000,

@@ -3,6 +3,7 @@
 #include <stdlib.h>
 
 #include "base/assert.h"
+#include "tests/sim/faults/community.h"
 #include "tests/sim/workload/actor.h"
 #include "tests/sim/audit.h"
 #include "tests/sim/host/host.h"
@@ -176,8 +177,10 @@ static void world_create(struct world *world, const struct world_options *option
     uint32_t all = endpoints + others + 2 + 2 * WORLD_KEYSPACES + world_has(world, EXTRA_STREAM) +
                    world_has(world, EXTRA_ERASE) + world_has(world, EXTRA_LATE) +
                    world_has(world, EXTRA_REACTIONS);
-    world->network = network_create(&world->schedule, &world->trace, options->seed,
-                                    all + (world->plan.has_circle ? CIRCLE_DEVICES : 0));
+    const uint32_t community = all + (world->plan.has_circle ? CIRCLE_DEVICES : 0);
+    world->network =
+        network_create(&world->schedule, &world->trace, options->seed,
+                       community + COMMUNITY_CALLERS * world_has(world, EXTRA_COMMUNITY));
     network_canary(world->network, slice_of_text(WORLD_CANARY));
     if (world->plan.has_centres) {
         network_distance(world->network, random_between(&world->random, FAR_MIN_US, FAR_MAX_US));
@@ -215,6 +218,7 @@ static void world_create(struct world *world, const struct world_options *option
     world->late = late_sender_create(world, all - 1 - world_has(world, EXTRA_STREAM));
     world->reactions = reactions_create(world, all - 1 - world_has(world, EXTRA_STREAM) -
                                                    world_has(world, EXTRA_LATE));
+    world->community = community_create(world, community);
     world->follower = follower_create(world, all - 1);
     world->circle = circle_create(world, all);
     world->receipts = receipts_create(world, endpoints + others);
@@ -226,6 +230,7 @@ static void world_create(struct world *world, const struct world_options *option
 
 static void world_destroy(struct world *world)
 {
+    community_destroy(world->community);
     late_sender_destroy(world->late);
     reactions_destroy(world->reactions);
     eraser_destroy(world->eraser);

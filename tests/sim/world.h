@@ -85,6 +85,7 @@ struct upgrades;
     X(ERASE, "erase", false)                /* a user or a conversation is erased */               \
     X(LATE, "late", false)                  /* attempts at a late send race */                     \
     X(REACTIONS, "reactions", false)        /* reactions outgrow their message's row */            \
+    X(COMMUNITY, "community", false)        /* profiles, threads, bans and suspension */           \
     X(SEVERAL, "several", false)            /* with ring: several at once in each seed */
 
 enum world_extra {
@@ -185,12 +186,13 @@ struct world {
     struct importer *importer;
     struct follower *follower; /* NULL: the change stream is off */
     struct reactions *reactions;
-    struct late_sender *late; /* NULL: no send is moved */
-    struct eraser *eraser;    /* NULL: nothing is erased */
-    struct pushes *pushes;    /* NULL: no device is woken */
-    struct club *club;        /* NULL: not in this seed */
-    struct pests *pests;      /* the same */
-    struct circle *circle;    /* the same */
+    struct community *community; /* NULL: none */
+    struct late_sender *late;    /* NULL: no send is moved */
+    struct eraser *eraser;       /* NULL: nothing is erased */
+    struct pushes *pushes;       /* NULL: no device is woken */
+    struct club *club;           /* NULL: not in this seed */
+    struct pests *pests;         /* the same */
+    struct circle *circle;       /* the same */
     struct receipts *receipts;
     /* In either keyspace some players, who use the same names. NULL: not in this seed. */
     struct register_players *registers[WORLD_KEYSPACES];

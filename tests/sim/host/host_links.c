@@ -6,6 +6,7 @@
 #include "base/assert.h"
 #include "proto/codec.h"
 #include "proto/keyspace.h"
+#include "tests/sim/faults/community.h"
 
 #define RECONNECT_MIN_US 50000u
 #define RECONNECT_MAX_US 500000u
@@ -340,6 +341,7 @@ static void step_request(struct host *host, struct host_link *link, const struct
                                .message = message->send.message};
     }
     event.request.keyspace = link->keyspace;
+    event.request.user = community_identity(host->world->community, link->endpoint);
     event.request.message = message;
     core_step(host->core, &event);
 }
