@@ -14,7 +14,7 @@ set(library_parts columba_client_core columba_mls columba_trust columba_proto co
 
 # For unit tests, which reach what the library does not export.
 columba_library(columba_client
-    FOLDERS calls runtime secure store platform/linux platform/native platform/posix tunnel
+    FOLDERS calls files runtime secure store platform/linux platform/native platform/posix tunnel
     LIBS ${library_parts} columba_api)
 
 # libcolumba.so.0 exports what columba.h declares and nothing else.

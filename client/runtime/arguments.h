@@ -10,6 +10,7 @@
 
 /* X(struct, its last field when it was first released). Lines are added, never changed. */
 #define ARGUMENT_STRUCTS(X)                                                                        \
+    X(columba_bucket, secret)                                                                      \
     X(columba_call, timeout_ms)                                                                    \
     X(columba_cas_change, value_bytes)                                                             \
     X(columba_contacts_read, limit)                                                                \
@@ -40,7 +41,9 @@
     X(columba_secure_upload, endpoint)                                                             \
     X(columba_session_new, cursor_bytes)                                                           \
     X(columba_store_new, leaves_plain)                                                             \
-    X(columba_token_wish, days)
+    X(columba_sweep, message)                                                                      \
+    X(columba_token_wish, days)                                                                    \
+    X(columba_upload_new, url)
 
 #define ARGUMENTS_FIRST_CASE(tag, last)                                                            \
     , struct tag * : offsetof(struct tag, last) + sizeof(__typeof__(((struct tag *)NULL)->last))

@@ -13,7 +13,7 @@
 #define HTTP_URL_MAX_BYTES 2048u
 #define HTTP_AUTHORIZATION_MAX_BYTES 8192u
 
-enum http_method { HTTP_HEAD, HTTP_GET, HTTP_PUT };
+enum http_method { HTTP_HEAD, HTTP_GET, HTTP_PUT, HTTP_DELETE };
 
 struct http;
 
@@ -24,6 +24,8 @@ typedef void (*http_done)(void *user, const struct columba_error_info *error, si
 /* All of `server` is copied. NULL: INVALID, NOT_SUPPORTED, NO_MEMORY, IO. */
 struct http *http_create(struct columba_client *client, const struct columba_endpoint *server,
                          void *user, struct columba_error_info *out_error);
+/* Native hosts only, like HTTP_DELETE: signs every request for S3. False: libcurl cannot. */
+bool http_sign(struct http *http, const char *region, const char *key_id, const char *secret);
 /* What is under way ends without a word. Takes NULL. */
 void http_destroy(struct http *http);
 /* For `name` below the server's URL. `body` is what is put, or room for what is got, until `done`.

@@ -28,7 +28,8 @@ void http_status_judge(enum http_method method, long status, const char *url,
 {
     enum columba_error code = ERR_BAD_ANSWER;
     const char *text = "the endpoint must answer PUT, HEAD and GET without redirects";
-    if (status == 200 || (method == HTTP_PUT && (status == 201 || status == 204))) {
+    const bool is_write = method == HTTP_PUT || method == HTTP_DELETE;
+    if (status == 200 || (is_write && (status == 201 || status == 204))) {
         code = COLUMBA_OK;
     } else if (status == 404 || status == 410) {
         code = ERR_NOT_FOUND;

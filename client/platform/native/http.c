@@ -113,6 +113,7 @@ static void turn_ring(struct alarm *alarm)
 void http_ask(struct http *http, enum http_method method, const char *name, uint8_t *body,
               size_t body_bytes, http_done done)
 {
+    static const char *const custom[] = {[HTTP_PUT] = "PUT", [HTTP_DELETE] = "DELETE"};
     snprintf(http->url + http->name_at, NAME_ROOM_BYTES, "/%s", name);
     http->method = method;
     http->body = body;
@@ -121,7 +122,7 @@ void http_ask(struct http *http, enum http_method method, const char *name, uint
     http->done = done;
     http->is_begun =
         SET(URL, http->url) && SET(HTTPGET, 1L) && SET(NOBODY, (long)(method == HTTP_HEAD)) &&
-        SET(CUSTOMREQUEST, method == HTTP_PUT ? "PUT" : NULL) &&
+        SET(CUSTOMREQUEST, custom[method]) &&
         (method != HTTP_PUT || (SET(POSTFIELDSIZE, (long)body_bytes) && SET(POSTFIELDS, body))) &&
         http->curl.multi_add_handle(http->multi, http->easy) == CURLM_OK;
     alarm_set(http->client, &http->turn, 0);
@@ -183,6 +184,16 @@ struct http *http_create(struct columba_client *client, const struct columba_end
     }
     http_destroy(http);
     return NULL;
+}
+
+/* libcurl does not sign beside an Authorization header, and would sign the empty Expect. */
+bool http_sign(struct http *http, const char *region, const char *key_id, const char *secret)
+{
+    char scope[HTTP_URL_MAX_BYTES];
+    snprintf(scope, sizeof(scope), "aws:amz:%s:s3", region);
+    header_set(http, 0, "x-amz-content-sha256", "UNSIGNED-PAYLOAD");
+    return SET(HTTPHEADER, &http->headers[1]) && SET(PROXY, "") && SET(AWS_SIGV4, scope) &&
+           SET(USERNAME, key_id) && SET(PASSWORD, secret);
 }
 
 void http_destroy(struct http *http)

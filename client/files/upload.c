@@ -1,0 +1,288 @@
+/*
+ * An upload claims its space in the ledger, and then stores one piece after the other.
+ *
+ * With a quota it sums the user's rows before and after writing its own. If only the second sum
+ * is too high, uploads have raced: each withdraws, and tries again after a random pause.
+ */
+#include <inttypes.h>
+#include <stdio.h>
+
+#include "base/assert.h"
+#include "client/files/transfer.h"
+
+#define UNSENT_DEFAULT_S 7200U
+/* The pauses double, and add up to at most five seconds. */
+#define CLAIMS_MAX 8U
+#define CLAIM_PAUSE_MS 20U
+
+/* ---- opening ---- */
+
+static bool description_read(struct columba_future *check, const struct columba_upload_new *upload,
+                             struct attachment *file)
+{
+    if (upload->url != NULL) {
+        const char *problem = attachment_read(upload->url, file);
+        if (problem != NULL) {
+            future_refuse(check, ERR_INVALID, "the file's URL: %s", problem);
+        }
+        return problem == NULL;
+    }
+    const struct columba_secure_upload about = {
+        .path = "", .name = upload->name, .type = upload->type};
+    struct slice from;
+    char url[COLUMBA_MEDIA_URL_MAX_BYTES + 1];
+    if (!call_name(check, "sender", upload->from, &from) ||
+        !attachment_to_send(check, &about, upload->from, file)) {
+        return false;
+    }
+    attachment_make_new(file);
+    file->about.bytes = upload->bytes;
+    file->about.place =
+        upload->bucket != NULL ? COLUMBA_ATTACHMENT_ENDPOINT : COLUMBA_ATTACHMENT_NODES;
+    if (!attachment_write(file, url)) {
+        future_refuse(check, ERR_INVALID, "the file's name is too long to be sent");
+    }
+    return !check->is_done;
+}
+
+static bool recipient_read(struct columba_future *check, const struct columba_upload_new *upload,
+                           struct ledger_entry *entry)
+{
+    const struct columba_message_send send = {
+        .from = entry->file.owner, .to = upload->to, .to_user = upload->to_user};
+    struct slice name;
+    if (upload->to_user != NULL) {
+        return send_direct_name(check, &send, entry->conversation);
+    }
+    if (!call_name(check, "conversation", upload->to, &name)) {
+        return false;
+    }
+    snprintf(entry->conversation, sizeof(entry->conversation), "%s", upload->to);
+    return true;
+}
+
+struct columba_transfer *columba_upload_open(struct columba_client *client,
+                                             const struct columba_upload_new *given,
+                                             const struct columba_call *call,
+                                             struct columba_error_info *out_error)
+{
+    struct columba_future *check = call_begin(client, call, call_done_plain);
+    struct columba_transfer *transfer = NULL;
+    struct columba_upload_new upload = {0};
+    struct ledger_entry entry = {0};
+    if (call_is_begun(check) && call_arguments(check, given, &upload, sizeof(upload)) &&
+        description_read(check, &upload, &entry.file) && recipient_read(check, &upload, &entry)) {
+        transfer = transfer_create(check, &entry.file, upload.bucket, call);
+    }
+    if (transfer != NULL) {
+        entry.unsent_s = upload.unsent_s > 0 ? upload.unsent_s : UNSENT_DEFAULT_S;
+        transfer->work.entry = entry;
+        transfer->state = TRANSFER_NEW;
+        transfer->upload.is_direct = upload.to_user != NULL;
+        transfer->upload.is_import = upload.url != NULL;
+        transfer->upload.quota_bytes = upload.url != NULL ? 0 : upload.quota_bytes;
+        crypto_generichash_init(&transfer->hash, NULL, 0, sizeof(entry.file.about.hash));
+    }
+    transfer_check_end(check, out_error);
+    return transfer;
+}
+
+/* ---- claiming space ---- */
+
+static void usage_read(struct file_job *job);
+
+/* The minimum bounds the number of a user's rows, and so the cost of summing them. */
+static uint64_t charge_of(uint64_t bytes)
+{
+    return bytes > CHUNK_BYTES ? bytes : CHUNK_BYTES;
+}
+
+static void step_succeed(struct file_job *job)
+{
+    struct columba_transfer *transfer = transfer_of(job);
+    const uint32_t chunks = attachment_chunks(transfer->work.entry.file.about.bytes);
+    COLUMBA_ASSERT(transfer->state == TRANSFER_BROKEN);
+    transfer->state = transfer->chunk == chunks ? TRANSFER_STORED : TRANSFER_WRITING;
+    file_job_finish(job);
+}
+
+static void claim_write(struct file_job *job)
+{
+    struct columba_transfer *transfer = transfer_of(job);
+    transfer->work.entry.began_ms = client_unix_ms(job->client->core);
+    transfer->upload.has_row = true;
+    transfer->upload.claims++;
+    file_job_await(job, ledger_put(job, &transfer->work.entry),
+                   transfer->upload.quota_bytes > 0 ? usage_read : step_succeed);
+}
+
+static void claim_withdrawn(struct file_job *job)
+{
+    struct columba_transfer *transfer = transfer_of(job);
+    transfer->upload.has_row = false;
+    if (transfer->upload.claims == CLAIMS_MAX) {
+        future_refuse(job->future, ERR_OVERLOADED,
+                      "too many uploads compete for the rest of the user's quota; try again");
+        return;
+    }
+    file_job_pause(job, randombytes_uniform(CLAIM_PAUSE_MS << transfer->upload.claims), usage_read);
+}
+
+static void usage_judge(struct file_job *job)
+{
+    const struct columba_transfer *transfer = transfer_of(job);
+    const struct attachment *file = &transfer->work.entry.file;
+    const bool has_row = transfer->upload.has_row;
+    const uint64_t needed_bytes = has_row ? 0 : charge_of(file->about.bytes);
+    if (transfer->upload.used_bytes + needed_bytes <= transfer->upload.quota_bytes) {
+        (has_row ? step_succeed : claim_write)(job);
+    } else if (has_row) {
+        file_job_await(job, ledger_delete(job, file), claim_withdrawn);
+    } else {
+        future_refuse(job->future, ERR_TOO_LARGE,
+                      "the file needs %" PRIu64 " bytes, and the user has used %" PRIu64
+                      " of a quota of %" PRIu64 ": delete messages with files",
+                      needed_bytes, transfer->upload.used_bytes, transfer->upload.quota_bytes);
+    }
+}
+
+static void usage_add(struct file_job *job)
+{
+    struct columba_transfer *transfer = transfer_of(job);
+    const struct columba_row_page *page = columba_future_rows(job->response);
+    for (size_t i = 0; i < page->row_count; i++) {
+        transfer->upload.used_bytes += charge_of(ledger_row_bytes(&page->rows[i]));
+    }
+    if (ledger_range_advance(&transfer->upload.usage, page)) {
+        file_job_await(job, ledger_scan(job, &transfer->upload.usage, 0), usage_add);
+    } else {
+        usage_judge(job);
+    }
+}
+
+static void usage_read(struct file_job *job)
+{
+    struct columba_transfer *transfer = transfer_of(job);
+    transfer->upload.usage = ledger_range_of(transfer->work.entry.file.owner, NULL);
+    transfer->upload.used_bytes = 0;
+    file_job_await(job, ledger_scan(job, &transfer->upload.usage, 0), usage_add);
+}
+
+/* A direct conversation may not exist yet, and an imported file's sender may have left. Then any
+ * request of the user's will do: it checks the login, and brings the nodes' time. */
+static struct columba_future *admission_request(const struct columba_transfer *transfer)
+{
+    const struct ledger_entry *entry = &transfer->work.entry;
+    const struct columba_members_read read = {
+        .conversation = entry->conversation, .reader = entry->file.owner, .limit = 1};
+    struct columba_client *client = transfer->work.job.client;
+    return transfer->upload.is_direct || transfer->upload.is_import
+               ? columba_devices(client, entry->file.owner, &transfer->options.call)
+               : columba_members(client, &read, &transfer->options.call);
+}
+
+struct columba_future *columba_upload_begin(struct columba_transfer *transfer)
+{
+    struct columba_future *future = transfer_call_begin(transfer, 1U << TRANSFER_NEW);
+    if (call_is_begun(future)) {
+        transfer->state = TRANSFER_BROKEN;
+        file_job_await(&transfer->work.job, admission_request(transfer),
+                       transfer->upload.quota_bytes > 0 ? usage_read : claim_write);
+    }
+    return call_end(future);
+}
+
+/* ---- writing ---- */
+
+static void object_write(struct file_job *job)
+{
+    struct columba_transfer *transfer = transfer_of(job);
+    const struct object_request put = {
+        .method = HTTP_PUT, .body = transfer->piece, .bytes = transfer->piece_bytes};
+    piece_object_await(&transfer->work, transfer->chunk - 1, put, step_succeed);
+}
+
+/* False: an import has brought other bytes than its URL describes. */
+static bool url_complete(struct columba_transfer *transfer)
+{
+    struct attachment *file = &transfer->work.entry.file;
+    uint8_t hash[sizeof(file->about.hash)];
+    crypto_generichash_final(&transfer->hash, hash, sizeof(hash));
+    if (transfer->upload.is_import && memcmp(hash, file->about.hash, sizeof(hash)) != 0) {
+        return false;
+    }
+    memcpy(file->about.hash, hash, sizeof(hash));
+    return attachment_write(file, transfer->upload.url);
+}
+
+static void chunk_write(struct columba_transfer *transfer, struct slice plain)
+{
+    struct file_job *job = &transfer->work.job;
+    const struct attachment *file = &transfer->work.entry.file;
+    const uint32_t chunk = transfer->chunk;
+    const bool is_last = chunk + 1 == attachment_chunks(file->about.bytes);
+    if (chunk % piece_chunks(file) == 0) {
+        memcpy(transfer->upload.nonce, transfer->stream.state.nonce, NONCE_BYTES);
+        transfer->piece_bytes = 0;
+    }
+    COLUMBA_ASSERT(transfer->piece_bytes + plain.size + SEAL_BYTES <= transfer->piece_capacity);
+    crypto_generichash_update(&transfer->hash, plain.data, plain.size);
+    chunk_seal(&transfer->stream, plain, is_last, transfer->piece + transfer->piece_bytes);
+    transfer->piece_bytes += plain.size + SEAL_BYTES;
+    transfer->chunk++;
+    if (is_last && !url_complete(transfer)) {
+        future_refuse(job->future, ERR_INVALID, "the file does not match the hash in its URL");
+    } else if (is_last || transfer->piece_bytes == transfer->piece_capacity) {
+        const struct slice sealed = slice_of(transfer->piece, transfer->piece_bytes);
+        file_job_await(job,
+                       piece_row_put(&transfer->work, chunk, transfer->upload.nonce, sealed,
+                                     &transfer->options.call),
+                       piece_is_object(file) ? object_write : step_succeed);
+    } else {
+        step_succeed(job);
+    }
+}
+
+struct columba_future *columba_upload_write(struct columba_transfer *transfer, const void *data,
+                                            size_t bytes)
+{
+    struct columba_future *future = transfer_call_begin(transfer, 1U << TRANSFER_WRITING);
+    if (!call_is_begun(future)) {
+        return call_end(future);
+    }
+    const struct ledger_entry *entry = &transfer->work.entry;
+    const size_t expected = chunk_plain_bytes(&entry->file, transfer->chunk);
+    /* The other half keeps the last write well ahead of a sweep's removal. */
+    const uint64_t allowed_ms = entry->unsent_s * UINT64_C(1000) / 2;
+    transfer->state = TRANSFER_BROKEN;
+    if (bytes != expected || (data == NULL && bytes > 0)) {
+        future_refuse(future, ERR_INVALID, "this write must have %zu bytes, not %zu", expected,
+                      data == NULL ? 0 : bytes);
+    } else if (client_unix_ms(future->client->core) > entry->began_ms + allowed_ms) {
+        future_refuse(future, ERR_TIMEOUT, "the upload took more than %" PRIu64 " ms", allowed_ms);
+    } else {
+        chunk_write(transfer, slice_of(data, bytes));
+    }
+    return call_end(future);
+}
+
+const char *columba_upload_url(const struct columba_transfer *transfer)
+{
+    return transfer != NULL && transfer->state == TRANSFER_STORED ? transfer->upload.url : NULL;
+}
+
+struct columba_future *columba_upload_discard(struct columba_transfer *transfer)
+{
+    struct columba_future *future = transfer_call_begin(transfer, ~(1U << TRANSFER_DOWNLOAD));
+    if (!call_is_begun(future)) {
+        return call_end(future);
+    }
+    transfer->state = TRANSFER_BROKEN;
+    /* An import may have met the file that it brings, so only a sweep can decide. */
+    if (transfer->upload.has_row && !transfer->upload.is_import) {
+        pieces_remove(&transfer->work, transfer->chunk, file_job_finish);
+    } else {
+        file_job_finish(&transfer->work.job);
+    }
+    return call_end(future);
+}

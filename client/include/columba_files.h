@@ -1,0 +1,104 @@
+/*
+ * libcolumba_files: files in conversations without end-to-end encryption.
+ *
+ * Upload a file, and send its URL as the `media_url` of one message. The file is an attachment
+ * (columba_secure.h) that lives as long as that message. Uploads and sweeps need a service
+ * identity. Include this header in addition to columba.h.
+ */
+#ifndef COLUMBA_FILES_H
+#define COLUMBA_FILES_H
+
+#include "columba.h"
+
+#ifdef __cplusplus
+extern "C" {
+#endif
+
+/* --- files: uploads, downloads and their removal ---------------------------------------------- */
+
+#define COLUMBA_FILE_CHUNK_BYTES 65000
+/* In S3. On the nodes the limit is COLUMBA_ATTACHMENT_MAX_BYTES. */
+#define COLUMBA_FILE_MAX_BYTES 2147483648
+
+struct columba_bucket {
+    size_t size;        /* 0, or sizeof */
+    const char *url;    /* https://HOST/BUCKET[/PREFIX] */
+    const char *region; /* NULL: us-east-1 */
+    const char *key_id;
+    const char *secret;
+};
+
+struct columba_upload_new {
+    size_t size; /* 0, or sizeof */
+    const char *from;
+    const char *to;      /* the conversation, of which `from` must be a member */
+    const char *to_user; /* in place of `to` */
+    const char *name;
+    const char *type; /* NULL: application/octet-stream */
+    uint64_t bytes;
+    const struct columba_bucket *bucket; /* NULL: on the nodes */
+    uint64_t quota_bytes;                /* for all files of `from`; 0: no limit */
+    /* The file is removed if it is not sent in this time, of which the upload may take half.
+     * 0: two hours. */
+    uint32_t unsent_s;
+    /* For imports: the URL that the file had, in place of `from`, `name`, `type` and `bytes`. */
+    const char *url;
+};
+
+/* One upload or download. It takes one call at a time. */
+struct columba_transfer;
+
+/* Both contact no node. `call` applies to each request of the transfer. NULL, and `out_error` (may
+ * be NULL) says why: INVALID, TOO_LARGE, CONFIGURATION (the file is in S3, and `bucket` is NULL).
+ */
+COLUMBA_API struct columba_transfer *columba_upload_open(struct columba_client *client,
+                                                         const struct columba_upload_new *upload,
+                                                         const struct columba_call *call,
+                                                         struct columba_error_info *out_error);
+COLUMBA_API struct columba_transfer *columba_download_open(struct columba_client *client,
+                                                           const char *url,
+                                                           const struct columba_bucket *bucket,
+                                                           const struct columba_call *call,
+                                                           struct columba_error_info *out_error);
+/* Cancels the call in flight. Accepts NULL. */
+COLUMBA_API void columba_transfer_close(struct columba_transfer *transfer);
+
+/* First: checks the membership and claims the space. NOT_A_MEMBER, TOO_LARGE (the quota). */
+COLUMBA_API struct columba_future *columba_upload_begin(struct columba_transfer *transfer);
+/* Then, at least once: the next COLUMBA_FILE_CHUNK_BYTES, or the rest. */
+COLUMBA_API struct columba_future *columba_upload_write(struct columba_transfer *transfer,
+                                                        const void *data, size_t bytes);
+/* NULL until the last write is done. The transfer owns the text. */
+COLUMBA_API const char *columba_upload_url(const struct columba_transfer *transfer);
+/* Removes what was stored, and frees its space. It is the only call left after a failure. */
+COLUMBA_API struct columba_future *columba_upload_discard(struct columba_transfer *transfer);
+
+/* Reads from `offset` to the end of its chunk. NOT_FOUND, WRONG_KEY (the file was altered). */
+COLUMBA_API struct columba_future *columba_download_read(struct columba_transfer *transfer,
+                                                         uint64_t offset);
+/* What was read, until the next read. At the file's end it has no bytes. */
+COLUMBA_API const void *columba_download_data(const struct columba_transfer *transfer,
+                                              size_t *out_bytes);
+
+struct columba_sweep {
+    size_t size;                         /* 0, or sizeof */
+    const struct columba_bucket *bucket; /* NULL: files in S3 stay */
+    const char *user;                    /* only this user's files; NULL: everybody's */
+    /* Only this file, which `user` has sent as `message` of `conversation`. NULL: all. */
+    const char *url;
+    const char *conversation;
+    struct columba_id message;
+};
+
+/* Removes the files whose message is deleted, expired, erased or overdue. It continues after a
+ * file that fails, and reports the first. Without `url` it has no overall time limit. Destroy its
+ * future before the client. */
+COLUMBA_API struct columba_future *columba_files_sweep(struct columba_client *client,
+                                                       const struct columba_sweep *sweep,
+                                                       const struct columba_call *call);
+
+#ifdef __cplusplus
+}
+#endif
+
+#endif
