@@ -6,6 +6,7 @@
 #include "node/store/row/key.h"
 #include "node/store/row/message_end.h"
 #include "node/store/row/row.h"
+#include "proto/device_keys.h"
 #include "ring/placement.h"
 #include "ring/token.h"
 #include "tests/sim/host/host.h"
@@ -48,6 +49,10 @@ static bool is_read_back(const struct world *world, const struct row_key *key, s
         return false; /* read by retries and take-overs alone, and by who asks for pins */
     }
     if (key->table == TABLE_WIDE) {
+        if (world->community != NULL && slice_equal(slice_of(key->clustering, key->clustering_size),
+                                                    device_keys_suspension())) {
+            return false; /* only a real node's connections read it */
+        }
         return !world->plan.has_circle;
     }
     if (key->table == TABLE_FOLLOWED) {

@@ -353,7 +353,7 @@ static void who_is_restricted_blocked_or_out_may_do_this_much(void **state)
     enum { RESTRICTED, BLOCKED, OUT };
     for (unsigned is = RESTRICTED; is <= OUT; is++) {
         const char *name = is == BLOCKED ? "direct:ann,ben" : is == OUT ? "club" : "news";
-        const struct id id = conversation_make(name, "ann", "ben", NULL);
+        const struct id id = conversation_make(name, "ann", "ben", is == OUT ? "cy" : NULL, NULL);
         const struct id own = send_text(id, "ben", "hello");
         const struct message_member ben = {TEXT("ben")};
         const struct message_delivered_mark mark = {id, own};
