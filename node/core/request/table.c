@@ -4,6 +4,7 @@
 
 #include "base/assert.h"
 #include "node/core/machine/answer.h"
+#include "node/core/request/begin.h"
 #include "node/core/state.h"
 
 /* Clients' requests have numbers below this (proto/message.h). */
@@ -26,6 +27,18 @@ static uint64_t asker_of(const struct core *core, const struct event *event)
                             : XXH3_64bits_withSeed(user->bytes, ID_BYTES, core->config.seed);
 }
 
+/* In a new cluster the client retries. */
+static void old_format_reject(struct core *core, const struct event *event)
+{
+    if (event->request.is_new_cluster) {
+        request_reject(core, event, ERR_STARTING,
+                       "this works once all nodes of the new cluster have started");
+    } else {
+        request_reject(core, event, ERR_NOT_SUPPORTED,
+                       "this needs cluster format 21: run `columbactl upgrade finalize`");
+    }
+}
+
 void request_from_client(struct core *core, const struct event *event)
 {
     COLUMBA_ASSERT(event->type == EVENT_REQUEST && event->request.node == NODE_NONE);
@@ -39,6 +52,10 @@ void request_from_client(struct core *core, const struct event *event)
     if (!id_is_zero(user) && !request_may(event->request.message, user)) {
         core_refuse(core, event->request.connection, event->request.request_id, ERR_FORBIDDEN,
                     "this is a user identity: it speaks for this user only");
+        return;
+    }
+    if (event->request.has_old_format && request_needs_profiles_format(event->request.message)) {
+        old_format_reject(core, event);
         return;
     }
     uint32_t wait_ms =

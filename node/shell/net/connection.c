@@ -301,6 +301,7 @@ static void request_give(struct connection *connection, const struct frame *fram
                     .node = connection->peer,
                     .user = user,
                     .has_old_format = node->directory.formats.active < SEND_MOVES_SINCE,
+                    .is_new_cluster = node->directory.formats.origin >= PROFILES_SINCE,
                     .keyspace = connection->keyspace,
                     .message = message},
     };
@@ -356,18 +357,6 @@ static bool needs_newer_format(const struct node *node, const struct message *me
            formats->active < RECORDS_SINCE && formats->origin < RECORDS_SINCE;
 }
 
-/* A new cluster activates its format by itself, so there the client retries. */
-static void old_format_refuse(struct connection *connection, const struct frame *frame)
-{
-    if (connection->node->directory.formats.origin >= PROFILES_SINCE) {
-        frame_refuse(connection, frame, ERR_STARTING,
-                     "this works once all nodes of the new cluster have started");
-    } else {
-        frame_refuse(connection, frame, ERR_NOT_SUPPORTED,
-                     "this needs cluster format 21: run `columbactl upgrade finalize`");
-    }
-}
-
 static void request_handle(struct connection *connection, const struct frame *frame,
                            const struct message *message, const struct delegation *as)
 {
@@ -405,11 +394,6 @@ static void request_handle(struct connection *connection, const struct frame *fr
         if (needs_newer_format(node, message)) {
             frame_refuse(connection, frame, ERR_NOT_SUPPORTED,
                          "this needs cluster format 20: run `columbactl upgrade finalize`");
-            return;
-        }
-        if (node->directory.formats.active < PROFILES_SINCE &&
-            request_needs_profiles_format(message)) {
-            old_format_refuse(connection, frame);
             return;
         }
         if (!passport_may(&connection->stream, message)) {

@@ -58,6 +58,29 @@ static void a_late_copy_of_a_lifted_suspension_locks_nobody_out(void **state)
     assert_asked(sync, COLUMBA_OK);
 }
 
+static void no_new_column_is_written_before_the_format_is_active(void **state)
+{
+    (void)state;
+    const struct message *const requests[] = {
+        MESSAGE(USER_SUSPEND, .user_suspend.user = TEXT("eve")),
+        MESSAGE(PROFILE_SET, .profile_set.user = TEXT("eve")),
+        MESSAGE(CONVERSATION_CLEAR, .conversation_clear.conversation = CLUB),
+        MESSAGE(MEMBERS_CHANGE, .members_change.kind = BAN_SET),
+        MESSAGE(CONVERSATION_CREATE, .conversation_create.avatar = TEXT("a")),
+        MESSAGE(CONVERSATION_SET, .conversation_set.sets_fields = true)};
+    for (uint64_t i = 0; i < 2 * COUNT_OF(requests); i++) {
+        solo_step(&(struct event){.type = EVENT_REQUEST,
+                                  .request = {.connection = 1,
+                                              .request_id = UINT32_MAX + i,
+                                              .node = NODE_NONE,
+                                              .has_old_format = true,
+                                              .is_new_cluster = i % 2,
+                                              .message = requests[i / 2]}});
+        assert_int_equal(error_of(solo_answer(UINT32_MAX + i)),
+                         i % 2 ? ERR_STARTING : ERR_NOT_SUPPORTED);
+    }
+}
+
 static void assert_details(struct slice avatar, struct slice fields, enum columba_error error)
 {
     assert_asked(
@@ -109,6 +132,7 @@ int test_solo_moderation(void)
         TEST(an_addition_that_surfaces_after_a_ban_admits_nobody),
         TEST(an_import_does_not_undo_a_ban),
         TEST(a_late_copy_of_a_lifted_suspension_locks_nobody_out),
+        TEST(no_new_column_is_written_before_the_format_is_active),
         TEST(details_are_accepted_up_to_their_limits),
     };
     return cmocka_run_group_tests_name("moderation", tests, NULL, NULL);

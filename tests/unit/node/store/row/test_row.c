@@ -57,7 +57,7 @@ static void rows_have_these_bytes(void **state)
 
 #define INBOX_COLUMNS                                                                              \
     " 1M16-16 2M16-16 3M16-16 4S16-160000 5L1-1 6S16-160000 7L1-1 8L8-8 9L1-1 10L1-1 11L1-1"       \
-    " 12S16-3200 13S16-160000 14L1-1 16L0-4161\n"
+    " 12S16-3200 13S16-160000 14L1-1 15M16-16 16L0-4161\n"
 
 /* Table/bytes of clustering: number, rule, least and most bytes, and sub-key of each column. What
  * is stored, and what other releases send, relies on each. */
@@ -65,18 +65,20 @@ static void tables_have_these_columns(void **state)
 {
     (void)state;
     static const char golden[] =
-        "1/0: 1L1-1 2F0-512 3F8-8 4M8-8 5M8-8 6L4-4 7F8-8 8L0-512 9L1-1 10L1-1 11L1-1\n"
-        "2/16: 1F0-512 2L1-1 3L8-8 4L8-8 5M16-16 6M16-16 7L16-256 8L1-1\n"
+        "1/0: 1L1-1 2F0-512 3F8-8 4M8-8 5M8-8 6L4-4 7F8-8 8L0-512 9L1-1 10L1-1 11L1-1 12L0-2048 "
+        "13L0-4128\n"
+        "2/16: 1F0-512 2L1-1 3L8-8 4L8-8 5M16-16 6M16-16 7L16-256 8L1-1 9L0-512 10M16-16\n"
         "3/16: 1F1-69632 2L0-69632 3D1-512 4L0-385i 5L0-4161n 6M16-2491 7L0-0i 8L0-16 9M4-4b\n"
         "4/8: 1F0-69632\n"
         "5/16: 1F0-640 2F0-16528\n"
         "6/16: 1L0-16\n"
         "7/32: 4L0-385 7L0-0\n"
         "8/17: 6M16-2491\n"
-        "16/0: 1F0-512 2L0-16384\n"
+        "9/32: 1M8-8\n"
+        "16/0: 1F0-512 2L0-16384 3L0-512 4L0-2048 5L1-1\n"
         "17/16: 1L0-16384 2L0-2064\n"
         "18/32: 1F0-16384\n"
-        "19/16:" INBOX_COLUMNS "20/16: 1M1-4096 2M17-17 3F0-512 4M8-8 5M8-8\n"
+        "19/16:" INBOX_COLUMNS "20/16: 1M1-4096 2M17-17 3F0-512 4M8-8 5M8-8 6L1-1\n"
         "24/0: 1H32-4096\n"
         "25/32: 1L1-1 2M1-1024\n"
         "26/0:" INBOX_COLUMNS "27/0: 1M8-8 2L1-395264\n"
