@@ -14,7 +14,8 @@ set(library_parts columba_client_core columba_mls columba_trust columba_proto co
 
 # For unit tests, which reach what the library does not export.
 columba_library(columba_client
-    FOLDERS calls files runtime secure store platform/linux platform/native platform/posix tunnel
+    FOLDERS calls files runtime secure store store/chat
+        platform/linux platform/native platform/posix tunnel
     LIBS ${library_parts} columba_api)
 
 # libcolumba.so.0 exports what columba.h declares and nothing else.
@@ -129,6 +130,7 @@ if(COLUMBA_TESTS)
     set_tests_properties(store_secure_all PROPERTIES LABELS "slow;threads")
 endif()
 columba_unit_test(any_answer LIBS libcolumba columba_proto LABELS threads)
+columba_unit_test(store_threads LIBS columba_client LABELS threads)
 columba_unit_test(archive LIBS columba_client LABELS threads)
 columba_unit_test(host LIBS columba_client LABELS threads)
 columba_unit_test(held_files LIBS columba_client LABELS threads)

@@ -51,8 +51,9 @@ void columba_bridge_close(struct columba_bridge *bridge)
 static const struct bridge_method *method_find(const char *name)
 {
     static const struct bridge_method *const tables[] = {
-        bridge_messages, bridge_lists,    bridge_conversations, bridge_attachments,
-        bridge_devices,  bridge_recovery, bridge_lifecycle,     NULL};
+        bridge_messages,    bridge_lists,    bridge_conversations,
+        bridge_attachments, bridge_devices,  bridge_recovery,
+        bridge_lifecycle,   bridge_profiles, NULL};
     for (size_t i = 0; tables[i] != NULL; i++) {
         for (const struct bridge_method *method = tables[i]; method->name != NULL; method++) {
             if (strcmp(method->name, name) == 0) {
@@ -226,6 +227,17 @@ static char *notice_event(struct columba_bridge *bridge)
     return report_finish(&bridge->notice, &event);
 }
 
+static char *members_event(struct columba_bridge *bridge)
+{
+    const struct columba_session_event *change = columba_store_next_membership(bridge->store);
+    if (change == NULL) {
+        return NULL;
+    }
+    struct output event = event_begin("members");
+    render_membership(&event, change);
+    return output_finish(&event);
+}
+
 static char *list_event(struct columba_bridge *bridge)
 {
     char *text = NULL;
@@ -244,8 +256,8 @@ static char *list_event(struct columba_bridge *bridge)
 
 const char *columba_bridge_next(struct columba_bridge *bridge)
 {
-    static char *(*const sources[])(struct columba_bridge *) = {token_event, status_event,
-                                                                notice_event, list_event, NULL};
+    static char *(*const sources[])(struct columba_bridge *) = {
+        token_event, status_event, notice_event, members_event, list_event, NULL};
     output_release(bridge);
     if (bridge->has_changed) {
         change_spread(bridge);

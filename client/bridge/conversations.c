@@ -1,5 +1,6 @@
 /* Methods for conversations and their members, which the nodes answer. */
 #include "client/bridge/internal.h"
+#include "client/include/columba_moderation.h"
 
 static const char *receipt_name(enum columba_receipt_status status)
 {
@@ -17,6 +18,8 @@ static void conversation_update(struct bridge_call *call, const struct input *in
         .by = call->bridge->user,
         .conversation = input->conversation.text,
         .title = input->title.text,
+        .avatar = input->avatar.text,
+        .fields = input->fields.attributes,
         .retention_s = is_forever ? COLUMBA_RETENTION_FOREVER : retention->u32};
     bridge_await(call, columba_conversation_set(call->bridge->client, &change, NULL), NULL);
 }
@@ -26,10 +29,12 @@ static void conversation_create(struct bridge_call *call, const struct input *in
     const struct columba_conversation_new create = {.size = sizeof(create),
                                                     .by = call->bridge->user,
                                                     .name = input->conversation.text,
+                                                    .title = input->title.text,
+                                                    .avatar = input->avatar.text,
+                                                    .fields = input->fields.attributes,
                                                     .members = input->members.names,
                                                     .member_count = input->members.count};
-    bridge_await(call, columba_conversation_create(call->bridge->client, &create, NULL),
-                 input->title.is_set ? conversation_update : NULL);
+    bridge_await(call, columba_conversation_create(call->bridge->client, &create, NULL), NULL);
 }
 
 static struct columba_future *members_request(const struct bridge_call *call,
@@ -87,6 +92,38 @@ static void members_remove(struct bridge_call *call, const struct input *input)
     bridge_await(call, columba_secure_remove(call->bridge->secure, &change, NULL), NULL);
 }
 
+static void members_ban(struct bridge_call *call, const struct input *input)
+{
+    const struct columba_members_change change = change_of(call->bridge->user, input);
+    bridge_await(call, columba_secure_ban(call->bridge->secure, &change, NULL), NULL);
+}
+
+static void members_unban(struct bridge_call *call, const struct input *input)
+{
+    const struct columba_members_change change = change_of(call->bridge->user, input);
+    bridge_await(call, columba_members_unban(call->bridge->client, &change, NULL), NULL);
+}
+
+/* Runs first without a page, and then once for each. */
+static void bans_list(struct bridge_call *call, const struct input *input)
+{
+    const struct columba_ban_page *page = columba_future_bans(call->future);
+    const struct columba_members_read read = {.conversation = input->conversation.text,
+                                              .reader = call->bridge->user,
+                                              .after = page != NULL ? &page->next : NULL};
+    if (page == NULL) {
+        output_open(&call->result, "users", '[');
+    }
+    for (size_t i = 0; page != NULL && i < page->count; i++) {
+        output_text(&call->result, NULL, page->users[i]);
+    }
+    if (page == NULL || page->more) {
+        bridge_await(call, columba_bans(call->bridge->client, &read, NULL), bans_list);
+    } else {
+        output_close(&call->result, ']');
+    }
+}
+
 static void role_set(struct bridge_call *call, const struct input *input)
 {
     struct columba_members_change change = change_of(call->bridge->user, input);
@@ -133,6 +170,9 @@ const struct bridge_method bridge_conversations[] = {
     {"members", "conversation", members_list},
     {"addMembers", "conversation members", members_add},
     {"removeMembers", "conversation members", members_remove},
+    {"ban", "conversation members", members_ban},
+    {"unban", "conversation members", members_unban},
+    {"bans", "conversation", bans_list},
     {"setRole", "conversation members role", role_set},
     {"typing", "conversation", typing_send},
     {"receipts", "conversation id", receipts_list},

@@ -9,7 +9,15 @@
 /* The longest message with every character escaped, or the members of the largest group. */
 #define INPUT_MAX_BYTES (4u * MIB)
 
-enum input_type { INPUT_TEXT, INPUT_FLAG, INPUT_U32, INPUT_U64, INPUT_ID, INPUT_NAMES };
+enum input_type {
+    INPUT_TEXT,
+    INPUT_FLAG,
+    INPUT_U32,
+    INPUT_U64,
+    INPUT_ID,
+    INPUT_NAMES,
+    INPUT_ATTRIBUTES
+};
 
 static const char *const expectations[] = {
     [INPUT_TEXT] = "valid Unicode text",
@@ -18,6 +26,7 @@ static const char *const expectations[] = {
     [INPUT_U64] = "a whole number that is not negative",
     [INPUT_ID] = "a message id",
     [INPUT_NAMES] = "a list of names",
+    [INPUT_ATTRIBUTES] = "an object of texts",
 };
 
 static const struct input_rule {
@@ -90,18 +99,48 @@ static bool row_is(sqlite3_stmt *row, const char *type)
     return strcmp(row_text(row, EACH_TYPE), type) == 0;
 }
 
-static enum columba_error text_read(struct input *input, sqlite3_stmt *row, const char **out_text)
+static enum columba_error column_read(struct input *input, sqlite3_stmt *row, int column,
+                                      const char **out_text)
 {
-    if (!row_is(row, "text")) {
-        return ERR_INVALID;
-    }
-    const char *text = (const char *)sqlite3_column_text(row, EACH_VALUE);
+    const char *text = (const char *)sqlite3_column_text(row, column);
     struct slice copy;
     if (text == NULL || arena_copy(&input->arena, slice_of(text, strlen(text) + 1), &copy) != 0) {
         return ERR_NO_MEMORY;
     }
     *out_text = (const char *)copy.data;
     return utf8_is_valid(slice_of_text(text)) ? COLUMBA_OK : ERR_INVALID;
+}
+
+static enum columba_error text_read(struct input *input, sqlite3_stmt *row, const char **out_text)
+{
+    return row_is(row, "text") ? column_read(input, row, EACH_VALUE, out_text) : ERR_INVALID;
+}
+
+/* Reads one more than the limit at most, so that the library reports the excess. */
+static enum columba_error attributes_read(struct input *input, sqlite3_stmt *row,
+                                          struct input_field *field)
+{
+    if (!row_is(row, "object")) {
+        return ERR_INVALID;
+    }
+    struct columba_attribute *list =
+        arena_allocate_zero(&input->arena, (COLUMBA_FIELDS_MAX + 2) * sizeof(list[0]));
+    sqlite3_stmt *members = rows_open(sqlite3_db_handle(row), row_text(row, EACH_VALUE));
+    enum columba_error error = list != NULL && members != NULL ? COLUMBA_OK : ERR_NO_MEMORY;
+    for (size_t i = 0; i <= COLUMBA_FIELDS_MAX && error == COLUMBA_OK; i++) {
+        const int code = sqlite3_step(members);
+        if (code != SQLITE_ROW) {
+            error = code == SQLITE_DONE ? COLUMBA_OK : ERR_NO_MEMORY;
+            break;
+        }
+        error = column_read(input, members, EACH_KEY, &list[i].name);
+        if (error == COLUMBA_OK) {
+            error = text_read(input, members, &list[i].value);
+        }
+    }
+    sqlite3_finalize(members);
+    field->attributes = list;
+    return error;
 }
 
 static enum columba_error names_read(struct input *input, sqlite3_stmt *row,
@@ -134,6 +173,8 @@ static enum columba_error value_read(struct input *input, sqlite3_stmt *row,
         return text_read(input, row, &field->text);
     case INPUT_NAMES:
         return names_read(input, row, field);
+    case INPUT_ATTRIBUTES:
+        return attributes_read(input, row, field);
     case INPUT_FLAG:
         field->flag = row_is(row, "true");
         is_valid = field->flag || row_is(row, "false");

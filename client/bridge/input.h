@@ -19,6 +19,7 @@ struct input_field {
             size_t count;
         };
         const char *text;
+        const struct columba_attribute *attributes;
         bool flag;
         uint32_t u32;
         uint64_t u64;
@@ -32,6 +33,7 @@ struct input_field {
     X(allow_plain, "allowPlain", FLAG)                                                             \
     X(archived, "archived", FLAG)                                                                  \
     X(authorization, "authorization", TEXT)                                                        \
+    X(avatar, "avatar", TEXT)                                                                      \
     X(blocked, "blocked", FLAG)                                                                    \
     X(ca_file, "caFile", TEXT)                                                                     \
     X(call, "call", U32)                                                                           \
@@ -41,8 +43,10 @@ struct input_field {
     X(digits, "digits", TEXT)                                                                      \
     X(draft, "draft", TEXT)                                                                        \
     X(endpoint, "endpoint", TEXT)                                                                  \
+    X(fields, "fields", ATTRIBUTES)                                                                \
     X(folder, "folder", TEXT)                                                                      \
     X(for_me, "forMe", FLAG)                                                                       \
+    X(hide_presence, "hidePresence", FLAG)                                                         \
     X(id, "id", ID)                                                                                \
     X(identity, "identity", TEXT)                                                                  \
     X(keyspace, "keyspace", TEXT)                                                                  \
@@ -73,6 +77,7 @@ struct input_field {
     X(up_to, "upTo", ID)                                                                           \
     X(url, "url", TEXT)                                                                            \
     X(user, "user", TEXT)                                                                          \
+    X(users, "users", NAMES)                                                                       \
     X(watch, "watch", U32)
 
 struct input {

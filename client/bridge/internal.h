@@ -105,6 +105,9 @@ void render_error(struct output *output, const char *key, enum columba_error_cod
                   const char *text);
 const char *render_role_name(enum columba_role role);
 void render_attachment(struct output *output, const struct columba_attachment *attachment);
+void render_details(struct output *output, const char *avatar,
+                    const struct columba_attribute *fields);
+void render_membership(struct output *output, const struct columba_session_event *event);
 void render_message(struct output *output, const struct columba_bridge *bridge,
                     const struct columba_stored_message *stored, const char *conversation);
 void render_conversation(struct output *output, const struct columba_bridge *bridge,
@@ -120,7 +123,7 @@ void bridge_device_close(struct columba_bridge *bridge);
 
 /* Each in the file of its name. */
 extern const struct bridge_method bridge_attachments[], bridge_conversations[], bridge_devices[],
-    bridge_lifecycle[], bridge_lists[], bridge_messages[], bridge_recovery[];
+    bridge_lifecycle[], bridge_lists[], bridge_messages[], bridge_profiles[], bridge_recovery[];
 
 /* attachments.c: shortens a name that is too long, and keeps its extension. */
 void bridge_file_name(const char *name, char out[COLUMBA_ATTACHMENT_NAME_MAX_BYTES + 1]);

@@ -20,10 +20,13 @@ static bool list_open(struct bridge_call *call)
         call->list = columba_store_requests(store, limit);
     } else if (kind_is(call, "messages")) {
         call->list = columba_store_messages(store, conversation, limit);
+    } else if (kind_is(call, "thread")) {
+        call->list = columba_store_thread(store, call->input.number.u64, limit);
     } else if (kind_is(call, "search")) {
         call->list = columba_store_search(store, call->input.text.text, conversation, limit);
     } else {
-        bridge_fail(call, ERR_INVALID, "\"kind\" must be inbox, requests, messages or search");
+        bridge_fail(call, ERR_INVALID,
+                    "\"kind\" must be inbox, requests, messages, thread or search");
         return false;
     }
     return bridge_check(call, call->list != NULL ? COLUMBA_ERROR_OK : COLUMBA_ERROR_INVALID);
@@ -61,7 +64,7 @@ static void page_render(const struct bridge_call *call, struct output *output)
     }
     output_close(output, ']');
     output_bool(output, "hasMore", columba_list_has_more(call->list));
-    if (kind_is(call, "messages")) {
+    if (kind_is(call, "messages") || kind_is(call, "thread")) {
         output_open(output, "conversation", '{');
         render_conversation(output, call->bridge, columba_list_conversation(call->list, 0));
         output_close(output, '}');

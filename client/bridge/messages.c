@@ -139,6 +139,11 @@ static void inbox_update(struct bridge_call *call, const struct input *input)
     bridge_check(call, columba_store_choose(call->bridge->store, &choice));
 }
 
+static void conversation_clear(struct bridge_call *call, const struct input *input)
+{
+    bridge_check(call, columba_store_clear(call->bridge->store, input->conversation.text));
+}
+
 static void user_block(struct bridge_call *call, const struct input *input)
 {
     bridge_check(call,
@@ -155,6 +160,7 @@ const struct bridge_method bridge_messages[] = {
     {"acknowledge", "number", message_acknowledge},
     {"markRead", "conversation", marker_move},
     {"updateInbox", "conversation", inbox_update},
+    {"clear", "conversation", conversation_clear},
     {"block", "user blocked", user_block},
     {"directName", "user", direct_name},
     {.name = NULL},

@@ -32,6 +32,24 @@ void output_free(char *text)
     }
 }
 
+static void string_write(struct output *output, struct slice value)
+{
+    sqlite3_str_appendchar(output->text, 1, '"');
+    for (size_t at = 0; at < value.size;) {
+        const uint8_t *next = value.data + at;
+        const size_t length = utf8_length(slice_of(next, value.size - at));
+        if (length == 0 || *next == '\0') {
+            sqlite3_str_appendall(output->text, "\\ufffd");
+        } else if (*next < ' ' || *next == '"' || *next == '\\') {
+            sqlite3_str_appendf(output->text, "\\u%04x", *next);
+        } else {
+            sqlite3_str_append(output->text, (const char *)next, (int)length);
+        }
+        at += length > 0 ? length : 1;
+    }
+    sqlite3_str_appendchar(output->text, 1, '"');
+}
+
 static void value_begin(struct output *output, const char *key)
 {
     COLUMBA_ASSERT(output->text != NULL);
@@ -39,7 +57,8 @@ static void value_begin(struct output *output, const char *key)
         sqlite3_str_appendchar(output->text, 1, ',');
     }
     if (key != NULL) {
-        sqlite3_str_appendf(output->text, "\"%s\":", key);
+        string_write(output, slice_of_text(key)); /* users name their own fields */
+        sqlite3_str_appendchar(output->text, 1, ':');
     }
     output->needs_comma = true;
 }
@@ -73,20 +92,7 @@ void output_number(struct output *output, const char *key, uint64_t value)
 void output_slice(struct output *output, const char *key, struct slice value)
 {
     value_begin(output, key);
-    sqlite3_str_appendchar(output->text, 1, '"');
-    for (size_t at = 0; at < value.size;) {
-        const uint8_t *next = value.data + at;
-        const size_t length = utf8_length(slice_of(next, value.size - at));
-        if (length == 0 || *next == '\0') {
-            sqlite3_str_appendall(output->text, "\\ufffd");
-        } else if (*next < ' ' || *next == '"' || *next == '\\') {
-            sqlite3_str_appendf(output->text, "\\u%04x", *next);
-        } else {
-            sqlite3_str_append(output->text, (const char *)next, (int)length);
-        }
-        at += length > 0 ? length : 1;
-    }
-    sqlite3_str_appendchar(output->text, 1, '"');
+    string_write(output, value);
 }
 
 void output_text(struct output *output, const char *key, const char *value)

@@ -45,6 +45,33 @@ void render_attachment(struct output *output, const struct columba_attachment *a
     output_number(output, "bytes", attachment->bytes);
 }
 
+void render_details(struct output *output, const char *avatar,
+                    const struct columba_attribute *fields)
+{
+    output_text(output, "avatar", avatar);
+    output_open(output, "fields", '{');
+    for (; fields->name != NULL; fields++) {
+        output_text(output, fields->name, fields->value);
+    }
+    output_close(output, '}');
+}
+
+void render_membership(struct output *output, const struct columba_session_event *event)
+{
+    const struct columba_membership *membership = event->membership;
+    output_text(output, "conversation", event->name);
+    output_text(output, "change",
+                membership->kind == COLUMBA_MEMBERSHIP_ADDED     ? "joined"
+                : membership->kind == COLUMBA_MEMBERSHIP_REMOVED ? "left"
+                                                                 : "changed");
+    output_text(output, "by", event->by);
+    output_open(output, "users", '[');
+    for (size_t i = 0; i < membership->user_count; i++) {
+        output_text(output, NULL, membership->users[i]);
+    }
+    output_close(output, ']');
+}
+
 static void render_media(struct output *output, const char *url)
 {
     struct columba_attachment attachment;
@@ -142,6 +169,7 @@ void render_message(struct output *output, const struct columba_bridge *bridge,
         output_number(output, "expiresAtMs", message->expires_at_ms);
     }
     render_id(output, "replyTo", &message->envelope->reply_to);
+    output_number(output, "replyCount", message->reply_count);
     render_state(output, "state", stored->state);
     if (stored->change != 0) {
         render_state(output, "change", stored->change);
@@ -162,6 +190,8 @@ void render_conversation(struct output *output, const struct columba_bridge *bri
 {
     output_text(output, "name", conversation->name);
     output_text(output, "title", conversation->title);
+    render_details(output, conversation->details->avatar, conversation->details->fields);
+    output_number(output, "membersVersion", conversation->details->membership_version);
     output_number(output, "unread", conversation->unread);
     output_text(output, "typing", conversation->typing);
     output_text(output, "draft", conversation->draft);

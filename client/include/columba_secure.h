@@ -278,6 +278,16 @@ COLUMBA_API struct columba_future *columba_secure_add(struct columba_secure *sec
 COLUMBA_API struct columba_future *columba_secure_remove(
     struct columba_secure *secure, const struct columba_members_change *change,
     const struct columba_call *call);
+/* The same, and bans them as columba_members_ban does. */
+COLUMBA_API struct columba_future *columba_secure_ban(struct columba_secure *secure,
+                                                      const struct columba_members_change *change,
+                                                      const struct columba_call *call);
+/* As columba_conversation_clear, and signs it: without a signature, the user's devices keep what
+ * they have decrypted. Their CLEARED event then has message.is_encrypted. `up_to` is required. */
+COLUMBA_API struct columba_future *columba_secure_clear(struct columba_secure *secure,
+                                                        const char *conversation,
+                                                        const struct columba_id *up_to,
+                                                        const struct columba_call *call);
 
 /* --- linking: whose device is whose ----------------------------------------------------------- */
 

@@ -203,6 +203,12 @@ typedef void (*columba_store_callback)(struct columba_store *store, void *user);
 COLUMBA_API void columba_store_set_callback(struct columba_store *store,
                                             columba_store_callback callback, void *user);
 
+/* The oldest change of members or details that was not taken yet, or NULL. Only `type`,
+ * `conversation`, `name`, `by`, `is_own` and `membership` are set, until the next call. The newest
+ * 64 wait, in memory. */
+COLUMBA_API const struct columba_session_event *columba_store_next_membership(
+    struct columba_store *store);
+
 /* --- queue: what is on its way out ------------------------------------------------------------ */
 
 /* Accepts a message: it is in the file when this has returned OK, and will be sent. `from` is NULL
@@ -283,6 +289,13 @@ struct columba_stored_message {
     uint64_t reserved[4]; /* for later versions */
 };
 
+struct columba_stored_details {
+    const char *avatar; /* "": none, or a direct conversation */
+    const struct columba_attribute *fields;
+    uint64_t membership_version; /* grows when the members change; 0: not known */
+    uint64_t reserved[4];        /* for later versions */
+};
+
 struct columba_stored_conversation {
     struct columba_id id;
     const char *name; /* "" if it is not known yet */
@@ -305,9 +318,9 @@ struct columba_stored_conversation {
     /* What people call it: as it was set (columba_conversation_set); else of a direct conversation
      * the other user's name, if that is known, and of others their own. */
     const char *title;
-    const char *added_by;   /* as in columba_inbox_entry */
-    enum columba_role role; /* the user's; 0: not known */
-    uint64_t reserved[1];   /* for later versions */
+    const char *added_by;                         /* as in columba_inbox_entry */
+    enum columba_role role;                       /* the user's; 0: not known */
+    const struct columba_stored_details *details; /* never NULL */
 };
 
 /* A list of the user's conversations, but for message requests, the latest activity first; at most
@@ -324,6 +337,10 @@ COLUMBA_API struct columba_list *columba_store_requests(struct columba_store *st
  * (columba_store_error). */
 COLUMBA_API struct columba_list *columba_store_messages(struct columba_store *store,
                                                         const char *conversation, uint32_t limit);
+/* The same, of the direct replies to the message `number`, without deleted ones. In every list,
+ * message.reply_count counts those in the file. NULL also if there is no such message. */
+COLUMBA_API struct columba_list *columba_store_thread(struct columba_store *store, uint64_t number,
+                                                      uint32_t limit);
 /* Messages in this file that have all words of `text`, the last one also as the beginning of a
  * word; newest first; in one conversation, or in all (NULL). Letters' case and accents make no
  * difference. What was never on this device is not found. NULL: as above, or there are no words in
@@ -394,6 +411,12 @@ COLUMBA_API enum columba_error_code columba_store_choose(struct columba_store *s
 COLUMBA_API enum columba_error_code columba_store_set_draft(struct columba_store *store,
                                                             const char *conversation,
                                                             const char *text);
+
+/* Permanently removes a conversation's messages for this user: at once from this file, and from the
+ * user's other devices and archive when a node can be reached. Unsent messages stay, and a message
+ * with an unsent change goes after that. Errors: as columba_store_send's. */
+COLUMBA_API enum columba_error_code columba_store_clear(struct columba_store *store,
+                                                        const char *conversation);
 
 /* Blocks a user, or makes them a stranger again (columba_contact_set): at once in this file, and at
  * the nodes as soon as one can be reached. What a blocked user has written in groups is in no list

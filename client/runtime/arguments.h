@@ -16,6 +16,7 @@
     X(columba_contacts_read, limit)                                                                \
     X(columba_conversation_change, retention_s)                                                    \
     X(columba_conversation_new, by)                                                                \
+    X(columba_erase_order, is_partial)                                                             \
     X(columba_file_reseal, new_passphrase)                                                         \
     X(columba_history_read, at_ms)                                                                 \
     X(columba_identity_wish, days)                                                                 \

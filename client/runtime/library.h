@@ -27,6 +27,7 @@
 #include "client/core/client.h"
 #include "client/core/seal.h"
 #include "client/include/columba.h"
+#include "client/include/columba_erase.h"
 #include "client/include/columba_files.h"
 #include "client/include/columba_gateway.h"
 #include "client/include/columba_moderation.h"

@@ -24,6 +24,8 @@ enum ask_type {
     ASK_REACT,           /* `react` */
     ASK_DELETE,          /* `deletion` */
     ASK_INBOX,           /* `inbox` */
+    ASK_BAN,             /* `change` */
+    ASK_CLEAR_CHAT,      /* `deletion`, of all up to its message */
 };
 
 /* As columba.h describes them; what they point to lives until the answer. */

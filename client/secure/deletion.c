@@ -18,10 +18,28 @@
 #define CONTEXT_BYTES 18u
 #define SIGNED_BYTES (CONTEXT_BYTES + 2u * ID_BYTES)
 
+/* A clearing hides all messages up to one. */
+static bool is_clearing(struct device *device)
+{
+    const task_step step = device_task(device)->begin;
+    return step == chat_clear || step == clearing_read;
+}
+
 static bool is_hiding(struct device *device)
 {
     const task_step step = device_task(device)->begin;
-    return step == message_hide || step == hiding_read;
+    return step == message_hide || step == hiding_read || is_clearing(device);
+}
+
+/* A hiding and a clearing of the same message share its row. */
+static const char *key_column(struct device *device)
+{
+    return is_clearing(device) ? "clearing key" : "key";
+}
+
+static const char *signature_column(struct device *device)
+{
+    return is_clearing(device) ? "clearing signature" : "signature";
 }
 
 /* All users read the one table, and nobody else's partition of the other: proto/sharing.h. */
@@ -34,7 +52,8 @@ static const char *table_of(struct device *device)
 static void signed_make(struct device *device, uint8_t *out)
 {
     static const char contexts[2][CONTEXT_BYTES + 1] = {"columba deletion 1", "columba hiding 1"};
-    memcpy(out, contexts[is_hiding(device)], CONTEXT_BYTES);
+    memcpy(out, is_clearing(device) ? "columba clearing 1" : contexts[is_hiding(device)],
+           CONTEXT_BYTES);
     memcpy(out + CONTEXT_BYTES, device->conversation.bytes, ID_BYTES);
     memcpy(out + CONTEXT_BYTES + ID_BYTES, device_task(device)->message.bytes, ID_BYTES);
 }
@@ -51,10 +70,26 @@ static struct slice partition_make(struct device *device, const char *sender)
 
 /* ---- deleting ---- */
 
+/* Own texts and attachments' keys, but for those of the session's current page. After a failure
+ * they go with their age. */
+static void cleared_forget(struct device *device)
+{
+    const struct id up_to = id_in(&device_task(device)->message);
+    database_begin(&device->database, DATABASE_WRITE);
+    database_do(&device->database,
+                "UPDATE texts SET state = 2, body = x'' WHERE conversation = ?1 AND message <= ?2"
+                " AND state != 1 AND body != x''",
+                VALUES(of_id(&device->conversation), of_id(&up_to)));
+    (void)database_end(&device->database);
+}
+
 static void deletion_done(struct device *device, const struct answer *answer)
 {
     (void)answer;
     (void)file_texts_forget(device, device_task(device)); /* else they go with their age */
+    if (is_clearing(device)) {
+        cleared_forget(device);
+    }
     task_finish(device);
 }
 
@@ -63,7 +98,7 @@ static void deletion_ask(struct device *device, const struct answer *answer)
     const struct task *task = device_task(device);
     (void)answer;
     device_ask(device,
-               &(struct ask){.type = ASK_DELETE,
+               &(struct ask){.type = is_clearing(device) ? ASK_CLEAR_CHAT : ASK_DELETE,
                              .of.deletion = {.size = sizeof(struct columba_message_delete),
                                              .flags = COLUMBA_DELETE_UNSIGNED, /* signed above */
                                              .from = device->user,
@@ -89,10 +124,10 @@ static void deletion_sign(struct device *device)
     crypto_sign_seed_keypair(public, secret, mls_identity_seed(device->identity).data);
     crypto_sign_detached(signature, NULL, text, sizeof(text), secret);
     sodium_memzero(secret, sizeof(secret));
-    columns[0] =
-        (struct columba_row_column){.name = "key", .value = key.data, .value_bytes = key.size};
+    columns[0] = (struct columba_row_column){
+        .name = key_column(device), .value = key.data, .value_bytes = key.size};
     columns[1] = (struct columba_row_column){
-        .name = "signature", .value = signature, .value_bytes = crypto_sign_BYTES};
+        .name = signature_column(device), .value = signature, .value_bytes = crypto_sign_BYTES};
     device_ask(device,
                &(struct ask){.type = ASK_PUT,
                              .of.write = {.table = table_of(device),
@@ -136,13 +171,19 @@ void message_hide(struct device *device)
     people_admit(device, deletion_sign);
 }
 
+void chat_clear(struct device *device)
+{
+    message_hide(device);
+}
+
 /* ---- what the nodes say was deleted ---- */
 
 /* What this device never had it can be told to forget. */
 static void deletion_unproven(struct device *device)
 {
     struct task *task = device_task(device);
-    if (file_has_read(device, task)) {
+    /* An application without keys clears without a signature, which is no forgery. */
+    if (!is_clearing(device) && file_has_read(device, task)) {
         refusal_count_message(device, REFUSED_FORGERY);
         task->problem = ERR_WRONG_KEY;
         task->problem_text = is_hiding(device)
@@ -216,6 +257,9 @@ static void deletion_looked(struct device *device)
     }
     if (is_proven) {
         device_task(device)->is_proven = true;
+        if (is_clearing(device)) {
+            cleared_forget(device);
+        }
         if (envelope_forget(device)) {
             task_finish(device);
         }
@@ -227,8 +271,8 @@ static void deletion_looked(struct device *device)
 static void deletion_told(struct device *device, const struct answer *answer)
 {
     uint8_t text[SIGNED_BYTES];
-    struct slice key = column_of(first_row(answer), "key");
-    struct slice signature = column_of(first_row(answer), "signature");
+    struct slice key = column_of(first_row(answer), key_column(device));
+    struct slice signature = column_of(first_row(answer), signature_column(device));
     signed_make(device, text);
     if (key.size != crypto_sign_PUBLICKEYBYTES || signature.size != crypto_sign_BYTES ||
         crypto_sign_verify_detached(signature.data, text, sizeof(text), key.data) != 0) {
@@ -266,4 +310,9 @@ void hiding_read(struct device *device)
 {
     device_task(device)->from = device->user;
     signature_ask(device);
+}
+
+void clearing_read(struct device *device)
+{
+    hiding_read(device);
 }

@@ -679,6 +679,7 @@ void group_return(struct device *device, task_step entered);
 /* Lets the task's `members` in, with all their devices. */
 void members_add(struct device *device);
 void members_remove(struct device *device);
+void members_ban(struct device *device);
 /* Brings one group up to the devices that our user has now, and says in task->has_more whether
  * there was one: to be done until there is none, and whenever the roster may have changed. */
 void members_update(struct device *device);
@@ -708,5 +709,8 @@ void message_hide(struct device *device);
 void deletion_read(struct device *device);
 /* The same, where they say that our user has deleted it for themselves. */
 void hiding_read(struct device *device);
+/* As message_hide and hiding_read, for all messages up to the task's. */
+void chat_clear(struct device *device);
+void clearing_read(struct device *device);
 
 #endif

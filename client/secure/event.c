@@ -118,6 +118,10 @@ bool event_sealed(struct columba_future *page, struct columba_session_event *eve
         *out_sealed = (struct sealed){.read = hiding_read, .from = ""};
         return true;
     }
+    if (event->type == COLUMBA_SESSION_CLEARED) {
+        *out_sealed = (struct sealed){.read = clearing_read, .from = ""};
+        return true;
+    }
     if (!session_row(page, event, &row) || row.is_undecided) {
         return false;
     }
@@ -295,7 +299,7 @@ bool event_open(const struct device *device, struct columba_future *page,
                 struct columba_session_event *event, const struct task *task)
 {
     struct message_history_row row;
-    if (event->type == COLUMBA_SESSION_HIDDEN) {
+    if (event->type == COLUMBA_SESSION_HIDDEN || event->type == COLUMBA_SESSION_CLEARED) {
         return hiding_open(page, event, task);
     }
     if (task->problem != COLUMBA_OK) {

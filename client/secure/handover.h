@@ -1,4 +1,4 @@
-/* What the store's archive needs of the device's keys. Futures are the caller's. */
+/* What the store and its archive need of the device's keys. Futures are the caller's. */
 #ifndef COLUMBA_CLIENT_SECURE_HANDOVER_H
 #define COLUMBA_CLIENT_SECURE_HANDOVER_H
 
@@ -15,5 +15,8 @@ struct columba_future *handover_give(struct columba_secure *secure, const char *
 /* future->secret: what one of the user's devices has left for this one. */
 struct columba_future *handover_take(struct columba_secure *secure,
                                      const struct columba_call *call);
+/* future->message: `up_to` if a device of the user has signed that clearing; otherwise zero. */
+struct columba_future *secure_clearing_check(struct columba_secure *secure,
+                                             const char *conversation, const struct id *up_to);
 
 #endif

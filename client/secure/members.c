@@ -68,9 +68,10 @@ static void members_told(struct device *device, const struct answer *answer)
 static void members_admitted(struct device *device)
 {
     const struct task *task = device_task(device);
+    const enum ask_type removal = task->begin == members_ban ? ASK_BAN : ASK_REMOVE;
     device_ask(
         device,
-        &(struct ask){.type = task->begin == members_add ? ASK_ADD : ASK_REMOVE,
+        &(struct ask){.type = task->begin == members_add ? ASK_ADD : removal,
                       .may_fail = true,
                       .after_ms = device->races > 0 ? randombytes_uniform(AGAIN_WITHIN_MS) : 0,
                       .of.change = {.by = device->user,
@@ -96,6 +97,11 @@ void members_add(struct device *device)
 void members_remove(struct device *device)
 {
     people_admit(device, members_admitted);
+}
+
+void members_ban(struct device *device)
+{
+    members_remove(device);
 }
 
 /* ---- the group follows the conversation's members, and these their devices ---- */

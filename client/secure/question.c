@@ -2,6 +2,8 @@
 #include <stdio.h>
 
 #include "client/calls/members_only.h"
+#include "client/include/columba_moderation.h"
+#include "client/include/columba_profile.h"
 #include "client/secure/job.h"
 
 /* Twice what a task waits for an announced commit. */
@@ -54,6 +56,12 @@ static struct columba_future *ask_call(struct columba_client *client, const stru
         return columba_delete(client, &ask->of.deletion, call);
     case ASK_INBOX:
         return columba_inbox(client, &ask->of.inbox, call);
+    case ASK_BAN:
+        return columba_members_ban(client, &ask->of.change, call);
+    case ASK_CLEAR_CHAT:
+        return columba_conversation_clear(client, ask->of.deletion.from,
+                                          ask->of.deletion.conversation, &ask->of.deletion.message,
+                                          call);
     case ASK_NOTHING:
         break;
     }

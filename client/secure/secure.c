@@ -9,6 +9,7 @@
 #include "client/include/columba_secure.h"
 #include "client/secure/event.h"
 #include "client/secure/file.h"
+#include "client/secure/handover.h"
 #include "client/secure/job.h"
 #include "client/secure/known.h"
 #include "client/secure/withheld.h"
@@ -847,6 +848,44 @@ struct columba_future *columba_secure_delete(struct columba_secure *secure,
     return call_end(future);
 }
 
+struct columba_future *columba_secure_clear(struct columba_secure *secure, const char *conversation,
+                                            const struct columba_id *up_to,
+                                            const struct columba_call *call)
+{
+    struct columba_future *future = call_begin_own(secure == NULL ? NULL : secure->client, call);
+    if (call_is_begun(future) && (up_to == NULL || columba_id_is_zero(up_to))) {
+        future_refuse(future, ERR_INVALID, "give the id of the newest message to clear");
+    } else if (call_is_begun(future)) {
+        const struct task task = {.begin = chat_clear, .message = *up_to};
+        text_begin(secure, future, &task, NULL, NULL, conversation);
+    }
+    return call_end(future);
+}
+
+static void clearing_checked(struct task *task, const struct columba_error_info *error)
+{
+    struct job *job = container_of(task, struct job, task);
+    if (job->future != NULL && task->is_proven) {
+        job->future->message = task->message;
+    }
+    job_end(job, error);
+}
+
+struct columba_future *secure_clearing_check(struct columba_secure *secure,
+                                             const char *conversation, const struct id *up_to)
+{
+    struct columba_future *future = call_begin_own(secure->client, NULL);
+    struct job *job =
+        call_is_begun(future) ? call_job(secure, future, clearing_read, NULL, conversation) : NULL;
+    if (job != NULL) {
+        job->task.message = id_out(up_to);
+        job->task.done = clearing_checked;
+        job_wait(future, job);
+        job_begin(job);
+    }
+    return call_end(future);
+}
+
 static struct columba_future *members_call(struct columba_secure *secure, task_step step,
                                            const struct columba_members_change *given,
                                            const struct columba_call *call)
@@ -894,6 +933,13 @@ struct columba_future *columba_secure_remove(struct columba_secure *secure,
                                              const struct columba_call *call)
 {
     return members_call(secure, members_remove, change, call);
+}
+
+struct columba_future *columba_secure_ban(struct columba_secure *secure,
+                                          const struct columba_members_change *change,
+                                          const struct columba_call *call)
+{
+    return members_call(secure, members_ban, change, call);
 }
 
 /* False: no memory, and the future has failed. */

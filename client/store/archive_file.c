@@ -3,6 +3,8 @@
 #include <sodium.h>
 #include <stdio.h>
 
+#include "client/store/chat/chat.h"
+
 struct archive_state archive_file_state(struct database *database)
 {
     struct archive_state state = {.has_key = false};
@@ -100,6 +102,10 @@ void archive_file_load(struct columba_store *store, const struct archive_entry *
     struct message_history_row here, merged = entry->row;
     struct post post;
     if (post_is_waiting(&merged.message) || is_hidden(database, entry)) {
+        return;
+    }
+    if (clear_covers(database, &entry->conversation, &merged.message, true)) {
+        post_unsave(database, &entry->conversation, &merged.message, true);
         return;
     }
     const bool is_here = post_find(store, &entry->conversation, &merged.message, &post) &&

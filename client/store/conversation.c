@@ -1,3 +1,5 @@
+#include "base/details.h"
+#include "client/calls/details.h"
 #include "client/store/internal.h"
 #include "proto/pair.h"
 
@@ -169,6 +171,25 @@ static struct slice title_of(const struct columba_store *store, struct slice nam
     return title.size > 0 && !pair_is_named(name) ? title : other.size > 0 ? other : name;
 }
 
+/* A direct conversation has no avatar, for the same reason. NULL: no memory. */
+static const struct columba_stored_details *details_open(struct columba_future *page,
+                                                         sqlite3_stmt *statement)
+{
+    const int at = POST_COLUMN_COUNT;
+    const bool is_direct = pair_is_named(column_bytes(statement, at + 2));
+    const struct slice stored = column_bytes(statement, at + 22);
+    const struct slice fields = fields_problem(stored) == NULL ? stored : slice_of(NULL, 0);
+    struct columba_stored_details *details = call_allocate(page, 1, sizeof(*details));
+    if (details == NULL) {
+        return NULL;
+    }
+    *details = (struct columba_stored_details){
+        .avatar = is_direct ? "" : call_copy(page, column_bytes(statement, at + 21)),
+        .membership_version = column_number(statement, at + 23)};
+    details->fields = page->is_done ? NULL : call_fields_get(page, fields);
+    return details->fields != NULL ? details : NULL;
+}
+
 bool conversation_open(struct columba_store *store, struct columba_future *page,
                        sqlite3_stmt *statement, struct columba_stored_conversation *out)
 {
@@ -197,6 +218,7 @@ bool conversation_open(struct columba_store *store, struct columba_future *page,
                  column_bytes(statement, at + 15));
     out->title = page->is_done ? NULL : call_copy(page, title);
     out->added_by = page->is_done ? NULL : call_copy(page, column_bytes(statement, at + 19));
+    out->details = page->is_done ? NULL : details_open(page, statement);
     out->typing = page->is_done ? NULL : typing_names(store, page, &id);
     if (out->name == NULL || out->title == NULL || out->draft == NULL || out->typing == NULL) {
         return false;

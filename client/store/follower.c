@@ -2,6 +2,7 @@
 
 #include "base/assert.h"
 #include "client/calls/places.h"
+#include "client/store/chat/chat.h"
 
 /*
  * What comes for the user, into the file: a node is found, a session goes on from where the file
@@ -72,6 +73,7 @@ static void gap_keep(struct columba_store *store)
 {
     spans_forget(&store->database, NULL);
     titles_forget(store);
+    lists_doubt(store);
     if (store->follower.is_complete) {
         inbox_read_one(store, "");
     }
@@ -166,6 +168,10 @@ static void event_keep(struct columba_store *store, const struct columba_future 
         if (!post_hide(store, &conversation, &message, is_signed)) {
             unread_doubt(store, event);
         }
+        break;
+    case COLUMBA_SESSION_CLEARED:
+        clear_apply(store, &conversation, &message, is_signed ? CLEAR_SIGNED : CLEAR_UNSIGNED);
+        unread_doubt(store, event);
         break;
     case COLUMBA_SESSION_MEMBERS:
         title_forget(store, &conversation);
@@ -283,6 +289,7 @@ static void page_came(struct columba_future *future, void *user)
         return;
     }
     store_file_well(store);
+    memberships_keep(store, page);
     if (page->count > 0 || page->is_complete != follower->is_complete ||
         follower->cursor_bytes == 0) {
         store_changed(store);

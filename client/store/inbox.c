@@ -1,5 +1,6 @@
 #include <stdio.h>
 
+#include "client/store/chat/chat.h"
 #include "client/store/internal.h"
 
 /*
@@ -62,6 +63,10 @@ static void entry_keep(struct columba_store *store, const struct columba_inbox_e
                        of_number(entry->has_left)));
     conversation_touch(database, &conversation);
     choice_keep(store, &conversation, entry);
+    if (entry->cleared_up_to != NULL) {
+        const struct id up_to = id_in(entry->cleared_up_to);
+        clear_apply(store, &conversation, &up_to, CLEAR_UNCHECKED);
+    }
 }
 
 static enum columba_error page_keep(struct columba_store *store,
@@ -72,6 +77,18 @@ static enum columba_error page_keep(struct columba_store *store,
         entry_keep(store, &page->entries[i]);
     }
     return database_end(&store->database);
+}
+
+/* Senders take up all the work that is due. */
+static void clearings_check(struct columba_store *store, const struct columba_inbox_page *page)
+{
+    for (size_t i = 0; store->secure != NULL && i < page->count; i++) {
+        if (page->entries[i].cleared_up_to != NULL) {
+            const struct id conversation = id_in(&page->entries[i].conversation);
+            senders_wake(store, &conversation);
+            return;
+        }
+    }
 }
 
 static void page_came(struct columba_future *future, void *user)
@@ -85,6 +102,7 @@ static void page_came(struct columba_future *future, void *user)
     if (is_kept) {
         inbox->has_cursor = page->more;
         inbox->cursor = page->next;
+        clearings_check(store, page);
     }
     columba_future_destroy(future);
     if (is_gone) {

@@ -14,6 +14,7 @@
  *   choices.c        what the user has chosen, to the cluster
  *   blocked.c        whom the user has blocked, to the cluster and from it
  *   titles.c         what conversations are called
+ *   chat/            threads, cleared chats and membership events
  *   retry.c          when something that failed is tried again
  *   typing.c         who is writing now
  *   direct.c         conversations of two users
@@ -91,6 +92,8 @@ struct sender {
         enum columba_error_code failure;
         struct slice failure_text;
     } change;
+    uint32_t clear_work; /* of chat/clear.c, in flight */
+    struct id clear_up_to;
     struct arena arena;
 };
 
@@ -168,6 +171,12 @@ struct trim {
     uint64_t keep_bytes;
 };
 
+struct memberships {
+    struct list waiting; /* oldest first */
+    uint32_t count;
+    struct kept_membership *taken;
+};
+
 struct columba_store {
     struct columba_client *client;
     struct columba_secure *secure; /* the application's; NULL: what is sent is not encrypted */
@@ -198,6 +207,7 @@ struct columba_store {
     struct inbox inbox;
     struct typing typing;
     struct trim trim;
+    struct memberships memberships;
     struct archive *archive;
     struct list retries;
     struct list lists;
@@ -313,6 +323,8 @@ void trim_look(struct columba_store *store);
 bool lists_show(const struct columba_store *store, const struct id *conversation);
 /* A member of it has got or read something. */
 void lists_heard(struct columba_store *store, const struct id *conversation);
+/* Events were missed, so threads are fetched again. */
+void lists_doubt(struct columba_store *store);
 /* Drops their requests; the next update of a list repeats them. */
 void lists_stop(struct columba_store *store);
 
@@ -515,7 +527,7 @@ void conversation_count_to(struct database *database, const struct id *conversat
     " m.conversation = c.id AND m.id > max(c.marker, c.last) AND m.countable = 1"                  \
     " AND m.is_hidden = 0), c.activity, c.muted_until, c.is_archived, c.is_pinned,"                \
     " c.is_marked_unread, c.title, c.other, c.has_left, c.is_request, c.secrecy,"                  \
-    " c.added_by, c.role"                                                                          \
+    " c.added_by, c.role, c.avatar, c.fields, c.members_version"                                   \
     " FROM conversation AS c LEFT JOIN message ON message.number = (SELECT number FROM message"    \
     " AS m WHERE m.conversation = c.id AND m.is_hidden = 0 ORDER BY m.id DESC LIMIT 1)"
 /* False: no memory. */
@@ -561,6 +573,7 @@ struct want {
     struct id before; /* the hole's newer end; zero: the newest messages */
     uint32_t rows;    /* that the list lacks */
     const char *name; /* the conversation's, and the list's own; NULL: it is known */
+    struct id thread; /* only the replies to this message; zero: all */
 };
 
 /* Fetches it, a page at a time. */
@@ -568,6 +581,7 @@ struct loader {
     struct retry retry;
     struct columba_future *reading;
     struct want want;
+    struct id thread_from; /* replies from here on were fetched; span_end: none */
 };
 
 void loader_init(struct loader *loader, struct columba_store *store);
@@ -592,10 +606,12 @@ void receipts_want(struct receipts *receipts);
 void receipts_heard(struct receipts *receipts);
 void receipts_end(struct receipts *receipts);
 
-/* Whether work that failed like this stays queued: an identity that is refused can be renewed. */
+/* Whether work that failed like this stays queued: an identity that is refused can be renewed,
+ * and a suspension lifted. */
 static inline bool failure_passes(const struct columba_error_info *error)
 {
-    return error->retryable || error->code == COLUMBA_ERROR_UNTRUSTED;
+    return error->retryable || error->code == COLUMBA_ERROR_UNTRUSTED ||
+           error->code == COLUMBA_ERROR_SUSPENDED;
 }
 
 /* ---- reply.c: inside a transaction; all reset the scratch memory ---- */

@@ -2,6 +2,7 @@
 #include <stdlib.h>
 
 #include "client/store/changes.h"
+#include "client/store/chat/chat.h"
 #include "client/store/internal.h"
 #include "client/store/words.h"
 
@@ -11,6 +12,8 @@
 #define LIST_MAX_BYTES (5u * MIB)
 /* What people type into a search field. */
 #define SEARCH_MAX_BYTES 1000u
+/* In a row's look, above the bits of any version. */
+#define LOOK_REPLIES_SHIFT 48u
 
 enum list_kind { LIST_CONVERSATIONS, LIST_MESSAGES, LIST_FOUND, LIST_INCOMING };
 
@@ -37,6 +40,11 @@ struct columba_list {
     struct view view;
     struct columba_list_change *changes;
     char *name; /* of LIST_MESSAGES: the conversation's */
+    struct {
+        uint64_t number; /* 0: the list is no thread */
+        struct id id;    /* as last seen: the thread outlives its parent */
+        bool is_sealed;
+    } parent;
     struct loader loader;
     struct receipts receipts;
 };
@@ -64,6 +72,14 @@ void lists_stop(struct columba_store *store)
         receipts_init(&list->receipts, store);
         list->receipts.conversation = list->conversation;
         list->receipts.name = list->name;
+    }
+}
+
+void lists_doubt(struct columba_store *store)
+{
+    list_for_each(link, &store->lists)
+    {
+        container_of(link, struct columba_list, link)->loader.thread_from = span_end;
     }
 }
 
@@ -142,6 +158,7 @@ static void conversations_read(struct columba_list *list, struct view *view)
         &store->database,
         CONVERSATION_SELECT " WHERE (c.last != x'' OR c.draft != '' OR message.number IS NOT NULL)"
                             " AND c.is_request = ?2"
+                            " AND NOT (c.is_request AND (c.is_archived OR c.has_left))"
                             " ORDER BY c.activity DESC, c.id LIMIT ?1",
         VALUES(of_number((uint64_t)list->limit + 1), of_number(list->has_requests)));
     while (database_row(&store->database, next)) {
@@ -169,6 +186,7 @@ static void find_unloaded(struct columba_list *list, struct want *want)
     sqlite3_stmt *found = database_ask(
         database,
         "SELECT id FROM (SELECT id, last FROM conversation WHERE is_request = ?3"
+        " AND NOT (is_request AND (is_archived OR has_left))"
         " ORDER BY activity DESC, id LIMIT ?1)"
         " AS c WHERE last > zeroblob(16) AND NOT EXISTS"
         " (SELECT 1 FROM span WHERE conversation = c.id AND high = ?2) LIMIT 1",
@@ -184,7 +202,10 @@ static void find_unloaded(struct columba_list *list, struct want *want)
 static void conversation_of(struct columba_store *store, struct columba_future *page,
                             const struct id *id, struct columba_stored_conversation *out)
 {
+    static const struct columba_attribute no_fields = {.name = NULL};
+    static const struct columba_stored_details no_details = {.avatar = "", .fields = &no_fields};
     *out = (struct columba_stored_conversation){.id = id_out(id),
+                                                .details = &no_details,
                                                 .name = "",
                                                 .title = "",
                                                 .added_by = "",
@@ -210,6 +231,9 @@ static bool message_add(struct columba_list *list, struct view *view, const stru
     }
     view->rows[view->count++] = (struct changes_row){
         .key = post->number, .look = 2 * (8 * post->version + (uint64_t)post->state)};
+    const struct columba_message *shown = &view->messages[view->count - 1].message;
+    view->rows[view->count - 1].look +=
+        (uint64_t)(shown->reply_count + shown->reply_count_is_at_least) << LOOK_REPLIES_SHIFT;
     return true;
 }
 
@@ -221,8 +245,8 @@ static bool hole_before(struct columba_list *list, struct id *begin, const struc
     bool is_whole = id_compare(begin, older) <= 0;
     if (!is_whole && !want->is_there) {
         bool is_top = id_equal(begin, &span_end);
-        *want = (struct want){true, list->conversation, is_top ? (struct id){{0}} : *begin, 0,
-                              list->name};
+        *want = (struct want){true, list->conversation, is_top ? (struct id){{0}} : *begin,
+                              0,    list->name,         {{0}}};
     }
     if (!is_whole) {
         *begin = span_begin(&list->store->database, &list->conversation, older);
@@ -265,6 +289,49 @@ static void messages_read(struct columba_list *list, struct view *view, struct w
         view->has_more = true;
     }
     want->rows = list->limit - (uint32_t)view->count;
+}
+
+/* False: the file no longer has it. */
+static bool parent_refresh(struct columba_list *list)
+{
+    struct post parent;
+    if (!post_of_number(list->store, list->parent.number, &parent)) {
+        return false;
+    }
+    list->conversation = parent.conversation;
+    list->parent.id = parent.id;
+    list->parent.is_sealed = parent.is_sealed;
+    return true;
+}
+
+/* The nodes cannot tell which encrypted messages are replies. */
+static void thread_read(struct columba_list *list, struct view *view, struct want *want)
+{
+    struct columba_store *store = list->store;
+    const struct id *parent = &list->parent.id;
+    const struct id *from = &list->loader.thread_from;
+    struct id oldest = span_end;
+    (void)parent_refresh(list);
+    sqlite3_stmt *next =
+        thread_select(store, &list->conversation, parent, (uint64_t)list->limit + 1);
+    while (database_row(&store->database, next)) {
+        const struct post post = post_read(next);
+        view->has_more = view_is_full(list, view);
+        if (view->has_more || !message_add(list, view, &post)) {
+            break;
+        }
+        oldest = post.id;
+    }
+    database_enough(next);
+    if (!list->parent.is_sealed && id_compare(from, view->has_more ? &oldest : parent) > 0 &&
+        thread_may_lack(&store->database, &list->conversation, parent)) {
+        view->has_more = true;
+        *want = (struct want){.is_there = true,
+                              .conversation = list->conversation,
+                              .before = id_equal(from, &span_end) ? (struct id){{0}} : *from,
+                              .rows = list->limit - (uint32_t)view->count,
+                              .thread = *parent};
+    }
 }
 
 /* ---- what was found ---- */
@@ -347,7 +414,7 @@ static void view_read(struct columba_list *list, struct view *view, struct want 
             view->conversations[0].name = list->name;
             view->conversations[0].title = list->name;
         }
-        messages_read(list, view, want);
+        (list->parent.number != 0 ? thread_read : messages_read)(list, view, want);
     } else {
         fail_memory(store);
     }
@@ -461,6 +528,46 @@ struct columba_list *columba_store_messages(struct columba_store *store, const c
 {
     struct columba_list *list = list_make(store, LIST_MESSAGES, limit_of(limit, MESSAGES_DEFAULT));
     if (list != NULL && !list_conversation(list, conversation)) {
+        columba_list_destroy(list);
+        return NULL;
+    }
+    return list;
+}
+
+/* False: the store's error says why. */
+static bool thread_open(struct columba_list *list)
+{
+    struct database *database = &list->store->database;
+    database_begin(database, DATABASE_READ);
+    if (!parent_refresh(list)) {
+        database_fail(database, ERR_UNKNOWN_MESSAGE, "there is no message with this number");
+    }
+    sqlite3_stmt *row = database_ask(database, "SELECT name FROM conversation WHERE id = ?1",
+                                     VALUES(of_id(&list->conversation)));
+    const char *name =
+        database_row(database, row) ? (const char *)sqlite3_column_text(row, 0) : NULL;
+    list->name = strdup(name != NULL ? name : "");
+    database_enough(row);
+    if (list->name == NULL) {
+        fail_memory(list->store);
+    }
+    list->receipts.conversation = list->conversation;
+    list->receipts.name = list->name;
+    if (database_end(database) != COLUMBA_OK) {
+        snprintf(list->store->error, sizeof(list->store->error), "%s", database->text);
+    }
+    return database->error == COLUMBA_OK;
+}
+
+struct columba_list *columba_store_thread(struct columba_store *store, uint64_t number,
+                                          uint32_t limit)
+{
+    struct columba_list *list = list_make(store, LIST_MESSAGES, limit_of(limit, MESSAGES_DEFAULT));
+    if (list == NULL) {
+        return NULL;
+    }
+    list->parent.number = number;
+    if (!thread_open(list)) {
         columba_list_destroy(list);
         return NULL;
     }

@@ -62,7 +62,9 @@ static enum columba_error page_keep(struct loader *loader, const struct message_
     for (uint32_t i = 0; i < page->row_count && database->error == COLUMBA_OK; i++) {
         row_keep(loader, &page->rows[i], arena);
     }
-    span_of_page(loader, page);
+    if (id_is_zero(&loader->want.thread)) {
+        span_of_page(loader, page);
+    }
     conversation_touch(database, &loader->want.conversation);
     return database_end(database);
 }
@@ -79,6 +81,9 @@ static void page_read(struct part *part, const struct message *answer)
         future_refuse(part->future, store->database.error, "%s", store->database.text);
         return;
     }
+    if (!id_is_zero(&loader->want.thread)) {
+        loader->thread_from = answer->history.more ? answer->history.next : (struct id){{0}};
+    }
     future_done(part->future);
 }
 
@@ -93,7 +98,9 @@ static void page_over(struct columba_future *future, void *user)
     if (is_gone) {
         return;
     }
-    if (code != COLUMBA_ERROR_OK) {
+    if (code == COLUMBA_ERROR_NOT_SUPPORTED && !id_is_zero(&loader->want.thread)) {
+        loader->thread_from = (struct id){{0}}; /* an older cluster has no index of threads */
+    } else if (code != COLUMBA_ERROR_OK) {
         retry_later(&loader->retry);
         return;
     }
@@ -119,6 +126,7 @@ static void loader_go(struct loader *loader)
         (struct message){.type = MESSAGE_HISTORY_READ,
                          .history_read = {.conversation = loader->want.conversation,
                                           .before = loader->want.before,
+                                          .replies_to = loader->want.thread,
                                           .limit = page_rows(&loader->want),
                                           .reader = store->user_id,
                                           .consistency = COLUMBA_CONSISTENCY_QUORUM}};
@@ -135,7 +143,7 @@ static void loader_again(struct retry *retry)
 
 void loader_init(struct loader *loader, struct columba_store *store)
 {
-    *loader = (struct loader){.reading = NULL};
+    *loader = (struct loader){.thread_from = span_end};
     retry_init(&loader->retry, store, loader_again);
 }
 

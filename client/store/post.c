@@ -1,6 +1,7 @@
 #include <stdlib.h>
 
 #include "base/bytes.h"
+#include "client/store/chat/chat.h"
 #include "client/store/internal.h"
 #include "client/store/row.h"
 #include "client/store/words.h"
@@ -131,7 +132,11 @@ bool post_open(struct columba_store *store, struct columba_future *page, const s
 bool post_show(struct columba_store *store, struct columba_future *page, const struct post *post,
                struct columba_stored_message *out)
 {
-    return post_open(store, page, post, out) && changes_show(store, page, out);
+    if (!post_open(store, page, post, out)) {
+        return false;
+    }
+    thread_count(store, post, &out->message);
+    return changes_show(store, page, out);
 }
 
 /* ---- words, for the search ---- */
@@ -268,6 +273,7 @@ static void post_insert(struct columba_store *store, const struct id *conversati
                         const struct message_history_row *row, bool is_sealed)
 {
     bool own = is_own(store, row);
+    struct id parent;
     struct post post = {.conversation = *conversation,
                         .id = row->message,
                         .state = own ? COLUMBA_MESSAGE_STORED : COLUMBA_MESSAGE_RECEIVED,
@@ -275,12 +281,12 @@ static void post_insert(struct columba_store *store, const struct id *conversati
                         .is_sealed = is_sealed};
     database_do(&store->database,
                 "INSERT INTO message (conversation, id, state, countable, row, gone_ms, is_sealed,"
-                " sender, is_undecided, is_hidden) VALUES (?1, ?2, ?3, ?4, ?5, ?6, ?7, ?8, "
-                "?9," HIDDEN_AS_BLOCKED("?8", "?1") ")",
+                " sender, is_undecided, reply_to, is_hidden) VALUES (?1, ?2, ?3, ?4, ?5, ?6, ?7,"
+                " ?8, ?9, ?10," HIDDEN_AS_BLOCKED("?8", "?1") ")",
                 VALUES(of_id(conversation), of_id(&row->message), of_number(post.state),
                        of_number(!own && !row->is_deleted), of_bytes(post.row),
                        of_number(gone_ms(row)), of_number(is_sealed), sender_of(row),
-                       of_number(row->is_undecided)));
+                       of_number(row->is_undecided), thread_parent(row, &parent)));
     post.number = (uint64_t)sqlite3_last_insert_rowid(store->database.handle);
     conversation_heard(store, conversation, secrecy_of(row, is_sealed));
     words_change(store, &post, true);
@@ -290,6 +296,7 @@ static bool post_update(struct columba_store *store, const struct post *post,
                         const struct message_history_row *row, bool is_sealed)
 {
     struct post now = *post;
+    struct id parent;
     now.id = row->message;
     now.row = encoded(store, row);
     now.is_sealed = is_sealed;
@@ -301,12 +308,15 @@ static bool post_update(struct columba_store *store, const struct post *post,
     database_do(&store->database,
                 "UPDATE message SET row = ?2, countable = ?3, id = ?4, gone_ms = ?5,"
                 " is_sealed = ?6, version = version + 1, sender = ?7, is_undecided = ?8,"
+                " reply_to = coalesce((SELECT id FROM message AS p WHERE ?10"
+                " AND p.number = message.parent), ?9),"
                 " is_hidden = (is_hidden & 1) |" HIDDEN_AS_BLOCKED(
                     "?7", "message.conversation") "WHERE number = ?1",
                 VALUES(of_number(post->number), of_bytes(now.row),
                        of_number(!is_own(store, row) && !row->is_deleted), of_id(&now.id),
                        of_number(gone_ms(row)), of_number(is_sealed), sender_of(row),
-                       of_number(row->is_undecided)));
+                       of_number(row->is_undecided), thread_parent(row, &parent),
+                       of_number(post_is_waiting(&now.id))));
     conversation_heard(store, &post->conversation, secrecy_of(row, is_sealed));
     if (row->is_deleted || row->edit_number > 0) {
         words_are_old(store);
@@ -375,6 +385,9 @@ bool post_put(struct columba_store *store, const struct id *conversation,
         return false; /* no node has such an id: it would write what this device then sends */
     }
     if (!post_find(store, conversation, &row->message, &post)) {
+        if (clear_covers(&store->database, conversation, &row->message, is_opened)) {
+            return false;
+        }
         post_insert(store, conversation, row, is_opened);
         return true;
     }

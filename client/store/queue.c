@@ -1,6 +1,7 @@
 #include <stdio.h>
 
 #include "base/name.h"
+#include "client/store/chat/chat.h"
 #include "client/store/internal.h"
 #include "client/store/row.h"
 #include "proto/content.h"
@@ -436,6 +437,25 @@ enum columba_error_code columba_store_mark_read(struct columba_store *store,
     code = call_over(store, error, store->database.text);
     if (code == COLUMBA_ERROR_OK) {
         markers_wake(store);
+    }
+    return code;
+}
+
+enum columba_error_code columba_store_clear(struct columba_store *store, const char *conversation)
+{
+    enum columba_error_code code;
+    struct id id;
+    if (!is_writable(store, &code) || !conversation_id(store, conversation, &id, &code)) {
+        return code;
+    }
+    database_begin(&store->database, DATABASE_MAKE_SURE);
+    conversation_know(&store->database, &id, conversation);
+    const struct id newest = clear_newest(&store->database, &id);
+    clear_apply(store, &id, &newest, CLEAR_OWN);
+    const enum columba_error error = database_end(&store->database);
+    code = call_over(store, error, store->database.text);
+    if (code == COLUMBA_ERROR_OK) {
+        senders_wake(store, &id);
     }
     return code;
 }

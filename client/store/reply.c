@@ -41,8 +41,8 @@ void reply_link(struct columba_store *store, const struct id *conversation, uint
                       "the conversation has no message with this number to reply to");
         return;
     }
-    database_do(&store->database, "UPDATE message SET parent = ?2 WHERE number = ?1",
-                VALUES(of_number(number), of_number(parent_number)));
+    database_do(&store->database, "UPDATE message SET parent = ?2, reply_to = ?3 WHERE number = ?1",
+                VALUES(of_number(number), of_number(parent_number), of_id(&parent.id)));
     if (!post_is_waiting(&parent.id)) {
         reference_write(store, number, &parent.id);
     }

@@ -88,11 +88,26 @@ static const char *const migrations[] = {
     [9] = "ALTER TABLE message ADD COLUMN incoming INTEGER NOT NULL DEFAULT 0;"
           "CREATE INDEX message_incoming ON message (id) WHERE incoming = 1",
     /* `parent`: the number of the message that this one replies to (reply.c). `added_by` and
-     * `role` come with the title. */
+     * `role` come with the title, as do the details. chat/thread.c and chat/clear.c explain their
+     * columns. */
     [10] = "ALTER TABLE message ADD COLUMN parent INTEGER;"
            "ALTER TABLE conversation ADD COLUMN added_by TEXT NOT NULL DEFAULT '';"
            "ALTER TABLE conversation ADD COLUMN role INTEGER NOT NULL DEFAULT 0;"
+           "ALTER TABLE conversation ADD COLUMN avatar TEXT NOT NULL DEFAULT '';"
+           "ALTER TABLE conversation ADD COLUMN fields BLOB NOT NULL DEFAULT x'';"
+           "ALTER TABLE conversation ADD COLUMN members_version INTEGER NOT NULL DEFAULT 0;"
            "UPDATE conversation SET is_titled = 0;"
+           "ALTER TABLE conversation ADD COLUMN cleared BLOB NOT NULL DEFAULT x'';"
+           "ALTER TABLE conversation ADD COLUMN cleared_trusted BLOB NOT NULL DEFAULT x'';"
+           "ALTER TABLE conversation ADD COLUMN clear_work INTEGER NOT NULL DEFAULT 0;"
+           "CREATE INDEX conversation_clearing ON conversation (id) WHERE clear_work > 0;"
+           "ALTER TABLE owner ADD COLUMN has_threads INTEGER NOT NULL DEFAULT 0;"
+           "ALTER TABLE message ADD COLUMN reply_to BLOB;"
+           "CREATE INDEX message_thread ON message (conversation, reply_to, id, gone_ms)"
+           " WHERE reply_to IS NOT NULL AND is_hidden = 0;"
+           "CREATE TRIGGER message_moved AFTER UPDATE OF id ON message WHEN new.id != old.id BEGIN"
+           " UPDATE message SET reply_to = new.id WHERE parent = new.number"
+           " AND id > x'ffffffffffffffff'; END;"
            "CREATE INDEX message_parent ON message (parent) WHERE parent IS NOT NULL",
 };
 

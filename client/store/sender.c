@@ -1,5 +1,6 @@
 #include <stdio.h>
 
+#include "client/store/chat/chat.h"
 #include "client/store/internal.h"
 #include "client/store/row.h"
 
@@ -418,6 +419,22 @@ static void conversation_made(struct columba_future *future, void *user)
     }
 }
 
+static void clear_answered(struct columba_future *future, void *user)
+{
+    struct sender *sender = user;
+    const bool is_gone = future->client == NULL;
+    const bool is_over = !is_gone && state_after(&future->error) != COLUMBA_MESSAGE_SENDING &&
+                         clear_finish(sender, future);
+    sender->sending = NULL;
+    columba_future_destroy(future);
+    if (is_over) {
+        sender->retry.failures = 0;
+        sender_go(sender);
+    } else if (!is_gone) {
+        retry_later(&sender->retry);
+    }
+}
+
 /* ---- who sends what ---- */
 
 static bool is_taken(const struct columba_store *store, const struct id *conversation)
@@ -441,6 +458,8 @@ static bool conversation_from(struct columba_store *store, struct id *at)
             "SELECT min(conversation) FROM (SELECT * FROM (SELECT conversation FROM message"
             " WHERE state IN (1, 2) AND conversation >= ?1 AND length(conversation) = 16"
             " ORDER BY conversation LIMIT 1)"
+            " UNION ALL SELECT * FROM (SELECT id FROM conversation INDEXED BY conversation_clearing"
+            " WHERE clear_work > 0 AND id >= ?1 AND length(id) = 16 ORDER BY id LIMIT 1)"
             " UNION ALL SELECT * FROM (SELECT conversation FROM change"
             " WHERE state IN (1, 2) AND conversation >= ?1 AND length(conversation) = 16"
             " ORDER BY conversation LIMIT 1))",
@@ -494,6 +513,11 @@ static void sender_go(struct sender *sender)
     struct direct direct;
     if (direct_is_new(store, &sender->conversation, &direct)) {
         sender_wait(sender, direct_make(store, &direct), conversation_made);
+        return;
+    }
+    struct columba_future *clearing = NULL;
+    if (store->database.error == COLUMBA_OK && clear_request(sender, &clearing)) {
+        sender_wait(sender, clearing, clear_answered);
         return;
     }
     if (store->database.error == COLUMBA_OK && change_take(sender)) {

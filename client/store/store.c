@@ -8,6 +8,7 @@
 #include "base/name.h"
 #include "client/runtime/file_lock.h"
 #include "client/runtime/path.h"
+#include "client/store/chat/chat.h"
 #include "client/store/internal.h"
 #include "client/store/schema.h"
 
@@ -79,6 +80,7 @@ static bool database_ready(struct columba_store *store, const struct file_secret
         store->is_searchable = owner.is_searchable;
         if (writes) {
             posts_index(store);
+            threads_index(store);
         }
         database_end(&store->database);
     }
@@ -120,6 +122,7 @@ static struct columba_store *store_make(struct columba_client *client,
     arena_init(&store->opening, memory_system(), STORE_ARENA_MAX_BYTES);
     list_init(&store->retries);
     list_init(&store->lists);
+    list_init(&store->memberships.waiting);
     alarm_init(&store->bell, store_ring);
     typing_begin(store);
     store->archive = archive_create(store);
@@ -129,6 +132,7 @@ static struct columba_store *store_make(struct columba_client *client,
 static void store_free(struct columba_store *store)
 {
     archive_destroy(store->archive);
+    memberships_clear(store);
     if (library_is_own(store->client)) { /* else it is the parent's */
         database_close(&store->database);
     }
@@ -364,6 +368,8 @@ void columba_store_status_get(struct columba_store *store, struct columba_store_
         .state = state_of(store),
         .queued =
             messages_count(store, "SELECT (SELECT count(*) FROM message WHERE state IN (1, 2))"
+                                  " + (SELECT count(*) FROM conversation"
+                                  " WHERE clear_work > 0 AND clear_work & 1)"
                                   " + (SELECT count(*) FROM change WHERE state IN (1, 2))"),
         .failed = messages_count(store, "SELECT (SELECT count(*) FROM message WHERE state = 6)"
                                         " + (SELECT count(*) FROM change WHERE state = 6)"),

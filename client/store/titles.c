@@ -13,15 +13,18 @@ static bool title_keep(struct titles *titles, const struct message_conversation 
     struct columba_store *store = titles->retry.store;
     const struct value title = {.type = VALUE_TEXT, .bytes = found->title};
     const struct value added_by = {.type = VALUE_TEXT, .bytes = found->added_by};
+    const struct value avatar = {.type = VALUE_TEXT, .bytes = found->avatar};
     /* In a channel, a member who inherits the ownership is not notified. */
     const uint32_t role = found->is_channel && found->role == COLUMBA_ROLE_MEMBER ? 0 : found->role;
     database_begin(&store->database, DATABASE_WRITE);
     int changed =
         database_do(&store->database,
                     "UPDATE conversation SET title = ?2, added_by = ?3, role = ?4,"
-                    " version = version + 1"
-                    " WHERE id = ?1 AND (title, added_by, role) != (?2, ?3, ?4)",
-                    VALUES(of_id(&titles->conversation), title, added_by, of_number(role)));
+                    " avatar = ?5, fields = ?6, members_version = ?7, version = version + 1"
+                    " WHERE id = ?1 AND (title, added_by, role, avatar, fields, members_version)"
+                    " != (?2, ?3, ?4, ?5, ?6, ?7)",
+                    VALUES(of_id(&titles->conversation), title, added_by, of_number(role), avatar,
+                           of_bytes(found->fields), of_number(found->membership_version)));
     bool is_kept = database_end(&store->database) == COLUMBA_OK;
     if (is_kept && changed > 0) {
         store_changed(store);

@@ -1,140 +1,79 @@
 /*
  * erase user|conversation NAME: {"erased": {"messages": n, …}, "complete": bool}
  *
- * Runs the erase task on one node after the other. Each node erases its rows on all replicas, so
- * the counts add up, and only one node compacts at a time.
+ * Each node erases its rows on all replicas, so the nodes' counts add up. If the cluster is not
+ * ready, the command still erases what it can, and fails.
  */
 #include <string.h>
 #include <time.h>
 
-#include "tools/columbactl/columbactl_tables.h"
+#include <columba_erase.h>
+#include <columba_files.h>
+
 #include "tools/columbactl/columbactl_tasks.h"
 #include "tools/columbactl/operations.h"
 
 #define HINT_POLL_MS 200
-/* A short outage's hints are delivered by then. */
-#define HINT_POLLS_MAX 150u
 
-struct erase_order {
-    struct tool *tool;
-    const char *arguments[3];
-    size_t argument_count;
-    json_t *counts;
-};
-
-/* NULL: reported. */
-static json_t *node_request(struct tool *tool, const char *node, const char *command,
-                            const char *const *arguments, size_t count)
+static void counts_add(json_t *sums, json_t *counts)
 {
-    struct columba_future *future =
-        columba_admin(tool->client, node, command, arguments, count, NULL);
-    json_t *response = tool_wait(tool, future, "%s on %s", command, node != NULL ? node : "a node")
-                           ? json_loads(columba_future_json(future), 0, NULL)
-                           : NULL;
-    columba_future_destroy(future);
-    return response;
-}
-
-/* Whether each node is up, by name. NULL: reported. */
-static json_t *nodes_read(struct tool *tool)
-{
-    json_t *status = node_request(tool, NULL, "status", NULL, 0);
-    json_t *nodes = status == NULL ? NULL : json_object();
-    size_t i;
-    json_t *node;
-    json_array_foreach(json_object_get(status, "nodes"), i, node)
-    {
-        json_object_set_new(nodes, show_text(node, "name"),
-                            json_boolean(show_state(node)[0] == 'U'));
-    }
-    json_decref(status);
-    return nodes;
-}
-
-/* A hint holds text, and could deliver it to a node that has already been swept. */
-static bool hints_wait(struct tool *tool, const char *node)
-{
-    for (unsigned poll = 0; poll < HINT_POLLS_MAX && !wait_has_expired(tool); poll++) {
-        json_t *hints = node_request(tool, node, "hints", (const char *[]){"list"}, 1);
-        if (hints == NULL) {
-            return false;
-        }
-        const size_t targets = json_array_size(json_object_get(hints, "nodes"));
-        const bool are_stuck = targets > 0 && json_object_get(hints, "full_disks") != NULL;
-        if (are_stuck) {
-            tool_say(tool,
-                     "%s has hints to deliver, but the data disk is full on %s: repeat the erasure "
-                     "when there is space, or after 'columbactl hints truncate --node %s'",
-                     node, show_text(hints, "full_disks"), node);
-        }
-        json_decref(hints);
-        if (targets == 0 || are_stuck) {
-            return !are_stuck;
-        }
-        nanosleep(&(struct timespec){.tv_nsec = HINT_POLL_MS * 1000000L}, NULL);
-    }
-    tool_say(tool, "%s still has hints to deliver; see 'columbactl hints list'", node);
-    return false;
-}
-
-static bool cluster_is_ready(struct tool *tool, json_t *nodes)
-{
-    const char *name;
-    json_t *is_up;
-    bool is_ready = true;
-    json_object_foreach(nodes, name, is_up)
-    {
-        if (!json_is_true(is_up)) {
-            tool_say(tool, "%s is down and was skipped", name);
-            is_ready = false;
-        }
-    }
-    json_object_foreach(nodes, name, is_up)
-    {
-        is_ready = is_ready && hints_wait(tool, name);
-    }
-    return is_ready;
-}
-
-static bool node_erase(const struct erase_order *order, const char *node)
-{
-    struct tool *tool = order->tool;
-    json_t *started = node_request(tool, node, "erase", order->arguments, order->argument_count);
-    struct columba_future *ended =
-        started == NULL ? NULL : task_follow(tool, node, show_text(started, "task"));
-    json_t *counts = ended != NULL && task_is_done(tool, node, columba_future_json(ended))
-                         ? node_request(tool, node, "erase", (const char *[]){"result"}, 1)
-                         : NULL;
-    const bool is_done = counts != NULL;
     const char *name;
     json_t *count;
     json_object_foreach(counts, name, count)
     {
-        const json_int_t sum = json_integer_value(json_object_get(order->counts, name));
-        json_object_set_new(order->counts, name, json_integer(sum + json_integer_value(count)));
+        const json_int_t sum = json_integer_value(json_object_get(sums, name));
+        json_object_set_new(sums, name, json_integer(sum + json_integer_value(count)));
     }
-    json_decref(counts);
-    json_decref(started);
-    columba_future_destroy(ended);
-    return is_done;
 }
 
-/* True: every node of the cluster has finished. */
-static bool nodes_erase(const struct erase_order *order, json_t *nodes)
+/* Waits until the next step is due. A failure has been reported. */
+static enum columba_error_code step_await(struct tool *tool, json_t *sums,
+                                          const struct columba_erase_progress *progress)
 {
-    const bool is_ready = cluster_is_ready(order->tool, nodes);
-    const char *name;
-    json_t *is_up;
-    json_object_foreach(nodes, name, is_up)
-    {
-        if (json_is_true(is_up) && !node_erase(order, name)) {
-            return false;
-        }
+    json_t *counts = json_loads(progress->counts, 0, NULL);
+    const bool has_finished = progress->is_done || json_object_size(counts) > 0;
+    counts_add(sums, counts);
+    json_decref(counts);
+    if (has_finished) {
+        return COLUMBA_ERROR_OK;
     }
-    json_t *now = nodes_read(order->tool);
-    const bool is_unchanged = json_equal(now, nodes);
-    json_decref(now);
-    return is_ready && is_unchanged;
+    if (progress->task[0] != '\0') {
+        struct columba_future *ended = task_follow(tool, progress->node, progress->task);
+        const enum columba_error_code code = columba_future_code(ended);
+        columba_future_destroy(ended);
+        return code;
+    }
+    if (wait_has_expired(tool)) {
+        tool_say(tool, "%s still has hints to deliver; see 'columbactl hints list'",
+                 progress->node);
+        return COLUMBA_ERROR_UNAVAILABLE;
+    }
+    nanosleep(&(struct timespec){.tv_nsec = HINT_POLL_MS * 1000000L}, NULL);
+    return COLUMBA_ERROR_OK;
+}
+
+static enum columba_error_code order_run(struct tool *tool, struct columba_erase_order order,
+                                         json_t *sums)
+{
+    struct columba_future *step = NULL;
+    enum columba_error_code code = COLUMBA_ERROR_OK;
+    bool is_done = false;
+    while (code == COLUMBA_ERROR_OK && !is_done) {
+        struct columba_future *next = columba_erase(tool->client, &order, NULL);
+        columba_future_destroy(step);
+        step = next;
+        if (!tool_wait(tool, step, "erasing")) {
+            code = columba_future_code(step);
+            break;
+        }
+        const struct columba_erase_progress *progress = columba_future_erase(step);
+        order.cursor = progress->cursor;
+        order.cursor_bytes = progress->cursor_bytes;
+        is_done = progress->is_done;
+        code = step_await(tool, sums, progress);
+    }
+    columba_future_destroy(step);
+    return code;
 }
 
 static void counts_print(struct tool *tool, json_t *counts, bool is_complete)
@@ -154,27 +93,46 @@ static void counts_print(struct tool *tool, json_t *counts, bool is_complete)
     }
 }
 
-static enum tool_exit erase_everywhere(struct tool *tool, const char *scope,
-                                       struct columba_id subject)
+/* Their keys went with the messages, so the erasure stands even if the bytes stay for now. */
+static void files_sweep(struct tool *tool, const char *user)
 {
-    char id[COLUMBA_ID_TEXT_BYTES];
+    enum tool_exit ignored;
+    columba_client_destroy(tool->client);
+    tool->client = NULL;
+    tool->is_administrator = false;
+    if (!tool_connect(tool, &ignored)) {
+        return;
+    }
+    struct columba_future *sweep =
+        columba_files_sweep(tool->client, &(struct columba_sweep){.user = user}, NULL);
+    if (columba_future_wait(sweep) != COLUMBA_ERROR_OK) {
+        tool_warn(tool, "the erased messages' files take space until a gateway's next sweep: %s",
+                  columba_future_error(sweep)->text);
+    }
+    columba_future_destroy(sweep);
+}
+
+static enum tool_exit erase_everywhere(struct tool *tool, struct columba_erase_order order)
+{
     enum tool_exit result;
     (void)wait_has_expired(tool);
     if (!tool_connect(tool, &result)) {
         return result;
     }
-    columba_id_to_text(&subject, id);
-    const char *keyspace = tool_keyspace(tool);
-    const struct erase_order order = {
-        tool, {scope, id, keyspace}, keyspace == NULL ? 2 : 3, json_object()};
-    json_t *nodes = nodes_read(tool);
-    const bool is_complete = nodes != NULL && nodes_erase(&order, nodes);
-    if (json_object_size(order.counts) > 0) {
-        counts_print(tool, order.counts, is_complete);
+    json_t *counts = json_object();
+    const enum columba_error_code code = order_run(tool, order, counts);
+    if (code == COLUMBA_ERROR_UNAVAILABLE && json_object_size(counts) == 0) {
+        order.is_partial = true;
+        (void)order_run(tool, order, counts);
     }
-    json_decref(nodes);
-    json_decref(order.counts);
-    return is_complete ? TOOL_DONE : TOOL_FAILED;
+    if (code == COLUMBA_ERROR_OK) {
+        files_sweep(tool, order.user);
+    }
+    if (json_object_size(counts) > 0) {
+        counts_print(tool, counts, code == COLUMBA_ERROR_OK);
+    }
+    json_decref(counts);
+    return code == COLUMBA_ERROR_OK ? TOOL_DONE : TOOL_FAILED;
 }
 
 enum tool_exit erase_command(struct tool *tool, int argc, const char **argv)
@@ -200,7 +158,8 @@ enum tool_exit erase_command(struct tool *tool, int argc, const char **argv)
         return tool_wrong(tool,
                           "an erasure cannot be undone, not even by a restore: confirm with --yes");
     }
-    return erase_everywhere(
-        tool, with_messages ? "user-and-messages" : tool->arguments[0],
-        (is_user ? columba_user_id : columba_conversation_id)(tool->arguments[1]));
+    const struct columba_erase_order order = {.user = is_user ? tool->arguments[1] : NULL,
+                                              .conversation = is_user ? NULL : tool->arguments[1],
+                                              .with_messages = with_messages != 0};
+    return erase_everywhere(tool, order);
 }

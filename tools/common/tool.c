@@ -40,7 +40,7 @@ static bool keyspace_set(struct tool *tool, struct columba_options *options,
         return false;
     }
     const char *name = tool->keyspace ? "--keyspace" : "COLUMBA_KEYSPACE";
-    return !keyspace || tool->is_administrator ||
+    return !keyspace || (tool->is_administrator && !tool->is_about_keyspace) ||
            option_set(tool, options, name, columba_options_set_keyspace(options, keyspace),
                       out_exit);
 }

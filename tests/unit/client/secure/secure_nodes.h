@@ -363,6 +363,7 @@ static inline struct told world_carry_out(const struct ask *ask)
         break;
     case ASK_ADD:
     case ASK_REMOVE:
+    case ASK_BAN:
         for (size_t i = 0; i < ask->of.change.member_count; i++) {
             member_set(ask->of.change.members[i], ask->type == ASK_ADD);
         }
@@ -373,6 +374,7 @@ static inline struct told world_carry_out(const struct ask *ask)
         told.error = message_store(ask);
         break;
     case ASK_DELETE:
+    case ASK_CLEAR_CHAT:
         break;
     }
     return told;
