@@ -21,7 +21,7 @@ set_target_properties(locale_generator PROPERTIES RUNTIME_OUTPUT_DIRECTORY ${CMA
 add_custom_command(OUTPUT locale_table.c COMMAND locale_generator > locale_table.c
     DEPENDS locale_generator)
 
-columba_sources(commands columba)
+columba_sources(commands columba columba/users)
 add_executable(columba_cli ${commands})
 set_target_properties(columba_cli PROPERTIES OUTPUT_NAME columba)
 columba_optimisation_choose(columba_cli)

@@ -35,6 +35,9 @@ columba_cluster_test(erase_final)
 columba_cluster_test(import_access)
 columba_cluster_test(compare LABELS heavy)
 columba_cluster_test(full_export)
+columba_program(community-calls SOURCES operations/community.c LIBS columba_client)
+columba_cluster_test(community)
+columba_cluster_test(community_export)
 columba_cluster_test(change_stream LABELS heavy)
 foreach(test script quickstart keyspaces changes cas rows secure retention complete channels members
     inbox receipts listen push import import_files programs bad_input availability administration
@@ -45,6 +48,7 @@ endforeach()
 # A program with sanitizers does not bear the library that fakes its clock.
 if(NOT COLUMBA_SANITIZE)
     columba_cluster_test(clocks LABELS heavy)
+    columba_cluster_test(device_chat LABELS heavy) # nor can Python load such a library
     columba_cluster_test(faults LABELS heavy)
     columba_cluster_test(on_call LABELS slow TIMEOUT 1200)
     columba_cluster_test(ring_troubles LABELS heavy)

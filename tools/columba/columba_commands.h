@@ -7,6 +7,9 @@
 
 #include <jansson.h>
 
+#include <columba_files.h>
+
+#include "tools/common/details.h"
 #include "tools/common/tool.h"
 
 extern const struct tool_command command_table[];
@@ -45,6 +48,12 @@ enum tool_exit import_command(struct tool *tool, int argc, const char **argv);
 enum tool_exit verify_command(struct tool *tool, int argc, const char **argv);
 enum tool_exit export_command(struct tool *tool, int argc, const char **argv);
 enum tool_exit ping_command(struct tool *tool, int argc, const char **argv);
+enum tool_exit profile_command(struct tool *tool, int argc, const char **argv);
+enum tool_exit suspend_command(struct tool *tool, int argc, const char **argv);
+enum tool_exit download_command(struct tool *tool, int argc, const char **argv);
+
+/* Fills in the name and size. The caller frees the URL. NULL: reported. */
+char *command_upload(struct tool *tool, const char *path, struct columba_upload_new upload);
 
 /* An option's value as a message id. False: said. */
 bool command_message_id(struct tool *tool, const char *option, const char *text,
@@ -88,6 +97,8 @@ struct command_settings {
     const char *may_send;
     const char *may_add;
     const char *retention;
+    const char *avatar;
+    const struct columba_attribute *fields;
 };
 enum tool_exit command_set(struct tool *tool, const char *conversation,
                            const struct command_settings *settings);

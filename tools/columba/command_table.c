@@ -22,9 +22,19 @@ const struct tool_command command_table[] = {
         .summary = "print a conversation's messages",
         .usage = "CONVERSATION [OPTION...]",
         .text = "Prints the newest 50 messages, oldest first, or the messages before, after or "
-                "around a given one. --sender, --type, --pinned and --without-deleted filter them.",
+                "around a given one. --thread, --sender, --type, --pinned and --without-deleted "
+                "filter them.",
         .examples = "columba history garden --limit 20\n"
                     "columba history garden --sender ann --as bob",
+    },
+    {
+        .name = "download",
+        .run = download_command,
+        .summary = "write a message's file to standard output",
+        .usage = "URL",
+        .text = "Downloads a file that is stored on the nodes, given its message's media URL. "
+                "'columba send --file' uploads one.",
+        .examples = "columba download \"$URL\" >photo.jpg",
     },
     {
         .name = "edit",
@@ -90,29 +100,33 @@ const struct tool_command command_table[] = {
         .summary = "create, inspect, configure or leave conversations",
         .usage = "create NAME [--by USER] --member USER...\n"
                  "show NAME\n"
-                 "members NAME [--as USER]\n"
+                 "members|bans NAME [--as USER]\n"
                  "list USER\n"
                  "title NAME TITLE [--by USER]\n"
                  "set NAME [--by USER] [--history SINCE] [--may-send WHO] [--may-add WHO] "
                  "[--retention TIME]\n"
-                 "leave NAME --by USER",
+                 "leave|clear NAME --by USER",
         .text = "'create' creates a conversation, or adds members to an existing one. 'show' "
                 "prints its settings, 'members' its members with their read positions, and 'list' "
                 "a user's conversations.\n"
                 "'title' and 'set' change settings for all members. After 'leave', USER can still "
-                "read the earlier messages.",
+                "read the earlier messages. 'clear' permanently hides them from USER; for an "
+                "end-to-end encrypted conversation use 'columba secure clear'.\n"
+                "'create' and 'set' also take --title, --avatar and --field. 'bans' lists the "
+                "banned users.",
         .examples = "columba conversation create garden --member ann --member bob\n"
                     "columba conversation set garden --retention 30d",
     },
     {
         .name = "members",
         .run = members_command,
-        .summary = "add or remove members, or change their role",
-        .usage = "add|remove CONVERSATION USER... [--by USER]\n"
+        .summary = "add, remove or ban members, or change their role",
+        .usage = "add|remove|ban|unban CONVERSATION USER... [--by USER]\n"
                  "role CONVERSATION member|admin|owner USER... [--by USER]",
         .text = "Changes a conversation's members. With --by, that member makes the change and "
                 "needs permission for it; without --by, the change is made as a cluster "
-                "administrator. Removing yourself is the same as leaving.",
+                "administrator. Removing yourself is the same as leaving. 'ban' removes users, and "
+                "nobody can add them until 'unban'.",
         .examples = "columba members add garden carol\n"
                     "columba members role garden admin carol",
     },
@@ -155,6 +169,27 @@ const struct tool_command command_table[] = {
                 "requests. --strangers sets the rule for all users who have no rule of their own.",
         .examples = "columba contacts ann block mallory\n"
                     "columba contacts ann",
+    },
+    {
+        .name = "profile",
+        .run = profile_command,
+        .summary = "show or set display names and avatars",
+        .usage = "show USER...\n"
+                 "set USER OPTION...",
+        .text = "Shows up to 100 profiles, or changes one. Every user of the keyspace can read a "
+                "profile, unless its owner has blocked them.",
+        .examples = "columba profile set ann --name \"Ann Lee\" --field city=Lisbon\n"
+                    "columba profile show ann bob",
+    },
+    {
+        .name = "suspend",
+        .run = suspend_command,
+        .summary = "suspend a user everywhere",
+        .usage = "USER [--lift]",
+        .text = "Rejects the user's logins, sessions and calls until the suspension is lifted. "
+                "Nothing is deleted. Needs a service or operator identity.",
+        .examples = "columba suspend mallory\n"
+                    "columba suspend mallory --lift",
     },
     {
         .heading = "Devices and live events",
@@ -246,8 +281,9 @@ const struct tool_command command_table[] = {
                  "save USER URL [PATH]\n"
                  "edit|react USER CONVERSATION ID TEXT\n"
                  "delete USER CONVERSATION ID [--for-me]\n"
+                 "clear USER CONVERSATION ID\n"
                  "talk|compare USER CONVERSATION\n"
-                 "add|remove USER CONVERSATION OTHER...\n"
+                 "add|remove|ban USER CONVERSATION OTHER...\n"
                  "devices USER [OTHER]\n"
                  "verify USER OTHER [DIGITS]\n"
                  "link USER DEVICE DIGITS\n"
@@ -258,7 +294,8 @@ const struct tool_command command_table[] = {
             "members' devices can read. Read them with 'columba listen --secure'.\n"
             "Messages: 'send', 'edit', 'react' and 'delete' work like the commands of the same "
             "names. 'save' downloads and decrypts an attachment. 'talk' sends each line of "
-            "standard input and prints incoming messages. 'add' and 'remove' change the members.\n"
+            "standard input and prints incoming messages. 'clear' removes all messages up to ID "
+            "from USER's devices. 'add', 'remove' and 'ban' change the members.\n"
             "Devices: 'devices' prints the signed device list of USER or OTHER. 'link' approves a "
             "new device, given the digits that it shows. 'unlink' removes a device and ends its "
             "session permanently. 'reset' starts over on this device when all others are lost.\n"
@@ -374,12 +411,13 @@ const struct tool_command command_table[] = {
                  "--user USER [--output FILE]\n"
                  "--all [--output FILE]",
         .text = "--all writes the whole keyspace as records, which 'columba import' restores with "
-                "roles, settings, reactions, pins, inboxes and deletions. Encrypted bodies stay "
-                "encrypted.\n"
+                "roles, settings, reactions, pins, inboxes, deletions, profiles, bans and the "
+                "files that plain messages have on the nodes. Encrypted bodies stay encrypted.\n"
                 "The other forms write a chat log that 'columba import' reads. Importing an "
                 "export into the same keyspace changes nothing. --user exports all of that user's "
                 "conversations, limited to what the user may read, and omits the members of "
-                "conversations that the user has left.\n"
+                "conversations that the user has left. It adds the user's profile and files, "
+                "which an import skips, as it does avatars and fields.\n"
                 "A chat log has each message's current text and each conversation's kind, title "
                 "and --history setting. It omits reactions, columns, pins, roles, other settings "
                 "and when each member joined. After an import into a new keyspace, every member "

@@ -2,16 +2,20 @@
  * conversation create NAME --member USER …: {"conversation", "id", "members_given", "is_channel"}
  * conversation show NAME:    {"conversation", "id", "kind", "created_at_ms", "membership_version",
  *                             "is_channel", "title", "history", "may_send", "may_add",
- *                             "retention_s"}
+ *                             "retention_s", and where set "avatar" and "fields"}
  * conversation members NAME [--as USER]:
  *                            {"conversation", "members": [{"name", "id", "read_up_to", "role",
  *                             "joined_at_ms"}, …]}
  * conversation leave NAME:   {"conversation", "left": USER}
+ * conversation clear NAME:   {"conversation", "cleared_for": USER}
+ * conversation bans NAME [--as USER]: {"conversation", "bans": [name, …]}
  * conversation list USER:    {"user", "conversations": [name, …]}      by name
  */
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+
+#include <columba_moderation.h>
 
 #include "tools/import/chat_reading.h"
 #include "tools/columba/columba_commands.h"
@@ -53,10 +57,16 @@ static bool print_conversation(struct tool *tool, const char *name, size_t membe
 }
 
 static bool create(struct tool *tool, const char *name, const char *const *members,
-                   size_t member_count, const char *by)
+                   size_t member_count, const struct command_settings *settings)
 {
-    const struct columba_conversation_new request = {
-        .name = name, .members = members, .member_count = member_count, .by = by};
+    const struct columba_conversation_new request = {.size = sizeof(request),
+                                                     .name = name,
+                                                     .members = members,
+                                                     .member_count = member_count,
+                                                     .by = settings->by,
+                                                     .title = settings->title,
+                                                     .avatar = settings->avatar,
+                                                     .fields = settings->fields};
     struct columba_future *created = columba_conversation_create(tool->client, &request, NULL);
     bool is_done = tool_wait(tool, created, "creating conversation %s", name) &&
                    print_conversation(tool, name, member_count);
@@ -65,7 +75,8 @@ static bool create(struct tool *tool, const char *name, const char *const *membe
 }
 
 /* `--member a b c` reads naturally too: what follows the name are members. */
-static enum tool_exit create_given(struct tool *tool, char **given, const char *by)
+static enum tool_exit create_given(struct tool *tool, char **given,
+                                   const struct command_settings *settings)
 {
     enum tool_exit result;
     size_t given_count = 0;
@@ -73,7 +84,7 @@ static enum tool_exit create_given(struct tool *tool, char **given, const char *
         given_count++;
     }
     size_t count = given_count + tool->argument_count - 2;
-    if (count == 0 && by == NULL) {
+    if (count == 0 && settings->by == NULL) {
         return tool_wrong(tool, "a conversation needs members: pass --member USER");
     }
     if (!tool_connect(tool, &result)) {
@@ -87,7 +98,7 @@ static enum tool_exit create_given(struct tool *tool, char **given, const char *
     for (size_t i = 0; i < count; i++) {
         members[i] = i < given_count ? given[i] : tool->arguments[2 + i - given_count];
     }
-    result = create(tool, tool->arguments[1], members, count, by) ? TOOL_DONE : TOOL_FAILED;
+    result = create(tool, tool->arguments[1], members, count, settings) ? TOOL_DONE : TOOL_FAILED;
     free((void *)members);
     return result;
 }
@@ -112,18 +123,17 @@ static void print_kept(uint32_t seconds)
 static void print_shown(struct tool *tool, const struct columba_conversation *conversation)
 {
     if (tool->is_json) {
-        tool_print_json(tool, json_pack("{s:s, s:o, s:s, s:o, s:I, s:b, s:s, s:s, s:s, s:s, s:I}",
-                                        "conversation", conversation->name, "id",
-                                        command_id_json(&conversation->id), "kind",
-                                        chat_kind_name(conversation->kind), "created_at_ms",
-                                        command_time_json(conversation->created_at_ms),
-                                        "membership_version",
-                                        (json_int_t)conversation->membership_version, "is_channel",
-                                        conversation->is_channel, "title", conversation->title,
-                                        "history", command_history_name(conversation->history),
-                                        "may_send", command_who_name(conversation->may_send),
-                                        "may_add", command_who_name(conversation->may_add),
-                                        "retention_s", (json_int_t)conversation->retention_s));
+        json_t *shown = json_pack(
+            "{s:s, s:o, s:s, s:o, s:I, s:b, s:s, s:s, s:s, s:s, s:I}", "conversation",
+            conversation->name, "id", command_id_json(&conversation->id), "kind",
+            chat_kind_name(conversation->kind), "created_at_ms",
+            command_time_json(conversation->created_at_ms), "membership_version",
+            (json_int_t)conversation->membership_version, "is_channel", conversation->is_channel,
+            "title", conversation->title, "history", command_history_name(conversation->history),
+            "may_send", command_who_name(conversation->may_send), "may_add",
+            command_who_name(conversation->may_add), "retention_s",
+            (json_int_t)conversation->retention_s);
+        tool_print_json(tool, details_add_json(shown, conversation->avatar, conversation->fields));
         return;
     }
     char id[COLUMBA_ID_TEXT_BYTES];
@@ -137,6 +147,7 @@ static void print_shown(struct tool *tool, const struct columba_conversation *co
         printf("title    ");
         print_line(conversation->title);
     }
+    details_print(conversation->avatar, conversation->fields);
     printf("history  from %s\nsend     %s\nadd      %s\n",
            command_history_name(conversation->history), command_who_name(conversation->may_send),
            command_who_name(conversation->may_add));
@@ -231,6 +242,37 @@ static bool show_members(struct tool *tool, const char *name, const char *reader
     return is_done;
 }
 
+static bool show_bans(struct tool *tool, const char *name, const char *reader)
+{
+    struct columba_id after;
+    struct columba_members_read read = {.conversation = name, .reader = reader};
+    json_t *bans = json_array();
+    bool is_read = true;
+    for (bool more = true; more;) {
+        struct columba_future *future = columba_bans(tool->client, &read, NULL);
+        is_read = tool_wait(tool, future, "reading the bans of %s", name);
+        const struct columba_ban_page *page = columba_future_bans(future);
+        for (size_t i = 0; is_read && i < page->count; i++) {
+            if (tool->is_json) {
+                json_array_append_new(bans, tool_json_text(page->users[i]));
+            } else {
+                print_line(page->users[i]);
+            }
+        }
+        more = is_read && page->more;
+        if (more) {
+            after = page->next;
+            read.after = &after;
+        }
+        columba_future_destroy(future);
+    }
+    if (is_read && tool->is_json) {
+        tool_print_json(tool, json_pack("{s:s, s:O}", "conversation", name, "bans", bans));
+    }
+    json_decref(bans);
+    return is_read;
+}
+
 /* ---- list --------------------------------------------------------------------------------------
  */
 
@@ -284,6 +326,22 @@ static enum tool_exit leave(struct tool *tool, const char *name, const char *use
     return is_done ? TOOL_DONE : TOOL_FAILED;
 }
 
+static enum tool_exit clear(struct tool *tool, const char *name, const char *user)
+{
+    enum tool_exit result;
+    if (!tool_connect(tool, &result)) {
+        return result;
+    }
+    struct columba_future *future =
+        columba_conversation_clear(tool->client, user, name, NULL, NULL);
+    const bool is_done = tool_wait(tool, future, "clearing %s", name);
+    if (is_done && tool->is_json) {
+        tool_print_json(tool, json_pack("{s:s, s:s}", "conversation", name, "cleared_for", user));
+    }
+    columba_future_destroy(future);
+    return is_done ? TOOL_DONE : TOOL_FAILED;
+}
+
 /* ---- the command -------------------------------------------------------------------------------
  */
 
@@ -295,6 +353,8 @@ struct conversation_options {
     char *may_send;
     char *may_add;
     char *retention;
+    char *title;
+    struct details_options details;
 };
 
 static enum tool_exit run_set(struct tool *tool, const struct conversation_options *options)
@@ -304,21 +364,28 @@ static enum tool_exit run_set(struct tool *tool, const struct conversation_optio
         return tool_wrong(tool, "conversation %s",
                           is_title ? "expected: title NAME TITLE" : "expected: set NAME");
     }
-    return command_set(tool, tool->arguments[1],
-                       &(struct command_settings){.by = options->by,
-                                                  .title = is_title ? tool->arguments[2] : NULL,
-                                                  .history = options->history,
-                                                  .may_send = options->may_send,
-                                                  .may_add = options->may_add,
-                                                  .retention = options->retention});
+    return command_set(
+        tool, tool->arguments[1],
+        &(struct command_settings){.by = options->by,
+                                   .title = is_title ? tool->arguments[2] : options->title,
+                                   .avatar = options->details.avatar,
+                                   .fields = options->details.fields,
+                                   .history = options->history,
+                                   .may_send = options->may_send,
+                                   .may_add = options->may_add,
+                                   .retention = options->retention});
 }
 
 /* An option that `what` does not look at; NULL: none. */
 static const char *misplaced(const struct conversation_options *options, const char *what)
 {
     bool is_set = strcmp(what, "title") == 0 || strcmp(what, "set") == 0;
-    if (options->reader && strcmp(what, "members") != 0) {
-        return "--as applies only to conversation members";
+    if (options->reader && strcmp(what, "members") != 0 && strcmp(what, "bans") != 0) {
+        return "--as applies only to conversation members and bans";
+    }
+    if (strcmp(what, "set") != 0 && strcmp(what, "create") != 0 &&
+        (options->title || options->details.avatar || options->details.fields)) {
+        return "--title, --avatar and --field apply only to conversation create and set";
     }
     if (!is_set &&
         (options->history || options->may_send || options->may_add || options->retention)) {
@@ -334,7 +401,7 @@ static enum tool_exit run(struct tool *tool, const struct conversation_options *
     static const struct {
         const char *name;
         bool (*run)(struct tool *tool, const char *name, const char *reader);
-    } readers[] = {{"show", show}, {"members", show_members}, {"list", list}};
+    } readers[] = {{"show", show}, {"members", show_members}, {"bans", show_bans}, {"list", list}};
     const char *what = tool->arguments[0];
     if (tool->argument_count < 2) {
         return tool_wrong(tool, "%s is missing", strcmp(what, "list") == 0 ? "USER" : "NAME");
@@ -343,7 +410,11 @@ static enum tool_exit run(struct tool *tool, const struct conversation_options *
         return tool_wrong(tool, "%s", misplaced(options, what));
     }
     if (strcmp(what, "create") == 0) {
-        return create_given(tool, given, by);
+        return create_given(tool, given,
+                            &(struct command_settings){.by = by,
+                                                       .title = options->title,
+                                                       .avatar = options->details.avatar,
+                                                       .fields = options->details.fields});
     }
     if (strcmp(what, "title") == 0 || strcmp(what, "set") == 0) {
         return run_set(tool, options);
@@ -361,6 +432,11 @@ static enum tool_exit run(struct tool *tool, const struct conversation_options *
                                                                              : TOOL_FAILED;
         }
     }
+    if (strcmp(what, "clear") == 0) {
+        return given || !by || tool->argument_count > 2
+                   ? tool_wrong(tool, "expected: conversation clear NAME --by USER")
+                   : clear(tool, tool->arguments[1], by);
+    }
     if (strcmp(what, "leave") == 0) {
         return given || tool->argument_count > 2
                    ? tool_wrong(tool, "expected: conversation leave NAME --by USER")
@@ -368,7 +444,7 @@ static enum tool_exit run(struct tool *tool, const struct conversation_options *
     }
     return tool_wrong(tool,
                       "conversation %s: unknown sub-command; use create, leave, title, set, show, "
-                      "members or list",
+                      "members, bans, clear or list",
                       what);
 }
 
@@ -377,7 +453,7 @@ enum tool_exit conversation_command(struct tool *tool, int argc, const char **ar
     struct conversation_options given = {0};
     const struct poptOption options[] = {
         {"by", 0, POPT_ARG_STRING, &given.by, 0, "act as this user", "USER"},
-        {"as", 0, POPT_ARG_STRING, &given.reader, 0, "members: show what this user may see",
+        {"as", 0, POPT_ARG_STRING, &given.reader, 0, "members, bans: show what this user may see",
          "USER"},
         {"member", 0, POPT_ARG_ARGV, &given.members, 0, "create: a member; repeat for each one",
          "USER"},
@@ -389,13 +465,18 @@ enum tool_exit conversation_command(struct tool *tool, int argc, const char **ar
          "set: who may add members: all or admins", "WHO"},
         {"retention", 0, POPT_ARG_STRING, &given.retention, 0,
          "set: how long new messages are kept: 24h, 30d or forever", "TIME"},
+        {"title", 0, POPT_ARG_STRING, &given.title, 0, "set the title; '' removes it", "TITLE"},
+        details_avatar_option(&given.details),
+        details_field_option(&given.details),
         POPT_TABLEEND,
     };
     enum tool_exit result;
     if (tool_parse(tool, argc, argv, options, 1, (size_t)argc, &result)) {
-        result = run(tool, &given);
+        result = details_parse(tool, &given.details) ? run(tool, &given) : TOOL_USAGE;
     }
     free(given.by);
+    free(given.title);
+    details_clear(&given.details);
     free(given.reader);
     free(given.history);
     free(given.may_send);

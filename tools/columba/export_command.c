@@ -11,7 +11,8 @@
  *    envelope.h says}
  *
  * With --user everything is read as that user. Who has left is not told the members: the list is
- * empty then, so that an import makes nobody one.
+ * empty then, so that an import makes nobody one. The user's profile (details.h, with "record":
+ * "profile") and files (file_lines.h) come last.
  *
  * Reactions and columns are left out, and counted. Pages are written as they come. A message that
  * cannot be opened is left out and counted, and the export has failed then: it is not all there.
@@ -32,6 +33,7 @@
 #include "tools/columba/columba_commands.h"
 #include "tools/common/envelope.h"
 #include "tools/common/progress.h"
+#include "tools/records/file_lines.h"
 #include "tools/records/full_export.h"
 
 struct export
@@ -41,6 +43,7 @@ struct export
     FILE *out;
     int is_full;           /* --all */
     char beside[PATH_MAX]; /* where it is written until it is whole; empty: in its place */
+    struct file_export files;
     uint64_t messages;
     uint64_t conversations;
     uint64_t problems;
@@ -96,6 +99,9 @@ static void write_message(struct export *export, const char *conversation,
     envelope_add_json(object, message->envelope);
     add_retention(object, message);
     write_line(export, object);
+    if (export->reader && strcmp(export->reader, message->from) == 0) {
+        file_export_note(&export->files, conversation, message);
+    }
     export->messages++;
     progress_set(export->messages);
 }
@@ -144,7 +150,7 @@ static json_t *with_settings(json_t *object, const struct columba_conversation *
         json_object_set_new(object, "history",
                             json_string(command_history_name(conversation->history)));
     }
-    return object;
+    return details_add_json(object, conversation->avatar, conversation->fields);
 }
 
 static bool write_conversation(struct export *export, const char *name)
@@ -262,6 +268,23 @@ static void write_failure(struct export *export)
     }
 }
 
+/* An older cluster has no profiles. */
+static bool write_profile(struct export *export, const char *user)
+{
+    struct columba_future *future = columba_profiles(export->tool->client, &user, 1, NULL);
+    const bool is_good = columba_future_wait(future) == COLUMBA_ERROR_NOT_SUPPORTED ||
+                         tool_wait(export->tool, future, "reading the profile of %s", user);
+    const struct columba_profile_list *list = columba_future_profiles(future);
+    json_t *profile = list != NULL ? profile_to_json(list->profiles) : NULL;
+    if (json_object_size(profile) > 1) {
+        json_object_set_new(profile, "record", json_string("profile"));
+        tool_json_line(export->out, profile);
+    }
+    json_decref(profile);
+    columba_future_destroy(future);
+    return is_good;
+}
+
 static enum tool_exit export_all(struct export *export, const char *user)
 {
     struct tool *tool = export->tool;
@@ -274,6 +297,11 @@ static enum tool_exit export_all(struct export *export, const char *user)
     for (size_t i = 0; is_good && i < names.count; i++) {
         is_good = export_one(export, tool->argument_count, names.names[i]);
     }
+    if (is_good && user) {
+        is_good =
+            write_profile(export, user) && file_export_write(&export->files, tool, export->out);
+    }
+    file_export_clear(&export->files);
     command_names_clear(&names);
     return finish(export, is_good);
 }

@@ -1,6 +1,7 @@
 /*
  * history CONVERSATION [--limit N] [--before ID] [--after ID] [--around ID] [--at TIME]
  *         [--sender USER] [--type TYPE] [--pinned] [--without-deleted] [--as USER]
+ *         [--thread ID] [--reply-counts]: "replies" and "replies_is_at_least", where set
  *
  *   {"conversation", "more", "messages": [{"id", "sender", "ts_ms", "text", "type", "encrypted",
  *    "problem" (only where there is one), "edits" and "edited_ts_ms" (only if it was edited),
@@ -34,6 +35,9 @@ struct history {
     char *after;
     char *around;
     char *at;
+    char *thread;
+    struct columba_id thread_id;
+    int with_reply_counts;
     char *type_name;
     uint64_t at_ms;
     struct columba_id around_id;
@@ -136,6 +140,12 @@ json_t *command_message_json(const struct columba_message *message)
     json_object_set_new(object, "id", command_id_json(&message->id));
     json_object_set_new(object, "sender", json_string(message->from));
     json_object_set_new(object, "ts_ms", command_time_json(message->created_at_ms));
+    if (message->reply_count > 0) {
+        json_object_set_new(object, "replies", json_integer(message->reply_count));
+    }
+    if (message->reply_count_is_at_least) {
+        json_object_set_new(object, "replies_is_at_least", json_true());
+    }
     if (message->is_deleted) {
         json_object_set_new(object, "text", json_null());
         json_object_set_new(object, "deleted", json_true());
@@ -218,6 +228,11 @@ static void print_line(const struct tool *tool, const json_t *message)
     const char *sender = json_string_value(json_object_get(message, "sender"));
     printable_put(stdout, sender ? sender : "?");
     printf(": ");
+    if (json_object_get(message, "replies")) {
+        printf("[replies: %" JSON_INTEGER_FORMAT "%s] ",
+               json_integer_value(json_object_get(message, "replies")),
+               json_object_get(message, "replies_is_at_least") ? "+" : "");
+    }
     if (json_is_true(json_object_get(message, "deleted"))) {
         printf("[deleted]\n");
         return;
@@ -268,6 +283,7 @@ static bool read_page(struct tool *tool, const char *conversation, struct histor
 {
     size_t left = (size_t)history->limit - json_array_size(history->messages);
     const struct columba_history_read read = {
+        .size = sizeof(read),
         .conversation = conversation,
         .before = history->has_before ? &history->before_id : NULL,
         .after = history->has_after ? &history->after_id : NULL,
@@ -280,6 +296,8 @@ static bool read_page(struct tool *tool, const char *conversation, struct histor
         .only_pinned = history->only_pinned != 0,
         .around = history->around ? &history->around_id : NULL,
         .at_ms = history->at_ms,
+        .replies_to = history->thread ? &history->thread_id : NULL,
+        .with_reply_counts = history->with_reply_counts != 0,
     };
     struct columba_future *future = columba_history(tool->client, &read, NULL);
     *out_failed = !tool_wait(tool, future, "reading %s", conversation);
@@ -304,6 +322,10 @@ static bool choice_take(struct tool *tool, struct history *history)
     uint64_t limit_max = COLUMBA_PAGE_MAX_ROWS;
     if (history->around &&
         !command_message_id(tool, "--around", history->around, &history->around_id)) {
+        return false;
+    }
+    if (history->thread &&
+        !command_message_id(tool, "--thread", history->thread, &history->thread_id)) {
         return false;
     }
     if (history->at &&
@@ -372,6 +394,9 @@ enum tool_exit history_command(struct tool *tool, int argc, const char **argv)
         {"sender", 0, POPT_ARG_STRING, &history.sender, 0, "only messages from this user", "USER"},
         {"type", 0, POPT_ARG_STRING, &history.type_name, 0,
          "only messages of this type, such as image", "TYPE"},
+        {"thread", 0, POPT_ARG_STRING, &history.thread, 0, "only replies to this message", "ID"},
+        {"reply-counts", 0, POPT_ARG_NONE, &history.with_reply_counts, 0,
+         "count each message's replies", NULL},
         {"pinned", 0, POPT_ARG_NONE, &history.only_pinned, 0, "only pinned messages", NULL},
         {"without-deleted", 0, POPT_ARG_NONE, &history.without_deleted, 0,
          "hide the placeholders of deleted messages", NULL},
@@ -388,6 +413,7 @@ enum tool_exit history_command(struct tool *tool, int argc, const char **argv)
     free(history.after);
     free(history.around);
     free(history.at);
+    free(history.thread);
     free(history.sender);
     free(history.type_name);
     free(history.reader);

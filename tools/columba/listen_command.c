@@ -6,7 +6,8 @@
  *   {"event", "conversation", "conversation_id", "id", "sender", "ts_ms", "text", "own", "deleted",
  *   "encrypted", "by"}, and "media_url" and what envelope.h has where it is said; of a reaction
  * "reaction", null if it was taken back; where there is no message, without the fields that are
- * one's; of a gap also "conversations", the names of those where something came since
+ * one's; of a gap also "conversations", the names of those where something came since; of a
+ * change of members "change", "users" and "total"
  *
  * `listen` goes on until it is interrupted; `sync` ends when everything that was there has come.
  */
@@ -85,10 +86,41 @@ static const char *event_name(enum columba_session_event_type type)
         return "read";
     case COLUMBA_SESSION_DEVICES:
         return "devices";
+    case COLUMBA_SESSION_CLEARED:
+        return "cleared up to";
     case COLUMBA_SESSION_OTHER:
         break;
     }
     return "other";
+}
+
+static const char *membership_name(const struct columba_membership *membership)
+{
+    static const char *const names[] = {"other", "added", "removed", "role", "settings"};
+    return names[membership->kind <= COLUMBA_MEMBERSHIP_SETTINGS ? membership->kind : 0];
+}
+
+static void membership_json(json_t *object, const struct columba_membership *membership)
+{
+    json_t *users = json_array();
+    for (size_t i = 0; i < membership->user_count; i++) {
+        json_array_append_new(users, tool_json_text(membership->users[i]));
+    }
+    json_object_set_new(object, "change", json_string(membership_name(membership)));
+    json_object_set_new(object, "users", users);
+    json_object_set_new(object, "total", json_integer((json_int_t)membership->total));
+}
+
+static void print_membership(const struct columba_membership *membership)
+{
+    printf("%s", membership_name(membership));
+    for (size_t i = 0; i < membership->user_count; i++) {
+        printf(i == 0 ? ": " : ", ");
+        printable_put(stdout, membership->users[i]);
+    }
+    if (membership->total > membership->user_count) {
+        printf(" (%zu in all)", membership->total);
+    }
 }
 
 static bool has_message(const struct columba_session_event *event)
@@ -159,6 +191,9 @@ static void print_json(const struct columba_session_event *event, json_t *conver
     }
     if (event->type == COLUMBA_SESSION_DEVICES) {
         devices_json(object, &event->message);
+    }
+    if (event->membership != NULL) {
+        membership_json(object, event->membership);
     }
     if (event->by[0]) {
         json_object_set_new(object, "by", json_string(event->by));
@@ -295,7 +330,10 @@ static void print_text(const struct tool *tool, const struct columba_session_eve
     }
     if (has_message(event)) {
         print_message(tool, message, has_keys);
-    } else if (event->type == COLUMBA_SESSION_MARKER || event->type == COLUMBA_SESSION_HIDDEN) {
+    } else if (event->type == COLUMBA_SESSION_MEMBERS && event->membership != NULL) {
+        print_membership(event->membership);
+    } else if (event->type == COLUMBA_SESSION_MARKER || event->type == COLUMBA_SESSION_CLEARED ||
+               event->type == COLUMBA_SESSION_HIDDEN) {
         columba_id_to_text(&message->id, id);
         printf(message->problem != COLUMBA_ERROR_OK ? "%s: %s" : "%s", id, message->problem_text);
     }

@@ -1,9 +1,11 @@
 /*
- * members add|remove CONVERSATION USER …, members role CONVERSATION ROLE USER …:
- *     {"conversation", "done": "add"|"remove"|"role", "members": [name, …]}
+ * members add|remove|ban|unban CONVERSATION USER …, members role CONVERSATION ROLE USER …:
+ *     {"conversation", "done": "add"|"remove"|"ban"|"unban"|"role", "members": [name, …]}
  */
 #include <stdlib.h>
 #include <string.h>
+
+#include <columba_moderation.h>
 
 #include "tools/columba/columba_commands.h"
 
@@ -20,6 +22,8 @@ struct action {
 static const struct action actions[] = {
     {"add", "adding members to", columba_members_add},
     {"remove", "removing members from", columba_members_remove},
+    {"ban", "banning users from", columba_members_ban},
+    {"unban", "lifting bans in", columba_members_unban},
     {"role", "setting a role in", columba_members_set_role},
 };
 
@@ -80,7 +84,8 @@ static enum tool_exit run(struct tool *tool, const char *by)
         action = strcmp(tool->arguments[0], actions[i].name) == 0 ? &actions[i] : action;
     }
     if (action == NULL) {
-        return tool_wrong(tool, "members %s: unknown sub-command; use add, remove or role",
+        return tool_wrong(tool,
+                          "members %s: unknown sub-command; use add, remove, ban, unban or role",
                           tool->arguments[0]);
     }
     bool is_role = strcmp(action->name, "role") == 0;

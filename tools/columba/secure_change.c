@@ -2,6 +2,7 @@
  * secure edit USER CONVERSATION ID TEXT: {"change", "conversation", "from", "message"}
  * secure react USER CONVERSATION ID REACTION: the same
  * secure delete USER CONVERSATION ID [--for-me]: the same
+ * secure clear USER CONVERSATION ID: {"conversation", "cleared_for": USER}
  */
 #include <stdio.h>
 #include <string.h>
@@ -55,4 +56,21 @@ bool secure_delete_run(struct tool *tool, struct columba_secure *secure, bool on
                                               .only_for_me = only_for_me};
     return message_given(tool, &deletion.message) &&
            change_end(tool, columba_secure_delete(secure, &deletion, NULL));
+}
+
+bool secure_clear_run(struct tool *tool, struct columba_secure *secure)
+{
+    const char *name = tool->arguments[2];
+    struct columba_id up_to;
+    if (!message_given(tool, &up_to)) {
+        return false;
+    }
+    struct columba_future *future = columba_secure_clear(secure, name, &up_to, NULL);
+    const bool is_done = tool_wait(tool, future, "clearing %s", name);
+    if (is_done && tool->is_json) {
+        tool_print_json(
+            tool, json_pack("{s:s, s:s}", "conversation", name, "cleared_for", tool->arguments[1]));
+    }
+    columba_future_destroy(future);
+    return is_done;
 }

@@ -1,8 +1,8 @@
 /*
  * secure send USER CONVERSATION TEXT [--reply-to ID]: {"id", "conversation", "from", "ts_ms"}
- * secure edit|react|delete …: secure_change.c
+ * secure edit|react|delete|clear …: secure_change.c
  * secure send … --attach FILE, secure save …: secure_file.c
- * secure add|remove USER CONVERSATION MEMBER …: {"conversation", "done", "members": [name, …]}
+ * secure add|remove|ban USER CONVERSATION MEMBER …: {"conversation", "done", "members": [name, …]}
  * secure talk USER CONVERSATION: sends the lines of standard input, and prints what comes as
  *     `listen` does, until both have ended
  * secure devices|verify|link|unlink|reset …: secure_person.c
@@ -234,12 +234,14 @@ static bool delete_run(struct tool *tool, struct columba_secure *secure,
 
 static bool members_run(struct tool *tool, struct columba_secure *secure)
 {
+    bool is_ban = strcmp(tool->arguments[0], "ban") == 0;
     bool is_removal = strcmp(tool->arguments[0], "remove") == 0;
     const struct columba_members_change change = {.conversation = tool->arguments[2],
                                                   .members = tool->arguments + 3,
                                                   .member_count = tool->argument_count - 3};
-    struct columba_future *changed = is_removal ? columba_secure_remove(secure, &change, NULL)
-                                                : columba_secure_add(secure, &change, NULL);
+    struct columba_future *changed = is_ban       ? columba_secure_ban(secure, &change, NULL)
+                                     : is_removal ? columba_secure_remove(secure, &change, NULL)
+                                                  : columba_secure_add(secure, &change, NULL);
     bool is_changed = tool_wait(tool, changed, "changing the members of %s", change.conversation);
     if (is_changed && tool->is_json) {
         json_t *members = json_array();
@@ -270,6 +272,8 @@ static const struct action {
     {"talk", 3, 3, talk_run, NULL},
     {"add", 4, SIZE_MAX, members_run, NULL},
     {"remove", 4, SIZE_MAX, members_run, NULL},
+    {"ban", 4, SIZE_MAX, members_run, NULL},
+    {"clear", 4, 4, secure_clear_run, NULL},
     {"devices", 2, 3, secure_devices_run, NULL},
     {"verify", 3, SIZE_MAX, secure_verify_run, NULL},
     {"compare", 3, 3, secure_compare_run, NULL},
@@ -298,7 +302,7 @@ static bool usage_check(struct tool *tool, const struct action *action,
     const struct file_place *place = &options->place;
     bool has_place = place->directory || place->endpoint || place->ca_file;
     bool is_change = action->run_so == edit_run || action->run == secure_react_run ||
-                     action->run_so == delete_run;
+                     action->run_so == delete_run || action->run == secure_clear_run;
     struct columba_id message;
     const char *problem = NULL;
     if ((options->reply_to || options->attach) && action->run_so != send_run) {

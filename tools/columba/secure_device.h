@@ -46,6 +46,7 @@ bool secure_save(struct tool *tool, struct columba_secure *secure, const struct 
 /* secure_change.c: the same, of messages that were sent. */
 bool secure_edit_run(struct tool *tool, struct columba_secure *secure, const char *media_url);
 bool secure_react_run(struct tool *tool, struct columba_secure *secure);
+bool secure_clear_run(struct tool *tool, struct columba_secure *secure);
 bool secure_delete_run(struct tool *tool, struct columba_secure *secure, bool only_for_me);
 
 #endif

@@ -29,6 +29,8 @@ struct send_options {
     char *expires;
     char *type_name;
     char *media_url;
+    char *file;
+    char *file_type;
     uint8_t type;
     struct columba_envelope envelope;
 };
@@ -47,12 +49,39 @@ static void print_sent(struct tool *tool, const struct send_options *options,
     }
 }
 
-static enum tool_exit send_text(struct tool *tool, const struct send_options *options,
+static bool file_attach(struct tool *tool, struct send_options *options)
+{
+    const struct columba_upload_new upload = {.from = options->from,
+                                              .to = options->to_user ? NULL : options->to,
+                                              .to_user = options->to_user,
+                                              .type = options->file_type};
+    options->type = options->type != 0 ? options->type : COLUMBA_TYPE_FILE;
+    options->media_url = command_upload(tool, options->file, upload);
+    return options->media_url != NULL;
+}
+
+/* So that the file goes as soon as its message does. If this fails, the next sweep does it. */
+static void file_tie(struct tool *tool, const struct send_options *options,
+                     struct columba_id message)
+{
+    const struct columba_sweep sweep = {.user = options->from,
+                                        .url = options->media_url,
+                                        .conversation = options->to,
+                                        .message = message};
+    struct columba_future *future = columba_files_sweep(tool->client, &sweep, NULL);
+    (void)columba_future_wait(future);
+    columba_future_destroy(future);
+}
+
+static enum tool_exit send_text(struct tool *tool, struct send_options *options,
                                 const struct columba_id *id, struct slice body)
 {
     enum tool_exit result;
     if (!tool_connect(tool, &result)) {
         return result;
+    }
+    if (options->file && !file_attach(tool, options)) {
+        return TOOL_FAILED;
     }
     const struct columba_message_send send = {
         .size = sizeof(send),
@@ -71,6 +100,9 @@ static enum tool_exit send_text(struct tool *tool, const struct send_options *op
     if (is_sent) {
         struct columba_id message = columba_future_message(sent);
         print_sent(tool, options, &message);
+        if (options->file) {
+            file_tie(tool, options, message);
+        }
     } else if (sent && columba_future_error(sent)->outcome_unknown) {
         struct columba_id message = columba_future_message(sent);
         char text[COLUMBA_ID_TEXT_BYTES];
@@ -79,6 +111,10 @@ static enum tool_exit send_text(struct tool *tool, const struct send_options *op
                  "the message may have been sent; repeat the command with --id %s --may-move to "
                  "send it exactly once",
                  text);
+        if (options->file) {
+            tool_warn(tool, "in place of --file, pass --type %s --media-url '%s'",
+                      chat_type_name(options->type), options->media_url);
+        }
     }
     columba_future_destroy(sent);
     return is_sent ? TOOL_DONE : TOOL_FAILED;
@@ -135,6 +171,11 @@ static enum tool_exit check_and_send(struct tool *tool, struct send_options *opt
     }
     if (options->to && options->to_user) {
         return tool_wrong(tool, "pass --to or --to-user, not both");
+    }
+    if (options->file ? options->media_url || options->id : options->file_type != NULL) {
+        return tool_wrong(tool, "%s",
+                          options->file ? "--file goes with neither --media-url nor --id"
+                                        : "--file-type applies only with --file");
     }
     options->type = options->type_name ? chat_type_of_name(options->type_name) : 0;
     if (options->type_name && options->type == 0) {
@@ -197,6 +238,10 @@ enum tool_exit send_command(struct tool *tool, int argc, const char **argv)
          "text, image, file, audio, video or system", "TYPE"},
         {"media-url", 0, POPT_ARG_STRING, &options.media_url, 0, "URL of the attached media",
          "URL"},
+        {"file", 0, POPT_ARG_STRING, &options.file, 0,
+         "upload and attach a file; needs a service identity", "FILE"},
+        {"file-type", 0, POPT_ARG_STRING, &options.file_type, 0,
+         "the file's media type, such as image/jpeg", "TYPE"},
         POPT_TABLEEND,
     };
     enum tool_exit result;
@@ -212,6 +257,8 @@ enum tool_exit send_command(struct tool *tool, int argc, const char **argv)
     free(options.expires);
     free(options.type_name);
     free(options.media_url);
+    free(options.file);
+    free(options.file_type);
     for (size_t i = 0; options.mentions && options.mentions[i]; i++) {
         free(options.mentions[i]);
     }

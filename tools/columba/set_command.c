@@ -67,14 +67,19 @@ enum tool_exit command_set(struct tool *tool, const char *conversation,
         !retention_number(tool, settings->retention, &retention_s)) {
         return TOOL_USAGE;
     }
-    if (!settings->title && history + may_send + may_add == 0 && retention_s == 0) {
+    if (!settings->title && !settings->avatar && !settings->fields &&
+        history + may_send + may_add == 0 && retention_s == 0) {
         return tool_wrong(tool,
-                          "nothing to set: pass --history, --may-send, --may-add or --retention");
+                          "nothing to set: pass --history, --may-send, --may-add, --retention, "
+                          "--title, --avatar or --field");
     }
     if (!tool_connect(tool, &result)) {
         return result;
     }
-    const struct columba_conversation_change change = {.by = settings->by,
+    const struct columba_conversation_change change = {.size = sizeof(change),
+                                                       .avatar = settings->avatar,
+                                                       .fields = settings->fields,
+                                                       .by = settings->by,
                                                        .conversation = conversation,
                                                        .title = settings->title,
                                                        .history =

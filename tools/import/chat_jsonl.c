@@ -375,6 +375,11 @@ static bool take_object(struct chat_reading *reading, uint64_t line, json_t *obj
                          "this file is from a failed export and is incomplete: export again");
         return true;
     }
+    if (!json_object_get(object, "ts_ms") &&
+        (has_word(object, "record", "profile") || has_word(object, "record", "file"))) {
+        chat_reading_leave_out(reading, line, "profiles and files");
+        return true;
+    }
     if (!take_text(reading, line, object, "conversation", &conversation)) {
         return true;
     }

@@ -3,6 +3,7 @@
 #include <inttypes.h>
 
 #include "tools/common/progress.h"
+#include "tools/records/file_lines.h"
 #include "tools/records/record_json.h"
 #include "proto/record.h"
 
@@ -23,12 +24,17 @@ bool full_export_write(struct tool *tool, FILE *out, struct record_counts *count
     struct columba_future *future = columba_scan(tool->client, &read, NULL);
     bool is_good = true;
     bool more = true;
+    struct file_export files = {0};
     fprintf(out, "{\"" FULL_EXPORT_HEADER "\":%d}\n", FULL_EXPORT_FORMAT);
     while (is_good && more && tool_wait(tool, future, "reading the keyspace")) {
         const struct columba_record_page *page = columba_future_records(future);
         is_good = record_page_print(tool, out, page);
         for (size_t i = 0; i < page->count; i++) {
-            record_counts_add(counts, &page->records[i]);
+            const struct columba_record *record = &page->records[i];
+            record_counts_add(counts, record);
+            if (record->message != NULL && record->conversation != NULL) {
+                file_export_note(&files, record->conversation, record->message);
+            }
         }
         progress_set(counts->messages);
         more = page->more;
@@ -38,8 +44,11 @@ bool full_export_write(struct tool *tool, FILE *out, struct record_counts *count
         future = next;
     }
     columba_future_destroy(future);
-    if (is_good && !more) {
+    is_good = is_good && !more && file_export_write(&files, tool, out);
+    counts->records += files.lines;
+    file_export_clear(&files);
+    if (is_good) {
         fprintf(out, "{\"" FULL_EXPORT_TRAILER "\":%" PRIu64 "}\n", counts->records);
     }
-    return is_good && !more;
+    return is_good;
 }

@@ -9,6 +9,7 @@
 #include "base/memory.h"
 #include "tools/common/progress.h"
 #include "tools/import/line_reader.h"
+#include "tools/records/file_lines.h"
 #include "tools/records/full_export.h"
 #include "tools/records/record_json.h"
 
@@ -16,8 +17,8 @@
 #define BATCH_BYTES ((size_t)512 * KIB)
 /* The longest line, made of the smallest fields. */
 #define BATCH_ARENA_BYTES ((size_t)32 * MIB)
-/* A name, a title and the settings. */
-#define CONVERSATION_BYTES ((size_t)2 * KIB)
+/* A name, a title, the details and the settings. */
+#define CONVERSATION_BYTES ((size_t)8 * KIB)
 
 struct full_import {
     struct tool *tool;
@@ -32,6 +33,7 @@ struct full_import {
     json_t *conversation; /* held back */
     struct record_counts counts;
     uint64_t differing;
+    struct file_import files;
     bool has_header;
     bool has_trailer;
 };
@@ -143,6 +145,16 @@ static bool record_add(struct full_import *import, json_t *json, size_t bytes)
     return true;
 }
 
+static bool file_add(struct full_import *import, json_t *json)
+{
+    if (!conversation_release(import) || !batch_flush(import)) {
+        return false;
+    }
+    const char *problem = file_import_add(&import->files, import->tool, json);
+    import->counts.records++;
+    return problem == NULL || line_reject(import, problem);
+}
+
 static bool object_add(struct full_import *import, json_t *json, size_t bytes)
 {
     const json_t *total = json_object_get(json, FULL_EXPORT_TRAILER);
@@ -160,7 +172,7 @@ static bool object_add(struct full_import *import, json_t *json, size_t bytes)
                            "lines follow the end of the export: import each export separately");
     }
     if (total == NULL) {
-        return record_add(import, json, bytes);
+        return file_line_is(json) ? file_add(import, json) : record_add(import, json, bytes);
     }
     import->has_trailer = true;
     return (uint64_t)json_integer_value(total) == import->counts.records ||
@@ -228,6 +240,11 @@ static enum tool_exit result_print(const struct full_import *import)
                  import->differing);
         return TOOL_FAILED;
     }
+    if (import->files.skipped > 0) {
+        tool_say(import->tool, "%" PRIu64 " files were skipped; all else was imported",
+                 import->files.skipped);
+        return TOOL_FAILED;
+    }
     if (import->tool->is_json) {
         tool_print_json(import->tool,
                         json_pack("{s:I, s:I, s:I}", "messages", (json_int_t)counts->messages,
@@ -260,6 +277,7 @@ enum tool_exit full_import(struct tool *tool, const char *path, bool is_dry_run)
     const bool is_imported = lines_import(&import);
     progress_end();
     json_decref(import.conversation);
+    file_import_clear(&import.files);
     line_reader_close(&import.lines);
     arena_clear(&import.arena);
     return is_imported ? result_print(&import) : TOOL_FAILED;
