@@ -31,6 +31,7 @@ struct act_note {
     struct id conversation;
     uint64_t version;
     bool is_new; /* it makes the conversation */
+    uint8_t ban; /* enum ban_change; the record then names those whose ban changes */
     struct act_record record;
     struct id actor; /* zero: an administrator, or the node that hands a conversation on */
     struct id owner; /* who becomes one by making it, or as an heir; zero: nobody */

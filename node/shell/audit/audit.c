@@ -273,6 +273,9 @@ static json_t *act_line_begin(struct node *node, const struct act_note *note)
         [ACT_ADD] = "add", [ACT_REMOVE] = "remove", [ACT_ROLE] = "role"};
     COLUMBA_ASSERT(note->record.kind >= ACT_ADD && note->record.kind <= ACT_ROLE);
     const char *act = note->is_new ? "create" : acts[note->record.kind];
+    if (note->ban != BAN_UNCHANGED) {
+        act = note->ban == BAN_SET ? "ban" : "unban";
+    }
     const struct request *request = requests_find(&node->requests, note->request_id);
     if (request != NULL && request->connection != NULL) {
         return line_begin(node, &request->connection->stream, act);

@@ -224,6 +224,23 @@ bool act_record_make(struct op *op, const struct act *act, struct act_record *ou
     return users != NULL;
 }
 
+/* False: no memory. */
+static bool bans_note(struct op *op, struct act_note *note)
+{
+    const struct act *act = op->act;
+    struct id *banned = op_allocate(op, (act->subject_count + 1) * sizeof(*banned));
+    note->ban = act->ban;
+    note->record.users = (const uint8_t *)banned;
+    note->record.user_count = 0;
+    for (uint32_t i = 0; banned != NULL && i < act->subject_count; i++) {
+        if (act_changes_ban(act, &act->subjects[i])) {
+            banned[note->record.user_count] = act->subjects[i].user;
+            note->record.user_count++;
+        }
+    }
+    return banned != NULL;
+}
+
 bool act_note(struct core *core, struct op *op, struct message_status status)
 {
     if (!core->config.notes_acts) {
@@ -243,6 +260,9 @@ bool act_note(struct core *core, struct op *op, struct message_status status)
         note.actor = act->actor;
     }
     if (!act_record_make(op, act, &note.record)) {
+        return false;
+    }
+    if (act->kind == ACT_REMOVE && act->ban != BAN_UNCHANGED && !bans_note(op, &note)) {
         return false;
     }
     return (note.record.user_count == 0 && !note.is_new) || effects_note(&core->effects, &note);
