@@ -40,6 +40,7 @@ nav:
       - how-to/platforms.md
       - how-to/python.md
       - how-to/kotlin.md
+      - how-to/support-chat.md
       - how-to/backend.md
       - how-to/typescript.md
       - how-to/web-chat.md

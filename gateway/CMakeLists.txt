@@ -32,8 +32,10 @@ columba_program(columba-gateway
     SOURCES call.c command_serve.c command_token.c commands.c fields.c gateway.c http.c
             http_head.c keyring.c main.c
             methods_conversation.c methods_inbox.c methods_message.c methods_sync.c methods_user.c
-            metrics.c reload.c respond.c routes.c sessions.c tls.c
-            backend/erase.c backend/records.c backend/rows.c provider/download.c provider/provider.c
+            methods_profile.c metrics.c reload.c respond.c routes.c sessions.c suspension.c tls.c
+            files/download.c files/exchange.c files/files.c files/link.c files/message_file.c
+            files/options.c files/upload.c
+            backend/accounts.c backend/records.c backend/rows.c provider/download.c provider/provider.c
     LIBS columba_gateway_input columba_records columba_tool PkgConfig::CURL PkgConfig::MICROHTTPD
          PkgConfig::UV)
 target_sources(columba-gateway PRIVATE tunnel/options.c tunnel/relay.c tunnel/tunnels.c)
@@ -52,12 +54,14 @@ install(CODE "
 if(COLUMBA_TESTS AND COLUMBA_ROCKSDB)
     add_test(NAME cluster_gateway COMMAND ${PROJECT_SOURCE_DIR}/tests/gateway/run)
     add_test(NAME cluster_gateway_go COMMAND ${PROJECT_SOURCE_DIR}/tests/gateway/go/run)
+    add_test(NAME cluster_gateway_s3 COMMAND ${PROJECT_SOURCE_DIR}/tests/gateway/s3)
+    set_tests_properties(cluster_gateway_s3 PROPERTIES LABELS "cluster;once;twice" SKIP_RETURN_CODE 77)
     # More waiting devices than one connection to each node can carry.
     add_test(NAME cluster_gateway_listeners
         COMMAND ${PROJECT_SOURCE_DIR}/bench/gateway listen --listeners 2000)
     set_tests_properties(cluster_gateway_listeners PROPERTIES LABELS "cluster;heavy;slow")
     set_tests_properties(cluster_gateway PROPERTIES LABELS "cluster;once")
     set_tests_properties(cluster_gateway_go PROPERTIES LABELS "cluster;heavy")
-    set_tests_properties(cluster_gateway cluster_gateway_go cluster_gateway_listeners PROPERTIES
-        COST 30 ENVIRONMENT COLUMBA_BUILD_DIR=${PROJECT_BINARY_DIR})
+    set_tests_properties(cluster_gateway cluster_gateway_go cluster_gateway_listeners cluster_gateway_s3
+        PROPERTIES COST 30 ENVIRONMENT COLUMBA_BUILD_DIR=${PROJECT_BINARY_DIR})
 endif()

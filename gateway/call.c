@@ -66,6 +66,7 @@ void call_finish(struct call *call)
                    (double)(uv_hrtime() - call->started_ns) / 1e9);
     gateway->call_count--;
     columba_future_destroy(call->future);
+    free(call->state);
     free(call);
 }
 
@@ -75,11 +76,30 @@ static void on_done(struct columba_future *future, void *context)
     if (columba_future_code(future) != COLUMBA_ERROR_OK) {
         status_from_library(&call->status, columba_future_error(future));
     }
-    (call->method->done != NULL ? call->method->done : call_finish)(call);
+    call->next(call);
+}
+
+void *call_keep(struct call *call, const void *data, size_t bytes)
+{
+    free(call->state);
+    call->state = malloc(bytes + 1);
+    call->state_bytes = bytes;
+    if (call->state == NULL) {
+        status_no_memory(&call->status);
+    } else if (bytes > 0) {
+        memcpy(call->state, data, bytes);
+    }
+    return call->state;
 }
 
 void call_await(struct call *call, struct columba_future *future)
 {
+    call_then(call, future, call->method->done != NULL ? call->method->done : call_finish);
+}
+
+void call_then(struct call *call, struct columba_future *future, void (*next)(struct call *call))
+{
+    call->next = next;
     columba_future_destroy(call->future);
     call->future = future;
     if (future != NULL) {

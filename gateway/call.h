@@ -22,10 +22,12 @@ struct call {
     struct columba_call_as options;
     struct columba_future *future;
     struct status status;
+    void (*next)(struct call *call);
+    void *state; /* of a method with several steps; see call_keep */
+    size_t state_bytes;
     union {
-        char conversation[COLUMBA_NAME_MAX_BYTES + 1]; /* of Send */
+        char conversation[COLUMBA_NAME_MAX_BYTES + 1]; /* of Send and Delete */
         struct session *session;                       /* of Sync */
-        struct erasure *erasure;                       /* of Erase */
         bool is_conditional;                           /* of a write to a row or value */
     };
 };
@@ -47,6 +49,10 @@ struct call *call_create(struct gateway *gateway, struct http_request *request,
                          const ProtobufCServiceDescriptor *service, const struct method *method);
 /* Takes the future, in place of an earlier one. With NULL the call fails at once. */
 void call_await(struct call *call, struct columba_future *future);
+/* The same, and `next` runs in place of the method's `done`. */
+void call_then(struct call *call, struct columba_future *future, void (*next)(struct call *call));
+/* Replaces `state` with a copy of the bytes, which the call frees. NULL: see the status. */
+void *call_keep(struct call *call, const void *data, size_t bytes);
 /* Responds with the status or else the result, and frees the call and its future. */
 void call_finish(struct call *call);
 

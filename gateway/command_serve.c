@@ -7,6 +7,7 @@
 #include <unistd.h>
 
 #include "gateway/commands.h"
+#include "gateway/files/options.h"
 #include "gateway/gateway.h"
 #include "gateway/tunnel/options.h"
 
@@ -27,6 +28,7 @@ struct serve_options {
     char *connections;
     char *read_timeout;
     struct tunnel_options tunnel;
+    struct files_options storage;
 };
 
 /* What the configuration points to. */
@@ -160,7 +162,6 @@ static enum tool_exit serve(struct tool *tool, const struct serve_options *optio
         .url = resources->url,
         .options = resources->client_options,
         .client = tool->client,
-        .keyspace = tool_keyspace(tool),
         .timeout_ms = tool->timeout_ms > 0 ? tool->timeout_ms : TIMEOUT_DEFAULT_MS,
         .files = &options->files,
         .keyring = &resources->keyring,
@@ -171,6 +172,7 @@ static enum tool_exit serve(struct tool *tool, const struct serve_options *optio
     };
     if (!origins_check(tool, options->origins) || !limits_read(tool, options, &config.http) ||
         !tunnel_options_read(tool, &options->tunnel, &config) ||
+        !files_options_read(tool, &options->storage, &config.storage) ||
         !provider_options_read(tool, &options->rules, options->refresh, &config.provider)) {
         return TOOL_USAGE;
     }
@@ -234,6 +236,17 @@ enum tool_exit serve_command(struct tool *tool, int argc, const char **argv)
         {"tunnel-ping", 0, POPT_ARG_STRING, &options.tunnel.ping, 0,
          "ping a silent tunnel after this time, and close it after three times as long (default "
          "30)",
+         "SECONDS"},
+        {"file-quota", 0, POPT_ARG_STRING, &options.storage.quota, 0,
+         "limit on all files of one user (default: none)", "MIB"},
+        {"file-bucket", 0, POPT_ARG_STRING, &options.storage.bucket, 0,
+         "store new files in S3, at https://HOST/BUCKET[/PREFIX], with $AWS_ACCESS_KEY_ID, "
+         "$AWS_SECRET_ACCESS_KEY and $AWS_REGION (default: on the nodes)",
+         "URL"},
+        {"file-unsent", 0, POPT_ARG_STRING, &options.storage.unsent, 0,
+         "time to send an upload, which may itself take half of it (default 7200)", "SECONDS"},
+        {"file-sweep", 0, POPT_ARG_STRING, &options.storage.sweep, 0,
+         "pause between searches for files without a message (default 600; 0: never search)",
          "SECONDS"},
         POPT_TABLEEND,
     };

@@ -2,6 +2,7 @@
 
 #include "base/utf8.h"
 #include "gateway/codec.h"
+#include "gateway/files/message_file.h"
 
 bool input_is_valid(const struct call *call)
 {
@@ -61,6 +62,25 @@ const struct columba_id *input_idempotency_key(struct call *call, const char *te
         (bytes_get_u64_be(key.bytes) & 0xfff) << 30 | bytes_get_u32_be(hash.bytes) >> 2;
     return id_keep(call,
                    columba_message_id_make(message_id_unix_ms(&key), bits, call->claims.user));
+}
+
+const struct columba_attribute *input_attributes(struct call *call,
+                                                 Columba__V1__Attribute *const *fields,
+                                                 size_t count, bool is_cleared)
+{
+    if (count == 0 && !is_cleared) {
+        return NULL;
+    }
+    struct columba_attribute *list =
+        arena_allocate_zero(&call->gateway->request_arena, (count + 1) * sizeof(*list));
+    if (list == NULL) {
+        status_no_memory(&call->status);
+        return NULL;
+    }
+    for (size_t i = 0; i < count; i++) {
+        list[i] = (struct columba_attribute){fields[i]->name, fields[i]->value};
+    }
+    return list;
 }
 
 void *output_allocate(struct call *call, size_t size)
@@ -123,6 +143,50 @@ void *output_list(struct call *call, const ProtobufCMessageDescriptor *type, siz
     return list;
 }
 
+char **output_texts(struct call *call, const char *const *texts, size_t count, size_t *out_count)
+{
+    char **list = output_allocate(call, count * sizeof(char *));
+    if (list == NULL) {
+        return NULL;
+    }
+    for (size_t i = 0; i < count; i++) {
+        list[i] = output_text(call, texts[i]);
+    }
+    *out_count = count;
+    return list;
+}
+
+Columba__V1__Attribute **output_attributes(struct call *call,
+                                           const struct columba_attribute *fields,
+                                           size_t *out_count)
+{
+    size_t count = 0;
+    while (fields[count].name != NULL) {
+        count++;
+    }
+    Columba__V1__Attribute **list =
+        output_list(call, &columba__v1__attribute__descriptor, count, out_count);
+    for (size_t i = 0; list != NULL && i < count; i++) {
+        list[i]->name = output_text(call, fields[i].name);
+        list[i]->value = output_text(call, fields[i].value);
+    }
+    return list;
+}
+
+static Columba__V1__FileInfo *file_output(struct call *call, const struct columba_message *message)
+{
+    struct columba_attachment about;
+    Columba__V1__FileInfo *out =
+        message_file_of(message, &about) ? output_allocate(call, sizeof(*out)) : NULL;
+    if (out != NULL) {
+        columba__v1__file_info__init(out);
+        out->name = output_text(call, output_copy(call, slice_of_text(about.name)));
+        out->type = output_text(call, output_copy(call, slice_of_text(about.type)));
+        out->bytes = (int64_t)about.bytes;
+    }
+    return out;
+}
+
 static void content_fill(const struct columba_message *message, Columba__V1__Message *out)
 {
     if (message->problem != COLUMBA_ERROR_OK) {
@@ -177,6 +241,9 @@ void output_message_fill(struct call *call, const struct columba_message *messag
     out->edited_at_ms = (int64_t)message->edited_at_ms;
     out->expires_at_ms = (int64_t)message->expires_at_ms;
     out->pinned = !columba_id_is_zero(&message->pinned_by);
+    out->file = file_output(call, message);
+    out->reply_count = message->reply_count;
+    out->reply_count_is_at_least = message->reply_count_is_at_least;
     content_fill(message, out);
     envelope_fill(call, message->envelope, out);
     if (message->reaction_totals != NULL) {

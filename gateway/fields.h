@@ -18,6 +18,10 @@ struct columba_id input_id(struct call *call, const char *field, const char *tex
 const struct columba_id *input_optional_id(struct call *call, const char *field, const char *text);
 /* The id of the message or change that the key stands for, on every gateway. NULL for "". */
 const struct columba_id *input_idempotency_key(struct call *call, const char *text);
+/* NULL, which keeps the fields, if there are none and `is_cleared` is false. */
+const struct columba_attribute *input_attributes(struct call *call,
+                                                 Columba__V1__Attribute *const *fields,
+                                                 size_t count, bool is_cleared);
 
 void *output_allocate(struct call *call, size_t size);
 /* "" for the zero id. */
@@ -30,6 +34,10 @@ char *output_text(struct call *call, const char *text);
 /* An array of pointers to `count` messages with default values. */
 void *output_list(struct call *call, const ProtobufCMessageDescriptor *type, size_t count,
                   size_t *out_count);
+char **output_texts(struct call *call, const char *const *texts, size_t count, size_t *out_count);
+Columba__V1__Attribute **output_attributes(struct call *call,
+                                           const struct columba_attribute *fields,
+                                           size_t *out_count);
 void output_message_fill(struct call *call, const struct columba_message *message,
                          Columba__V1__Message *out);
 /* NULL for NULL. */

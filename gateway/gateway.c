@@ -49,11 +49,12 @@ static void on_tick(uv_timer_t *timer)
     struct gateway *gateway = container_of(timer, struct gateway, tick);
     http_tick(&gateway->http);
     tunnels_tick(gateway);
+    files_tick(gateway);
     sessions_tick(&gateway->sessions);
     if (gateway->is_draining) {
         const bool is_late = uv_now(&gateway->loop) > gateway->drain_deadline_ms;
         if (gateway->call_count == 0 && list_is_empty(&gateway->tunnels.all) &&
-            (gateway->http.request_count == 0 || is_late)) {
+            gateway->files.count == 0 && (gateway->http.request_count == 0 || is_late)) {
             uv_stop(&gateway->loop);
         }
     } else if (gateway->probe == NULL) {
@@ -98,6 +99,7 @@ static void serve(struct gateway *gateway)
     uv_run(&gateway->loop, UV_RUN_DEFAULT);
 
     columba_future_destroy(gateway->probe);
+    files_clear(&gateway->files);
     uv_close((uv_handle_t *)&gateway->tick, NULL);
     for (unsigned i = 0; i < GATEWAY_SIGNALS; i++) {
         uv_close((uv_handle_t *)&gateway->signals[i], NULL);
@@ -138,9 +140,11 @@ bool gateway_run(const struct gateway_config *config)
                                 .now_unix_ms = log_now_ms};
     gateway->http = (struct http_server){.handle = routes_handle,
                                          .may_upload = routes_may_upload,
+                                         .streams_body = files_is_upload,
                                          .upgraded = tunnels_adopt,
                                          .config = config->http};
     tunnels_init(&gateway->tunnels);
+    files_init(gateway);
     arena_init(&gateway->request_arena, memory_system(), REQUEST_ARENA_BYTES);
     arena_init(&gateway->response_arena, memory_system(), RESPONSE_ARENA_BYTES);
     sessions_init(&gateway->sessions, &gateway->loop, config->options,

@@ -5,6 +5,7 @@
 #include "base/arena.h"
 #include "base/log.h"
 #include "columba/v1/backend.pb-c.h"
+#include "gateway/files/files.h"
 #include "gateway/http.h"
 #include "gateway/keyring.h"
 #include "gateway/metrics.h"
@@ -20,11 +21,11 @@
 struct gateway_config {
     struct http_config http;
     struct tunnel_config tunnel;
+    struct files_config storage;
     const char *url;
     struct columba_options *options;
     struct columba_client *client;
-    const char *keyspace; /* the client's; NULL: the default */
-    uint32_t timeout_ms;  /* of a call other than Sync */
+    uint32_t timeout_ms; /* of a call other than Sync */
     const struct key_files *files;
     struct keyring *keyring; /* a reload replaces its content */
     struct login_rules rules;
@@ -45,6 +46,11 @@ struct gateway {
     struct provider provider;
     struct sessions sessions;
     struct tunnels tunnels;
+    struct files files;
+    struct {
+        struct columba_id user;
+        uint64_t until_ms;
+    } unsuspended;              /* the last user whom suspension.c has let in */
     struct arena request_arena; /* one decoded request at a time */
     struct arena response_arena;
     struct columba_future *probe;

@@ -18,15 +18,11 @@
 #define PAUSE_MS 10U
 /* A run sends at most one. */
 #define TLS_RECORD_BYTES 16384U
+#define STREAM_BLOCK_BYTES 65536U
+/* A rejected upload up to this size is read to its end, or a browser would not see the error. */
+#define DISCARDED_MAX_BYTES ((uint64_t)64 * 1024 * 1024)
 
-enum phase {
-    PHASE_IDLE,
-    PHASE_HEADERS,
-    PHASE_BODY,
-    PHASE_HANDLING,
-    PHASE_SUSPENDED,
-    PHASE_RESPONDING
-};
+enum phase { PHASE_IDLE, PHASE_HEADERS, PHASE_BODY, PHASE_HANDLING, PHASE_RESPONDING };
 
 struct connection {
     struct http_request request;
@@ -36,6 +32,10 @@ struct connection {
     struct http_head head;
     struct list link;
     enum phase phase;
+    bool is_suspended;
+    bool is_aborted;
+    bool streams_body;
+    uint64_t unread_bytes; /* of a streamed body */
     uint64_t deadline_ms;
     uint8_t *body;
     size_t buffered_bytes; /* of the request's body, later of the response's */
@@ -105,8 +105,32 @@ static void buffered_set(struct connection *connection, size_t bytes)
     connection->buffered_bytes = bytes;
 }
 
+static void on_idle(uv_idle_t *idle);
+
+static void connection_suspend(struct connection *connection)
+{
+    if (!connection->is_suspended) {
+        connection->is_suspended = true;
+        connection->deadline_ms = NO_DEADLINE;
+        MHD_suspend_connection(connection->handle);
+    }
+}
+
+static void connection_resume(struct connection *connection)
+{
+    if (connection->is_suspended) {
+        connection->is_suspended = false;
+        MHD_resume_connection(connection->handle);
+        uv_idle_start(&connection->server->idle, on_idle);
+    }
+}
+
 static void request_clear(struct connection *connection)
 {
+    if (connection->request.stream != NULL) {
+        connection->request.stream->on_closed(connection->request.stream);
+    }
+    connection->streams_body = false;
     connection->server->request_count -= connection->phase >= PHASE_HANDLING;
     if (connection->response != NULL) {
         MHD_destroy_response(connection->response);
@@ -211,8 +235,7 @@ static void request_handle(struct connection *connection)
     free(connection->body);
     connection->body = NULL;
     if (connection->phase == PHASE_HANDLING) {
-        connection->phase = PHASE_SUSPENDED;
-        MHD_suspend_connection(connection->handle);
+        connection_suspend(connection);
     }
 }
 
@@ -222,6 +245,12 @@ static void headers_handle(struct connection *connection)
     const char *length = http_header(request, "Content-Length");
     const unsigned long long bytes = length == NULL ? 0 : strtoull(length, NULL, 10);
     connection->phase = PHASE_BODY;
+    if (connection->server->streams_body(request)) {
+        connection->streams_body = true;
+        connection->unread_bytes = bytes;
+        request_handle(connection);
+        return;
+    }
     if (bytes > HTTP_BODY_MAX_BYTES) {
         request->body_state = HTTP_BODY_TOO_LARGE;
     } else if (connection->server->buffered_bytes > BUFFERED_MAX_BYTES) {
@@ -234,6 +263,59 @@ static void headers_handle(struct connection *connection)
     }
 }
 
+static void stream_advance(struct http_stream *stream, size_t bytes)
+{
+    stream->data += bytes;
+    stream->bytes -= bytes;
+    if (stream->bytes == 0) {
+        stream->on_moved(stream);
+    }
+}
+
+/* Returns how many bytes it has used. After a response it discards them. */
+static size_t stream_receive(struct connection *connection, struct slice part)
+{
+    struct http_stream *stream = connection->request.stream;
+    size_t bytes = part.size;
+    if (connection->phase == PHASE_HANDLING) {
+        COLUMBA_ASSERT(stream != NULL && stream->bytes > 0);
+        bytes = bytes < stream->bytes ? bytes : stream->bytes;
+        memcpy(stream->data, part.data, bytes);
+        if (bytes == stream->bytes) {
+            connection_suspend(connection);
+        }
+        stream_advance(stream, bytes);
+    }
+    connection->unread_bytes -= bytes;
+    return bytes;
+}
+
+static ssize_t stream_send(void *context, uint64_t position, char *out, size_t max_bytes)
+{
+    struct connection *connection = context;
+    struct http_stream *stream = connection->request.stream;
+    (void)position;
+    if (connection->is_aborted) {
+        return MHD_CONTENT_READER_END_WITH_ERROR;
+    }
+    const size_t bytes = stream->bytes < max_bytes ? stream->bytes : max_bytes;
+    if (bytes == 0) {
+        connection_suspend(connection);
+        return 0;
+    }
+    memcpy(out, stream->data, bytes);
+    progress_note(connection->server, bytes);
+    stream_advance(stream, bytes);
+    return (ssize_t)bytes;
+}
+
+static bool must_discard_first(const struct connection *connection)
+{
+    return connection->streams_body && connection->unread_bytes > 0 &&
+           connection->unread_bytes <= DISCARDED_MAX_BYTES &&
+           http_header(&connection->request, "Expect") == NULL;
+}
+
 /* Called for the headers, for each part of the body, at the body's end, and after a resume. */
 static enum MHD_Result on_request(void *context, struct MHD_Connection *handle, const char *path,
                                   const char *method, const char *version, const char *part,
@@ -242,7 +324,7 @@ static enum MHD_Result on_request(void *context, struct MHD_Connection *handle, 
     struct connection *connection = *slot;
     (void)context;
     (void)version;
-    if (connection == NULL) {
+    if (connection == NULL || connection->is_aborted) {
         return MHD_NO;
     }
     progress_note(connection->server, 0);
@@ -255,6 +337,9 @@ static enum MHD_Result on_request(void *context, struct MHD_Connection *handle, 
         connection->request =
             (struct http_request){.method = method, .path = http_target_path(path)};
         headers_handle(connection);
+    } else if (*part_bytes > 0 && connection->streams_body) {
+        *part_bytes -= stream_receive(connection, slice_of(part, *part_bytes));
+        return MHD_YES;
     } else if (*part_bytes > 0) {
         if (connection->request.body_state == HTTP_BODY_COMPLETE) {
             connection->request.body_state = body_append(connection, slice_of(part, *part_bytes));
@@ -263,7 +348,7 @@ static enum MHD_Result on_request(void *context, struct MHD_Connection *handle, 
     } else if (connection->phase == PHASE_BODY) {
         request_handle(connection);
     }
-    if (connection->phase != PHASE_RESPONDING) {
+    if (connection->phase != PHASE_RESPONDING || must_discard_first(connection)) {
         return MHD_YES;
     }
     return connection->response == NULL
@@ -320,6 +405,47 @@ const char *http_header(const struct http_request *request, const char *name)
     return http_head_value(&connection->head, connection->handle, name);
 }
 
+bool http_unescape(struct slice text, char *out, size_t size)
+{
+    char copy[HTTP_HEAD_MAX_BYTES];
+    if (text.size >= sizeof(copy)) {
+        return false;
+    }
+    memcpy(copy, text.data, text.size);
+    copy[text.size] = '\0';
+    const size_t bytes = MHD_http_unescape(copy);
+    if (bytes >= size || bytes != strlen(copy)) {
+        return false;
+    }
+    memcpy(out, copy, bytes + 1);
+    return true;
+}
+
+bool http_query(const struct http_request *request, const char *name, char *out, size_t size)
+{
+    const struct connection *connection = container_of(request, struct connection, request);
+    const char *text = MHD_lookup_connection_value(connection->handle, MHD_GET_ARGUMENT_KIND, name);
+    return http_unescape(slice_of_text(text != NULL ? text : ""), out, size);
+}
+
+void http_stream_continue(struct http_request *request, void *data, size_t bytes)
+{
+    struct connection *connection = container_of(request, struct connection, request);
+    COLUMBA_ASSERT(request->stream->bytes == 0 && bytes > 0);
+    request->stream->data = data;
+    request->stream->bytes = bytes;
+    phase_enter(connection, connection->phase, IDLE_TIMEOUT_MS);
+    connection_resume(connection);
+}
+
+void http_stream_abort(struct http_request *request)
+{
+    struct connection *connection = container_of(request, struct connection, request);
+    connection->is_aborted = true;
+    shutdown(socket_of(connection->handle), SHUT_RDWR);
+    connection_resume(connection);
+}
+
 void http_header_add(struct http_response *response, const char *name, const char *value)
 {
     COLUMBA_ASSERT(response->header_count < HTTP_HEADERS_MAX);
@@ -353,15 +479,26 @@ static void on_upgraded(void *context, struct MHD_Connection *handle, void *slot
     }
 }
 
+static struct MHD_Response *response_create(struct connection *connection,
+                                            const struct http_response *response)
+{
+    if (response->status == HTTP_SWITCHING_PROTOCOLS) {
+        return MHD_create_response_for_upgrade(on_upgraded, connection);
+    }
+    if (response->is_streamed) {
+        return MHD_create_response_from_callback(response->body_bytes, STREAM_BLOCK_BYTES,
+                                                 stream_send, connection, NULL);
+    }
+    return MHD_create_response_from_buffer(response->body_bytes, response->body,
+                                           MHD_RESPMEM_MUST_FREE);
+}
+
 void http_respond(struct http_request *request, const struct http_response *response)
 {
     struct connection *connection = container_of(request, struct connection, request);
-    COLUMBA_ASSERT(connection->phase == PHASE_HANDLING || connection->phase == PHASE_SUSPENDED);
+    COLUMBA_ASSERT(connection->phase == PHASE_HANDLING);
     connection->status = response->status;
-    connection->response = response->status == HTTP_SWITCHING_PROTOCOLS
-                               ? MHD_create_response_for_upgrade(on_upgraded, connection)
-                               : MHD_create_response_from_buffer(
-                                     response->body_bytes, response->body, MHD_RESPMEM_MUST_FREE);
+    connection->response = response_create(connection, response);
     if (connection->response == NULL) {
         free(response->body);
     }
@@ -369,12 +506,9 @@ void http_respond(struct http_request *request, const struct http_response *resp
         MHD_add_response_header(connection->response, response->headers[i].name,
                                 response->headers[i].value);
     }
-    if (connection->phase == PHASE_SUSPENDED) {
-        MHD_resume_connection(connection->handle);
-        uv_idle_start(&connection->server->idle, on_idle);
-    }
-    buffered_set(connection, response->body_bytes);
-    progress_note(connection->server, response->body_bytes);
+    connection_resume(connection);
+    buffered_set(connection, response->is_streamed ? 0 : response->body_bytes);
+    progress_note(connection->server, connection->buffered_bytes);
     phase_enter(connection, PHASE_RESPONDING, IDLE_TIMEOUT_MS);
 }
 
@@ -383,12 +517,20 @@ static void connection_expire(struct connection *connection)
     static const struct status too_slow = {.code = STATUS_DEADLINE_EXCEEDED,
                                            .http = MHD_HTTP_REQUEST_TIMEOUT,
                                            .text = "the request arrived too slowly"};
-    if (connection->phase == PHASE_HEADERS || connection->phase == PHASE_BODY) {
+    if (connection->phase != PHASE_IDLE && connection->phase != PHASE_RESPONDING) {
         error_write(connection->handle, &too_slow);
         connection->server->timeouts++;
     }
     shutdown(socket_of(connection->handle), SHUT_RDWR);
     connection->deadline_ms = NO_DEADLINE;
+}
+
+/* libmicrohttpd misses an end of input that arrives together with the last bytes. */
+static bool is_abandoned_upload(const struct connection *connection)
+{
+    char byte;
+    return connection->streams_body && !connection->is_suspended && connection->unread_bytes > 0 &&
+           recv(socket_of(connection->handle), &byte, 1, MSG_PEEK | MSG_DONTWAIT) == 0;
 }
 
 void http_tick(struct http_server *server)
@@ -399,6 +541,8 @@ void http_tick(struct http_server *server)
         struct connection *connection = container_of(link, struct connection, link);
         if (connection->deadline_ms <= uv_now(server->poll.loop)) {
             connection_expire(connection);
+        } else if (is_abandoned_upload(connection)) {
+            shutdown(socket_of(connection->handle), SHUT_RD);
         }
     }
 }

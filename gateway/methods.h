@@ -12,6 +12,8 @@ extern const struct method inbox_methods[];
 extern const struct method conversation_methods[];
 extern const struct method user_methods[];
 extern const struct method sync_methods[];
+extern const struct method profile_methods[];
+extern const struct method link_methods[];
 
 /* Ends every waiting Sync with `unavailable`, so that its device moves to another gateway. */
 void sync_drain(struct gateway *gateway);

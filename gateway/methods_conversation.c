@@ -1,4 +1,7 @@
 /* Conversations, their settings and their members. */
+#include <columba_moderation.h>
+#include <columba_profile.h>
+
 #include "gateway/methods.h"
 
 static struct columba_future *create_start(struct call *call, const void *input)
@@ -11,8 +14,13 @@ static struct columba_future *create_start(struct call *call, const void *input)
         .members = (const char *const *)request->members,
         .member_count = request->n_members,
         .kind = (enum columba_kind)request->kind,
+        .title = input_optional(request->title),
+        .avatar = input_optional(request->avatar),
+        .fields = input_attributes(call, request->fields, request->n_fields, false),
     };
-    return columba_conversation_create(call->client, &create, &call->options.call);
+    return input_is_valid(call)
+               ? columba_conversation_create(call->client, &create, &call->options.call)
+               : NULL;
 }
 
 static struct columba_future *get_start(struct call *call, const void *input)
@@ -21,10 +29,9 @@ static struct columba_future *get_start(struct call *call, const void *input)
     return columba_conversation_get(call->client, request->conversation, &call->options.call);
 }
 
-static void get_fill(struct call *call, void *output)
+static void conversation_fill(struct call *call, const struct columba_conversation *conversation,
+                              Columba__V1__GetConversationResponse *response)
 {
-    Columba__V1__GetConversationResponse *response = output;
-    const struct columba_conversation *conversation = columba_future_conversation(call->future);
     response->conversation = output_text(call, conversation->name);
     response->title = output_text(call, conversation->title);
     response->kind = (Columba__V1__ConversationKind)conversation->kind;
@@ -34,6 +41,31 @@ static void get_fill(struct call *call, void *output)
     response->may_send = (Columba__V1__Permission)conversation->may_send;
     response->may_add = (Columba__V1__Permission)conversation->may_add;
     response->retention_seconds = conversation->retention_s;
+    response->avatar = output_text(call, conversation->avatar);
+    response->fields = output_attributes(call, conversation->fields, &response->n_fields);
+}
+
+static void get_fill(struct call *call, void *output)
+{
+    conversation_fill(call, columba_future_conversation(call->future), output);
+}
+
+static struct columba_future *batch_start(struct call *call, const void *input)
+{
+    const Columba__V1__GetConversationsRequest *request = input;
+    return columba_conversations(call->client, (const char *const *)request->conversations,
+                                 request->n_conversations, &call->options.call);
+}
+
+static void batch_fill(struct call *call, void *output)
+{
+    Columba__V1__GetConversationsResponse *response = output;
+    const struct columba_conversation_list *list = columba_future_conversations(call->future);
+    response->conversations = output_list(call, &columba__v1__get_conversation_response__descriptor,
+                                          list->count, &response->n_conversations);
+    for (size_t i = 0; i < response->n_conversations; i++) {
+        conversation_fill(call, &list->conversations[i], response->conversations[i]);
+    }
 }
 
 static struct columba_future *update_start(struct call *call, const void *input)
@@ -50,8 +82,12 @@ static struct columba_future *update_start(struct call *call, const void *input)
         .may_send = (enum columba_who)request->may_send,
         .may_add = (enum columba_who)request->may_add,
         .retention_s = request->new_retention_case != 0 ? retention_s : 0,
+        .avatar = request->new_avatar_case != 0 ? request->avatar : NULL,
+        .fields = input_attributes(call, request->fields, request->n_fields, request->clear_fields),
     };
-    return columba_conversation_set(call->client, &change, &call->options.call);
+    return input_is_valid(call)
+               ? columba_conversation_set(call->client, &change, &call->options.call)
+               : NULL;
 }
 
 static struct columba_future *members_start(struct call *call, const void *input)
@@ -124,13 +160,55 @@ static struct columba_future *role_start(struct call *call, const void *input)
     return columba_members_set_role(call->client, &change, &call->options.call);
 }
 
+static struct columba_future *ban_start(struct call *call, const void *input)
+{
+    const Columba__V1__BanMembersRequest *request = input;
+    const struct columba_members_change change =
+        change_of(call, request->conversation, request->members, request->n_members);
+    return columba_members_ban(call->client, &change, &call->options.call);
+}
+
+static struct columba_future *unban_start(struct call *call, const void *input)
+{
+    const Columba__V1__UnbanMembersRequest *request = input;
+    const struct columba_members_change change =
+        change_of(call, request->conversation, request->members, request->n_members);
+    return columba_members_unban(call->client, &change, &call->options.call);
+}
+
+static struct columba_future *bans_start(struct call *call, const void *input)
+{
+    const Columba__V1__ListBansRequest *request = input;
+    const struct columba_members_read read = {
+        .size = sizeof(read),
+        .reader = call->options.as_user,
+        .conversation = request->conversation,
+        .after = input_optional_id(call, "after", request->after),
+    };
+    return input_is_valid(call) ? columba_bans(call->client, &read, &call->options.call) : NULL;
+}
+
+static void bans_fill(struct call *call, void *output)
+{
+    Columba__V1__ListBansResponse *response = output;
+    const struct columba_ban_page *page = columba_future_bans(call->future);
+    response->users = output_texts(call, page->users, page->count, &response->n_users);
+    if (page->more) {
+        response->next = output_id(call, page->next);
+    }
+}
+
 const struct method conversation_methods[] = {
     {.name = "CreateConversation", .start = create_start},
     {.name = "GetConversation", .start = get_start, .fill = get_fill},
+    {.name = "GetConversations", .start = batch_start, .fill = batch_fill},
     {.name = "UpdateConversation", .start = update_start},
     {.name = "ListMembers", .start = members_start, .fill = members_fill},
     {.name = "AddMembers", .start = add_start},
     {.name = "RemoveMembers", .start = remove_start},
     {.name = "SetRole", .start = role_start},
+    {.name = "BanMembers", .start = ban_start},
+    {.name = "UnbanMembers", .start = unban_start},
+    {.name = "ListBans", .start = bans_start, .fill = bans_fill},
     {.name = NULL},
 };

@@ -1,4 +1,6 @@
 /* The inbox, read markers, receipts and typing. */
+#include <columba_profile.h>
+
 #include "gateway/methods.h"
 
 static struct columba_future *inbox_start(struct call *call, const void *input)
@@ -39,6 +41,9 @@ static void entry_fill(struct call *call, const struct columba_inbox_entry *entr
     out->draft = output_text(call, entry->draft);
     out->request = entry->is_request;
     out->added_by = output_text(call, entry->added_by);
+    if (entry->cleared_up_to != NULL) {
+        out->cleared_up_to = output_id(call, *entry->cleared_up_to);
+    }
 }
 
 static void inbox_fill(struct call *call, void *output)
@@ -104,6 +109,16 @@ static struct columba_future *mark_read_start(struct call *call, const void *inp
                : NULL;
 }
 
+static struct columba_future *clear_start(struct call *call, const void *input)
+{
+    const Columba__V1__ClearConversationRequest *request = input;
+    const struct columba_id *up_to = input_optional_id(call, "message_id", request->message_id);
+    return input_is_valid(call)
+               ? columba_conversation_clear(call->client, call->claims.user, request->conversation,
+                                            up_to, &call->options.call)
+               : NULL;
+}
+
 static struct columba_future *receipts_start(struct call *call, const void *input)
 {
     const Columba__V1__GetReceiptsRequest *request = input;
@@ -138,6 +153,7 @@ const struct method inbox_methods[] = {
     {.name = "GetInbox", .start = inbox_start, .fill = inbox_fill},
     {.name = "UpdateInbox", .start = update_start},
     {.name = "MarkRead", .start = mark_read_start},
+    {.name = "ClearConversation", .start = clear_start},
     {.name = "GetReceipts", .start = receipts_start, .fill = receipts_fill},
     {.name = "SendTyping", .start = typing_start},
     {.name = NULL},

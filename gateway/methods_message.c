@@ -1,5 +1,42 @@
 /* Sending, changing and reading messages. */
+#include "gateway/files/message_file.h"
 #include "gateway/methods.h"
+
+/* The state of a Send that has a file, and of a Delete. */
+struct sent_file {
+    char url[COLUMBA_MEDIA_URL_MAX_BYTES + 1]; /* "": the message has none */
+    char sender[COLUMBA_NAME_MAX_BYTES + 1];
+    struct columba_id message;
+};
+
+/* The message is deleted either way, and the next sweep makes up for a failure. */
+static void on_file_removed(struct call *call)
+{
+    call->status = (struct status){0};
+    call_finish(call);
+}
+
+/* Ties a file to the message that was sent, or removes it with the one that was deleted. */
+static void file_sweep(struct call *call, void (*next)(struct call *call))
+{
+    const struct sent_file *file = call->state;
+    if (call->status.code != STATUS_OK || file == NULL || file->url[0] == '\0') {
+        call_finish(call);
+        return;
+    }
+    const struct columba_sweep sweep = {.bucket = files_bucket(&call->gateway->config->storage),
+                                        .user = file->sender,
+                                        .url = file->url,
+                                        .conversation = call->conversation,
+                                        .message = file->message};
+    call_then(call, columba_files_sweep(call->client, &sweep, &call->options.call), next);
+}
+
+static void file_note(struct sent_file *file, const char *sender, const char *url)
+{
+    snprintf(file->sender, sizeof(file->sender), "%s", sender);
+    snprintf(file->url, sizeof(file->url), "%s", url);
+}
 
 static struct slice send_body(struct call *call, const Columba__V1__SendRequest *request)
 {
@@ -68,13 +105,30 @@ static struct columba_future *send_start(struct call *call, const void *input)
     /* Only a device can delete a message of this type, so plain text must not pass for one. */
     input_require(call, request->type != COLUMBA_TYPE_SECURE,
                   "type: 7 is reserved for the library's end-to-end encryption");
+    struct columba_attachment about;
+    if (columba_attachment_of(send.media_url, &about) == COLUMBA_ERROR_OK) {
+        struct sent_file file = {0};
+        file_note(&file, send.from, request->media_url);
+        call_keep(call, &file, sizeof(file));
+    }
     return input_is_valid(call) ? columba_send(call->client, &send, &call->options.call) : NULL;
+}
+
+static void send_done(struct call *call)
+{
+    struct sent_file *file = call->state;
+    if (file != NULL) {
+        file->message = columba_future_message(call->future);
+    }
+    file_sweep(call, call_finish);
 }
 
 static void send_fill(struct call *call, void *output)
 {
     Columba__V1__SendResponse *response = output;
-    response->message_id = output_id(call, columba_future_message(call->future));
+    const struct sent_file *file = call->state;
+    response->message_id =
+        output_id(call, file != NULL ? file->message : columba_future_message(call->future));
     response->conversation = call->conversation;
 }
 
@@ -100,19 +154,60 @@ static struct columba_future *edit_start(struct call *call, const void *input)
     return input_is_valid(call) ? columba_edit(call->client, &edit, &call->options.call) : NULL;
 }
 
-static struct columba_future *delete_start(struct call *call, const void *input)
+static struct columba_future *deletion_request(struct call *call, const char *conversation,
+                                               struct columba_id message, bool only_for_me)
 {
-    const Columba__V1__DeleteRequest *request = input;
     const struct columba_message_delete deletion = {
         .size = sizeof(deletion),
         .from = call->claims.user,
-        .conversation = request->conversation,
-        .message = input_id(call, "message_id", request->message_id),
-        .only_for_me = request->only_for_me,
-        .flags = call->claims.is_admin && !request->only_for_me ? COLUMBA_DELETE_AS_MODERATOR : 0,
+        .conversation = conversation,
+        .message = message,
+        .only_for_me = only_for_me,
+        .flags = call->claims.is_admin && !only_for_me ? COLUMBA_DELETE_AS_MODERATOR : 0,
     };
-    return input_is_valid(call) ? columba_delete(call->client, &deletion, &call->options.call)
-                                : NULL;
+    return columba_delete(call->client, &deletion, &call->options.call);
+}
+
+/* A deleted message no longer names its file, so it is read first. */
+static struct columba_future *delete_start(struct call *call, const void *input)
+{
+    const Columba__V1__DeleteRequest *request = input;
+    const struct sent_file file = {.message = input_id(call, "message_id", request->message_id)};
+    if (!input_is_valid(call)) {
+        return NULL;
+    }
+    if (request->only_for_me || strlen(request->conversation) > COLUMBA_NAME_MAX_BYTES) {
+        return deletion_request(call, request->conversation, file.message, request->only_for_me);
+    }
+    snprintf(call->conversation, sizeof(call->conversation), "%s", request->conversation);
+    return call_keep(call, &file, sizeof(file)) == NULL
+               ? NULL
+               : message_file_read(call->client, request->conversation, file.message,
+                                   &call->options);
+}
+
+static void on_deleted(struct call *call)
+{
+    file_sweep(call, on_file_removed);
+}
+
+static void delete_done(struct call *call)
+{
+    struct sent_file *file = call->state;
+    if (file == NULL ||
+        (call->status.code != STATUS_OK && columba_future_error(call->future)->retryable)) {
+        call_finish(call);
+        return;
+    }
+    struct columba_attachment about;
+    const struct columba_message *message =
+        call->status.code == STATUS_OK ? message_file_find(call->future, &about, &call->status)
+                                       : NULL;
+    call->status = (struct status){0}; /* the deletion gives its own reasons */
+    if (message != NULL) {
+        file_note(file, message->from, message->media_url);
+    }
+    call_then(call, deletion_request(call, call->conversation, file->message, false), on_deleted);
 }
 
 static struct columba_future *react_start(struct call *call, const void *input)
@@ -157,6 +252,8 @@ static struct columba_future *history_start(struct call *call, const void *input
         .oldest_first = request->oldest_first,
         .without_deleted = request->without_deleted,
         .only_pinned = request->only_pinned,
+        .replies_to = input_optional_id(call, "replies_to", request->replies_to),
+        .with_reply_counts = request->with_reply_counts,
     };
     return input_is_valid(call) ? columba_history(call->client, &read, &call->options.call) : NULL;
 }
@@ -176,9 +273,9 @@ static void history_fill(struct call *call, void *output)
 }
 
 const struct method message_methods[] = {
-    {.name = "Send", .start = send_start, .fill = send_fill},
+    {.name = "Send", .start = send_start, .fill = send_fill, .done = send_done},
     {.name = "Edit", .start = edit_start},
-    {.name = "Delete", .start = delete_start},
+    {.name = "Delete", .start = delete_start, .done = delete_done},
     {.name = "React", .start = react_start},
     {.name = "Pin", .start = pin_start},
     {.name = "GetHistory", .start = history_start, .fill = history_fill},

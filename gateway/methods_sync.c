@@ -140,6 +140,19 @@ static void sync_done(struct call *call)
     call_finish(call);
 }
 
+static Columba__V1__Membership *membership_output(struct call *call,
+                                                  const struct columba_membership *membership)
+{
+    Columba__V1__Membership *out = membership == NULL ? NULL : output_allocate(call, sizeof(*out));
+    if (out != NULL) {
+        columba__v1__membership__init(out);
+        out->kind = (Columba__V1__MembershipKind)membership->kind;
+        out->users = output_texts(call, membership->users, membership->user_count, &out->n_users);
+        out->total = (uint32_t)membership->total;
+    }
+    return out;
+}
+
 static void event_fill(struct call *call, const struct columba_session_event *event,
                        Columba__V1__Event *out)
 {
@@ -153,6 +166,7 @@ static void event_fill(struct call *call, const struct columba_session_event *ev
     out->own = event->is_own;
     out->change_id = output_id(call, event->change);
     out->at_ms = (int64_t)event->at_ms;
+    out->membership = membership_output(call, event->membership);
     switch (event->type) {
     case COLUMBA_SESSION_MESSAGE:
     case COLUMBA_SESSION_DELETED:
@@ -163,6 +177,7 @@ static void event_fill(struct call *call, const struct columba_session_event *ev
         out->message = output_message(call, &event->message);
         __attribute__((fallthrough));
     case COLUMBA_SESSION_MARKER:
+    case COLUMBA_SESSION_CLEARED:
     case COLUMBA_SESSION_HIDDEN:
     case COLUMBA_SESSION_DELIVERED:
     case COLUMBA_SESSION_READ:

@@ -73,6 +73,18 @@ static void tunnels_print(FILE *out, const struct tunnels *tunnels)
                  "Bytes to clients.");
 }
 
+static void files_print(FILE *out, const struct files *files)
+{
+    single_print(out, PREFIX "file_transfers", "gauge", files->count, "Uploads and downloads.");
+    single_print(out, PREFIX "file_received_bytes_total", "counter", files->received_bytes,
+                 "Bytes of uploads.");
+    single_print(out, PREFIX "file_sent_bytes_total", "counter", files->sent_bytes,
+                 "Bytes of downloads.");
+    single_print(out, PREFIX "file_sweeps_total", "counter", files->sweeps, "Finished sweeps.");
+    single_print(out, PREFIX "file_sweep_failures_total", "counter", files->failed_sweeps,
+                 "Sweeps that could not check or remove every file.");
+}
+
 static const char *method_name(unsigned index)
 {
     return index < CHAT_SERVICE.n_methods
@@ -95,6 +107,7 @@ void metrics_print(const struct gateway *gateway, FILE *out)
     single_print(out, PREFIX "sessions_opened_total", "counter", gateway->sessions.opened,
                  "Sync calls that could not continue a session.");
     tunnels_print(out, &gateway->tunnels);
+    files_print(out, &gateway->files);
     single_print(out, PREFIX "read_timeouts_total", "counter", gateway->http.timeouts,
                  "Requests that arrived too slowly.");
     single_print(out, PREFIX "reload_failures_total", "counter", gateway->failed_reloads,

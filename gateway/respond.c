@@ -24,7 +24,8 @@ void respond(const struct gateway *gateway, struct http_request *request,
     const char *origin = allowed_origin(gateway, request);
     if (origin != NULL) {
         http_header_add(response, "Access-Control-Allow-Origin", origin);
-        http_header_add(response, "Access-Control-Expose-Headers", "Columba-Error, Retry-After");
+        http_header_add(response, "Access-Control-Expose-Headers",
+                        "Columba-Error, Retry-After, Content-Range, Content-Disposition, ETag");
         http_header_add(response, "Vary", "Origin");
     }
     if (gateway->is_draining) {
@@ -57,7 +58,9 @@ void respond_error(const struct gateway *gateway, struct http_request *request,
     } else if (status->code == STATUS_UNAUTHENTICATED) {
         http_header_add(&response, "WWW-Authenticate", "Bearer");
     } else if (status->http == 405) {
-        http_header_add(&response, "Allow", "POST, OPTIONS");
+        http_header_add(&response, "Allow",
+                        strcmp(request->path, FILES_PATH) == 0 ? "GET, HEAD, POST, OPTIONS"
+                                                               : "POST, OPTIONS");
     }
     respond(gateway, request, &response);
 }
@@ -72,7 +75,7 @@ void respond_preflight(const struct gateway *gateway, struct http_request *reque
         return;
     }
     struct http_response response = {.status = 204};
-    http_header_add(&response, "Access-Control-Allow-Methods", "POST");
+    http_header_add(&response, "Access-Control-Allow-Methods", "GET, POST");
     /* The wildcard, for tracing headers and the like, does not cover Authorization. */
     http_header_add(&response, "Access-Control-Allow-Headers",
                     "Authorization, Content-Type, Connect-Protocol-Version, Connect-Timeout-Ms, *");

@@ -9,6 +9,7 @@
 #include "gateway/gzip.h"
 #include "gateway/methods.h"
 #include "gateway/respond.h"
+#include "gateway/suspension.h"
 #include "proto/tunnel.h"
 
 #define SERVICE_PATH "/columba.v1.ChatService/"
@@ -17,8 +18,9 @@
 #define TIMEOUT_DIGITS_MAX 10u
 
 static const struct method *const chat_tables[] = {
-    message_methods, sync_methods, inbox_methods, conversation_methods, user_methods, NULL};
-static const struct method *const backend_tables[] = {row_methods, record_methods, erase_methods,
+    message_methods, sync_methods,    inbox_methods, conversation_methods,
+    user_methods,    profile_methods, link_methods,  NULL};
+static const struct method *const backend_tables[] = {row_methods, record_methods, account_methods,
                                                       NULL};
 
 static bool is_under(const struct http_request *request, const char *prefix)
@@ -154,9 +156,9 @@ static bool enums_check(const ProtobufCMessage *message, struct status *status)
     return true;
 }
 
-static const ProtobufCMessage *body_decode(struct call *call, struct arena *arena)
+static const ProtobufCMessage *body_decode(struct call *call, struct slice body,
+                                           struct arena *arena)
 {
-    struct slice body = call->request->body;
     if (is_gzip(http_header(call->request, "Content-Encoding")) &&
         !gzip_inflate(body, HTTP_BODY_MAX_BYTES, arena, &body, &call->status)) {
         return NULL;
@@ -165,19 +167,41 @@ static const ProtobufCMessage *body_decode(struct call *call, struct arena *aren
                                                                      arena, &call->status);
 }
 
-static void call_start(struct call *call)
+static void method_start(struct call *call, struct slice body)
 {
     struct arena *arena = &call->gateway->request_arena;
-    const ProtobufCMessage *input = NULL;
-    if (protocol_check(call) && timeout_read(call) && authenticate(call) && admit(call)) {
-        input = body_decode(call, arena);
-    }
+    const ProtobufCMessage *input = body_decode(call, body, arena);
     if (input != NULL && enums_check(input, &call->status) && call->method->start != NULL) {
         call_await(call, call->method->start(call, input));
     } else {
         call_finish(call);
     }
     arena_reset(arena);
+}
+
+static void on_suspension_read(struct call *call)
+{
+    void *body = call->state;
+    call->state = NULL;
+    if (suspension_check(call) && admit(call)) {
+        method_start(call, slice_of(body, call->state_bytes));
+    } else {
+        call_finish(call);
+    }
+    free(body);
+}
+
+static void call_start(struct call *call)
+{
+    const struct slice body = call->request->body;
+    if (!protocol_check(call) || !timeout_read(call) || !authenticate(call) || !admit(call)) {
+        call_finish(call);
+    } else if (suspension_must_be_read(call)) {
+        const bool is_kept = call_keep(call, body.data, body.size) != NULL;
+        call_then(call, is_kept ? suspension_read(call) : NULL, on_suspension_read);
+    } else {
+        method_start(call, body);
+    }
 }
 
 static void rpc_route(struct gateway *gateway, struct http_request *request)
@@ -245,6 +269,8 @@ void routes_handle(struct http_server *server, struct http_request *request)
         metrics_route(gateway, request);
     } else if (strcmp(request->path, TUNNEL_PATH) == 0) {
         tunnels_route(gateway, request);
+    } else if (strcmp(request->path, FILES_PATH) == 0) {
+        files_route(gateway, request);
     } else {
         rpc_route(gateway, request);
     }

@@ -6,6 +6,6 @@
 
 extern const struct method row_methods[];
 extern const struct method record_methods[];
-extern const struct method erase_methods[];
+extern const struct method account_methods[];
 
 #endif

@@ -94,6 +94,7 @@ static void on_checked(struct columba_future *future, void *context)
         login_accept(tunnel, future);
         break;
     case COLUMBA_ERROR_UNLINKED:
+    case COLUMBA_ERROR_SUSPENDED:
     case COLUMBA_ERROR_INVALID:
     case COLUMBA_ERROR_CONFIGURATION:
         login_reject(tunnel, (enum columba_error)error->code, error->text);

@@ -1,0 +1,274 @@
+/*
+ * GET /files, with ranges and validators as in RFC 9110. The first chunk is read before the
+ * response begins, so that a missing file gets a status. A later failure closes the connection.
+ */
+#include <inttypes.h>
+#include <stdlib.h>
+#include <strings.h>
+
+#include "base/assert.h"
+#include "gateway/files/exchange.h"
+#include "gateway/files/link.h"
+#include "gateway/files/message_file.h"
+
+#define TAG_BYTES (2U * COLUMBA_MEDIA_HASH_BYTES + sizeof("\"\""))
+#define DISPOSITION_BYTES (32U + 3U * COLUMBA_ATTACHMENT_NAME_MAX_BYTES)
+#define CONTENT_RANGE_BYTES 72U
+#define DIGITS "0123456789"
+#define UNRESERVED "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ" DIGITS "-._"
+
+/* ---- headers ---- */
+
+/* NULL unless the type can carry no script. The sender's text never gets into the header. */
+static const char *inline_type(const char *type)
+{
+    static const char *const types[] = {"image/avif",      "image/gif", "image/jpeg", "image/png",
+                                        "image/webp",      "audio/aac", "audio/mp4",  "audio/mpeg",
+                                        "audio/ogg",       "audio/wav", "audio/webm", "video/mp4",
+                                        "video/quicktime", "video/webm"};
+    const size_t bytes = strcspn(type, "; ");
+    for (size_t i = 0; i < sizeof(types) / sizeof(types[0]); i++) {
+        if (strlen(types[i]) == bytes && strncasecmp(type, types[i], bytes) == 0) {
+            return types[i];
+        }
+    }
+    return NULL;
+}
+
+/* RFC 6266. */
+static void disposition_print(const char *kind, const char *name, char out[DISPOSITION_BYTES])
+{
+    size_t at = (size_t)snprintf(out, DISPOSITION_BYTES, "%s; filename*=UTF-8''", kind);
+    for (; *name != '\0'; name++) {
+        COLUMBA_ASSERT(at + sizeof("%00") <= DISPOSITION_BYTES);
+        at += (size_t)snprintf(out + at, sizeof("%00"),
+                               strchr(UNRESERVED, *name) != NULL ? "%c" : "%%%02X",
+                               (unsigned char)*name);
+    }
+}
+
+static void tag_print(const struct columba_attachment *about, char out[TAG_BYTES])
+{
+    char digits[2 * sizeof(about->hash) + 1];
+    sodium_bin2hex(digits, sizeof(digits), about->hash, sizeof(about->hash));
+    snprintf(out, TAG_BYTES, "\"%s\"", digits);
+}
+
+/* Anything but one well-formed range of bytes gets the whole file. */
+static void range_read(struct exchange *exchange)
+{
+    const char *range = http_header(exchange->request, "Range");
+    const char *condition = http_header(exchange->request, "If-Range");
+    const uint64_t size = exchange->about.bytes;
+    char tag[TAG_BYTES];
+    tag_print(&exchange->about, tag);
+    exchange->end = size;
+    if (range == NULL || size == 0 || strncasecmp(range, "bytes=", strlen("bytes=")) != 0 ||
+        (condition != NULL && strcmp(condition, tag) != 0)) {
+        return;
+    }
+    const char *text = range + strlen("bytes=");
+    const char *dash = text + strspn(text, DIGITS);
+    if (*dash != '-' || dash[1 + strspn(dash + 1, DIGITS)] != '\0' || strlen(text) == 1) {
+        return;
+    }
+    const uint64_t last = dash[1] == '\0' ? UINT64_MAX : strtoull(dash + 1, NULL, 10);
+    if (dash == text) {
+        exchange->offset = last < size ? size - last : 0;
+    } else {
+        exchange->offset = strtoull(text, NULL, 10);
+        exchange->end = last < size ? last + 1 : size;
+    }
+    exchange->is_partial = true;
+}
+
+static void range_reject(struct exchange *exchange)
+{
+    char range[CONTENT_RANGE_BYTES];
+    struct http_response response = {.status = 416};
+    snprintf(range, sizeof(range), "bytes */%" PRIu64, exchange->about.bytes);
+    http_header_add(&response, "Content-Range", range);
+    exchange_respond(exchange, &response);
+}
+
+static bool is_cached(const struct exchange *exchange)
+{
+    const char *cached = http_header(exchange->request, "If-None-Match");
+    char tag[TAG_BYTES];
+    tag_print(&exchange->about, tag);
+    return cached != NULL && strstr(cached, tag) != NULL;
+}
+
+static void head_respond(struct exchange *exchange)
+{
+    const struct columba_attachment *about = &exchange->about;
+    const char *type = inline_type(about->type);
+    char disposition[DISPOSITION_BYTES];
+    char range[CONTENT_RANGE_BYTES];
+    char tag[TAG_BYTES];
+    struct http_response response = {
+        .status = 200, .is_streamed = true, .body_bytes = exchange->end - exchange->offset};
+    tag_print(about, tag);
+    disposition_print(type != NULL ? "inline" : "attachment", about->name, disposition);
+    if (is_cached(exchange)) {
+        response.status = 304;
+        response.body_bytes = about->bytes;
+    } else if (exchange->is_partial) {
+        response.status = 206;
+        snprintf(range, sizeof(range), "bytes %" PRIu64 "-%" PRIu64 "/%" PRIu64, exchange->offset,
+                 exchange->end - 1, about->bytes);
+        http_header_add(&response, "Content-Range", range);
+    }
+    http_header_add(&response, "Content-Type", type != NULL ? type : "application/octet-stream");
+    http_header_add(&response, "Content-Disposition", disposition);
+    http_header_add(&response, "Content-Security-Policy", "sandbox; default-src 'none'");
+    http_header_add(&response, "Cache-Control", "private, no-cache");
+    http_header_add(&response, "Accept-Ranges", "bytes");
+    http_header_add(&response, "ETag", tag);
+    exchange_respond(exchange, &response);
+}
+
+/* ---- steps ---- */
+
+static void on_chunk(struct exchange *exchange)
+{
+    if (exchange->status.code != STATUS_OK) {
+        exchange_fail(exchange);
+        return;
+    }
+    if (!exchange->has_responded) {
+        head_respond(exchange);
+    }
+    size_t bytes = 0;
+    const void *data = columba_download_data(exchange->transfer, &bytes);
+    if (bytes > exchange->end - exchange->offset) {
+        bytes = (size_t)(exchange->end - exchange->offset);
+    }
+    exchange->offset += bytes;
+    exchange->gateway->files.sent_bytes += bytes;
+    if (bytes > 0) {
+        http_stream_continue(exchange->request, (void *)data, bytes);
+    }
+}
+
+static void chunk_read(struct exchange *exchange)
+{
+    exchange_await(exchange, columba_download_read(exchange->transfer, exchange->offset), on_chunk);
+}
+
+static void on_moved(struct http_stream *stream)
+{
+    struct exchange *exchange = container_of(stream, struct exchange, stream);
+    if (exchange->offset < exchange->end) {
+        chunk_read(exchange);
+    }
+}
+
+static bool transfer_open(struct exchange *exchange)
+{
+    const struct gateway_config *config = exchange->gateway->config;
+    const struct columba_message *message =
+        message_file_find(exchange->future, &exchange->about, &exchange->status);
+    if (message == NULL) {
+        return false;
+    }
+    struct columba_error_info error;
+    exchange->transfer =
+        columba_download_open(config->client, message->media_url, files_bucket(&config->storage),
+                              &exchange->options.call, &error);
+    if (exchange->transfer == NULL) {
+        status_from_library(&exchange->status, &error);
+    }
+    return exchange->transfer != NULL;
+}
+
+static void on_message(struct exchange *exchange)
+{
+    if (exchange->status.code != STATUS_OK || !transfer_open(exchange)) {
+        exchange_fail(exchange);
+        return;
+    }
+    range_read(exchange);
+    if (is_cached(exchange)) {
+        head_respond(exchange);
+    } else if (exchange->is_partial && exchange->offset >= exchange->end) {
+        range_reject(exchange);
+    } else {
+        chunk_read(exchange);
+    }
+}
+
+static void message_read(struct exchange *exchange, const char *conversation, struct columba_id id)
+{
+    struct columba_call_as options = exchange->options;
+    if (exchange->claims.is_admin) {
+        options.as_user = NULL;
+    }
+    exchange_await(exchange,
+                   message_file_read(exchange->gateway->config->client, conversation, id, &options),
+                   on_message);
+}
+
+static void link_start(struct exchange *exchange)
+{
+    char text[LINK_TEXT_BYTES];
+    struct file_link link;
+    if (exchange_query(exchange, "link", text, sizeof(text)) &&
+        link_open(exchange->gateway, text, &link, &exchange->status) &&
+        exchange_admit(exchange, &link.claims)) {
+        message_read(exchange, link.conversation, link.message);
+    } else {
+        exchange_fail(exchange);
+    }
+}
+
+static void on_link_key(struct exchange *exchange)
+{
+    if (exchange->status.code == STATUS_OK &&
+        link_key_accept(exchange->gateway, exchange->future, &exchange->status)) {
+        link_start(exchange);
+    } else {
+        exchange_fail(exchange);
+    }
+}
+
+static void token_start(struct exchange *exchange)
+{
+    char conversation[COLUMBA_NAME_MAX_BYTES + 1];
+    char text[COLUMBA_ID_TEXT_BYTES];
+    struct columba_id id;
+    if (!exchange_login(exchange) ||
+        !exchange_query(exchange, "conversation", conversation, sizeof(conversation))) {
+        exchange_fail(exchange);
+    } else if (http_query(exchange->request, "messageId", text, sizeof(text)) &&
+               columba_id_from_text(text, &id)) {
+        message_read(exchange, conversation, id);
+    } else {
+        status_fail(&exchange->status, STATUS_INVALID_ARGUMENT, "messageId: expected a UUID");
+        exchange_fail(exchange);
+    }
+}
+
+static void on_closed(struct http_stream *stream)
+{
+    struct exchange *exchange = container_of(stream, struct exchange, stream);
+    exchange->request = NULL;
+    exchange_destroy(exchange);
+}
+
+void file_download_route(struct gateway *gateway, struct http_request *request)
+{
+    const struct http_stream stream = {.on_moved = on_moved, .on_closed = on_closed};
+    struct exchange *exchange = exchange_create(gateway, request, stream);
+    char link[LINK_TEXT_BYTES];
+    if (exchange == NULL) {
+        return;
+    }
+    if (http_query(request, "link", link, sizeof(link)) && *link == '\0') {
+        token_start(exchange);
+    } else if (link_key_is_fresh(gateway)) {
+        link_start(exchange);
+    } else {
+        exchange_await(exchange, link_key_request(gateway), on_link_key);
+    }
+}
