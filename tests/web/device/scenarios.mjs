@@ -43,6 +43,41 @@ export const scenarios = {
     await fails(ben.status(), "CLOSED");
   },
 
+  async "profiles, details, threads and bans"(world, conversation) {
+    const changes = [];
+    const [ada, ben] = await world.pair({}, { onMembers: (change) => changes.push(change) });
+    const details = { avatar: "/a.png", fields: { city: "Zürich" } };
+    await ada.setProfile({ name: "Ada", ...details });
+    const { profiles: [profile] } = await ben.profiles({ users: [ada.user] });
+    equal([profile.name, profile.avatar, profile.fields], ["Ada", ...Object.values(details)]);
+    await fails(ada.setProfile({ hidesPresence: true }), "INVALID", "hidePresence");
+    await ada.setProfile({ ...profile, hidePresence: true });
+    equal((await ben.presence({ user: ada.user })).online, false);
+
+    const { number } = await ada.send({ to: conversation, text: "Tea?" });
+    let page;
+    ada.watch({ kind: "thread", number }, (next) => (page = next));
+    const { value: parent } = await ben.incoming().next();
+    await ben.send({ to: conversation, text: "Aside" });
+    await ben.send({ to: conversation, text: "Yes", replyTo: parent.number });
+    await becomes(() => page?.items.map(({ text }) => text), ["Yes"]);
+    equal((await ada.list({ kind: "messages", conversation })).items.at(-1).replyCount, 1);
+    await ada.updateConversation({ conversation, ...details });
+    await becomes(() => [page.conversation.avatar, page.conversation.fields], Object.values(details));
+
+    const cy = { conversation, members: [world.name("cy").user] };
+    await ada.addMembers(cy);
+    await ada.ban(cy);
+    await becomes(() => changes.find(({ change }) => change === "left"), { conversation, change: "left", users: cy.members, by: ada.user });
+    equal(await ada.bans({ conversation }), { users: cy.members });
+    await fails(ben.addMembers(cy), "NOT_ALLOWED");
+    await ada.unban(cy);
+    equal(await ada.bans({ conversation }), { users: [] });
+    await ben.clear({ conversation });
+    await ben.flush();
+    equal([await texts(ben, conversation), await texts(ada, conversation)], [[], ["Tea?", "Aside", "Yes"]]);
+  },
+
   async "the queue survives offline, and leaves through the next gateway"(world, to) {
     const [online, ben] = await world.pair();
     await online.send({ to, text: "before" });

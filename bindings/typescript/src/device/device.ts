@@ -108,7 +108,8 @@ export async function startDevice(options: DeviceOptions, settings: Settings, ru
   const calls = new Calls((event: DeviceEvent) => {
     if (event.event === "token") void supplyToken(calls, options.token, settings);
     else if (event.event === "status") notify(onStatus, (status = event.status));
-    else notify(options.onNotice, { user: event.user, text: event.text, problem: event.problem });
+    else if (event.event === "notice") notify(options.onNotice, { user: event.user, text: event.text, problem: event.problem });
+    else notify(options.onMembers, { conversation: event.conversation, change: event.change, users: event.users, by: event.by });
     if (event.event === "token" && fixedToken) fixedToken = "spent";
     if (fixedToken === "spent" && status) refuseWaiting(calls, status);
   });

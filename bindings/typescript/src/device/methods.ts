@@ -1,6 +1,6 @@
 // The methods that pass through unchanged to the bridge (client/bridge/README.md).
 
-import type { CallOptions, Conversation, NewMessage, PageOf, Person, Query, Role, Status } from "./types.js";
+import type { CallOptions, Conversation, Details, NewMessage, PageOf, Person, Profile, Query, Role, Status } from "./types.js";
 
 type Call<Input, Output = unknown> = (input: Input, options?: CallOptions) => Promise<Output>;
 type BareCall<Output = unknown, Input = Record<string, never>> = (input?: Input, options?: CallOptions) => Promise<Output>;
@@ -22,6 +22,8 @@ export interface OfflineMethods {
   acknowledge: Call<{ number: number }>;
   /** `upTo` is a message's id; the default is the newest. */
   markRead: Call<{ conversation: string; upTo?: string }>;
+  /** Permanently removes the messages so far, from all devices of this user alone. */
+  clear: Call<{ conversation: string }>;
   /** `accepted` moves a message request to the inbox. To decline one, `block` its sender or leave the group. */
   updateInbox: Call<{ conversation: string; accepted?: true } & Partial<Settings>>;
   block: Call<{ user: string; blocked: boolean }>;
@@ -46,14 +48,23 @@ export interface OnlineMethods {
    * no recipient has a device.
    */
   flush: BareCall<Status>;
-  createConversation: Call<Members & { title?: string }>;
-  updateConversation: Call<{ conversation: string; title?: string; retentionSeconds?: number }>;
+  createConversation: Call<Members & { title?: string } & Partial<Details>>;
+  updateConversation: Call<{ conversation: string; title?: string; retentionSeconds?: number } & Partial<Details>>;
   members: Call<{ conversation: string }, { members: { user: string; role: Role }[] }>;
   addMembers: Call<Members>;
   removeMembers: Call<Members>;
+  /** Removes users, members or not, so that nobody can add them. Bans are for admins and owners. */
+  ban: Call<Members>;
+  /** Adds nobody back. */
+  unban: Call<Members>;
+  bans: Call<{ conversation: string }, { users: string[] }>;
   setRole: Call<Members & { role: Role }>;
   typing: Call<{ conversation: string }>;
   receipts: Call<{ conversation: string; id: string }, { receipts: { user: string; status: "sent" | "delivered" | "read" }[] }>;
+  /** Changes what is given in the user's own profile. */
+  setProfile: Call<Partial<Omit<Profile, "user">>>;
+  /** Of up to 100 users, in their order. The device does not store them. */
+  profiles: Call<{ users: string[] }, { profiles: Profile[] }>;
   presence: Call<{ user: string }, { online: boolean; lastSeenMs: number }>;
   /** The user's devices that the cluster knows, linked or not. */
   devices: BareCall<{ devices: { name: string; online: boolean; lastSeenMs: number }[] }>;
@@ -91,9 +102,11 @@ export const METHODS: Record<keyof Methods, Repeat> = {
   block: "once", markRead: "once", createConversation: "once", updateConversation: "once", addMembers: "once",
   removeMembers: "once", setRole: "once", setPushToken: "once", verify: "once", link: "once", unlink: "once",
   resetDevices: "once", createArchive: "once", shareArchive: "once", joinArchive: "once", deleteArchive: "once",
+  clear: "once", ban: "once", unban: "once", setProfile: "once",
 
   acknowledge: "repeatable", directName: "repeatable", list: "repeatable", status: "repeatable",
   archiveKey: "repeatable", suspend: "repeatable", resume: "repeatable", networkChanged: "repeatable",
   connect: "repeatable", flush: "repeatable", members: "repeatable", typing: "repeatable", receipts: "repeatable",
   presence: "repeatable", devices: "repeatable", person: "repeatable", compare: "repeatable", syncArchive: "repeatable",
+  bans: "repeatable", profiles: "repeatable",
 };

@@ -1,6 +1,6 @@
 // What a Device and the worker that runs it say to each other.
 
-import type { Notice, Page, Problem, Status } from "./types.js";
+import type { MembersChange, Notice, Page, Problem, Status } from "./types.js";
 
 export interface Settings {
   user: string;
@@ -36,7 +36,11 @@ export interface ListEvent {
   error?: Problem;
 }
 
-export type DeviceEvent = { event: "status"; status: Status } | ({ event: "notice" } & Notice) | { event: "token" };
+export type DeviceEvent =
+  | { event: "status"; status: Status }
+  | ({ event: "notice" } & Notice)
+  | ({ event: "members" } & MembersChange)
+  | { event: "token" };
 
 export type Output =
   | Response

@@ -7,7 +7,10 @@ export interface DeviceName {
   folder?: string;
 }
 
-/** `user` and `device` default to the token's. Pass both to open without waiting for a token. */
+/**
+ * `user` and `device` default to the token's `sub` and `did`. Pass both to open without waiting for a token, or if
+ * the gateway takes them from other claims.
+ */
 export interface DeviceOptions extends Partial<DeviceName> {
   /** A gateway's URL, or several, which are tried in turn. */
   url: string | readonly string[];
@@ -24,6 +27,8 @@ export interface DeviceOptions extends Partial<DeviceName> {
   onStatus?: (status: Status) => void;
   /** A user's devices changed, or the device rejected something. It is reported once, to the open tabs: show it to the user. */
   onNotice?: (notice: Notice) => void;
+  /** A conversation's members changed. It is reported once, to the open tabs, and is not stored. */
+  onMembers?: (change: MembersChange) => void;
 }
 
 export interface Problem {
@@ -49,6 +54,33 @@ export interface Notice {
   problem: boolean;
 }
 
+export interface MembersChange {
+  conversation: string;
+  /** "left" includes removals and bans. "changed" is a role or a setting. */
+  change: "joined" | "left" | "changed";
+  /** At most 100. */
+  users: string[];
+  /** Empty if a backend did it. */
+  by: string;
+}
+
+/** Of a user or a conversation. They are not encrypted. In a change, "" or {} removes one. */
+export interface Details {
+  /** Any line of text that a user chose, such as a URL or the `mediaUrl` of an upload. */
+  avatar: string;
+  /** The application's own: up to 16, with 4,096 bytes in all. A change replaces all of them. */
+  fields: Record<string, string>;
+}
+
+/** Empty if the user has set nothing, or has blocked this one. */
+export interface Profile extends Details {
+  user: string;
+  /** For display. It is not unique. */
+  name: string;
+  /** Reported only to that user. */
+  hidePresence: boolean;
+}
+
 export type MessageState = "received" | "queued" | "sending" | "stored" | "delivered" | "read" | "failed";
 
 /** As its sender describes it: trust neither name nor type. */
@@ -71,6 +103,8 @@ export interface Message {
   expiresAtMs?: number;
   /** The id of the message that it replies to. */
   replyTo?: string;
+  /** The messages in its thread that are on this device. */
+  replyCount: number;
   state: MessageState;
   /** The state of the user's pending edit, deletion or reaction. */
   change?: MessageState;
@@ -90,7 +124,7 @@ export interface Message {
   reactions: { text: string; count: number; own: boolean }[];
 }
 
-export interface Conversation {
+export interface Conversation extends Details {
   name: string;
   /** Any member may have chosen it. Let only a `direct` conversation look like a person. */
   title: string;
@@ -98,6 +132,8 @@ export interface Conversation {
   addedBy?: string;
   /** The user's own, once it is known. */
   role?: Role;
+  /** Grows when the members change. */
+  membersVersion: number;
   unread: number;
   /** Who is typing, such as "ann, bob". */
   typing: string;
@@ -118,6 +154,8 @@ export interface Conversation {
 export type Query = { limit?: number } & (
   | { kind: "inbox" | "requests" }
   | { kind: "messages"; conversation: string }
+  /** The direct replies to the message with this number. */
+  | { kind: "thread"; number: number }
   | { kind: "search"; text: string; conversation?: string }
 );
 
