@@ -654,9 +654,12 @@ struct message_profile_set {
 };
 #define PROFILE_SET_FIELDS(F)                                                                      \
     F(BYTES, user)                                                                                 \
-    F(BYTES, display_name) F(BYTES, avatar) F(BYTES, fields) F(BOOL, hides_presence)               \
-        F(BOOL, sets_display_name) F(BOOL, sets_avatar) F(BOOL, sets_fields)                       \
-            F(BOOL, sets_presence) F(U32, consistency)
+    F(BYTES, display_name)                                                                         \
+    F(BYTES, avatar)                                                                               \
+    F(BYTES, fields)                                                                               \
+    F(BOOL, hides_presence)                                                                        \
+    F(BOOL, sets_display_name)                                                                     \
+    F(BOOL, sets_avatar) F(BOOL, sets_fields) F(BOOL, sets_presence) F(U32, consistency)
 
 struct message_profile_read {
     struct id user;

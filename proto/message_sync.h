@@ -89,8 +89,10 @@ struct message_sync_event {
 };
 #define SYNC_EVENT_FIELDS(F)                                                                       \
     F(U32, kind)                                                                                   \
-    F(BOOL, is_own) F(NAMED, conversation) F(ID, message) F(U32, row) F(BYTES, record)             \
-        F(U32, act_kind) F(U32, user_total) F(BYTES, user_names)
+    F(BOOL, is_own)                                                                                \
+    F(NAMED, conversation)                                                                         \
+    F(ID, message)                                                                                 \
+    F(U32, row) F(BYTES, record) F(U32, act_kind) F(U32, user_total) F(BYTES, user_names)
 
 struct message_sync_events {
     /* With these events: in the user's log, and in that of the channel that they are from. */
