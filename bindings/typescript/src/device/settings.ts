@@ -33,9 +33,8 @@ function claimsOf(token: string): { sub?: unknown; did?: unknown } {
 
 /** Returns the token. A backend whose session has changed hands out another user's. */
 export function checkToken(token: string, { user, device }: DeviceName): string {
-  const { sub, did } = claimsOf(token);
-  // Only the gateway knows which claims of an identity provider's token name the user and the device.
-  if (did === undefined) return token.trim();
+  // Only the gateway knows which claim of an identity provider's token names the device.
+  const { sub, did = device } = claimsOf(token);
   const [claimed, own] = [[sub, did], [user, device]].map((names) => JSON.stringify(names));
   if (claimed !== own) throw new DeviceError("INVALID", `the token's sub and did are ${claimed}, but this device is ${own}`);
   return token.trim();

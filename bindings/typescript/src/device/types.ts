@@ -9,7 +9,7 @@ export interface DeviceName {
 
 /**
  * `user` and `device` default to the token's `sub` and `did`. Pass both to open without waiting for a token, or if
- * the gateway takes them from other claims.
+ * the token has no `did`. Its `sub` must be the user.
  */
 export interface DeviceOptions extends Partial<DeviceName> {
   /** A gateway's URL, or several, which are tried in turn. */
