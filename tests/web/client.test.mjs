@@ -111,6 +111,21 @@ test("calls share a token, and a rejected one is renewed once", async (t) => {
   assert.equal(calls.map(({ token }) => token).join(""), "111223");
 });
 
+test("files outlive a broken body, a portal's page and an expired token", async (t) => {
+  const portal = (response) => response.writeHead(200, { "Content-Type": "text/html" }).end("<p>Sign in");
+  const faults = [breakOff, portal, failure("unauthenticated")];
+  const { client, calls } = await gateway(t, [...faults, reply({ mediaUrl: "u" }), ...faults, reply("file"), silence, silence]);
+  const chat = client({ token: () => "t" });
+  assert.deepEqual(await chat.upload({ toUser: "bob", file: new Blob(['{"whole":true}']) }), { mediaUrl: "u" });
+  assert.deepEqual(calls.map(({ whole }) => whole), Array(4).fill(true));
+  const address = { conversation: "c", messageId: "m" };
+  assert.equal(await (await chat.download(address)).text(), '"file"');
+  await assert.rejects(chat.download(address, { timeoutMs: 50 }), { code: Code.DeadlineExceeded });
+  await assert.rejects(chat.download(address, { signal: AbortSignal.timeout(50) }), { code: Code.Canceled });
+  await assert.rejects(chat.download({ ...address, end: 0 }), /start < end/);
+  await assert.rejects(chat.upload({ toUser: "bob", file: "a.png" }), /Blob/);
+});
+
 test("a timeout or a signal ends a call, whatever it waits for", async (t) => {
   const { client } = await gateway(t, Array(9).fill(silence));
   for (const chat of [client(), client({ token: () => new Promise(silence) })]) {

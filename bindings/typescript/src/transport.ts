@@ -1,6 +1,6 @@
 // Makes a call survive lost responses, dead gateways and expired tokens.
 
-import { Code, ConnectError, type Transport } from "@connectrpc/connect";
+import { type CallOptions, Code, ConnectError, type Transport } from "@connectrpc/connect";
 import { createConnectTransport } from "@connectrpc/connect-web";
 import { fetchFromGateway } from "./proxy.js";
 
@@ -48,7 +48,7 @@ function backoffMs(failures: number, error: ConnectError): number {
 }
 
 /** Resolves with `work`, or with undefined after `ms`. Rejects if the signal aborts first. */
-function within<T>(ms: number, signal: AbortSignal | undefined, work?: Promise<T>): Promise<T | undefined> {
+export function within<T>(ms: number, signal: AbortSignal | undefined, work?: Promise<T>): Promise<T | undefined> {
   let timer: ReturnType<typeof setTimeout>;
   let abort: () => void;
   return new Promise<T | undefined>((resolve, reject) => {
@@ -90,18 +90,29 @@ class TokenCache {
   }
 }
 
-function gatewayTransports({ url, json }: Options): Transport[] {
+interface Gateway {
+  /** Without a slash at its end. */
+  url: string;
+  transport: Transport;
+}
+
+export type Attempt<T> = (gateway: Gateway, headers: Headers, timeoutMs: number) => Promise<T>;
+
+function gatewaysOf({ url, json }: Options): Gateway[] {
   const urls = [url].flat();
   // fetch would report a malformed URL like a network failure, which is retried.
   if (urls.length === 0 || !urls.every((each) => /^(https?:\/\/[^\s/]|\/)\S*$/i.test(each))) {
     throw new TypeError(`url must be like "https://chat.example.com", not ${JSON.stringify(url)}`);
   }
-  return urls.map((baseUrl) => createConnectTransport({ baseUrl, useBinaryFormat: !json, fetch: fetchFromGateway }));
+  return urls.map((baseUrl) => ({
+    url: baseUrl.replace(/\/$/, ""),
+    transport: createConnectTransport({ baseUrl, useBinaryFormat: !json, fetch: fetchFromGateway }),
+  }));
 }
 
 export class RetryingTransport implements Transport {
   readonly timeoutMs: number;
-  private readonly gateways: Transport[];
+  private readonly gateways: Gateway[];
   private readonly tokens: TokenCache;
   private current = 0;
   private connected = true;
@@ -112,13 +123,19 @@ export class RetryingTransport implements Transport {
       throw new TypeError("token must be a JWT, or a function that returns one");
     }
     this.timeoutMs = options.timeoutMs ?? CALL_TIMEOUT_MS;
-    this.gateways = gatewayTransports(options);
+    this.gateways = gatewaysOf(options);
     this.tokens = new TokenCache(token);
   }
 
-  unary: Transport["unary"] = async (method, signal, timeoutMs, header, input, context) => {
+  unary: Transport["unary"] = (method, signal, timeoutMs, header, input, context) => this.retry(
+    ({ transport }, headers, attemptMs) => transport.unary(method, signal, attemptMs, headers, input, context),
+    { signal, timeoutMs, headers: header },
+    method.name === "Sync" ? SYNC_ATTEMPT_TIMEOUT_MS : ATTEMPT_TIMEOUT_MS,
+  );
+
+  async retry<T>(attempt: Attempt<T>, call: CallOptions = {}, attemptMaxMs = ATTEMPT_TIMEOUT_MS): Promise<T> {
+    const { signal, timeoutMs } = call;
     const deadline = performance.now() + ((timeoutMs ?? this.timeoutMs) || Infinity);
-    const attemptMaxMs = method.name === "Sync" ? SYNC_ATTEMPT_TIMEOUT_MS : ATTEMPT_TIMEOUT_MS;
     const attemptMs = () => Math.max(1, Math.ceil(Math.min(attemptMaxMs, deadline - performance.now())));
     let justRenewed = false;
     for (let failures = 0; ; failures++) {
@@ -126,9 +143,9 @@ export class RetryingTransport implements Transport {
       let token: string | undefined;
       try {
         token = await this.tokens.get(attemptMs(), signal);
-        const headers = new Headers(header);
+        const headers = new Headers(call.headers);
         headers.set("Authorization", `Bearer ${token}`);
-        const response = await this.gateways[index]!.unary(method, signal, attemptMs(), headers, input, context);
+        const response = await attempt(this.gateways[index]!, headers, attemptMs());
         this.report(true);
         return response;
       } catch (reason) {
@@ -142,7 +159,7 @@ export class RetryingTransport implements Transport {
         await within(waitMs, signal);
       }
     }
-  };
+  }
 
   stream(): never {
     throw new ConnectError("Columba's API has no streaming calls", Code.Unimplemented);

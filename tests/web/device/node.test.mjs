@@ -8,6 +8,7 @@ import { join } from "node:path";
 import { createInterface } from "node:readline";
 import { test } from "node:test";
 import { becomes, fails, texts } from "./checks.mjs";
+import { filesOverHttp } from "./http.mjs";
 import { scenarios } from "./scenarios.mjs";
 import { gateway, serveSite } from "./site.mjs";
 import { World } from "./world.mjs";
@@ -52,6 +53,15 @@ function startSender(t, { room, url, folder }, ...launcher) {
 const onlyDevice = ({ folder }) => join(folder, fs.readdirSync(folder)[0]);
 
 for (const [name, scenario] of Object.entries(scenarios)) inWorld(name, scenario);
+
+inWorld("files over HTTP", filesOverHttp);
+
+inWorld("a device opens with an identity provider's device claim", async (world) => {
+  const claims = Buffer.from(JSON.stringify({ sub: world.name("ada").user, sid: "first" })).toString("base64url");
+  const options = { token: `e30.${claims}.c2ln`, onStatus: () => {} };
+  assert.equal((await world.open("ada", options)).name, "first");
+  await fails(world.open("ben", options), "INVALID", "ada");
+});
 
 inWorld("a paused process keeps its lock; a killed one loses it, and no message", async (world, to, t) => {
   const [first, ben] = await world.pair();
