@@ -22,6 +22,7 @@ BUNDLE = "libcolumba"
 BUNDLED_FOLDERS = ("base", "trust", "proto", "ring", "client", "packaging")
 ROOT = HERE / BUNDLE if (HERE / BUNDLE).is_dir() else HERE.parent.parent
 INCLUDE = ROOT / "client/include"
+HEADERS = ("erase", "files", "gateway", "moderation", "profile", "secure", "store")
 
 
 def run(*command: str | Path, stdin: str = "") -> str:
@@ -60,8 +61,7 @@ def declarations(build: Path, scratch: Path) -> str:
         (scratch / name).touch()
     text = run("cc", "-E", "-P", "-dD", "-U__GNUC__", "-DCOLUMBA_COMPAT_H", f"-I{scratch}",
                f"-I{INCLUDE}", f"-I{build}/include", "-",
-               stdin="#include <columba_gateway.h>\n"
-                     "#include <columba_secure.h>\n#include <columba_store.h>\n")
+               stdin="".join(f"#include <columba_{name}.h>\n" for name in HEADERS))
     return re.sub(r"^#(?!define COLUMBA_\w+ \d+u?$).*", "", text, flags=re.MULTILINE)
 
 

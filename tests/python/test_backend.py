@@ -82,7 +82,7 @@ def test_bad_input_gets_a_reason(cluster: Cluster) -> None:
                         (lambda: next(client.changes(None)), "needs a position"),
                         (lambda: next(client.changes("x", follow=True)), "corrupt"),
                         (lambda: next(client.scan_records(["messages"])), "unknown record"),
-                        (lambda: client.erase_user("zoe\u0308"), "NFC")]:
+                        (lambda: client.erase_user("zoe\u0308"), "Normalization Form C")]:
         with pytest.raises((TypeError, ValueError, columba.Error), match=words):
             call()
 

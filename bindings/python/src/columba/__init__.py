@@ -8,8 +8,10 @@ from . import _native
 from ._account import Conversation, Presence
 from ._client import AsyncClient, Client
 from ._device import AsyncDevice, Device
-from ._events import Event
+from ._events import Event, Membership
+from ._files import Bucket
 from ._models import (
+    File,
     InboxEntry,
     Member,
     Message,
@@ -23,13 +25,14 @@ from ._models import (
     user_id,
 )
 from ._native import Error
+from ._profiles import Profile
 from ._records import Changes, Field, Record
 from ._rows import Column, Outcome, Row, StoredColumn, Value
 
 __version__ = _native.to_str(_native.lib.columba_version())
 __all__ = [
-    "AsyncClient", "AsyncDevice", "Changes", "Client", "Column", "Conversation", "Device", "Error",
-    "Event", "Field", "InboxEntry", "Member", "Message", "MessageType", "Notice", "Outcome",
-    "Person", "Presence", "Record", "Row", "Status", "StoredColumn", "StoredMessage", "Value",
-    "View", "direct", "user_id",
+    "AsyncClient", "AsyncDevice", "Bucket", "Changes", "Client", "Column", "Conversation", "Device",
+    "Error", "Event", "Field", "File", "InboxEntry", "Member", "Membership", "Message",
+    "MessageType", "Notice", "Outcome", "Person", "Presence", "Profile", "Record", "Row", "Status",
+    "StoredColumn", "StoredMessage", "Value", "View", "direct", "user_id",
 ]

@@ -8,7 +8,7 @@ from uuid import UUID
 from ._connection import Connection
 from ._interface import operation
 from ._models import TIME_MAX_MS, enum_name, items, to_time
-from ._native import CData, c_enum, c_required_id, c_string, lib, struct, to_str, to_uuid
+from ._native import CData, c_enum, c_required_id, c_string, lib, struct, to_fields, to_str, to_uuid
 
 ContactRule = Literal["allowed", "asks", "blocked", "unset"]
 
@@ -32,18 +32,24 @@ class Conversation:
     may_send: Literal["all", "admins"]
     may_add: Literal["all", "admins"]
     retention: int
+    avatar: str
+    fields: dict[str, str]
 
 
 def to_presence(c: CData) -> Presence:
     return Presence(c.is_online, to_time(c.last_seen_ms) if c.last_seen_ms else None)
 
 
-def copy_conversation(future: CData) -> Conversation:
-    c = lib.columba_future_conversation(future)
+def to_conversation(c: CData) -> Conversation:
     return Conversation(
         to_str(c.name), to_str(c.title), enum_name("kind", c.kind), to_time(c.created_at_ms),
         c.is_channel, enum_name("history_from", c.history).removeprefix("from_"),
-        enum_name("who", c.may_send), enum_name("who", c.may_add), c.retention_s)
+        enum_name("who", c.may_send), enum_name("who", c.may_add), c.retention_s, to_str(c.avatar),
+        to_fields(c.fields))
+
+
+def copy_conversation(future: CData) -> Conversation:
+    return to_conversation(lib.columba_future_conversation(future))
 
 
 def muted_until_ms(muted: bool | datetime | None) -> int:

@@ -1,7 +1,6 @@
 """The stateless client, for backends and scripts."""
 
 import copy
-import os
 from collections.abc import AsyncIterator, Iterable
 from pathlib import Path
 from typing import Literal, Self
@@ -10,9 +9,19 @@ from uuid import UUID
 from ._connection import create_client, envelope
 from ._erasure import Erasure
 from ._events import Events
+from ._files import Files
 from ._interface import Async, Blocking, operation, stream
 from ._jwt import Jwt, first_jwt
-from ._models import InboxEntry, Message, MessageType, items, to_inbox_entry, to_message
+from ._models import (
+    InboxEntry,
+    Message,
+    MessageType,
+    direct,
+    file_of,
+    items,
+    to_inbox_entry,
+    to_message,
+)
 from ._native import (
     CData,
     FilePath,
@@ -28,6 +37,7 @@ from ._native import (
     to_str,
     to_uuid,
 )
+from ._profiles import Profiles
 from ._records import Records
 from ._rows import Rows
 
@@ -38,7 +48,7 @@ def copy_identity(future: CData) -> str:
     return to_str(lib.columba_future_identity(future))
 
 
-class BaseClient(Events, Rows, Records, Erasure):
+class BaseClient(Events, Files, Profiles, Rows, Records, Erasure):
     def __init__(
         self,
         user: str | None = None,
@@ -67,7 +77,6 @@ class BaseClient(Events, Rows, Records, Erasure):
         """
         self._owner: BaseClient | None = None
         self.user = user
-        self._keyspace = os.environ.get("COLUMBA_KEYSPACE") if keyspace is None else keyspace
         self._call = struct("call", consistency=c_enum("CONSISTENCY", consistency))
         self._driver = self._driver_type(create_client(
             contacts, timeout, identity_file=identity_file, identity=identity, keyspace=keyspace,
@@ -121,8 +130,11 @@ class BaseClient(Events, Rows, Records, Erasure):
                          body=c_body(body), media_url=media_url, message=c_id(message_id),
                          envelope=envelope(reply_to, mentions, ttl), type=type,
                          move_after_ms=lib.COLUMBA_MOVE_AFTER_MS)
-        return await self._fetch(lambda future: to_uuid(lib.columba_future_message(future)),
-                                 lib.columba_send, message)
+        stored = await self._fetch(lambda future: to_uuid(lib.columba_future_message(future)),
+                                   lib.columba_send, message)
+        if media_url and file_of(media_url):
+            await self._attach(media_url, to or direct(self._sender(), to_user or ""), stored)
+        return stored
 
     @operation
     async def edit(self, conversation: str, message_id: UUID, body: str | bytes) -> None:
@@ -176,8 +188,39 @@ class BaseClient(Events, Rows, Records, Erasure):
         """Permanently removes one of the user's devices from the nodes."""
         await self._request(lib.columba_device_unlink, c_string(self._sender()), c_string(device))
 
+    @operation
+    async def clear(self, conversation: str, up_to: UUID | None = None) -> None:
+        """Permanently hides messages from the user alone, by default up to the newest."""
+        await self._request(lib.columba_conversation_clear, c_string(self._sender()),
+                            c_string(conversation), c_id(up_to))
+
+    @operation
+    async def suspend_user(self, user: str, suspended: bool = True) -> None:
+        """For a service: within 5 s, all calls by or as the user fail with SUSPENDED."""
+        await self._request(lib.columba_user_suspend, c_string(user), suspended)
+
+    async def _history(self, conversation: str, limit: int | None, before: UUID | None,
+                       after: UUID | None, oldest_first: bool,
+                       **selection: object) -> AsyncIterator[Message]:
+        def copy_page(future: CData) -> tuple[list[Message], UUID | None]:
+            page = lib.columba_future_history(future)
+            rows = [to_message(row, conversation) for row in items(page.messages, page.count)]
+            return rows, to_uuid(page.next) if page.more else None
+
+        while limit != 0:
+            messages, following = await self._fetch(copy_page, lib.columba_history, struct(
+                "history_read", conversation=conversation, reader=self.user, before=c_id(before),
+                after=c_id(after), oldest_first=oldest_first, **selection,
+                limit=min(limit or PAGE_ROWS, PAGE_ROWS)))
+            for message in messages:
+                yield message
+            if following is None:
+                return
+            before, after = (before, following) if oldest_first else (following, after)
+            limit = None if limit is None else limit - len(messages)
+
     @stream
-    async def history(
+    def history(
         self,
         conversation: str,
         *,
@@ -187,25 +230,27 @@ class BaseClient(Events, Rows, Records, Erasure):
         oldest_first: bool = False,
         only_pinned: bool = False,
         type: int | None = None,
+        reply_counts: bool = False,
     ) -> AsyncIterator[Message]:
         """Iterates over messages, newest first, and fetches pages as needed."""
+        return self._history(conversation, limit, before, after, oldest_first,
+                             only_pinned=only_pinned, type=type, with_reply_counts=reply_counts)
 
-        def copy_page(future: CData) -> tuple[list[Message], UUID | None]:
-            page = lib.columba_future_history(future)
-            rows = [to_message(row, conversation) for row in items(page.messages, page.count)]
-            return rows, to_uuid(page.next) if page.more else None
-
-        while limit != 0:
-            messages, following = await self._fetch(copy_page, lib.columba_history, struct(
-                "history_read", conversation=conversation, reader=self.user, before=c_id(before),
-                after=c_id(after), oldest_first=oldest_first, only_pinned=only_pinned, type=type,
-                limit=min(limit or PAGE_ROWS, PAGE_ROWS)))
-            for message in messages:
-                yield message
-            if following is None:
-                return
-            before, after = (before, following) if oldest_first else (following, after)
-            limit = None if limit is None else limit - len(messages)
+    @stream
+    def replies(
+        self,
+        conversation: str,
+        message_id: UUID,
+        *,
+        limit: int | None = None,
+        before: UUID | None = None,
+        after: UUID | None = None,
+        oldest_first: bool = False,
+        reply_counts: bool = False,
+    ) -> AsyncIterator[Message]:
+        """Like history(), for a thread: the direct replies to a message, without deleted ones."""
+        return self._history(conversation, limit, before, after, oldest_first,
+                             replies_to=c_required_id(message_id), with_reply_counts=reply_counts)
 
     @stream
     async def inbox(

@@ -4,7 +4,7 @@ import math
 import os
 import time
 import weakref
-from collections.abc import Callable, Iterable
+from collections.abc import Callable, Iterable, Mapping
 from typing import Any, Literal, TypeVar
 from uuid import UUID
 
@@ -16,6 +16,7 @@ from ._native import (
     CData,
     FilePath,
     c_enum,
+    c_fields,
     c_id,
     c_string,
     ffi,
@@ -26,6 +27,7 @@ from ._native import (
     struct,
     to_error,
     to_str,
+    to_uuid,
 )
 
 T = TypeVar("T")
@@ -51,9 +53,9 @@ def create_client(contacts: str | None, timeout: float, *, single_address: bool 
         return open_handle(lib.columba_client_create, options)
 
 
-def names(users: Iterable[str]) -> list[str]:
+def names(users: Iterable[str], what: str = "users") -> list[str]:
     if isinstance(users, str):
-        raise TypeError(f"expected a list of users, such as [{users!r}]")
+        raise TypeError(f"expected a list of {what}, such as [{users!r}]")
     return list(users)
 
 
@@ -98,11 +100,20 @@ class Connection(Resource):
                       member_count=len(members), role=role and c_enum("ROLE", role))
 
     @operation
-    async def create_conversation(self, name: str, members: Iterable[str]) -> None:
-        """Creates a conversation that the user owns. An existing one gains the missing members."""
+    async def create_conversation(
+        self,
+        name: str,
+        members: Iterable[str],
+        *,
+        title: str | None = None,
+        avatar: str | None = None,
+        fields: Mapping[str, str] | None = None,
+    ) -> None:
+        """Creates a conversation that the user owns. An existing one only gains missing members."""
         users = names(members)
         await self._request(lib.columba_conversation_create, struct(
-            "conversation_new", name=name, members=users, member_count=len(users), by=self.user))
+            "conversation_new", name=name, members=users, member_count=len(users), by=self.user,
+            title=title, avatar=avatar, fields=c_fields(fields)))
 
     @operation
     async def update_conversation(
@@ -110,14 +121,20 @@ class Connection(Resource):
         conversation: str,
         *,
         title: str | None = None,
+        avatar: str | None = None,
+        fields: Mapping[str, str] | None = None,
         may_send: Literal["all", "admins"] | None = None,
         may_add: Literal["all", "admins"] | None = None,
         history_from: Literal["start", "joining"] | None = None,
         retention: int | None = None,
     ) -> None:
-        """Changes the settings that are given. `retention` is in seconds; 0 keeps messages."""
+        """Changes the settings that are given. `retention` is in seconds; 0 keeps messages.
+
+        `fields` replaces all of the application's fields. No setting is encrypted.
+        """
         await self._request(lib.columba_conversation_set, struct(
             "conversation_change", by=self.user, conversation=conversation, title=title,
+            avatar=avatar, fields=c_fields(fields),
             may_send=may_send and c_enum("WHO", may_send),
             may_add=may_add and c_enum("WHO", may_add),
             history=history_from and c_enum("HISTORY_FROM", history_from),
@@ -157,6 +174,36 @@ class Connection(Resource):
             await self._finish(lib.columba_secure_remove(self._secure, change, self._call))
         else:
             await self._request(lib.columba_members_remove, change)
+
+    @operation
+    async def ban(self, conversation: str, users: Iterable[str]) -> None:
+        """Removes users, members or not, so that nobody can add them. Admins and owners may."""
+        change = self._change(conversation, users)
+        if self._secure:
+            await self._finish(lib.columba_secure_ban(self._secure, change, self._call))
+        else:
+            await self._request(lib.columba_members_ban, change)
+
+    @operation
+    async def unban(self, conversation: str, users: Iterable[str]) -> None:
+        """Lifts bans. It adds nobody back."""
+        await self._request(lib.columba_members_unban, self._change(conversation, users))
+
+    @operation
+    async def bans(self, conversation: str) -> list[str]:
+        """The banned users, sorted by name. Admins and owners may ask."""
+        found: list[str] = []
+
+        def add_page(future: CData) -> CData:
+            page = lib.columba_future_bans(future)
+            found.extend(map(to_str, items(page.users, page.count)))
+            return c_id(to_uuid(page.next)) if page.more else None
+
+        after = ffi.NULL
+        while after is not None:
+            after = await self._fetch(add_page, lib.columba_bans, struct(
+                "members_read", conversation=conversation, reader=self.user, after=after))
+        return sorted(found)
 
     @operation
     async def set_role(self, conversation: str, user: str, role: Role) -> None:

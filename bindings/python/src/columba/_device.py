@@ -11,6 +11,7 @@ from ._client import Client
 from ._connection import create_client, envelope
 from ._driver import log
 from ._encryption import Encryption
+from ._events import Event, to_event
 from ._interface import Async, Blocking, operation, shared_stream, stream
 from ._jwt import Jwt, first_jwt
 from ._models import (
@@ -39,6 +40,7 @@ from ._native import (
     struct,
     to_str,
 )
+from ._profiles import Profiles
 
 
 def save_identity(client: Client, path: Path) -> None:
@@ -55,7 +57,7 @@ def row_limit(limit: int) -> int:
     return limit
 
 
-class BaseDevice(Encryption):
+class BaseDevice(Encryption, Profiles):
     user: str
 
     def __init__(
@@ -252,6 +254,11 @@ class BaseDevice(Encryption):
         self._write(lib.columba_store_mark_read, c_string(conversation), c_id(up_to))
 
     @operation
+    async def clear(self, conversation: str) -> None:
+        """Permanently removes the messages so far, from all devices of this user alone."""
+        self._write(lib.columba_store_clear, c_string(conversation))
+
+    @operation
     async def flush(self, timeout: float | None = None) -> Status:
         """Waits until the queue is empty. After TIMEOUT, the rest stays queued.
 
@@ -373,6 +380,12 @@ class BaseDevice(Encryption):
             return self._messages(rows)
 
     @operation
+    async def replies(self, number: int, *, limit: int = 50) -> list[StoredMessage]:
+        """A thread: the direct replies to a message that are on the device, newest first."""
+        with self._list(lib.columba_store_thread, number, row_limit(limit)) as rows:
+            return self._messages(rows)
+
+    @operation
     async def search(
         self, text: str, *, conversation: str | None = None, limit: int = 50
     ) -> list[StoredMessage]:
@@ -415,6 +428,14 @@ class BaseDevice(Encryption):
                 yield view
                 if not await self._driver.until(has_changed, timeout):
                     return
+
+    @operation
+    async def membership_events(self) -> list[Event]:
+        """The changes of members, roles and settings since the last call; at most the newest 64."""
+        found = []
+        while event := lib.columba_store_next_membership(self._store):
+            found.append(to_event(event))
+        return found
 
     async def _choose(self, choice: CData) -> None:
         self._write(lib.columba_store_choose, choice)

@@ -19,6 +19,15 @@ WITH_MESSAGE = {"message", "deleted", "edited", "reaction", "column", "pinned", 
 
 
 @dataclass(frozen=True)
+class Membership:
+    """`users` names up to 100 of the `total` affected. After "settings", reload conversation()."""
+
+    kind: Literal["added", "removed", "role", "settings"]
+    users: list[str]
+    total: int
+
+
+@dataclass(frozen=True)
 class Event:
     """The types are those of the HTTP API, in lower case, and these:
 
@@ -29,7 +38,7 @@ class Event:
     type: Literal[
         "message", "deleted", "edited", "reaction", "column", "pinned", "unpinned", "hidden",
         "marker", "delivered", "read", "typing", "members", "joined", "left", "channel",
-        "inbox_updated", "online", "offline", "unfollowed", "gap", "caught_up", "other",
+        "inbox_updated", "cleared", "online", "offline", "unfollowed", "gap", "caught_up", "other",
     ]
     conversation: str | None = None
     message_id: UUID | None = None
@@ -38,6 +47,12 @@ class Event:
     own: bool = False
     change_id: UUID | None = None
     at: datetime | None = None
+    membership: Membership | None = None
+
+
+def to_membership(c: CData) -> Membership:
+    return Membership(enum_name("membership_kind", c.kind),
+                      list(map(to_str, items(c.users, c.user_count))), c.total)
 
 
 def to_event(c: CData) -> Event:
@@ -53,6 +68,7 @@ def to_event(c: CData) -> Event:
         own=c.is_own,
         change_id=to_optional_uuid(c.change),
         at=to_time(c.at_ms) if c.at_ms else None,
+        membership=to_membership(c.membership) if c.membership else None,
     )
 
 

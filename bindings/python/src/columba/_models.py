@@ -40,6 +40,15 @@ class MessageType(IntEnum):
 
 
 @dataclass(frozen=True)
+class File:
+    """As its sender describes it: do not use `name` as a path, or serve it as `type`."""
+
+    name: str
+    type: str
+    size: int
+
+
+@dataclass(frozen=True)
 class Message:
     """`mentions` and the keys of `reactions` are user ids: see user_id().
 
@@ -65,6 +74,14 @@ class Message:
     type: int = field(default=MessageType.TEXT, kw_only=True)
     pinned: bool = field(default=False, kw_only=True)
     columns: dict[str, bytes] = field(default_factory=dict, kw_only=True)
+    reply_count: int = field(default=0, kw_only=True)
+    """A Client counts only with `reply_counts=True`, and may stop: see `reply_count_at_least`."""
+    reply_count_at_least: bool = field(default=False, kw_only=True)
+
+    @property
+    def file(self) -> File | None:
+        """The uploaded file that `media_url` names."""
+        return file_of(self.media_url)
 
     @property
     def text(self) -> str:
@@ -158,6 +175,13 @@ def direct(user: str, other: str) -> str:
     return to_str(name)
 
 
+def file_of(media_url: str | None) -> File | None:
+    c = ffi.new("struct columba_attachment *")
+    if not media_url or lib.columba_attachment_of(c_string(media_url), c):
+        return None
+    return File(to_str(c.name), to_str(c.type), c.bytes)
+
+
 def enum_name(kind: str, value: int) -> Any:
     """COLUMBA_STORE_CATCHING_UP becomes "catching_up"."""
     return ffi.string(ffi.cast(f"enum columba_{kind}", value)).split("_", 2)[-1].lower()
@@ -206,6 +230,8 @@ def to_message(c: CData, conversation: str) -> Message:
         pinned=to_optional_uuid(c.pinned_by) is not None,
         columns={to_str(each.name): to_bytes(each.value, each.value_bytes)
                  for each in items(c.columns, c.column_count) if not each.problem},
+        reply_count=c.reply_count,
+        reply_count_at_least=c.reply_count_is_at_least,
     )
 
 

@@ -3,6 +3,7 @@
 import importlib
 import math
 import os
+from collections.abc import Mapping
 from pathlib import Path
 from typing import Any, TypeAlias
 from uuid import UUID
@@ -52,6 +53,14 @@ def to_uuid(value: CData) -> UUID:
 def to_optional_uuid(value: CData) -> UUID | None:
     result = to_uuid(value)
     return result if result.int else None
+
+
+def to_fields(attribute: CData) -> dict[str, str]:
+    fields = {}
+    while attribute and attribute.name:
+        fields[to_str(attribute.name)] = to_str(attribute.value)
+        attribute += 1
+    return fields
 
 
 def make_error(code: int, text: CData = None) -> Error:
@@ -110,6 +119,20 @@ def c_bytes(value: str | bytes, what: str) -> bytes:
 
 def c_body(body: str | bytes) -> bytes:
     return c_bytes(body, "a message body")
+
+
+def c_fields(fields: Mapping[str, str] | None) -> CData:
+    if fields is None:
+        return ffi.NULL
+    if not isinstance(fields, Mapping):
+        raise TypeError(f"fields must be a dict, not {type(fields).__name__}")
+    pairs = []
+    for name, value in fields.items():
+        if not isinstance(name, str) or not isinstance(value, str):
+            raise TypeError(f"the name and value of field {name!r} must be str")
+        pairs.append([c_string(name), c_string(value)])
+    array = ffi.new("struct columba_attribute[]", [*pairs, [ffi.NULL, ffi.NULL]])
+    return ffi.gc(array, pairs.append)  # keeps them alive, as in struct()
 
 
 def milliseconds(seconds: float) -> int:

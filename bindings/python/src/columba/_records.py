@@ -13,8 +13,8 @@ from ._native import CData, Error, c_enum, ffi, lib, struct, to_bytes, to_str, t
 
 POLL_S = 0.2  # each poll asks every node
 
-TEXTS = {"name", "title", "deleted_sender"}
-IDS = {"delivered_up_to", "read_up_to", "uncounted_up_to", "pinned_by", "last"}
+TEXTS = {"name", "title", "deleted_sender", "display_name", "avatar", "banned_name"}
+IDS = {"delivered_up_to", "read_up_to", "uncounted_up_to", "cleared_up_to", "pinned_by", "last"}
 NUMBERS = {"membership_version", "epoch", "retention_s", "channel_since", "flags"}
 CHOICES = {
     "kind": ["", "direct", "group", "broadcast"],
@@ -83,13 +83,16 @@ class Changes:
 def decode(name: str, value: bytes) -> object:
     if name in TEXTS:
         return value.decode(errors="replace")
+    if name == "fields":
+        texts = value.decode(errors="replace").split("\0")
+        return dict(zip(texts[::2], texts[1::2], strict=False))
     if name in IDS:
         return UUID(bytes=value) if len(value) == 16 else None
     if name in CHOICES:
         return dict(enumerate(CHOICES[name])).get(int.from_bytes(value), value)
     if name in NUMBERS or name.endswith("_ms"):
         return int.from_bytes(value)
-    return any(value) if name.startswith("is_") else value
+    return any(value) if name.startswith(("is_", "hides_")) else value
 
 
 def to_record(c: CData) -> Record:
