@@ -5,9 +5,12 @@ import columba.Device
 import columba.DeviceOptions
 import columba.InboxChange
 import columba.Member
+import columba.MembersChange
+import columba.MembersChangeKind
 import columba.Message
 import columba.MessageState
 import columba.Notice
+import columba.Profile
 import columba.Reaction
 import columba.Receipt
 import columba.ReceiptStatus
@@ -219,6 +222,35 @@ class DeviceTest {
         kim.sendDirect("jo", "two")
         jo.resume()
         assertEquals(watching.await().number, jo.receive().number)
+    }
+
+    @Test
+    fun aGroupHasProfilesThreadsAndBans() = scenario {
+        val (una, vic) = listOf(connect("una"), connect("vic"))
+        val fields = mapOf("city" to "Lima")
+        val avatar = una.upload(null, "me.png", "image/png", byteArrayOf(7))
+        una.setProfile("Una", avatar, fields)
+        una.setProfile(hidePresence = true)
+        assertEquals(listOf(Profile("una", "Una", avatar, fields, false)), vic.profiles(listOf("una")))
+        assertContentEquals(byteArrayOf(7), vic.download(avatar))
+        assertFalse(vic.presence("una").online)
+
+        una.createConversation("tea", listOf("vic", "wes"), "Tea", avatar)
+        una.updateConversation("tea", fields = fields)
+        vic.inbox().first { page -> page.items.any { it.avatar == avatar && it.fields == fields } }
+        una.ban("tea", listOf("wes"))
+        vic.events.first { it == MembersChange("tea", MembersChangeKind.LEFT, listOf("wes"), "una") }
+        assertEquals(listOf("wes"), una.bans("tea"))
+        assertCode("NOT_ALLOWED") { vic.addMembers("tea", listOf("wes")) }
+        una.unban("tea", listOf("wes"))
+        assertEquals(emptyList(), una.bans("tea"))
+
+        val parent = una.send("tea", "Green?")
+        vic.reply(vic.receive(), "Black")
+        una.thread(parent).first { it.items.map(Message::text) == listOf("Black") }
+        assertEquals(1, una.awaitMessage("tea") { it.number == parent }.replyCount)
+        una.clear("tea")
+        assertEquals(emptyList(), una.messages("tea").first().items)
     }
 
     @Test

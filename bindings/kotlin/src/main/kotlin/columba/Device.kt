@@ -43,6 +43,7 @@ class Device private constructor(options: DeviceOptions, firstToken: String?) : 
     private val tokenFailure = MutableStateFlow<TokenFailure?>(null)
     private val lastStatus = MutableStateFlow<Status?>(null)
     private val notices = MutableSharedFlow<Notice>(NOTICES_KEPT, onBufferOverflow = BufferOverflow.DROP_OLDEST)
+    private val changes = MutableSharedFlow<MembersChange>(NOTICES_KEPT, onBufferOverflow = BufferOverflow.DROP_OLDEST)
     private val receiving = Mutex()
     private val driver = Driver(
         encode(
@@ -59,9 +60,10 @@ class Device private constructor(options: DeviceOptions, firstToken: String?) : 
         ::onEvent,
     )
 
-    /** The current [Status] and the [Notice]s since opening, then each new event, until [close]. */
+    /** The current [Status] and the [Notice]s and [MembersChange]s since opening, then each new event, until [close]. */
     val events: Flow<Event> = channelFlow {
-        val forwarding = launch { merge(lastStatus, notices, tokenFailure).filterNotNull().collect(channel::send) }
+        val all = merge(lastStatus, notices, changes, tokenFailure).filterNotNull()
+        val forwarding = launch { all.collect(channel::send) }
         scope.coroutineContext.job.join()
         forwarding.cancel()
     }.flowOn(Dispatchers.IO)
@@ -91,6 +93,9 @@ class Device private constructor(options: DeviceOptions, firstToken: String?) : 
         limit,
         "conversation" to conversation,
     )
+
+    /** As [messages], for the direct replies to the message with this [number]. */
+    fun thread(number: Long, limit: Int = 50): Flow<Page<Message>> = watch("thread", limit, "number" to number)
 
     /** The messages on this device that contain all words of [text]. */
     fun search(text: String, conversation: String? = null, limit: Int = 50): Flow<Page<Message>> = watch(
@@ -136,8 +141,11 @@ class Device private constructor(options: DeviceOptions, firstToken: String?) : 
 
     suspend fun reply(message: Message, text: String): Long = send(message.conversation, text, replyTo = message.number)
 
-    /** Stores an encrypted file of up to 16 MiB, and returns a secret `mediaUrl` for [send]. */
-    suspend fun upload(conversation: String, name: String, type: String, bytes: ByteArray): String {
+    /**
+     * Stores an encrypted file of up to 16 MiB, and returns a secret `mediaUrl` for [send]. The file expires with
+     * the messages of [conversation]; pass null for an avatar.
+     */
+    suspend fun upload(conversation: String?, name: String, type: String, bytes: ByteArray): String {
         val arguments = encode("conversation" to conversation, "name" to name, "type" to type)
         return driver.call("upload", arguments, bytes).result.field("mediaUrl")
     }
@@ -168,6 +176,9 @@ class Device private constructor(options: DeviceOptions, firstToken: String?) : 
         "upTo" to upTo,
     )
 
+    /** Permanently removes the messages so far, from all devices of this user alone. */
+    suspend fun clear(conversation: String) = perform("clear", "conversation" to conversation)
+
     suspend fun updateInbox(conversation: String, change: InboxChange) = perform(
         "updateInbox",
         "conversation" to conversation,
@@ -182,21 +193,36 @@ class Device private constructor(options: DeviceOptions, firstToken: String?) : 
     suspend fun block(user: String, blocked: Boolean = true) = perform("block", "user" to user, "blocked" to blocked)
 
     /** The user becomes its owner. An existing conversation gains the missing members. */
-    suspend fun createConversation(conversation: String, members: List<String>, title: String? = null) = perform(
+    suspend fun createConversation(
+        conversation: String,
+        members: List<String>,
+        title: String? = null,
+        avatar: String? = null,
+        fields: Map<String, String>? = null,
+    ) = perform(
         "createConversation",
         "conversation" to conversation,
         "members" to members,
         "title" to title,
+        "avatar" to avatar,
+        "fields" to fields,
     )
 
-    /** Null leaves a setting as it is. A retention of 0 keeps messages. */
-    suspend fun updateConversation(conversation: String, title: String? = null, retentionSeconds: Int? = null) =
-        perform(
-            "updateConversation",
-            "conversation" to conversation,
-            "title" to title,
-            "retentionSeconds" to retentionSeconds,
-        )
+    /** Null leaves a setting as it is. A retention of 0 keeps messages. [fields] replaces all fields. */
+    suspend fun updateConversation(
+        conversation: String,
+        title: String? = null,
+        retentionSeconds: Int? = null,
+        avatar: String? = null,
+        fields: Map<String, String>? = null,
+    ) = perform(
+        "updateConversation",
+        "conversation" to conversation,
+        "title" to title,
+        "retentionSeconds" to retentionSeconds,
+        "avatar" to avatar,
+        "fields" to fields,
+    )
 
     suspend fun members(conversation: String): List<Member> =
         call("members", "conversation" to conversation).field("members")
@@ -214,6 +240,22 @@ class Device private constructor(options: DeviceOptions, firstToken: String?) : 
         "members" to members,
     )
 
+    /** Removes users, members or not, so that nobody can add them. Bans are for admins and owners. */
+    suspend fun ban(conversation: String, users: List<String>) = perform(
+        "ban",
+        "conversation" to conversation,
+        "members" to users,
+    )
+
+    /** Adds nobody back. */
+    suspend fun unban(conversation: String, users: List<String>) = perform(
+        "unban",
+        "conversation" to conversation,
+        "members" to users,
+    )
+
+    suspend fun bans(conversation: String): List<String> = call("bans", "conversation" to conversation).field("users")
+
     suspend fun setRole(conversation: String, members: List<String>, role: Role) = perform(
         "setRole",
         "conversation" to conversation,
@@ -229,6 +271,17 @@ class Device private constructor(options: DeviceOptions, firstToken: String?) : 
         "conversation" to conversation,
         "id" to id,
     ).field("receipts")
+
+    /** Null leaves a part of the user's [Profile] as it is, and "" removes it. [fields] replaces all fields. */
+    suspend fun setProfile(
+        name: String? = null,
+        avatar: String? = null,
+        fields: Map<String, String>? = null,
+        hidePresence: Boolean? = null,
+    ) = perform("setProfile", "name" to name, "avatar" to avatar, "fields" to fields, "hidePresence" to hidePresence)
+
+    /** Of up to 100 users, in their order. The device does not store them. */
+    suspend fun profiles(users: List<String>): List<Profile> = call("profiles", "users" to users).field("profiles")
 
     suspend fun presence(user: String): Presence = call("presence", "user" to user).decode()
 
@@ -314,6 +367,7 @@ class Device private constructor(options: DeviceOptions, firstToken: String?) : 
         when (event.field<String>("event")) {
             "status" -> lastStatus.value = event.field<Status>("status")
             "notice" -> notices.tryEmit(event.decode())
+            "members" -> changes.tryEmit(event.decode())
             "token" -> tokenRequests.trySend(Unit)
         }
     }

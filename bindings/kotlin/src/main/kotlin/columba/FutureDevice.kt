@@ -33,6 +33,9 @@ class FutureDevice(val device: Device) : AutoCloseable by device {
     fun messages(conversation: String, limit: Int, listener: Consumer<Page<Message>>) =
         listen(device.messages(conversation, limit), listener)
 
+    fun thread(number: Long, limit: Int, listener: Consumer<Page<Message>>) =
+        listen(device.thread(number, limit), listener)
+
     fun search(text: String, conversation: String?, limit: Int, listener: Consumer<Page<Message>>) =
         listen(device.search(text, conversation, limit), listener)
 
@@ -76,12 +79,22 @@ class FutureDevice(val device: Device) : AutoCloseable by device {
     fun block(user: String, blocked: Boolean = true) = start { device.block(user, blocked) }
 
     @JvmOverloads
-    fun createConversation(conversation: String, members: List<String>, title: String? = null) =
-        start { device.createConversation(conversation, members, title) }
+    fun createConversation(
+        conversation: String,
+        members: List<String>,
+        title: String? = null,
+        avatar: String? = null,
+        fields: Map<String, String>? = null,
+    ) = start { device.createConversation(conversation, members, title, avatar, fields) }
 
     @JvmOverloads
-    fun updateConversation(conversation: String, title: String? = null, retentionSeconds: Int? = null) =
-        start { device.updateConversation(conversation, title, retentionSeconds) }
+    fun updateConversation(
+        conversation: String,
+        title: String? = null,
+        retentionSeconds: Int? = null,
+        avatar: String? = null,
+        fields: Map<String, String>? = null,
+    ) = start { device.updateConversation(conversation, title, retentionSeconds, avatar, fields) }
 
     fun members(conversation: String) = start { device.members(conversation) }
 
@@ -91,6 +104,12 @@ class FutureDevice(val device: Device) : AutoCloseable by device {
         device.removeMembers(conversation, members)
     }
 
+    fun ban(conversation: String, users: List<String>) = start { device.ban(conversation, users) }
+
+    fun unban(conversation: String, users: List<String>) = start { device.unban(conversation, users) }
+
+    fun bans(conversation: String) = start { device.bans(conversation) }
+
     fun setRole(conversation: String, members: List<String>, role: Role) = start {
         device.setRole(conversation, members, role)
     }
@@ -98,6 +117,16 @@ class FutureDevice(val device: Device) : AutoCloseable by device {
     fun typing(conversation: String) = start { device.typing(conversation) }
 
     fun receipts(conversation: String, id: String) = start { device.receipts(conversation, id) }
+
+    @JvmOverloads
+    fun setProfile(
+        name: String? = null,
+        avatar: String? = null,
+        fields: Map<String, String>? = null,
+        hidePresence: Boolean? = null,
+    ) = start { device.setProfile(name, avatar, fields, hidePresence) }
+
+    fun profiles(users: List<String>) = start { device.profiles(users) }
 
     fun presence(user: String) = start { device.presence(user) }
 
@@ -140,9 +169,11 @@ class FutureDevice(val device: Device) : AutoCloseable by device {
 
     fun reply(message: Message, text: String) = start { device.reply(message, text) }
 
+    fun clear(conversation: String) = start { device.clear(conversation) }
+
     fun updateInbox(conversation: String, change: InboxChange) = start { device.updateInbox(conversation, change) }
 
-    fun upload(conversation: String, name: String, type: String, bytes: ByteArray) = start {
+    fun upload(conversation: String?, name: String, type: String, bytes: ByteArray) = start {
         device.upload(conversation, name, type, bytes)
     }
 

@@ -18,6 +18,7 @@ private fun elementOf(value: Any?): JsonElement = when (value) {
     is Boolean -> JsonPrimitive(value)
     is Number -> JsonPrimitive(value)
     is Collection<*> -> JsonArray(value.map(::elementOf))
+    is Map<*, *> -> JsonObject(value.entries.associate { it.key.toString() to elementOf(it.value) })
     else -> JsonPrimitive(value?.toString())
 }
 

@@ -40,6 +40,20 @@ data class Status(
 @Serializable
 data class Notice(val user: String, val text: String, val problem: Boolean) : Event
 
+/** [LEFT] includes removals and bans. [CHANGED] is a role or a setting. */
+enum class MembersChangeKind { JOINED, LEFT, CHANGED }
+
+/** It is reported once, and is not stored. */
+@Serializable
+data class MembersChange(
+    val conversation: String,
+    val change: MembersChangeKind,
+    /** At most 100. */
+    val users: List<String>,
+    /** Empty if a backend did it. */
+    val by: String,
+) : Event
+
 /** The [TokenSource] has thrown, or returned an unusable token. It will be called again. */
 data class TokenFailure(val cause: Throwable) : Event
 
@@ -70,6 +84,8 @@ data class Message(
     val expiresAtMs: Long? = null,
     /** The [id] of the message that it answers. */
     val replyTo: String? = null,
+    /** The messages in its thread that are on this device. */
+    val replyCount: Int,
     val state: MessageState,
     /** The state of the user's pending edit, deletion or reaction. */
     val change: MessageState? = null,
@@ -101,11 +117,15 @@ data class Conversation(
     val name: String,
     /** Members choose it freely, so show only a [direct] conversation as a person. */
     val title: String,
+    val avatar: String,
+    val fields: Map<String, String>,
     val direct: Boolean,
     /** Who brought the user into the group. */
     val addedBy: String? = null,
     /** The user's own, once it is known. */
     val role: Role? = null,
+    /** Grows when the members change. */
+    val membersVersion: Long,
     val unread: Long,
     /** Who is typing, such as "ann, bob". */
     val typing: String,
@@ -135,6 +155,19 @@ class InboxChange(
     var draft: String? = null,
     /** Accepts a message request. */
     var accepted: Boolean? = null,
+)
+
+/** Empty if the user has set nothing, or has blocked this one. Profiles are not encrypted. */
+@Serializable
+data class Profile(
+    val user: String,
+    /** For display. It is not unique. */
+    val name: String,
+    /** Any line of text that the user chose, such as a URL or the `mediaUrl` of an upload. */
+    val avatar: String,
+    val fields: Map<String, String>,
+    /** Reported only to that user. */
+    val hidePresence: Boolean,
 )
 
 enum class Role { MEMBER, ADMIN, OWNER }
