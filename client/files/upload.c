@@ -271,6 +271,25 @@ const char *columba_upload_url(const struct columba_transfer *transfer)
     return transfer != NULL && transfer->state == TRANSFER_STORED ? transfer->upload.url : NULL;
 }
 
+static void stored_remove(struct file_job *job)
+{
+    struct columba_transfer *transfer = transfer_of(job);
+    pieces_remove(&transfer->work, transfer->chunk, file_job_finish);
+}
+
+/* What has failed the upload may fail the removal too. Then only the bytes that were written
+ * count against the quota, and only until the next sweep. */
+static void claim_shrink(struct columba_transfer *transfer)
+{
+    struct ledger_entry *entry = &transfer->work.entry;
+    const uint64_t written_bytes = (uint64_t)transfer->chunk * CHUNK_BYTES;
+    if (written_bytes < entry->file.about.bytes) {
+        entry->file.about.bytes = written_bytes;
+    }
+    entry->unsent_s = 0;
+    file_job_await(&transfer->work.job, ledger_put(&transfer->work.job, entry), stored_remove);
+}
+
 struct columba_future *columba_upload_discard(struct columba_transfer *transfer)
 {
     struct columba_future *future = transfer_call_begin(transfer, ~(1U << TRANSFER_DOWNLOAD));
@@ -280,7 +299,7 @@ struct columba_future *columba_upload_discard(struct columba_transfer *transfer)
     transfer->state = TRANSFER_BROKEN;
     /* An import may have met the file that it brings, so only a sweep can decide. */
     if (transfer->upload.has_row && !transfer->upload.is_import) {
-        pieces_remove(&transfer->work, transfer->chunk, file_job_finish);
+        claim_shrink(transfer);
     } else {
         file_job_finish(&transfer->work.job);
     }

@@ -13,6 +13,7 @@ import unittest.mock
 import uuid
 from concurrent.futures import ThreadPoolExecutor
 from http.client import HTTPResponse
+from pathlib import Path
 from urllib.parse import parse_qs, urlencode, urlsplit
 
 from support import (
@@ -38,8 +39,19 @@ STORAGE = ("--file-bucket", BUCKET) if BUCKET else ()
 def objects(user: User, file: bytes) -> int:
     owner = uuid.UUID(user.call("GetIdentity")["userId"]).bytes
     key = f"{os.environ['AWS_ACCESS_KEY_ID']}:{os.environ['AWS_SECRET_ACCESS_KEY']}"
-    listing = run("curl", "-fsS", "--noproxy", "*", "--aws-sigv4", "aws:amz:us-east-1:s3", "--user",
-                  key, "-H", "x-amz-content-sha256: UNSIGNED-PAYLOAD", os.environ["FILES_LISTING"])
+    listing = run(
+        "curl",
+        "-fsS",
+        "--noproxy",
+        "*",
+        "--aws-sigv4",
+        "aws:amz:us-east-1:s3",
+        "--user",
+        key,
+        "-H",
+        "x-amz-content-sha256: UNSIGNED-PAYLOAD",
+        os.environ["FILES_LISTING"],
+    )
     return listing.count(hashlib.blake2b(owner + file, digest_size=16).hexdigest())
 
 
@@ -69,8 +81,15 @@ class FileCase(Case):
         self.url = gateway.url
         return gateway
 
-    def request(self, user: User, body: object = None, headers: dict | None = None,
-                url: str = "", method: str | None = None, **query: object) -> HTTPResponse:
+    def request(
+        self,
+        user: User,
+        body: object = None,
+        headers: dict | None = None,
+        url: str = "",
+        method: str | None = None,
+        **query: object,
+    ) -> HTTPResponse:
         path = "/files?" + urlencode({"conversation": self.room} | query)
         headers = {"Authorization": f"Bearer {user.token}"} | (headers or {})
 
@@ -86,19 +105,28 @@ class FileCase(Case):
         return json.loads(response.body)["mediaUrl"]
 
     def send(self, media_url: str, **fields: object) -> str:
-        return self.ann.call("Send", url=URL if self.tls else self.url, conversation=self.room,
-                             mediaUrl=media_url, **fields)["messageId"]
+        return self.ann.call(
+            "Send",
+            url=URL if self.tls else self.url,
+            conversation=self.room,
+            mediaUrl=media_url,
+            **fields,
+        )["messageId"]
 
     def get(self, message: str, headers: dict | None = None) -> HTTPResponse:
         return self.request(self.ben, None, headers, messageId=message)
 
-    def begin(self, user: User, method: str, headers: dict | None = None,
-              **query: str) -> http.client.HTTPConnection:
+    def begin(
+        self, user: User, method: str, headers: dict | None = None, **query: str
+    ) -> http.client.HTTPConnection:
         """Sends only the head of a request."""
         connection = http.client.HTTPConnection(urlsplit(self.url).netloc, timeout=PATIENCE_S)
         self.addCleanup(connection.close)
-        connection.request(method, "/files?" + urlencode({"conversation": self.room} | query),
-                           headers={"Authorization": f"Bearer {user.token}"} | (headers or {}))
+        connection.request(
+            method,
+            "/files?" + urlencode({"conversation": self.room} | query),
+            headers={"Authorization": f"Bearer {user.token}"} | (headers or {}),
+        )
         return connection
 
 
@@ -109,12 +137,19 @@ class Storage(FileCase):
             data = RANDOM.randbytes(size)
             message = self.send(self.upload(data))
             self.assertEqual(self.get(message).body, data)
-        for text, first, end in [("0-0", 0, 1), ("64999-65000", 64999, 65001), ("-9", size - 9, size),
-                                 ("1039999-1040000", 1039999, 1040001), ("2000000-", 2000000, size),
-                                 (f"{size - 1}-{'9' * 30}", size - 1, size)]:
+        for text, first, end in [
+            ("0-0", 0, 1),
+            ("64999-65000", 64999, 65001),
+            ("-9", size - 9, size),
+            ("1039999-1040000", 1039999, 1040001),
+            ("2000000-", 2000000, size),
+            (f"{size - 1}-{'9' * 30}", size - 1, size),
+        ]:
             response = self.get(message, {"Range": "bytes=" + text})
-            self.assertEqual((response.status, response.getheader("Content-Range"), response.body),
-                             (206, f"bytes {first}-{end - 1}/{size}", data[first:end]))
+            self.assertEqual(
+                (response.status, response.getheader("Content-Range"), response.body),
+                (206, f"bytes {first}-{end - 1}/{size}", data[first:end]),
+            )
 
     def test_a_quota_holds_across_gateways_and_deleting_frees_it(self) -> None:
         urls = [self.serve("--file-quota", "1").url for _ in range(2)]
@@ -138,7 +173,7 @@ class Storage(FileCase):
 
         received = metric("file_received_bytes_total", self.url)
         broken = self.begin(self.ann, "POST", {"Content-Length": len(data)})
-        broken.send(data[:2 * CHUNK + 1])
+        broken.send(data[: 2 * CHUNK + 1])
         eventually(lambda: metric("file_received_bytes_total", self.url) > received)
         broken.close()
         eventually(lambda: metric("file_transfers", self.url) == 0)
@@ -146,8 +181,10 @@ class Storage(FileCase):
 
     def test_a_sweep_removes_what_has_no_message_and_nothing_else(self) -> None:
         self.serve("--file-unsent", "2")
-        files = {name: self.upload(name.encode()) for name in
-                 ("kept", "native", "deleted", "expired", "erased", "unsent")}
+        files = {
+            name: self.upload(name.encode())
+            for name in ("kept", "native", "deleted", "expired", "erased", "unsent")
+        }
         kept = self.send(files["kept"])
         sender = "--from", self.ann.name, "--to", self.room
         run("columba", "send", *sender, "--media-url", files["native"], "x")
@@ -155,8 +192,11 @@ class Storage(FileCase):
         self.send(files["expired"], ttlSeconds=3)
         self.serve("--file-sweep", "1", *OPERATOR)
         files["waiting"] = self.upload(b"not yet sent")
-        order = {"conversation": self.ann.call("Send", url=self.url, toUser=self.ben.name,
-                                               mediaUrl=files["erased"])["conversation"]}
+        order = {
+            "conversation": self.ann.call(
+                "Send", url=self.url, toUser=self.ben.name, mediaUrl=files["erased"]
+            )["conversation"]
+        }
 
         def erase() -> bool:
             response = server.call("Erase", url=self.url, **order)
@@ -168,8 +208,9 @@ class Storage(FileCase):
             eventually(lambda name=name: stored(files[name]) == 0)
         sweeps = metric("file_sweeps_total", self.url)
         eventually(lambda: metric("file_sweeps_total", self.url) > sweeps)
-        self.assertEqual([name for name in files if stored(files[name])],
-                         ["kept", "native", "waiting"])
+        self.assertEqual(
+            [name for name in files if stored(files[name])], ["kept", "native", "waiting"]
+        )
         self.assertEqual(self.get(kept).body, b"kept")
 
     def test_a_reader_sets_the_pace(self) -> None:
@@ -182,21 +223,33 @@ class Storage(FileCase):
         self.assertEqual(len(stalled.read()), size)
 
     @unittest.skipUnless(BUCKET, "needs S3")
-    def test_a_wrong_key_for_the_bucket_is_not_blamed_on_the_user(self) -> None:
+    def test_the_buckets_failures_are_retried_and_use_up_no_quota(self) -> None:
         with unittest.mock.patch.dict(os.environ, AWS_SECRET_ACCESS_KEY="wrong"):
             self.serve()
-        self.assert_error(self.request(self.ann, bytes(2 * MIB)), 400, "failed_precondition",
-                          "check the bucket")
+        self.assert_error(
+            self.request(self.ann, bytes(9 * MIB)), 400, "failed_precondition", "check the bucket"
+        )
+        self.serve("--file-quota", "3")
+        faults = Path(os.environ["FILES_FAULTS"])
+        faults.write_text("flaky")
+        self.addCleanup(faults.write_text, "none")
+        data = RANDOM.randbytes(2 * MIB)
+        self.assertEqual(self.get(self.send(self.upload(data))).body, data)
 
 
 class Serving(FileCase):
     def test_no_file_can_run_as_a_page(self) -> None:
         for kind in "text/html", "image/svg+xml", "application/pdf", "image/png,text/html":
             response = self.get(self.send(self.upload(b"<script>", kind, name='ä "+.html')))
-            self.assert_has(response.headers, **{
-                "Content-Type": "application/octet-stream", "X-Content-Type-Options": "nosniff",
-                "Content-Security-Policy": "sandbox; default-src 'none'",
-                "Content-Disposition": "attachment; filename*=UTF-8''%C3%A4%20%22%2B.html"})
+            self.assert_has(
+                response.headers,
+                **{
+                    "Content-Type": "application/octet-stream",
+                    "X-Content-Type-Options": "nosniff",
+                    "Content-Security-Policy": "sandbox; default-src 'none'",
+                    "Content-Disposition": "attachment; filename*=UTF-8''%C3%A4%20%22%2B.html",
+                },
+            )
         photo = self.get(self.send(self.upload(b"x", "IMAGE/PNG; a=,text/html")))
         self.assertEqual(photo.getheader("Content-Type"), "image/png")
 
@@ -205,12 +258,18 @@ class Serving(FileCase):
         head = self.request(self.ben, method="HEAD", messageId=message)
         self.assertEqual(head.getheader("Content-Length"), "5")
         tag = head.getheader("ETag")
-        for headers, status in [({"If-None-Match": tag}, 304), ({"If-None-Match": '"x"'}, 200),
-                                ({"Range": "bytes=1-", "If-Range": tag}, 206),
-                                ({"Range": "bytes=1-", "If-Range": '"x"'}, 200),
-                                ({"Range": "bytes=5-"}, 416), ({"Range": "bytes=-0"}, 416),
-                                ({"Range": "bytes=3-1"}, 416), ({"Range": "bytes=-"}, 200),
-                                ({"Range": "bytes=0-1,3-4"}, 200), ({"Range": "bytes=-9"}, 206)]:
+        for headers, status in [
+            ({"If-None-Match": tag}, 304),
+            ({"If-None-Match": '"x"'}, 200),
+            ({"Range": "bytes=1-", "If-Range": tag}, 206),
+            ({"Range": "bytes=1-", "If-Range": '"x"'}, 200),
+            ({"Range": "bytes=5-"}, 416),
+            ({"Range": "bytes=-0"}, 416),
+            ({"Range": "bytes=3-1"}, 416),
+            ({"Range": "bytes=-"}, 200),
+            ({"Range": "bytes=0-1,3-4"}, 200),
+            ({"Range": "bytes=-9"}, 206),
+        ]:
             self.assertEqual(self.get(message, headers).status, status, headers)
 
     def test_a_range_reads_only_its_pieces_and_a_swapped_piece_is_not_served(self) -> None:
@@ -222,20 +281,30 @@ class Serving(FileCase):
         second = base64.b64encode(file + (1).to_bytes(4)).decode()
         server.call("PutRow", **partition, rowData=second, columns=columns)
         self.assertEqual(self.get(message, {"Range": "bytes=-9"}).body, data[-9:])
-        self.assert_error(self.get(message, {"Range": f"bytes={CHUNK}-"}), 500, "internal", "altered")
+        self.assert_error(
+            self.get(message, {"Range": f"bytes={CHUNK}-"}), 500, "internal", "altered"
+        )
         with self.assertRaises(http.client.IncompleteRead):
             self.get(message)
 
     def test_a_link_works_on_any_gateway_until_its_token_or_message_ends(self) -> None:
-        target = {"conversation": self.room, "messageId": self.send(self.upload(b"x", name="a.png"))}
-        self.assertEqual(self.ben.call("GetHistory", conversation=self.room)["messages"][0]["file"],
-                         {"name": "a.png", "type": "image/png", "bytes": "1"})
+        target = {
+            "conversation": self.room,
+            "messageId": self.send(self.upload(b"x", name="a.png")),
+        }
+        self.assertEqual(
+            self.ben.call("GetHistory", conversation=self.room)["messages"][0]["file"],
+            {"name": "a.png", "type": "image/png", "bytes": "1"},
+        )
         path = self.ben.call("GetFileLink", **target)["path"]
         self.assertEqual(fetch(path, url=self.gateway().url).body, b"x")
         for wrong in path[:-4], path[:40] + path[40:].swapcase(), "/files?link=AA":
             self.assert_error(fetch(wrong), 401, "unauthenticated", "link")
-        brief = eventually(lambda: json.loads(
-            User(self.ben.name, exp=time.time() + 1).ask("GetFileLink", **target).body).get("path"))
+        brief = eventually(
+            lambda: json.loads(
+                User(self.ben.name, exp=time.time() + 1).ask("GetFileLink", **target).body
+            ).get("path")
+        )
         eventually(lambda: fetch(brief).status == 401)
         self.ann.call("Delete", **target)
         self.assertEqual(fetch(path).status, 404)
@@ -254,9 +323,14 @@ class Serving(FileCase):
             (self.ann, {"Content-Length": 1 << 40}, {}, 413),
             (self.ann, {"Transfer-Encoding": "chunked"}, {}, 411),
             (self.ann, waiting | {"Content-Encoding": "gzip"}, {}, 501),
-            (self.ann, waiting, {"toUser": "ben"}, 400), (self.ann, waiting, {"conversation": ""}, 400),
-            *((self.ann, waiting, {"name": name}, 400) for name in ("a/b", "a\0", b"\xff", "x" * 256)),
-            (User("eve"), waiting, {}, 403), (User("eve", exp=1), waiting, {}, 401),
+            (self.ann, waiting, {"toUser": "ben"}, 400),
+            (self.ann, waiting, {"conversation": ""}, 400),
+            *(
+                (self.ann, waiting, {"name": name}, 400)
+                for name in ("a/b", "a\0", b"\xff", "x" * 256)
+            ),
+            (User("eve"), waiting, {}, 403),
+            (User("eve", exp=1), waiting, {}, 401),
         ]:
             response = self.begin(user, "POST", headers, **query).getresponse()
             self.assertEqual(response.status, status, response.read())

@@ -9,7 +9,19 @@ from functools import partial
 from http.client import IncompleteRead
 
 import test_tunnel
-from support import BACKEND, CLUSTER, PATIENCE_S, ROOT, URL, Case, User, eventually, fetch, metric, unique
+from support import (
+    BACKEND,
+    CLUSTER,
+    PATIENCE_S,
+    ROOT,
+    URL,
+    Case,
+    User,
+    eventually,
+    fetch,
+    metric,
+    unique,
+)
 from test_backend import server
 from test_files import CHUNK, MIB, FileCase
 
@@ -24,16 +36,23 @@ class Details(Case):
         shown = {"displayName": "Ann", "avatar": "https://a.example/a", "fields": FIELDS}
         ann.call("UpdateProfile", **shown)
         ann.call("UpdateProfile", hidePresence=True)
-        self.assertEqual(ben.call("GetProfiles", users=[ann.name, "nobody"])["profiles"],
-                         [{"user": ann.name} | shown, {"user": "nobody"}])
+        self.assertEqual(
+            ben.call("GetProfiles", users=[ann.name, "nobody"])["profiles"],
+            [{"user": ann.name} | shown, {"user": "nobody"}],
+        )
         self.assertEqual(ben.call("GetPresence", user=ann.name), {})
-        User("mod", scope="columba:admin").call("UpdateProfile", user=ann.name, avatar="",
-                                                clearFields=True)
-        self.assertEqual(ann.call("GetProfiles", users=[ann.name])["profiles"],
-                         [{"user": ann.name, "displayName": "Ann", "hidePresence": True}])
-        for method, fields in [("GetProfiles", {"users": ["a"] * 101}),
-                               ("UpdateProfile", {"fields": FIELDS * 2}),
-                               ("UpdateProfile", {"avatar": "x" * 2049})]:
+        User("mod", scope="columba:admin").call(
+            "UpdateProfile", user=ann.name, avatar="", clearFields=True
+        )
+        self.assertEqual(
+            ann.call("GetProfiles", users=[ann.name])["profiles"],
+            [{"user": ann.name, "displayName": "Ann", "hidePresence": True}],
+        )
+        for method, fields in [
+            ("GetProfiles", {"users": ["a"] * 101}),
+            ("UpdateProfile", {"fields": FIELDS * 2}),
+            ("UpdateProfile", {"avatar": "x" * 2049}),
+        ]:
             self.assert_error(ann.ask(method, **fields), 400, "invalid_argument")
 
     def test_details_and_bans_have_events(self) -> None:
@@ -47,12 +66,15 @@ class Details(Case):
         self.assert_has(read, **details)
         ann.call("UpdateConversation", conversation=room, avatar="b", clearFields=True)
         self.assertEqual(ben.event("MEMBERS")["membership"]["kind"], "MEMBERSHIP_KIND_SETTINGS")
-        self.assert_has(ben.call("GetConversation", conversation=room),
-                        title="Help", avatar="b", fields=None)
+        self.assert_has(
+            ben.call("GetConversation", conversation=room), title="Help", avatar="b", fields=None
+        )
         self.assertEqual(ben.ask("BanMembers", **cy).status, 403)
         ann.call("BanMembers", **cy)
-        self.assertEqual(ben.event("MEMBERS")["membership"],
-                         {"kind": "MEMBERSHIP_KIND_REMOVED", "users": cy["members"], "total": 1})
+        self.assertEqual(
+            ben.event("MEMBERS")["membership"],
+            {"kind": "MEMBERSHIP_KIND_REMOVED", "users": cy["members"], "total": 1},
+        )
         self.assertEqual(ann.call("ListBans", conversation=room), {"users": cy["members"]})
         self.assertEqual(ben.ask("AddMembers", **cy).status, 403)
         ann.call("UnbanMembers", **cy)
@@ -63,17 +85,24 @@ class Details(Case):
         ben.link()
         here = {"conversation": room}
         parent = ann.call("Send", **here, text="?")["messageId"]
-        replies = [ben.call("Send", **here, text=text, replyTo=parent)["messageId"] for text in "abc"]
+        replies = [
+            ben.call("Send", **here, text=text, replyTo=parent)["messageId"] for text in "abc"
+        ]
         ben.call("Delete", **here, messageId=replies[0])
         first = ann.call("GetHistory", **here, repliesTo=parent, limit=1)
         rest = ann.call("GetHistory", **here, repliesTo=parent, before=first["next"])
-        self.assertEqual([each["text"] for each in first["messages"] + rest["messages"]], ["c", "b"])
+        self.assertEqual(
+            [each["text"] for each in first["messages"] + rest["messages"]], ["c", "b"]
+        )
         ben.call("ClearConversation", **here)
         self.assertEqual(ben.event("CLEARED")["messageId"], replies[2])
         self.assertEqual(ben.call("GetInbox", **here)["entries"][0]["clearedUpTo"], replies[2])
         self.assertEqual(ben.call("GetHistory", **here), {})
-        self.assert_has(ann.call("GetHistory", **here, withReplyCounts=True)["messages"][-1],
-                        id=parent, replyCount=2)
+        self.assert_has(
+            ann.call("GetHistory", **here, withReplyCounts=True)["messages"][-1],
+            id=parent,
+            replyCount=2,
+        )
 
 
 class Access(FileCase):
@@ -103,8 +132,11 @@ class Access(FileCase):
     def test_outsiders_and_suspended_users_are_rejected_everywhere(self) -> None:
         ann, eve = self.ann, User(unique("eve"))
         message = self.send(self.upload(b"secret"))
-        calls = [(method, fields, status) for methods, fields, status in self.table(message)
-                 for method in methods.split()]
+        calls = [
+            (method, fields, status)
+            for methods, fields, status in self.table(message)
+            for method in methods.split()
+        ]
         schema = (ROOT / "proto/columba/v1/chat.proto").read_text()
         self.assertEqual({call[0] for call in calls}, set(re.findall(r"rpc (\w+)", schema)))
         for method, fields, status in calls:
@@ -113,8 +145,11 @@ class Access(FileCase):
                 self.assertEqual(response.status, status, response.body)
                 if status == 200:
                     self.assertNotIn(self.room.encode(), response.body)
-        for response in (self.request(eve, b"x"), self.request(eve, messageId=message),
-                         User(eve.name, BACKEND).ask("SuspendUser", user=ann.name)):
+        for response in (
+            self.request(eve, b"x"),
+            self.request(eve, messageId=message),
+            User(eve.name, BACKEND).ask("SuspendUser", user=ann.name),
+        ):
             self.assert_error(response, 403, "permission_denied")
 
         large = self.send(self.upload(bytes(16 * MIB)))
@@ -143,8 +178,10 @@ class Access(FileCase):
 
         attempts = [partial(fetch, link)]
         for user in ann, User(ann.name, scope="columba:admin"):
-            attempts += [partial(self.request, user, b"x"),
-                         partial(self.request, user, messageId=message)]
+            attempts += [
+                partial(self.request, user, b"x"),
+                partial(self.request, user, messageId=message),
+            ]
             attempts += [partial(user.ask, method, **fields) for method, fields, _ in calls]
         for attempt in attempts:
             with self.subTest(attempt):
@@ -159,10 +196,20 @@ class Access(FileCase):
     def tunnel_open(self, user: User) -> subprocess.Popen:
         jwt = CLUSTER.parent / unique("jwt")
         jwt.write_text(User(user.name, did="laptop").token)
-        command = ["columba", "--gateway", URL, "--jwt-file", jwt, "listen", user.name,
-                   "--device", "laptop"]
-        process = self.enterContext(subprocess.Popen(command, text=True, stdout=subprocess.PIPE,
-                                                     stderr=subprocess.PIPE))
+        command = [
+            "columba",
+            "--gateway",
+            URL,
+            "--jwt-file",
+            jwt,
+            "listen",
+            user.name,
+            "--device",
+            "laptop",
+        ]
+        process = self.enterContext(
+            subprocess.Popen(command, text=True, stdout=subprocess.PIPE, stderr=subprocess.PIPE)
+        )
         self.addCleanup(process.kill)
         eventually(lambda: "laptop" in str(user.call("ListDevices")))
         return process
