@@ -171,8 +171,12 @@ struct trim {
     uint64_t keep_bytes;
 };
 
+/* An application that never takes them must not grow. */
+#define MEMBERSHIPS_MAX 64U
+
 struct memberships {
-    struct list waiting; /* oldest first */
+    struct kept_membership *waiting[MEMBERSHIPS_MAX]; /* a ring */
+    uint32_t first;
     uint32_t count;
     struct kept_membership *taken;
 };

@@ -13,7 +13,7 @@ for him, and his tablet for a program.
 
   $ causes conversation create garden --by ann --member bob
   garden  [joined by ann]
-  {"event":"joined","conversation":"garden","conversation_id":"<id1>","id":"<id2>","own":false,"by":"ann"}
+  {"event":"joined","conversation":"garden","conversation_id":"<id1>","id":"<id2>","own":false,"change":"added","users":["ann","bob"],"total":2,"by":"ann"}
   $ causes send --from ann --to garden $'red \e[31m' --mention bob --media-url https://a.example/b; id=$(<out)
   <now>  garden  ann: red \x1b[31m
   {"event":"message","conversation":"garden","conversation_id":"<id1>","id":"<id3>","own":false,"sender":"ann","ts_ms":<now_ms>,"text":"red \u001B[31m","deleted":false,"encrypted":false,"media_url":"https://a.example/b","mentions":["<id4>"]}
@@ -60,8 +60,8 @@ What he does on another device, and what happens to the conversation.
   garden  [chosen]
   {"event":"chosen","conversation":"garden","conversation_id":"<id1>","id":"<id6>","own":true}
   $ causes members add garden cid --by ann
-  garden  [members by ann]
-  {"event":"members","conversation":"garden","conversation_id":"<id1>","id":"<id7>","own":false,"by":"ann"}
+  garden  [members by ann] added: cid
+  {"event":"members","conversation":"garden","conversation_id":"<id1>","id":"<id7>","own":false,"change":"added","users":["cid"],"total":1,"by":"ann"}
   $ causes typing --from cid --to garden
   garden  [typing by cid]
   {"event":"typing","conversation":"garden","conversation_id":"<id1>","id":null,"own":false,"by":"cid"}
@@ -82,7 +82,7 @@ What is sealed with a key that he does not have says so.
   {"event":"message","conversation":"garden","conversation_id":"<id1>","id":"<id9>","own":false,"sender":"ann","ts_ms":<now_ms>,"text":"","deleted":false,"encrypted":true,"problem":"the message is encrypted and no key was given"}
   $ causes members remove garden bob
   garden  [left]
-  {"event":"left","conversation":"garden","conversation_id":"<id1>","id":"<id10>","own":false}
+  {"event":"left","conversation":"garden","conversation_id":"<id1>","id":"<id10>","own":false,"change":"removed","users":["bob"],"total":1}
 
 While he listens he is there.
 

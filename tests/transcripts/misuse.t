@@ -7,13 +7,13 @@ What is wrong with a command about conversations is said before any node is aske
   ! columba: NAME is missing
   ! columba: USER is missing
   ! columba: a conversation needs members: pass --member USER
-  ! columba: conversation rename: unknown sub-command; use create, leave, title, set, show, members or list
+  ! columba: conversation rename: unknown sub-command; use create, leave, title, set, show, members, bans, clear or list
   ! columba: --by USER is missing: name the member who leaves
   ! columba: conversation expected: title NAME TITLE
   ! columba: conversation expected: title NAME TITLE
-  ! columba: nothing to set: pass --history, --may-send, --may-add or --retention
-  ! columba: --as applies only to conversation members
-  ! columba: --as applies only to conversation members
+  ! columba: nothing to set: pass --history, --may-send, --may-add, --retention, --title, --avatar or --field
+  ! columba: --as applies only to conversation members and bans
+  ! columba: --as applies only to conversation members and bans
   $ each 'conversation leave trip --by ann' ben --member=ben | uniq
   ! columba: expected: conversation leave NAME --by USER
   $ each 'conversation show trip' more --by=ann --member=ann | uniq
@@ -28,7 +28,7 @@ What is wrong with a command about conversations is said before any node is aske
   ! columba: --may-add x: must be all or admins
   ! columba: --retention x: must be forever, or a duration from 1 s to ten years (90s, 24h, 7d)
   $ each members 'invite trip ann' 'add trip' 'role trip admin' 'role trip king ann'
-  ! columba: members invite: unknown sub-command; use add, remove or role
+  ! columba: members invite: unknown sub-command; use add, remove, ban, unban or role
   ! columba: expected: members add CONVERSATION USER...
   ! columba: expected: members role CONVERSATION ROLE USER...
   ! columba: unknown role 'king': use member, admin or owner

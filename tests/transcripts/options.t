@@ -12,10 +12,10 @@ The help lists each command with what it does, and then the options of all.
   Messages:
     send             send a message
     history          print a conversation's messages
+    download         write a message's file to standard output
     edit             replace a message's text
     delete           delete a message
     react            add or remove a reaction
-    pin              pin or unpin a message
                               LOCAL_QUORUM, EACH_QUORUM
     --key-file FILE           encrypt and decrypt message bodies with the key in
                               FILE (32 bytes or 64 hexadecimal digits)

@@ -4,11 +4,7 @@
 #include "base/assert.h"
 #include "client/store/chat/chat.h"
 
-/* An application that never takes them must not grow. */
-#define MEMBERSHIPS_MAX 64U
-
 struct kept_membership {
-    struct list link;
     struct columba_session_event event;
     struct columba_membership membership;
     const char *users[]; /* followed by all texts */
@@ -60,10 +56,10 @@ static struct kept_membership *oldest_take(struct memberships *memberships)
     if (memberships->count == 0) {
         return NULL;
     }
-    struct list *oldest = memberships->waiting.next;
-    list_remove(oldest);
+    struct kept_membership *oldest = memberships->waiting[memberships->first];
+    memberships->first = (memberships->first + 1) % MEMBERSHIPS_MAX;
     memberships->count--;
-    return container_of(oldest, struct kept_membership, link);
+    return oldest;
 }
 
 void memberships_keep(struct columba_store *store, const struct columba_session_page *page)
@@ -72,13 +68,14 @@ void memberships_keep(struct columba_store *store, const struct columba_session_
     for (size_t i = 0; i < page->count; i++) {
         struct kept_membership *kept =
             page->events[i].membership != NULL ? event_copy(&page->events[i]) : NULL;
-        if (kept != NULL) {
-            list_append(&memberships->waiting, &kept->link);
-            memberships->count++;
+        if (kept == NULL) {
+            continue;
         }
-        if (memberships->count > MEMBERSHIPS_MAX) {
+        if (memberships->count == MEMBERSHIPS_MAX) {
             free(oldest_take(memberships));
         }
+        memberships->waiting[(memberships->first + memberships->count) % MEMBERSHIPS_MAX] = kept;
+        memberships->count++;
     }
 }
 

@@ -34,16 +34,19 @@ def columba(*words: str) -> str:
 
 
 class Device:
-    def __init__(self, user: str, device: str = "phone") -> None:
+    def __init__(self, user: str, device: str = "phone", connects: bool = True) -> None:
         folder = Path(sys.argv[2], f"{user}-{device}")
         folder.mkdir(exist_ok=True)
-        options = {"folder": str(folder), "user": user, "device": device,
+        identity = Path(os.environ["COLUMBA_IDENTITY"]).with_name(f"{user}.user").read_text()
+        options = {"folder": str(folder), "user": user, "device": device, "identity": identity,
                    "contacts": os.environ["COLUMBA_CONTACT"]}
-        self.handle = ctypes.c_void_p(lib.columba_bridge_open(json.dumps(options).encode(), None, 0))
+        handle = lib.columba_bridge_open(json.dumps(options).encode(), None, 0)
+        self.handle = ctypes.c_void_p(handle)
         self.responses: dict[int, Any] = {}
         self.events: list[Any] = []
         running.append(self)
-        self("connect")
+        if connects:
+            self("connect")
 
     def take(self) -> None:
         while text := lib.columba_bridge_next(self.handle):
@@ -175,7 +178,8 @@ log = Path(sys.argv[2], "log.jsonl")
 topic_ms = int(topic.replace("-", "")[:12], 16)
 log.write_text("\n".join(
     json.dumps({"conversation": "open", "sender": "ann", "ts_ms": topic_ms + 1,
-                "text": f"reply {i}" if i % 2 else f"noise {i}", "reply_to": topic if i % 2 else None})
+                "text": f"reply {i}" if i % 2 else f"noise {i}",
+                "reply_to": topic if i % 2 else None})
     for i in range(800)))
 columba("import", str(log))
 bob.events.clear()
@@ -185,3 +189,13 @@ bob("watch", kind="thread", number=number, limit=500)
 until(lambda: [len(event["page"]["items"]) for event in bob.events
                if "page" in event and not event["page"]["hasMore"]][:1], [400])
 assert bob("list", kind="search", text="noise")["items"] == []
+
+print("- a suspended user's queue waits")
+columba("suspend", "bob")
+until(lambda: bob("status").get("error", {}).get("code"), "SUSPENDED")
+bob.close()  # an open connection may be admitted for five more seconds
+bob = Device("bob", connects=False)
+bob("send", to="club", text="back")
+until(lambda: bob.club()["newest"].get("failure", {}).get("code"), "SUSPENDED")
+columba("suspend", "bob", "--lift")
+until(lambda: ann.texts()[0], "back")

@@ -154,6 +154,20 @@ static void cleared_messages_do_not_return_and_queued_ones_stay(void **state)
     store_end();
 }
 
+static void only_the_newest_membership_events_wait(void **state)
+{
+    (void)state;
+    struct columba_membership change = {.users = (const char *[]){"bob"}, .user_count = 1};
+    const struct columba_session_event event = {.name = "garden", .by = "", .membership = &change};
+    store_begin(FAKE_WELL);
+    for (change.total = 1; change.total <= MEMBERSHIPS_MAX + 2; change.total++) {
+        memberships_keep(store, &(struct columba_session_page){.events = &event, .count = 1});
+    }
+    assert_int_equal(columba_store_next_membership(store)->membership->total, 3);
+    assert_string_equal(columba_store_next_membership(store)->membership->users[0], "bob");
+    store_end();
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -162,6 +176,7 @@ int main(void)
         cmocka_unit_test(a_page_takes_the_same_steps_in_a_long_conversation),
         cmocka_unit_test(a_migrated_file_gets_its_threads),
         cmocka_unit_test(cleared_messages_do_not_return_and_queued_ones_stay),
+        cmocka_unit_test(only_the_newest_membership_events_wait),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -450,6 +450,8 @@ static inline struct message fake_answer(struct fake_node *node, const struct me
                        request->history_import.rows[i].content);
         }
         return (struct message){.type = MESSAGE_STATUS, .status = {.differing = node->differing}};
+    case MESSAGE_PROFILE_READ:
+        return (struct message){.type = MESSAGE_PROFILE};
     case MESSAGE_HISTORY_READ:
         return fake_history(node, &request->history_read);
     case MESSAGE_CONVERSATION_CREATE:
