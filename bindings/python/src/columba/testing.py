@@ -1,11 +1,13 @@
 """A throwaway cluster for tests. pytest loads the `columba_cluster` fixture automatically."""
 
 import contextlib
+import json
 import os
 import shutil
 import socket
 import subprocess
 import tempfile
+import time
 from collections.abc import Iterator
 from pathlib import Path
 from typing import Self
@@ -54,7 +56,17 @@ class Cluster:
             cleanup.callback(self._destroy)
             self.run("columba-cluster", "up", str(nodes))
             self.run("columbactl", "keys", "issuer", "testing", "--in", str(keys))
+            self._wait_for_format()
             self._cleanup = cleanup.pop_all()
+
+    def _wait_for_format(self) -> None:
+        """New nodes agree on their format by gossip, and reject the newest calls until then."""
+        deadline = time.monotonic() + TIMEOUT
+        command = ("columbactl", "--format", "json", "upgrade", "status")
+        while (state := json.loads(self.run(*command))["state"]) != "done":
+            if time.monotonic() > deadline:
+                raise RuntimeError(f"the cluster's format is still {state} after {TIMEOUT} s")
+            time.sleep(0.1)
 
     def _destroy(self) -> None:
         if (self.folder / "cluster/cluster").exists():
