@@ -356,3 +356,12 @@ class Serving(FileCase):
         target = self.ann.call("Send", toUser=self.ben.name, mediaUrl=media_url)
         response = self.request(self.ben, None, {"Range": "bytes=140000-"}, **target)
         self.assertEqual(response.body, data[140000:])
+
+    def test_a_file_from_the_library_is_served_and_goes_with_its_message(self) -> None:
+        photo = CLUSTER.parent / unique("photo")
+        photo.write_bytes(RANDOM.randbytes(2 * CHUNK))
+        run("columba", "send", "--from", self.ann.name, "--to", self.room, "--file", photo, "look")
+        [message] = self.ben.call("GetHistory", conversation=self.room)["messages"]
+        self.assertEqual(self.get(message["id"]).body, photo.read_bytes())
+        self.ann.call("Delete", conversation=self.room, messageId=message["id"])
+        self.assertEqual(stored(message["mediaUrl"]), 0)
