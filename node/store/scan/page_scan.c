@@ -11,31 +11,65 @@ struct page_engine {
     struct newest_rows rows;
 };
 
-bool page_scan_accepts(const struct read_query *query)
+/* What sends, pages, inboxes and read markers read. */
+static const struct {
+    uint8_t first;
+    uint8_t last;
+} spans[] = {{TABLE_MESSAGE, TABLE_MESSAGE},
+             {TABLE_CONVERSATION, TABLE_MEMBER},
+             {TABLE_INBOX, TABLE_INBOX},
+             {TABLE_NEWEST, TABLE_FOLLOWED},
+             {TABLE_CONTACT, TABLE_CONTACT}};
+
+bool page_span_of(struct slice key, struct page_span *out_span)
 {
-    if (query->space != SPACE_ROWS || query->backwards || query->keys.size > 0 ||
-        read_query_is_long(query) || row_key_table(query->begin) != TABLE_MESSAGE) {
+    const uint8_t table = row_key_table(key);
+    for (size_t i = 0; i < sizeof spans / sizeof *spans; i++) {
+        if (table >= spans[i].first && table <= spans[i].last) {
+            COLUMBA_ASSERT(key.size >= KEY_PREFIX_BYTES);
+            memcpy(out_span->begin, key.data, KEY_PREFIX_BYTES);
+            memcpy(out_span->end, key.data, KEY_PREFIX_BYTES);
+            out_span->begin[KEY_PREFIX_BYTES - 1] = spans[i].first;
+            out_span->end[KEY_PREFIX_BYTES - 1] = (uint8_t)(spans[i].last + 1);
+            return true;
+        }
+    }
+    return false;
+}
+
+bool page_scan_accepts(const struct read_query *query, struct page_span *out_span)
+{
+    if (query->space != SPACE_ROWS || query->backwards || read_query_is_long(query)) {
         return false;
     }
-    const uint8_t end_table = row_key_table(query->end);
-    const bool is_table_end = end_table == TABLE_MESSAGE + 1 && query->end.size == KEY_PREFIX_BYTES;
-    return (end_table == TABLE_MESSAGE || is_table_end) &&
-           memcmp(query->begin.data, query->end.data, KEY_PREFIX_BYTES - 1) == 0;
+    if (query->keys.size > 0) {
+        struct reader keys = reader_of(query->keys);
+        return page_span_of(reader_sized(&keys), out_span);
+    }
+    if (!page_span_of(query->begin, out_span)) {
+        return false;
+    }
+    return slice_compare(query->end, slice_of(out_span->end, KEY_PREFIX_BYTES)) <= 0;
 }
 
 static enum columba_error rows_scan(struct engine *engine, const struct engine_scan *scan)
 {
     const struct newest_rows rows = container_of(engine, struct page_engine, engine)->rows;
-    const bool has_end = row_key_table(scan->end) == TABLE_MESSAGE;
-    uint8_t bytes[KEY_PREFIX_BYTES + ID_BYTES];
-    const struct slice key = slice_of(bytes, sizeof bytes);
+    struct page_span span;
+    const bool has_span = page_span_of(scan->begin, &span);
+    COLUMBA_ASSERT(has_span);
+    const bool has_end = !slice_equal(scan->end, slice_of(span.end, sizeof span.end));
+    uint8_t bytes[KEY_MAX_BYTES];
     bool has_begun = false;
     struct packed_reader reader;
     struct packed_row row;
-    memcpy(bytes, scan->begin.data, KEY_PREFIX_BYTES);
+    memcpy(bytes, span.begin, KEY_PREFIX_BYTES);
     packed_reader_init(&reader, rows.packed);
     while (packed_reader_next(&reader, &row)) {
-        memcpy(bytes + KEY_PREFIX_BYTES, row.clustering.data, ID_BYTES);
+        const struct slice key = slice_of(bytes, KEY_PREFIX_BYTES + row.clustering.size);
+        COLUMBA_ASSERT(key.size <= sizeof bytes);
+        bytes[KEY_PREFIX_BYTES - 1] = row.table;
+        memcpy(bytes + KEY_PREFIX_BYTES, row.clustering.data, row.clustering.size);
         has_begun = has_begun || slice_compare(key, scan->begin) >= 0;
         if ((has_end && slice_compare(key, scan->end) >= 0) ||
             (has_begun && !scan->visit(scan->context, key, row.row))) {
@@ -51,6 +85,5 @@ struct scan_result page_scan_run(struct newest_rows rows, const struct read_quer
 {
     static const struct engine_table table = {.scan = rows_scan};
     struct page_engine page = {.engine = {.table = &table}, .rows = rows};
-    COLUMBA_ASSERT(page_scan_accepts(query));
     return scan_run(&page.engine, query, TIER_MEMORY, buffer);
 }

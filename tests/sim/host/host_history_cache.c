@@ -24,7 +24,10 @@ static bool row_compare(void *context, struct slice key, struct slice stored)
     /* Compaction removes the bodies of expired messages from the store alone. */
     const bool has_expired =
         stored_row_is_over(key, stored, 0) && stored_row_is_mortal(key, row.row);
-    comparison->differs = memcmp(key.data + KEY_PREFIX_BYTES, row.clustering.data, ID_BYTES) != 0 ||
+    const struct slice clustering =
+        slice_of(key.data + KEY_PREFIX_BYTES, key.size - KEY_PREFIX_BYTES);
+    comparison->differs = row_key_table(key) != row.table ||
+                          !slice_equal(clustering, row.clustering) ||
                           !(slice_equal(stored, row.row) || has_expired);
     return !comparison->differs;
 }
@@ -32,14 +35,13 @@ static bool row_compare(void *context, struct slice key, struct slice stored)
 static void page_check(const struct host *host, const struct cached_page *page)
 {
     struct comparison comparison = {.differs = false};
-    uint8_t end[KEY_PREFIX_BYTES];
-    memcpy(end, page->prefix, sizeof end);
-    end[sizeof end - 1]++;
+    struct page_span span;
+    page_span_of(slice_of(page->prefix, KEY_PREFIX_BYTES), &span);
     packed_reader_init(&comparison.cached, page->rows.packed);
     const struct engine_scan scan = {.space = SPACE_ROWS,
                                      .tier = TIER_ALL,
                                      .begin = slice_of(page->prefix, KEY_PREFIX_BYTES),
-                                     .end = slice_of(end, sizeof end),
+                                     .end = slice_of(span.end, sizeof span.end),
                                      .visit = row_compare,
                                      .context = &comparison};
     if (host->engine->table->scan(host->engine, &scan) == COLUMBA_OK &&

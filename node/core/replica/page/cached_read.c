@@ -1,24 +1,53 @@
 #include "node/core/replica/page/cached_read.h"
 
+#include <sys/param.h>
+
 #include "base/assert.h"
 #include "node/core/state.h"
 
 /* Longer pages are exports and searches, which would evict what people are reading. */
 #define LOAD_MAX_ROWS 128u
+/* All that a quiet conversation has, so that a page after its preview is a hit. */
+#define LOAD_MIN_MESSAGES 4u
 
 /* Stands in for the operation's request while the store is read. */
 struct page_load {
     struct read_query query;
+    struct page_span span;
+    uint32_t rows;
     uint64_t durable;
     void *request;
     void (*read_done)(struct core *core, struct op *op, const struct event *event);
     uint8_t keys[];
 };
 
-/* One more row tells whether the page is the last. Skipped tombstones need some to spare. */
-static uint32_t rows_needed(const struct read_query *query)
+static bool is_of_messages(const struct page_span *span)
 {
-    return query->limit_rows + 1 + (query->passes == PASSES_NOTHING ? 0 : query->limit_rows / 4);
+    return span->begin[KEY_PREFIX_BYTES - 1] == TABLE_MESSAGE;
+}
+
+static bool begins_at_newest(const struct read_query *query)
+{
+    static const struct id lowest;
+    const struct slice clustering =
+        slice_of(query->begin.data + KEY_PREFIX_BYTES, query->begin.size - KEY_PREFIX_BYTES);
+    return slice_compare(clustering, slice_of(lowest.bytes, ID_BYTES)) <= 0;
+}
+
+/* How many rows a miss loads. 0: the query bypasses the cache. */
+static uint32_t rows_needed(const struct read_query *query, const struct page_span *span)
+{
+    if (!is_of_messages(span)) {
+        return LOAD_MAX_ROWS;
+    }
+    /* A single message is mostly an inbox's preview, and so the newest. */
+    if (query->keys.size > 0) {
+        return query->limit_rows == 1 ? LOAD_MIN_MESSAGES : 0;
+    }
+    /* One more row tells whether the page is the last. Skipped tombstones need some to spare. */
+    const uint32_t spare = query->passes == PASSES_NOTHING ? 0 : query->limit_rows / 4;
+    const uint32_t rows = MAX(query->limit_rows + 1 + spare, LOAD_MIN_MESSAGES);
+    return begins_at_newest(query) && rows <= LOAD_MAX_ROWS ? rows : 0;
 }
 
 /* False: the rows do not answer the query, or there is no memory. */
@@ -45,8 +74,8 @@ static void load_done(struct core *core, struct op *op, const struct event *even
     const bool is_read = event->read_done.error == COLUMBA_OK;
     op->request = load->request;
     op->read_done = load->read_done;
-    if (is_read && history_cache_may_load(&core->history_cache, query->begin.data, load->durable)) {
-        history_cache_load(&core->history_cache, query->begin.data, rows, rows_needed(query));
+    if (is_read && history_cache_may_load(&core->history_cache, load->span.begin, load->durable)) {
+        history_cache_load(&core->history_cache, load->span.begin, rows, load->rows);
     }
     if (is_read && rows_serve(core, op, rows, query)) {
         return;
@@ -59,23 +88,25 @@ static void load_done(struct core *core, struct op *op, const struct event *even
 }
 
 /* Reads the rows as stored: what has expired depends on the clock of each later reader. */
-static bool load_start(struct core *core, struct op *op, const struct read_query *query)
+static bool load_start(struct core *core, struct op *op, const struct read_query *query,
+                       const struct page_span *span, uint32_t rows)
 {
-    uint8_t end[KEY_PREFIX_BYTES];
-    memcpy(end, query->begin.data, sizeof end);
-    end[sizeof end - 1] = TABLE_MESSAGE + 1;
-    /* A read marker asks for one message, and then for the members in the same block. */
+    COLUMBA_ASSERT(rows > 0 && rows <= LOAD_MAX_ROWS);
+    /* Except after a page of messages, the request goes on to other rows in the same block. */
     const struct read_query newest = {.space = SPACE_ROWS,
-                                      .begin = slice_of(query->begin.data, KEY_PREFIX_BYTES),
-                                      .end = slice_of(end, sizeof end),
-                                      .limit_rows = rows_needed(query),
+                                      .begin = slice_of(span->begin, sizeof span->begin),
+                                      .end = slice_of(span->end, sizeof span->end),
+                                      .limit_rows = rows,
                                       .limit_bytes = CACHED_PAGE_MAX_BYTES,
-                                      .is_cached_by_caller = query->limit_rows > 1};
+                                      .is_cached_by_caller =
+                                          is_of_messages(span) && query->limit_rows > 1};
     struct page_load *load = op_allocate(op, sizeof *load + read_query_bytes(query));
     if (load == NULL || !effects_read(&core->effects, op_reference(op), &newest)) {
         return false;
     }
     *load = (struct page_load){.query = *query,
+                               .span = *span,
+                               .rows = rows,
                                .durable = core->batch.durable,
                                .request = op->request,
                                .read_done = op->read_done};
@@ -85,31 +116,48 @@ static bool load_start(struct core *core, struct op *op, const struct read_query
     return true;
 }
 
-static bool begins_at_newest(const struct read_query *query)
+static bool is_of_conversation_row(const struct read_query *query)
 {
-    static const struct id lowest;
-    const struct slice clustering =
-        slice_of(query->begin.data + KEY_PREFIX_BYTES, query->begin.size - KEY_PREFIX_BYTES);
-    return slice_compare(clustering, slice_of(lowest.bytes, ID_BYTES)) <= 0;
+    return query->keys.size == 0 && query->begin.size == KEY_PREFIX_BYTES &&
+           row_key_table(query->begin) == TABLE_CONVERSATION &&
+           query->end.size == KEY_PREFIX_BYTES && row_key_table(query->end) == TABLE_MEMBER;
+}
+
+/* Inboxes ask for the names of quiet groups, whose members nobody needs. One key is cheapest. */
+static bool conversation_row_read(struct core *core, struct op *op, struct read_query query)
+{
+    uint8_t end[KEY_PREFIX_BYTES + 1] = {0};
+    COLUMBA_ASSERT(is_of_conversation_row(&query));
+    memcpy(end, query.begin.data, KEY_PREFIX_BYTES);
+    query.end = slice_of(end, sizeof end);
+    return effects_read(&core->effects, op_reference(op), &query);
 }
 
 bool cached_read(struct core *core, struct op *op, const struct read_query *query)
 {
     struct history_cache *cache = &core->history_cache;
-    if (cache->buckets == NULL || !page_scan_accepts(query) || !begins_at_newest(query) ||
-        rows_needed(query) > LOAD_MAX_ROWS) {
+    struct page_span span;
+    const bool is_accepted = cache->buckets != NULL && page_scan_accepts(query, &span);
+    const uint32_t rows = is_accepted ? rows_needed(query, &span) : 0;
+    if (rows == 0) {
         return effects_read(&core->effects, op_reference(op), query);
     }
-    const struct cached_page *page =
-        history_cache_get(cache, query->begin.data, core->batch.durable);
+    const unsigned is_history = is_of_messages(&span) && query->keys.size == 0;
+    const struct cached_page *page = history_cache_get(cache, span.begin, core->batch.durable);
+    if (page != NULL && rows > LOAD_MIN_MESSAGES) {
+        history_cache_prefetch_rows(page);
+    }
     if (page != NULL && rows_serve(core, op, page->rows, query)) {
-        core->counters.history_cache_hits++;
+        core->counters.history_cache_hits += is_history;
         return true;
     }
-    core->counters.history_cache_misses++;
-    if ((page == NULL || page->row_limit < rows_needed(query)) &&
-        history_cache_may_load(cache, query->begin.data, core->batch.durable)) {
-        return load_start(core, op, query);
+    core->counters.history_cache_misses += is_history;
+    if (is_of_conversation_row(query)) {
+        return conversation_row_read(core, op, *query);
+    }
+    if ((page == NULL || page->row_limit < rows) &&
+        history_cache_may_load(cache, span.begin, core->batch.durable)) {
+        return load_start(core, op, query, &span, rows);
     }
     return effects_read(&core->effects, op_reference(op), query);
 }

@@ -1,4 +1,4 @@
-/* Reads through the history cache. A miss for a conversation's newest page loads that page. */
+/* Reads through the history cache. A miss loads the page, if that is likely to answer it. */
 #ifndef COLUMBA_NODE_CORE_REPLICA_CACHED_READ_H
 #define COLUMBA_NODE_CORE_REPLICA_CACHED_READ_H
 

@@ -5,13 +5,13 @@
 #include "base/prefetch.h"
 #include "node/store/row/row.h"
 
-/* A page of fifty short messages takes about this much. */
-#define BYTES_PER_BUCKET (UINT64_C(8) * KIB)
+/* Most pages belong to quiet conversations and users, and have a few rows. */
+#define BYTES_PER_BUCKET KIB
 #define CACHE_LINE_BYTES 64u
 
 struct page_bucket {
     struct cached_page *first;
-    uint64_t written; /* the last batch with a message of its conversations, cached or not */
+    uint64_t written; /* the last batch with a row of its spans, cached or not */
 };
 
 static size_t scratch_bytes(void)
@@ -34,14 +34,18 @@ int history_cache_init(struct history_cache *cache, struct memory *memory, uint6
     return cache->buckets == NULL || cache->scratch == NULL ? -1 : 0;
 }
 
-static struct page_bucket *bucket_of_id(const struct history_cache *cache, const uint8_t *id)
+/* A partition's spans have different buckets, so that its messages keep no other page from loading.
+ */
+static struct page_bucket *bucket_of_id(const struct history_cache *cache, const uint8_t *id,
+                                        uint8_t table)
 {
-    return &cache->buckets[XXH3_64bits_withSeed(id, ID_BYTES, cache->seed) % cache->bucket_count];
+    const uint64_t hash = XXH3_64bits_withSeed(id, ID_BYTES, cache->seed) + table;
+    return &cache->buckets[hash % cache->bucket_count];
 }
 
 static struct page_bucket *bucket_of(const struct history_cache *cache, const uint8_t *prefix)
 {
-    return bucket_of_id(cache, prefix + sizeof(uint64_t));
+    return bucket_of_id(cache, prefix + sizeof(uint64_t), prefix[KEY_PREFIX_BYTES - 1]);
 }
 
 static void bytes_prefetch(struct slice bytes)
@@ -51,23 +55,29 @@ static void bytes_prefetch(struct slice bytes)
     }
 }
 
+void history_cache_prefetch_rows(const struct cached_page *page)
+{
+    bytes_prefetch(page->rows.packed);
+}
+
 void history_cache_prefetch_bucket(const struct history_cache *cache, const struct id *conversation)
 {
     if (cache->buckets != NULL) {
-        prefetch(bucket_of_id(cache, conversation->bytes));
+        prefetch(bucket_of_id(cache, conversation->bytes, TABLE_MESSAGE));
     }
 }
 
 void history_cache_prefetch_page(const struct history_cache *cache, const struct id *conversation)
 {
     const struct cached_page *page =
-        cache->buckets == NULL ? NULL : bucket_of_id(cache, conversation->bytes)->first;
+        cache->buckets == NULL ? NULL
+                               : bucket_of_id(cache, conversation->bytes, TABLE_MESSAGE)->first;
     if (page != NULL) {
         bytes_prefetch(slice_of(page, sizeof *page));
     }
 }
 
-/* The link to the conversation's page, or the NULL that ends the bucket. */
+/* The link to the span's page, or the NULL that ends the bucket. */
 static struct cached_page **link_find(struct page_bucket *bucket, const uint8_t *prefix)
 {
     struct cached_page **link = &bucket->first;
@@ -140,20 +150,27 @@ static struct cached_page *page_create(struct history_cache *cache, struct newes
 {
     rows = rows_trim(rows, row_limit);
     const size_t size = rows.packed.size;
+    if (size == 0 && !rows.is_complete) {
+        return NULL;
+    }
+    struct packed_reader reader;
+    struct packed_row first;
+    packed_reader_init(&reader, rows.packed);
+    const bool has_message = packed_reader_next(&reader, &first) && first.table == TABLE_MESSAGE;
     /* With this much room for new messages, each is copied about twice before it drops out. */
-    const size_t room = size / 2;
-    struct cached_page *page =
-        size == 0 ? NULL : memory_allocate(cache->memory, sizeof *page + room + size);
-    if (page != NULL) {
-        *page = (struct cached_page){
-            .rows = rows, .row_limit = row_limit, .capacity = (uint32_t)(room + size)};
-        page->rows.packed.data = memcpy(page->bytes + room, rows.packed.data, size);
-        struct packed_reader reader;
-        struct packed_row first;
-        packed_reader_init(&reader, rows.packed);
-        const bool has_row =
-            packed_reader_next(&reader, &first) && id_from_slice(first.clustering, &page->newest);
-        COLUMBA_ASSERT(has_row);
+    const size_t room = has_message ? size / 2 : 0;
+    struct cached_page *page = memory_allocate(cache->memory, sizeof *page + room + size);
+    if (page == NULL) {
+        return NULL;
+    }
+    *page = (struct cached_page){
+        .rows = rows, .row_limit = row_limit, .capacity = (uint32_t)(room + size)};
+    page->rows.packed.data = page->bytes + room;
+    if (size > 0) {
+        memcpy(page->bytes + room, rows.packed.data, size);
+    }
+    if (has_message) {
+        memcpy(page->newest.bytes, first.clustering.data, ID_BYTES);
     }
     return page;
 }
@@ -188,14 +205,16 @@ struct split {
     struct slice older;
 };
 
-static struct split page_split(const struct cached_page *page, struct slice clustering)
+static struct split page_split(const struct cached_page *page, const struct packed_row *written)
 {
     struct split split = {.newer = slice_of(page->rows.packed.data, 0), .older = page->rows.packed};
     struct packed_reader reader;
     struct packed_row row;
     packed_reader_init(&reader, page->rows.packed);
     while (packed_reader_next(&reader, &row)) {
-        const int order = id_bytes_compare(row.clustering.data, clustering.data);
+        const int order = row.table != written->table
+                              ? row.table - written->table
+                              : slice_compare(row.clustering, written->clustering);
         if (order > 0) {
             break;
         }
@@ -221,7 +240,8 @@ static void page_slide(struct cached_page *page)
 static bool page_prepend(struct cached_page *page, const struct packed_row *row)
 {
     const size_t size = packed_row_size(row);
-    if (id_bytes_compare(row->clustering.data, page->newest.bytes) >= 0) {
+    if (row->table != TABLE_MESSAGE ||
+        id_bytes_compare(row->clustering.data, page->newest.bytes) >= 0) {
         return false;
     }
     size_t room = page->capacity - page->rows.packed.size;
@@ -248,7 +268,7 @@ static void page_rebuild(struct history_cache *cache, struct cached_page *page,
     struct arena arena;
     arena_init(&arena, cache->memory, scratch_bytes());
     const bool is_merged = split->cached.size == 0 ||
-                           row_merge(TABLE_MESSAGE, versions, 2, &arena, &row.row) == COLUMBA_OK;
+                           row_merge(row.table, versions, 2, &arena, &row.row) == COLUMBA_OK;
     writer_bytes(&writer, split->newer);
     packed_row_write(&writer, &row);
     writer_bytes(&writer, split->older);
@@ -264,16 +284,17 @@ static void page_rebuild(struct history_cache *cache, struct cached_page *page,
 void history_cache_write(struct history_cache *cache, struct slice key, struct slice row,
                          uint64_t batch)
 {
-    if (cache->buckets == NULL || row_key_table(key) != TABLE_MESSAGE) {
+    struct page_span span;
+    if (cache->buckets == NULL || !page_span_of(key, &span)) {
         return;
     }
-    struct page_bucket *bucket = bucket_of(cache, key.data);
-    struct cached_page *page = *link_find(bucket, key.data);
+    struct page_bucket *bucket = bucket_of(cache, span.begin);
+    struct cached_page *page = *link_find(bucket, span.begin);
     bucket->written = batch;
     if (page == NULL) {
         return;
     }
-    struct packed_row packed = {.table = TABLE_MESSAGE, .row = row};
+    struct packed_row packed = {.table = row_key_table(key), .row = row};
     if (row.size == 0 || !row_key_clustering(key, &packed.clustering)) {
         page_remove(cache, page);
         return;
@@ -282,7 +303,7 @@ void history_cache_write(struct history_cache *cache, struct slice key, struct s
         page->written = batch;
         return;
     }
-    const struct split split = page_split(page, packed.clustering);
+    const struct split split = page_split(page, &packed);
     /* A slide leaves a page empty if its first row is too large. */
     if (split.newer.size == 0 || split.newer.size < page->rows.packed.size ||
         page->rows.is_complete) {
@@ -297,7 +318,6 @@ const struct cached_page *history_cache_get(struct history_cache *cache, const u
     if (page == NULL) {
         return NULL;
     }
-    bytes_prefetch(page->rows.packed);
     list_remove(&page->by_use);
     list_append(&cache->by_use, &page->by_use);
     return page->written <= durable ? page : NULL;

@@ -1,13 +1,14 @@
 /*
- * The newest messages of recently read conversations. A read loads them, writes keep them current,
- * and the page that was read least recently is evicted first.
+ * The newest messages and members of recently read conversations, and the inboxes and contacts of
+ * recent users. A page holds the first rows of a span (page_scan.h). A read loads it, writes keep
+ * it current, and the page that was read least recently is evicted first.
  *
  * A page is served only while it equals the store:
  *   1. Every write that the core emits is applied to the page, or removes it.
  *   2. A page with an uncommitted write is not served, as the store may or may not show that write.
- *   3. A load is discarded unless every write to its conversation was committed before it began.
+ *   3. A load is discarded unless every write to its span was committed before it began.
  *
- * Without memory a page is dropped. A `prefix` is the first KEY_PREFIX_BYTES of a message's key.
+ * Without memory a page is dropped. A `prefix` is where a span begins.
  */
 #ifndef COLUMBA_NODE_CORE_REPLICA_HISTORY_CACHE_H
 #define COLUMBA_NODE_CORE_REPLICA_HISTORY_CACHE_H
@@ -22,7 +23,7 @@
 struct cached_page {
     struct cached_page *next; /* in its bucket */
     uint8_t prefix[KEY_PREFIX_BYTES];
-    struct id newest; /* the first row's clustering: saves a write a cache miss */
+    struct id newest; /* the first message's clustering, or zero: saves a write a cache miss */
     uint32_t capacity;
     struct newest_rows rows; /* at the end of `bytes`, so that a new message fits in front */
     uint64_t written;        /* the last batch that changed it */
@@ -53,6 +54,8 @@ void history_cache_restart(struct history_cache *cache, uint64_t durable);
 void history_cache_prefetch_bucket(const struct history_cache *cache,
                                    const struct id *conversation);
 void history_cache_prefetch_page(const struct history_cache *cache, const struct id *conversation);
+/* All of its rows are about to be read. */
+void history_cache_prefetch_rows(const struct cached_page *page);
 /* A row of any table is merged in this batch, or dropped if `row` is empty. */
 void history_cache_write(struct history_cache *cache, struct slice key, struct slice row,
                          uint64_t batch);

@@ -3,6 +3,7 @@
 #include "base/assert.h"
 #include "base/cursor.h"
 #include "node/core/machine/partition.h"
+#include "node/core/replica/page/cached_read.h"
 #include "node/core/state.h"
 #include "node/store/row/key.h"
 #include "node/store/row/newest.h"
@@ -115,7 +116,7 @@ static void all_scan(struct core *core, struct op *op)
                               .limit_rows = PAGE_MAX_ROWS,
                               .limit_bytes = PAGE_MAX_BYTES};
     op->read_done = all_scanned;
-    if (!effects_read(&core->effects, op_reference(op), &scan)) {
+    if (!cached_read(core, op, &scan)) {
         page_done(core, op, ERR_NO_MEMORY);
     }
 }
@@ -227,7 +228,7 @@ void inbox_page_begin(struct core *core, struct op *op, uint64_t token,
                               .limit_rows = 2,
                               .limit_bytes = PAGE_MAX_BYTES};
     op->read_done = newest_read;
-    if (!effects_read(&core->effects, op_reference(op), &scan)) {
+    if (!cached_read(core, op, &scan)) {
         page_done(core, op, ERR_NO_MEMORY);
     }
 }

@@ -159,6 +159,59 @@ static void a_hit_equals_the_store_after_any_writes_and_failed_allocations(void 
     assert_in_range(hits, 10000, 19000); /* of 20,000 reads */
 }
 
+/* Number 0 is the conversation's own row, which shares a page with the members. */
+static struct key_bytes membership_key(uint32_t number)
+{
+    struct key_bytes key = table_key(0, number == 0 ? TABLE_CONVERSATION : TABLE_MEMBER);
+    if (number > 0) {
+        memset(key.bytes + key.size, (int)number, ID_BYTES);
+        key.size += ID_BYTES;
+    }
+    return key;
+}
+
+static void membership_write(struct random *random, uint32_t number)
+{
+    const uint8_t value[8] = {(uint8_t)random_below(random, 200)};
+    const struct cell cell = {.column = number == 0 ? COLUMN_CONVERSATION_CREATED_AT
+                                                    : COLUMN_MEMBER_JOINED_AT,
+                              .timestamp = 1 + random_below(random, 9),
+                              .value = slice_of(value, sizeof value)};
+    write_both(membership_key(number), row_build(&arena, &cell, 1), 1);
+}
+
+static void members_equal_the_store_from_an_empty_page_to_beyond_its_limit(void **state)
+{
+    (void)state;
+    const struct key_bytes begin = membership_key(0);
+    const struct key_bytes end = table_key(0, TABLE_MESSAGE);
+    struct random random = {1};
+    unsigned hits = 0;
+    open_with(MEBIBYTE);
+    history_cache_load(&cache, begin.bytes, (struct newest_rows){.is_complete = true}, ROW_LIMIT);
+    for (unsigned i = 0; i < 400; i++) {
+        const struct key_bytes key = membership_key(random_below(&random, 2 * ROW_LIMIT));
+        uint8_t listed[1 + KEY_MAX_BYTES] = {key.size};
+        memcpy(listed + 1, key.bytes, key.size);
+        const struct read_query query = {.begin = key_slice(&key),
+                                         .end = key_slice(&end),
+                                         .keys = slice_of(listed, i % 2 * (1u + key.size)),
+                                         .limit_rows = 2,
+                                         .limit_bytes = PAGE_MAX_BYTES};
+        const struct cached_page *page = history_cache_get(&cache, begin.bytes, 1);
+        const struct scan_result cached = page_scan_run(page->rows, &query, cache.scratch);
+        if (cached.error == COLUMBA_OK) {
+            const struct scan_result stored = found_view(store, &query);
+            assert_bytes_equal(cached.packed, stored.packed);
+            assert_int_equal(cached.more, stored.more);
+            hits++;
+        }
+        membership_write(&random, random_below(&random, 2 * ROW_LIMIT));
+    }
+    assert_in_range(hits, 130, 250); /* the page ends with half of the rows */
+    close_all();
+}
+
 static void a_page_is_neither_served_nor_loaded_until_its_writes_are_committed(void **state)
 {
     (void)state;
@@ -198,6 +251,7 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(a_hit_equals_the_store_after_any_writes_and_failed_allocations),
+        cmocka_unit_test(members_equal_the_store_from_an_empty_page_to_beyond_its_limit),
         cmocka_unit_test(a_page_is_neither_served_nor_loaded_until_its_writes_are_committed),
         cmocka_unit_test(the_page_read_least_recently_is_evicted_even_if_it_is_written_to),
     };
