@@ -69,7 +69,8 @@ struct core_config {
     uint64_t operations_bytes_max;
     uint32_t outbox_entries_max; /* acknowledged messages not yet fanned out; more: OVERLOADED */
     uint32_t log_events_max; /* of users' logs, not yet folded: in memory; the oldest are folded */
-    uint64_t history_cache_bytes; /* 0: disabled */
+    uint32_t log_events_grown_max; /* with many users, that limit doubles up to this */
+    uint64_t history_cache_bytes;  /* 0: disabled */
     uint32_t conversations_cached_max;
     uint32_t versions_cached; /* of conversations that a replica stores */
     uint32_t sessions_max;    /* devices that listen on this node; more: OVERLOADED */

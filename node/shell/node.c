@@ -6,6 +6,7 @@
 #include <unistd.h>
 #include <sys/param.h>
 
+#include "node/shell/config/memory_plan.h"
 #include "base/assert.h"
 #include "base/id_buckets.h"
 #include "base/wall_clock.h"
@@ -161,6 +162,7 @@ static struct core_config config_for_core(struct node *node)
     made.fanout_members_max = (uint32_t)config->fanout_members_max;
     made.operations_max = (uint32_t)config->operations_max;
     made.history_cache_bytes = config->history_cache_bytes;
+    made.log_events_grown_max = memory_plan_log_events(config);
     made.operations_bytes_max = config->operations_bytes_max;
     made.outbox_entries_max = (uint32_t)config->outbox_entries_max;
     made.conversations_cached_max = (uint32_t)config->conversations_cached_max;

@@ -61,6 +61,7 @@ static void plan_core(struct world *world)
     config->outbox_entries_max = random_chance(&world->random, 200) ? 40 : 8192;
     /* So small that the oldest events are always folded to make room. */
     config->log_events_max = random_chance(&world->random, 400) ? 256 : 1u << 14;
+    config->log_events_grown_max = world->options.seed % 2 == 0 ? 1024 : 0;
     /* The crowd's conversation is a channel in some. */
     config->fanout_members_max =
         random_chance(&world->random, 150) ? CROWD_MIN : FANOUT_MEMBERS_DEFAULT;

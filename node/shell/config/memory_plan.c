@@ -54,6 +54,13 @@ void memory_plan_apply(struct config *config, uint64_t available_bytes)
     }
 }
 
+/* It takes up to 250 MiB, which the capped queues leave unused at this size. More events would
+ * delay inbox reads after a start. */
+uint32_t memory_plan_log_events(const struct config *config)
+{
+    return config->memory_limit_bytes >= UINT64_C(3072) * MIB ? 1u << 21 : 0;
+}
+
 uint64_t memory_plan_ceiling_bytes(const struct config *config)
 {
     uint64_t bytes = FIXED_BYTES;

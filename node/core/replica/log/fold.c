@@ -425,6 +425,9 @@ enum fold_outcome fold_user(struct core *core, const struct id *id)
 bool fold_make_room(struct core *core, uint32_t events)
 {
     struct log_tail *tail = &core->user_log.tail;
+    if (tail->events_max < core->config.log_events_grown_max && log_tail_is_sparse(tail)) {
+        log_tail_grow(tail, core->memory);
+    }
     /* One fold frees one event at least; the second one makes up for what others left. */
     for (uint32_t left = 2 * events; left > 0 && log_tail_is_crowded(tail, events); left--) {
         struct log_user *user = log_tail_oldest(tail);

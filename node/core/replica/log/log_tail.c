@@ -5,6 +5,9 @@
 #include "base/id_buckets.h"
 #include "base/prefetch.h"
 
+/* A fold writes three rows, whatever it takes. With this many events each, that hardly counts. */
+#define DENSE_EVENTS_PER_USER 8u
+
 static uint32_t power_of_two_from(uint32_t least)
 {
     COLUMBA_ASSERT(least <= 1u << 31);
@@ -59,6 +62,46 @@ static struct log_row *row_at(const struct log_tail *tail, uint32_t position)
 static uint32_t *bucket_of(const struct log_tail *tail, const struct id *user)
 {
     return &tail->buckets[id_bucket_number(tail->bucket_count, user)];
+}
+
+bool log_tail_is_sparse(const struct log_tail *tail)
+{
+    const uint32_t used = tail->events_end - tail->events_begin;
+    return used > tail->events_max / 2 && tail->user_count > used / DENSE_EVENTS_PER_USER;
+}
+
+void log_tail_grow(struct log_tail *tail, struct memory *memory)
+{
+    struct log_tail other;
+    if (log_tail_init(&other, memory, 2 * tail->events_max) != 0) {
+        log_tail_clear(&other, memory);
+        return;
+    }
+    for (uint32_t at = tail->events_begin; at != tail->events_end; at++) {
+        *event_at(&other, at) = *event_at(tail, at);
+    }
+    for (uint32_t at = tail->rows_begin; at != tail->rows_end; at++) {
+        *row_at(&other, at) = *row_at(tail, at);
+    }
+    for (uint32_t i = 0; i < tail->users_touched; i++) {
+        other.users[i] = tail->users[i];
+        if (other.users[i].count > 0) {
+            uint32_t *bucket = bucket_of(&other, &other.users[i].id);
+            other.users[i].next = *bucket;
+            *bucket = i;
+            other.user_count++;
+        }
+    }
+    COLUMBA_ASSERT(other.user_count == tail->user_count);
+    struct log_tail old = *tail;
+    tail->events = other.events;
+    tail->events_max = other.events_max;
+    tail->rows = other.rows;
+    tail->rows_max = other.rows_max;
+    tail->users = other.users;
+    tail->buckets = other.buckets;
+    tail->bucket_count = other.bucket_count;
+    log_tail_clear(&old, memory);
 }
 
 bool log_tail_has_room(const struct log_tail *tail, uint32_t events)
@@ -135,6 +178,7 @@ static struct log_user *user_add(struct log_tail *tail, const struct id *id)
     uint32_t *bucket = bucket_of(tail, id);
     tail->users[index] = (struct log_user){.id = *id, .next = *bucket};
     *bucket = index;
+    tail->user_count++;
     return &tail->users[index];
 }
 
@@ -149,7 +193,9 @@ static void user_remove(struct log_tail *tail, struct log_user *user)
     }
     *link = user->next;
     user->next = tail->users_free;
+    user->count = 0;
     tail->users_free = index;
+    tail->user_count--;
 }
 
 struct log_user *log_tail_append(struct log_tail *tail, const struct id *user,

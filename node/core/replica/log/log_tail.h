@@ -82,6 +82,7 @@ struct log_tail {
     struct log_user *users;
     uint32_t users_touched; /* users[users_touched …] were never used */
     uint32_t users_free;
+    uint32_t user_count; /* with unfolded events */
     uint32_t *buckets;
     uint32_t bucket_count; /* a power of two */
 };
@@ -89,6 +90,11 @@ struct log_tail {
 /* events_max is rounded up to a power of two. */
 int log_tail_init(struct log_tail *tail, struct memory *memory, uint32_t events_max);
 void log_tail_clear(struct log_tail *tail, struct memory *memory);
+
+/* Whether so many users share the tail that a fold takes few events, and more room would help. */
+bool log_tail_is_sparse(const struct log_tail *tail);
+/* Doubles events_max, or does nothing without memory. Pointers into the tail become invalid. */
+void log_tail_grow(struct log_tail *tail, struct memory *memory);
 
 /* Room for so many more events, in one new row? */
 bool log_tail_has_room(const struct log_tail *tail, uint32_t events);

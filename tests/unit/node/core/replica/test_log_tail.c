@@ -237,11 +237,54 @@ static void the_tail_never_fills_for_good(void **state)
     log_tail_clear(&model.tail, memory_system());
 }
 
+static void row_count(void *context, uint64_t sequence)
+{
+    assert_int_equal(sequence, (*(uint64_t *)context)++);
+}
+
+static void growing_keeps_every_event_and_is_for_many_users(void **state)
+{
+    (void)state;
+    for (uint32_t users = 2; users <= 200; users *= 100) {
+        struct log_tail tail;
+        uint64_t rows_done = 0;
+        uint32_t folded = 0;
+        assert_int_equal(log_tail_init(&tail, memory_system(), EVENTS_MAX), 0);
+        for (uint32_t number = 0; number < 4000 || tail.unfolded > 0;) {
+            /* Not before the ring has wrapped. */
+            if (number > 200 && tail.events_max < 4 * EVENTS_MAX && log_tail_is_sparse(&tail)) {
+                log_tail_grow(&tail, memory_system());
+            }
+            if (number < 4000 && !log_tail_is_crowded(&tail, 8)) {
+                log_tail_row_open(&tail, number / 8);
+                for (unsigned i = 0; i < 8; i++, number++) {
+                    const struct id user = id_numbered(number % users);
+                    log_tail_append(&tail, &user, &(struct log_event){.lifetime_s = number});
+                }
+                log_tail_row_close(&tail);
+                continue;
+            }
+            struct log_user *user = log_tail_oldest(&tail);
+            struct log_walk walk = log_walk_of(user);
+            assert_ptr_equal(log_tail_find(&tail, &user->id), user);
+            for (const struct log_event *event; (event = log_walk_next(&tail, &walk)); folded++) {
+                assert_int_equal(event->lifetime_s % users, number_of(&user->id));
+            }
+            log_tail_fold(&tail, user, row_count, &rows_done);
+        }
+        assert_int_equal(folded, 4000);
+        assert_int_equal(rows_done, 500);
+        assert_int_equal(tail.events_max, users == 2 ? EVENTS_MAX : 4 * EVENTS_MAX);
+        log_tail_clear(&tail, memory_system());
+    }
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(tail_agrees_with_a_model),
         cmocka_unit_test(rows_that_are_done_are_told_once),
+        cmocka_unit_test(growing_keeps_every_event_and_is_for_many_users),
         cmocka_unit_test(the_tail_never_fills_for_good),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
