@@ -179,6 +179,19 @@ static void asking_leaves_no_files_open(void **state)
     assert_true(files_open() < before + 30);
 }
 
+/* Fan-out goes on after a send is acknowledged, and may store a hint after any truncation. */
+static void late_hints_truncate(void)
+{
+    for (unsigned tries = 0; tries < TRIES_MAX; tries++) {
+        const struct message info = shell_client_command(&administrator, "info");
+        if (answer_fits(&info, "{'counters': {'hints': 0}}")) {
+            return;
+        }
+        json_decref(shell_client_admin(&administrator, "hints truncate"));
+    }
+    fail_msg("hints truncate does not reset the counter of hints");
+}
+
 static void of_one_that_a_node_has_left_for_a_while(void **state)
 {
     (void)state;
@@ -200,7 +213,9 @@ static void of_one_that_a_node_has_left_for_a_while(void **state)
         {"hints resume", "{'paused': false}"},
         {"hints truncate", "{'paused': false, 'nodes': []}"},
         {"hints", "INVALID: usage: hints"},
-        {"info", "{'counters': {'sends': 3, 'hints': 0, 'hints_dropped': '+'},"
+    };
+    static const struct expected truncated[] = {
+        {"info", "{'counters': {'sends': 3, 'hints_dropped': '+'},"
                  " 'latencies': {'send': {'count': 3, 'mean_us': '+'}}}"},
         {"repair progress", "{'held_up': '+'}"},
         {"directories", "{'directories': [{'name': 'node2', 'directory_id': '+', 'made_ms': '+'},"
@@ -215,6 +230,8 @@ static void of_one_that_a_node_has_left_for_a_while(void **state)
     ASSERT_ANSWERS(gone);
     messages_send(3);
     ASSERT_ANSWERS(missed);
+    late_hints_truncate();
+    ASSERT_ANSWERS(truncated);
 }
 
 #ifdef COLUMBA_HAS_ROCKSDB
