@@ -15,9 +15,9 @@ from .command import ROOT, Failure, attempt, run, say
 
 SCRIPT = "cluster-scripts/columba-cluster"
 MAINTENANCE_MAX_S = 1200
-# The default relies on the page cache, which `chat` evicts. With this share a node uses about its
+# The defaults rely on the page cache, which `chat` evicts. With these shares a node uses about its
 # memory limit in all; the other databases get that much for their caches alone.
-BLOCK_CACHE_SHARE = 5 / 8
+MEMORY_SHARES = {"block_cache_size": 1 / 4, "history_cache_size": 1 / 4, "memtable_size": 3 / 32}
 
 
 def build_folder(name: str) -> Path:
@@ -102,7 +102,8 @@ class Build:
                 file.write_text(file.read_text().replace(origin, str(nodes.folder)))
             if memory_mib:
                 nodes.configure("memory_limit", f"{memory_mib}MiB")
-                nodes.configure("block_cache_size", f"{int(memory_mib * BLOCK_CACHE_SHARE)}MiB")
+                for key, share in MEMORY_SHARES.items():
+                    nodes.configure(key, f"{int(memory_mib * share)}MiB")
             nodes.control("up")
             if self.preparer.digest != self.digest:
                 nodes.finalize()
