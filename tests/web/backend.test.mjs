@@ -28,6 +28,7 @@ test("accounts, sessions and tokens", async (t) => {
   assert.equal(await status("/login", zoe), 401);
   assert.equal(await status("/login", { ...zoe, password: "short", create: "" }), 400);
   assert.equal(await status("/login", { ...zoe, user: "a\nb", create: "" }), 400);
+  assert.equal(await status("/login", { ...zoe, user: "Ann @ann", create: "" }), 400);
   assert.equal(await status("/login", { ...zoe, create: "" }), 200);
   assert.equal(await status("/login", { user: zoe.user.normalize("NFD"), password: "another one", create: "" }), 409);
   assert.equal(await status("/login", { ...zoe, password: "another one" }), 401);

@@ -16,7 +16,7 @@ const DEVICE_NAME = /^web-[0-9a-f]{8}$/;
 
 const { gateways, secret, accounts, port } = readSettings();
 const tunnels = gateways.filter((url) => url !== "/").map((url) => new URL(url).origin.replace(/^http/, "ws")).join(" ");
-const policy = "default-src 'self'; script-src 'self' 'wasm-unsafe-eval'; img-src 'self' blob:; " +
+const policy = "default-src 'self'; script-src 'self' 'wasm-unsafe-eval'; img-src 'self' blob: data:; " +
   `connect-src 'self' ${tunnels}; frame-ancestors 'none'`;
 
 class HttpError extends Error {
@@ -35,6 +35,8 @@ async function logIn(form: URLSearchParams): Promise<object> {
   const password = form.get("password") ?? "";
   if (!/^[^\p{C},]{1,40}$/u.test(user)) throw new HttpError(400, "A name has 1 to 40 characters and no comma.");
   if (form.has("create")) {
+    // "Ann @ann" would look like the display name and id of another user.
+    if (/(^|\s)@/.test(user)) throw new HttpError(400, "No word of a name may start with @.");
     if (password.length < 8) throw new HttpError(400, "A password has at least 8 characters.");
     if (!(await createAccount(accounts, user, password))) throw new HttpError(409, "That name is taken.");
   } else if (!(await checkPassword(accounts, user, password))) {

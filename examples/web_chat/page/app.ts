@@ -3,6 +3,7 @@
 import { type Conversation, type Device, type Notice, type Person, type Status, openDevice } from "@columba/client/device";
 import { OpenConversation } from "./conversation.js";
 import { type Login, Unauthorized, eraseLogin, fetchToken } from "./login.js";
+import { Profiles } from "./profiles.js";
 
 const LINK_POLL_MS = 1500;
 const HISTORY_ATTEMPTS = 40;
@@ -33,8 +34,11 @@ export class App {
   sessionExpired = false;
   signingOut = false;
   readonly drafts = new Map<string, string>();
+  readonly profiles: Profiles;
 
-  constructor(readonly login: Login, readonly redraw: () => void) {}
+  constructor(readonly login: Login, readonly redraw: () => void) {
+    this.profiles = new Profiles(this);
+  }
 
   get online(): boolean {
     return this.status?.state === "live";
@@ -48,7 +52,10 @@ export class App {
         device,
         url: gateways,
         token: () => this.token(),
-        onStatus: (status) => this.update({ status, stopped: whyStopped(status) }),
+        onStatus: (status) => {
+          if (!this.online) this.profiles.expire();
+          this.update({ status, stopped: whyStopped(status) });
+        },
         onNotice: (notice) => this.update({ notices: [...this.notices, notice].slice(-NOTICES_MAX) }),
       });
       this.device.watch({ kind: "inbox" }, ({ items }) => this.update({ inbox: items.filter(({ left }) => !left) }), this.report);
@@ -74,6 +81,7 @@ export class App {
   /** `found` is the number of a message to scroll to. */
   open(name: string | undefined, found?: number): void {
     this.current?.close();
+    this.profiles.expire();
     this.update({ current: name ? new OpenConversation(this, name, found) : undefined });
   }
 

@@ -1,22 +1,19 @@
 import type { JSX } from "preact";
 import { useLayoutEffect, useRef, useState } from "preact/hooks";
-import { Quote, type Target, type ThreadProps } from "./bubble.js";
+import { type PaneProps, Quote, type Target } from "./bubble.js";
 import { Icon, IconButton } from "./widgets.js";
 
-export interface ComposerProps extends ThreadProps {
-  target?: Target;
-  setTarget: (target?: Target) => void;
-}
-
-export function Composer({ app, conversation, target, setTarget }: ComposerProps): JSX.Element {
+export function Composer({ app, conversation, thread, target, setTarget }: PaneProps & { target?: Target }): JSX.Element {
   const field = useRef<HTMLTextAreaElement>(null);
   const picker = useRef<HTMLInputElement>(null);
   const [file, setFile] = useState<File | undefined>(undefined);
   const [uploads, setUploads] = useState(0);
   const edited = target?.action === "Edit" ? target.message : undefined;
-  const draft = () => app.drafts.get(conversation.name) ?? "";
+  const draftKey = JSON.stringify([conversation.name, thread?.parent.number]);
+  const prompt = thread ? "Reply in the thread" : "Write a message";
+  const draft = () => app.drafts.get(draftKey) ?? "";
   const setDraft = (text: string) => {
-    app.drafts.set(conversation.name, text);
+    app.drafts.set(draftKey, text);
     if (field.current) field.current.value = text;
   };
   useLayoutEffect(() => {
@@ -29,10 +26,10 @@ export function Composer({ app, conversation, target, setTarget }: ComposerProps
     setDraft("");
     setFile(undefined);
     setTarget(undefined);
-    document.getElementById("scroller")?.scrollTo(0, 0);
+    field.current?.form?.parentElement?.querySelector(".scroller")?.scrollTo(0, 0);
     if (file) setUploads((count) => count + 1);
     try {
-      await conversation.send(text, target?.message.number, file);
+      await conversation.send(text, (target?.message ?? thread?.parent)?.number, file);
     } catch (error) {
       setDraft(`${text}\n${draft()}`.trim());
       setFile((newer) => newer ?? file);
@@ -53,7 +50,7 @@ export function Composer({ app, conversation, target, setTarget }: ComposerProps
   };
   const onInput = () => {
     if (edited) return;
-    app.drafts.set(conversation.name, field.current!.value);
+    app.drafts.set(draftKey, field.current!.value);
     conversation.sendTyping();
   };
   const onPick = () => {
@@ -65,7 +62,7 @@ export function Composer({ app, conversation, target, setTarget }: ComposerProps
     <form class="composer" onSubmit={submit}>
       {uploads > 0 && <small role="status">Encrypting and uploading…</small>}
       {target && <>
-        <Quote heading={target.action} message={target.message} />
+        <Quote app={app} heading={target.action} message={target.message} />
         <IconButton name="close" label="Cancel" onClick={() => setTarget(undefined)} />
       </>}
       {file && <>
@@ -74,7 +71,7 @@ export function Composer({ app, conversation, target, setTarget }: ComposerProps
       </>}
       <input ref={picker} type="file" hidden onChange={onPick} />
       <IconButton name="attach" label="Attach a photo or file" disabled={!app.online} onClick={() => picker.current!.click()} />
-      <textarea ref={field} rows={1} dir="auto" placeholder="Write a message" onKeyDown={onKeyDown} onInput={onInput} />
+      <textarea ref={field} rows={1} dir="auto" placeholder={prompt} onKeyDown={onKeyDown} onInput={onInput} />
       <button class="round primary"><Icon name="send" /></button>
     </form>
   );

@@ -1,48 +1,50 @@
-// The conversation on the screen: a live list of the device's store, with queued messages in it.
+// The conversation on the screen, and its open thread.
 
-import type { Conversation, Message, Page, Watch } from "@columba/client/device";
+import type { Conversation, Message } from "@columba/client/device";
 import type { App } from "./app.js";
+import { MessageList } from "./message-list.js";
 
-const PAGE_ROWS = 50;
-const ROWS_MAX = 10_000;
 const TYPING_REPEAT_MS = 5000;
 
+export interface OpenThread {
+  parent: Message;
+  replies: MessageList;
+}
+
 export class OpenConversation {
-  private page: Page<Message> = { items: [], hasMore: false };
-  private readonly watch: Watch;
-  private limit = PAGE_ROWS;
+  readonly messages: MessageList;
+  thread?: OpenThread;
   private typingSentMs = 0;
   private readUpTo = "";
 
   constructor(private readonly app: App, readonly name: string, readonly found?: number) {
-    const query = { kind: "messages", conversation: name, limit: this.limit } as const;
-    this.watch = app.device.watch(query, (page) => this.show(page), app.report);
+    this.messages = new MessageList(app, { kind: "messages", conversation: name }, (earlier) => this.show(earlier));
   }
 
   get entry(): Conversation | undefined {
-    return this.page.conversation ?? this.app.inbox?.find(({ name }) => name === this.name);
-  }
-
-  /** Oldest first. */
-  get timeline(): Message[] {
-    return [...this.page.items].reverse();
-  }
-
-  get hasOlder(): boolean {
-    return this.page.hasMore && this.page.items.length >= this.limit && this.limit < ROWS_MAX;
+    return this.messages.page.conversation ?? this.app.inbox?.find(({ name }) => name === this.name);
   }
 
   message(id: string): Message | undefined {
-    return this.page.items.find((message) => message.id === id);
+    return this.messages.page.items.find((message) => message.id === id);
   }
 
-  loadOlder(rows = PAGE_ROWS): void {
-    this.limit = Math.min(this.limit + rows, ROWS_MAX);
-    this.watch.setLimit(this.limit);
+  openThread(parent: Message | undefined): void {
+    this.thread?.replies.close();
+    this.thread = parent && { parent, replies: new MessageList(this.app, { kind: "thread", number: parent.number }, this.app.redraw) };
+    this.app.redraw();
+  }
+
+  /** Declines a message request. The sender of a direct message is not notified. */
+  async decline(): Promise<void> {
+    const { device } = this.app;
+    if (this.entry?.direct) await device.updateInbox({ conversation: this.name, archived: true });
+    else await device.removeMembers({ conversation: this.name, members: [device.user] });
+    if (this.app.current === this) this.app.open(undefined);
   }
 
   markRead(): void {
-    const upTo = this.page.items.find(({ own }) => !own)?.id ?? "";
+    const upTo = this.messages.page.items.find(({ own }) => !own)?.id ?? "";
     if (document.hidden || upTo <= this.readUpTo || upTo <= (this.entry?.readUpTo ?? "")) return;
     this.readUpTo = upTo;
     this.app.run(this.app.device.markRead({ conversation: this.name, upTo }));
@@ -63,15 +65,27 @@ export class OpenConversation {
   }
 
   close(): void {
-    this.watch.close();
+    this.messages.close();
+    this.thread?.replies.close();
   }
 
-  private show(page: Page<Message>): void {
-    const seeking = this.found !== undefined && ![...this.page.items, ...page.items].some(({ number }) => number === this.found);
-    this.page = page;
-    if (seeking && this.hasOlder) this.loadOlder(this.limit);
+  private show(earlier: Message[]): void {
+    const { items } = this.messages.page;
+    const seeking = this.found !== undefined && ![...earlier, ...items].some(({ number }) => number === this.found);
+    if (this.thread) this.followParent(this.thread);
+    if (seeking && this.messages.hasOlder) this.messages.loadOlder(items.length);
     this.markRead();
     this.app.redraw();
+  }
+
+  /** Keeps the parent in the list as newer messages arrive, so that its edits show and its expiry closes the thread. */
+  private followParent(thread: OpenThread): void {
+    const { items, hasMore } = this.messages.page;
+    const parent = items.find(({ number }) => number === thread.parent.number);
+    const oldest = items.at(-1)?.id;
+    if (parent) thread.parent = parent;
+    else if (!hasMore || (oldest && oldest < (thread.parent.id ?? ""))) this.openThread(undefined);
+    else if (this.messages.hasOlder) this.messages.loadOlder();
   }
 }
 

@@ -58,7 +58,7 @@ export function Dialog({ title, close, children }: { title: string; close: () =>
 
 export function NewChatDialog({ app, close }: { app: App; close: () => void }): JSX.Element {
   const submit = async ({ members = "", title = "", text = "" }: Fields) => {
-    const users = members.normalize("NFC").split(",").map((name) => name.trim()).filter(Boolean);
+    const users = members.normalize("NFC").split(",").map((name) => name.trim().replace(/^@/, "")).filter(Boolean);
     const conversation = await app.startConversation([...new Set(users)], title.trim(), text);
     close();
     app.open(conversation);
@@ -66,7 +66,7 @@ export function NewChatDialog({ app, close }: { app: App; close: () => void }): 
   return (
     <Dialog title="New chat" close={close}>
       <Form submit={submit}>
-        <label>To <input name="members" placeholder="Names, separated by commas" required /></label>
+        <label>To <input name="members" placeholder="@names, separated by commas" required /></label>
         <label>Group name <input name="title" placeholder="Optional, and not encrypted" /></label>
         <label>Message <input name="text" autocomplete="off" required /></label>
         <button class="primary">Send</button>

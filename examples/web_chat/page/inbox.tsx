@@ -5,7 +5,9 @@ import type { App } from "./app.js";
 import { summaryOf } from "./conversation.js";
 import { DevicesDialog } from "./devices.js";
 import { NewChatDialog } from "./forms.js";
-import { Avatar, IconButton, Typing, dayOf, timeOf } from "./widgets.js";
+import { ChatAvatar, ChatTitle, ShortNames, Typing, UserAvatar, UserName } from "./people.js";
+import { ProfileDialog } from "./profile-dialog.js";
+import { IconButton, dayOf, timeOf } from "./widgets.js";
 
 interface EntryProps extends Partial<Conversation> {
   app: App;
@@ -14,10 +16,10 @@ interface EntryProps extends Partial<Conversation> {
   found?: Message;
 }
 
-function Preview({ message, direct }: { message?: Message; direct?: boolean }): JSX.Element {
+function Preview({ app, message, direct }: { app: App; message?: Message; direct?: boolean }): JSX.Element {
   if (!message) return <>No messages yet</>;
-  const sender = message.own ? "You" : !direct && message.sender;
-  return <>{sender && <><bdi>{sender}</bdi>: </>}{summaryOf(message)}</>;
+  const sender = message.own ? "You" : !direct && <ShortNames app={app} users={[message.sender]} />;
+  return <>{sender && <>{sender}: </>}{summaryOf(message)}</>;
 }
 
 function Entry({ app, name, title = name, direct, typing, unread = 0, newest, found }: EntryProps): JSX.Element {
@@ -25,10 +27,10 @@ function Entry({ app, name, title = name, direct, typing, unread = 0, newest, fo
   const isCurrent = name === app.current?.name && (!found || found.number === app.current.found);
   return (
     <button class="entry" aria-current={isCurrent} onClick={() => app.open(name, found?.number)}>
-      <Avatar name={title} group={!direct} />
-      <strong>{title}</strong>
+      <ChatAvatar app={app} title={title} direct={direct} />
+      <ChatTitle app={app} title={title} direct={direct} />
       <time>{message && dayOf(message.createdAtMs, timeOf(message.createdAtMs))}</time>
-      <small>{typing ? <Typing users={typing} /> : <Preview message={message} direct={direct} />}</small>
+      <small>{typing ? <Typing app={app} typing={typing} /> : <Preview app={app} message={message} direct={direct} />}</small>
       {unread > 0 && <span class="unread">{unread > 999 ? "999+" : unread}</span>}
     </button>
   );
@@ -52,7 +54,7 @@ function SearchResults({ app, text }: { app: App; text: string }): JSX.Element {
 }
 
 export function Inbox({ app }: { app: App }): JSX.Element {
-  const [dialog, setDialog] = useState<"chat" | "devices" | undefined>(undefined);
+  const [dialog, setDialog] = useState<"chat" | "devices" | "profile" | undefined>(undefined);
   const [search, setSearch] = useState("");
   const close = () => setDialog(undefined);
   return (
@@ -76,12 +78,18 @@ export function Inbox({ app }: { app: App }): JSX.Element {
         </nav>
       )}
       <footer>
-        <Avatar name={app.login.user} />
-        <div><strong>{app.login.user}</strong><small id="state">{app.online && app.me ? "Online" : "Connecting…"}</small></div>
+        <button id="profile" class="row" title="Edit your profile" onClick={() => setDialog("profile")}>
+          <UserAvatar app={app} user={app.login.user} />
+          <span>
+            <strong><UserName app={app} user={app.login.user} /></strong>
+            <small id="state">{app.online && app.me ? "Online" : "Connecting…"}</small>
+          </span>
+        </button>
         <button id="devices" onClick={() => setDialog("devices")}>Devices</button>
       </footer>
       {dialog === "chat" && <NewChatDialog app={app} close={close} />}
       {dialog === "devices" && <DevicesDialog app={app} close={close} />}
+      {dialog === "profile" && <ProfileDialog app={app} close={close} />}
     </aside>
   );
 }

@@ -2,6 +2,7 @@
 // Each tab chooses among them, so two tabs can be two users.
 
 import { eraseDevice } from "@columba/client/device";
+import { eraseProfiles } from "./profiles.js";
 
 export interface Login {
   user: string;
@@ -49,6 +50,7 @@ export function showLoginForm(): void {
 
 export async function eraseLogin({ user, device }: Login): Promise<void> {
   await eraseDevice({ user, device });
+  eraseProfiles(user);
   if (loginOf(user)?.device === device) localStorage.removeItem(`login:${user}`);
   showLoginForm();
 }

@@ -1,10 +1,10 @@
 import { type JSX, render } from "preact";
 import { App } from "./app.js";
+import { Chat } from "./chat.js";
 import { LinkScreen } from "./devices.js";
 import { LoginForm } from "./forms.js";
 import { Inbox } from "./inbox.js";
 import { currentLogin, showLoginForm } from "./login.js";
-import { Thread } from "./thread.js";
 
 function Problem({ app }: { app: App }): JSX.Element | null {
   if (app.error) {
@@ -45,7 +45,7 @@ function Screen({ app }: { app: App }): JSX.Element | null {
     <div class={app.current ? "app open" : "app"}>
       <Inbox app={app} />
       {app.current
-        ? <Thread key={app.current.name} app={app} conversation={app.current} />
+        ? <Chat key={app.current.name} app={app} conversation={app.current} />
         : <main><p class="empty">Select a conversation, or start a new one.</p></main>}
     </div>
   );

@@ -5,7 +5,7 @@ import type { JSX } from "preact";
 import { useEffect, useState } from "preact/hooks";
 import type { App } from "./app.js";
 import { Dialog, Form } from "./forms.js";
-import { Avatar } from "./widgets.js";
+import { UserAvatar, UserName } from "./people.js";
 
 function SafetyNumber({ app, user }: { app: App; user: string }): JSX.Element {
   const [person, setPerson] = useState<Person | undefined>(undefined);
@@ -32,7 +32,7 @@ export function SafetyDialog({ app, members, close }: { app: App; members: strin
       {others.map((user) => (
         <div key={user}>
           <button class="row" aria-expanded={user === chosen} onClick={() => choose(user)}>
-            <Avatar name={user} /><strong>{user}</strong>
+            <UserAvatar app={app} user={user} /><strong><UserName app={app} user={user} /></strong>
           </button>
           {user === chosen && <SafetyNumber app={app} user={user} />}
         </div>

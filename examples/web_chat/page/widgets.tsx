@@ -1,4 +1,5 @@
 import type { JSX } from "preact";
+import { isThumbnail } from "./thumbnail.js";
 
 const ICONS = {
   back: "M15 5l-7 7 7 7",
@@ -9,6 +10,7 @@ const ICONS = {
   lock: "M6 11h12v9H6zM8.5 11V8a3.5 3.5 0 0 1 7 0v3",
   devices: "M5 6h14v10H5zM2 19h20",
   group: "M9 5a3 3 0 1 0 .01 0M3 19a6 5 0 0 1 12 0M16 5a3 3 0 0 1 0 6M18 14.5c2 1 3 2.5 3 4.5",
+  thread: "M4 5h16v11h-9l-4 4v-4H4z",
   sending: "M12 4a8 8 0 1 0 .01 0M12 8v4l3 2",
   sent: "M5 13l4 4L19 7",
   delivered: "M2 13l4 4L16 7M12 17L22 7",
@@ -37,9 +39,11 @@ export function colourOf(name: string): string {
 }
 
 /** Anybody can give a group a person's name, so a group never looks like a person. */
-export function Avatar({ name, group }: { name: string; group?: boolean }): JSX.Element {
-  if (group) return <span class="avatar square" style={{ background: colourOf(name) }}><Icon name="group" /></span>;
-  return <span class="avatar" style={{ background: colourOf(name) }} aria-hidden>{[...name][0]}</span>;
+export function Avatar({ id, name, avatar = "", group }: { id: string; name?: string; avatar?: string; group?: boolean }): JSX.Element {
+  const style = { background: colourOf(id) };
+  if (group) return <span class="avatar square" style={style}><Icon name="group" /></span>;
+  if (isThumbnail(avatar)) return <img class="avatar" style={style} src={avatar} alt="" />;
+  return <span class="avatar" style={style} aria-hidden>{[...(name || id)][0]}</span>;
 }
 
 // Senders choose their times, and formatting a later one throws.
@@ -54,8 +58,4 @@ export function timeOf(unixMs: number): string {
 export function dayOf(unixMs: number, ifToday = "Today"): string {
   const day = calendar.format(Math.min(unixMs, DATE_MAX_MS));
   return day === calendar.format() ? ifToday : day;
-}
-
-export function Typing({ users }: { users: string }): JSX.Element {
-  return <span class="typing"><bdi>{users}</bdi> {users.includes(", ") ? "are" : "is"} typing…</span>;
 }

@@ -60,6 +60,15 @@ class ChatPage(Window):
         self.mentions(".composer", path.name)
         self.say(caption)
 
+    def choose_avatar(self, path: Path) -> None:
+        self.mentions("dialog")
+        self.driver.find_element("css selector", "dialog [type=file]").send_keys(str(path))
+
+    def shows_avatar(self, selector: str) -> None:
+        script = "return document.querySelector(arguments[0])?.naturalWidth"
+        self.until(lambda: self.driver.execute_script(script, f"{selector} img.avatar"),
+                   f"an avatar in {selector}")
+
     def shows_photo(self):
         opaque = sum(PIXELS) + 255 * PHOTO_SIDE * PHOTO_SIDE
         self.until(lambda: self.driver.execute_script(SUM_PHOTOS) == [opaque], "the photo")

@@ -185,7 +185,66 @@ def sign_out_and_recover(alice, bob, recovery_key):
         window.shows(STORED, [*history, "Are you there?", "Back again"])
 
 
-def accept_a_request(bob):
+def talk_in_a_thread(alice: ChatPage, bob: ChatPage) -> None:
+    alice.say("Who drives?")
+    bob.click(f"{LAST} .text", "Who drives?")
+    bob.click(f"{LAST} .actions button", "Reply")
+    bob.say("I do")
+    bob.say("Not a reply")
+    for window in (alice, bob):
+        window.shows(".replies span", ["1 reply"])  # the deleted reply to "Friday?" does not count
+        window.click(".replies")
+    alice.type("#thread textarea", "Thanks\n")
+    for window in (alice, bob):
+        window.shows(f"#thread {STORED}", ["Who drives?", "I do", "Thanks"])
+        window.shows(".replies span, .divider", ["2 replies"] * 2)
+    alice.click(f"#thread {LAST} .text")
+    alice.confirm(f"#thread {LAST} .actions button", "Delete")
+    for window in (alice, bob):
+        window.shows(".replies span, .divider", ["1 reply"] * 2)
+        window.click("#thread header button")
+        window.shows("#thread", [])
+
+
+def members_follow_events(alice: ChatPage) -> None:
+    [trip] = [name for name in run("columba", "list", "conversations").split() if "-" in name]
+    alice.shows("#members bdi", [BOB, "alice", "carol"])
+    run("columba", "members", "add", trip, "dan")
+    alice.shows("#members bdi", [BOB, "alice", "carol", "dan"])
+    run("columba", "members", "remove", trip, "carol")
+    alice.shows("#members bdi", [BOB, "alice", "dan"])
+
+
+def edit_a_profile(alice: ChatPage, bob: ChatPage, links: list[Relay]) -> None:
+    def bob_sees_it() -> None:
+        bob.click(".entry", "Trip")
+        for place in (".entry", ".sender", "blockquote"):
+            bob.mentions(f"{place} .name", f"{MARKUP} @alice")
+        bob.shows_avatar(".bubble")
+
+    alice.click("#profile")
+    alice.choose_avatar(Path(__file__))
+    alice.mentions("dialog .error", "is not a picture")
+    alice.choose_avatar(write_photo("portrait"))
+    alice.shows_avatar("dialog")
+    alice.type("dialog [name=name]", f"{MARKUP}\n")
+    alice.shows_avatar("#profile")
+    bob_sees_it()
+    name, user_id = (bob.driver.find_element("css selector", f".entry {part}").rect
+                     for part in (".name", ".id"))
+    assert user_id["x"] + user_id["width"] <= name["x"] + name["width"] + 2, "the name hides the id"
+
+    for link in links:
+        link.offline = True
+    bob.driver.refresh()
+    bob.mentions(".notice", "Offline")
+    bob_sees_it()
+    for link in links:
+        link.offline = False
+    bob.driver.refresh()
+
+
+def accept_and_decline_requests(bob):
     run("columba", "contacts", BOB, "ask", "--strangers")
     run("columba", "send", "--from", "gus", "--to-user", BOB, "We met at choir")
     bob.shows("#requests strong", ["gus"])
@@ -193,6 +252,17 @@ def accept_a_request(bob):
     bob.click("#accept")
     bob.shows("#requests, #accept", [])
     bob.mentions(".entry strong", "gus")
+
+    accepted = bob.texts(".entry strong")
+    run("columba", "send", "--from", "hal", "--to-user", BOB, "Buy now")
+    run("columba", "conversation", "create", "offers", "--by", "hal", "hal", BOB)
+    run("columba", "send", "--from", "hal", "--to", "offers", "Half price")
+    for text in ("Buy now", "Half price"):
+        bob.click("#requests .entry", text)
+        bob.mentions(STORED, text)
+        bob.click("#decline")
+        bob.shows("#decline", [])
+    bob.shows(".entry strong", accepted)
 
 
 def main(gateway):
@@ -233,8 +303,13 @@ def main(gateway):
         laptop = ChatPage(driver, f"http://127.0.0.1:{Relay(backend.port).port}")
         sign_out_and_recover(alice, bob, link_and_remove_a_device(alice, bob, laptop))
 
-        print("- a message request")
-        accept_a_request(bob)
+        print("- a thread, membership events, and a profile that also shows offline")
+        talk_in_a_thread(alice, bob)
+        members_follow_events(alice)
+        edit_a_profile(alice, bob, [link, spare])
+
+        print("- message requests")
+        accept_and_decline_requests(bob)
 
 
 if __name__ == "__main__":
