@@ -56,6 +56,10 @@ export class App {
           if (!this.online) this.profiles.expire();
           this.update({ status, stopped: whyStopped(status) });
         },
+        onMembers: ({ conversation }) => {
+          if (this.current?.name === conversation) this.current.membershipEvents++;
+          this.redraw();
+        },
         onNotice: (notice) => this.update({ notices: [...this.notices, notice].slice(-NOTICES_MAX) }),
       });
       this.device.watch({ kind: "inbox" }, ({ items }) => this.update({ inbox: items.filter(({ left }) => !left) }), this.report);

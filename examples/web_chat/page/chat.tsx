@@ -11,7 +11,7 @@ import { Icon, IconButton } from "./widgets.js";
 // More than the header has room for.
 const NAMED_MEMBERS_MAX = 30;
 
-/** The device does not store member lists, but each membership event raises `membersVersion`. */
+/** The device does not store member lists, so each membership event and each reconnection reads the list again. */
 function useMembers({ app, conversation }: ChatProps): string[] {
   const [users, setUsers] = useState<string[]>([]);
   // A direct conversation exists only once its first message has left.
@@ -22,7 +22,7 @@ function useMembers({ app, conversation }: ChatProps): string[] {
     app.device.members({ conversation: conversation.name })
       .then(({ members }) => wanted && setUsers(members.map(({ user }) => user).sort()), console.warn);
     return () => void (wanted = false);
-  }, [app.online, exists, conversation.entry?.membersVersion]);
+  }, [app.online, exists, conversation.membershipEvents]);
   return users;
 }
 

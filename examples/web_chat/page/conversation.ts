@@ -14,6 +14,7 @@ export interface OpenThread {
 export class OpenConversation {
   readonly messages: MessageList;
   thread?: OpenThread;
+  membershipEvents = 0;
   private typingSentMs = 0;
   private readUpTo = "";
 
@@ -32,6 +33,7 @@ export class OpenConversation {
   openThread(parent: Message | undefined): void {
     this.thread?.replies.close();
     this.thread = parent && { parent, replies: new MessageList(this.app, { kind: "thread", number: parent.number }, this.app.redraw) };
+    this.markRead();
     this.app.redraw();
   }
 
@@ -45,7 +47,8 @@ export class OpenConversation {
 
   markRead(): void {
     const upTo = this.messages.page.items.find(({ own }) => !own)?.id ?? "";
-    if (document.hidden || upTo <= this.readUpTo || upTo <= (this.entry?.readUpTo ?? "")) return;
+    const isCovered = this.thread && !document.querySelector("main")?.clientWidth;
+    if (document.hidden || isCovered || upTo <= this.readUpTo || upTo <= (this.entry?.readUpTo ?? "")) return;
     this.readUpTo = upTo;
     this.app.run(this.app.device.markRead({ conversation: this.name, upTo }));
   }

@@ -32,7 +32,7 @@ export function ProfileDialog({ app, close }: { app: App; close: () => void }): 
         <div class="row">
           <Avatar id={user} {...shown} />
           <input ref={picker} type="file" accept="image/*" hidden onChange={onPick} />
-          <button type="button" onClick={() => picker.current!.click()}>Choose a picture</button>
+          <button type="button" onClick={() => picker.current!.click()}>Set picture</button>
           {shown.avatar && <button type="button" onClick={() => change({ avatar: "" })}>Remove</button>}
         </div>
         {error && <p class="error" role="alert">{error}</p>}
