@@ -191,7 +191,6 @@ void render_conversation(struct output *output, const struct columba_bridge *bri
     output_text(output, "name", conversation->name);
     output_text(output, "title", conversation->title);
     render_details(output, conversation->details->avatar, conversation->details->fields);
-    output_number(output, "membersVersion", conversation->details->membership_version);
     output_number(output, "unread", conversation->unread);
     output_text(output, "typing", conversation->typing);
     output_text(output, "draft", conversation->draft);

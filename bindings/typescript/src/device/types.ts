@@ -132,8 +132,6 @@ export interface Conversation extends Details {
   addedBy?: string;
   /** The user's own, once it is known. */
   role?: Role;
-  /** Grows when the members change. */
-  membersVersion: number;
   unread: number;
   /** Who is typing, such as "ann, bob". */
   typing: string;

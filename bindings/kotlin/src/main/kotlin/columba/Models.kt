@@ -124,8 +124,6 @@ data class Conversation(
     val addedBy: String? = null,
     /** The user's own, once it is known. */
     val role: Role? = null,
-    /** Grows when the members change. */
-    val membersVersion: Long,
     val unread: Long,
     /** Who is typing, such as "ann, bob". */
     val typing: String,
