@@ -52,7 +52,12 @@ static bool client_open(struct bridge_call *call)
 static bool claim_check(struct bridge_call *call, const char *key, const char *name,
                         const char *claimed)
 {
-    if (claimed[0] != '\0' && strcmp(name, claimed) != 0) {
+    const char *token = call->input.token.text;
+    struct jwt jwt;
+    const bool fits = token == NULL || jwt_parse(slice_of_text(token), &jwt) != NULL ||
+                      jwt_may_name(&jwt, claimed, name);
+    sodium_memzero(&jwt, sizeof(jwt));
+    if (!fits) {
         error_fill(&call->error, ERR_INVALID, "the token is for the %s '%s', not '%s'", key,
                    claimed, name);
         return false;

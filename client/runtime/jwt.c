@@ -68,6 +68,30 @@ const char *jwt_parse(struct slice text, struct jwt *out_jwt)
     return NULL;
 }
 
+bool jwt_may_name(const struct jwt *jwt, const char *claimed, const char *name)
+{
+    static const char query[] =
+        "SELECT 1 FROM json_each(?1) WHERE key NOT IN ('sub', 'did') AND atom = ?2";
+    if (claimed[0] == '\0' || name == NULL || name[0] == '\0' || strcmp(claimed, name) == 0) {
+        return true;
+    }
+    const char *claims = jwt->text + strcspn(jwt->text, ".") + 1;
+    char json[COLUMBA_JWT_MAX_BYTES] = "";
+    sqlite3 *database = NULL;
+    sqlite3_stmt *row = NULL;
+    const bool is_named =
+        sodium_base642bin((uint8_t *)json, sizeof(json) - 1, claims, strcspn(claims, "."), NULL,
+                          NULL, NULL, sodium_base64_VARIANT_URLSAFE_NO_PADDING) == 0 &&
+        sqlite3_open(":memory:", &database) == SQLITE_OK &&
+        sqlite3_prepare_v2(database, query, -1, &row, NULL) == SQLITE_OK &&
+        sqlite3_bind_text(row, 1, json, -1, SQLITE_STATIC) == SQLITE_OK &&
+        sqlite3_bind_text(row, 2, name, -1, SQLITE_STATIC) == SQLITE_OK &&
+        sqlite3_step(row) == SQLITE_ROW;
+    sqlite3_finalize(row);
+    sqlite3_close(database);
+    return is_named;
+}
+
 const char *jwt_load(const char *path, struct jwt *out_jwt)
 {
     char text[COLUMBA_JWT_MAX_BYTES + 1];

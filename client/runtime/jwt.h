@@ -13,5 +13,8 @@ struct jwt {
 /* Both ignore white space at the end, and return NULL or the problem. */
 const char *jwt_parse(struct slice text, struct jwt *out_jwt);
 const char *jwt_load(const char *path, struct jwt *out_jwt);
+/* Whether a token that claims `claimed` (its `user` or `device`) can be for `name`. A gateway may
+ * be set to take the name from any other claim. An absent name fits. */
+bool jwt_may_name(const struct jwt *jwt, const char *claimed, const char *name);
 
 #endif

@@ -22,17 +22,11 @@ _Static_assert(COLUMBA_JWT_MAX_BYTES + KEY_REQUEST_TEXT_BYTES + 8 < TUNNEL_RECOR
 
 /* ---- the JWT ---- */
 
-/* A missing name is reported elsewhere. */
-static bool names_conflict(const char *claimed, const char *name)
-{
-    return claimed[0] != '\0' && name != NULL && name[0] != '\0' && strcmp(claimed, name) != 0;
-}
-
 static bool jwt_fits(const struct client_login *login, const struct jwt *jwt, const char *user,
                      const char *device)
 {
     return !login->certifies ||
-           (!names_conflict(jwt->user, user) && !names_conflict(jwt->device, device));
+           (jwt_may_name(jwt, jwt->user, user) && jwt_may_name(jwt, jwt->device, device));
 }
 
 bool login_check_owner(const struct client_login *login, const char *user, const char *device,
@@ -207,12 +201,32 @@ static bool cluster_accept(struct columba_client *client, struct slice cluster,
     return true;
 }
 
+/* Only the certificate shows which claim the gateway takes for the user. */
+static bool owner_accept(const struct client_login *login, const struct identity *identity,
+                         struct columba_error_info *out_error)
+{
+    struct certificate own;
+    if (login->owner_user[0] == '\0' || !certificate_view(identity->credentials, &own)) {
+        return true;
+    }
+    const struct id owner = certificate_subject(own.kind, slice_of_text(login->owner_user));
+    if (!id_equal(&owner, &own.subject)) {
+        error_fill(out_error, ERR_NO_NODE,
+                   "the gateway does not log this JWT in as '%s': give the user that its "
+                   "--jwt-user-claim names",
+                   login->owner_user);
+        return false;
+    }
+    return true;
+}
+
 static bool certificate_take(struct columba_client *client, const char *certified,
                              struct columba_error_info *out_error)
 {
     struct identity renewed;
     const bool is_taken =
         identity_complete(client->identity, certified, &renewed, out_error) &&
+        owner_accept(client->login, &renewed, out_error) &&
         cluster_accept(client, slice_of(renewed.cluster.name, SIGNING_PUBLIC_BYTES), out_error);
     if (is_taken) {
         *client->identity = renewed; /* in place: encrypting devices point to it */

@@ -2,6 +2,7 @@
 
 import asyncio
 import contextlib
+import os
 import random
 import socket
 import subprocess
@@ -225,3 +226,20 @@ def test_devices_leave_a_node_that_dies(site):
             sender.send("hello", to_user=receiver.user)
             assert receiver.receive(TIMEOUT).sender == sender.user
         assert site.metric("tunnels_opened_total") > before
+
+
+def test_the_gateway_may_take_the_user_from_another_claim(site: Site) -> None:
+    folder = site.folder / "cluster"
+    command = ["columba-gateway", "serve", "--listen=127.0.0.1:0", "--jwt-user-claim=aud",
+               f"--jwt-key={folder}/gateway.secret", f"--issuer={folder}/gateway.issuer"]
+    environment = os.environ | site.environment
+    with subprocess.Popen(command, env=environment, stdout=subprocess.PIPE, text=True) as own:
+        try:
+            url = own.stdout.readline().split()[-1]
+            with site.login("columba", gateway=url, jwt=site.jwt("17")) as device:
+                device.connect()
+            with (site.login("17", gateway=url, timeout=5) as device,
+                  pytest.raises(Error, match="jwt-user-claim")):
+                device.connect()
+        finally:
+            own.terminate()

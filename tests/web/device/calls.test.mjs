@@ -58,6 +58,8 @@ test("names that differ only in normalisation share no folder or token", () => {
   const token = `e30.${Buffer.from('{"sub":"\u00e9","did":"\u00e9"}').toString("base64url")}.AA`;
   assert.equal(checkToken(token, names[0]), token);
   for (const name of names.slice(1)) assert.throws(() => checkToken(token, name), { code: "INVALID" });
+  const provided = `e30.${Buffer.from(JSON.stringify({ sub: "17", handle: "ada" })).toString("base64url")}.AA`;
+  assert.equal(checkToken(provided, { user: "ada", device: "web" }), provided);
 });
 
 test("a reconnect stays with a gateway that worked", () => {

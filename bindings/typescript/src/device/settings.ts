@@ -33,10 +33,13 @@ function claimsOf(token: string): { sub?: unknown; did?: unknown } {
 
 /** Returns the token. A backend whose session has changed hands out another user's. */
 export function checkToken(token: string, { user, device }: DeviceName): string {
-  // Only the gateway knows which claim of an identity provider's token names the device.
-  const { sub, did = device } = claimsOf(token);
+  // Only the gateway knows which claim of an identity provider's token names the user or device.
+  const { sub, did = device, ...others } = claimsOf(token);
+  const fits = (claim: unknown, name: string) => [claim, ...Object.values<unknown>(others)].includes(name);
   const [claimed, own] = [[sub, did], [user, device]].map((names) => JSON.stringify(names));
-  if (claimed !== own) throw new DeviceError("INVALID", `the token's sub and did are ${claimed}, but this device is ${own}`);
+  if (!fits(sub, user) || !fits(did, device)) {
+    throw new DeviceError("INVALID", `the token's sub and did are ${claimed}, but this device is ${own}`);
+  }
   return token.trim();
 }
 

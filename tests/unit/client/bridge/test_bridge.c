@@ -116,6 +116,16 @@ static void a_message_outlasts_failed_openings(void **state)
     assert_has(call("list", "{'kind':'inbox'}"), "'text':'\\\\u0000\\n🕊'");
 }
 
+static void the_user_may_come_from_another_claim(void **state)
+{
+/* {"sub":"17","handle":"ada"} */
+#define TOKEN "'token':'e30.eyJzdWIiOiIxNyIsImhhbmRsZSI6ImFkYSJ9.AA'"
+    (void)state;
+    assert_has(call("setToken", "{" TOKEN "}"), "'result'");
+    assert_has(reopen(OWNER "," TOKEN, COLUMBA_KEY_BYTES), "'result':{'user':'ada'");
+    assert_has(reopen("'user':'eve'," TOKEN, COLUMBA_KEY_BYTES), "the token is for the user");
+}
+
 static void bad_arguments_are_named_and_change_nothing(void **state)
 {
     static const char *const cases[][3] = {
@@ -238,6 +248,7 @@ int main(void)
 #define TEST(name) cmocka_unit_test_setup_teardown(name, set_up, tear_down)
     const struct CMUnitTest tests[] = {
         TEST(a_message_outlasts_failed_openings),
+        TEST(the_user_may_come_from_another_claim),
         TEST(bad_arguments_are_named_and_change_nothing),
         TEST(every_method_checks_its_required_arguments),
         TEST(long_file_names_are_cut_between_characters),
