@@ -1,4 +1,6 @@
 /* Sending, changing and reading messages. */
+#include <stdlib.h>
+
 #include "gateway/files/message_file.h"
 #include "gateway/methods.h"
 
@@ -7,6 +9,8 @@ struct sent_file {
     char url[COLUMBA_MEDIA_URL_MAX_BYTES + 1]; /* "": the message has none */
     char sender[COLUMBA_NAME_MAX_BYTES + 1];
     struct columba_id message;
+    size_t request_bytes;
+    uint8_t request[]; /* a Send's, packed, while its file is checked */
 };
 
 /* The message is deleted either way, and the next sweep makes up for a failure. */
@@ -14,6 +18,16 @@ static void on_file_removed(struct call *call)
 {
     call->status = (struct status){0};
     call_finish(call);
+}
+
+static struct columba_future *sweep_request(struct call *call, const struct sent_file *file)
+{
+    const struct columba_sweep sweep = {.bucket = files_bucket(&call->gateway->config->storage),
+                                        .user = file->sender,
+                                        .url = file->url,
+                                        .conversation = call->conversation,
+                                        .message = file->message};
+    return columba_files_sweep(call->client, &sweep, &call->options.call);
 }
 
 /* Ties a file to the message that was sent, or removes it with the one that was deleted. */
@@ -24,12 +38,7 @@ static void file_sweep(struct call *call, void (*next)(struct call *call))
         call_finish(call);
         return;
     }
-    const struct columba_sweep sweep = {.bucket = files_bucket(&call->gateway->config->storage),
-                                        .user = file->sender,
-                                        .url = file->url,
-                                        .conversation = call->conversation,
-                                        .message = file->message};
-    call_then(call, columba_files_sweep(call->client, &sweep, &call->options.call), next);
+    call_then(call, sweep_request(call, file), next);
 }
 
 static void file_note(struct sent_file *file, const char *sender, const char *url)
@@ -83,6 +92,20 @@ static struct columba_envelope envelope_read(struct call *call,
     return envelope;
 }
 
+static struct columba_future *file_check(struct call *call, const Columba__V1__SendRequest *request)
+{
+    const size_t bytes = protobuf_c_message_get_packed_size(&request->base);
+    struct sent_file *file = calloc(1, sizeof(*file) + bytes);
+    if (file == NULL) {
+        return NULL;
+    }
+    call->state = file;
+    file->request_bytes = protobuf_c_message_pack(&request->base, file->request);
+    file_note(file, call->claims.user, request->media_url);
+    return sweep_request(call, file);
+}
+
+/* With a file it runs twice: to check the file, and then to send. */
 static struct columba_future *send_start(struct call *call, const void *input)
 {
     const Columba__V1__SendRequest *request = input;
@@ -106,21 +129,32 @@ static struct columba_future *send_start(struct call *call, const void *input)
     input_require(call, request->type != COLUMBA_TYPE_SECURE,
                   "type: 7 is reserved for the library's end-to-end encryption");
     struct columba_attachment about;
-    if (columba_attachment_of(send.media_url, &about) == COLUMBA_ERROR_OK) {
-        struct sent_file file = {0};
-        file_note(&file, send.from, request->media_url);
-        call_keep(call, &file, sizeof(file));
+    if (input_is_valid(call) && call->state == NULL &&
+        columba_attachment_of(send.media_url, &about) == COLUMBA_ERROR_OK) {
+        return file_check(call, request);
     }
     return input_is_valid(call) ? columba_send(call->client, &send, &call->options.call) : NULL;
 }
 
-static void send_done(struct call *call)
+static void on_file_sent(struct call *call)
 {
     struct sent_file *file = call->state;
-    if (file != NULL) {
-        file->message = columba_future_message(call->future);
-    }
+    file->message = columba_future_message(call->future);
     file_sweep(call, call_finish);
+}
+
+static void send_done(struct call *call)
+{
+    const struct sent_file *file = call->state;
+    if (file == NULL || call->status.code != STATUS_OK) {
+        call_finish(call);
+        return;
+    }
+    Columba__V1__SendRequest *request =
+        columba__v1__send_request__unpack(NULL, file->request_bytes, file->request);
+    struct columba_future *sent = request != NULL ? send_start(call, request) : NULL;
+    columba__v1__send_request__free_unpacked(request, NULL);
+    call_then(call, sent, on_file_sent);
 }
 
 static void send_fill(struct call *call, void *output)

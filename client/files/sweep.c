@@ -123,6 +123,11 @@ static void messages_received(struct file_job *job)
     }
 }
 
+static bool is_overdue(const struct file_job *job, const struct ledger_entry *entry)
+{
+    return client_unix_ms(job->client->core) > entry->began_ms + entry->unsent_s * UINT64_C(1000);
+}
+
 static void entry_check(struct sweep *sweep)
 {
     struct file_job *job = &sweep->work.job;
@@ -135,8 +140,7 @@ static void entry_check(struct sweep *sweep)
         memcpy(entry->conversation, sweep->conversation, sizeof(entry->conversation));
         file_job_await(job, ledger_put(job, entry), message_read);
     } else {
-        const uint64_t due_ms = entry->began_ms + entry->unsent_s * UINT64_C(1000);
-        sweep->is_final = client_unix_ms(job->client->core) > due_ms;
+        sweep->is_final = is_overdue(job, entry);
         messages_read(sweep,
                       columba_message_id_make(entry->began_ms - EARLY_MS, 0, entry->file.owner));
     }
@@ -198,6 +202,59 @@ static void on_error(struct file_job *job, const struct columba_error_info *erro
     entry_next(job);
 }
 
+static void unsent_finish(struct file_job *job, bool is_stored)
+{
+    if (is_stored) {
+        file_job_finish(job);
+    } else {
+        future_refuse(job->future, ERR_NOT_FOUND,
+                      "the file has expired or was removed: upload it again");
+    }
+}
+
+static void unsent_piece_received(struct file_job *job)
+{
+    unsent_finish(job, columba_future_rows(job->response)->row_count > 0);
+}
+
+static void unsent_entry_received(struct file_job *job)
+{
+    struct sweep *sweep = sweep_of(job);
+    struct ledger_entry *entry = &sweep->work.entry;
+    const struct columba_row_page *page = columba_future_rows(job->response);
+    if (page->row_count == 0 || !ledger_row_read(&page->rows[0], entry)) {
+        /* A device's attachment has no entry, and may be stored out of this client's reach. */
+        if (entry->file.about.place == COLUMBA_ATTACHMENT_DIRECTORY || !is_removable(job, entry)) {
+            file_job_finish(job);
+        } else {
+            file_job_await(job, piece_row_get(&sweep->work, 0, &job->service),
+                           unsent_piece_received);
+        }
+    } else if (id_is_zero(&entry->message) && is_overdue(job, entry)) {
+        unsent_finish(job, false);
+    } else if (strcmp(entry->conversation, sweep->conversation) == 0) {
+        file_job_finish(job); /* also if it has a message, because the send may be a retry */
+    } else if (id_is_zero(&entry->message)) {
+        /* If the sender dies after the send, a sweep must know where to search. */
+        memcpy(entry->conversation, sweep->conversation, sizeof(entry->conversation));
+        file_job_await(job, ledger_put(job, entry), file_job_finish);
+    } else {
+        future_refuse(job->future, ERR_INVALID,
+                      "the file belongs to a message in another conversation: upload it again");
+    }
+}
+
+static void unsent_check(struct sweep *sweep, const char *sender)
+{
+    struct file_job *job = &sweep->work.job;
+    job->on_error = NULL;
+    if (strcmp(sweep->work.entry.file.owner, sender) == 0) {
+        file_job_await(job, ledger_scan(job, &sweep->range, 1), unsent_entry_received);
+    } else {
+        file_job_finish(job); /* another user's URL is only text */
+    }
+}
+
 static void sweep_stop(struct columba_future *future)
 {
     file_job_stop(future);
@@ -225,7 +282,8 @@ static bool scope_read(struct sweep *sweep, const struct columba_sweep *scope)
         return true;
     }
     sweep->message = id_in(&scope->message);
-    if (attachment_read(scope->url, &file) != NULL || !message_id_is_valid(&sweep->message)) {
+    if (attachment_read(scope->url, &file) != NULL ||
+        !(id_is_zero(&sweep->message) || message_id_is_valid(&sweep->message))) {
         future_refuse(future, ERR_INVALID, "to sweep one file, give its URL and its message's id");
         return false;
     }
@@ -234,6 +292,7 @@ static bool scope_read(struct sweep *sweep, const struct columba_sweep *scope)
     }
     snprintf(sweep->conversation, sizeof(sweep->conversation), "%s", scope->conversation);
     sweep->range = ledger_range_of(scope->user, &file.id);
+    sweep->work.entry.file = file;
     sweep->work.job.has_deadline = true;
     return true;
 }
@@ -261,7 +320,11 @@ struct columba_future *columba_files_sweep(struct columba_client *client,
     if (problem != NULL) {
         future_refuse(future, ERR_INVALID, "%s", problem);
     } else if (scope_read(sweep, &scope)) {
-        entry_next(job);
+        if (scope.url != NULL && id_is_zero(&sweep->message)) {
+            unsent_check(sweep, scope.user);
+        } else {
+            entry_next(job);
+        }
     }
     return call_end(future);
 }

@@ -84,7 +84,8 @@ struct columba_sweep {
     size_t size;                         /* 0, or sizeof */
     const struct columba_bucket *bucket; /* NULL: files in S3 stay */
     const char *user;                    /* only this user's files; NULL: everybody's */
-    /* Only this file, which `user` has sent as `message` of `conversation`. NULL: all. */
+    /* Only this file, which `user` has sent as `message` of `conversation`. NULL: all.
+     * Before the send, a zero `message` checks the file: NOT_FOUND, INVALID (sent elsewhere). */
     const char *url;
     const char *conversation;
     struct columba_id message;

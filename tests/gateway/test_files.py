@@ -27,6 +27,7 @@ from support import (
     eventually,
     fetch,
     metric,
+    post,
     unique,
 )
 from test_backend import OPERATOR, paged, run, server
@@ -180,11 +181,12 @@ class Storage(FileCase):
         self.upload(data)
 
     def test_a_sweep_removes_what_has_no_message_and_nothing_else(self) -> None:
-        self.serve("--file-unsent", "2")
+        self.serve()
         files = {
-            name: self.upload(name.encode())
-            for name in ("kept", "native", "deleted", "expired", "erased", "unsent")
+            name: self.upload(name.encode()) for name in ("kept", "deleted", "expired", "erased")
         }
+        self.serve("--file-unsent", "2")
+        files |= {name: self.upload(name.encode()) for name in ("native", "unsent")}
         kept = self.send(files["kept"])
         sender = "--from", self.ann.name, "--to", self.room
         run("columba", "send", *sender, "--media-url", files["native"], "x")
@@ -212,6 +214,18 @@ class Storage(FileCase):
             [name for name in files if stored(files[name])], ["kept", "native", "waiting"]
         )
         self.assertEqual(self.get(kept).body, b"kept")
+        for name in "deleted", "unsent":
+            self.assert_unsendable(404, conversation=self.room, mediaUrl=files[name])
+        self.assert_unsendable(400, toUser=unique("friend"), mediaUrl=files["kept"])
+
+    def assert_unsendable(self, status: int, **fields: str) -> None:
+        def final_response() -> HTTPResponse | bool:
+            response = post("Send", json.dumps(fields), self.ann.token, url=self.url)
+            return response.status not in (503, 504) and response
+
+        response = eventually(final_response)
+        self.assertEqual(response.status, status)
+        self.assertIn(b"upload it again", response.body)
 
     def test_a_reader_sets_the_pace(self) -> None:
         self.serve()

@@ -45,6 +45,8 @@ def test_a_file_lives_as_long_as_its_message(cluster: Cluster, tmp_path: Path) -
     service.sweep_files()
     with pytest.raises(columba.Error, match="NOT_FOUND"):
         next(ben.download(photo))
+    with pytest.raises(columba.Error, match="upload it again"):
+        ann.send("", to=room, media_url=photo.media_url)
     ann.upload(PHOTO, room, quota=300_000)
 
 

@@ -75,6 +75,14 @@ class Files(Account):
                 raise Error("IO", f"the file ended after {start + len(chunk)} of {size} bytes")
             await self._finish(lib.columba_upload_write(transfer, chunk, wanted))
 
+    async def _check_file(self, url: str, conversation: str) -> None:
+        try:
+            await self._request(lib.columba_files_sweep, struct(
+                "sweep", user=self.user, url=url, conversation=conversation))
+        except Error as error:
+            if error.code != "FORBIDDEN":  # a user's identity cannot read the list of uploads
+                raise
+
     async def _attach(self, url: str, conversation: str, message: UUID) -> None:
         # The message is stored, so its send must not fail. A later sweep finds it too.
         with contextlib.suppress(Error):
