@@ -13,6 +13,8 @@
 #define GUEST "visitor"
 #define GUEST_SIZED "\7" GUEST
 #define PAUSE_MEAN_US 10000U
+#define EXPIRY_PAUSE_MEAN_US 50000U
+#define DRIFT_MAX_MS 100U
 /* A step that gets nowhere, such as a send with an id from a wrong clock, ends its round. */
 #define TRIES_MAX 300U
 
@@ -194,8 +196,10 @@ static bool page_check(struct community *community, const struct message_history
     /* A wrong clock may show the expired reply again. */
     const uint32_t most = community->world->has_wild_clocks && round->step != READ_CLEARED ? 2 : 1;
     if (round->step == AWAIT_EXPIRY) {
-        return page->row_count == 0 && caller_unix_ms(&community->backend) >
-                                           message_id_unix_ms(&round->ids[SEND_EXPIRING]) + 1000;
+        /* Each node expires messages by its own clock, so wait for the slowest. */
+        const uint64_t expired_ms = message_id_unix_ms(&round->ids[SEND_EXPIRING]) + 1000 +
+                                    community->world->plan.skew_max_ms + DRIFT_MAX_MS;
+        return page->row_count == 0 && caller_unix_ms(&community->backend) > expired_ms;
     }
     if (round->step == COUNT_REPLIES) {
         return demand(community,
@@ -288,9 +292,9 @@ static void step_schedule(struct community *community)
         *round = (struct round){.step = CREATE};
         (void)snprintf(round->name, sizeof(round->name), "founder%u", community->rounds);
     }
-    schedule_after(&community->world->schedule,
-                   1 + random_exponential(&community->random, PAUSE_MEAN_US), step_run, community,
-                   0);
+    const uint32_t mean_us = round->step == AWAIT_EXPIRY ? EXPIRY_PAUSE_MEAN_US : PAUSE_MEAN_US;
+    schedule_after(&community->world->schedule, 1 + random_exponential(&community->random, mean_us),
+                   step_run, community, 0);
 }
 
 static void step_answered(void *context, const struct message *answer)
