@@ -8,7 +8,9 @@
 #include "node/core/coordinator/levels.h"
 #include "node/core/coordinator/members/members.h"
 #include "node/core/coordinator/read/read.h"
+#include "node/core/coordinator/read/read_one.h"
 #include "node/core/machine/parts.h"
+#include "node/core/machine/suspension.h"
 #include "node/core/state.h"
 #include "node/core/task/delivery/badge.h"
 #include "node/store/row/key.h"
@@ -347,6 +349,16 @@ static void wishes_ask(struct core *core, const struct op *op, struct op *part)
     }
 }
 
+static void suspension_known(struct core *core, struct op *part)
+{
+    const struct op *op = whole_after_read(core, part);
+    if (op != NULL && suspension_is_set(read_first_row(part))) {
+        part_end(core, part);
+    } else if (op != NULL) {
+        wishes_ask(core, op, part);
+    }
+}
+
 /* ---- has a device confirmed it? ---- */
 
 static void confirmations_known(struct core *core, struct op *part)
@@ -364,7 +376,8 @@ static void confirmations_known(struct core *core, struct op *part)
         outbox_push_wait(core, &push->conversation, &push->message);
         member_put_off(core, op, part);
     } else {
-        wishes_ask(core, op, part);
+        read_user_row(core, part, &member->user, TABLE_POSITION, &suspension_device,
+                      level_reads(core, &member->user), suspension_known);
     }
 }
 

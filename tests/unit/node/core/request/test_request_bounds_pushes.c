@@ -69,11 +69,26 @@ static void devices_without_a_token_hide_none(void **state)
     assert_int_equal(times_woken(last), 1);
 }
 
+static void a_user_is_not_woken_while_suspended(void **state)
+{
+    (void)state;
+    struct message suspend = {.type = MESSAGE_USER_SUSPEND};
+    suspend.user_suspend.user = slice_of_text("ben");
+    suspend.user_suspend.is_suspended = true;
+    device_set("phone", "token");
+    stage_ask(stage, 0, &suspend);
+    assert_int_equal(times_woken("phone"), 0);
+    suspend.user_suspend.is_suspended = false;
+    stage_ask(stage, 0, &suspend);
+    assert_int_equal(times_woken("phone"), 1);
+}
+
 int test_request_bounds_pushes(void)
 {
     const struct CMUnitTest tests[] = {
         TEST(an_unlinked_device_is_woken_no_more),
         TEST(devices_without_a_token_hide_none),
+        TEST(a_user_is_not_woken_while_suspended),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
