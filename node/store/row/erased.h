@@ -1,6 +1,7 @@
 /*
- * The tombstone of an erased row. It wins every merge and is never purged. Its only cell has a
- * column that no table uses, so readers see a row in which nothing is set.
+ * The tombstone of an erased row. It wins every merge and is purged only from the thread index,
+ * whose keys say what answered what. Its only cell has a column that no table uses, so readers see
+ * a row in which nothing is set.
  *
  * Messages have their own tombstone. A conversation's row must keep its membership version, so it
  * is erased by an empty name with timestamp 0.
@@ -32,6 +33,7 @@ static inline bool table_is_erasable(uint8_t table)
     case TABLE_PIN:
     case TABLE_MARK:
     case TABLE_TALLY:
+    case TABLE_THREAD:
     case TABLE_USER:
     case TABLE_DEVICE:
     case TABLE_INBOX:

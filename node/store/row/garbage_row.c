@@ -1,6 +1,7 @@
 #include "node/store/row/garbage_row.h"
 
 #include "base/hlc.h"
+#include "node/store/row/erased.h"
 #include "node/store/row/key.h"
 #include "node/store/row/message_end.h"
 #include "node/store/row/row.h"
@@ -61,7 +62,8 @@ bool row_is_garbage(struct slice key, struct slice row, const struct garbage_tim
     case TABLE_CHANGE:
         return times->recorded_ms != 0 && is_recorded(row, times->recorded_ms);
     case TABLE_THREAD:
-        return times->recorded_ms != 0 && reply_has_expired(row, times->recorded_ms);
+        return times->recorded_ms != 0 &&
+               (row_is_erased(row) || reply_has_expired(row, times->recorded_ms));
     case TABLE_MARK:
     case TABLE_TALLY:
         return times->recorded_ms != 0;

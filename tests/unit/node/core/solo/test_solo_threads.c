@@ -2,6 +2,7 @@
 #include "solo.h"
 
 #include "node/core/task/thread_backfill.h"
+#include "node/store/row/erased.h"
 #include "node/store/row/garbage_row.h"
 #include "proto/change.h"
 #include "proto/request.h"
@@ -234,6 +235,40 @@ static void only_the_entry_of_an_expired_reply_is_garbage(void **state)
     }
 }
 
+static void entries_leave_the_store_after_an_erasure_and_under_a_retention(void **state)
+{
+    (void)state;
+    enum { LASTING, ERASED, EXPIRING, REPLIES };
+    solo.config.garbage_round_ms = SECOND_MS;
+    solo.config.records_kept_ms = SECOND_MS;
+    solo.config.forget_after_ms = SECOND_MS;
+    solo.config.repair_pause_ms = SECOND_MS;
+    solo.config.repair_bytes_per_s = MIB;
+    solo_start();
+    const struct id parent = parent_send();
+    uint8_t keys[REPLIES][2 * ID_BYTES];
+    for (unsigned i = 0; i < REPLIES; i++) {
+        if (i == EXPIRING) {
+            assert_asked(MESSAGE(CONVERSATION_SET, .conversation_set = {CLUB, .retention_s = 3}),
+                         COLUMBA_OK);
+        }
+        const struct id reply = send_content(CLUB, reply_of(parent));
+        clustering_of_id(TABLE_MESSAGE, &parent, keys[i]);
+        clustering_of_id(TABLE_MESSAGE, &reply, keys[i] + ID_BYTES);
+    }
+    const struct slice tombstone = packed_of(TABLE_THREAD, slice_of(keys[ERASED], sizeof(*keys)),
+                                             (struct cell){COLUMN_ERASED, .value = TEXT("\1")});
+    assert_peer_asked(write_of(PARTITION_CONVERSATION, CLUB, tombstone), COLUMBA_OK);
+    assert_replies(2);
+    solo_wait(60 * SECOND_MS);
+    for (unsigned i = 0; i < REPLIES; i++) {
+        const struct cell cell = stored_cell(PARTITION_CONVERSATION, CLUB, TABLE_THREAD,
+                                             slice_of(keys[i], sizeof(*keys)),
+                                             i == ERASED ? COLUMN_ERASED : COLUMN_THREAD_EXPIRES);
+        assert_int_equal(cell.column != 0, i == LASTING);
+    }
+}
+
 int test_solo_threads(void)
 {
     const struct CMUnitTest tests[] = {
@@ -244,6 +279,7 @@ int test_solo_threads(void)
         TEST(counting_stops_at_the_limit_and_ends_a_costly_page),
         TEST(replies_of_an_older_format_are_indexed_once),
         TEST(only_the_entry_of_an_expired_reply_is_garbage),
+        TEST(entries_leave_the_store_after_an_erasure_and_under_a_retention),
     };
     return cmocka_run_group_tests_name("threads", tests, NULL, NULL);
 }

@@ -262,13 +262,9 @@ static void examples_check(uint64_t stamp, uint64_t written)
         {TABLE_USER, BY_USER, mallory, none, ROW(text(COLUMN_USER_NAME, "name")), gone},
         {TABLE_USER, NEVER, ann, none, ROW(text(COLUMN_USER_NAME, "name")), {0}},
         {TABLE_POSITION, NEVER, mallory, none, ROW(text(COLUMN_POSITION_SUSPENDED, "\1")), {0}},
-        /* It has only the ids of two messages, which their tombstones keep too. */
-        {TABLE_THREAD,
-         NEVER,
-         mallory,
-         none,
-         ROW(((struct cell){COLUMN_THREAD_EXPIRES, .value = slice_of_text("12345678")})),
-         {0}},
+        {TABLE_THREAD, BY_CONVERSATION, garden, none, ROW(number(COLUMN_THREAD_EXPIRES, 1, 8)),
+         gone},
+        {TABLE_THREAD, NEVER, lunch, none, ROW(number(COLUMN_THREAD_EXPIRES, 1, 8)), {0}},
     };
     uint64_t tables = 0;
     for (size_t i = 0; i < COUNT_OF(examples); i++) {
