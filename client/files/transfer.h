@@ -16,12 +16,7 @@ enum transfer_state {
 struct columba_transfer {
     crypto_generichash_state hash;
     struct piece_job work;
-    enum transfer_state state;
     struct columba_call_as options;
-    char as_user[COLUMBA_NAME_MAX_BYTES + 1];
-    char as_device[COLUMBA_NAME_MAX_BYTES + 1];
-    struct chunks stream;
-    uint32_t chunk; /* the stream's next */
     uint8_t *piece;
     size_t piece_capacity;
     size_t piece_bytes;
@@ -41,6 +36,11 @@ struct columba_transfer {
         struct slice data;
         uint8_t plain[CHUNK_BYTES];
     } download;
+    enum transfer_state state;
+    uint32_t chunk; /* the stream's next */
+    struct chunks stream;
+    char as_user[COLUMBA_NAME_MAX_BYTES + 1];
+    char as_device[COLUMBA_NAME_MAX_BYTES + 1];
 };
 
 static inline struct columba_transfer *transfer_of(struct file_job *job)
