@@ -37,7 +37,8 @@ uint64_t reader_varint(struct reader *reader)
     return long_varint(reader);
 }
 
-struct slice reader_sized(struct reader *reader)
+/* Runs for every cell of every row. */
+__attribute__((flatten)) struct slice reader_sized(struct reader *reader)
 {
     uint64_t size = reader_varint(reader);
     if (size > reader_left(reader)) {

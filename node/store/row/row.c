@@ -74,7 +74,8 @@ bool row_reader_failed(const struct row_reader *reader)
     return reader->reader.failed;
 }
 
-bool row_find(struct slice row, uint8_t column, struct cell *out_cell)
+/* Every replica calls it several times for a send, mostly on a row of one cell. */
+__attribute__((flatten)) bool row_find(struct slice row, uint8_t column, struct cell *out_cell)
 {
     struct row_reader reader;
     struct cell cell;

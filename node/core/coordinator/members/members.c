@@ -24,12 +24,21 @@ static uint64_t cell_u64(const struct cell *cell)
 
 bool member_is_in(struct slice row)
 {
+    struct row_reader reader;
     struct cell cell;
-    if (row_find(row, COLUMN_MEMBER_BANNED, &cell) && cell.value.size > 0) {
+    bool has_joined = false;
+    if (!row_reader_init(&reader, row)) {
         return false;
     }
-    return row_find(row, COLUMN_MEMBER_JOINED_AT, &cell) &&
-           (!row_find(row, COLUMN_MEMBER_LEFT_AT, &cell) || cell_u64(&cell) == 0);
+    while (row_reader_next(&reader, &cell)) {
+        const bool has_left = cell.column == COLUMN_MEMBER_LEFT_AT && cell_u64(&cell) != 0;
+        const bool is_banned = cell.column == COLUMN_MEMBER_BANNED && cell.value.size > 0;
+        if (has_left || is_banned) {
+            return false;
+        }
+        has_joined = has_joined || cell.column == COLUMN_MEMBER_JOINED_AT;
+    }
+    return has_joined;
 }
 
 /* Members read all the time; that is no act. */

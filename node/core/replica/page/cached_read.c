@@ -133,12 +133,12 @@ static bool conversation_row_read(struct core *core, struct op *op, struct read_
     return effects_read(&core->effects, op_reference(op), &query);
 }
 
-bool cached_read(struct core *core, struct op *op, const struct read_query *query)
+__attribute__((noinline)) static bool page_read(struct core *core, struct op *op,
+                                                const struct read_query *query)
 {
     struct history_cache *cache = &core->history_cache;
     struct page_span span;
-    const bool is_accepted = cache->buckets != NULL && page_scan_accepts(query, &span);
-    const uint32_t rows = is_accepted ? rows_needed(query, &span) : 0;
+    const uint32_t rows = page_scan_accepts(query, &span) ? rows_needed(query, &span) : 0;
     if (rows == 0) {
         return effects_read(&core->effects, op_reference(op), query);
     }
@@ -160,4 +160,12 @@ bool cached_read(struct core *core, struct op *op, const struct read_query *quer
         return load_start(core, op, query, &span, rows);
     }
     return effects_read(&core->effects, op_reference(op), query);
+}
+
+bool cached_read(struct core *core, struct op *op, const struct read_query *query)
+{
+    if (core->history_cache.buckets == NULL) {
+        return effects_read(&core->effects, op_reference(op), query);
+    }
+    return page_read(core, op, query);
 }
