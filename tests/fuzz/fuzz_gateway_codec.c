@@ -76,7 +76,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
                                                     : &columba__v1__chat_service__descriptor;
     const ProtobufCMessageDescriptor *type =
         service->methods[(data[0] & 0x3fu) % service->n_methods].input;
-    shape_check(type, is_backend ? 2 : 0);
+    shape_check(type, is_backend ? 2 : 1);
     struct arena arena;
     struct status status = {0};
     arena_init(&arena, memory_system(), 1u << 28);

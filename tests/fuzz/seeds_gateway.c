@@ -15,6 +15,9 @@ static const char *sample_of(const ProtobufCFieldDescriptor *field)
     case PROTOBUF_C_TYPE_BYTES:
         return "\"AP8=\"";
     case PROTOBUF_C_TYPE_MESSAGE:
+        if (field->descriptor == &columba__v1__attribute__descriptor) {
+            return "[{\"name\":\"a\",\"value\":\"b\"},{}]";
+        }
         return field->label == PROTOBUF_C_LABEL_REPEATED
                    ? "[{\"name\":\"a\",\"data\":\"AP8=\"},{}]"
                    : "{\"has\":[{\"text\":\"b\",\"rule\":3}]}";
