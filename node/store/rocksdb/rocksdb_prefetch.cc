@@ -27,7 +27,8 @@ std::vector<Block> blocks;
 IOStatus miss()
 {
     mode = Mode::MISSED;
-    return IOStatus::TimedOut();
+    /* As under the cache-only tier, so that the iterator's next seek tries the block again. */
+    return status_to_io_status(Status::Incomplete());
 }
 
 class Table final : public FSRandomAccessFileWrapper
@@ -107,9 +108,14 @@ void rocksdb_prefetch_collect(void)
     mode = Mode::COLLECTING;
 }
 
+bool rocksdb_prefetch_has_missed(void)
+{
+    return mode == Mode::MISSED;
+}
+
 bool rocksdb_prefetch_end(void)
 {
-    const bool has_missed = mode == Mode::MISSED;
+    const bool has_missed = rocksdb_prefetch_has_missed();
     mode = Mode::WAITING;
     return has_missed;
 }

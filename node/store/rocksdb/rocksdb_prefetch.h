@@ -19,6 +19,8 @@ extern "C" {
 /* Until rocksdb_prefetch_end, this thread's reads of table files are noted and fail. */
 void rocksdb_prefetch_collect(void);
 /* True: one has failed, so whatever RocksDB returned meanwhile may be incomplete. */
+bool rocksdb_prefetch_has_missed(void);
+/* Returns the same. */
 bool rocksdb_prefetch_end(void);
 /* Starts reading what any thread has noted. Blocks while the disk's queue is full. */
 void rocksdb_prefetch_issue(void);

@@ -316,7 +316,8 @@ static char *range_scan(struct rocksdb_reader *reader, const struct engine_scan 
         scan_walk(iterator, &rest, visited);
         rocksdb_iter_get_error(iterator, &said);
     }
-    if (said == NULL && scan_shares_cursor(scan)) {
+    /* A seek clears a miss. Any error that outlasts one ends the cursor's use. */
+    if ((said == NULL || rocksdb_prefetch_has_missed()) && scan_shares_cursor(scan)) {
         cursor = spare_exchange(reader, cursor_kind(scan), cursor);
     }
     cursor_destroy(cursor);

@@ -298,6 +298,31 @@ static void a_scan_that_is_read_once_leaves_the_cache_alone(void **state)
     engine->table->close(engine);
 }
 
+static void a_scan_after_a_miss_is_whole_or_misses_too(void **state)
+{
+    (void)state;
+    const struct key_bytes begin = table_key(TABLE_MEMBER, 0), end = table_key(TABLE_MESSAGE, 0),
+                           last = table_key(TABLE_MEMBER, 6);
+    const struct engine_scan cached = {.space = SPACE_ROWS,
+                                       .tier = TIER_MEMORY,
+                                       .begin = key_slice(&begin),
+                                       .end = key_slice(&end)};
+    struct engine_scan load = cached;
+    struct engine *engine = opened();
+    row_flush(engine, TABLE_MEMBER, 5);
+    row_flush(engine, TABLE_MEMBER, 6);
+    assert_int_equal(scan_see(engine, cached).error, ERR_OVERLOADED);
+    assert_int_equal(scan_see(engine, cached).error, ERR_OVERLOADED);
+    load.tier = TIER_ALL;
+    load.begin = key_slice(&last);
+    assert_int_equal(scan_see(engine, load).rows, 1);
+    assert_int_equal(scan_see(engine, cached).error, ERR_OVERLOADED);
+    load.begin = key_slice(&begin);
+    assert_int_equal(scan_see(engine, load).rows, 2);
+    assert_int_equal(scan_see(engine, cached).rows, 2);
+    engine->table->close(engine);
+}
+
 #define TEST(name) cmocka_unit_test_setup_teardown(name, make_directory, remove_directory)
 
 int main(void)
@@ -306,6 +331,7 @@ int main(void)
         TEST(a_scan_that_leaves_memory_between_two_tables_says_so),
         TEST(damage_at_the_beginning_of_a_table_is_told_and_hides_no_other),
         TEST(an_index_that_left_the_cache_is_not_taken_for_an_empty_table),
+        TEST(a_scan_after_a_miss_is_whole_or_misses_too),
         TEST(a_check_keeps_few_tables_open),
         TEST(a_conversation_and_its_members_are_read_without_the_files_of_its_messages),
         TEST(a_scan_that_is_read_once_leaves_the_cache_alone),
