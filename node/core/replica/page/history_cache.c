@@ -7,6 +7,8 @@
 
 /* Most pages belong to quiet conversations and users, and have a few rows. */
 #define BYTES_PER_BUCKET KIB
+/* A shorter page is cheap to copy, and likely to be evicted before its next message. */
+#define ROOM_MIN_MESSAGES 5u
 #define CACHE_LINE_BYTES 64u
 
 struct page_bucket {
@@ -157,8 +159,9 @@ static struct cached_page *page_create(struct history_cache *cache, struct newes
     struct packed_row first;
     packed_reader_init(&reader, rows.packed);
     const bool has_message = packed_reader_next(&reader, &first) && first.table == TABLE_MESSAGE;
+    const bool gets_room = has_message && size >= ROOM_MIN_MESSAGES * packed_row_size(&first);
     /* With this much room for new messages, each is copied about twice before it drops out. */
-    const size_t room = has_message ? size / 2 : 0;
+    const size_t room = gets_room ? size / 2 : 0;
     struct cached_page *page = memory_allocate(cache->memory, sizeof *page + room + size);
     if (page == NULL) {
         return NULL;

@@ -232,7 +232,7 @@ static void a_page_is_neither_served_nor_loaded_until_its_writes_are_committed(v
 static void the_page_read_least_recently_is_evicted_even_if_it_is_written_to(void **state)
 {
     (void)state;
-    open_with(4000);
+    open_with(3000); /* two pages, because such short ones get no spare room */
     for (uint32_t conversation = 0; conversation < 3; conversation++) {
         write_both(key_of(conversation, 1), text_row(1000), 1);
     }
