@@ -1,5 +1,5 @@
 /*
- * MARK_READ: the user's marker in the inbox, then the member's watermark in the conversation.
+ * MARK_READ: the user's marker in the inbox, and the member's watermark in the conversation.
  * Neither may lie ahead of the conversation's newest message (coordinator/watermark.h).
  */
 #include "base/assert.h"
@@ -9,6 +9,7 @@
 #include "node/core/coordinator/messages/watermark.h"
 #include "node/core/coordinator/write.h"
 #include "node/core/machine/answer.h"
+#include "node/core/machine/parts.h"
 #include "node/core/request/begin.h"
 #include "node/core/request/fragment.h"
 #include "node/core/request/table.h"
@@ -20,14 +21,29 @@ struct mark {
     struct id conversation;
     struct id up_to;
     struct slice name; /* the user's */
+    struct parts writes;
+    struct message_status failure; /* the first */
 };
 
-/* In the user's partition it is an event as well, for the user's other devices. */
-static void watermark_write(struct core *core, struct op *op, const struct partition *partition,
-                            enum table table, uint8_t column, const struct id *clustering,
-                            op_next *done)
+static void row_written(struct core *core, struct op *part)
 {
-    const struct mark *mark = op->request;
+    struct op *op = part_whole(core, part);
+    if (op != NULL) {
+        struct mark *mark = op->request;
+        const struct message_status *status = &part->status;
+        op->may_be_applied |= status->error == COLUMBA_OK || status->outcome_unknown;
+        if (mark->failure.error == COLUMBA_OK) {
+            mark->failure = *status; /* a write's texts are constants */
+        }
+    }
+    part_end(core, part);
+}
+
+/* In the user's partition it is an event as well, for the user's other devices. */
+static void row_write(struct core *core, struct op *op, const struct partition *partition,
+                      enum table table, uint8_t column, const struct id *clustering)
+{
+    struct mark *mark = op->request;
     COLUMBA_ASSERT(message_id_is_valid(&mark->up_to));
     COLUMBA_ASSERT((table == TABLE_INBOX) == (partition->kind == PARTITION_USER));
     struct cell cell = {.column = column, .value = slice_of(mark->up_to.bytes, ID_BYTES)};
@@ -35,19 +51,27 @@ static void watermark_write(struct core *core, struct op *op, const struct parti
                                   .outbox_message = mark->up_to};
     write.outbox_kind = table == TABLE_INBOX ? HAPPENED_MARKER : 0;
     if (write.packed.size == 0) {
-        op_refuse(core, op, ERR_NO_MEMORY, NULL);
+        mark->failure.error = ERR_NO_MEMORY;
         return;
     }
-    write_start(core, op, partition, &write, level_for_writing(core, op, &partition->id), done);
+    struct op *part = part_begin(core, op, &mark->writes, 0, sizeof(struct part));
+    if (part == NULL) {
+        core->counters.overloaded++;
+        mark->failure.error = ERR_OVERLOADED;
+        return;
+    }
+    write_start(core, part, partition, &write, level_for_writing(core, op, &partition->id),
+                row_written);
 }
 
-static void mark_both_written(struct core *core, struct op *op)
+static void mark_written(struct core *core, struct op *op)
 {
+    const struct mark *mark = op->request;
+    op->status = mark->failure;
     if (op->status.error != COLUMBA_OK) {
         op_finish(core, op);
         return;
     }
-    const struct mark *mark = op->request;
     op_reply_status(core, op);
     receipt_tell(core, op,
                  &(struct receipt){.kind = HAPPENED_READ,
@@ -57,29 +81,23 @@ static void mark_both_written(struct core *core, struct op *op)
                                    .name = mark->name});
 }
 
-static void mark_written(struct core *core, struct op *op)
-{
-    if (op->status.error != COLUMBA_OK) {
-        op_finish(core, op);
-        return;
-    }
-    const struct mark *mark = op->request;
-    struct partition partition = partition_conversation(&core->cluster, &mark->conversation);
-    op->may_be_applied = true; /* the inbox has the marker */
-    watermark_write(core, op, &partition, TABLE_MEMBER, COLUMN_MEMBER_READ_UP_TO, &mark->user,
-                    mark_both_written);
-}
-
+/* Both rows at once, so that the request waits for one commit. */
 static void mark_checked(struct core *core, struct op *op)
 {
-    const struct mark *mark = op->request;
+    struct mark *mark = op->request;
     if (op->status.error != COLUMBA_OK) {
         op_finish(core, op);
         return;
     }
-    struct partition partition = partition_user(&core->cluster, &mark->user);
-    watermark_write(core, op, &partition, TABLE_INBOX, COLUMN_INBOX_MARKER, &mark->conversation,
-                    mark_written);
+    const struct partition user = partition_user(&core->cluster, &mark->user);
+    const struct partition members = partition_conversation(&core->cluster, &mark->conversation);
+    op_stage_enter(core, op, STAGE_WRITE);
+    parts_begin(&mark->writes, mark_written);
+    row_write(core, op, &user, TABLE_INBOX, COLUMN_INBOX_MARKER, &mark->conversation);
+    if (mark->failure.error == COLUMBA_OK) {
+        row_write(core, op, &members, TABLE_MEMBER, COLUMN_MEMBER_READ_UP_TO, &mark->user);
+    }
+    parts_wait(core, op, &mark->writes);
 }
 
 static void mark_admitted(struct core *core, struct op *op)

@@ -14,12 +14,12 @@ struct watermark {
     op_next *next;
 };
 
-/* The read's only row is the newest one. */
-static bool is_ahead_of(const struct id *up_to, const struct coordinated_read *newest)
+/* The first row is the newest one. */
+static bool is_ahead_of(const struct id *up_to, struct slice newest)
 {
     struct packed_reader reader;
     struct packed_row row;
-    packed_reader_init(&reader, newest->packed);
+    packed_reader_init(&reader, newest);
     if (!packed_reader_next(&reader, &row) || row.clustering.size != ID_BYTES) {
         return true;
     }
@@ -34,7 +34,7 @@ static void newest_ask(struct core *core, struct op *op, enum consistency level)
 static void newest_read(struct core *core, struct op *op)
 {
     const struct watermark *mark = op->watermark;
-    bool is_ahead = op->status.error == COLUMBA_OK && is_ahead_of(&mark->up_to, op->read);
+    bool is_ahead = op->status.error == COLUMBA_OK && is_ahead_of(&mark->up_to, op->read->packed);
     if (is_ahead && !mark->is_confirmed) {
         newest_ask(core, op, level_reads(core, &mark->conversation));
         return;
@@ -60,9 +60,31 @@ static void newest_ask(struct core *core, struct op *op, enum consistency level)
     shared_read_start(core, op, &partition, &query, level, newest_read);
 }
 
+/* A reader has usually just loaded the page here. Other replicas could only add newer messages. */
+static bool is_within_cached_page(struct core *core, const struct id *conversation,
+                                  const struct id *up_to)
+{
+    if (core->history_cache.buckets == NULL) {
+        return false;
+    }
+    const struct row_key key = {.token = token_of_partition(PARTITION_CONVERSATION, conversation),
+                                .partition = *conversation,
+                                .table = TABLE_MESSAGE};
+    const struct key_bytes prefix = row_key_encode(&key);
+    COLUMBA_ASSERT(prefix.size == KEY_PREFIX_BYTES);
+    const struct cached_page *page =
+        history_cache_get(&core->history_cache, prefix.bytes, core->batch.durable);
+    return page != NULL && !is_ahead_of(up_to, page->rows.packed);
+}
+
 void watermark_check(struct core *core, struct op *op, const struct id *conversation,
                      const struct id *up_to, op_next *next)
 {
+    if (is_within_cached_page(core, conversation, up_to)) {
+        op->status = (struct message_status){.error = COLUMBA_OK};
+        next(core, op);
+        return;
+    }
     op->watermark = op_allocate(op, sizeof(*op->watermark));
     if (op->watermark == NULL) {
         op->status = (struct message_status){.error = ERR_NO_MEMORY};

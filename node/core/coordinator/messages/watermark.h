@@ -8,8 +8,8 @@
 
 #include "node/core/machine/op.h"
 
-/* Reads the newest message, once for all who ask at the same time. `next` is called with
- * op->status: OK, UNKNOWN_MESSAGE, or why it could not be found out. */
+/* Reads the newest message unless it is cached, once for all who ask at the same time. `next` is
+ * called with op->status: OK, UNKNOWN_MESSAGE, or why it could not be found out. */
 void watermark_check(struct core *core, struct op *op, const struct id *conversation,
                      const struct id *up_to, op_next *next);
 
