@@ -65,8 +65,8 @@ OPERATIONS = (
         r"(?s)proto:.*?(?P<proto>\d+)%.*json:.*?(?P<json>\d+)%",
     ),
     Operation(
-        "Gateway memory per waiting listener, with 10,000, without TLS",
-        "bench/gateway listen",
+        "Gateway memory per waiting listener, with 5,000, without TLS",
+        "bench/gateway listen --listeners 5000",
         "{kib} KiB",
         r"(?P<kib>[\d.]+) KiB",
     ),

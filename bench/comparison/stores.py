@@ -43,12 +43,13 @@ def kept(name: str, make: Callable[[Path], None]) -> Path:
 
 
 def copy_file(source: str, target: str) -> None:
-    """Leaves the file on the disk and in the page cache, so that every turn starts alike."""
-    if source.endswith(".sst"):  # RocksDB never changes a table that has a second link
-        with contextlib.suppress(OSError):
-            os.link(source, target)
-    if not os.path.exists(target):
-        shutil.copy2(source, target)
+    """Leaves the file on the disk and in the page cache, so that every turn starts alike.
+
+    A hard link would do for some tables, but a virtual disk reads recent writes faster.
+    """
+    shutil.copy2(source, target)
+    with open(source, "rb") as original:  # or the kernel would reclaim it during the measurement
+        os.posix_fadvise(original.fileno(), 0, 0, os.POSIX_FADV_DONTNEED)
     with open(target, "rb", buffering=0) as file:
         while file.read(2**20):
             pass
