@@ -29,6 +29,9 @@ static enum tool_exit mark(struct tool *tool, const struct mark_options *options
     struct columba_future *marked = columba_mark_read(
         tool->client, options->user, options->conversation, options->up_to ? &up_to : NULL, NULL);
     bool is_done = tool_wait(tool, marked, "marking %s as read", options->conversation);
+    if (!is_done && marked && columba_future_error(marked)->outcome_unknown) {
+        tool_say(tool, "the marker may have moved; it is safe to repeat the command");
+    }
     columba_future_destroy(marked);
     if (is_done && tool->is_json) {
         tool_print_json(tool, json_pack("{s:s, s:s, s:o}", "user", options->user, "conversation",

@@ -483,6 +483,16 @@ static void a_time_that_cannot_be_is_shown_as_a_number(void **state)
     said("\"ts_ms\":1.8446744073709552e19");
 }
 
+static void a_read_marker_of_unknown_outcome_may_have_moved(void **state)
+{
+    (void)state;
+    assert_int_equal(columba("send --from ann --to a hello"), 0);
+    fake_refuse(node, (struct message_status){.error = ERR_TIMEOUT, .outcome_unknown = true});
+    node->refused_type = MESSAGE_MARK_READ;
+    assert_int_equal(columba("--timeout 1000 mark-read --user ann --conversation a"), 2);
+    said("the marker may have moved");
+}
+
 static void a_send_of_unknown_outcome_tells_the_id_it_had(void **state)
 {
     (void)state;
@@ -757,6 +767,7 @@ int __wrap_main(void)
         PROGRAM_TEST(the_end_of_its_line_is_no_part_of_a_passphrase),
         PROGRAM_TEST(a_time_that_cannot_be_is_shown_as_a_number),
         PROGRAM_TEST(a_send_of_unknown_outcome_tells_the_id_it_had),
+        PROGRAM_TEST(a_read_marker_of_unknown_outcome_may_have_moved),
         PROGRAM_TEST(a_change_of_unknown_outcome_tells_how_to_make_sure),
         PROGRAM_TEST(a_scan_asks_for_a_hundred_rows_and_never_for_more_than_a_page),
         PROGRAM_TEST(an_error_is_told_with_the_replicas_that_were_lacking_and_what_helps),
