@@ -15,11 +15,11 @@ from .command import ROOT, Failure, attempt, run, say
 
 SCRIPT = "cluster-scripts/columba-cluster"
 MAINTENANCE_MAX_S = 1200
-# The defaults rely on the page cache, which `chat` evicts. Both caches and both memtables add up to
-# the size of the other databases' caches.
-MEMORY_SHARES = {"block_cache_size": 1 / 8, "history_cache_size": 11 / 16, "memtable_size": 3 / 32}
+# The defaults rely on the page cache, which `chat` evicts. With these shares a node uses about its
+# memory limit in all; the other databases get that much for their caches alone.
+MEMORY_SHARES = {"block_cache_size": 1 / 12, "history_cache_size": 11 / 24, "memtable_size": 1 / 16}
 # Its history cache holds only messages, so members and inboxes need the block cache.
-MEMORY_SHARES_0_2 = MEMORY_SHARES | {"block_cache_size": 5 / 8, "history_cache_size": 3 / 16}
+MEMORY_SHARES_0_2 = MEMORY_SHARES | {"block_cache_size": 5 / 12, "history_cache_size": 1 / 8}
 # About ten times what `chat` flushes. The default suits a node with cores to spare.
 BACKGROUND_RATE = "8MiB"
 UNTHROTTLED_RATE = "1GiB"
@@ -110,7 +110,7 @@ class Build:
                 nodes.configure("background_write_rate", BACKGROUND_RATE)
                 is_0_2 = nodes.call("columbad", "--version").startswith("columbad 0.2.")
                 for key, share in (MEMORY_SHARES_0_2 if is_0_2 else MEMORY_SHARES).items():
-                    nodes.configure(key, f"{int(memory_mib * share)}MiB")
+                    nodes.configure(key, f"{round(memory_mib * share)}MiB")
             nodes.control("up")
             if self.preparer.digest != self.digest:
                 nodes.finalize()

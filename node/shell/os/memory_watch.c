@@ -18,7 +18,7 @@ void memory_watch_start(const struct config *config, struct log *log)
     if (ceiling > config->memory_limit_bytes) {
         log_warning(log, "memory_limit",
                     "explicit sizes let this node use %" PRIu64 " MiB, but memory_limit is %" PRIu64
-                    " MiB. Raise it, or set memtable_size, block_cache_size and the memory sizes "
+                    " MiB. Raise it, or set memtable_size, both cache sizes and the memory sizes "
                     "under `limits` to auto",
                     ceiling / KIB / KIB, config->memory_limit_bytes / KIB / KIB);
     }

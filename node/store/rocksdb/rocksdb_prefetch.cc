@@ -27,7 +27,7 @@ std::vector<Block> blocks;
 IOStatus miss()
 {
     mode = Mode::MISSED;
-    /* As under the cache-only tier, so that the iterator's next seek tries the block again. */
+    /* As under the cache-only tier: seeks retry it, and rocksdb_status.c calls it a miss. */
     return status_to_io_status(Status::Incomplete());
 }
 

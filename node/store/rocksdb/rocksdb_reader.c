@@ -316,7 +316,7 @@ static char *range_scan(struct rocksdb_reader *reader, const struct engine_scan 
         scan_walk(iterator, &rest, visited);
         rocksdb_iter_get_error(iterator, &said);
     }
-    /* A seek clears a miss. Any error that outlasts one ends the cursor's use. */
+    /* Most seeks clear an earlier miss. The others end in ERR_OVERLOADED, and drop the cursor. */
     if ((said == NULL || rocksdb_prefetch_has_missed()) && scan_shares_cursor(scan)) {
         cursor = spare_exchange(reader, cursor_kind(scan), cursor);
     }
