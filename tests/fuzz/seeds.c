@@ -6,6 +6,7 @@
 #include "base/limits.h"
 #include "gossip/packet.h"
 #include "node/store/files/file_header.h"
+#include "node/store/row/erased.h"
 #include "node/store/row/key.h"
 #include "node/store/row/row.h"
 #include "node/store/row/schema.h"
@@ -122,8 +123,11 @@ static void seeds_of_rows(void)
         writer_u8(&writer, (uint8_t)(a.size >> 8));
         writer_u8(&writer, (uint8_t)a.size);
         writer_bytes(&writer, a);
+        struct writer erased = writer;
         writer_bytes(&writer, b);
         seed("row", writer_done(&writer));
+        writer_bytes(&erased, row_erased());
+        seed("row", writer_done(&erased));
         struct row_key key = {
             .token = 7, .table = table, .clustering_size = (uint8_t)clustering_bytes};
         struct key_bytes key_bytes = row_key_encode(&key);

@@ -237,14 +237,27 @@ static bool all_alike(const struct slice *versions, size_t count)
     return true;
 }
 
+static enum columba_error erased_merge(uint8_t table, const struct slice *versions, size_t count,
+                                       const struct row_limits *limits, struct slice *out_row)
+{
+    COLUMBA_ASSERT(table_is_erasable(table));
+    for (size_t i = 0; i < count; i++) {
+        enum columba_error error = content_check(table, versions[i], limits);
+        if (error != COLUMBA_OK) {
+            return error;
+        }
+    }
+    *out_row = row_erased();
+    return COLUMBA_OK;
+}
+
 static enum columba_error group_merge(uint8_t table, const struct slice *versions, size_t count,
                                       const struct row_limits *limits, struct arena *arena,
                                       struct slice *out_row)
 {
     for (size_t i = 0; i < count; i++) {
         if (row_is_erased(versions[i]) && table_is_erasable(table)) {
-            *out_row = versions[i];
-            return COLUMBA_OK;
+            return erased_merge(table, versions, count, limits, out_row);
         }
     }
     if (all_alike(versions, count)) {

@@ -7,6 +7,7 @@
 #include "base/memory.h"
 #include "node/store/row/newest.h"
 #include "node/store/row/cell.h"
+#include "node/store/row/erased.h"
 
 #define ROUNDS ROUNDS_OF(3000u)
 #define CELLS_MAX 16u
@@ -636,6 +637,25 @@ static void a_corrupt_version_spoils_the_merge_and_leaves_the_result_alone(void 
     }
 }
 
+static void an_erasure_wins_over_rows_but_hides_no_corrupt_version(void **state)
+{
+    (void)state;
+    static const uint8_t erasable[] = {TABLE_MEMBER, TABLE_INBOX, TABLE_RECENT};
+    static const uint8_t truncated[] = {ROW_FORMAT, 1};
+    const struct slice corrupt[] = {slice_of(NULL, 0), slice_of(truncated, sizeof truncated)};
+    struct random random = {.state = 5};
+    for (size_t i = 0; i < COUNT_OF(erasable); i++) {
+        const struct slice row = random_row(&random, erasable[i]);
+        assert_bytes_equal(merged(erasable[i], row, row_erased()), row_erased());
+        for (size_t k = 0; k < COUNT_OF(corrupt); k++) {
+            const struct slice versions[] = {corrupt[k], row_erased(), corrupt[k]};
+            struct slice out;
+            assert_int_equal(row_merge(erasable[i], versions, 2, &arena, &out), ERR_CORRUPT);
+            assert_int_equal(row_merge(erasable[i], versions + 1, 2, &arena, &out), ERR_CORRUPT);
+        }
+    }
+}
+
 static void assert_short_of_memory(uint8_t table, const struct slice *versions, size_t count)
 {
     enum columba_error error = ERR_NO_MEMORY;
@@ -695,6 +715,7 @@ int main(void)
         cmocka_unit_test(what_is_over_is_not_unread),
         cmocka_unit_test(one_version_costs_no_memory),
         cmocka_unit_test(a_corrupt_version_spoils_the_merge_and_leaves_the_result_alone),
+        cmocka_unit_test(an_erasure_wins_over_rows_but_hides_no_corrupt_version),
         cmocka_unit_test(a_merge_of_any_table_says_that_memory_is_short_or_a_version_no_row),
     };
     return cmocka_run_group_tests(tests, arena_open, arena_close);
