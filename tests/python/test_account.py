@@ -142,7 +142,8 @@ def test_an_encrypted_device(cluster: Cluster, eventually: Callable) -> None:
     eventually(lambda: tea.inbox(requests=True))
     tea.accept_request(room)
     views = tea.watch(room, timeout=60)
-    message = next(view.messages[0] for view in views if view.messages)
+    # The page can arrive before the event that decrypts its message.
+    message = next(each for view in views for each in view.messages if not each.problem)
     assert (message.type, message.encrypted) == (MessageType.IMAGE, True)
     sam.edit(number, "see")
     assert any(view.messages[0].text == "see" for view in views)

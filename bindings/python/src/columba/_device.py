@@ -409,7 +409,8 @@ class BaseDevice(Encryption, Profiles):
     ) -> AsyncIterator[View]:
         """Yields the newest messages now and after each change, until none comes for `timeout` s.
 
-        Changes are messages, edits, deletions, reactions, pins, receipts and typing.
+        Changes are messages, edits, deletions, reactions, pins, receipts and typing. A new
+        encrypted message can appear with a `problem` first, and with its text in a later view.
         """
         rows = self._list(lib.columba_store_messages, c_string(conversation), row_limit(limit))
         ffi.gc(rows, None)  # the collector would destroy it without the lock
