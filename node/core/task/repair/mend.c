@@ -66,6 +66,17 @@ static bool group_go_on(struct core *core, struct op *whole, const struct coordi
     return false;
 }
 
+/* Each replica materialises a user's events at its own time, so with many users thousands of
+ * inboxes differ until a read folds them. Unlike invented keys, rows that exist are finite. */
+static bool may_have_folded(const struct coordinated_read *read)
+{
+    COLUMBA_ASSERT(read->state == READ_DONE);
+    const uint32_t table = read->query.table;
+    const bool is_made_by_folds = table == TABLE_INBOX || table == TABLE_NEWEST ||
+                                  table == TABLE_FOLLOWED || table == TABLE_RECENT;
+    return is_made_by_folds && read->row_count > 0;
+}
+
 static void group_read(struct core *core, struct op *op)
 {
     struct op *whole = part_whole(core, op);
@@ -75,7 +86,8 @@ static void group_read(struct core *core, struct op *op)
         bool is_read =
             op->status.error == COLUMBA_OK && (!read->more || group_go_on(core, whole, read));
         uint32_t repaired = read == NULL ? 0 : read->repaired_rows;
-        mended->in_vain += repaired == 0 ? 1 : 0;
+        const bool was_needed = repaired > 0 || (is_read && may_have_folded(read));
+        mended->in_vain += was_needed ? 0 : 1;
         mended->repaired += repaired;
         mended->failed += is_read ? 0 : 1;
         mended->leaves_behind |= is_read && read->leaves_behind;

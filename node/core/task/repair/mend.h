@@ -19,7 +19,7 @@ struct core;
 
 struct mended {
     op_ref asker;       /* as it was given */
-    uint32_t in_vain;   /* reads that found no difference */
+    uint32_t in_vain;   /* reads that found no difference, and folded none away */
     uint32_t repaired;  /* rows that were written to a replica */
     uint32_t refused;   /* keys that are none: somebody makes them up */
     uint32_t failed;    /* reads that did not get all replicas' answers */

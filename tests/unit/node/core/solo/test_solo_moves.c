@@ -659,6 +659,29 @@ static void rows_are_mended_among_those_who_are_there_and_behind_one_of_a_droppe
     assert_int_equal(outcome.bytes, 2 * 5 * packed_of(TABLE_REGISTER, NOTHING, cell).size);
 }
 
+static void an_inbox_that_only_needed_folding_is_no_false_difference(void **state)
+{
+    (void)state;
+    ring_start(2, 2, NULL);
+    solo.peers = peers_alike;
+    const struct id users[] = {user_of("ann"), user_of("nobody")};
+    const struct log_event event = {.conversation = conversation_of("club"),
+                                    .message = id_at(solo.unix_ms, "ben"),
+                                    .kind = HAPPENED_MESSAGE};
+    assert_non_null(user_log_append(solo.core, &users[0], &event, false));
+    for (unsigned i = 0; i < COUNT_OF(users); i++) {
+        struct row_key key = {.token = token_of_partition(PARTITION_USER, &users[i]),
+                              .partition = users[i],
+                              .table = TABLE_INBOX,
+                              .clustering_size = ID_BYTES};
+        memcpy(key.clustering, event.conversation.bytes, ID_BYTES);
+        keys[0] = row_key_encode(&key);
+        keys_mend(1);
+        assert_int_equal(outcome.repaired + outcome.failed + outcome.refused, 0);
+        assert_int_equal(outcome.in_vain, i);
+    }
+}
+
 static void a_former_replica_keeps_an_entry_whose_record_it_has_though_that_says_nothing(
     void **state)
 {
@@ -776,6 +799,7 @@ int test_solo_moves(void)
         TEST(rows_are_mended_among_those_who_are_there_and_behind_one_of_a_dropped_keyspace),
         TEST(a_former_replica_keeps_an_entry_whose_record_it_has_though_that_says_nothing),
         TEST(a_clearing_goes_on_as_soon_as_the_last_message_is_told),
+        TEST(an_inbox_that_only_needed_folding_is_no_false_difference),
         TEST(rows_of_a_whole_page_are_mended_by_one_read),
         TEST(while_replicas_are_added_each_takes_the_share_of_a_row_and_a_channel_is_read_on_all),
         TEST(a_record_has_not_gone_for_its_age_by_a_clock_that_is_not_proved),
