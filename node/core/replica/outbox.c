@@ -221,6 +221,37 @@ static struct writer row_writer_at(struct outbox *outbox)
     return writer_of(outbox->open_bytes + used, size - used);
 }
 
+static struct slice open_value(const struct outbox *outbox)
+{
+    const struct outbox_row *row = outbox->open_row;
+    COLUMBA_ASSERT(row->live <= row->entries && row->entries <= OUTBOX_ROW_ENTRIES_MAX);
+    return slice_of(outbox->open_bytes, 1 + row->entries * (size_t)OUTBOX_ENTRY_BYTES);
+}
+
+/* False: no memory, and the row stays open. */
+static bool row_close(struct core *core, struct slice value)
+{
+    COLUMBA_ASSERT(core->outbox.open_row->live > 0);
+    const struct key_bytes key = local_sequence_key(LOCAL_OUTBOX, core->outbox.open_row->sequence);
+    if (!batch_write(core, EFFECT_PUT, key_slice(&key), value)) {
+        return false;
+    }
+    core->outbox.open_row = NULL;
+    return true;
+}
+
+/* From a copy, because this step may begin the next row. Without memory, this batch takes no more
+ * entries. */
+static void full_row_close(struct core *core)
+{
+    const struct slice value = open_value(&core->outbox);
+    uint8_t *copy = effects_allocate(&core->effects, value.size);
+    if (copy != NULL) {
+        memcpy(copy, value.data, value.size);
+        (void)row_close(core, slice_of(copy, value.size));
+    }
+}
+
 void outbox_add(struct core *core, const struct id *conversation, const struct id *message,
                 const struct id *sender, uint8_t kind)
 {
@@ -245,6 +276,9 @@ void outbox_add(struct core *core, const struct id *conversation, const struct i
     struct outbox_entry entry = {
         .conversation = *conversation, .message = *message, .sender = *sender, .kind = kind};
     entry_add(core, outbox->open_row, &entry);
+    if (outbox->open_row->entries == row_entries_max(outbox)) {
+        full_row_close(core);
+    }
 }
 
 static void row_remove(struct core *core, struct outbox_row *row)
@@ -397,16 +431,13 @@ void outbox_batch_close(struct core *core)
     if (row == NULL) {
         return;
     }
-    outbox->open_row = NULL;
     if (row->live == 0) {
         /* All done before it was even written. */
+        outbox->open_row = NULL;
         list_append(&outbox->free_rows, &row->link);
         return;
     }
-    COLUMBA_ASSERT(row->live <= row->entries && row->entries <= OUTBOX_ROW_ENTRIES_MAX);
-    size_t size = 1 + row->entries * (size_t)OUTBOX_ENTRY_BYTES;
-    struct key_bytes key = local_sequence_key(LOCAL_OUTBOX, row->sequence);
-    bool put = batch_write(core, EFFECT_PUT, key_slice(&key), slice_of(outbox->open_bytes, size));
+    bool put = row_close(core, open_value(outbox));
     COLUMBA_ASSERT(put);
 }
 

@@ -1,6 +1,6 @@
 /*
  * A replica's outbox: the messages it stored that are not yet known to have reached the logs of
- * their members. Durable as one row for each commit batch (all entries that batch brought); in
+ * their members. Durable as rows, each with entries of one commit batch; in
  * memory a table of entries. The coordinator that fans out says `done`; when all entries of a row
  * are done the row is removed. An entry that stays is taken over by the conversation's replicas,
  * by rank: read the message at QUORUM (which repairs it), load the members, fan out, say `done`.

@@ -261,7 +261,8 @@ static void a_replica_counts_what_its_outbox_has_no_room_for(void **state)
     world_begin();
     done(N1, creating("club", "ann", "ann ben"));
     post(N1, sending("club", "ann", "one"));
-    assert_int_not_equal(error_of(ask(N1, sending("club", "ann", "two"))), COLUMBA_OK);
+    post(N1, sending("club", "ann", "two"));
+    assert_int_not_equal(error_of(ask(N1, sending("club", "ann", "three"))), COLUMBA_OK);
     assert_int_equal(counted(N2).overloaded, 1);
 }
 

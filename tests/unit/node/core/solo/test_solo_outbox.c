@@ -44,7 +44,13 @@ static void time_is(uint64_t now_ms)
     core_now(solo.core, solo.now_ms, solo.unix_ms);
 }
 
-static void a_batch_brings_half_of_the_entries_at_most_and_all_batches_all(void **state)
+static uint32_t rows_stored(void)
+{
+    return local_rows(local_sequence_key(LOCAL_OUTBOX, 0),
+                      local_sequence_key(LOCAL_OUTBOX, UINT64_MAX));
+}
+
+static void a_row_holds_half_of_the_entries_at_most_and_a_batch_all(void **state)
 {
     (void)state;
     small_start();
@@ -53,10 +59,10 @@ static void a_batch_brings_half_of_the_entries_at_most_and_all_batches_all(void 
             /* An id is another message in another conversation. */
             assert_null(solo_answer(solo_post(PEER, write_with_entry(half == 1 ? "a" : "b", i))));
         }
-        assert_peer_asked(write_with_entry("c", 0), ERR_OVERLOADED);
         assert_int_equal(entries(), half * CAPACITY / 2);
     }
     assert_peer_asked(write_with_entry("c", 0), ERR_OVERLOADED);
+    assert_int_equal(rows_stored(), 2);
     assert_false(push_add(0));
     assert_peer_asked(message_write_of(user_of("c"), id_at(1, "ann"), "no entry"), COLUMBA_OK);
 }
@@ -205,12 +211,6 @@ static void an_entry_is_there_once_however_often_it_came_and_after_any_start(voi
     assert_int_equal(entries(), 0);
 }
 
-static uint32_t rows_stored(void)
-{
-    return local_rows(local_sequence_key(LOCAL_OUTBOX, 0),
-                      local_sequence_key(LOCAL_OUTBOX, UINT64_MAX));
-}
-
 static void whatever_allocation_fails_more_rows_than_a_page_has_are_read_back(void **state)
 {
     (void)state;
@@ -283,13 +283,13 @@ static void the_longest_row_is_written_and_read_back_whole(void **state)
     for (unsigned i = 0; i < OUTBOX_ROW_ENTRIES_MAX; i++) {
         solo_post(PEER, write_with_entry("club", i));
     }
-    assert_peer_asked(write_with_entry("other", 0), ERR_OVERLOADED);
+    assert_peer_asked(write_with_entry("other", 0), COLUMBA_OK); /* in the same batch */
     solo.holds_reads = true;
     solo_start();
     assert_true(outbox_has_former(solo.core)); /* for all it knows */
     solo.holds_reads = false;
     solo_play();
-    assert_true(entries() == OUTBOX_ROW_ENTRIES_MAX && rows_stored() == 1);
+    assert_true(entries() == OUTBOX_ROW_ENTRIES_MAX + 1 && rows_stored() == 2);
 }
 
 static void a_push_that_is_done_leaves_room_and_memory_for_just_one_more(void **state)
@@ -356,7 +356,7 @@ static void each_entry_of_a_chunk_is_its_own_and_what_it_holds_goes_with_the_nod
 int test_solo_outbox(void)
 {
     const struct CMUnitTest tests[] = {
-        TEST(a_batch_brings_half_of_the_entries_at_most_and_all_batches_all),
+        TEST(a_row_holds_half_of_the_entries_at_most_and_a_batch_all),
         TEST(a_hint_leaves_half_of_the_room_to_clients),
         TEST(an_entry_of_a_range_that_has_not_moved_holds_up_no_cleaning),
         TEST(pushes_have_their_part_of_the_room),
