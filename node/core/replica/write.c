@@ -458,7 +458,7 @@ static void message_expect(struct core *core, const struct message_write *write)
     recent_expect(&core->recent, &write->partition, &write->outbox_message);
     outbox_expect(&core->outbox, &write->outbox_message);
     version_cache_expect(&core->versions, &write->partition);
-    history_cache_prefetch_bucket(&core->history_cache, &write->partition);
+    history_cache_prefetch_bucket(&core->history_cache, &write->partition, TABLE_MESSAGE);
     prefetch(dead_runs_place(&core->dead_runs, &write->partition));
 }
 

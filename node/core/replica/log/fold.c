@@ -1,5 +1,7 @@
 #include "node/core/replica/log/fold.h"
 
+#include <sys/param.h>
+
 #include "base/assert.h"
 #include "base/bytes.h"
 #include "base/slots.h"
@@ -14,6 +16,10 @@
 /* Cells of an inbox row besides the unread set. */
 #define INBOX_FRAGMENT_BYTES 128u
 #define FOLLOWED_FRAGMENT_BYTES 32u
+/* The first events of a crowded tail can belong to all of its users, and every replica would fold
+ * them in the same second. So each new event pays for this many, apart from a small burst. */
+#define FOLDED_PER_EVENT 4u
+#define FOLD_BURST_EVENTS 4096u
 
 static const uint8_t channel_flag = INBOX_FLAG_CHANNEL;
 
@@ -387,6 +393,8 @@ static bool user_fold(struct core *core, struct log_user *user)
 {
     COLUMBA_ASSERT(user->count > 0);
     const struct log_tail *tail = &core->user_log.tail;
+    history_cache_prefetch_bucket(&core->history_cache, &user->id, TABLE_INBOX);
+    history_cache_prefetch_bucket(&core->history_cache, &user->id, TABLE_NEWEST);
     struct user_event *events = effects_allocate(&core->effects, user->count * sizeof(*events));
     if (events == NULL) {
         return false;
@@ -428,12 +436,17 @@ bool fold_make_room(struct core *core, uint32_t events)
     if (tail->events_max < core->config.log_events_grown_max && log_tail_is_sparse(tail)) {
         log_tail_grow(tail, core->memory);
     }
+    uint32_t *lead = &core->user_log.fold_lead;
+    *lead -= MIN(*lead, FOLDED_PER_EVENT * events);
     /* One fold frees one event at least; the second one makes up for what others left. */
     for (uint32_t left = 2 * events; left > 0 && log_tail_is_crowded(tail, events); left--) {
-        struct log_user *user = log_tail_oldest(tail);
+        const bool is_paced = *lead >= FOLD_BURST_EVENTS && !log_tail_is_nearly_full(tail, events);
+        const uint32_t unfolded = tail->unfolded;
+        struct log_user *user = is_paced ? NULL : log_tail_oldest(tail);
         if (user == NULL || !user_fold(core, user)) {
             break;
         }
+        *lead += unfolded - tail->unfolded;
     }
     return log_tail_has_room(tail, events);
 }

@@ -7,6 +7,8 @@
 
 /* A fold writes three rows, whatever it takes. With this many events each, that hardly counts. */
 #define DENSE_EVENTS_PER_USER 8u
+/* A tail is nearly full when it has less than one part in this many left. */
+#define LAST_PART 16u
 
 static uint32_t power_of_two_from(uint32_t least)
 {
@@ -118,6 +120,13 @@ bool log_tail_is_crowded(const struct log_tail *tail, uint32_t events)
     uint64_t used = (uint64_t)(tail->events_end - tail->events_begin) + events;
     return rows >= tail->rows_max / 4 * LOG_TAIL_CROWDED_QUARTERS ||
            used > tail->events_max / 4 * LOG_TAIL_CROWDED_QUARTERS;
+}
+
+bool log_tail_is_nearly_full(const struct log_tail *tail, uint32_t events)
+{
+    const uint32_t rows = tail->rows_end - tail->rows_begin;
+    return rows >= tail->rows_max - tail->rows_max / LAST_PART ||
+           !log_tail_has_room(tail, events + tail->events_max / LAST_PART);
 }
 
 void log_tail_row_open(struct log_tail *tail, uint64_t sequence)

@@ -100,6 +100,8 @@ void log_tail_grow(struct log_tail *tail, struct memory *memory);
 bool log_tail_has_room(const struct log_tail *tail, uint32_t events);
 /* Should something be folded before so many more come? */
 bool log_tail_is_crowded(const struct log_tail *tail, uint32_t events);
+/* Can that no longer wait? */
+bool log_tail_is_nearly_full(const struct log_tail *tail, uint32_t events);
 
 /* No row may be open, and there must be room. */
 void log_tail_row_open(struct log_tail *tail, uint64_t sequence);

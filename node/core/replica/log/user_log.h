@@ -53,6 +53,7 @@ struct user_log {
     uint64_t sequence;      /* the newest */
     uint64_t *fold_batches; /* the batch of the last fold, by a hash of the user */
     uint32_t row_events_max;
+    uint32_t fold_lead; /* events that fold_make_room has folded ahead of its pace */
     uint8_t *row_bytes; /* for the row that the closing of a batch ends: it must not fail */
     struct recovery recovery;
     struct list waiting;    /* operations that fold when all rows are read back (log_recovery.h) */

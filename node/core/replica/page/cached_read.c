@@ -5,8 +5,8 @@
 #include "base/assert.h"
 #include "node/core/state.h"
 
-/* Longer pages are exports and searches, which would evict what people are reading. */
-#define LOAD_MAX_ROWS 128u
+/* A reader who scrolls back extends the cached page to this length, as far as its bytes allow. */
+#define LOAD_OLDER_ROWS 192u
 /* All that a quiet conversation has, so that a page after its preview is a hit. */
 #define LOAD_MIN_MESSAGES 4u
 
@@ -38,7 +38,7 @@ static bool begins_at_newest(const struct read_query *query)
 static uint32_t rows_needed(const struct read_query *query, const struct page_span *span)
 {
     if (!is_of_messages(span)) {
-        return LOAD_MAX_ROWS;
+        return CACHED_READ_MAX_ROWS;
     }
     /* A single message is mostly an inbox's preview, and so the newest. */
     if (query->keys.size > 0) {
@@ -47,7 +47,13 @@ static uint32_t rows_needed(const struct read_query *query, const struct page_sp
     /* One more row tells whether the page is the last. Skipped tombstones need some to spare. */
     const uint32_t spare = query->passes == PASSES_NOTHING ? 0 : query->limit_rows / 4;
     const uint32_t rows = MAX(query->limit_rows + 1 + spare, LOAD_MIN_MESSAGES);
-    return begins_at_newest(query) && rows <= LOAD_MAX_ROWS ? rows : 0;
+    if (rows > CACHED_READ_MAX_ROWS) {
+        return 0;
+    }
+    if (begins_at_newest(query)) {
+        return rows;
+    }
+    return query->limit_rows > 1 ? LOAD_OLDER_ROWS : 0;
 }
 
 /* False: the rows do not answer the query, or there is no memory. */
@@ -91,15 +97,16 @@ static void load_done(struct core *core, struct op *op, const struct event *even
 static bool load_start(struct core *core, struct op *op, const struct read_query *query,
                        const struct page_span *span, uint32_t rows)
 {
-    COLUMBA_ASSERT(rows > 0 && rows <= LOAD_MAX_ROWS);
-    /* Except after a page of messages, the request goes on to other rows in the same block. */
+    COLUMBA_ASSERT(rows > 0 && rows <= LOAD_OLDER_ROWS);
+    /* Except after a page of messages or of an inbox, the request goes on in the same block. */
+    const bool is_last_read = span->begin[KEY_PREFIX_BYTES - 1] == TABLE_INBOX ||
+                              (is_of_messages(span) && query->limit_rows > 1);
     const struct read_query newest = {.space = SPACE_ROWS,
                                       .begin = slice_of(span->begin, sizeof span->begin),
                                       .end = slice_of(span->end, sizeof span->end),
                                       .limit_rows = rows,
                                       .limit_bytes = CACHED_PAGE_MAX_BYTES,
-                                      .is_cached_by_caller =
-                                          is_of_messages(span) && query->limit_rows > 1};
+                                      .is_cached_by_caller = is_last_read};
     struct page_load *load = op_allocate(op, sizeof *load + read_query_bytes(query));
     if (load == NULL || !effects_read(&core->effects, op_reference(op), &newest)) {
         return false;
@@ -133,13 +140,31 @@ static bool conversation_row_read(struct core *core, struct op *op, struct read_
     return effects_read(&core->effects, op_reference(op), &query);
 }
 
+/* After a miss. `page` may be NULL. */
+static bool is_worth_loading(const struct cached_page *page, const struct read_query *query,
+                             uint32_t rows)
+{
+    _Static_assert(LOAD_OLDER_ROWS > CACHED_READ_MAX_ROWS, "no other load is as long");
+    if (rows == 0 || (page != NULL && page->row_limit >= rows)) {
+        return false;
+    }
+    if (rows < LOAD_OLDER_ROWS) {
+        return true;
+    }
+    /* Only if the newest page was read, and another one fits behind it. */
+    return page != NULL && page->row_limit > query->limit_rows &&
+           page->rows.packed.size <= CACHED_PAGE_MAX_BYTES / 2;
+}
+
 __attribute__((noinline)) static bool page_read(struct core *core, struct op *op,
                                                 const struct read_query *query)
 {
     struct history_cache *cache = &core->history_cache;
     struct page_span span;
-    const uint32_t rows = page_scan_accepts(query, &span) ? rows_needed(query, &span) : 0;
-    if (rows == 0) {
+    const bool is_in_span = page_scan_accepts(query, &span);
+    const uint32_t rows = is_in_span ? rows_needed(query, &span) : 0;
+    /* A device that catches up names several new messages, which lie in every recent table. */
+    if (!is_in_span || (rows == 0 && query->keys.size == 0)) {
         return effects_read(&core->effects, op_reference(op), query);
     }
     const unsigned is_history = is_of_messages(&span) && query->keys.size == 0;
@@ -155,7 +180,7 @@ __attribute__((noinline)) static bool page_read(struct core *core, struct op *op
     if (is_of_conversation_row(query)) {
         return conversation_row_read(core, op, *query);
     }
-    if ((page == NULL || page->row_limit < rows) &&
+    if (is_worth_loading(page, query, rows) &&
         history_cache_may_load(cache, span.begin, core->batch.durable)) {
         return load_start(core, op, query, &span, rows);
     }

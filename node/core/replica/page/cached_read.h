@@ -4,6 +4,9 @@
 
 #include "node/core/machine/op.h"
 
+/* Longer pages are exports and searches, which would evict what people are reading. */
+#define CACHED_READ_MAX_ROWS 128u
+
 /* As effects_read, but a hit calls op->read_done before it returns. */
 bool cached_read(struct core *core, struct op *op, const struct read_query *query);
 

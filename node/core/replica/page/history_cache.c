@@ -8,12 +8,17 @@
 /* Most pages belong to quiet conversations and users, and have a few rows. */
 #define BYTES_PER_BUCKET KIB
 /* A shorter page is cheap to copy, and likely to be evicted before its next message. */
-#define ROOM_MIN_MESSAGES 5u
+#define ROOM_MIN_MESSAGES 8u
+#define BATCH_BITS 48
+#define BATCH_MAX ((UINT64_C(1) << BATCH_BITS) - 1)
 #define CACHE_LINE_BYTES 64u
 
 struct page_bucket {
     struct cached_page *first;
-    uint64_t written; /* the last batch with a row of its spans, cached or not */
+    uint64_t written : BATCH_BITS; /* the last batch with a row of its spans, cached or not */
+    /* Has the bit of each page, and maybe of removed ones. Most rows belong to no page, and each
+     * step along the chain would wait for memory. */
+    uint16_t filter;
 };
 
 static size_t scratch_bytes(void)
@@ -45,9 +50,19 @@ static struct page_bucket *bucket_of_id(const struct history_cache *cache, const
     return &cache->buckets[hash % cache->bucket_count];
 }
 
+static const uint8_t *prefix_id(const uint8_t *prefix)
+{
+    return prefix + sizeof(uint64_t);
+}
+
 static struct page_bucket *bucket_of(const struct history_cache *cache, const uint8_t *prefix)
 {
-    return bucket_of_id(cache, prefix + sizeof(uint64_t), prefix[KEY_PREFIX_BYTES - 1]);
+    return bucket_of_id(cache, prefix_id(prefix), prefix[KEY_PREFIX_BYTES - 1]);
+}
+
+static uint16_t filter_bit(const uint8_t *id)
+{
+    return (uint16_t)(1u << (id[0] % 16u));
 }
 
 static void bytes_prefetch(struct slice bytes)
@@ -62,36 +77,51 @@ void history_cache_prefetch_rows(const struct cached_page *page)
     bytes_prefetch(page->rows.packed);
 }
 
-void history_cache_prefetch_bucket(const struct history_cache *cache, const struct id *conversation)
+void history_cache_prefetch_bucket(const struct history_cache *cache, const struct id *partition,
+                                   enum table table)
 {
     if (cache->buckets != NULL) {
-        prefetch(bucket_of_id(cache, conversation->bytes, TABLE_MESSAGE));
+        prefetch(bucket_of_id(cache, partition->bytes, (uint8_t)table));
     }
 }
 
 void history_cache_prefetch_page(const struct history_cache *cache, const struct id *conversation)
 {
-    const struct cached_page *page =
-        cache->buckets == NULL ? NULL
-                               : bucket_of_id(cache, conversation->bytes, TABLE_MESSAGE)->first;
-    if (page != NULL) {
-        bytes_prefetch(slice_of(page, sizeof *page));
+    if (cache->buckets == NULL) {
+        return;
+    }
+    const struct page_bucket *bucket = bucket_of_id(cache, conversation->bytes, TABLE_MESSAGE);
+    if (bucket->first != NULL && (bucket->filter & filter_bit(conversation->bytes)) != 0) {
+        bytes_prefetch(slice_of(bucket->first, sizeof *bucket->first));
     }
 }
 
-/* The link to the span's page, or the NULL that ends the bucket. */
-static struct cached_page **link_find(struct page_bucket *bucket, const uint8_t *prefix)
+/* A search that passes the whole chain clears the bits of removed pages. */
+static struct cached_page *page_find(struct page_bucket *bucket, const uint8_t *prefix)
 {
-    struct cached_page **link = &bucket->first;
-    while (*link != NULL && memcmp((*link)->prefix, prefix, KEY_PREFIX_BYTES) != 0) {
-        link = &(*link)->next;
+    uint16_t filter = 0;
+    if ((bucket->filter & filter_bit(prefix_id(prefix))) == 0) {
+        return NULL;
     }
-    return link;
+    for (struct cached_page *page = bucket->first; page != NULL; page = page->next) {
+        if (memcmp(page->prefix, prefix, KEY_PREFIX_BYTES) == 0) {
+            return page;
+        }
+        filter |= filter_bit(prefix_id(page->prefix));
+    }
+    COLUMBA_ASSERT((filter & ~bucket->filter) == 0);
+    bucket->filter = filter;
+    return NULL;
 }
 
 static void page_remove(struct history_cache *cache, struct cached_page *page)
 {
-    *link_find(bucket_of(cache, page->prefix), page->prefix) = page->next;
+    struct cached_page **link = &bucket_of(cache, page->prefix)->first;
+    while (*link != page) {
+        COLUMBA_ASSERT(*link != NULL);
+        link = &(*link)->next;
+    }
+    *link = page->next;
     list_remove(&page->by_use);
     cache->bytes -= sizeof *page + page->capacity;
     memory_release(cache->memory, page);
@@ -160,8 +190,8 @@ static struct cached_page *page_create(struct history_cache *cache, struct newes
     packed_reader_init(&reader, rows.packed);
     const bool has_message = packed_reader_next(&reader, &first) && first.table == TABLE_MESSAGE;
     const bool gets_room = has_message && size >= ROOM_MIN_MESSAGES * packed_row_size(&first);
-    /* With this much room for new messages, each is copied about twice before it drops out. */
-    const size_t room = gets_room ? size / 2 : 0;
+    /* More room for new messages would save copying, but the cache would hold fewer pages. */
+    const size_t room = gets_room ? size / ROOM_MIN_MESSAGES : 0;
     struct cached_page *page = memory_allocate(cache->memory, sizeof *page + room + size);
     if (page == NULL) {
         return NULL;
@@ -182,7 +212,7 @@ void history_cache_load(struct history_cache *cache, const uint8_t *prefix, stru
                         uint32_t row_limit)
 {
     struct page_bucket *bucket = bucket_of(cache, prefix);
-    struct cached_page *old = *link_find(bucket, prefix);
+    struct cached_page *old = page_find(bucket, prefix);
     struct cached_page *page = page_create(cache, rows, row_limit);
     if (page != NULL) {
         memcpy(page->prefix, prefix, KEY_PREFIX_BYTES);
@@ -190,12 +220,14 @@ void history_cache_load(struct history_cache *cache, const uint8_t *prefix, stru
         /* A write must not save a page from eviction. */
         list_insert_after(old != NULL ? &old->by_use : cache->by_use.previous, &page->by_use);
     }
+    /* `prefix` may lie in the old page, and is not valid after this. */
     if (old != NULL) {
         page_remove(cache, old);
     }
     if (page != NULL) {
         page->next = bucket->first;
         bucket->first = page;
+        bucket->filter |= filter_bit(prefix_id(page->prefix));
         cache->bytes += sizeof *page + page->capacity;
         pages_evict(cache, cache->max_bytes);
     }
@@ -252,7 +284,7 @@ static bool page_prepend(struct cached_page *page, const struct packed_row *row)
         page_slide(page);
         room = page->capacity - page->rows.packed.size;
         /* With little room it would slide again at once. */
-        if (size > room || room < page->capacity / 4) {
+        if (size > room || room < page->capacity / (2 * ROOM_MIN_MESSAGES)) {
             return false;
         }
     }
@@ -292,8 +324,9 @@ void history_cache_write(struct history_cache *cache, struct slice key, struct s
         return;
     }
     struct page_bucket *bucket = bucket_of(cache, span.begin);
-    struct cached_page *page = *link_find(bucket, span.begin);
-    bucket->written = batch;
+    struct cached_page *page = page_find(bucket, span.begin);
+    COLUMBA_ASSERT(batch <= BATCH_MAX);
+    bucket->written = batch & BATCH_MAX;
     if (page == NULL) {
         return;
     }
@@ -317,7 +350,7 @@ void history_cache_write(struct history_cache *cache, struct slice key, struct s
 const struct cached_page *history_cache_get(struct history_cache *cache, const uint8_t *prefix,
                                             uint64_t durable)
 {
-    struct cached_page *page = *link_find(bucket_of(cache, prefix), prefix);
+    struct cached_page *page = page_find(bucket_of(cache, prefix), prefix);
     if (page == NULL) {
         return NULL;
     }

@@ -50,9 +50,10 @@ void history_cache_clear(struct history_cache *cache);
 /* Batch numbers start again, and those after `durable` may never be committed. */
 void history_cache_restart(struct history_cache *cache, uint64_t durable);
 
-/* A message is about to be written. The second call, a little after the first, gets further. */
-void history_cache_prefetch_bucket(const struct history_cache *cache,
-                                   const struct id *conversation);
+/* A row of the span that begins with this table is about to be written. */
+void history_cache_prefetch_bucket(const struct history_cache *cache, const struct id *partition,
+                                   enum table table);
+/* For a message, a little after its bucket. */
 void history_cache_prefetch_page(const struct history_cache *cache, const struct id *conversation);
 /* All of its rows are about to be read. */
 void history_cache_prefetch_rows(const struct cached_page *page);

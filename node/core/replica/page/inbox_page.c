@@ -9,6 +9,11 @@
 #include "node/store/row/newest.h"
 #include "node/store/row/row.h"
 
+/* Scanning this many neighbouring rows costs less than reading a page of them by their keys. */
+#define SHORT_INBOX_ROWS (CACHED_READ_MAX_ROWS - 1)
+/* Leaves a cached page room for the row that shows an inbox to be longer. */
+#define SHORT_INBOX_BYTES (CACHED_PAGE_MAX_BYTES / 2)
+
 struct inbox_page {
     struct message_read query;
     struct activity_place after; /* query.begin, which goes with its frame */
@@ -200,6 +205,95 @@ static void newest_read(struct core *core, struct op *op, const struct event *ev
     }
 }
 
+/* The query points into `bounds`. */
+static struct read_query tables_query(const struct inbox_page *read, enum table first,
+                                      enum table last, uint32_t rows, struct page_span *bounds)
+{
+    COLUMBA_ASSERT(first <= last);
+    const struct row_key key = key_in(read, first);
+    const struct key_bytes begin = row_key_encode(&key);
+    memcpy(bounds->begin, begin.bytes, KEY_PREFIX_BYTES);
+    memcpy(bounds->end, begin.bytes, KEY_PREFIX_BYTES);
+    bounds->end[KEY_PREFIX_BYTES - 1] = (uint8_t)(last + 1);
+    return (struct read_query){.space = SPACE_ROWS,
+                               .begin = slice_of(bounds->begin, KEY_PREFIX_BYTES),
+                               .end = slice_of(bounds->end, KEY_PREFIX_BYTES),
+                               .limit_rows = rows,
+                               .limit_bytes = PAGE_MAX_BYTES};
+}
+
+/* The row of places, and behind it the first channel that the user follows. */
+static void newest_scan(struct core *core, struct op *op)
+{
+    struct page_span bounds;
+    const struct read_query scan =
+        tables_query(op->inbox_page, TABLE_NEWEST, TABLE_FOLLOWED, 2, &bounds);
+    op->read_done = newest_read;
+    if (!cached_read(core, op, &scan)) {
+        page_done(core, op, ERR_NO_MEMORY);
+    }
+}
+
+/* ---- a short inbox ---- */
+
+static void followed_read(struct core *core, struct op *op, const struct event *event)
+{
+    /* After an error there may be some, and the coordinator looks for them. */
+    op->inbox_page->has_channels =
+        event->read_done.error != COLUMBA_OK || event->read_done.row_count > 0;
+    page_done(core, op, COLUMBA_OK);
+}
+
+static void short_scanned(struct core *core, struct op *op, const struct event *event)
+{
+    /* Also after an error, because a corrupt row may lie outside the page. */
+    if (event->read_done.error != COLUMBA_OK || event->read_done.more) {
+        newest_scan(core, op);
+        return;
+    }
+    const enum columba_error error =
+        activity_page_add(&op->inbox_page->page, event->read_done.packed);
+    if (error != COLUMBA_OK) {
+        page_done(core, op, error);
+        return;
+    }
+    /* The cache would load the row of places too. For a user without channels, the filters answer.
+     */
+    struct page_span bounds;
+    const struct read_query scan =
+        tables_query(op->inbox_page, TABLE_FOLLOWED, TABLE_FOLLOWED, 1, &bounds);
+    op->read_done = followed_read;
+    if (!effects_read(&core->effects, op_reference(op), &scan)) {
+        page_done(core, op, ERR_NO_MEMORY);
+    }
+}
+
+static void short_scan(struct core *core, struct op *op)
+{
+    struct page_span bounds;
+    struct read_query scan =
+        tables_query(op->inbox_page, TABLE_INBOX, TABLE_INBOX, SHORT_INBOX_ROWS, &bounds);
+    scan.limit_bytes = SHORT_INBOX_BYTES;
+    op->read_done = short_scanned;
+    if (!cached_read(core, op, &scan)) {
+        page_done(core, op, ERR_NO_MEMORY);
+    }
+}
+
+/* Without the cache, nothing would remember that an inbox is long. */
+static bool may_be_short(struct core *core, const struct inbox_page *read)
+{
+    if (core->history_cache.buckets == NULL) {
+        return false;
+    }
+    const struct row_key first = key_in(read, TABLE_INBOX);
+    const struct key_bytes prefix = row_key_encode(&first);
+    COLUMBA_ASSERT(prefix.size == KEY_PREFIX_BYTES);
+    const struct cached_page *page =
+        history_cache_get(&core->history_cache, prefix.bytes, UINT64_MAX);
+    return page == NULL || page->rows.is_complete;
+}
+
 void inbox_page_begin(struct core *core, struct op *op, uint64_t token,
                       const struct message_read *query, op_next *done)
 {
@@ -217,18 +311,9 @@ void inbox_page_begin(struct core *core, struct op *op, uint64_t token,
     }
     op->inbox_page = read;
     page_clear(op);
-    /* The row of places, and behind it the first channel that the user follows. */
-    struct row_key places = key_in(read, TABLE_NEWEST);
-    struct row_key behind = key_in(read, TABLE_FOLLOWED + 1);
-    struct key_bytes begin = row_key_encode(&places);
-    struct key_bytes end = row_key_encode(&behind);
-    struct read_query scan = {.space = SPACE_ROWS,
-                              .begin = key_slice(&begin),
-                              .end = key_slice(&end),
-                              .limit_rows = 2,
-                              .limit_bytes = PAGE_MAX_BYTES};
-    op->read_done = newest_read;
-    if (!cached_read(core, op, &scan)) {
-        page_done(core, op, ERR_NO_MEMORY);
+    if (may_be_short(core, read)) {
+        short_scan(core, op);
+    } else {
+        newest_scan(core, op);
     }
 }

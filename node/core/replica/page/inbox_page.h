@@ -2,6 +2,8 @@
  * A page of a user's inbox in order of activity, as this replica has it
  * (node/store/row/activity.h):
  *
+ *   SHORT, the first rows --the inbox has no others--> FOLLOWED --> done
+ *      |--it has, or is known to
  *   NEWEST --the page may lie within it--> ROWS, by their keys --they fill it--> done
  *      |--it does not                       |--they do not, or are too long
  *      `-----------------------------------> ALL, in as many scans as it takes --> done

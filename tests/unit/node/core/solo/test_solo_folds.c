@@ -219,6 +219,24 @@ static void nothing_is_folded_unasked_before_all_is_read_back_and_then_all_who_w
     }
 }
 
+static void equally_busy_users_are_not_all_folded_at_once(void **state)
+{
+    (void)state;
+    enum { USERS = 1000, GROUP = 100, ROUNDS = 150 };
+    solo.config.log_events_max = 1U << 16;
+    solo_start();
+    for (unsigned round = 0; round < ROUNDS; round++) {
+        const uint64_t before = solo_counters().folds;
+        for (unsigned first = 0; first < USERS; first += GROUP) {
+            users_are_told(first, GROUP);
+            solo_play();
+        }
+        assert_in_range(solo_counters().folds - before, 0, USERS / 4);
+    }
+    assert_int_equal(solo_counters().log_events, USERS * ROUNDS);
+    assert_in_range(solo_counters().folds, 2 * USERS, 3 * USERS);
+}
+
 /* ---- for one that has lost its data ---- */
 
 static struct message *loss_of(bool is_comparison)
@@ -451,6 +469,7 @@ static void a_page_of_an_inbox_lacks_no_row_where_those_of_its_places_are_too_lo
 int test_solo_folds(void)
 {
     const struct CMUnitTest tests[] = {
+        TEST(equally_busy_users_are_not_all_folded_at_once),
         TEST(an_inbox_has_what_each_event_means_however_many_are_folded_at_once),
         TEST(whatever_allocation_fails_in_a_fold_the_next_one_makes_up_for_it),
         TEST(whatever_allocation_fails_an_inbox_row_comes_with_its_place_or_not_at_all),

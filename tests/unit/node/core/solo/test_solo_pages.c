@@ -62,6 +62,42 @@ static void messages_are_found_by_sender_and_by_the_type_of_their_newest_edit(vo
     }
 }
 
+/* Returns how often the store was read. */
+static unsigned pair_read(struct id conversation, struct id newer, struct id older)
+{
+    uint8_t keys[2][1 + ID_BYTES] = {{ID_BYTES}, {ID_BYTES}};
+    clustering_of_id(TABLE_MESSAGE, &newer, keys[0] + 1);
+    clustering_of_id(TABLE_MESSAGE, &older, keys[1] + 1);
+    const unsigned before = solo.reads;
+    const struct message *answer =
+        peer_asks(MESSAGE(READ, .read = {.partition_kind = PARTITION_CONVERSATION,
+                                         .partition = conversation,
+                                         .table = TABLE_MESSAGE,
+                                         .keys = slice_of(keys, sizeof keys),
+                                         .limit_rows = 2,
+                                         .limit_bytes = PAGE_MAX_BYTES}));
+    assert_int_equal(error_of(answer), COLUMBA_OK);
+    assert_int_equal(answer->rows.row_count, 2);
+    return solo.reads - before;
+}
+
+static void listed_messages_come_from_a_cached_page_but_load_none(void **state)
+{
+    (void)state;
+    solo.config.history_cache_bytes = MIB;
+    solo_start();
+    const struct id club = conversation_make("club", "ann", NULL);
+    struct id sent[10];
+    for (unsigned i = 0; i < COUNT_OF(sent); i++) {
+        sent[i] = send_text(club, "ann", "hello");
+    }
+    assert_int_equal(pair_read(club, sent[9], sent[8]), 1);
+    assert_int_equal(pair_read(club, sent[9], sent[8]), 1);
+    assert_page(HISTORY(.conversation = club, .limit = 3), 3, true);
+    assert_int_equal(pair_read(club, sent[9], sent[8]), 0);
+    assert_int_equal(pair_read(club, sent[9], sent[0]), 1);
+}
+
 static void pinned_messages_come_page_by_page(void **state)
 {
     (void)state;
@@ -358,11 +394,68 @@ static void the_change_stream_continues_in_a_log_that_was_read_in_part(void **st
     assert_non_null(memmem(page->packed.data, page->packed.size, "dessert", strlen("dessert")));
 }
 
+/* `before` points into the ids in the order of sending. Returns the rows read from the store. */
+static unsigned page_rows_read(struct id conversation, const struct id *before)
+{
+    const unsigned rows = solo.rows_read;
+    const struct message_history *page = HISTORY(.conversation = conversation, .before = *before);
+    assert_page(page, 50, true);
+    for (int i = 0; i < 50; i++) {
+        assert_id_equal(page->rows[i].message, before[-1 - i]);
+    }
+    return solo.rows_read - rows;
+}
+
+static void scrolling_back_extends_the_cached_page_once(void **state)
+{
+    (void)state;
+    solo.config.history_cache_bytes = MIB;
+    solo_start();
+    const struct id club = conversation_make("club", "ann", NULL);
+    struct id sent[301] = {0};
+    for (unsigned i = 0; i < 300; i++) {
+        sent[i] = send_text(club, "ann", "hello");
+    }
+    assert_page(HISTORY(.conversation = club, .limit = 1), 1, true);
+    assert_int_equal(page_rows_read(club, sent + 100), 50); /* a preview is not extended */
+    assert_int_equal(page_rows_read(club, sent + 300), 51);
+    assert_int_equal(page_rows_read(club, sent + 250), 192);
+    assert_int_equal(page_rows_read(club, sent + 200), 0);
+    assert_int_equal(page_rows_read(club, sent + 150), 50);
+    assert_asked(change_of(club, sent[199], "ann", CHANGE_DELETION, NOTHING), COLUMBA_OK);
+    assert_int_equal(page_rows_read(club, sent + 200), 0);
+    assert_true(HISTORY(.conversation = club, .before = sent[200])->rows[0].is_deleted);
+}
+
+static void a_short_inbox_comes_from_the_cache_and_a_long_one_by_its_newest(void **state)
+{
+    (void)state;
+    solo.config.history_cache_bytes = MIB;
+    solo_start();
+    const struct id ann = user_of("ann");
+    for (uint32_t count = 1; count <= 140; count++) {
+        solo_wait(1);
+        const struct id message = id_at(solo.unix_ms, "ben");
+        assert_peer_asked(fanout_of(ann, HAPPENED_MESSAGE,
+                                    id_placed(PARTITION_CONVERSATION, true, count), message),
+                          COLUMBA_OK);
+        const unsigned rows = solo.rows_read;
+        const struct message_inbox *page = INBOX(.user = ann, .limit = 5);
+        assert_page(page, count < 5 ? count : 5, count > 5);
+        assert_id_equal(page->rows[0].last, message);
+        const unsigned loaded = count == 1 || count == 128; /* the inbox; the row of its newest */
+        assert_int_equal(solo.rows_read - rows, loaded + (count < 128 ? 0 : 6));
+    }
+}
+
 int test_solo_pages(void)
 {
     const struct CMUnitTest tests[] = {
+        TEST(a_short_inbox_comes_from_the_cache_and_a_long_one_by_its_newest),
+        TEST(scrolling_back_extends_the_cached_page_once),
         TEST(the_change_stream_continues_in_a_log_that_was_read_in_part),
         TEST(messages_are_found_by_sender_and_by_the_type_of_their_newest_edit),
+        TEST(listed_messages_come_from_a_cached_page_but_load_none),
         TEST(pinned_messages_come_page_by_page),
         TEST(messages_that_are_over_cost_no_second_read_where_the_living_are_asked_for),
         TEST(a_readers_history_ends_where_its_time_does),

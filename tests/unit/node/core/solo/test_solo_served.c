@@ -125,6 +125,13 @@ static void a_page_of_an_inbox_does_not_deny_channels_that_could_not_be_read(voi
     assert_true(rows->error == ERR_IO || rows->has_channels);
 }
 
+static void a_short_cached_inbox_reports_its_channels(void **state)
+{
+    solo.config.history_cache_bytes = MIB;
+    solo_start();
+    a_page_of_an_inbox_does_not_deny_channels_that_could_not_be_read(state);
+}
+
 /* ---- other reads ---- */
 
 static void a_read_keeps_its_bounds_over_a_fold_and_its_digest_is_of_those_rows_by_its_key(
@@ -750,6 +757,7 @@ int test_solo_served(void)
         TEST(nothing_is_taken_whose_row_could_not_be_looked_at),
         TEST(a_body_is_judged_behind_one_that_is_settled_and_behind_a_page_of_long_ones),
         TEST(a_version_of_members_that_was_read_while_the_next_was_on_its_way_is_not_remembered),
+        TEST(a_short_cached_inbox_reports_its_channels),
         TEST(a_page_of_an_inbox_keeps_to_its_bytes),
         TEST(a_range_of_tables_ends_in_the_last_one_and_its_bounds_may_be_the_longest),
         TEST(a_comparison_has_no_empty_part_and_no_parts_where_it_wants_rows),
