@@ -33,6 +33,7 @@ option(COLUMBA_ROCKSDB_STATIC
     "Link RocksDB into the node: faster, but a new RocksDB then takes a new build" ON)
 option(COLUMBA_ROCKSDB_INTERNALS
     "Replace RocksDB's memtable and checksum in the releases that this was tested with" ON)
+option(COLUMBA_JEMALLOC "Link jemalloc into the node: faster, but it takes more memory" ON)
 option(COLUMBA_TESTS "Build the tests" OFF)
 option(COLUMBA_WERROR "Treat compiler warnings as errors" OFF)
 set(COLUMBA_FUZZ "" CACHE STRING

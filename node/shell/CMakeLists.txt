@@ -36,6 +36,20 @@ columba_library(columba_http
 
 columba_program(columbad SOURCES main.c LIBS columba_http columba_popt)
 set_property(TARGET columbad PROPERTY HAS_OWN_ROCKSDB ON)
+# Sanitizers bring their own allocator.
+if(COLUMBA_JEMALLOC AND NOT COLUMBA_SANITIZE)
+    find_library(JEMALLOC_ARCHIVE libjemalloc_pic.a)
+    if(JEMALLOC_ARCHIVE)
+        target_sources(columbad PRIVATE allocator.c)
+        # Whole, or `operator new` would come from libstdc++.
+        target_link_libraries(columbad PRIVATE
+            "$<LINK_LIBRARY:WHOLE_ARCHIVE,${JEMALLOC_ARCHIVE}>" stdc++ m)
+        target_link_options(columbad PRIVATE -Wl,--wrap=clock_gettime,--wrap=pthread_cond_init)
+    else()
+        message(WARNING "libjemalloc_pic.a not found, so the node will be slower: "
+            "install libjemalloc-dev, or set COLUMBA_JEMALLOC=OFF")
+    endif()
+endif()
 if(COLUMBA_ROCKSDB)
     columba_library(columba_exhaustion SOURCES os/exhaustion.cc)
     # These checks need the sanitizer's C++ runtime, which a program linked as C does not get.

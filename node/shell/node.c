@@ -56,6 +56,7 @@ static void node_close(struct node *node)
     connections_close(node);
     committer_stop(&node->committer);
     readers_stop(&node->readers);
+    readers_stop(&node->background_readers);
     drain_close(node);
     ring_watch_close(node);
     ring_proposal_close(node);
@@ -516,8 +517,18 @@ static enum columba_error threads_start(struct node *node)
         .threads = (unsigned)config->reader_threads,
         .done = &node->turn.read_done,
     };
+    struct readers_options background = reads;
+    background.threads = MIN(reads.threads, BACKGROUND_READER_THREADS_MAX);
+    background.done = &node->turn.background_read_done;
+    background.is_background = true;
     enum columba_error error = committer_start(&node->committer, &commits);
-    return error != COLUMBA_OK ? error : readers_start(&node->readers, &reads);
+    if (error == COLUMBA_OK) {
+        error = readers_start(&node->readers, &reads);
+    }
+    if (error == COLUMBA_OK) {
+        error = readers_start(&node->background_readers, &background);
+    }
+    return error;
 }
 
 static struct intake_limits intake_limits_of(const struct node *node)
@@ -853,6 +864,7 @@ void node_destroy(struct node *node)
     pusher_clear(node);
     committer_stop(&node->committer);
     readers_stop(&node->readers);
+    readers_stop(&node->background_readers);
     peers_clear(node);
     gossiper_clear(node);
     ring_watch_clear(node);

@@ -113,6 +113,8 @@ struct node {
     struct turn turn;
     struct committer committer;
     struct readers readers;
+    struct readers background_readers;
+    bool has_suspended_huge_pages; /* os/memory_watch.c */
     struct intake intake;
     struct stream_shared streams;
     struct arena decode_arena;

@@ -57,6 +57,13 @@ static bool read_from_memory(struct node *node, uint64_t read_id, const struct r
     return true;
 }
 
+/* A listing of keys is long too, but a client waits for it. */
+static struct readers *readers_for(struct node *node, const struct read_query *query)
+{
+    const bool is_background = read_query_is_long(query) && !query->lists_keys;
+    return is_background ? &node->background_readers : &node->readers;
+}
+
 static void effect_read(struct node *node, uint64_t read_id, const struct read_query *query)
 {
     if (!read_query_is_long(query) && read_from_memory(node, read_id, query)) {
@@ -64,9 +71,10 @@ static void effect_read(struct node *node, uint64_t read_id, const struct read_q
     }
     enum columba_error error = ERR_OVERLOADED;
     if (intake_read_take(&node->intake)) {
-        error = readers_submit(&node->readers, read_id, query);
+        error = readers_submit(readers_for(node, query), read_id, query);
         if (error == COLUMBA_OK) {
             node->counters.reads_disk++;
+            node->turn.pace.window_reads += !read_query_is_long(query);
             return;
         }
         intake_read_give_back(&node->intake);
@@ -327,6 +335,7 @@ void turn_end(struct node *node)
         stream_flush_all(&node->streams);
     } while (node->turn.has_work || !list_is_empty(&node->connections.resumable));
     readers_wake(&node->readers);
+    readers_wake(&node->background_readers);
     tick_set(node);
 }
 
@@ -349,9 +358,9 @@ static void batch_done(struct node *node, uint64_t number, enum columba_error er
     }
 }
 
-static void committed(uv_async_t *async)
+static void committed(void *context)
 {
-    struct node *node = async->data;
+    struct node *node = context;
     uint64_t number;
     enum columba_error error;
     turn_begin(node);
@@ -360,12 +369,11 @@ static void committed(uv_async_t *async)
     }
 }
 
-static void read_done(uv_async_t *async)
+static void reads_take(struct node *node, struct readers *readers)
 {
-    struct node *node = async->data;
     struct read_job *job;
     turn_begin(node);
-    while ((job = readers_take_done(&node->readers)) != NULL) {
+    while ((job = readers_take_done(readers)) != NULL) {
         intake_read_give_back(&node->intake);
         turn_event(node, &(struct event){
                              .type = EVENT_READ_DONE,
@@ -377,6 +385,18 @@ static void read_done(uv_async_t *async)
                          });
         read_job_free(job);
     }
+}
+
+static void read_done(void *context)
+{
+    struct node *node = context;
+    reads_take(node, &node->readers);
+}
+
+static void background_read_done(void *context)
+{
+    struct node *node = context;
+    reads_take(node, &node->background_readers);
 }
 
 /* ---- handles ---- */
@@ -401,19 +421,22 @@ enum columba_error turn_init(struct node *node, const struct turn_table *table)
     if (turn->scratch == NULL) {
         return ERR_NO_MEMORY;
     }
+    if (!wakeup_open(&turn->committed) || !wakeup_open(&turn->read_done) ||
+        !wakeup_open(&turn->background_read_done)) {
+        return ERR_NO_MEMORY;
+    }
     turn->table = table;
     turn->tick_due_ms = UINT64_MAX;
     turn->prepare.data = turn->check.data = turn->tick.data = turn->hand.data = node;
-    turn->committed.data = turn->read_done.data = node;
     uv_prepare_init(&node->loop, &turn->prepare);
     uv_check_init(&node->loop, &turn->check);
     uv_timer_init(&node->loop, &turn->tick);
     uv_timer_init(&node->loop, &turn->hand);
     uv_prepare_start(&turn->prepare, before_wait);
     uv_check_start(&turn->check, after_wait);
-    /* They cannot fail: all of a loop's share the descriptor that it was made with. */
-    uv_async_init(&node->loop, &turn->committed, committed);
-    uv_async_init(&node->loop, &turn->read_done, read_done);
+    wakeup_start(&turn->committed, &node->loop, committed, node);
+    wakeup_start(&turn->read_done, &node->loop, read_done, node);
+    wakeup_start(&turn->background_read_done, &node->loop, background_read_done, node);
     return COLUMBA_OK;
 }
 
@@ -424,12 +447,16 @@ void turn_close(struct node *node)
     uv_close((uv_handle_t *)&turn->check, NULL);
     uv_close((uv_handle_t *)&turn->tick, NULL);
     uv_close((uv_handle_t *)&turn->hand, NULL);
-    uv_close((uv_handle_t *)&turn->committed, NULL);
-    uv_close((uv_handle_t *)&turn->read_done, NULL);
+    uv_close((uv_handle_t *)&turn->committed.poll, NULL);
+    uv_close((uv_handle_t *)&turn->read_done.poll, NULL);
+    uv_close((uv_handle_t *)&turn->background_read_done.poll, NULL);
 }
 
 void turn_clear(struct node *node)
 {
+    wakeup_close(&node->turn.committed);
+    wakeup_close(&node->turn.read_done);
+    wakeup_close(&node->turn.background_read_done);
     free(node->turn.scratch);
     free(node->turn.outcomes);
     node->turn.scratch = NULL;

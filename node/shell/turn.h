@@ -16,6 +16,7 @@
 #include <uv.h>
 
 #include "node/core/core.h"
+#include "node/shell/os/wakeup.h"
 #include "node/shell/storage/pace.h"
 
 /* Room for the results of reads from memory that the core has not seen yet; beyond it a read goes
@@ -62,8 +63,9 @@ struct turn {
     uv_check_t check;
     uv_timer_t tick;
     uv_timer_t hand; /* a batch waits for its time */
-    uv_async_t committed;
-    uv_async_t read_done;
+    struct wakeup committed;
+    struct wakeup read_done;
+    struct wakeup background_read_done;
     uint64_t tick_due_ms; /* when `tick` is set to; UINT64_MAX: it is not */
     uint64_t now_ns;
     uint64_t unix_ms;

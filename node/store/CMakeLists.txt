@@ -20,6 +20,7 @@ if(COLUMBA_ROCKSDB)
         SOURCES rocksdb/compaction_pace.c rocksdb/deep_rows.c rocksdb/durable_mark.c
             rocksdb/engine_rocksdb.c rocksdb/rocksdb_compact.c rocksdb/rocksdb_files.cc
             rocksdb/daily_flush.c rocksdb/rocksdb_blocks.cc rocksdb/rocksdb_gap.c rocksdb/rocksdb_log.c
+            rocksdb/level0_merge.c
             rocksdb/rocksdb_merge.c rocksdb/rocksdb_options.c rocksdb/rocksdb_reader.c
             rocksdb/rocksdb_replay.c rocksdb/rocksdb_room.c rocksdb/rocksdb_snapshot.c
             rocksdb/rocksdb_status.c rocksdb/rocksdb_sums.c rocksdb/rocksdb_upkeep.cc
@@ -87,6 +88,7 @@ if(COLUMBA_ROCKSDB)
     columba_unit_test(engine_grown LIBS columba_store_rocksdb)
     columba_unit_test(engine_space LIBS columba_store_rocksdb)
     columba_unit_test(engine_expiry LIBS columba_store_rocksdb LABELS threads)
+    columba_unit_test(level0_merge LIBS columba_store_rocksdb)
     columba_unit_test(compaction_pace LIBS columba_store_rocksdb)
     columba_unit_test(engine_kept LIBS columba_store_rocksdb)
     columba_unit_test(engine_room LIBS columba_store_rocksdb

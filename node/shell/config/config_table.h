@@ -134,7 +134,8 @@
     X(NUMBER, background_threads, "background_threads", "2", 1, 64, "",                             \
       "Threads for flushes and compactions.")                                                       \
     X(NUMBER, reader_threads, "reader_threads", "8", 1, 64, "",                                     \
-      "Threads for reads that have to wait for the disk.")                                          \
+      "Threads for reads that have to wait for the disk. Repair, streaming and cleanup have up to " \
+      "four more, at a lower priority.")                                                            \
     X(NUMBER, fanout_members_max, "fanout_members_max", "1024", 1, FANOUT_GROUP_MAX, "",            \
       "A conversation with more members than this is a large conversation (channel): its messages are not copied to each member's event log.") \
     X(TEXT, push_command, "push_command", "", 0, 4096, "",                                          \

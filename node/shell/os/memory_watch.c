@@ -2,6 +2,7 @@
 
 #include <inttypes.h>
 #include <malloc.h>
+#include <sys/prctl.h>
 
 #include "node/shell/config/memory_plan.h"
 #include "node/shell/config/option.h"
@@ -31,6 +32,17 @@ static uint64_t resident_percent(const struct config *config)
     return (uint64_t)bytes * 100 / memory_plan_ceiling_bytes(config);
 }
 
+/* The kernel would fill the holes that trimming leaves in huge pages. A node that was started
+ * without huge pages never gets them. */
+static void huge_pages_suspend(struct node *node, bool suspends)
+{
+    const bool is_off = prctl(PR_GET_THP_DISABLE, 0UL, 0UL, 0UL, 0UL) != 0;
+    if (suspends ? !is_off : node->has_suspended_huge_pages) {
+        (void)prctl(PR_SET_THP_DISABLE, (unsigned long)suspends, 0UL, 0UL, 0UL);
+        node->has_suspended_huge_pages = suspends;
+    }
+}
+
 void memory_watch_poll(struct node *node)
 {
     uint64_t percent = resident_percent(node->config);
@@ -39,6 +51,7 @@ void memory_watch_poll(struct node *node)
         percent = resident_percent(node->config);
     }
 #endif
+    huge_pages_suspend(node, percent >= TRIM_PERCENT);
     uint64_t *admitted = &node->intake.limits.sides[INTAKE_CLIENTS].request_bytes;
     const uint64_t least = options[CONFIG_request_bytes_max].min;
     if (percent >= THROTTLE_PERCENT && *admitted > least) {

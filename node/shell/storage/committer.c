@@ -74,7 +74,7 @@ static void result_tell(struct committer *committer, bool was_commit, enum colum
     bool wakes = committer->has_result;
     pthread_mutex_unlock(&committer->mutex);
     if (wakes) {
-        uv_async_send(committer->options.done);
+        wakeup_send(committer->options.done);
     }
 }
 

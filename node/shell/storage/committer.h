@@ -18,13 +18,14 @@
 #include <stdbool.h>
 #include <uv.h>
 
+#include "node/shell/os/wakeup.h"
 #include "node/store/engine/engine.h"
 
 struct committer_options {
     struct engine *engine;
     bool sync_each;            /* sync every batch */
     uint64_t sync_interval_ms; /* otherwise */
-    uv_async_t *done;
+    struct wakeup *done;
 };
 
 struct committer {

@@ -3,6 +3,7 @@
 #include <sched.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/resource.h>
 
 #include "base/assert.h"
 
@@ -59,13 +60,16 @@ static void *reader_run(void *context)
     struct scratch scratch = {0};
     /* Otherwise each queued or finished read preempts a thread, which costs more than the read. */
     (void)pthread_setschedparam(pthread_self(), SCHED_BATCH, &(struct sched_param){0});
+    if (readers->is_background) {
+        (void)setpriority(PRIO_PROCESS, 0, BACKGROUND_NICENESS);
+    }
     while ((job = job_next(readers)) != NULL) {
         job_run(readers, job, &scratch);
         pthread_mutex_lock(&readers->mutex);
         list_append(&readers->finished, &job->link);
         readers->finished_bytes += job->result.packed.size;
         pthread_mutex_unlock(&readers->mutex);
-        uv_async_send(readers->done);
+        wakeup_send(readers->done);
     }
     free(scratch.bytes);
     return NULL;
@@ -77,6 +81,7 @@ enum columba_error readers_start(struct readers *readers, const struct readers_o
     *readers = (struct readers){
         .engine = options->engine,
         .done = options->done,
+        .is_background = options->is_background,
     };
     list_init(&readers->waiting);
     list_init(&readers->finished);

@@ -3,6 +3,9 @@
  * intake's to say (intake.h); what they have read and nobody has taken yet is bounded here: beyond
  * READERS_FINISHED_BYTES the threads wait.
  *
+ * A node has two pools. Repair, streaming and cleanup read in the background one, whose threads
+ * yield the CPU to clients as compaction does.
+ *
  * Threads: submitting, waking and taking belong to the core thread; `done` wakes it.
  */
 #ifndef COLUMBA_NODE_SHELL_READERS_H
@@ -14,8 +17,11 @@
 
 #include "base/list.h"
 #include "node/core/core.h"
+#include "node/shell/os/wakeup.h"
 
 #define READER_THREADS_MAX 64u
+/* Streaming has the most reads in flight, and more threads would only take a larger CPU share. */
+#define BACKGROUND_READER_THREADS_MAX 4u
 /* Some dozen full pages: more than one turn takes in its time. */
 #define READERS_FINISHED_BYTES (32u * MIB)
 
@@ -30,10 +36,11 @@ struct read_job {
 
 struct readers {
     struct engine *engine;
-    uv_async_t *done;
+    struct wakeup *done;
     unsigned thread_count;
     unsigned unannounced; /* work since readers_wake, in short reads */
     bool is_started;
+    bool is_background;
     pthread_t threads[READER_THREADS_MAX];
 
     pthread_mutex_t mutex; /* guards what follows */
@@ -47,7 +54,8 @@ struct readers {
 struct readers_options {
     struct engine *engine;
     unsigned threads;
-    uv_async_t *done;
+    struct wakeup *done;
+    bool is_background;
 };
 
 enum columba_error readers_start(struct readers *readers, const struct readers_options *options);

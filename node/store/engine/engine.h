@@ -182,6 +182,11 @@ struct engine_table {
 #define SNAPSHOT_UNFINISHED ".unfinished"
 
 #define LEVEL0_TABLES_MIN 4u
+/*
+ * What users wait for goes first. Not at the lowest priority: a thread that holds one of RocksDB's
+ * locks and is not scheduled holds up the commit.
+ */
+#define BACKGROUND_NICENESS 10
 
 struct engine_rocksdb_options {
     const char *directory; /* must exist */

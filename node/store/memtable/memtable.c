@@ -22,6 +22,9 @@
 /* A usual message, with its link and key. */
 #define PREFETCH_BYTES (8u * CACHE_LINE_BYTES)
 
+/* A word of the filter is fetched this many inserts ahead. */
+#define FILTER_LEAD 2u
+
 typedef _Atomic(const uint8_t *) record_link;
 
 _Static_assert(MEMTABLE_PREFIX_BYTES == PREFIX_MAX_BYTES, "the tree holds whole prefixes");
@@ -40,6 +43,7 @@ struct memtable {
     struct prefix_tree tree;
     struct prefix sentinel;
     uint64_t random;
+    _Atomic(uint32_t) *filter; /* of prefixes; NULL: none */
 };
 
 /* Where a key belongs in a list. */
@@ -160,6 +164,36 @@ static const uint8_t *record_before(const uint8_t *head, const struct memtable_k
     return place.before[0] == head ? NULL : place.before[0];
 }
 
+/* ---- the Bloom filter ---- */
+
+static uint64_t rank_hash(uint64_t rank)
+{
+    return random_split(&rank);
+}
+
+/* By the token alone, so that the lookahead can fetch it and a partition's tables share it. */
+static _Atomic(uint32_t) *filter_word(const struct memtable *table, uint64_t rank)
+{
+    COLUMBA_ASSERT(table->filter != NULL);
+    return &table->filter[(rank_hash(rank) >> 32) * table->options.filter_words >> 32];
+}
+
+static uint32_t filter_bits(struct slice prefix)
+{
+    const uint64_t hash =
+        rank_hash(key_rank(prefix, 0) + (prefix.size > 0 ? prefix.data[prefix.size - 1] : 0));
+    return 1u << (hash & 31) | 1u << (hash >> 5 & 31) | 1u << (hash >> 10 & 31);
+}
+
+static void filter_add(struct memtable *table, struct slice prefix)
+{
+    if (table->filter != NULL) {
+        _Atomic(uint32_t) *word = filter_word(table, key_rank(prefix, 0));
+        /* Only one thread inserts, so this needs no locked instruction. */
+        atomic_store_explicit(word, *word | filter_bits(prefix), memory_order_release);
+    }
+}
+
 /* ---- prefixes ---- */
 
 static void *aligned_allocate(const struct memtable_options *options, size_t size)
@@ -249,6 +283,7 @@ static void prefix_add(struct memtable *table, struct prefix *before, const uint
                               .least_rank = key_rank(key.bytes, MEMTABLE_PREFIX_BYTES)};
     memcpy(prefix->key.bytes, bytes.data, bytes.size);
     atomic_init(link_of(reserved, 0), NULL);
+    filter_add(table, bytes);
     atomic_store_explicit(&before->next, prefix, memory_order_release);
     prefix_tree_insert(&table->tree, &prefix->key);
 }
@@ -274,6 +309,7 @@ struct memtable *memtable_create(const struct memtable_options *options)
     *table = (struct memtable){
         .options = *options, .tree.allocate = tree_allocate, .random = options->seed};
     prefix_tree_init(&table->tree, &table->sentinel.key);
+    table->filter = options->filter_words > 0 ? options->filter : NULL;
     return table;
 }
 
@@ -285,6 +321,9 @@ static void lookahead_advance(struct memtable *table, struct memtable_lookahead 
     COLUMBA_ASSERT(ahead->next < ahead->count);
     if (ahead->next % PREFETCH_RANKS_MAX == 0) {
         prefix_tree_prefetch(&table->tree, ahead->ranks + ahead->next, ahead->count - ahead->next);
+    }
+    if (table->filter != NULL && ahead->next + FILTER_LEAD < ahead->count) {
+        prefetch(filter_word(table, ahead->ranks[ahead->next + FILTER_LEAD]));
     }
     ahead->next++;
 }
@@ -312,6 +351,15 @@ bool memtable_insert(struct memtable *table, const uint8_t *reserved)
     record_place(reserved, &place);
     prefix->least_rank = rank;
     return true;
+}
+
+bool memtable_may_have_prefix(const struct memtable *table, struct memtable_key key)
+{
+    if (table->filter == NULL) {
+        return true;
+    }
+    const uint32_t bits = filter_bits(prefix_of(key));
+    return (*filter_word(table, key_rank(key.bytes, 0)) & bits) == bits;
 }
 
 struct memtable_cursor memtable_first(const struct memtable *table)

@@ -34,6 +34,10 @@ struct memtable_options {
     void *context;
     uint64_t seed;                        /* who knows it can choose keys that make searches long */
     struct memtable_lookahead *lookahead; /* may be NULL */
+    /* Zeroed words of 32 bits for a Bloom filter, one for about four prefixes. There may be none.
+     */
+    void *filter;
+    size_t filter_words;
 };
 
 struct memtable_key {
@@ -59,6 +63,8 @@ struct memtable_key memtable_key_parse(struct slice versioned);
 struct memtable_key memtable_key_of(const uint8_t *record);
 int memtable_key_compare(struct memtable_key a, struct memtable_key b);
 
+/* False: no record has the key's prefix. It waits for memory once, and a search five times. */
+bool memtable_may_have_prefix(const struct memtable *table, struct memtable_key key);
 struct memtable_cursor memtable_first(const struct memtable *table);
 struct memtable_cursor memtable_last(const struct memtable *table);
 struct memtable_cursor memtable_at_or_after(const struct memtable *table, struct memtable_key key);

@@ -24,6 +24,7 @@
 #include "node/store/rocksdb/durable_mark.h"
 #include "node/store/engine/engine.h"
 #include "node/store/rocksdb/engine_rocksdb.h"
+#include "node/store/rocksdb/level0_merge.h"
 #include "node/store/memtable/prefix_tree.h"
 #include "node/store/rocksdb/rocksdb_compact.h"
 #include "node/store/rocksdb/rocksdb_log.h"
@@ -58,6 +59,8 @@ struct rocksdb_engine {
     char directory[PATH_MAX];
     struct rocksdb_room room;
     struct daily_flush daily_flush;
+    struct level0_merge level0_merge;
+    atomic_uint compactions_asked; /* under way */
     bool dates_commits;
     atomic_bool is_full;
     struct durable_mark mark; /* the committing thread's */
@@ -284,24 +287,16 @@ static enum columba_error rocksdb_engine_compact(struct engine *engine,
 {
     struct rocksdb_engine *rocksdb = rocksdb_engine_of(engine);
     rocksdb_reader_unpin(&rocksdb->reader);
+    atomic_fetch_add(&rocksdb->compactions_asked, 1);
     const enum columba_error error =
         rocksdb_compact(rocksdb->database, &rocksdb->setup, rocksdb->families, SPACES, watch);
+    atomic_fetch_sub(&rocksdb->compactions_asked, 1);
     rocksdb_reader_unpin(&rocksdb->reader);
     /* A slow disk must not leave erased text behind. */
     if (error == COLUMBA_OK && rocksdb_upkeep_use(rocksdb->setup.rows).trash_bytes > 0) {
         store_files_trash_remove(rocksdb->directory);
     }
     return error;
-}
-
-static void rocksdb_engine_forget(struct engine *engine, uint64_t unix_ms)
-{
-    struct rocksdb_engine *rocksdb = rocksdb_engine_of(engine);
-    rocksdb_reader_unpin(&rocksdb->reader);
-    atomic_store(&rocksdb->setup.forget_ms, unix_ms);
-    if (!atomic_load(&rocksdb->is_failed)) {
-        daily_flush_tick(&rocksdb->daily_flush, unix_ms, atomic_load(&rocksdb->is_full));
-    }
 }
 
 static uint64_t property(void *context, const char *name)
@@ -315,6 +310,52 @@ static uint64_t property(void *context, const char *name)
         }
     }
     return sum;
+}
+
+/* 1: a space's compaction is behind. */
+static uint64_t slowdown_allowed(const struct rocksdb_engine *rocksdb)
+{
+    rocksdb_options_t *const options[SPACES] = {rocksdb->setup.rows, rocksdb->setup.local};
+    uint64_t slowdown = UINT64_MAX;
+    for (unsigned i = 0; i < SPACES; i++) {
+        const uint64_t allowed = compaction_slowdown(
+            compaction_backlog_of(rocksdb->database, rocksdb->families[i], options[i]));
+        slowdown = MIN(allowed, slowdown);
+    }
+    return slowdown;
+}
+
+/* Half is left for commits, so that a merge alone never makes the disk count as full. */
+static uint64_t merge_room_bytes(struct rocksdb_engine *rocksdb)
+{
+    const uint64_t writable = atomic_load(&rocksdb->is_full) ? 0 : rocksdb->room.writable_bytes;
+    const uint64_t unflushed = property(rocksdb, "rocksdb.cur-size-all-mem-tables");
+    return (writable - MIN(writable, unflushed)) / 2;
+}
+
+static void level0_tick(struct rocksdb_engine *rocksdb)
+{
+    if (rocksdb->setup.rate == NULL) {
+        return; /* not watched (rocksdb_upkeep.h) */
+    }
+    /* Other compactions wait for a merge. It would also hide a backlog from RocksDB, which delays
+     * commits by the number of tables. */
+    if (atomic_load(&rocksdb->compactions_asked) > 0 || slowdown_allowed(rocksdb) == 1) {
+        return;
+    }
+    level0_merge_tick(&rocksdb->level0_merge, atomic_load(&rocksdb->reader.misses),
+                      merge_room_bytes(rocksdb));
+}
+
+static void rocksdb_engine_forget(struct engine *engine, uint64_t unix_ms)
+{
+    struct rocksdb_engine *rocksdb = rocksdb_engine_of(engine);
+    rocksdb_reader_unpin(&rocksdb->reader);
+    atomic_store(&rocksdb->setup.forget_ms, unix_ms);
+    if (!atomic_load(&rocksdb->is_failed)) {
+        daily_flush_tick(&rocksdb->daily_flush, unix_ms, atomic_load(&rocksdb->is_full));
+        level0_tick(rocksdb);
+    }
 }
 
 static uint64_t step_bytes(void *context)
@@ -413,6 +454,7 @@ static void database_close(struct rocksdb_engine *rocksdb)
     rocksdb_reader_unpin(&rocksdb->reader);
     rocksdb_cancel_all_background_work(rocksdb->database, 1);
     daily_flush_join(&rocksdb->daily_flush);
+    level0_merge_join(&rocksdb->level0_merge);
     for (unsigned i = 0; i < SPACES; i++) {
         rocksdb_column_family_handle_destroy(rocksdb->families[i]);
     }
@@ -482,14 +524,7 @@ void engine_rocksdb_busy_set(struct engine *engine, bool is_busy)
         return;
     }
     struct rocksdb_engine *rocksdb = rocksdb_engine_of(engine);
-    rocksdb_options_t *const options[SPACES] = {rocksdb->setup.rows, rocksdb->setup.local};
-    uint64_t slowdown = is_busy ? UINT64_MAX : 1;
-    for (unsigned i = 0; i < SPACES && slowdown > 1; i++) {
-        const uint64_t allowed = compaction_slowdown(
-            compaction_backlog_of(rocksdb->database, rocksdb->families[i], options[i]));
-        slowdown = allowed < slowdown ? allowed : slowdown;
-    }
-    write_rate_slow_down(rocksdb->setup.rate, slowdown);
+    write_rate_slow_down(rocksdb->setup.rate, is_busy ? slowdown_allowed(rocksdb) : 1);
 }
 
 static struct rocksdb_engine *rocksdb_engine_create(const struct engine_rocksdb_options *options)
@@ -533,6 +568,7 @@ static enum columba_error database_open(struct rocksdb_engine *rocksdb, const ch
                                                            rocksdb->families, &errptr);
     rocksdb->reader.database = rocksdb->database;
     rocksdb->reader.families = rocksdb->families;
+    rocksdb->level0_merge.options = rocksdb->setup.rows;
     rocksdb->daily_flush.database = rocksdb->database;
     rocksdb->daily_flush.families = rocksdb->families;
     enum columba_error error = rocksdb_status_take(errptr, said);

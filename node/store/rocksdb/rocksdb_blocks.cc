@@ -17,6 +17,8 @@ using namespace rocksdb;
 
 /* With the rest of its last partition, and compressed, a block is then about one disk page. */
 constexpr size_t BLOCK_MIN_BYTES = 4096;
+/* Sends and previews read only the beginning of a conversation. */
+constexpr size_t HEAD_BYTES = 6144;
 constexpr size_t TOKEN_BYTES = 8;
 
 class Policy final : public FlushBlockPolicy
@@ -31,9 +33,14 @@ class Policy final : public FlushBlockPolicy
     {
         uint64_t token = 0;
         memcpy(&token, key.data(), std::min(key.size(), TOKEN_BYTES));
-        const bool begins = bytes_ >= (token == token_ ? max_bytes_ : BLOCK_MIN_BYTES);
+        const bool is_first = token != token_;
+        const bool ends_head = !is_first && is_in_head_ && partition_bytes_ >= HEAD_BYTES;
+        const bool begins = ends_head || bytes_ >= (is_first ? BLOCK_MIN_BYTES : max_bytes_);
+        const size_t row_bytes = key.size() + value.size();
         token_ = token;
-        bytes_ = (begins ? 0 : bytes_) + key.size() + value.size();
+        is_in_head_ = is_first || (is_in_head_ && !begins);
+        partition_bytes_ = (is_first ? 0 : partition_bytes_) + row_bytes;
+        bytes_ = (begins ? 0 : bytes_) + row_bytes;
         return begins;
     }
 
@@ -41,6 +48,8 @@ class Policy final : public FlushBlockPolicy
     size_t max_bytes_;
     size_t bytes_ = 0;
     uint64_t token_ = 0;
+    size_t partition_bytes_ = 0;
+    bool is_in_head_ = false; /* the partition began in this block */
 };
 
 class Factory final : public FlushBlockPolicyFactory

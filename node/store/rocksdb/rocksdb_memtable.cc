@@ -39,10 +39,13 @@ const char *record_of(const LookupKey &key)
     return reinterpret_cast<const char *const &>(key);
 }
 
+/* Which keys matter after a seek. */
+enum class Scope { ALL, PREFIX };
+
 class Cursor : public MemTableRep::Iterator
 {
   public:
-    explicit Cursor(const memtable *table) : table_(table)
+    explicit Cursor(const memtable *table, Scope scope = Scope::ALL) : table_(table), scope_(scope)
     {
     }
     bool Valid() const final
@@ -71,7 +74,14 @@ class Cursor : public MemTableRep::Iterator
     }
     void Seek(const Slice &versioned, const char *record) final
     {
-        at_ = memtable_at_or_after(table_, key_of(versioned, record));
+        const memtable_key sought = key_of(versioned, record);
+        const bool has_prefix =
+            scope_ == Scope::PREFIX && sought.bytes.size >= MEMTABLE_PREFIX_BYTES;
+        if (has_prefix && !memtable_may_have_prefix(table_, sought)) {
+            at_ = {};
+            return;
+        }
+        at_ = memtable_at_or_after(table_, sought);
     }
     void SeekForPrev(const Slice &versioned, const char *record) final
     {
@@ -87,6 +97,7 @@ class Cursor : public MemTableRep::Iterator
 
   private:
     const memtable *table_;
+    Scope scope_;
     memtable_cursor at_ = {};
 };
 
@@ -166,10 +177,12 @@ class Blocks
 class Table final : public MemTableRep
 {
   public:
-    Table(Allocator *allocator, std::shared_ptr<Blocks> source, memtable_lookahead *lookahead)
-        : MemTableRep(allocator), source_(std::move(source))
+    Table(Allocator *allocator, std::shared_ptr<Blocks> source, memtable_lookahead *lookahead,
+          size_t filter_words)
+        : MemTableRep(allocator), source_(std::move(source)), filter_(filter_words)
     {
-        const memtable_options options = {Take, this, randombytes_random(), lookahead};
+        const memtable_options options = {Take,      this,           randombytes_random(),
+                                          lookahead, filter_.data(), filter_.size()};
         table_ = memtable_create(&options);
     }
     ~Table() override
@@ -194,7 +207,7 @@ class Table final : public MemTableRep
     }
     void Get(const LookupKey &key, void *context, bool (*visit)(void *, const char *)) override
     {
-        Cursor cursor(table_);
+        Cursor cursor(table_, Scope::PREFIX);
         cursor.Seek({}, record_of(key));
         while (cursor.Valid() && visit(context, cursor.key())) {
             cursor.Next();
@@ -203,6 +216,11 @@ class Table final : public MemTableRep
     Iterator *GetIterator(Arena *arena) override
     {
         return arena != nullptr ? new ArenaCursor(table_) : new Cursor(table_);
+    }
+    Iterator *GetDynamicPrefixIterator(Arena *arena) override
+    {
+        return arena != nullptr ? new ArenaCursor(table_, Scope::PREFIX)
+                                : new Cursor(table_, Scope::PREFIX);
     }
     /* Beyond what RocksDB's allocator counts. */
     size_t ApproximateMemoryUsage() override
@@ -246,6 +264,7 @@ class Table final : public MemTableRep
     }
 
     std::shared_ptr<Blocks> source_;
+    std::vector<uint32_t> filter_; /* not counted, because it needs no room on the disk */
     std::vector<void *> blocks_;
     char *next_ = nullptr;
     size_t left_bytes_ = 0;
@@ -257,7 +276,8 @@ class Table final : public MemTableRep
 class Factory final : public MemTableRepFactory
 {
   public:
-    explicit Factory(memtable_lookahead *lookahead) : lookahead_(lookahead)
+    Factory(memtable_lookahead *lookahead, size_t memtable_bytes)
+        : lookahead_(lookahead), filter_words_(memtable_bytes / BYTES_PER_FILTER_WORD)
     {
     }
     const char *Name() const override
@@ -268,11 +288,15 @@ class Factory final : public MemTableRepFactory
     MemTableRep *CreateMemTableRep(const MemTableRep::KeyComparator &, Allocator *allocator,
                                    const SliceTransform *, Logger *) override
     {
-        return new Table(allocator, blocks_, lookahead_);
+        return new Table(allocator, blocks_, lookahead_, filter_words_);
     }
 
   private:
+    /* A prefix with one small row takes a quarter of this. */
+    static constexpr size_t BYTES_PER_FILTER_WORD = 768;
+
     memtable_lookahead *lookahead_;
+    size_t filter_words_;
     std::shared_ptr<Blocks> blocks_ = std::make_shared<Blocks>();
 };
 
@@ -280,5 +304,6 @@ class Factory final : public MemTableRepFactory
 
 void rocksdb_memtable_use(rocksdb_options_t *options, memtable_lookahead *lookahead)
 {
-    options->rep.memtable_factory = std::make_shared<Factory>(lookahead);
+    options->rep.memtable_factory =
+        std::make_shared<Factory>(lookahead, rocksdb_options_get_write_buffer_size(options));
 }

@@ -18,6 +18,8 @@
 
 /* A page of 50 small rows lies in two or three blocks; larger blocks read more than is asked. */
 #define BLOCK_BYTES (16u * KIB)
+/* Halves an index, and the CPU cache misses of a search in it. */
+#define INDEX_RESTART_INTERVAL 16
 /* On blocks this small, it is as tight as the default level at up to twice the speed. */
 #define ZSTD_LEVEL 1
 /* A read asks the filter of every table in level 0, and each false positive is a disk read. Below
@@ -26,6 +28,8 @@
 #define RIBBON_FIRST_LEVEL 1
 /* A table's filter can take 1 MiB, and must not empty its shard of the cache. */
 #define CACHE_SHARD_MIN_BYTES (16u * MIB)
+/* Nor must the index of a merged table of level 0, which can take a 32nd of a memtable. */
+#define SHARDS_PER_MEMTABLE 4u
 #define CACHE_SHARD_BITS_MAX 6
 /* The first level holds as much as level 0, and a table one flush at most: so a store with small
  * memtables has the shape of a large one, and tests meet it. */
@@ -38,11 +42,6 @@
 #define LEVEL0_BACKLOG_TABLES 16
 /* Tables are written out in steps, so that the last sync of a flush does not hold up the log's. */
 #define BYTES_PER_SYNC (1u * MIB)
-/*
- * What users wait for goes first. Not at the lowest priority: a thread that holds one of RocksDB's
- * locks and is not scheduled holds up the commit.
- */
-#define BACKGROUND_NICENESS 10
 /* Tables are written in pieces this large: what the limit allows at once must not be a burst. */
 #define TABLE_WRITE_BYTES (128u * KIB)
 #define INFO_LOG_BYTES (4u * MIB)
@@ -80,11 +79,11 @@ static rocksdb_options_t *named_option_add(rocksdb_options_t *options, const cha
     return unused == options ? added : options;
 }
 
-static rocksdb_cache_t *cache_create(uint64_t bytes)
+static rocksdb_cache_t *cache_create(uint64_t bytes, uint64_t memtable_bytes)
 {
+    const uint64_t shard_bytes = MAX(CACHE_SHARD_MIN_BYTES, memtable_bytes / SHARDS_PER_MEMTABLE);
     int shard_bits = 0;
-    while (shard_bits < CACHE_SHARD_BITS_MAX &&
-           bytes >> (shard_bits + 1) >= CACHE_SHARD_MIN_BYTES) {
+    while (shard_bits < CACHE_SHARD_BITS_MAX && bytes >> (shard_bits + 1) >= shard_bytes) {
         shard_bits++;
     }
     rocksdb_lru_cache_options_t *options = rocksdb_lru_cache_options_create();
@@ -103,6 +102,7 @@ static void tables_set(rocksdb_options_t *space, rocksdb_cache_t *cache, enum in
     rocksdb_block_based_table_options_t *table = rocksdb_block_based_options_create();
     rocksdb_block_based_options_set_block_cache(table, cache);
     rocksdb_block_based_options_set_block_size(table, BLOCK_BYTES);
+    rocksdb_block_based_options_set_index_block_restart_interval(table, INDEX_RESTART_INTERVAL);
     rocksdb_block_based_options_set_format_version(table, 5);
     rocksdb_block_based_options_set_filter_policy(
         table, rocksdb_filterpolicy_create_ribbon_hybrid(FILTER_BITS_PER_KEY, RIBBON_FIRST_LEVEL));
@@ -249,7 +249,7 @@ static void threads_start(rocksdb_env_t *env, const struct engine_rocksdb_option
 void rocksdb_setup_init(struct rocksdb_setup *setup, const struct engine_rocksdb_options *options)
 {
     rocksdb_waits_use();
-    setup->cache = cache_create(options->block_cache_bytes);
+    setup->cache = cache_create(options->block_cache_bytes, options->memtable_bytes);
     setup->keys = options->keys;
     setup->env = rocksdb_files_env_create(options->keys, false);
     setup->compaction = compaction_options_create(options);
@@ -265,7 +265,8 @@ void rocksdb_setup_init(struct rocksdb_setup *setup, const struct engine_rocksdb
     levels_set(setup->rows, options->memtable_bytes,
                MAX(options->level0_tables, LEVEL0_TABLES_MIN));
     /* It holds queues, whose tombstones slow every scan until they are compacted. */
-    levels_set(setup->local, options->memtable_bytes, LEVEL0_TABLES_MIN);
+    levels_set(setup->local, options->memtable_bytes,
+               MAX(options->level0_tables / 2, LEVEL0_TABLES_MIN));
     rocksdb_options_set_merge_operator(setup->rows, rocksdb_merge_create(&setup->forget_ms));
     setup->filter = rocksdb_filter_create(&setup->forget_ms);
     rocksdb_options_set_compaction_filter(setup->rows, setup->filter);

@@ -1,5 +1,6 @@
 #include "node/store/rocksdb/rocksdb_reader.h"
 
+#include <stdatomic.h>
 #include <stdio.h>
 #include <string.h>
 
@@ -87,10 +88,17 @@ static void read_begin(struct rocksdb_reader *reader, enum engine_tier tier)
     }
 }
 
-static enum columba_error read_end(enum columba_error error)
+static enum columba_error read_end(struct rocksdb_reader *reader, enum engine_space space,
+                                   enum columba_error error)
 {
     rocksdb_merge_watch(NULL);
-    return rocksdb_prefetch_end() ? ERR_OVERLOADED : error;
+    if (!rocksdb_prefetch_end()) {
+        return error;
+    }
+    if (space == SPACE_ROWS) {
+        atomic_fetch_add_explicit(&reader->misses, 1, memory_order_relaxed);
+    }
+    return ERR_OVERLOADED;
 }
 
 /* NULL: it is not there, or there is an error. */
@@ -114,7 +122,7 @@ enum columba_error rocksdb_reader_get(struct rocksdb_reader *reader, enum engine
     enum columba_error error;
     read_begin(reader, tier);
     rocksdb_pinnableslice_t *pinned = key_pin(reader, space, key, &error);
-    error = read_end(error);
+    error = read_end(reader, space, error);
     if (error == COLUMBA_OK) {
         error = pinned == NULL ? ERR_NOT_FOUND : pinned_copy(pinned, arena, out_value);
     }
@@ -410,7 +418,7 @@ enum columba_error rocksdb_reader_scan(struct rocksdb_reader *reader,
                                        const struct engine_scan *scan)
 {
     read_begin(reader, scan->tier);
-    return read_end(any_scan(reader, scan));
+    return read_end(reader, scan->space, any_scan(reader, scan));
 }
 
 void rocksdb_reader_flatten(struct rocksdb_reader *reader, rocksdb_writebatch_t *writes)

@@ -28,6 +28,7 @@ struct rocksdb_reader {
 
     bool is_encrypted;
     struct deep_rows deep;
+    _Atomic uint64_t misses;     /* reads of the rows that memory could not answer */
     pthread_mutex_t spare_mutex; /* guards the next */
     struct rocksdb_cursor spares[CURSOR_KINDS];
     pthread_mutex_t damage_mutex; /* guards the next */

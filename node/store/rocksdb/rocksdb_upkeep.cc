@@ -111,6 +111,36 @@ class Claims : public EventListener
         jobs_.erase(job.job_id);
     }
 
+    void OnFlushCompleted(DB *database, const FlushJobInfo &) override
+    {
+        database_ = database;
+        changes_++;
+    }
+
+    uint64_t Changes() const
+    {
+        return changes_;
+    }
+
+    DB *Database() const
+    {
+        return database_;
+    }
+
+    /* RocksDB does not tell listeners when CompactFiles begins and ends. */
+    void Merge(const std::vector<std::string> &names, uint64_t bytes)
+    {
+        std::unique_lock<std::mutex> lock(mutex_);
+        jobs_[MERGE_JOB] = {bytes, 0, false};
+        lock.unlock();
+        CompactionOptions options;
+        options.compression = kDisableCompressionOption; /* as for any other table */
+        Database()->CompactFiles(options, names, 0).PermitUncheckedError();
+        lock.lock();
+        jobs_.erase(MERGE_JOB);
+        changes_++;
+    }
+
     upkeep_use Use(SstFileManager &tables)
     {
         const uint64_t table_bytes = tables.GetTotalSize();
@@ -130,6 +160,10 @@ class Claims : public EventListener
         bool is_asked;
     };
 
+    static constexpr int MERGE_JOB = -1;
+
+    std::atomic<DB *> database_{nullptr};
+    std::atomic<uint64_t> changes_{0};
     std::mutex mutex_;
     std::map<int, Job> jobs_;
     uint64_t asked_bytes_ = 0;
@@ -148,6 +182,11 @@ const uint64_t TRASH_STEP_BYTES = UINT64_C(2) << 20;
 const double TRASH_SPARE_SHARE = 0.25;
 
 constexpr std::chrono::milliseconds ASK_INTERVAL(100);
+
+Claims &claims_of(const rocksdb_options_t *options)
+{
+    return static_cast<Claims &>(*options->rep.listeners[0]);
+}
 
 } // namespace
 
@@ -186,7 +225,39 @@ upkeep_use rocksdb_upkeep_use(const rocksdb_options_t *options)
     if (tables == nullptr) {
         return {0, 0, 0, 0, 0};
     }
-    return static_cast<Claims &>(*options->rep.listeners[0]).Use(*tables);
+    return claims_of(options).Use(*tables);
+}
+
+uint64_t rocksdb_upkeep_changes(const rocksdb_options_t *options)
+{
+    return claims_of(options).Changes();
+}
+
+size_t rocksdb_upkeep_level0(const rocksdb_options_t *options, upkeep_table *out_tables,
+                             size_t count_max)
+{
+    ColumnFamilyMetaData rows;
+    claims_of(options).Database()->GetColumnFamilyMetaData(&rows);
+    size_t count = 0;
+    for (const SstFileMetaData &table : rows.levels[0].files) {
+        if (table.being_compacted || count == count_max) {
+            break;
+        }
+        out_tables[count++] = {table.file_number, table.size};
+    }
+    return count;
+}
+
+void rocksdb_upkeep_merge(const rocksdb_options_t *options, const upkeep_table *tables,
+                          size_t count)
+{
+    std::vector<std::string> names;
+    uint64_t bytes = 0;
+    for (size_t i = 0; i < count; i++) {
+        names.push_back(std::to_string(tables[i].number) + ".sst");
+        bytes += tables[i].bytes;
+    }
+    claims_of(options).Merge(names, bytes);
 }
 
 void rocksdb_upkeep_step_set(rocksdb_t *database, rocksdb_column_family_handle_t *family,

@@ -34,6 +34,23 @@ struct upkeep_use rocksdb_upkeep_use(const rocksdb_options_t *options);
 void rocksdb_upkeep_compact(rocksdb_t *database, rocksdb_column_family_handle_t *family,
                             const rocksdb_compactoptions_t *options, bool (*goes_on)(void *context),
                             void *context, char **errptr);
+
+struct upkeep_table {
+    uint64_t number;
+    uint64_t bytes;
+};
+
+/* How many flushes and merges have ended in a watched database. The two calls below need one,
+ * because RocksDB shows a listener its database only then. */
+uint64_t rocksdb_upkeep_changes(const rocksdb_options_t *options);
+/* Lists level 0 of the rows from the newest table, up to one that is being compacted. */
+size_t rocksdb_upkeep_level0(const rocksdb_options_t *options, struct upkeep_table *out_tables,
+                             size_t count_max);
+/* Compacts such neighbours into one table of level 0. It fails as any other compaction does, and
+ * does nothing if one has taken a table meanwhile. */
+void rocksdb_upkeep_merge(const rocksdb_options_t *options, const struct upkeep_table *tables,
+                          size_t count);
+
 /* Sets max_compaction_bytes of the open database. */
 void rocksdb_upkeep_step_set(rocksdb_t *database, rocksdb_column_family_handle_t *family,
                              uint64_t bytes);

@@ -1,5 +1,7 @@
 /* A node and its disk: the threads that read from it, the room that is asked for, and when and how
  * a store that has rotted is written anew. */
+#include <sys/resource.h>
+
 #include "node/core/machine/tasks.h"
 #include "node/shell/maintenance/job.h"
 #include "node/shell/storage/storage.h"
@@ -28,22 +30,60 @@ static enum columba_error scan_large(struct engine *engine, const struct engine_
     return scan->tier == TIER_ALL ? COLUMBA_OK : ERR_OVERLOADED;
 }
 
+static _Atomic int read_niceness;
+
+static enum columba_error scan_niceness(struct engine *engine, const struct engine_scan *scan)
+{
+    (void)engine;
+    (void)scan;
+    read_niceness = getpriority(PRIO_PROCESS, 0);
+    return COLUMBA_OK;
+}
+
+static void only_background_readers_yield_the_cpu(void **state)
+{
+    (void)state;
+    static struct readers readers;
+    struct engine engine = {.table = &(const struct engine_table){.scan = scan_niceness}};
+    const struct read_query query = {.space = SPACE_LOCAL,
+                                     .begin = slice_of_text("a"),
+                                     .end = slice_of_text("z"),
+                                     .limit_rows = 1,
+                                     .limit_bytes = KIB};
+    const int own = getpriority(PRIO_PROCESS, 0);
+    if (own >= BACKGROUND_NICENESS) {
+        skip();
+    }
+    struct wakeup done;
+    assert_true(wakeup_open(&done));
+    for (int is_background = 1; is_background >= 0; is_background--) {
+        const struct readers_options options = {&engine, 1, &done, is_background};
+        struct read_job *job;
+        assert_int_equal(readers_start(&readers, &options), COLUMBA_OK);
+        assert_int_equal(readers_submit(&readers, 1, &query), COLUMBA_OK);
+        readers_wake(&readers);
+        UNTIL((job = readers_take_done(&readers)) != NULL);
+        read_job_free(job);
+        readers_stop(&readers);
+        assert_int_equal(read_niceness, is_background ? BACKGROUND_NICENESS : own);
+    }
+    wakeup_close(&done);
+}
+
 static void readers_answer_in_order_and_wait_while_much_is_not_taken(void **state)
 {
     (void)state;
     static struct readers readers;
     struct engine engine = {.table = &(const struct engine_table){.scan = scan_large}};
-    uv_loop_t loop;
-    uv_async_t done;
+    struct wakeup done;
     uint8_t key = 0;
     const struct read_query query = {.space = SPACE_LOCAL,
                                      .begin = slice_of(&key, 1),
                                      .end = slice_of_text("z"),
                                      .limit_rows = 1,
                                      .limit_bytes = MIB};
-    uv_loop_init(&loop);
-    uv_async_init(&loop, &done, NULL);
-    assert_int_equal(readers_start(&readers, &(struct readers_options){&engine, 1, &done}),
+    assert_true(wakeup_open(&done));
+    assert_int_equal(readers_start(&readers, &(struct readers_options){&engine, 1, &done, false}),
                      COLUMBA_OK);
     fault_set("malloc", 1, ENOMEM);
     assert_int_equal(readers_submit(&readers, 1, &query), ERR_NO_MEMORY);
@@ -65,9 +105,7 @@ static void readers_answer_in_order_and_wait_while_much_is_not_taken(void **stat
     assert_null(readers_take_done(&readers));
     assert_in_range(reads_ahead_max, 1, READERS_FINISHED_BYTES / MIB + 1);
     readers_stop(&readers);
-    uv_close((uv_handle_t *)&done, NULL);
-    uv_run(&loop, UV_RUN_DEFAULT);
-    uv_loop_close(&loop);
+    wakeup_close(&done);
 }
 
 /* ---- room ---- */
@@ -332,17 +370,15 @@ static void readers_that_are_stopped_let_go_of_what_is_read_and_of_what_is_not(v
     (void)state;
     static struct readers readers;
     struct engine engine = {.table = &(const struct engine_table){.scan = scan_large}};
-    uv_loop_t loop;
-    uv_async_t done;
+    struct wakeup done;
     const struct read_query query = {.space = SPACE_LOCAL,
                                      .begin = slice_of_text("a"),
                                      .end = slice_of_text("z"),
                                      .limit_rows = 1,
                                      .limit_bytes = MIB};
-    uv_loop_init(&loop);
-    uv_async_init(&loop, &done, NULL);
+    assert_true(wakeup_open(&done));
     reads_begun = 0;
-    assert_int_equal(readers_start(&readers, &(struct readers_options){&engine, 1, &done}),
+    assert_int_equal(readers_start(&readers, &(struct readers_options){&engine, 1, &done, false}),
                      COLUMBA_OK);
     for (unsigned i = 0; i < READS; i++) {
         assert_int_equal(readers_submit(&readers, i, &query), COLUMBA_OK);
@@ -352,9 +388,7 @@ static void readers_that_are_stopped_let_go_of_what_is_read_and_of_what_is_not(v
     readers_stop(&readers);
     assert_true(reads_begun < READS && list_is_empty(&readers.waiting) &&
                 list_is_empty(&readers.finished));
-    uv_close((uv_handle_t *)&done, NULL);
-    uv_run(&loop, UV_RUN_DEFAULT);
-    uv_loop_close(&loop);
+    wakeup_close(&done);
 }
 
 static void a_new_store_that_could_not_be_finished_takes_no_place(void **state)
@@ -444,6 +478,7 @@ int test_shell_node_disk(void);
 int test_shell_node_disk(void)
 {
     const struct CMUnitTest tests[] = {
+        TEST(only_background_readers_yield_the_cpu),
         TEST(readers_answer_in_order_and_wait_while_much_is_not_taken),
         TEST(room_is_asked_for_twice_what_is_on_its_way_and_may_come_before_the_next_look),
         TEST(the_store_forgets_only_by_a_time_that_the_clock_has_proved),

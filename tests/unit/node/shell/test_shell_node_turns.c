@@ -113,6 +113,8 @@ static void every_option_reaches_the_part_that_it_is_for(void **state)
         {node->committer.options.sync_each, false},
         {node->committer.options.sync_interval_ms, config->commit_sync_interval_ms},
         {node->readers.thread_count, config->reader_threads},
+        {node->readers.is_background, false},
+        {node->background_readers.is_background, true},
         {uv_timer_get_repeat(&node->sweep), NODE_SWEEP_MAX_MS}};
     for (size_t i = 0; i < LENGTH_OF(pairs); i++) {
         assert_string_equal(printed("%zu: %" PRIu64, i, pairs[i][0]),

@@ -2,6 +2,7 @@
 #include <stdarg.h>
 #include <stddef.h>
 #include <stdint.h>
+#include <sys/prctl.h>
 
 #include <cmocka.h>
 
@@ -25,6 +26,24 @@ static uint64_t admitted_mib_at(struct node *node, size_t mib)
     return node->intake.limits.sides[INTAKE_CLIENTS].request_bytes >> 20;
 }
 
+static bool has_huge_pages_at(struct node *node, size_t mib)
+{
+    admitted_mib_at(node, mib);
+    return prctl(PR_GET_THP_DISABLE, 0UL, 0UL, 0UL, 0UL) == 0;
+}
+
+static void huge_pages_check(struct node *node)
+{
+    assert_int_equal(prctl(PR_SET_THP_DISABLE, 0UL, 0UL, 0UL, 0UL), 0);
+    assert_true(has_huge_pages_at(node, 380));
+    assert_false(has_huge_pages_at(node, 390));
+    assert_false(has_huge_pages_at(node, 390));
+    assert_true(has_huge_pages_at(node, 380));
+    assert_int_equal(prctl(PR_SET_THP_DISABLE, 1UL, 0UL, 0UL, 0UL), 0); /* as its parent may */
+    assert_false(has_huge_pages_at(node, 390));
+    assert_false(has_huge_pages_at(node, 380));
+}
+
 static void admission_narrows_near_the_limit_and_recovers_below_it(void **state)
 {
     (void)state;
@@ -38,6 +57,7 @@ static void admission_narrows_near_the_limit_and_recovers_below_it(void **state)
     node.config = &config;
     node.log = &log;
     node.intake.limits.sides[INTAKE_CLIENTS].request_bytes = config.request_bytes_max;
+    huge_pages_check(&node);
     assert_int_equal(admitted_mib_at(&node, 450), 32);
     assert_int_equal(admitted_mib_at(&node, 470), 2);
     assert_int_equal(admitted_mib_at(&node, 450), 2);

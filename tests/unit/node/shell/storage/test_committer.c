@@ -102,14 +102,14 @@ static struct engine_table table;
 static struct counting counting;
 static struct committer committer;
 static uv_loop_t loop;
-static uv_async_t done;
+static struct wakeup done;
 static uint64_t told_number;
 static enum columba_error told_error;
 static unsigned told_count;
 
-static void told(uv_async_t *async)
+static void told(void *context)
 {
-    (void)async;
+    (void)context;
     told_count += committer_take_done(&committer, &told_number, &told_error);
 }
 
@@ -123,7 +123,8 @@ static void start(bool sync_each, uint64_t interval_ms)
     counting.engine.table = &table;
     told_count = 0;
     uv_loop_init(&loop);
-    uv_async_init(&loop, &done, told);
+    assert_true(wakeup_open(&done));
+    wakeup_start(&done, &loop, told, NULL);
     struct committer_options options = {
         .engine = &counting.engine,
         .sync_each = sync_each,
@@ -138,8 +139,9 @@ static void stop(void)
 {
     committer_stop(&committer);
     waiting.is_held = waiting.is_over = false;
-    uv_close((uv_handle_t *)&done, NULL);
+    uv_close((uv_handle_t *)&done.poll, NULL);
     uv_run(&loop, UV_RUN_DEFAULT);
+    wakeup_close(&done);
     uv_loop_close(&loop);
     counting.inner->table->close(counting.inner);
 }

@@ -93,9 +93,27 @@ static void a_burst_is_forgotten(void **state)
     assert_int_equal(wait_ns(&world), 0);
 }
 
+static void disk_reads_space_turns_further_until_they_stop(void **state)
+{
+    (void)state;
+    static const struct {
+        uint32_t reads_per_s;
+        uint64_t wait_us;
+    } steps[] = {{1000, 0}, {1500, 1000}, {50000, 2000}, {0, 0}};
+    struct world world = world_make();
+    for (size_t i = 0; i < sizeof steps / sizeof *steps; i++) {
+        for (unsigned window = 0; window < 50; window++) {
+            world.pace.window_reads += steps[i].reads_per_s / 50;
+            run(&world, 1, 100);
+        }
+        assert_in_range(wait_ns(&world), steps[i].wait_us * 990, steps[i].wait_us * 1000);
+    }
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
+        cmocka_unit_test(disk_reads_space_turns_further_until_they_stop),
         cmocka_unit_test(a_node_with_little_to_do_never_waits),
         cmocka_unit_test(the_wait_grows_with_the_load_up_to_its_limit),
         cmocka_unit_test(time_that_has_passed_counts),

@@ -15,6 +15,7 @@
 #include "node/store/memtable/memtable.h"
 
 #define RECORDS_MAX 40000u
+#define FILTER_WORDS 1000u
 #define KEY_MAX 17000u
 
 static struct memtable *table;
@@ -35,7 +36,10 @@ static void *block_take(void *context, size_t size)
 
 static void table_make(uint64_t seed)
 {
-    const struct memtable_options options = {block_take, &dice, seed, &lookahead};
+    static uint32_t filter[FILTER_WORDS];
+    memset(filter, 0, sizeof filter);
+    const struct memtable_options options = {block_take, &dice,  seed,
+                                             &lookahead, filter, FILTER_WORDS};
     random_init(&dice, 1);
     table = memtable_create(&options);
     taken_bytes = 0;
@@ -118,6 +122,7 @@ static void history_play(uint32_t seed)
         assert_int_equal(record == NULL, has_key(sorted[at], key));
         if (record != NULL) {
             assert_true(has_key(record, key));
+            assert_true(memtable_may_have_prefix(table, key));
             memmove(sorted + at + 1, sorted + at, (++count - at) * sizeof *sorted);
             sorted[at] = record;
         }
@@ -310,9 +315,33 @@ static void the_lookahead_changes_no_order(void **state)
     }
 }
 
+static void the_filter_passes_every_prefix_and_few_other_partitions_or_tables(void **state)
+{
+    (void)state;
+    enum { COUNT = 4 * FILTER_WORDS };
+    uint8_t bytes[32];
+    unsigned partitions = 0;
+    unsigned tables = 0;
+    table_make(1);
+    for (uint32_t i = 0; i < COUNT; i++) {
+        inserted(key_numbered(bytes, i, 1));
+    }
+    for (uint32_t i = 0; i < COUNT; i++) {
+        partitions += memtable_may_have_prefix(table, key_numbered(bytes, COUNT + i, 1));
+        const struct memtable_key key = key_numbered(bytes, i, 2);
+        assert_true(memtable_may_have_prefix(table, key));
+        bytes[MEMTABLE_PREFIX_BYTES - 1] = 3;
+        tables += memtable_may_have_prefix(table, key);
+    }
+    table_drop();
+    assert_in_range(partitions, 0, COUNT / 10);
+    assert_in_range(tables, 0, COUNT / 10);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
+        cmocka_unit_test(the_filter_passes_every_prefix_and_few_other_partitions_or_tables),
         cmocka_unit_test(every_search_ends_where_it_would_in_a_sorted_array),
         cmocka_unit_test(each_of_many_prefixes_is_found_between_its_neighbours),
         cmocka_unit_test(the_lookahead_changes_no_order),

@@ -63,6 +63,16 @@ static inline struct engine *opened(void)
     return engine;
 }
 
+static inline size_t files_count(const char *pattern)
+{
+    char path[4096];
+    glob_t found = {0};
+    (void)snprintf(path, sizeof path, "%s/%s", directory, pattern);
+    const size_t count = glob(path, 0, NULL, &found) == 0 ? found.gl_pathc : 0;
+    globfree(&found);
+    return count;
+}
+
 /* Of those with that pattern, from 0; the last one if there are fewer. */
 static inline const char *path_at(const char *pattern, size_t number)
 {

@@ -87,12 +87,34 @@ static void a_level_far_above_its_target_is_compacted_at_the_full_rate(void **st
     assert_int_equal(slowdown_with(2), 1);
 }
 
+static void a_merged_table_counts_as_the_memtables_that_it_would_fill(void **state)
+{
+    (void)state;
+    char *errptr = NULL;
+    rocksdb_options_t *options = options_create();
+    rocksdb_options_set_num_levels(options, 2);
+    rocksdb_options_set_write_buffer_size(options, MIB);
+    rocksdb_column_family_handle_t *family;
+    rocksdb_t *database =
+        rocksdb_open_column_families(options, directory, 1, rocksdb_family_names,
+                                     (const rocksdb_options_t *[]){options}, &family, &errptr);
+    assert_null(errptr);
+    level_add(database, options, 1);
+    level_add(database, options, 7);
+    assert_int_equal(compaction_backlog_of(database, family, options).extra_tables, 6);
+    rocksdb_column_family_handle_destroy(family);
+    rocksdb_close(database);
+    rocksdb_options_destroy(options);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test_setup_teardown(a_deep_store_without_a_backlog_yields_to_clients,
                                         make_directory, remove_directory),
         cmocka_unit_test_setup_teardown(a_level_far_above_its_target_is_compacted_at_the_full_rate,
+                                        make_directory, remove_directory),
+        cmocka_unit_test_setup_teardown(a_merged_table_counts_as_the_memtables_that_it_would_fill,
                                         make_directory, remove_directory),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

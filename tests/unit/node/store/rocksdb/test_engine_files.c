@@ -310,6 +310,7 @@ static void small_partitions_lie_in_small_blocks(void **state)
 {
     (void)state;
     assert_in_range(block_bytes(2), 3 * KIB, 6 * KIB);
+    assert_in_range(block_bytes(2000), 4 * KIB, 11 * KIB); /* the head of a long one */
     assert_in_range(block_bytes(4000), 12 * KIB, 18 * KIB);
 }
 

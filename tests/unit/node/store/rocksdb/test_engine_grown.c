@@ -234,6 +234,47 @@ static void every_scan_yields_what_the_engine_in_memory_does(void **state)
     model->table->close(model);
 }
 
+/* The oldest tables move down first, so that a merge must keep the deletions that cover them. */
+static void reads_from_the_disk_have_level_0_merged_and_see_the_same_rows(void **state)
+{
+    (void)state;
+    enum { ROWS = 60, TICKS_MAX = 20000 };
+    const struct engine_rocksdb_options options = {.directory = directory,
+                                                   .memtable_bytes = MIB,
+                                                   .block_cache_bytes = 1,
+                                                   .background_bytes_per_s = 1024 * MIB,
+                                                   .level0_tables = 16,
+                                                   .background_threads = 1,
+                                                   .open_files_max = 512};
+    struct random random = {2};
+    struct engine *engine, *model = engine_memory_open(memory_system());
+    assert_int_equal(engine_rocksdb_open(&options, &engine, text), COLUMBA_OK);
+    for (unsigned round = 0; round < 4; round++) {
+        rows_change(engine, random, 0, ROWS);
+        rows_change(model, random, 0, ROWS);
+        scan_compare(engine, model, &random);
+        assert_int_equal(engine->table->flush(engine), COLUMBA_OK);
+        if (round == 0) {
+            assert_int_equal(engine->table->compact(engine, NULL), COLUMBA_OK);
+        }
+    }
+    assert_int_equal(files_count("*.sst"), 4);
+    for (unsigned tick = 0; tick < TICKS_MAX && files_count("*.sst") > 2; tick++) {
+        scan_compare(engine, model, &random);
+        assert_false(engine->table->is_full(engine, 0));
+        engine->table->forget(engine, 0);
+        usleep(500);
+    }
+    assert_int_equal(files_count("*.sst"), 2);
+    engine->table->close(engine);
+    engine = opened();
+    for (unsigned i = 0; i < 400; i++) {
+        scan_compare(engine, model, &random);
+    }
+    engine->table->close(engine);
+    model->table->close(model);
+}
+
 static struct key_bytes table_key(uint8_t table, uint8_t number)
 {
     return row_key_encode(&(struct row_key){
@@ -336,6 +377,7 @@ int main(void)
         TEST(a_conversation_and_its_members_are_read_without_the_files_of_its_messages),
         TEST(a_scan_that_is_read_once_leaves_the_cache_alone),
         TEST(every_scan_yields_what_the_engine_in_memory_does),
+        TEST(reads_from_the_disk_have_level_0_merged_and_see_the_same_rows),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

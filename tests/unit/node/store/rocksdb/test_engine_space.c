@@ -9,16 +9,6 @@
 #define MESSAGES 4000u
 #define TEXT_BYTES 200u
 
-static size_t files_count(const char *pattern)
-{
-    char path[4096];
-    glob_t found = {0};
-    (void)snprintf(path, sizeof path, "%s/%s", directory, pattern);
-    const size_t count = glob(path, 0, NULL, &found) == 0 ? found.gl_pathc : 0;
-    globfree(&found);
-    return count;
-}
-
 /* LZ4 removes the zeros in one half of each text, and Zstandard also halves the 16 letters. */
 static void messages_flush(struct engine *engine)
 {
