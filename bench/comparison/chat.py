@@ -9,25 +9,42 @@ from .results import Note, is_timely
 from .stores import Evictor, large_files
 
 FIRST_PROBE_SHARE = 0.6
-# The search starts below the measured maximum, but a store that is still warming up can beat it.
-CEILING_SHARE = 1.2
-PROBES_EXTRA_MAX = 3
+STEP = 1.25
+STEP_MIN = 1.07
+RESOLUTION = 1.05
+PROBES_EXTRA_MAX = 4
 
 
 def search(passes: Callable[[int], bool], maximum: float, probes: int) -> None:
-    """Halves the rate until one passes, then bisects. Failures at the start earn extra probes."""
-    good, bad = 0.0, CEILING_SHARE * maximum
-    rate = FIRST_PROBE_SHARE * maximum
-    halvings = 0
-    for done in range(probes + PROBES_EXTRA_MAX):
-        if done >= probes + halvings:
-            return
-        if passes(math.ceil(rate)):
-            good = rate
+    """A staircase, up after a pass and down after a failure, and then bisection above its top.
+
+    Bisection alone would take one stall of the machine for a ceiling.
+    """
+    tried: dict[int, bool] = {}
+
+    def probe(rate: float) -> bool:
+        whole = math.ceil(rate)
+        while whole in tried:  # a rate names its phase
+            whole += 1
+        tried[whole] = passes(whole)
+        return tried[whole]
+
+    rate, step, has_passed = FIRST_PROBE_SHARE * maximum, STEP, False
+    while len(tried) < probes + (0 if any(tried.values()) else PROBES_EXTRA_MAX):
+        was_rising, has_passed = has_passed, probe(rate)
+        if has_passed:
+            rate *= step
+        elif any(tried.values()):
+            step = max(STEP_MIN, math.sqrt(step)) if was_rising else step
+            rate /= step
         else:
-            bad = rate
-            halvings += not good
-        rate = math.sqrt(good * bad) if good else bad / 2
+            rate /= step ** len(tried)
+    for _ in range(PROBES_EXTRA_MAX if any(tried.values()) else 0):
+        good = max(each for each in tried if tried[each])
+        bad = min((each for each in tried if each > good), default=good * STEP**2)
+        if bad <= good * RESOLUTION:
+            return
+        probe(math.sqrt(good * bad))
 
 
 def measure(cluster: Cluster, plan: Plan, note: Note) -> None:

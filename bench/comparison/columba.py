@@ -17,11 +17,19 @@ SCRIPT = "cluster-scripts/columba-cluster"
 MAINTENANCE_MAX_S = 1200
 # The defaults rely on the page cache, which `chat` evicts. With these shares a node uses about its
 # memory limit in all; the other databases get that much for their caches alone.
-MEMORY_SHARES = {"block_cache_size": 1 / 12, "history_cache_size": 11 / 24, "memtable_size": 1 / 16}
+MEMORY_SHARES = {"block_cache_size": 1 / 12, "history_cache_size": 7 / 16, "memtable_size": 1 / 10}
 # Its history cache holds only messages, so members and inboxes need the block cache.
-MEMORY_SHARES_0_2 = MEMORY_SHARES | {"block_cache_size": 5 / 12, "history_cache_size": 1 / 8}
-# About ten times what `chat` flushes. The default suits a node with cores to spare.
-BACKGROUND_RATE = "8MiB"
+MEMORY_SHARES_0_2 = {
+    "block_cache_size": 5 / 12,
+    "history_cache_size": 1 / 8,
+    "memtable_size": 1 / 16,
+}
+# The default suits a node with cores to spare. A busy node compacts at a quarter of its rate, but
+# 0.2.0 at all of it, so both get about five times what `chat` flushes.
+BACKGROUND_RATE = "20MiB"
+BACKGROUND_RATE_0_2 = "5MiB"
+# Compares the whole store of `chat` in ten minutes. The default is for stores of terabytes.
+REPAIR_RATE = "2MiB"
 UNTHROTTLED_RATE = "1GiB"
 
 
@@ -52,7 +60,9 @@ class Build:
         self.preparer = self
         self.digest = stores.digest_of(self.folder / "bin/columbad")
         head = attempt("git", "-C", self.folder, "describe", "--always", "--dirty", "--abbrev=8")
-        self.commit = head.stdout.strip()
+        # The build of a named commit lies outside any repository.
+        named = attempt("git", "-C", ROOT, "rev-parse", "--verify", "--short=8", f"{name}^0")
+        self.commit = head.stdout.strip() or named.stdout.strip()
 
     def environment(self) -> dict[str, str]:
         # A copied build would otherwise load the library from where it was built.
@@ -107,8 +117,10 @@ class Build:
                 file.write_text(file.read_text().replace(origin, str(nodes.folder)))
             if memory_mib:
                 nodes.configure("memory_limit", f"{memory_mib}MiB")
-                nodes.configure("background_write_rate", BACKGROUND_RATE)
                 is_0_2 = nodes.call("columbad", "--version").startswith("columbad 0.2.")
+                rate = BACKGROUND_RATE_0_2 if is_0_2 else BACKGROUND_RATE
+                nodes.configure("background_write_rate", rate)
+                nodes.configure("repair_rate", REPAIR_RATE)
                 for key, share in (MEMORY_SHARES_0_2 if is_0_2 else MEMORY_SHARES).items():
                     nodes.configure(key, f"{round(memory_mib * share)}MiB")
             nodes.control("up")

@@ -53,8 +53,15 @@ def join(nodes: Nodes, plan: Plan, note: Note) -> None:
     # A short burst ends before the first flush, and so overstates what the nodes sustain.
     peak = nodes.load("send", plan.sustain)
     note("sustained", peak)
-    half = ("--rate", peak["ops_per_s"] // 2 + 1, "--without-cpu")
-    note("before", nodes.load("send", plan.seconds, *half, warmup_s=1))
+    nodes.control("down")
+    # A fresh copy, so that every build streams the same data and owes no flush or compaction.
+    with nodes.build.start_prepared(nodes.conversations, WITH_HISTORY) as fresh:
+        join_under_load(fresh, peak["ops_per_s"] // 2 + 1, plan, note)
+
+
+def join_under_load(nodes: Nodes, rate: float, plan: Plan, note: Note) -> None:
+    half = ("--rate", rate, "--without-cpu")
+    note("before", nodes.load("send", plan.seconds, *half, warmup_s=plan.seconds / 2))
     joined = nodes.folder / "joined"
     with ThreadPoolExecutor() as pool:
         sending = pool.submit(
@@ -99,6 +106,6 @@ SCENARIOS = {
         join,
         100,
         WITH_HISTORY,
-        "conversations, a fourth node after {plan.sustain:g} s at the maximum",
+        "conversations, a fourth node at half the maximum of {plan.sustain:g} s",
     ),
 }

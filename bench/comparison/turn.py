@@ -127,6 +127,7 @@ class Run:
         if not self.enter(turn):
             return
         say(f"{name}, round {number}: {contender.label}")
+        os.sync()  # the last turn's deleted files are discarded now, not during this one
         start = time.monotonic()
 
         def note(title: str, phase: Phase) -> None:
