@@ -18,7 +18,6 @@
 /* A quarter of each level is in the next: enough for 16 million records. */
 #define LEVELS 12u
 #define VERSION_BYTES 8u
-#define CACHE_LINE_BYTES 64u
 /* A usual message, with its link and key. */
 #define PREFETCH_BYTES (8u * CACHE_LINE_BYTES)
 
@@ -130,6 +129,8 @@ uint8_t *memtable_reserve(struct memtable *table, size_t size)
     uint8_t *room = table->options.allocate(table->options.context, front + size);
     uint8_t *record = room + front - (uintptr_t)(room + front) % alignof(record_link);
     record[-1] = levels;
+    /* The next records usually follow this one, and are read as soon as they are written. */
+    prefetch_bytes(record + size, PREFETCH_BYTES);
     return record;
 }
 
@@ -248,8 +249,8 @@ static struct memtable_cursor prefix_last_before(const struct prefix *prefix,
  * be to wait for it. */
 static void record_prefetch(const uint8_t *record)
 {
-    for (size_t at = 0; record != NULL && at < PREFETCH_BYTES; at += CACHE_LINE_BYTES) {
-        prefetch((const void *)((uintptr_t)link_of(record, 0) + at));
+    if (record != NULL) {
+        prefetch_bytes(link_of(record, 0), PREFETCH_BYTES);
     }
 }
 
@@ -260,16 +261,7 @@ static struct memtable_cursor cursor_at(const struct prefix *prefix, const uint8
         record_prefetch(record_next(record, 0));
         return (struct memtable_cursor){.record = record, .prefix = prefix};
     }
-    prefix = prefix->next;
-    const struct prefix *ahead = prefix == NULL ? NULL : prefix->next;
-    if (ahead != NULL) { /* a flush visits them all */
-        const uint8_t *head = ahead->head;
-        const uintptr_t next = (uintptr_t)ahead->next;
-        record_prefetch(head != NULL ? head : ahead->only);
-        prefetch((const void *)next);
-        prefetch((const void *)(next + sizeof *ahead - 1));
-    }
-    return prefix_first(prefix);
+    return prefix_first(prefix->next);
 }
 
 static void prefix_add(struct memtable *table, struct prefix *before, const uint8_t *reserved)
@@ -407,4 +399,28 @@ struct memtable_cursor memtable_next(struct memtable_cursor cursor)
 {
     COLUMBA_ASSERT(cursor.record != NULL);
     return cursor_at(cursor.prefix, record_next(cursor.record, 0));
+}
+
+struct memtable_cursor memtable_next_in_prefix(struct memtable_cursor cursor)
+{
+    COLUMBA_ASSERT(cursor.record != NULL);
+    const uint8_t *record = record_next(cursor.record, 0);
+    return record == NULL ? (struct memtable_cursor){0} : cursor_at(cursor.prefix, record);
+}
+
+size_t memtable_read_ahead(const struct memtable *table, struct memtable_cursor cursor)
+{
+    _Static_assert(offsetof(struct prefix, key) == 0, "the tree's keys are their prefixes");
+    COLUMBA_ASSERT(cursor.record != NULL);
+    const void *prefixes[PREFIX_NODE_ENTRIES];
+    const void *links[PREFIX_NODE_ENTRIES];
+    const size_t count =
+        prefix_tree_following(&table->tree, prefix_key_slice(&cursor.prefix->key), prefixes);
+    prefetch_each(prefixes, count, sizeof(struct prefix) + CACHE_LINE_BYTES);
+    for (size_t i = 0; i < count; i++) {
+        const uint8_t *record = prefix_first(prefixes[i]).record;
+        links[i] = record == NULL ? NULL : link_of(record, 0);
+    }
+    prefetch_each(links, count, PREFETCH_BYTES);
+    return count;
 }

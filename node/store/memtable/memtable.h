@@ -71,5 +71,9 @@ struct memtable_cursor memtable_at_or_after(const struct memtable *table, struct
 struct memtable_cursor memtable_last_before(const struct memtable *table, struct memtable_key key);
 /* The cursor is at a record. */
 struct memtable_cursor memtable_next(struct memtable_cursor cursor);
+/* The same, but it ends with the prefix, and so does not wait for the next one's memory. */
+struct memtable_cursor memtable_next_in_prefix(struct memtable_cursor cursor);
+/* For a long scan: prefetches some prefixes from the cursor's on, and returns about how many. */
+size_t memtable_read_ahead(const struct memtable *table, struct memtable_cursor cursor);
 
 #endif

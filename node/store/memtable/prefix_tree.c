@@ -6,9 +6,7 @@
 #include "base/bytes.h"
 #include "base/prefetch.h"
 
-/* A node is eight cache lines, which the processor fetches side by side. */
-#define ENTRIES_MAX 30U
-#define CACHE_LINE_BYTES 64U
+#define ENTRIES_MAX PREFIX_NODE_ENTRIES
 /* A key of the same rank was usually allocated just after it. */
 #define KEY_PREFETCH_BYTES 320U
 
@@ -98,14 +96,11 @@ static unsigned entry_find(const struct prefix_node *node, unsigned count,
 
 static void node_prefetch(const struct prefix_node *node)
 {
-    for (size_t at = 0; at < sizeof *node; at += CACHE_LINE_BYTES) {
-        prefetch((const uint8_t *)node + at);
-    }
+    prefetch_bytes(node, sizeof *node);
 }
 
 static void *item_find(const struct prefix_node *node, const struct search *search)
 {
-    node_prefetch(node);
     /* If a child was split meanwhile, the item may be only its lower half. This repeats at most
      * ENTRIES_MAX times. */
     for (;;) {
@@ -258,6 +253,7 @@ void prefix_tree_prefetch(struct prefix_tree *tree, const uint64_t *ranks, size_
         struct prefix_node *node;
         bool is_certain;
     } paths[PREFETCH_RANKS_MAX];
+    const void *items[PREFETCH_RANKS_MAX];
     struct path *end = paths;
     bool is_certain;
     for (size_t i = 0; i < count && i < PREFETCH_RANKS_MAX; i++) {
@@ -270,19 +266,17 @@ void prefix_tree_prefetch(struct prefix_tree *tree, const uint64_t *ranks, size_
         for (struct path *path = paths; path < end; path++) {
             path->node = item_guess(path->node, path->rank, &is_certain);
             path->is_certain &= is_certain;
-            node_prefetch(path->node);
+            items[path - paths] = path->node;
         }
+        prefetch_each(items, (size_t)(end - paths), sizeof(struct prefix_node));
     }
     for (const struct path *path = paths; path < end; path++) {
-        const uintptr_t key = (uintptr_t)item_guess(path->node, path->rank, &is_certain);
-        for (size_t at = 0; at < KEY_PREFETCH_BYTES; at += CACHE_LINE_BYTES) {
-            /* NOLINTNEXTLINE(performance-no-int-to-ptr): it may lie outside the key's object */
-            prefetch((const void *)(key + at));
-        }
+        items[path - paths] = item_guess(path->node, path->rank, &is_certain);
         if (path->is_certain) {
             *shortcut_of(tree, path->rank) = (struct prefix_shortcut){path->rank, path->node};
         }
     }
+    prefetch_each(items, (size_t)(end - paths), KEY_PREFETCH_BYTES);
 }
 
 void prefix_tree_insert(struct prefix_tree *tree, struct prefix_key *key)
@@ -292,16 +286,37 @@ void prefix_tree_insert(struct prefix_tree *tree, struct prefix_key *key)
     tree->leaf = NULL;
 }
 
+static const struct prefix_node *leaf_find(const struct prefix_tree *tree,
+                                           const struct search *search)
+{
+    const struct prefix_node *node = tree->root;
+    while (!node->is_leaf) {
+        node = item_find(node, search);
+        node_prefetch(node);
+    }
+    return node;
+}
+
 struct prefix_key *prefix_tree_floor(const struct prefix_tree *tree, struct slice key,
                                      enum prefix_bound bound)
 {
     const struct search search = {key, key_rank(key, 0), bound};
-    const struct prefix_node *node = tree->root;
-    for (;;) {
-        void *item = item_find(node, &search);
-        if (node->is_leaf) {
-            return item;
+    return item_find(leaf_find(tree, &search), &search);
+}
+
+size_t prefix_tree_following(const struct prefix_tree *tree, struct slice key,
+                             const void *out_keys[PREFIX_NODE_ENTRIES])
+{
+    const struct search search = {key, key_rank(key, 0), PREFIX_AT_OR_BELOW};
+    const struct prefix_node *leaf = leaf_find(tree, &search);
+    const unsigned entries = leaf->count;
+    size_t count = 0;
+    COLUMBA_ASSERT(entries <= ENTRIES_MAX);
+    for (unsigned i = 0; i < entries; i++) {
+        if (leaf->ranks[i] >= search.rank) {
+            out_keys[count] = leaf->items[i];
+            count++;
         }
-        node = item;
     }
+    return count;
 }

@@ -12,6 +12,8 @@
 
 #define PREFIX_MAX_BYTES 25U
 #define PREFETCH_RANKS_MAX 32U
+/* A node is eight cache lines, which the processor fetches side by side. */
+#define PREFIX_NODE_ENTRIES 30U
 
 struct prefix_key {
     uint8_t size;
@@ -47,5 +49,9 @@ void prefix_tree_prefetch(struct prefix_tree *tree, const uint64_t *ranks, size_
 void prefix_tree_insert(struct prefix_tree *tree, struct prefix_key *key);
 struct prefix_key *prefix_tree_floor(const struct prefix_tree *tree, struct slice key,
                                      enum prefix_bound bound);
+/* For prefetching: the keys of this key's leaf that have no lower rank, in any order. Returns their
+ * count. */
+size_t prefix_tree_following(const struct prefix_tree *tree, struct slice key,
+                             const void *out_keys[PREFIX_NODE_ENTRIES]);
 
 #endif

@@ -58,7 +58,12 @@ class Cursor : public MemTableRep::Iterator
     }
     void Next() final
     {
-        at_ = memtable_next(at_);
+        const auto *before = at_.prefix;
+        at_ = before == sought_ ? memtable_next_in_prefix(at_) : memtable_next(at_);
+        if (!Valid() || at_.prefix == before) {
+            return;
+        }
+        ahead_ = ahead_ > 1 ? ahead_ - 1 : memtable_read_ahead(table_, at_);
     }
     void Prev() final
     {
@@ -67,6 +72,7 @@ class Cursor : public MemTableRep::Iterator
     void SeekToFirst() final
     {
         at_ = memtable_first(table_);
+        sought_ = nullptr;
     }
     void SeekToLast() final
     {
@@ -82,6 +88,7 @@ class Cursor : public MemTableRep::Iterator
             return;
         }
         at_ = memtable_at_or_after(table_, sought);
+        sought_ = has_prefix ? at_.prefix : nullptr;
     }
     void SeekForPrev(const Slice &versioned, const char *record) final
     {
@@ -99,6 +106,8 @@ class Cursor : public MemTableRep::Iterator
     const memtable *table_;
     Scope scope_;
     memtable_cursor at_ = {};
+    const prefix *sought_ = nullptr; /* nothing behind it matters */
+    size_t ahead_ = 8; /* prefixes until it reads ahead, which a short scan never does */
 };
 
 /*

@@ -9,9 +9,10 @@
 #define BYTES_PER_BUCKET KIB
 /* A shorter page is cheap to copy, and likely to be evicted before its next message. */
 #define ROOM_MIN_MESSAGES 8u
+/* More room for new messages would save copying, but the cache would hold fewer pages. */
+#define ROOM_DIVISOR 8u
 #define BATCH_BITS 48
 #define BATCH_MAX ((UINT64_C(1) << BATCH_BITS) - 1)
-#define CACHE_LINE_BYTES 64u
 
 struct page_bucket {
     struct cached_page *first;
@@ -65,16 +66,9 @@ static uint16_t filter_bit(const uint8_t *id)
     return (uint16_t)(1u << (id[0] % 16u));
 }
 
-static void bytes_prefetch(struct slice bytes)
-{
-    for (size_t at = 0; at < bytes.size; at += CACHE_LINE_BYTES) {
-        prefetch(bytes.data + at);
-    }
-}
-
 void history_cache_prefetch_rows(const struct cached_page *page)
 {
-    bytes_prefetch(page->rows.packed);
+    prefetch_bytes(page->rows.packed.data, page->rows.packed.size);
 }
 
 void history_cache_prefetch_bucket(const struct history_cache *cache, const struct id *partition,
@@ -92,7 +86,7 @@ void history_cache_prefetch_page(const struct history_cache *cache, const struct
     }
     const struct page_bucket *bucket = bucket_of_id(cache, conversation->bytes, TABLE_MESSAGE);
     if (bucket->first != NULL && (bucket->filter & filter_bit(conversation->bytes)) != 0) {
-        bytes_prefetch(slice_of(bucket->first, sizeof *bucket->first));
+        prefetch_bytes(bucket->first, sizeof *bucket->first);
     }
 }
 
@@ -190,8 +184,7 @@ static struct cached_page *page_create(struct history_cache *cache, struct newes
     packed_reader_init(&reader, rows.packed);
     const bool has_message = packed_reader_next(&reader, &first) && first.table == TABLE_MESSAGE;
     const bool gets_room = has_message && size >= ROOM_MIN_MESSAGES * packed_row_size(&first);
-    /* More room for new messages would save copying, but the cache would hold fewer pages. */
-    const size_t room = gets_room ? size / ROOM_MIN_MESSAGES : 0;
+    const size_t room = gets_room ? size / ROOM_DIVISOR : 0;
     struct cached_page *page = memory_allocate(cache->memory, sizeof *page + room + size);
     if (page == NULL) {
         return NULL;
@@ -266,7 +259,7 @@ static struct split page_split(const struct cached_page *page, const struct pack
 /* Drops the rows beyond the limit, to make room in front. */
 static void page_slide(struct cached_page *page)
 {
-    bytes_prefetch(page->rows.packed);
+    history_cache_prefetch_rows(page);
     page->rows = rows_trim(page->rows, page->row_limit);
     struct slice *packed = &page->rows.packed;
     packed->data = memmove(page->bytes + page->capacity - packed->size, packed->data, packed->size);
@@ -284,7 +277,7 @@ static bool page_prepend(struct cached_page *page, const struct packed_row *row)
         page_slide(page);
         room = page->capacity - page->rows.packed.size;
         /* With little room it would slide again at once. */
-        if (size > room || room < page->capacity / (2 * ROOM_MIN_MESSAGES)) {
+        if (size > room || room < page->capacity / (2 * ROOM_DIVISOR)) {
             return false;
         }
     }

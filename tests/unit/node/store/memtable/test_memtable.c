@@ -92,11 +92,20 @@ static bool has_key(const uint8_t *record, struct memtable_key key)
            memtable_key_of(record).version == key.version;
 }
 
+static struct slice prefix_of(const uint8_t *record)
+{
+    const struct slice key = memtable_key_of(record).bytes;
+    return slice_of(key.data, key.size < MEMTABLE_PREFIX_BYTES ? key.size : MEMTABLE_PREFIX_BYTES);
+}
+
 static void cursor_check(struct memtable_cursor cursor, const uint8_t *const *expected)
 {
     assert_ptr_equal(cursor.record, expected[0]);
     if (cursor.record != NULL) {
         assert_ptr_equal(memtable_next(cursor).record, expected[1]);
+        const bool goes_on =
+            expected[1] != NULL && slice_equal(prefix_of(expected[0]), prefix_of(expected[1]));
+        assert_ptr_equal(memtable_next_in_prefix(cursor).record, goes_on ? expected[1] : NULL);
     }
 }
 
@@ -193,6 +202,30 @@ static void the_luckiest_record_has_no_more_levels_than_a_head(void **state)
     table_drop();
 }
 
+static void a_scan_reads_each_prefix_ahead_once_and_many_at_a_time(void **state)
+{
+    (void)state;
+    enum { COUNT = 3000 };
+    uint8_t bytes[32];
+    size_t passed = 0;
+    size_t fetched = 0;
+    size_t calls = 0;
+    table_make(1);
+    for (uint32_t i = 0; i < COUNT; i++) {
+        assert_non_null(inserted(key_numbered(bytes, 1 + i * 7919 % COUNT, 0)));
+    }
+    for (struct memtable_cursor at = memtable_first(table); at.record; at = memtable_next(at)) {
+        if (passed == fetched) {
+            fetched += memtable_read_ahead(table, at);
+            calls++;
+        }
+        passed++;
+    }
+    assert_int_equal(fetched, COUNT);
+    assert_in_range(calls, COUNT / 30, COUNT / 15);
+    table_drop();
+}
+
 /* All else loses its size, so that to read it breaks an assertion. */
 static void a_newest_message_is_compared_with_the_one_before_alone(void **state)
 {
@@ -261,6 +294,7 @@ static bool is_read_right(uint32_t number)
     const uint8_t *before = memtable_last_before(table, end).record;
     struct memtable_cursor cursor = memtable_first(table);
     while (cursor.record != NULL && is_before(cursor.record, end)) {
+        (void)memtable_read_ahead(table, cursor);
         cursor = memtable_next(cursor);
     }
     return has_key(cursor.record, end) && has_key(memtable_at_or_after(table, end).record, end) &&
@@ -348,6 +382,7 @@ int main(void)
         cmocka_unit_test(ascending_keys_do_not_make_searches_long),
         cmocka_unit_test(a_record_takes_under_twenty_bytes_beside_itself_as_the_seed_has_it),
         cmocka_unit_test(the_luckiest_record_has_no_more_levels_than_a_head),
+        cmocka_unit_test(a_scan_reads_each_prefix_ahead_once_and_many_at_a_time),
         cmocka_unit_test(a_newest_message_is_compared_with_the_one_before_alone),
         cmocka_unit_test(what_is_inserted_meanwhile_hides_nothing_from_a_reader),
     };
