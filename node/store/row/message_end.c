@@ -149,6 +149,16 @@ bool stored_row_is_over(struct slice key, struct slice row, uint64_t unix_ms)
     return message_end_of(&message, row, unix_ms) == MESSAGE_IS_OVER;
 }
 
+bool packed_row_is_over(const struct packed_row *row, uint64_t unix_ms)
+{
+    if (row->table != TABLE_MESSAGE || !may_have_kept(row->row)) {
+        return false;
+    }
+    COLUMBA_ASSERT(row->clustering.size == ID_BYTES);
+    const struct id message = clustering_to_id(TABLE_MESSAGE, row->clustering.data);
+    return message_end_of(&message, row->row, unix_ms) == MESSAGE_IS_OVER;
+}
+
 bool stored_row_is_mortal(struct slice key, struct slice row)
 {
     return row_key_table(key) == TABLE_MESSAGE && may_have_kept(row) && !message_is_left(row);

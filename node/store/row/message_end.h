@@ -39,6 +39,7 @@ enum message_end message_end_of(const struct id *message, struct slice row, uint
 
 /* The same of a stored row, by its key; false for rows of other tables. */
 bool stored_row_is_over(struct slice key, struct slice row, uint64_t unix_ms);
+bool packed_row_is_over(const struct packed_row *row, uint64_t unix_ms);
 /* False: it never will be, as it is; or there is nothing more to forget of it. */
 bool stored_row_is_mortal(struct slice key, struct slice row);
 

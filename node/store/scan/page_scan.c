@@ -3,6 +3,7 @@
 #include "base/assert.h"
 #include "base/list.h"
 #include "node/store/row/key.h"
+#include "node/store/row/message_end.h"
 #include "node/store/row/row.h"
 
 /* Posing as an engine leaves limits, expiry and tombstones to scan_run. */
@@ -80,10 +81,63 @@ static enum columba_error rows_scan(struct engine *engine, const struct engine_s
     return rows.is_complete ? COLUMBA_OK : ERR_OVERLOADED;
 }
 
+/* The key is of the row's partition. */
+static bool row_is_before(const struct packed_row *row, struct slice key)
+{
+    COLUMBA_ASSERT(key.size >= KEY_PREFIX_BYTES);
+    const uint8_t table = key.data[KEY_PREFIX_BYTES - 1];
+    if (row->table != table) {
+        return row->table < table;
+    }
+    return slice_compare(row->clustering,
+                         slice_of(key.data + KEY_PREFIX_BYTES, key.size - KEY_PREFIX_BYTES)) < 0;
+}
+
+/* Most results are adjacent rows as they are stored, and need no packing. False: this one is not.
+ */
+static bool rows_cut(struct newest_rows rows, const struct read_query *query,
+                     struct scan_result *out_result)
+{
+    if (query->keys.size > 0 || query->passes != PASSES_NOTHING ||
+        slice_compare(query->begin, query->end) >= 0) {
+        return false;
+    }
+    struct scan_result result = {.packed.data = rows.packed.data};
+    bool has_ended = rows.is_complete;
+    struct packed_reader reader;
+    struct packed_row row;
+    packed_reader_init(&reader, rows.packed);
+    while (packed_reader_next(&reader, &row)) {
+        if (result.row_count == 0 && row_is_before(&row, query->begin)) {
+            result.packed.data = reader.reader.at;
+            continue;
+        }
+        if (query->unix_ms != 0 && packed_row_is_over(&row, query->unix_ms)) {
+            return false;
+        }
+        const size_t bytes = KEY_PREFIX_BYTES + row.clustering.size + row.row.size;
+        const bool is_in_range = row_is_before(&row, query->end);
+        if (!is_in_range ||
+            !read_query_has_room(query, result.row_count, result.packed.size + bytes)) {
+            result.more = is_in_range;
+            has_ended = true;
+            break;
+        }
+        result.packed.size = (size_t)(reader.reader.at - result.packed.data);
+        result.row_count++;
+    }
+    COLUMBA_ASSERT(!packed_reader_failed(&reader));
+    result.looked = result.row_count;
+    *out_result = has_ended ? result : (struct scan_result){.error = ERR_OVERLOADED};
+    return true;
+}
+
 struct scan_result page_scan_run(struct newest_rows rows, const struct read_query *query,
                                  uint8_t *buffer)
 {
     static const struct engine_table table = {.scan = rows_scan};
     struct page_engine page = {.engine = {.table = &table}, .rows = rows};
-    return scan_run(&page.engine, query, TIER_MEMORY, buffer);
+    struct scan_result result;
+    return rows_cut(rows, query, &result) ? result
+                                          : scan_run(&page.engine, query, TIER_MEMORY, buffer);
 }

@@ -21,7 +21,8 @@ struct newest_rows {
 bool page_span_of(struct slice key, struct page_span *out_span);
 /* Whether it reads forwards and within one span. Listed keys must all be of one table. */
 bool page_scan_accepts(const struct read_query *query, struct page_span *out_span);
-/* As scan_run. ERR_OVERLOADED: the query reaches beyond the rows. */
+/* As scan_run, but the result may lie in `rows`. ERR_OVERLOADED: the query reaches beyond the rows.
+ */
 struct scan_result page_scan_run(struct newest_rows rows, const struct read_query *query,
                                  uint8_t *buffer);
 

@@ -96,9 +96,7 @@ static bool scan_visit(void *context, struct slice key, struct slice value)
         value = message_left(value, left);
     }
     size_t used = (size_t)(state->out.at - state->out.begin);
-    size_t with_row = used + key.size + value.size + 16;
-    if (state->row_count == state->query->limit_rows ||
-        (state->row_count > 0 && with_row > state->query->limit_bytes)) {
+    if (!read_query_has_room(state->query, state->row_count, used + key.size + value.size)) {
         if (state->query->is_chunk) {
             row_append(state, key, slice_of(NULL, 0));
         }

@@ -65,6 +65,12 @@ static inline bool read_query_is_long(const struct read_query *query)
            query->lists_keys || query->is_background;
 }
 
+/* Whether a result of so many rows takes another. `bytes` include that row and its key. */
+static inline bool read_query_has_room(const struct read_query *query, uint32_t rows, size_t bytes)
+{
+    return rows < query->limit_rows && (rows == 0 || bytes + 16 <= query->limit_bytes);
+}
+
 /* A query that outlives the bytes it points to: how many they are, and moves them to a place of
  * that size. */
 size_t read_query_bytes(const struct read_query *query);

@@ -119,7 +119,7 @@ static bool random_read(struct random *random, uint32_t conversation, uint32_t n
                                      : key_of(conversation, newest - random_below(random, 40));
     struct read_query query = {.begin = key_slice(&begin), .end = key_slice(&end), .run_min = 2};
     query.limit_rows = 1 + random_below(random, ROW_LIMIT + 4);
-    query.limit_bytes = random_below(random, 4) > 0 ? PAGE_MAX_BYTES : 200;
+    query.limit_bytes = random_below(random, 4) > 0 ? PAGE_MAX_BYTES : newest;
     query.passes = (uint8_t)random_below(random, PASSES_DEAD + 1);
     query.unix_ms = (newest - random_below(random, 20)) * UINT64_C(1000);
     const struct cached_page *page = get(conversation, 1);
@@ -135,6 +135,7 @@ static bool random_read(struct random *random, uint32_t conversation, uint32_t n
     assert_int_equal(cached.error, COLUMBA_OK);
     assert_bytes_equal(cached.packed, stored.packed);
     assert_int_equal(cached.row_count, stored.row_count);
+    assert_int_equal(cached.looked, stored.looked);
     assert_int_equal(cached.more, stored.more);
     return true;
 }
