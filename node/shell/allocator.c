@@ -10,8 +10,9 @@
 #include <unistd.h>
 
 /* Caches are entered at random, so huge pages save page walks. One arena wastes few of them, and
- * lets any thread reuse what another has freed. MALLOC_CONF overrides these. */
-const char *malloc_conf = "thp:always,narenas:1";
+ * lets any thread reuse what another has freed. Returning free pages would split most of the
+ * huge ones, so only memory_watch.c does that. MALLOC_CONF overrides these. */
+const char *malloc_conf = "thp:always,narenas:1,dirty_decay_ms:-1";
 
 /* Takes the place of glibc's, for memory_watch.c. */
 int malloc_trim(size_t pad)
