@@ -77,6 +77,7 @@ class Cursor : public MemTableRep::Iterator
     void SeekToLast() final
     {
         at_ = memtable_last(table_);
+        sought_ = nullptr;
     }
     void Seek(const Slice &versioned, const char *record) final
     {
@@ -92,6 +93,7 @@ class Cursor : public MemTableRep::Iterator
     }
     void SeekForPrev(const Slice &versioned, const char *record) final
     {
+        sought_ = nullptr;
         if (!Finds(key_of(versioned, record))) {
             at_ = memtable_last_before(table_, key_of(versioned, record));
         }

@@ -291,7 +291,7 @@ static bool may_be_short(struct core *core, const struct inbox_page *read)
     COLUMBA_ASSERT(prefix.size == KEY_PREFIX_BYTES);
     const struct cached_page *page =
         history_cache_get(&core->history_cache, prefix.bytes, UINT64_MAX);
-    return page == NULL || page->rows.is_complete;
+    return page == NULL || (page->rows.is_complete && page->rows.packed.size <= SHORT_INBOX_BYTES);
 }
 
 void inbox_page_begin(struct core *core, struct op *op, uint64_t token,
