@@ -3,7 +3,8 @@
  * send and page would read the store, and so would every message for RECENT_LEASE_MS.
  *
  * Both cores must have the same configuration and the same store, whose rows nobody changes in
- * between, and each must be able to release the other's memory.
+ * between, and each must be able to release the other's memory. The caches must hold nothing
+ * that comes from the ring, such as a keyspace's settings.
  */
 #ifndef COLUMBA_NODE_CORE_WARM_STATE_H
 #define COLUMBA_NODE_CORE_WARM_STATE_H

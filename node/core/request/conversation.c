@@ -33,22 +33,22 @@ static void conversation_reply(struct core *core, struct op *op)
     COLUMBA_ASSERT(load != NULL);
     struct message *message = effects_message(&core->effects, MESSAGE_CONVERSATION);
     if (message != NULL) {
-        message->conversation =
-            (struct message_conversation){.conversation = load->conversation,
-                                          .name = load->name,
-                                          .kind = load->kind,
-                                          .created_at_ms = load->created_at_ms,
-                                          .membership_version = load->version,
-                                          .is_channel = load->is_channel,
-                                          .title = load->title,
-                                          .avatar = load->avatar,
-                                          .fields = load->fields,
-                                          .history = load->history,
-                                          .may_send = load->may_send,
-                                          .may_add = load->may_add,
-                                          .added_by = asked->added_by,
-                                          .role = asked->role,
-                                          .retention_s = members_retention(core, load)};
+        message->conversation = (struct message_conversation){
+            .conversation = load->conversation,
+            .name = load->name,
+            .kind = load->kind,
+            .created_at_ms = load->created_at_ms,
+            .membership_version = load->version,
+            .is_channel = load->is_channel,
+            .title = load->title,
+            .avatar = load->avatar,
+            .fields = load->fields,
+            .history = load->history,
+            .may_send = load->may_send,
+            .may_add = load->may_add,
+            .added_by = asked->added_by,
+            .role = asked->role,
+            .retention_s = members_retention(core, &load->conversation, load->retention_s)};
     }
     op_reply(core, op, message);
     op_end(core, op);

@@ -215,7 +215,7 @@ static void admission_loaded(struct core *core, struct op *op)
     admission->only_admins_send = load->may_send == ADMINS_MAY;
     admission->has_blocked = load->has_blocked;
     admission->is_pair = pair_is_named(load->name);
-    admission->retention_s = members_retention(core, load);
+    admission->retention_s = members_retention(core, &load->conversation, load->retention_s);
     bool denies = !load->found || (!is_anybody(admission) && !needs_row(admission) && !is_in);
     if (denies && !admission->load_confirms) {
         admission->load_confirms = true;
@@ -269,7 +269,7 @@ static bool admission_cached(struct core *core, struct op *op)
     admission->only_admins_send = members->only_admins_send;
     admission->has_blocked = members->has_blocked;
     admission->is_pair = members->is_pair;
-    admission->retention_s = members->retention_s;
+    admission->retention_s = members_retention(core, &members->id, members->retention_s);
     if (admission->wants == ADMIT_SENDING && members->is_channel &&
         members_saw_sender(members, &admission->user)) {
         op->status = (struct message_status){.error = COLUMBA_OK};

@@ -218,10 +218,9 @@ static bool is_choice(const struct members_load *load)
            load->choice.among.size > 0;
 }
 
-uint32_t members_retention(const struct core *core, const struct members_load *load)
+uint32_t members_retention(const struct core *core, const struct id *conversation, uint32_t own_s)
 {
-    return lifetime_shorter(load->retention_s,
-                            cluster_keyspace(&core->cluster, &load->conversation)->retention_s);
+    return lifetime_shorter(own_s, cluster_keyspace(&core->cluster, conversation)->retention_s);
 }
 
 static void load_finish(struct core *core, struct op *op)
@@ -248,7 +247,7 @@ static void load_finish(struct core *core, struct op *op)
             members->only_admins_send = load->may_send == ADMINS_MAY;
             members->has_blocked = load->has_blocked;
             members->is_pair = pair_is_named(load->name);
-            members->retention_s = members_retention(core, load);
+            members->retention_s = load->retention_s;
             members->channel_since = load->channel_since;
         }
     }

@@ -78,7 +78,7 @@ void members_choose(struct core *core, struct op *op, const struct id *conversat
 /* For how long what is sent to the conversation is kept: as it says or its keyspace, whichever is
  * less.
  */
-uint32_t members_retention(const struct core *core, const struct members_load *load);
+uint32_t members_retention(const struct core *core, const struct id *conversation, uint32_t own_s);
 
 struct coordinated_read;
 /* Did the replicas that were read differ in what acts write? What a minority had of it was given to

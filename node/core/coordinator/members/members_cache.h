@@ -26,7 +26,7 @@ struct members {
     bool has_blocked;
     bool is_pair;           /* proto/pair.h */
     uint64_t channel_since; /* … by this act, so that they follow it; 0: by their number alone */
-    uint32_t retention_s;   /* of what is sent; 0: for ever */
+    uint32_t retention_s;   /* the conversation's own, without its keyspace's; 0: for ever */
     uint32_t count;
     uint32_t senders_seen; /* of a channel, ever; the latest stand in `users` */
     struct list by_use;
