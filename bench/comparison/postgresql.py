@@ -10,8 +10,8 @@ from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
 
 from . import stores
-from .cluster import BODY_BYTES, NODES, Phase, Plan, cpu_us, wait_for
-from .command import ROOT, Failure, attempt, run
+from .cluster import BODY_BYTES, NODES, Phase, Plan, cpu_us, proc_sum, wait_for
+from .command import ROOT, Failure, attempt, run, say
 
 FILES = ROOT / "bench/postgresql"
 CLIENTS = 64
@@ -81,6 +81,13 @@ class PostgreSQL:
             for i in range(NODES):
                 running.enter_context(servers.running(i, f"-c shared_buffers={plan.memory}MB"))
             wait_for("the standbys", lambda: servers.all_standbys("sync_state = 'quorum'"), 60)
+            # Each load has new server processes, which take seconds to map small pages.
+            if not servers.has_huge_pages():
+                pages = int(servers.psql(0, "-c", "SHOW shared_memory_size_in_huge_pages"))
+                say(
+                    "PostgreSQL has no huge pages, so its rates will be too low: "
+                    f"run `sudo sysctl vm.nr_hugepages={NODES * pages}` first"
+                )
             yield servers
 
 
@@ -123,8 +130,14 @@ class Servers:
         query = f"SELECT count(*) FROM pg_stat_replication WHERE {condition}"
         return int(self.psql(0, "-c", query)) == NODES - 1
 
+    def has_huge_pages(self) -> bool:
+        return all(proc_sum([pid], "status", "HugetlbPages:") for pid in self.pids())
+
     def describe(self) -> str:
-        return f"PostgreSQL {self.psql(0, '-c', 'SHOW server_version')}, {CLIENTS} connections"
+        return (
+            f"PostgreSQL {self.psql(0, '-c', 'SHOW server_version')}, {CLIENTS} connections, "
+            f"{'with' if self.has_huge_pages() else 'without'} huge pages"
+        )
 
     def pids(self) -> list[int]:
         return [int((data / "postmaster.pid").read_text().split()[0]) for data in self.data]
