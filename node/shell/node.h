@@ -114,7 +114,6 @@ struct node {
     struct committer committer;
     struct readers readers;
     struct readers background_readers;
-    bool has_suspended_huge_pages; /* os/memory_watch.c */
     struct intake intake;
     struct stream_shared streams;
     struct arena decode_arena;

@@ -34,12 +34,13 @@ static uint64_t resident_percent(const struct config *config)
 
 /* The kernel would fill the holes that trimming leaves in huge pages. A node that was started
  * without huge pages never gets them. */
-static void huge_pages_suspend(struct node *node, bool suspends)
+static void huge_pages_suspend(bool suspends)
 {
+    static _Atomic bool is_suspended; /* like the setting, it outlives a reload of the ring */
     const bool is_off = prctl(PR_GET_THP_DISABLE, 0UL, 0UL, 0UL, 0UL) != 0;
-    if (suspends ? !is_off : node->has_suspended_huge_pages) {
+    if (suspends ? !is_off : is_suspended) {
         (void)prctl(PR_SET_THP_DISABLE, (unsigned long)suspends, 0UL, 0UL, 0UL);
-        node->has_suspended_huge_pages = suspends;
+        is_suspended = suspends;
     }
 }
 
@@ -51,7 +52,7 @@ void memory_watch_poll(struct node *node)
         percent = resident_percent(node->config);
     }
 #endif
-    huge_pages_suspend(node, percent >= TRIM_PERCENT);
+    huge_pages_suspend(percent >= TRIM_PERCENT);
     uint64_t *admitted = &node->intake.limits.sides[INTAKE_CLIENTS].request_bytes;
     const uint64_t least = options[CONFIG_request_bytes_max].min;
     if (percent >= THROTTLE_PERCENT && *admitted > least) {

@@ -38,6 +38,7 @@ static void huge_pages_check(struct node *node)
     assert_true(has_huge_pages_at(node, 380));
     assert_false(has_huge_pages_at(node, 390));
     assert_false(has_huge_pages_at(node, 390));
+    *node = (struct node){.config = node->config, .log = node->log}; /* as a ring change does */
     assert_true(has_huge_pages_at(node, 380));
     assert_int_equal(prctl(PR_SET_THP_DISABLE, 1UL, 0UL, 0UL, 0UL), 0); /* as its parent may */
     assert_false(has_huge_pages_at(node, 390));
