@@ -6,7 +6,6 @@
 #include "base/bytes.h"
 #include "base/prefetch.h"
 
-#define ENTRIES_MAX PREFIX_NODE_ENTRIES
 /* A key of the same rank was usually allocated just after it. */
 #define KEY_PREFETCH_BYTES 320U
 
@@ -15,8 +14,8 @@ struct prefix_node {
     atomic_uint count;
     bool is_leaf;
     struct prefix_key *lowest;
-    uint64_t ranks[ENTRIES_MAX];
-    _Atomic(void *) items[ENTRIES_MAX]; /* keys in a leaf, otherwise nodes */
+    uint64_t ranks[PREFIX_NODE_ENTRIES];
+    _Atomic(void *) items[PREFIX_NODE_ENTRIES]; /* keys in a leaf, otherwise nodes */
 };
 
 #define SHORTCUT_BITS 8U
@@ -102,7 +101,7 @@ static void node_prefetch(const struct prefix_node *node)
 static void *item_find(const struct prefix_node *node, const struct search *search)
 {
     /* If a child was split meanwhile, the item may be only its lower half. This repeats at most
-     * ENTRIES_MAX times. */
+     * PREFIX_NODE_ENTRIES times. */
     for (;;) {
         const unsigned count = node->count;
         void *item = node->items[entry_find(node, count, search)];
@@ -125,7 +124,7 @@ static struct prefix_node *node_create(struct prefix_tree *tree, bool is_leaf,
 static void node_append(struct prefix_node *node, uint64_t rank, void *item)
 {
     const unsigned count = node->count;
-    COLUMBA_ASSERT(count < ENTRIES_MAX);
+    COLUMBA_ASSERT(count < PREFIX_NODE_ENTRIES);
     COLUMBA_ASSERT(count == 0 || rank >= node->ranks[0]);
     node->ranks[count] = rank;
     atomic_store_explicit(&node->items[count], item, memory_order_relaxed);
@@ -133,10 +132,10 @@ static void node_append(struct prefix_node *node, uint64_t rank, void *item)
 }
 
 static struct prefix_node *half_copy(struct prefix_tree *tree, const struct prefix_node *full,
-                                     const uint8_t entries[ENTRIES_MAX / 2])
+                                     const uint8_t entries[PREFIX_NODE_ENTRIES / 2])
 {
     struct prefix_node *half = node_create(tree, full->is_leaf, entry_key(full, entries[0]));
-    for (unsigned i = 0; i < ENTRIES_MAX / 2; i++) {
+    for (unsigned i = 0; i < PREFIX_NODE_ENTRIES / 2; i++) {
         node_append(half, full->ranks[entries[i]], full->items[entries[i]]);
     }
     return half;
@@ -146,9 +145,9 @@ static void child_split(struct prefix_tree *tree, struct prefix_node *parent, un
 {
     const struct prefix_node *full = parent->items[entry];
     COLUMBA_ASSERT(!parent->is_leaf);
-    COLUMBA_ASSERT(full->count == ENTRIES_MAX);
-    uint8_t sorted[ENTRIES_MAX] = {0};
-    for (uint8_t i = 1; i < ENTRIES_MAX; i++) {
+    COLUMBA_ASSERT(full->count == PREFIX_NODE_ENTRIES);
+    uint8_t sorted[PREFIX_NODE_ENTRIES] = {0};
+    for (uint8_t i = 1; i < PREFIX_NODE_ENTRIES; i++) {
         unsigned at = i;
         for (; at > 1 && entry_is_before(full, i, sorted[at - 1]); at--) {
             sorted[at] = sorted[at - 1];
@@ -156,7 +155,7 @@ static void child_split(struct prefix_tree *tree, struct prefix_node *parent, un
         sorted[at] = i;
     }
     /* The upper half first, so that its keys can be reached at all times. */
-    struct prefix_node *upper = half_copy(tree, full, sorted + ENTRIES_MAX / 2);
+    struct prefix_node *upper = half_copy(tree, full, sorted + PREFIX_NODE_ENTRIES / 2);
     node_append(parent, upper->ranks[0], upper);
     parent->items[entry] = half_copy(tree, full, sorted);
 }
@@ -182,7 +181,8 @@ static struct prefix_node *search_start(struct prefix_tree *tree, uint64_t rank)
         return tree->root;
     }
     const struct prefix_shortcut *shortcut = shortcut_of(tree, rank);
-    if (shortcut->leaf == NULL || shortcut->rank != rank || shortcut->leaf->count == ENTRIES_MAX) {
+    if (shortcut->leaf == NULL || shortcut->rank != rank ||
+        shortcut->leaf->count == PREFIX_NODE_ENTRIES) {
         return tree->root;
     }
     return shortcut->leaf;
@@ -193,7 +193,7 @@ struct prefix_key *prefix_tree_locate(struct prefix_tree *tree, struct slice key
 {
     const struct search search = {key, key_rank(key, 0), PREFIX_AT_OR_BELOW};
     struct prefix_node *node = search_start(tree, search.rank);
-    if (node->count == ENTRIES_MAX) {
+    if (node->count == PREFIX_NODE_ENTRIES) {
         node = node_create(tree, false, node->lowest);
         node_append(node, 0, tree->root);
         tree->root = node;
@@ -202,7 +202,7 @@ struct prefix_key *prefix_tree_locate(struct prefix_tree *tree, struct slice key
         const unsigned entry = entry_find(node, node->count, &search);
         struct prefix_node *child = node->items[entry];
         node_prefetch(child);
-        if (child->count == ENTRIES_MAX) {
+        if (child->count == PREFIX_NODE_ENTRIES) {
             child_split(tree, node, entry);
         } else {
             node = child;
@@ -311,7 +311,7 @@ size_t prefix_tree_following(const struct prefix_tree *tree, struct slice key,
     const struct prefix_node *leaf = leaf_find(tree, &search);
     const unsigned entries = leaf->count;
     size_t count = 0;
-    COLUMBA_ASSERT(entries <= ENTRIES_MAX);
+    COLUMBA_ASSERT(entries <= PREFIX_NODE_ENTRIES);
     for (unsigned i = 0; i < entries; i++) {
         if (leaf->ranks[i] >= search.rank) {
             out_keys[count] = leaf->items[i];

@@ -166,7 +166,7 @@ static bool passing_visit(void *context, struct slice key, struct slice value)
     }
     run_end(state, false);
     size_t used = (size_t)(state->out.at - state->out.begin);
-    if (state->shown > 0 && used + key.size + value.size + 16 > state->query->limit_bytes) {
+    if (!read_query_has_room(state->query, state->shown, used + key.size + value.size)) {
         state->more = true;
         return false;
     }
