@@ -102,11 +102,22 @@ static void read_watch(struct core *core, struct coordinated_read *read)
 /* With few conversations in use, replicas take turns, or one busy conversation would load them
  * unevenly. With many, the load evens out, and each replica that is asked needs a read from its
  * disk and room in its caches. So a partition is then always read from the same ones. */
-static unsigned read_rotation(const struct core *core, const struct op *op)
+static bool reads_are_sticky(const struct core *core)
 {
     const struct members_cache *used = &core->members;
-    return used->count >= ROTATION_CONVERSATIONS_MAX || used->count == used->capacity ? 0
-                                                                                      : op->index;
+    return used->count >= ROTATION_CONVERSATIONS_MAX || used->count == used->capacity;
+}
+
+/* This node's position if it goes first, or -1. A read that crosses the network anyway gains no
+ * time from a replica whose caches lack the partition. But a takeover may have the only copy. */
+static int read_own_position(const struct core *core, const struct op *op)
+{
+    const struct coordinated_read *read = op->read;
+    const struct cluster *cluster = &core->cluster;
+    const int self = partition_position(cluster, &read->partition, cluster->self);
+    const int needed = (int)read->plan.needed;
+    const bool is_spare = needed > 1 && self >= needed && cluster->topology->datacenter_count == 1;
+    return is_spare && !op->hands_on && reads_are_sticky(core) ? -1 : self;
 }
 
 /* This node first, then those that can be reached now, in turn, of this data centre before others;
@@ -118,14 +129,15 @@ static unsigned read_preference(const struct core *core, const struct op *op,
     const struct cluster *cluster = &core->cluster;
     unsigned replicas = partition->replicas->settled;
     unsigned count = 0;
-    int self = partition_position(cluster, partition, cluster->self);
+    const unsigned rotation = reads_are_sticky(core) ? 0 : op->index;
+    int self = read_own_position(core, op);
     if (self >= 0 && (unsigned)self < replicas) {
         out_preference[count++] = (uint8_t)self;
     }
     const int farthest = cluster->topology->datacenter_count == 1 ? 1 : 3;
     for (int distance = 0; distance <= farthest; distance++) {
         for (unsigned i = 0; i < replicas; i++) {
-            unsigned position = (i + read_rotation(core, op)) % replicas;
+            unsigned position = (i + rotation) % replicas;
             uint16_t node = partition_node(cluster, partition, position);
             int its = (cluster->peers[node].state == PEER_UP ? 0 : farthest / 2 + 1) +
                       (farthest == 1 ||

@@ -215,6 +215,57 @@ static void a_read_that_times_out_is_counted_and_so_is_whom_it_asked_besides(voi
                 counters.unavailable == 0);
 }
 
+/* A bit for each node that served it. */
+static unsigned replicas_read(uint16_t coordinator, enum consistency level)
+{
+    uint64_t before[N3 + 1];
+    unsigned served = 0;
+    for (uint16_t node = N1; node <= N3; node++) {
+        before[node] = counted(node).replica_reads;
+    }
+    assert_int_equal(told(coordinator, at_level(level, history_of("club")))->history.row_count, 1);
+    for (uint16_t node = N1; node <= N3; node++) {
+        served |= (counted(node).replica_reads > before[node] ? 1u : 0u) << node;
+    }
+    return served;
+}
+
+static void with_full_caches_every_coordinator_reads_the_same_quorum(void **state)
+{
+    (void)state;
+    settings.conversations_cached_max = 1;
+    club_begin();
+    const struct message send = sending("club", "ann", "a");
+    for (uint16_t node = N1; node <= N3; node++) {
+        done(node, send);
+    }
+    const unsigned quorum = replicas_read(N1, CONSISTENCY_QUORUM);
+    assert_int_equal(__builtin_popcount(quorum), 2);
+    for (uint16_t node = N1; node <= N3; node++) {
+        assert_int_equal(replicas_read(node, CONSISTENCY_QUORUM), quorum);
+        assert_int_equal(replicas_read(node, CONSISTENCY_ONE), 1u << node);
+    }
+}
+
+static void with_full_caches_any_replica_takes_over_what_only_it_has(void **state)
+{
+    (void)state;
+    for (uint16_t node = N1; node <= N3; node++) {
+        settings.conversations_cached_max = 1;
+        settings.hint_window_ms = 0;
+        settings.repair_bytes_per_s = 0;
+        club_begin();
+        done(node, sending("club", "ann", "a"));
+        world.meddle = refuses_writes;
+        assert_int_not_equal(error_of(await(post(node, sending("club", "ann", "b")))), COLUMBA_OK);
+        world.meddle = NULL;
+        stage_wait(world.stage, CALM_MS);
+        assert_int_equal(counted(node).outbox_entries, 0);
+        assert_int_equal(body_in(told(N1, history_of("club"))), 'b');
+        world_renew();
+    }
+}
+
 static void each_list_of_an_inbox_has_what_any_replica_knows_of_it(void **state)
 {
     (void)state;
@@ -619,6 +670,8 @@ int test_coordinator_replicas(void)
         WORLD_TEST(
             hints_that_are_given_up_before_they_are_on_the_disk_go_too_and_their_window_with_them),
         WORLD_TEST(a_hint_is_taken_though_the_members_have_changed_since),
+        WORLD_TEST(with_full_caches_every_coordinator_reads_the_same_quorum),
+        WORLD_TEST(with_full_caches_any_replica_takes_over_what_only_it_has),
         WORLD_TEST(a_start_delivers_its_hints_at_once),
         WORLD_TEST(a_node_on_whose_disk_too_much_waits_wakes_nobody_and_lets_no_unlinked_device_in),
         WORLD_TEST(devices_are_woken_by_another_node_where_the_coordinators_disk_fails),
