@@ -6,7 +6,8 @@
 #define COLUMBA_BASE_ASSERT_H
 
 /* Prints expression and place, then aborts. */
-_Noreturn void columba_assert_failed(const char *expression, const char *file, int line);
+__attribute__((noreturn)) void columba_assert_failed(const char *expression, const char *file,
+                                                     int line);
 
 #define COLUMBA_ASSERT(expression)                                                                 \
     ((expression) ? (void)0 : columba_assert_failed(#expression, __FILE__, __LINE__))

@@ -20,7 +20,7 @@ if(COLUMBA_ROCKSDB)
         SOURCES rocksdb/compaction_pace.c rocksdb/deep_rows.c rocksdb/durable_mark.c
             rocksdb/engine_rocksdb.c rocksdb/rocksdb_compact.c rocksdb/rocksdb_files.cc
             rocksdb/daily_flush.c rocksdb/rocksdb_blocks.cc rocksdb/rocksdb_gap.c rocksdb/rocksdb_log.c
-            rocksdb/level0_merge.c
+            rocksdb/level0_merge.c rocksdb/rocksdb_direct.cc
             rocksdb/rocksdb_merge.c rocksdb/rocksdb_options.c rocksdb/rocksdb_reader.c
             rocksdb/rocksdb_replay.c rocksdb/rocksdb_room.c rocksdb/rocksdb_snapshot.c
             rocksdb/rocksdb_status.c rocksdb/rocksdb_sums.c rocksdb/rocksdb_upkeep.cc
@@ -36,9 +36,11 @@ if(COLUMBA_ROCKSDB)
     if(CMAKE_CXX_COMPILER_ID MATCHES Clang)
         set_property(SOURCE rocksdb/rocksdb_files.cc rocksdb/rocksdb_memtable.cc
             rocksdb/rocksdb_blocks.cc rocksdb/rocksdb_prefetch.cc rocksdb/rocksdb_upkeep.cc
+            rocksdb/rocksdb_direct.cc
             PROPERTY COMPILE_OPTIONS -fno-sanitize=vptr,function)
     endif()
     set_property(SOURCE rocksdb/rocksdb_blocks.cc rocksdb/rocksdb_prefetch.cc
+        rocksdb/rocksdb_direct.cc
         APPEND # for clang-tidy, as below
         PROPERTY COMPILE_OPTIONS -std=gnu++${CMAKE_CXX_STANDARD})
     target_compile_definitions(columba_store_rocksdb INTERFACE COLUMBA_HAS_ROCKSDB)
@@ -85,6 +87,7 @@ if(COLUMBA_ROCKSDB)
         target_link_options(test_engine_files PRIVATE
             -Wl,--wrap=open,--wrap=fsync,--wrap=fdatasync,--wrap=pread,--wrap=aligned_alloc)
     endif()
+    columba_unit_test(engine_direct LIBS columba_store_rocksdb -Wl,--wrap=syscall LABELS threads)
     columba_unit_test(engine_grown LIBS columba_store_rocksdb)
     columba_unit_test(engine_space LIBS columba_store_rocksdb)
     columba_unit_test(engine_expiry LIBS columba_store_rocksdb LABELS threads)

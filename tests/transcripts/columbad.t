@@ -238,6 +238,7 @@ on what each option may be.
   memtable_size: auto # 256MiB  # 1MiB to 16GiB
   block_cache_size: auto # 874MiB  # 1MiB to 1TiB
   history_cache_size: auto # 524MiB  # 0B to 1TiB
+  direct_reads: false  # false, true
   background_write_rate: 64MiB  # 1MiB to 64GiB
   disk_reserve: 0B  # 0B to 1TiB
   repair_rate: 16MiB  # 0B to 64GiB

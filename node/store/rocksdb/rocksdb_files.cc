@@ -228,7 +228,8 @@ class Writer : public FSWritableFileOwnerWrapper
 class Files : public FileSystemWrapper
 {
   public:
-    explicit Files(const data_keys *keys) : FileSystemWrapper(rocksdb_prefetch_files()), keys_(keys)
+    Files(const std::shared_ptr<FileSystem> &plain, const data_keys *keys)
+        : FileSystemWrapper(plain), keys_(keys)
     {
     }
 
@@ -406,12 +407,13 @@ class Sums : public FileChecksumGenFactory
 
 } // namespace
 
-rocksdb_env_t *rocksdb_files_env_create(const struct data_keys *keys, bool expects_rot)
+rocksdb_env_t *rocksdb_files_env_create(const struct data_keys *keys, enum files_reading reading)
 {
     /* From version 8 on, RocksDB would read a corrupt record of a kept log again forever. */
-    const bool decodes = keys != nullptr || expects_rot || ROCKSDB_MAJOR > 7;
+    const bool decodes = keys != nullptr || reading == FILES_EXPECT_ROT || ROCKSDB_MAJOR > 7;
+    const auto plain = rocksdb_prefetch_files(reading == FILES_DIRECT);
     return rocksdb_env_wrap(
-        NewCompositeEnv(decodes ? std::make_shared<Files>(keys) : rocksdb_prefetch_files()));
+        NewCompositeEnv(decodes ? std::make_shared<Files>(plain, keys) : plain));
 }
 
 void rocksdb_files_sum_tables(rocksdb_options_t *options)

@@ -15,9 +15,11 @@
 
 #include "base/data_keys.h"
 
-/* The keys outlive it; NULL: new files are plain. With keys or `expects_rot`, logs are read with
+enum files_reading { FILES_CACHED, FILES_DIRECT, FILES_EXPECT_ROT };
+
+/* The keys outlive it; NULL: new files are plain. With keys or FILES_EXPECT_ROT, logs are read with
  * care for rot (log_block_disarm). For rocksdb_env_destroy. */
-rocksdb_env_t *rocksdb_files_env_create(const struct data_keys *keys, bool expects_rot);
+rocksdb_env_t *rocksdb_files_env_create(const struct data_keys *keys, enum files_reading reading);
 
 /* Of the tables that a database with these options writes. */
 void rocksdb_files_sum_tables(rocksdb_options_t *options);

@@ -44,6 +44,8 @@
 #define BYTES_PER_SYNC (1u * MIB)
 /* Tables are written in pieces this large: what the limit allows at once must not be a burst. */
 #define TABLE_WRITE_BYTES (128u * KIB)
+/* For each input of a compaction, when the kernel does not read ahead. */
+#define DIRECT_READAHEAD_BYTES (256u * KIB)
 #define INFO_LOG_BYTES (4u * MIB)
 #define INFO_LOG_FILES 2u
 /*
@@ -181,6 +183,9 @@ static void database_set(rocksdb_options_t *database, const struct engine_rocksd
      * writes before the log's next sync returns. */
     rocksdb_options_set_use_direct_io_for_flush_and_compaction(
         database, direct_writes_work(options->directory));
+    if (options->direct_reads) {
+        rocksdb_options_compaction_readahead_size(database, DIRECT_READAHEAD_BYTES);
+    }
     /* One thread commits, so there is nothing to pipeline and nobody to wait for. */
     rocksdb_options_set_enable_pipelined_write(database, 0);
     rocksdb_options_set_allow_concurrent_memtable_write(database, 0);
@@ -251,7 +256,8 @@ void rocksdb_setup_init(struct rocksdb_setup *setup, const struct engine_rocksdb
     rocksdb_waits_use();
     setup->cache = cache_create(options->block_cache_bytes, options->memtable_bytes);
     setup->keys = options->keys;
-    setup->env = rocksdb_files_env_create(options->keys, false);
+    setup->env = rocksdb_files_env_create(options->keys,
+                                          options->direct_reads ? FILES_DIRECT : FILES_CACHED);
     setup->compaction = compaction_options_create(options);
     threads_start(setup->env, options);
     setup->rows = rocksdb_options_create();
@@ -309,7 +315,7 @@ void rocksdb_setup_to_read(struct rocksdb_setup *setup, const char *directory,
     rocksdb_options_set_table_cache_numshardbits(setup->rows, 0);
     if (reading == READING_TO_SALVAGE) {
         rocksdb_env_destroy(setup->env);
-        setup->env = rocksdb_files_env_create(setup->keys, true);
+        setup->env = rocksdb_files_env_create(setup->keys, FILES_EXPECT_ROT);
         rocksdb_options_set_env(setup->rows, setup->env);
         /* Else a single table without an index keeps the whole database from opening. */
         rocksdb_options_set_paranoid_checks(setup->rows, 0);

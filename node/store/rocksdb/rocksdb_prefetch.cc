@@ -3,6 +3,8 @@
 #include <mutex>
 #include <vector>
 
+#include "node/store/rocksdb/rocksdb_direct.h"
+
 namespace
 {
 
@@ -39,6 +41,11 @@ class Table final : public FSRandomAccessFileWrapper
     {
     }
 
+    explicit Table(std::unique_ptr<DirectTable> file)
+        : FSRandomAccessFileWrapper(file.get()), direct_(std::move(file))
+    {
+    }
+
     IOStatus Read(uint64_t offset, size_t size, const IOOptions &options, Slice *result,
                   char *scratch, IODebugContext *debug) const override
     {
@@ -62,19 +69,27 @@ class Table final : public FSRandomAccessFileWrapper
   private:
     void Note(uint64_t offset, size_t size) const
     {
+        if (direct_ != nullptr) {
+            direct_->Expect(offset, size);
+            return;
+        }
         const std::lock_guard<std::mutex> lock(blocks_mutex);
         if (blocks.size() < BLOCKS_MAX) {
             blocks.push_back({file_, offset, size});
         }
     }
 
+    /* It has one of them. */
     std::shared_ptr<FSRandomAccessFile> file_;
+    std::unique_ptr<DirectTable> direct_;
 };
 
 class Files final : public FileSystemWrapper
 {
   public:
-    using FileSystemWrapper::FileSystemWrapper;
+    explicit Files(bool is_direct) : FileSystemWrapper(FileSystem::Default()), is_direct_(is_direct)
+    {
+    }
 
     const char *Name() const override
     {
@@ -88,19 +103,26 @@ class Files final : public FileSystemWrapper
         if (mode != Mode::WAITING) {
             return miss();
         }
+        if (auto direct = is_direct_ ? DirectTable::Open(path) : nullptr) {
+            *file = std::make_unique<Table>(std::move(direct));
+            return IOStatus::OK();
+        }
         IOStatus status = target()->NewRandomAccessFile(path, options, file, debug);
         if (status.ok()) {
             *file = std::make_unique<Table>(std::move(*file));
         }
         return status;
     }
+
+  private:
+    bool is_direct_;
 };
 
 } // namespace
 
-std::shared_ptr<FileSystem> rocksdb_prefetch_files()
+std::shared_ptr<FileSystem> rocksdb_prefetch_files(bool is_direct)
 {
-    return std::make_shared<Files>(FileSystem::Default());
+    return std::make_shared<Files>(is_direct);
 }
 
 void rocksdb_prefetch_collect(void)

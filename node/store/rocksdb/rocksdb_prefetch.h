@@ -11,7 +11,8 @@
 #ifdef __cplusplus
 #include <rocksdb/file_system.h>
 
-std::shared_ptr<rocksdb::FileSystem> rocksdb_prefetch_files();
+/* `is_direct`: with rocksdb_direct.h, if the file system allows it. */
+std::shared_ptr<rocksdb::FileSystem> rocksdb_prefetch_files(bool is_direct);
 
 extern "C" {
 #endif

@@ -315,8 +315,10 @@ static char *range_scan(struct rocksdb_reader *reader, const struct engine_scan 
     scan_walk(iterator, scan, visited);
     char *said = NULL;
     rocksdb_iter_get_error(iterator, &said);
-    /* With the same iterator, so that both tables are read at the same moment. */
-    if (said == NULL && !rocksdb_iter_valid(iterator) && scan_is_of_two_tables(scan)) {
+    /* With the same iterator, so that both tables are read at the same moment. After a miss too,
+     * so that the blocks of both come in one batch. */
+    const bool goes_on = said == NULL || rocksdb_prefetch_has_missed();
+    if (goes_on && !rocksdb_iter_valid(iterator) && scan_is_of_two_tables(scan)) {
         uint8_t second[ROCKSDB_PREFIX_BYTES];
         struct engine_scan rest = *scan;
         rest.begin = slice_of(memcpy(second, scan->begin.data, sizeof second), sizeof second);

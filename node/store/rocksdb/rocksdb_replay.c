@@ -92,7 +92,7 @@ enum columba_error rocksdb_replay_try(const struct rocksdb_setup *setup, const c
     if (synced == 0 || store_files_each_live(directory, log_is_framed, &keys)) {
         return COLUMBA_OK;
     }
-    rocksdb_env_t *env = rocksdb_files_env_create(keys, true);
+    rocksdb_env_t *env = rocksdb_files_env_create(keys, FILES_EXPECT_ROT);
     enum columba_error error = replay_to_break(setup, env, directory, synced, out_text);
     rocksdb_env_destroy(env);
     return error;

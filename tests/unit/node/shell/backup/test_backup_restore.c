@@ -11,7 +11,7 @@ static void a_store_is_opened_as_configured_and_one_that_is_filled_at_full_speed
     struct engine *engine;
     config_make(&config, "b", "b",
                 TWO "block_cache_size: 6GiB\nbackground_write_rate: 5GiB\nbackground_threads: 7\n"
-                    "limits: {engine_open_files: 99}\n");
+                    "direct_reads: true\nlimits: {engine_open_files: 99}\n");
     config.backup_journal_ms = 2001;
     config.memtable_bytes = 8 * CONFIG_GIB;
     config.disk_reserve_bytes = 7 * CONFIG_GIB;
@@ -25,6 +25,7 @@ static void a_store_is_opened_as_configured_and_one_that_is_filled_at_full_speed
         assert_int_equal(opened.is_copy, opened.background_bytes_per_s == 0);
         assert_int_equal(opened.block_cache_bytes, 6 * CONFIG_GIB);
         assert_int_equal(opened.background_bytes_per_s, fills ? 0 : 5 * CONFIG_GIB);
+        assert_true(opened.direct_reads);
         assert_int_equal(opened.background_threads, 7);
         assert_int_equal(opened.disk_reserve_bytes, 7 * CONFIG_GIB);
         assert_int_equal(opened.log_kept_s, fills ? 0 : 3);
