@@ -15,9 +15,9 @@ from .command import ROOT, Failure, attempt, run, say
 
 SCRIPT = "cluster-scripts/columba-cluster"
 MAINTENANCE_MAX_S = 1200
-# The defaults rely on the page cache, which `chat` evicts. With these shares a node uses about its
-# memory limit in all; the other databases get that much for their caches alone.
-MEMORY_SHARES = {"block_cache_size": 1 / 12, "history_cache_size": 7 / 16, "memtable_size": 1 / 10}
+# The defaults rely on the page cache, which `chat` evicts. The other databases get all of --memory
+# for their caches. With these shares a node uses about as much in all as PostgreSQL's primary.
+MEMORY_SHARES = {"block_cache_size": 1 / 12, "history_cache_size": 7 / 12, "memtable_size": 1 / 10}
 # Its history cache holds only messages, so members and inboxes need the block cache.
 MEMORY_SHARES_0_2 = {
     "block_cache_size": 5 / 12,
@@ -25,7 +25,7 @@ MEMORY_SHARES_0_2 = {
     "memtable_size": 1 / 16,
 }
 # The default suits a node with cores to spare. A busy node compacts at a quarter of its rate, but
-# 0.2.0 at all of it, so both get about five times what `chat` flushes.
+# 0.2.0 at all of it, so both get the same.
 BACKGROUND_RATE = "20MiB"
 BACKGROUND_RATE_0_2 = "5MiB"
 # Compares the whole store of `chat` in ten minutes. The default is for stores of terabytes.
@@ -116,11 +116,14 @@ class Build:
             for file in nodes.folder.glob("node*/columbad.yaml"):
                 file.write_text(file.read_text().replace(origin, str(nodes.folder)))
             if memory_mib:
-                nodes.configure("memory_limit", f"{memory_mib}MiB")
+                # It covers full queues too, and a node near it gives up its huge pages.
+                nodes.configure("memory_limit", f"{2 * memory_mib}MiB")
                 is_0_2 = nodes.call("columbad", "--version").startswith("columbad 0.2.")
                 rate = BACKGROUND_RATE_0_2 if is_0_2 else BACKGROUND_RATE
                 nodes.configure("background_write_rate", rate)
                 nodes.configure("repair_rate", REPAIR_RATE)
+                if "direct_reads" in nodes.call("columbad", "--print-config"):
+                    nodes.configure("direct_reads", "true")
                 for key, share in (MEMORY_SHARES_0_2 if is_0_2 else MEMORY_SHARES).items():
                     nodes.configure(key, f"{round(memory_mib * share)}MiB")
             nodes.control("up")
