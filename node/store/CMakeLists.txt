@@ -20,7 +20,7 @@ if(COLUMBA_ROCKSDB)
         SOURCES rocksdb/compaction_pace.c rocksdb/deep_rows.c rocksdb/durable_mark.c
             rocksdb/engine_rocksdb.c rocksdb/rocksdb_compact.c rocksdb/rocksdb_files.cc
             rocksdb/daily_flush.c rocksdb/rocksdb_blocks.cc rocksdb/rocksdb_gap.c rocksdb/rocksdb_log.c
-            rocksdb/level0_merge.c rocksdb/rocksdb_direct.cc
+            rocksdb/level0_merge.c files/direct_table.cc
             rocksdb/rocksdb_merge.c rocksdb/rocksdb_options.c rocksdb/rocksdb_reader.c
             rocksdb/rocksdb_replay.c rocksdb/rocksdb_room.c rocksdb/rocksdb_snapshot.c
             rocksdb/rocksdb_status.c rocksdb/rocksdb_sums.c rocksdb/rocksdb_upkeep.cc
@@ -36,11 +36,11 @@ if(COLUMBA_ROCKSDB)
     if(CMAKE_CXX_COMPILER_ID MATCHES Clang)
         set_property(SOURCE rocksdb/rocksdb_files.cc rocksdb/rocksdb_memtable.cc
             rocksdb/rocksdb_blocks.cc rocksdb/rocksdb_prefetch.cc rocksdb/rocksdb_upkeep.cc
-            rocksdb/rocksdb_direct.cc
+            files/direct_table.cc
             PROPERTY COMPILE_OPTIONS -fno-sanitize=vptr,function)
     endif()
     set_property(SOURCE rocksdb/rocksdb_blocks.cc rocksdb/rocksdb_prefetch.cc
-        rocksdb/rocksdb_direct.cc
+        files/direct_table.cc
         APPEND # for clang-tidy, as below
         PROPERTY COMPILE_OPTIONS -std=gnu++${CMAKE_CXX_STANDARD})
     target_compile_definitions(columba_store_rocksdb INTERFACE COLUMBA_HAS_ROCKSDB)

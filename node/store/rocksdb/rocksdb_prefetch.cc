@@ -3,7 +3,7 @@
 #include <mutex>
 #include <vector>
 
-#include "node/store/rocksdb/rocksdb_direct.h"
+#include "node/store/files/direct_table.h"
 
 namespace
 {

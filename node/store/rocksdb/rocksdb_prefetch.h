@@ -11,7 +11,7 @@
 #ifdef __cplusplus
 #include <rocksdb/file_system.h>
 
-/* `is_direct`: with rocksdb_direct.h, if the file system allows it. */
+/* `is_direct`: with files/direct_table.h, if the file system allows it. */
 std::shared_ptr<rocksdb::FileSystem> rocksdb_prefetch_files(bool is_direct);
 
 extern "C" {

@@ -1,4 +1,4 @@
-#include "node/store/rocksdb/rocksdb_direct.h"
+#include "node/store/files/direct_table.h"
 
 #include <fcntl.h>
 #include <linux/aio_abi.h>

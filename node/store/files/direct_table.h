@@ -6,8 +6,8 @@
  * expected block reads all expected ones with one call of Linux AIO; the sandbox forbids io_uring.
  * A batch is only a shortcut: whatever it fails to deliver is read singly, which reports the error.
  */
-#ifndef COLUMBA_NODE_STORE_ROCKSDB_DIRECT_H
-#define COLUMBA_NODE_STORE_ROCKSDB_DIRECT_H
+#ifndef COLUMBA_NODE_STORE_DIRECT_TABLE_H
+#define COLUMBA_NODE_STORE_DIRECT_TABLE_H
 
 #include <rocksdb/file_system.h>
 
