@@ -122,12 +122,14 @@ inTabs("a full quota rejects sends, and loses nothing", needsDevTools, async ({ 
     equal((await texts(ada, to)).length, sent + 1);
     return Array.from({ length: sent }, (_, i) => String(i));
   });
-  await ben.send({ to: room, text: "while full".padEnd(59_000) });
+  // A checkpoint empties SQLite's log two seconds after a commit, and then a few messages fit again.
+  const whileFull = Array.from({ length: 40 }, (_, i) => `while full ${i}`);
+  for (const text of whileFull) await ben.send({ to: room, text: text.padEnd(59_000) });
   await stopsWith(tab, "DISK_FULL");
   await session.send("Storage.overrideQuotaForOrigin", { origin: site });
   await send(await adaTab(), "space again");
   for (const read of [() => texts(ben, room), () => tab.evaluate(() => texts(ada, to))]) {
-    await becomes(async () => (await read()).map((text) => text.trim()).sort(), [...accepted, "first", "space again", "while full"].sort());
+    await becomes(async () => (await read()).map((text) => text.trim()).sort(), [...accepted, "first", "space again", ...whileFull].sort());
   }
 });
 
