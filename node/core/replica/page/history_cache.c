@@ -3,6 +3,7 @@
 #include "base/assert.h"
 #include "base/hash.h"
 #include "base/prefetch.h"
+#include "node/store/row/message_end.h"
 #include "node/store/row/row.h"
 
 /* Most pages belong to quiet conversations and users, and have a few rows. */
@@ -333,6 +334,11 @@ void history_cache_write(struct history_cache *cache, struct slice key, struct s
         return;
     }
     const struct split split = page_split(page, &packed);
+    /* A compaction may have removed the expired first copy, and then the store keeps this one. */
+    if (split.cached.size > 0 && stored_row_is_mortal(key, row)) {
+        page_remove(cache, page);
+        return;
+    }
     /* A slide leaves a page empty if its first row is too large. */
     if (split.newer.size == 0 || split.newer.size < page->rows.packed.size ||
         page->rows.is_complete) {

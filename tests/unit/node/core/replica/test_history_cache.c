@@ -248,6 +248,22 @@ static void the_page_read_least_recently_is_evicted_even_if_it_is_written_to(voi
     close_all();
 }
 
+static void a_second_copy_of_an_expiring_message_removes_the_page(void **state)
+{
+    (void)state;
+    struct kept kept;
+    const struct slice text = slice_of_text("text");
+    const struct cell cells[] = {{COLUMN_MESSAGE_CONTENT, .value = text},
+                                 kept_cell(text, 5, &kept)};
+    open_with(MEBIBYTE);
+    load(0);
+    write_both(key_of(0, 1), row_build(&arena, cells, 2), 1);
+    assert_non_null(get(0, 1));
+    write_both(key_of(0, 1), row_build(&arena, cells, 2), 1);
+    assert_null(get(0, 1));
+    close_all();
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -255,6 +271,7 @@ int main(void)
         cmocka_unit_test(members_equal_the_store_from_an_empty_page_to_beyond_its_limit),
         cmocka_unit_test(a_page_is_neither_served_nor_loaded_until_its_writes_are_committed),
         cmocka_unit_test(the_page_read_least_recently_is_evicted_even_if_it_is_written_to),
+        cmocka_unit_test(a_second_copy_of_an_expiring_message_removes_the_page),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
