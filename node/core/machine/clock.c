@@ -72,6 +72,14 @@ static bool clock_is_behind_store(const struct core *core)
     return clock_is_alone(core) && clock_message_ms(core) <= core->config.ids_bound_ms;
 }
 
+uint64_t clock_stamp_before_start(const struct core *core)
+{
+    const uint64_t bound_ms = core->config.ids_bound_ms;
+    const uint64_t lead_max_ms = CLOCK_AHEAD_MAX_MS + CLOCK_NODE_DRAG_MAX_MS;
+    const bool is_plausible = bound_ms <= core->unix_ms + lead_max_ms;
+    return clock_is_behind_store(core) && is_plausible ? hlc_of_unix_ms(bound_ms + 1) : 0;
+}
+
 /* Most clocks were set back together, so none is called wrong. What is written now would look older
  * than what came before it. */
 static bool clock_went_back(const struct core *core)

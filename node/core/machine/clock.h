@@ -30,6 +30,9 @@ uint64_t clock_stamp_above(struct core *core, uint64_t seen);
 uint64_t clock_message_ms(const struct core *core);
 /* There is no other node whose clock could be compared with this one's. */
 bool clock_is_alone(const struct core *core);
+/* Above the stamps that a single node made before it started, in case its clock was set back by a
+ * few seconds meanwhile. 0 with peers, which remember them. */
+uint64_t clock_stamp_before_start(const struct core *core);
 /* The Unix time at which something was written, for what goes or is passed over by its age; 0: this
  * node does not know it. */
 uint64_t clock_known_ms(const struct core *core);

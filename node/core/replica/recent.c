@@ -192,7 +192,7 @@ void recent_note_time(struct recent *recent, uint64_t unix_ms)
     recent->newest_ms = later_of(recent->newest_ms, unix_ms);
 }
 
-bool recent_batch_close(struct recent *recent, uint64_t batch)
+bool recent_batch_close(struct recent *recent, uint64_t batch, uint32_t lease_ms)
 {
     COLUMBA_ASSERT(batch > recent->closed_batch);
     recent->closed = recent->count;
@@ -200,7 +200,7 @@ bool recent_batch_close(struct recent *recent, uint64_t batch)
     if (recent->newest_ms <= recent->bound_ms) {
         return false;
     }
-    recent->bound_ms = recent->newest_ms + RECENT_LEASE_MS;
+    recent->bound_ms = recent->newest_ms + lease_ms;
     id_bound_encode(recent->bound_ms, recent->bound_row);
     return true;
 }

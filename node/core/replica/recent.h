@@ -31,6 +31,8 @@
 /* How far the stored bound is raised above the id that passes it: one row in so many seconds, and
  * ids of so many seconds that have to be looked up after a start. */
 #define RECENT_LEASE_MS 10000u
+/* Shorter than a restart, so that a single node can tell whether its clock was set back. */
+#define RECENT_LEASE_ALONE_MS 100u
 
 enum recent_verdict {
     RECENT_NEW,     /* this replica never took anything under this id */
@@ -98,7 +100,7 @@ void recent_put(struct recent *recent, const struct recent_message *message);
 void recent_note_time(struct recent *recent, uint64_t unix_ms);
 /* What was put since the last one is this batch's. True: a message of it has passed the stored
  * bound, and `bound_row` has to be in the same batch. */
-bool recent_batch_close(struct recent *recent, uint64_t batch);
+bool recent_batch_close(struct recent *recent, uint64_t batch, uint32_t lease_ms);
 /* This batch and all before it are durable. */
 void recent_committed(struct recent *recent, uint64_t batch);
 /* Whatever was put is: a read of the store finds it. */

@@ -53,6 +53,8 @@ static uint64_t steps_above(const struct core *core, uint64_t seen, uint64_t sta
 static uint64_t version_above(struct core *core, uint64_t seen)
 {
     const struct cluster *cluster = &core->cluster;
+    const uint64_t before_start = clock_stamp_before_start(core);
+    seen = seen > before_start ? seen : before_start;
     uint64_t stamp = clock_stamp_fastest(core);
     uint64_t above = stamp > seen ? stamp : seen;
     uint64_t steps = steps_above(core, seen, stamp);

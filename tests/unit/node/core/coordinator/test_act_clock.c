@@ -136,6 +136,21 @@ static void a_message_is_stamped_above_the_act_before_it(void **state)
     effects_clear(&core.effects);
 }
 
+static void a_single_node_remembers_its_stamps_across_a_small_step_back(void **state)
+{
+    (void)state;
+    static struct topology topology;
+    const uint64_t bound_ms = UNIX_MS + AHEAD_MS;
+    core = (struct core){.cluster.topology = &topology, .config.ids_bound_ms = bound_ms};
+    time_is(0);
+    topology.node_count = 2;
+    assert_int_equal(clock_stamp_before_start(&core), 0);
+    topology.node_count = 1;
+    assert_int_equal(hlc_unix_ms(clock_stamp_before_start(&core)), bound_ms + 1);
+    core.unix_ms -= 60000;
+    assert_int_equal(clock_stamp_before_start(&core), 0);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -146,6 +161,7 @@ int main(void)
         cmocka_unit_test(a_message_is_stamped_above_the_act_before_it),
         cmocka_unit_test(a_fast_clock_that_follows_a_faster_one_is_kept),
         cmocka_unit_test(a_frame_says_when_its_stamp_leads_the_wall_clock_by_much),
+        cmocka_unit_test(a_single_node_remembers_its_stamps_across_a_small_step_back),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -42,7 +42,7 @@ static void put(uint64_t unix_ms, uint64_t number, const char *body)
 {
     struct recent_message message = message_at(unix_ms, number, body);
     recent_put(&recent, &message);
-    recent_batch_close(&recent, ++batch);
+    recent_batch_close(&recent, ++batch, RECENT_LEASE_MS);
     recent_committed(&recent, batch);
 }
 
@@ -146,14 +146,14 @@ static void the_bound_is_raised_when_it_is_passed(void **state)
     (void)state;
     struct recent_message message = message_at(START_MS, 1, "a");
     recent_put(&recent, &message);
-    assert_false(recent_batch_close(&recent, ++batch));
+    assert_false(recent_batch_close(&recent, ++batch, RECENT_LEASE_MS));
     message = message_at(START_MS + 1, 1, "a");
     recent_put(&recent, &message);
-    assert_true(recent_batch_close(&recent, ++batch));
+    assert_true(recent_batch_close(&recent, ++batch, RECENT_LEASE_MS));
     assert_int_equal(recent.bound_ms, START_MS + 1 + RECENT_LEASE_MS);
     message = message_at(START_MS + 1 + RECENT_LEASE_MS, 1, "a");
     recent_put(&recent, &message);
-    assert_false(recent_batch_close(&recent, ++batch));
+    assert_false(recent_batch_close(&recent, ++batch, RECENT_LEASE_MS));
 }
 
 /* A generation goes when all of it is durable, by a commit of what was in it, not of what came
@@ -166,12 +166,12 @@ static void room_is_made_by_what_is_durable(void **state)
         struct recent_message message = message_at(START_MS + i, i, "a");
         recent_put(&recent, &message);
         if (i == CAPACITY - 1) {
-            recent_batch_close(&recent, 1);
+            recent_batch_close(&recent, 1, RECENT_LEASE_MS);
         }
     }
     recent_committed(&recent, 1);
     assert_false(recent_has_room(&recent, 1));
-    recent_batch_close(&recent, 2);
+    recent_batch_close(&recent, 2, RECENT_LEASE_MS);
     recent_committed(&recent, 1);
     assert_false(recent_has_room(&recent, 1));
     recent_committed(&recent, 2);
@@ -258,7 +258,7 @@ static void the_bound_lies_above_the_newest_of_a_batch_whatever_came_last(void *
     recent_put(&recent, &newest);
     recent_put(&recent, &old);
     recent_note_time(&recent, 1);
-    assert_true(recent_batch_close(&recent, ++batch));
+    assert_true(recent_batch_close(&recent, ++batch, RECENT_LEASE_MS));
     assert_int_equal(recent.bound_ms, START_MS + 5 + RECENT_LEASE_MS);
     newest.id[1]++; /* half of a hash is not the message */
     assert_int_equal(recent_judge(&recent, &newest), RECENT_NEW);
