@@ -261,7 +261,8 @@ rocksdb::IOStatus DirectTable::Read(uint64_t offset, size_t size,
                                     const rocksdb::IOOptions & /*options*/, rocksdb::Slice *result,
                                     char *scratch, rocksdb::IODebugContext * /*debug*/) const
 {
-    const std::shared_ptr<Block> batched = expected().Take(fd_, offset, size);
+    const std::shared_ptr<Block> batched =
+        size <= EXPECTED_BLOCK_MAX_BYTES ? expected().Take(fd_, offset, size) : nullptr;
     if (batched != nullptr && is_complete(*batched)) {
         *result = block_copy(*batched, scratch);
         return rocksdb::IOStatus::OK();
