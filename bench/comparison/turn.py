@@ -52,9 +52,9 @@ def workload(name: str, plan: Plan) -> str:
     cache = f"evicted every {plan.evict} s" if plan.evict else "unlimited"
     rates = f"rates {plan.rates}" if plan.rates else f"at least {plan.probes} rates"
     return (
-        f"{plan.conversations:,} conversations, {plan.devices:,} devices, {plan.memory} MiB per "
-        f"node, page cache {cache}; {plan.warmup:g} s of warm-up, {plan.sustain:g} s at the "
-        f"maximum, {rates} for {plan.seconds:g} s each"
+        f"{plan.conversations:,} conversations, {plan.devices:,} devices, a cache budget of "
+        f"{plan.memory} MiB, page cache {cache}; {plan.warmup:g} s of warm-up, "
+        f"{plan.sustain:g} s at the maximum, {rates} for {plan.seconds:g} s each"
     )
 
 
