@@ -127,6 +127,8 @@ enum {
     READ_BY_ACTIVITY = 8,
     /* To make all replicas that are alive alike: one that is being rebuilt answers, too. */
     READ_FROM_ALL = 16,
+    READ_FINGERPRINT_SUFFICES = 32,  /* with DIGEST: a replica that has one reads nothing */
+    READ_FINGERPRINTS_DIFFERED = 64, /* the replica forgets its own */
 };
 
 struct message_read {
@@ -147,6 +149,7 @@ struct message_read {
     uint32_t list;       /* BY_ACTIVITY: which rows (enum activity_list) */
     uint32_t passes;     /* of messages: what is passed over (enum scan_passes) … */
     uint64_t unix_ms; /* … and by when they are over; those that are not passed over are gone */
+    struct id fingerprint_key; /* not zero: asks for the conversation's fingerprint too */
 };
 #define READ_FIELDS(F)                                                                             \
     F(U64, topology_version)                                                                       \
@@ -159,7 +162,8 @@ struct message_read {
     F(U32, limit_rows)                                                                             \
     F(U32, limit_bytes)                                                                            \
     F(U32, flags)                                                                                  \
-    F(BYTES, keys) F(U64, digest_key) F(U32, list) F(U32, passes) F(U64, unix_ms)
+    F(BYTES, keys)                                                                                 \
+    F(U64, digest_key) F(U32, list) F(U32, passes) F(U64, unix_ms) F(ID, fingerprint_key)
 
 struct message_rows {
     enum columba_error error;
@@ -168,7 +172,8 @@ struct message_rows {
     struct slice digest; /* 16 bytes, for a digest */
     uint32_t row_count;
     bool more;
-    bool has_channels; /* BY_ACTIVITY: the user follows some, or did */
+    bool has_channels;    /* BY_ACTIVITY: the user follows some, or did */
+    uint64_t fingerprint; /* node/core/replica/fingerprints.h; 0: none */
 };
 #define ROWS_FIELDS(F)                                                                             \
     F(ERROR, error)                                                                                \
@@ -176,7 +181,7 @@ struct message_rows {
     F(BYTES, packed)                                                                               \
     F(BYTES, digest)                                                                               \
     F(U32, row_count)                                                                              \
-    F(BOOL, more) F(BOOL, has_channels)
+    F(BOOL, more) F(BOOL, has_channels) F(U64, fingerprint)
 
 struct message_fanout {
     uint64_t topology_version;

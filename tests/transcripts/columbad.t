@@ -241,6 +241,7 @@ on what each option may be.
   direct_reads: false  # false, true
   background_write_rate: 64MiB  # 1MiB to 64GiB
   disk_reserve: 0B  # 0B to 1TiB
+  fingerprint_rate: 32MiB  # 0B to 64GiB
   repair_rate: 16MiB  # 0B to 64GiB
   repair_pause: 1m  # 10ms to 1d
   background_threads: 2  # 1 to 64

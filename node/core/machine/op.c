@@ -230,3 +230,14 @@ bool op_keep(struct op *op, struct slice bytes, struct slice *out_kept)
     COLUMBA_ASSERT(op->state == OP_RUNNING);
     return arena_copy(&op->arena, bytes, out_kept) == 0;
 }
+
+bool op_keep_bounds(struct op *op, struct message_read *query)
+{
+    struct slice *const bounds[] = {&query->begin, &query->end, &query->keys};
+    for (size_t i = 0; i < sizeof bounds / sizeof bounds[0]; i++) {
+        if (bounds[i]->size > 0 && !op_keep(op, *bounds[i], bounds[i])) {
+            return false;
+        }
+    }
+    return true;
+}

@@ -207,5 +207,7 @@ void op_deadlines_run(struct core *core);
 void *op_allocate(struct op *op, size_t size);
 /* Copies into the operation's arena; false: no memory. */
 bool op_keep(struct op *op, struct slice bytes, struct slice *out_kept);
+/* The same for the slices of a query, in place. */
+bool op_keep_bounds(struct op *op, struct message_read *query);
 
 #endif

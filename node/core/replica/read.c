@@ -1,7 +1,6 @@
 #include "node/core/replica/read.h"
 
 #include "base/assert.h"
-#include "base/bytes.h"
 #include "base/cursor.h"
 #include "base/hash.h"
 #include "node/core/machine/answer.h"
@@ -13,6 +12,7 @@
 #include "node/core/state.h"
 #include "node/store/row/key.h"
 #include "node/store/row/row.h"
+#include "node/store/scan/fingerprint_scan.h"
 
 /* A read that this node serves. */
 struct replica_read {
@@ -50,6 +50,9 @@ static void read_reply(struct core *core, struct op *op, struct message_rows row
         rows.digest = slice_of(digest, sizeof(canonical.digest));
         rows.packed = slice_of(NULL, 0);
     }
+    if (!id_is_zero(&read->query.fingerprint_key)) {
+        rows.fingerprint = fingerprints_get(core, &read->query.partition, read->durable);
+    }
     struct answer_to to = read->to;
     op_end(core, op);
     answer_rows(core, &to, &rows);
@@ -61,15 +64,13 @@ static void version_remember(struct core *core, const struct replica_read *read,
 {
     struct packed_reader reader;
     struct packed_row row;
-    struct cell cell;
     packed_reader_init(&reader, packed);
     if (read->query.table != TABLE_CONVERSATION || !packed_reader_next(&reader, &row)) {
         return;
     }
-    if (row.table == TABLE_CONVERSATION &&
-        row_find(row.row, COLUMN_CONVERSATION_MEMBERSHIP_VERSION, &cell) && cell.value.size == 8) {
-        version_cache_put(&core->versions, &read->query.partition,
-                          bytes_get_u64_be(cell.value.data), read->durable);
+    if (row.table == TABLE_CONVERSATION) {
+        version_cache_put(&core->versions, &read->query.partition, row_membership_version(row.row),
+                          read->durable);
     }
 }
 
@@ -252,12 +253,34 @@ static enum columba_error read_check(const struct core *core, const struct messa
     return !is_by_activity || inbox_page_is_askable(query) ? COLUMBA_OK : ERR_INVALID;
 }
 
+/* False: the rows must be read. */
+static bool fingerprint_reply(struct core *core, const struct message_read *query,
+                              const struct answer_to *to)
+{
+    if ((query->flags & READ_DIGEST) == 0 || (query->flags & READ_FINGERPRINT_SUFFICES) == 0) {
+        return false;
+    }
+    const uint64_t fingerprint = fingerprints_get(core, &query->partition, core->batch.durable);
+    if (!fingerprint_is_sum(fingerprint)) {
+        return false;
+    }
+    core->counters.fingerprint_hits++;
+    answer_rows(core, to, &(struct message_rows){.fingerprint = fingerprint});
+    return true;
+}
+
 void replica_read(struct core *core, const struct message_read *query, const struct answer_to *to)
 {
     core->counters.replica_reads++;
     struct partition partition =
         partition_of(&core->cluster, query->partition_kind, &query->partition);
     enum columba_error error = read_check(core, query, &partition);
+    if (error == COLUMBA_OK && !id_is_zero(&query->fingerprint_key)) {
+        fingerprints_asked(core, query, partition.token);
+        if (fingerprint_reply(core, query, to)) {
+            return;
+        }
+    }
     struct op *op = error == COLUMBA_OK ? op_begin(core) : NULL;
     struct replica_read *read = op == NULL ? NULL : op_allocate(op, sizeof(*read));
     if (read == NULL) {
@@ -276,9 +299,7 @@ void replica_read(struct core *core, const struct message_read *query, const str
         return;
     }
     /* Folding takes several steps: the bounds must outlive this one. */
-    if (!op_keep(op, query->begin, &read->query.begin) ||
-        !op_keep(op, query->end, &read->query.end) ||
-        !op_keep(op, query->keys, &read->query.keys)) {
+    if (!op_keep_bounds(op, &read->query)) {
         read_refuse(core, op, ERR_NO_MEMORY);
         return;
     }

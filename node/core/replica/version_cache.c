@@ -74,8 +74,7 @@ void version_cache_expect(const struct version_cache *cache, const struct id *co
     prefetch(set_of(cache, conversation));
 }
 
-/* NULL: not in the set. What is found moves to the front. */
-static struct version_slot *slot_find(const struct version_cache *cache, const struct id *id)
+struct version_slot *version_cache_find(struct version_cache *cache, const struct id *id)
 {
     struct version_slot *set = set_of(cache, id);
     for (unsigned i = 0; i < VERSION_CACHE_WAYS && set[i].version != 0; i++) {
@@ -91,7 +90,7 @@ static struct version_slot *slot_find(const struct version_cache *cache, const s
 
 uint64_t version_cache_get(struct version_cache *cache, const struct id *conversation)
 {
-    const struct version_slot *slot = slot_find(cache, conversation);
+    const struct version_slot *slot = version_cache_find(cache, conversation);
     return slot == NULL ? 0 : slot->version;
 }
 
@@ -101,7 +100,7 @@ void version_cache_put(struct version_cache *cache, const struct id *conversatio
     if (cache->written[stripe_of(conversation)] > durable) {
         return;
     }
-    struct version_slot *slot = slot_find(cache, conversation);
+    struct version_slot *slot = version_cache_find(cache, conversation);
     if (version == 0) {
         return; /* a replica without the conversation's row knows nothing to remember */
     }
@@ -120,7 +119,7 @@ void version_cache_raise(struct version_cache *cache, const struct id *conversat
                          uint64_t version, uint64_t batch)
 {
     cache->written[stripe_of(conversation)] = batch;
-    struct version_slot *slot = slot_find(cache, conversation);
+    struct version_slot *slot = version_cache_find(cache, conversation);
     if (slot != NULL && slot->version < version) {
         slot->version = version;
     }

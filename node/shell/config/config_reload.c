@@ -21,6 +21,7 @@ static const bool reloadable[CONFIG_OPTION_COUNT] = {
     [CONFIG_hint_bytes_per_s] = true,
     [CONFIG_background_bytes_per_s] = true,
     [CONFIG_repair_bytes_per_s] = true,
+    [CONFIG_fingerprint_bytes_per_s] = true,
     [CONFIG_connections_max] = true,
     [CONFIG_user_connections_max] = true,
     [CONFIG_connection_requests_max] = true,

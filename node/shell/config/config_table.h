@@ -129,6 +129,8 @@
       "Maximum bytes per second written by flushes and compactions, so that they do not delay commits. A busy node with little backlog compacts at a quarter of it.") \
     X(BYTES, disk_reserve_bytes, "disk_reserve", "0", 0, 1024 * CONFIG_GIB, "",                     \
       "Free space below which the node rejects writes but still serves reads. 0: 5% of the disk, at most 1 GiB. It is never less than four memtables, which the store needs to reopen.") \
+    X(BYTES, fingerprint_bytes_per_s, "fingerprint_rate", "32MiB", 0, 64 * CONFIG_GIB, "",          \
+      "Bytes per second that a node reads to compute fingerprints of conversations. With them, a quorum read needs the disk of only one replica. A node scans its store once after each start, if 1024 pages have missed any node's history cache, so never without that cache. 0: disabled.") \
     X(BYTES, repair_bytes_per_s, "repair_rate", "16MiB", 0, 64 * CONFIG_GIB, "",                     \
       "Bytes per second that anti-entropy repair reads; a sixteenth of that while writes are waiting, unless the round is over a week old. 0: disabled, leaving only read repair.") \
     X(DURATION, repair_pause_ms, "repair_pause", "60s", 10, 86400000, "",                           \
@@ -205,7 +207,7 @@
     X(NUMBER, outbox_entries_max, "limits.outbox_entries", "100000", 16, 10000000, "",              \
       "Maximum messages acknowledged but not yet fanned out; more fail with OVERLOADED.")           \
     X(NUMBER, conversations_cached_max, "limits.conversations_cached", "auto", 16, 10000000, "",    \
-      "Number of conversations whose membership is cached in memory, at about 320 bytes each. auto: 100000, plus as many as fit in 4% of memory_limit.")                              \
+      "Number of conversations whose membership is cached in memory, at about 480 bytes each, which includes the fingerprints of eight conversations. auto: 100000, plus as many as fit in 6% of memory_limit.")                              \
     X(NUMBER, engine_open_files_max, "limits.engine_open_files", "512", 64, 1000000, "",            \
       "Maximum files the storage engine keeps open; an SSTable holds up to 64 MiB. Reading a closed file first reloads its index.") \
     X(TEXT, http_listen, "http_listen", "", 0, 260, "",                                             \

@@ -9,10 +9,10 @@
 /* The rest is cut into this many parts. The table uses 80; the others absorb fragmentation. */
 #define PARTS 92u
 /* Membership caches take this many of the others, beyond what FIXED_BYTES holds. */
-#define CONVERSATION_PARTS 4u
+#define CONVERSATION_PARTS 6u
 #define CONVERSATIONS_FIXED 100000u
-/* Six members as a coordinator, and the versions of four conversations as a replica. */
-#define CONVERSATION_BYTES 320u
+/* Six members as a coordinator, and the versions of eight conversations as a replica. */
+#define CONVERSATION_BYTES 480u
 
 static const struct share {
     enum config_option option;

@@ -49,6 +49,14 @@ bool row_key_clustering(struct slice bytes, struct slice *out_clustering);
 /* Only the table, without decoding the rest; 0 if too short. */
 uint8_t row_key_table(struct slice bytes);
 
+/* The key must have a whole prefix. */
+static inline struct id row_key_partition(struct slice bytes)
+{
+    struct id partition;
+    memcpy(partition.bytes, bytes.data + sizeof(uint64_t), ID_BYTES);
+    return partition;
+}
+
 /* A table in a set of them; 0 for a number that none can have. */
 static inline uint64_t table_bit(uint8_t table)
 {

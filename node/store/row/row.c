@@ -197,6 +197,13 @@ enum checked_step checked_row_next(struct checked_row *row)
     return CHECKED_CELL;
 }
 
+uint64_t row_membership_version(struct slice row)
+{
+    struct cell cell;
+    const bool is_found = row_find(row, COLUMN_CONVERSATION_MEMBERSHIP_VERSION, &cell);
+    return is_found && cell.value.size == 8 ? bytes_get_u64_be(cell.value.data) : 0;
+}
+
 void row_writer_init(struct row_writer *row, uint8_t *buffer, size_t size)
 {
     *row = (struct row_writer){.writer = writer_of(buffer, size)};

@@ -33,6 +33,12 @@ struct cell {
 enum merge_rule schema_rule(uint8_t table, uint8_t column);
 bool schema_table_is_known(uint8_t table);
 
+static inline bool column_is_watermark(uint8_t table, uint8_t column)
+{
+    return table == TABLE_MEMBER &&
+           (column == COLUMN_MEMBER_DELIVERED_UP_TO || column == COLUMN_MEMBER_READ_UP_TO);
+}
+
 /* Reading: cells come out in order; views into the row's bytes. */
 struct row_reader {
     struct reader reader;
@@ -44,6 +50,8 @@ bool row_reader_next(struct row_reader *reader, struct cell *out_cell);
 bool row_reader_failed(const struct row_reader *reader);
 /* The first cell of the column; false if there is none (or the row is damaged). */
 bool row_find(struct slice row, uint8_t column, struct cell *out_cell);
+/* Of a conversation's row. 0: it has none. */
+uint64_t row_membership_version(struct slice row);
 
 /* Writing: cells must be added in ascending order of (column, sub-key). */
 struct row_writer {

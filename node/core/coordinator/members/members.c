@@ -41,13 +41,6 @@ bool member_is_in(struct slice row)
     return has_joined;
 }
 
-/* Members read all the time; that is no act. */
-static bool is_mark(uint8_t table, uint8_t column)
-{
-    return table == TABLE_MEMBER &&
-           (column == COLUMN_MEMBER_DELIVERED_UP_TO || column == COLUMN_MEMBER_READ_UP_TO);
-}
-
 /* Of what acts write in these rows. */
 static uint64_t acts_hash(struct slice packed)
 {
@@ -60,7 +53,7 @@ static uint64_t acts_hash(struct slice packed)
         struct cell cell;
         row_reader_init(&cells, row.row);
         while (row_reader_next(&cells, &cell)) {
-            if (!is_mark(row.table, cell.column)) {
+            if (!column_is_watermark(row.table, cell.column)) {
                 hash = XXH3_64bits_withSeed(row.clustering.data, row.clustering.size, hash);
                 hash = XXH3_64bits_withSeed(cell.value.data, cell.value.size,
                                             hash ^ cell.timestamp ^ cell.column);
@@ -283,6 +276,7 @@ static void page_ask(struct core *core, struct op *op, const struct packed_row *
     uint8_t begin[ID_BYTES + 1] = {0};
     struct message_read query = {.table = TABLE_CONVERSATION,
                                  .table_last = TABLE_MEMBER,
+                                 .flags = READ_IGNORES_WATERMARKS,
                                  .limit_rows = last == NULL ? FIRST_PAGE_ROWS : PAGE_MAX_ROWS,
                                  .limit_bytes = PAGE_MAX_BYTES};
     if (load->users_max == 0) {

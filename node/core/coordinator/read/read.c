@@ -4,11 +4,14 @@
 #include "base/hash.h"
 #include "base/sm.h"
 #include "node/core/coordinator/peer_answer.h"
+#include "node/core/coordinator/read/read_agreement.h"
 #include "node/core/coordinator/read/read_merge.h"
+#include "node/core/coordinator/read/read_preference.h"
 #include "node/core/coordinator/write.h"
 #include "node/core/machine/clock.h"
 #include "node/core/machine/peer_status.h"
 #include "node/core/state.h"
+#include "node/store/scan/fingerprint_scan.h"
 
 static const uint16_t moves[] = {[READ_ASKING] = SM_TO(READ_ASKING_IN_FULL) | SM_TO(READ_DONE),
                                  [READ_ASKING_IN_FULL] = SM_TO(READ_REPAIRING) | SM_TO(READ_DONE),
@@ -24,7 +27,6 @@ static const uint16_t moves[] = {[READ_ASKING] = SM_TO(READ_ASKING_IN_FULL) | SM
 /* After so many times speculative_read_ms a silent replica is raced, however slow the others are.
  */
 #define RACE_PATIENCE 5u
-#define ROTATION_CONVERSATIONS_MAX 1024u
 
 static uint16_t bit_of(unsigned position)
 {
@@ -99,64 +101,6 @@ static void read_watch(struct core *core, struct coordinated_read *read)
     list_append(&core->speculation, &read->awaiting);
 }
 
-/* With few conversations in use, replicas take turns, or one busy conversation would load them
- * unevenly. With many, the load evens out, and each replica that is asked needs a read from its
- * disk and room in its caches. So a partition is then always read from the same ones. */
-static bool reads_are_sticky(const struct core *core)
-{
-    const struct members_cache *used = &core->members;
-    return used->count >= ROTATION_CONVERSATIONS_MAX || used->count == used->capacity;
-}
-
-/* This node's position if it goes first, or -1. A read that crosses the network anyway gains no
- * time from a replica whose caches lack the partition. But a takeover may have the only copy. */
-static int read_own_position(const struct core *core, const struct op *op)
-{
-    const struct coordinated_read *read = op->read;
-    const struct cluster *cluster = &core->cluster;
-    const int self = partition_position(cluster, &read->partition, cluster->self);
-    const int needed = (int)read->plan.needed;
-    const bool is_spare = needed > 1 && self >= needed && cluster->topology->datacenter_count == 1;
-    return is_spare && !op->hands_on && reads_are_sticky(core) ? -1 : self;
-}
-
-/* This node first, then those that can be reached now, in turn, of this data centre before others;
- * at last those that are still being given what is theirs. */
-static unsigned read_preference(const struct core *core, const struct op *op,
-                                uint8_t *out_preference)
-{
-    const struct partition *partition = &op->read->partition;
-    const struct cluster *cluster = &core->cluster;
-    unsigned replicas = partition->replicas->settled;
-    unsigned count = 0;
-    const unsigned rotation = reads_are_sticky(core) ? 0 : op->index;
-    int self = read_own_position(core, op);
-    if (self >= 0 && (unsigned)self < replicas) {
-        out_preference[count++] = (uint8_t)self;
-    }
-    const int farthest = cluster->topology->datacenter_count == 1 ? 1 : 3;
-    for (int distance = 0; distance <= farthest; distance++) {
-        for (unsigned i = 0; i < replicas; i++) {
-            unsigned position = (i + rotation) % replicas;
-            uint16_t node = partition_node(cluster, partition, position);
-            int its = (cluster->peers[node].state == PEER_UP ? 0 : farthest / 2 + 1) +
-                      (farthest == 1 ||
-                               cluster_datacenter_of(cluster, node) == cluster_datacenter(cluster)
-                           ? 0
-                           : 1);
-            if ((int)position != self && its == distance) {
-                out_preference[count++] = (uint8_t)position;
-            }
-        }
-    }
-    while (count < partition->replicas->count) {
-        out_preference[count] = (uint8_t)count; /* behind the settled ones in the set, too */
-        count++;
-    }
-    COLUMBA_ASSERT(count <= REPLICAS_MAX);
-    return count;
-}
-
 static void read_begin_asking(struct core *core, struct op *op, uint16_t alive)
 {
     uint8_t preference[REPLICAS_MAX];
@@ -171,6 +115,9 @@ static void read_begin_asking(struct core *core, struct op *op, uint16_t alive)
     bool digest = false;
     for (unsigned i = 0; i < count; i++) {
         if ((chosen & bit_of(preference[i])) != 0) {
+            if (!digest && fingerprint_suffices(core, read, preference[i])) {
+                read->query.flags |= READ_FINGERPRINT_SUFFICES;
+            }
             read_ask(core, op, preference[i], digest);
             digest = (read->query.flags & READ_FROM_ALL) == 0; /* those differ, as is known */
         }
@@ -239,13 +186,6 @@ uint64_t read_next_due_ms(const struct core *core)
     return container_of(core->speculation.next, struct coordinated_read, awaiting)->speculate_at_ms;
 }
 
-static void digest_of(struct slice packed, uint64_t key, uint8_t out_digest[16])
-{
-    XXH128_canonical_t canonical;
-    XXH128_canonicalFromHash(&canonical, XXH3_128bits_withSeed(packed.data, packed.size, key));
-    memcpy(out_digest, canonical.digest, 16);
-}
-
 static void answer_take(struct coordinated_read *read, unsigned position,
                         const struct message_rows *rows)
 {
@@ -255,8 +195,10 @@ static void answer_take(struct coordinated_read *read, unsigned position,
                                    .is_digest = (read->digests & bit_of(position)) != 0,
                                    .more = rows->more,
                                    .row_count = rows->row_count,
-                                   .packed = rows->packed};
-    if (answer->is_digest) {
+                                   .packed = rows->packed,
+                                   .fingerprint = rows->fingerprint};
+    answer->skipped_read = answer->is_digest && rows->digest.size == 0;
+    if (answer->is_digest && !answer->skipped_read) {
         COLUMBA_ASSERT(rows->digest.size == sizeof(answer->digest)); /* peer_rows_check */
         memcpy(answer->digest, rows->digest.data, sizeof(answer->digest));
     }
@@ -265,67 +207,42 @@ static void answer_take(struct coordinated_read *read, unsigned position,
     read->has_channels = read->has_channels || rows->has_channels;
 }
 
-/* The answer with whole rows that the others are held against. */
-static const struct read_answer *answer_with_rows(const struct coordinated_read *read)
+/* True: all replicas must be asked again, so that each forgets its fingerprint. A repeated write
+ * would otherwise keep their sums apart for ever. */
+static bool mismatch_note(struct core *core, struct coordinated_read *read)
 {
+    const uint64_t expected = answer_with_rows(read)->fingerprint;
+    bool is_unconfirmed = false;
     for (unsigned i = 0; i < read->partition.replicas->count; i++) {
         const struct read_answer *answer = &read->answers[i];
-        if (answer->present && !answer->is_digest) {
-            return answer;
-        }
+        is_unconfirmed |=
+            answer->present && answer->skipped_read && answer->fingerprint != expected;
     }
-    return NULL;
-}
-
-static bool answer_agrees(const struct read_answer *answer, const struct read_answer *reference,
-                          const uint8_t digest[16])
-{
-    if (answer->more != reference->more) {
-        return false; /* the same rows, but one replica has others behind them */
+    core->counters.fingerprint_retries += is_unconfirmed;
+    core->counters.digest_mismatches += !is_unconfirmed;
+    if (!is_unconfirmed || expected == FINGERPRINT_UNKNOWN) {
+        return false;
     }
-    if (answer->is_digest) {
-        return memcmp(answer->digest, digest, sizeof(answer->digest)) == 0;
-    }
-    return slice_equal(answer->packed, reference->packed);
-}
-
-static bool answers_agree(const struct coordinated_read *read, const struct read_answer *reference)
-{
-    COLUMBA_ASSERT(reference->present && !reference->is_digest);
-    uint8_t digest[16];
-    bool is_hashed = false;
-    for (unsigned i = 0; i < read->partition.replicas->count; i++) {
-        const struct read_answer *answer = &read->answers[i];
-        if (!answer->present || answer == reference) {
-            continue;
-        }
-        if (answer->is_digest && !is_hashed) {
-            digest_of(reference->packed, read->query.digest_key, digest);
-            is_hashed = true;
-        }
-        if (!answer_agrees(answer, reference, digest)) {
-            return false;
-        }
-    }
+    read->query.flags |= READ_FINGERPRINTS_DIFFERED;
     return true;
 }
 
-/* Second round: whole rows from everybody who answered with a digest. False: those who answered
- * with whole rows are enough, and nobody needs to be waited for. */
+/* Second round: whole rows from everybody who answered with a digest, or from all. False: those who
+ * answered with whole rows are enough, and nobody needs to be waited for. */
 static bool read_in_full(struct core *core, struct op *op)
 {
     struct coordinated_read *read = op->read;
-    core->counters.digest_mismatches++;
+    const bool asks_all = mismatch_note(core, read);
     sm_move(&read->state, moves, READ_ASKING_IN_FULL);
     op_phase_next(op);
-    uint16_t digests = 0;
+    uint16_t again = 0;
     for (unsigned i = 0; i < read->partition.replicas->count; i++) {
-        if (read->answers[i].present && read->answers[i].is_digest) {
+        if (read->answers[i].present && (read->answers[i].is_digest || asks_all)) {
             read->answers[i].present = false;
-            digests |= bit_of(i);
+            again |= bit_of(i);
         }
     }
-    read->answered &= (uint16_t)~digests;
+    read->answered &= (uint16_t)~again;
     read->asked = read->answered;
     read->awaited = 0;
     if (consistency_is_met(&read->plan, read->answered)) {
@@ -333,7 +250,7 @@ static bool read_in_full(struct core *core, struct op *op)
     }
     read_watch(core, read);
     for (unsigned i = 0; i < read->partition.replicas->count; i++) {
-        if ((digests & bit_of(i)) != 0) {
+        if ((again & bit_of(i)) != 0) {
             read_ask(core, op, i, false);
         }
     }
@@ -496,6 +413,9 @@ static bool read_try_deliver(struct core *core, struct op *op)
     struct coordinated_read *read = op->read;
     COLUMBA_ASSERT(read->state != READ_REPAIRING); /* it would be taken for current */
     const struct read_answer *rows = answer_with_rows(read);
+    if (rows != NULL && !id_is_zero(&read->query.fingerprint_key)) {
+        fingerprint_lack_note(core, read, rows);
+    }
     if (rows == NULL || !answers_agree(read, rows)) {
         return false;
     }
@@ -695,16 +615,18 @@ static bool read_query_keep(struct core *core, struct op *op, const struct messa
 {
     struct coordinated_read *read = op->read;
     read->query = *query;
-    read->query.flags &= ~READ_SHOWS_UNDECIDED;
+    read->query.flags &= ~(READ_SHOWS_UNDECIDED | READ_IGNORES_WATERMARKS);
     read->query.topology_version = core->cluster.topology->version;
     read->query.partition_kind = read->partition.kind;
     read->query.partition = read->partition.id;
     read->query.digest_key = digest_key(core);
+    if (fingerprint_covers_query(query)) {
+        read->query.fingerprint_key = fingerprints_key_obtain(core);
+    }
     if (query->table == TABLE_MESSAGE && query->passes == 0) {
         read->query.unix_ms = clock_over_for_all_ms(core);
     }
-    return op_keep(op, query->begin, &read->query.begin) &&
-           op_keep(op, query->end, &read->query.end) && op_keep(op, query->keys, &read->query.keys);
+    return op_keep_bounds(op, &read->query);
 }
 
 static bool read_make(struct core *core, struct op *op, const struct partition *partition,

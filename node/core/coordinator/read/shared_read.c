@@ -110,9 +110,7 @@ static bool shared_make(struct op *op, const struct message_read *query)
         return false;
     }
     shared->query = *query;
-    return op_keep(op, query->begin, &shared->query.begin) &&
-           op_keep(op, query->end, &shared->query.end) &&
-           op_keep(op, query->keys, &shared->query.keys);
+    return op_keep_bounds(op, &shared->query);
 }
 
 /* The operation reads for itself and for `others`. */
