@@ -1,31 +1,17 @@
-"""The parts of the README and the manual that are written from the results of one run."""
+"""The parts of the manual that are written from the results of one run."""
 
 from pathlib import Path
 
 from . import report, results, sizing
 from .command import ROOT, Failure
-from .markdown import table, with_part
+from .markdown import with_part
 from .plot import plot
 from .results import Turn, by_contender, of_scenario
 
-README = ROOT / "README.md"
 COMPARISON = ROOT / "docs/reference/comparison.md"
 PERFORMANCE = ROOT / "docs/reference/performance.md"
 PICTURE = ROOT / "docs/pictures/comparison.svg"
 CONVERSATIONS = 1_000_000
-
-
-def headline(turns: list[Turn]) -> str:
-    """The first contender and the other databases."""
-    groups = {
-        name: own
-        for i, (name, own) in enumerate(by_contender(turns).items())
-        if i == 0 or not own[0].build.startswith("columbad")
-    }
-    rows = [
-        [row.title, *(report.cell(row, own) for own in groups.values())] for row in report.HEADLINE
-    ]
-    return table(["Sends, pages, inboxes and markers in a million conversations", *groups], rows)
 
 
 def pages(turns: list[Turn]) -> dict[Path, str]:
@@ -35,7 +21,6 @@ def pages(turns: list[Turn]) -> dict[Path, str]:
     if chat := of_scenario(turns, "chat"):
         part = f"![Latency against throughput](../pictures/{PICTURE.name})\n\n{part}"
         texts[PICTURE] = plot(chat)
-        texts[README] = with_part(README, "figures", headline(chat))
     texts[COMPARISON] = with_part(COMPARISON, "comparison", part)
     if part := report.performance(turns):
         texts[PERFORMANCE] = with_part(PERFORMANCE, "figures", part)

@@ -18,12 +18,9 @@ class Row(NamedTuple):
 
 
 CPU = "node_cpu_us_per_op"
-HEADLINE = [
+CHAT = [
     Row("chat", "Requests/s with p99 under 100 ms", "timely"),
     Row("chat", "Maximum requests/s, counting deferred work", "finished"),
-]
-CHAT = [
-    *HEADLINE,
     Row("chat", "Maximum requests/s as clients see it", "sustained"),
     Row("chat", "Node CPU per request, µs", "sustained", CPU),
     Row("chat", "Prepared data per node, MB", "finished", "stored_bytes", 1e6),
@@ -63,6 +60,13 @@ def cell(row: Row, turns: list[Turn]) -> str:
     return text + extremes + ("" if row.field.endswith("_bytes") else errors_note(phases))
 
 
+def statistic(row: Row, turns: list[Turn]) -> str:
+    """What a cell's value is. The median of two rounds is their mean, and discards no outlier."""
+    rounds = len(values(row, turns))
+    few = {0: "", 1: "One round", 2: "Mean of two rounds"}
+    return few.get(rounds, f"Median of {rounds} rounds")
+
+
 def ratio(row: Row, first: list[Turn], other: list[Turn]) -> str:
     """Of the medians, so that it follows from the columns beside it."""
     ours, theirs = values(row, first), values(row, other)
@@ -77,10 +81,11 @@ def figures(rows: list[Row], turns: list[Turn]) -> str:
         return ""
     first, *others = groups
     return table(
-        ["Median", *groups, *(f"{first} ÷ {other}" for other in others)],
+        ["Measure", "Value", *groups, *(f"{first} ÷ {other}" for other in others)],
         [
             [
                 row.title if row in CHAT else f"`{row.scenario}`: {row.title}",
+                distinct(statistic(row, group) for group in groups.values()),
                 *(cell(row, group) for group in groups.values()),
                 *(ratio(row, groups[first], groups[other]) for other in others),
             ]
