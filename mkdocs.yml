@@ -31,7 +31,9 @@ nav:
   - Overview: README.md
   - tutorial.md
   - Build an application:
+      - how-to/choose-a-client.md
       - how-to/messaging.md
+      - how-to/files.md
       - how-to/devices.md
       - how-to/gateway.md
       - how-to/tunnel.md

@@ -9,7 +9,7 @@ export interface DeviceName {
 
 /**
  * `user` and `device` default to the token's `sub` and `did`. Pass both to open without waiting for a token, or if
- * the token has no `did`. Its `sub` must be the user.
+ * other claims of the token name the user or the device.
  */
 export interface DeviceOptions extends Partial<DeviceName> {
   /** A gateway's URL, or several, which are tried in turn. */
