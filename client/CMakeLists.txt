@@ -14,7 +14,9 @@ set(library_parts columba_client_core columba_mls columba_trust columba_proto co
 
 # For unit tests, which reach what the library does not export.
 columba_library(columba_client
-    FOLDERS calls files runtime secure store store/chat
+    FOLDERS calls files runtime
+        secure secure/attachments secure/device_lists secure/groups secure/messages
+        store store/archive store/chat store/database store/lists store/queue
         platform/linux platform/native platform/posix tunnel
     LIBS ${library_parts} columba_api)
 
@@ -199,7 +201,7 @@ if(COLUMBA_TESTS)
 endif()
 columba_unit_test(secure_crowd LIBS columba_client)
 columba_unit_test(secure_random LIBS columba_client)
-columba_unit_test(store_retry SOURCES store/retry.c LIBS columba_client)
+columba_unit_test(store_retry SOURCES store/queue/retry.c LIBS columba_client)
 columba_unit_test(alarm SOURCES runtime/alarm.c LIBS columba_client)
 columba_fuzz_target(archive_entry LIBS columba_client)
 columba_fuzz_target(file_key LIBS columba_client)

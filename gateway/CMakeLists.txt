@@ -15,8 +15,8 @@ set_source_files_properties(${generated} PROPERTIES COMPILE_OPTIONS -w)
 
 # What parses untrusted bytes is a library, so that it can be fuzzed.
 columba_library(columba_gateway_input
-    SOURCES codec.c codec_json_decode.c codec_json_encode.c gzip.c jws.c login.c status.c
-            surrogates.c provider/jwks.c ${generated}
+    FOLDERS codec
+    SOURCES http/gzip.c login/jws.c login/login.c provider/jwks.c ${generated}
     LIBS columba_base PkgConfig::PROTOBUFC PkgConfig::JANSSON PkgConfig::SODIUM PkgConfig::GNUTLS
          PkgConfig::ZLIB)
 target_include_directories(columba_gateway_input
@@ -29,17 +29,11 @@ columba_fuzz_target(tunnel LIBS columba_tunnel_input)
 columba_unit_test(tunnel_relay SOURCES tunnel/relay.c LIBS columba_tunnel_input PkgConfig::UV)
 
 columba_program(columba-gateway
-    SOURCES call.c command_serve.c command_token.c commands.c fields.c gateway.c http.c
-            http_head.c keyring.c main.c
-            methods_conversation.c methods_inbox.c methods_message.c methods_sync.c methods_user.c
-            methods_profile.c metrics.c reload.c respond.c routes.c sessions.c suspension.c tls.c
-            files/download.c files/exchange.c files/files.c files/link.c files/message_file.c
-            files/options.c files/upload.c
-            backend/accounts.c backend/records.c backend/rows.c provider/download.c provider/provider.c
+    FOLDERS . backend files methods tunnel
+    SOURCES http/http.c http/http_head.c http/tls.c login/keyring.c provider/download.c
+            provider/provider.c
     LIBS columba_gateway_input columba_records columba_tool PkgConfig::CURL PkgConfig::MICROHTTPD
-         PkgConfig::UV)
-target_sources(columba-gateway PRIVATE tunnel/options.c tunnel/relay.c tunnel/tunnels.c)
-target_link_libraries(columba-gateway PRIVATE columba_tunnel_input)
+         PkgConfig::UV columba_tunnel_input)
 
 install(FILES ${schemas}
     DESTINATION ${CMAKE_INSTALL_DATADIR}/columba-gateway/proto/columba/v1 COMPONENT program)

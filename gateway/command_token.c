@@ -2,7 +2,7 @@
 #include "base/name.h"
 #include "base/wall_clock.h"
 #include "gateway/commands.h"
-#include "gateway/login.h"
+#include "gateway/login/login.h"
 
 #define TTL_DEFAULT_S 3600u
 #define TTL_MAX_S (366u * 24u * 3600u)

@@ -3,7 +3,7 @@
 #define COLUMBA_GATEWAY_COMMANDS_H
 
 #include "tools/common/tool.h"
-#include "gateway/keyring.h"
+#include "gateway/login/keyring.h"
 #include "gateway/provider/provider.h"
 
 enum tool_exit serve_command(struct tool *tool, int argc, const char **argv);

@@ -3,7 +3,7 @@
 #include <stdlib.h>
 
 #include "base/wall_clock.h"
-#include "gateway/methods.h"
+#include "gateway/methods/methods.h"
 #include "gateway/reload.h"
 #include "gateway/routes.h"
 

@@ -6,11 +6,11 @@
 #include "base/log.h"
 #include "columba/v1/backend.pb-c.h"
 #include "gateway/files/files.h"
-#include "gateway/http.h"
-#include "gateway/keyring.h"
+#include "gateway/http/http.h"
+#include "gateway/login/keyring.h"
 #include "gateway/metrics.h"
 #include "gateway/provider/provider.h"
-#include "gateway/sessions.h"
+#include "gateway/methods/sessions.h"
 #include "gateway/tunnel/tunnels.h"
 
 #define CHAT_SERVICE columba__v1__chat_service__descriptor

@@ -4,7 +4,7 @@
 
 #include <stdio.h>
 
-#include "gateway/status.h"
+#include "gateway/codec/status.h"
 
 #define METRICS_BUCKETS 12u
 

@@ -5,11 +5,11 @@
 
 #include "base/wall_clock.h"
 #include "gateway/backend/methods.h"
-#include "gateway/codec.h"
-#include "gateway/gzip.h"
-#include "gateway/methods.h"
+#include "gateway/codec/codec.h"
+#include "gateway/http/gzip.h"
+#include "gateway/methods/methods.h"
 #include "gateway/respond.h"
-#include "gateway/suspension.h"
+#include "gateway/methods/suspension.h"
 #include "proto/tunnel.h"
 
 #define SERVICE_PATH "/columba.v1.ChatService/"

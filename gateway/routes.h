@@ -2,7 +2,7 @@
 #ifndef COLUMBA_GATEWAY_ROUTES_H
 #define COLUMBA_GATEWAY_ROUTES_H
 
-#include "gateway/http.h"
+#include "gateway/http/http.h"
 
 void routes_handle(struct http_server *server, struct http_request *request);
 /* Only a client that is logged in may occupy memory with a large body. */

@@ -21,7 +21,8 @@ set_target_properties(locale_generator PROPERTIES RUNTIME_OUTPUT_DIRECTORY ${CMA
 add_custom_command(OUTPUT locale_table.c COMMAND locale_generator > locale_table.c
     DEPENDS locale_generator)
 
-columba_sources(commands columba columba/users)
+columba_sources(commands columba columba/conversations columba/data columba/devices
+    columba/encryption columba/import_export columba/messages)
 add_executable(columba_cli ${commands})
 set_target_properties(columba_cli PROPERTIES OUTPUT_NAME columba)
 columba_optimisation_choose(columba_cli)
@@ -43,7 +44,7 @@ columba_unit_test(chat_log LIBS columba_tool
         ${CMAKE_SOURCE_DIR}/tests/unit/support/leftovers.c)
 columba_unit_test(chat_places LIBS columba_tool SOURCES
     ${CMAKE_SOURCE_DIR}/tests/unit/support/leftovers.c)
-columba_unit_test(printable SOURCES columba/qr_code.c
+columba_unit_test(printable SOURCES columba/encryption/qr_code.c
     LIBS columba_tool PkgConfig::QRENCODE -Wl,--wrap=clock_gettime)
 columba_unit_test(chat_formats LIBS columba_tool ${COLUMBA_FAULTY_CALLS} -Wl,--wrap=reallocarray
     SOURCES ${CMAKE_SOURCE_DIR}/tests/unit/support/call_faults.c

@@ -4,7 +4,7 @@
 #include "base/assert.h"
 #include "base/utf8.h"
 #include "client/bridge/internal.h"
-#include "client/secure/attachment.h"
+#include "client/secure/attachments/attachment.h"
 
 #define EXTENSION_MAX_BYTES 16
 

@@ -13,7 +13,7 @@
 #define COLUMBA_CLIENT_FILES_LEDGER_H
 
 #include "client/files/job.h"
-#include "client/secure/attachment.h"
+#include "client/secure/attachments/attachment.h"
 
 /* Spreads the rows over the nodes. A sweep reads every shard. */
 #define LEDGER_SHARDS 64U

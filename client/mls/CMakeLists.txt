@@ -5,10 +5,11 @@ if(COLUMBA_CLIENT_ONLY)
     return()
 endif()
 
-set(checker tools/vectors.c tools/vectors_crypto.c tools/vectors_message.c tools/vectors_passive.c
-    tools/vectors_tree.c)
+set(checker vectors.c vectors_crypto.c vectors_message.c vectors_passive.c vectors_tree.c)
+list(TRANSFORM checker PREPEND ${PROJECT_SOURCE_DIR}/tests/mls/)
 columba_program(columba-mls-vectors SOURCES ${checker} LIBS columba_mls PkgConfig::JANSSON)
-columba_program(columba-mls-peer SOURCES tools/peer.c LIBS columba_mls PkgConfig::JANSSON)
+columba_program(columba-mls-peer SOURCES ${PROJECT_SOURCE_DIR}/tests/mls/peer.c
+    LIBS columba_mls PkgConfig::JANSSON)
 
 set(COLUMBA_SHARED ${CMAKE_SOURCE_DIR}/../shared)
 if(COLUMBA_TESTS)

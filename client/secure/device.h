@@ -86,8 +86,8 @@
 #include "client/include/columba.h"
 #include "client/mls/mls.h"
 #include "client/secure/ask.h"
-#include "client/secure/roster.h"
-#include "client/store/database.h"
+#include "client/secure/device_lists/roster.h"
+#include "client/store/database/database.h"
 #include "proto/change.h"
 
 /* USER, a zero byte, DEVICE: what an MLS credential says. Names have no zero bytes. */

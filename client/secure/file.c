@@ -12,11 +12,11 @@
 #include "base/assert.h"
 #include "client/runtime/library.h"
 #include "client/secure/device.h"
-#include "client/secure/envelope.h"
+#include "client/secure/messages/envelope.h"
 #include "client/secure/file.h"
-#include "client/secure/trail.h"
-#include "client/secure/withheld.h"
-#include "client/store/migration.h"
+#include "client/secure/groups/trail.h"
+#include "client/secure/messages/withheld.h"
+#include "client/store/database/migration.h"
 
 #define SUITE MLS_SUITE_X25519_CHACHA20POLY1305_SHA256_ED25519
 /* Of a hash: by which a sealed text is known. */

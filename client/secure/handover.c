@@ -8,7 +8,7 @@
 #include <sodium.h>
 
 #include "client/secure/job.h"
-#include "client/secure/known.h"
+#include "client/secure/device_lists/known.h"
 
 #define TABLE "mls history keys"
 #define COLUMN "box"

@@ -4,7 +4,7 @@
 #include <sodium.h>
 
 #include "client/secure/device.h"
-#include "client/secure/known.h"
+#include "client/secure/device_lists/known.h"
 #include "client/secure/refusal.h"
 
 /* A device meets the same lie whenever it looks. So many of each kind are known again by a hash;

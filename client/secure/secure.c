@@ -7,12 +7,12 @@
 #include "client/runtime/login.h"
 #include "base/name.h"
 #include "client/include/columba_secure.h"
-#include "client/secure/event.h"
+#include "client/secure/messages/event.h"
 #include "client/secure/file.h"
 #include "client/secure/handover.h"
 #include "client/secure/job.h"
-#include "client/secure/known.h"
-#include "client/secure/withheld.h"
+#include "client/secure/device_lists/known.h"
+#include "client/secure/messages/withheld.h"
 #include "proto/content.h"
 
 /* Key packages are looked after so often; after a failure sooner. */

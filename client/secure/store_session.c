@@ -5,7 +5,7 @@
 
 #include "client/secure/file.h"
 #include "client/secure/job.h"
-#include "client/secure/known.h"
+#include "client/secure/device_lists/known.h"
 #include "client/secure/refusal.h"
 
 bool secure_is_of(const struct columba_secure *secure, const struct columba_client *client,

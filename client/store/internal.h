@@ -41,8 +41,8 @@
 #include "client/include/columba_store.h"
 #include "client/runtime/held_files.h"
 #include "client/runtime/library.h"
-#include "client/store/database.h"
-#include "client/store/scrub.h"
+#include "client/store/database/database.h"
+#include "client/store/database/scrub.h"
 #include "proto/change.h"
 
 /* A row, decoded, merged with another one and encoded again. */

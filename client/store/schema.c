@@ -3,7 +3,7 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "client/store/words.h"
+#include "client/store/lists/words.h"
 
 /* What this device has opened, or sent, is to be saved to its archive: archive_file.h. */
 #define THEN_UNSAVED                                                                               \

@@ -1,7 +1,7 @@
 /* The application's own data: rows, and compare-and-set values. */
 #include "base/assert.h"
 #include "gateway/backend/methods.h"
-#include "gateway/codec.h"
+#include "gateway/codec/codec.h"
 
 /* Each key or value is a oneof of a string and bytes. `selected` is its case. Unset: no data. */
 static struct slice either_read(const ProtobufCMessage *message, unsigned selected)

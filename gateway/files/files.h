@@ -5,7 +5,7 @@
 #include <columba_files.h>
 #include <sodium.h>
 
-#include "gateway/http.h"
+#include "gateway/http/http.h"
 
 #define FILES_PATH "/files"
 

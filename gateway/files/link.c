@@ -6,7 +6,7 @@
 #include "base/cursor.h"
 #include "base/wall_clock.h"
 #include "gateway/files/message_file.h"
-#include "gateway/methods.h"
+#include "gateway/methods/methods.h"
 
 #define KEY_NAME "columba file link key"
 /* After a restore the cluster may get another key. */

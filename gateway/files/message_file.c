@@ -1,7 +1,7 @@
 #include "gateway/files/message_file.h"
 
 #include "base/assert.h"
-#include "gateway/http.h"
+#include "gateway/http/http.h"
 
 #define OWNER_PARAMETER "&owner="
 

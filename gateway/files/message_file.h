@@ -4,7 +4,7 @@
 
 #include <columba_secure.h>
 
-#include "gateway/status.h"
+#include "gateway/codec/status.h"
 
 /* False also for a file that is not the sender's: a leaked URL, sent again, opens nothing. */
 bool message_file_of(const struct columba_message *message, struct columba_attachment *out_about);

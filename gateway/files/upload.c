@@ -3,7 +3,7 @@
 #include <stdlib.h>
 
 #include "base/assert.h"
-#include "gateway/fields.h"
+#include "gateway/methods/fields.h"
 #include "gateway/files/exchange.h"
 
 static void upload_continue(struct exchange *exchange);

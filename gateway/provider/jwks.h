@@ -2,7 +2,7 @@
 #ifndef COLUMBA_GATEWAY_PROVIDER_JWKS_H
 #define COLUMBA_GATEWAY_PROVIDER_JWKS_H
 
-#include "gateway/jws.h"
+#include "gateway/login/jws.h"
 
 /* Skips keys that are not for a supported signature, as section 5 asks, so the set may be empty.
  * Returns the problem, or NULL. */

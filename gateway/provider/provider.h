@@ -12,7 +12,7 @@
 #include <uv.h>
 
 #include "base/log.h"
-#include "gateway/login.h"
+#include "gateway/login/login.h"
 #include "gateway/provider/download.h"
 
 /* A token that loses its slot waits for one more fetch. */

@@ -8,7 +8,7 @@
 #ifndef COLUMBA_GATEWAY_TUNNEL_TUNNELS_H
 #define COLUMBA_GATEWAY_TUNNEL_TUNNELS_H
 
-#include "gateway/http.h"
+#include "gateway/http/http.h"
 #include "gateway/tunnel/relay.h"
 
 #define TUNNEL_BUCKETS 4096U

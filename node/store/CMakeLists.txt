@@ -17,30 +17,27 @@ columba_library(columba_store_files
 if(COLUMBA_ROCKSDB)
     include(rocksdb/rocksdb.cmake)
     columba_library(columba_store_rocksdb
-        SOURCES rocksdb/compaction_pace.c rocksdb/deep_rows.c rocksdb/durable_mark.c
-            rocksdb/engine_rocksdb.c rocksdb/rocksdb_compact.c rocksdb/rocksdb_files.cc
-            rocksdb/daily_flush.c rocksdb/rocksdb_blocks.cc rocksdb/rocksdb_gap.c rocksdb/rocksdb_log.c
-            rocksdb/level0_merge.c files/direct_table.cc
-            rocksdb/rocksdb_merge.c rocksdb/rocksdb_options.c rocksdb/rocksdb_reader.c
-            rocksdb/rocksdb_replay.c rocksdb/rocksdb_room.c rocksdb/rocksdb_snapshot.c
-            rocksdb/rocksdb_status.c rocksdb/rocksdb_sums.c rocksdb/rocksdb_upkeep.cc
-            rocksdb/rocksdb_prefetch.cc rocksdb/rocksdb_waits.c rocksdb/write_rate.c
+        FOLDERS rocksdb rocksdb/compaction
+        SOURCES rocksdb/compaction/rocksdb_upkeep.cc rocksdb/hooks/direct_table.cc
+            rocksdb/hooks/rocksdb_blocks.cc rocksdb/hooks/rocksdb_files.cc
+            rocksdb/hooks/rocksdb_merge.c rocksdb/hooks/rocksdb_prefetch.cc
+            rocksdb/hooks/rocksdb_waits.c
         LIBS columba_store_files columba_rocksdb)
     if(uses_internals)
-        target_sources(columba_store_rocksdb PRIVATE rocksdb/rocksdb_memtable.cc)
+        target_sources(columba_store_rocksdb PRIVATE rocksdb/hooks/rocksdb_memtable.cc)
         set_property(SOURCE rocksdb/rocksdb_options.c
             PROPERTY COMPILE_DEFINITIONS COLUMBA_ROCKSDB_INTERNALS)
         columba_unit_test(rocksdb_memtable LIBS columba_store_rocksdb)
     endif()
     # These checks need a library which clang does not give to programs that are linked as C.
     if(CMAKE_CXX_COMPILER_ID MATCHES Clang)
-        set_property(SOURCE rocksdb/rocksdb_files.cc rocksdb/rocksdb_memtable.cc
-            rocksdb/rocksdb_blocks.cc rocksdb/rocksdb_prefetch.cc rocksdb/rocksdb_upkeep.cc
-            files/direct_table.cc
+        set_property(SOURCE rocksdb/hooks/rocksdb_files.cc rocksdb/hooks/rocksdb_memtable.cc
+            rocksdb/hooks/rocksdb_blocks.cc rocksdb/hooks/rocksdb_prefetch.cc
+            rocksdb/compaction/rocksdb_upkeep.cc rocksdb/hooks/direct_table.cc
             PROPERTY COMPILE_OPTIONS -fno-sanitize=vptr,function)
     endif()
-    set_property(SOURCE rocksdb/rocksdb_blocks.cc rocksdb/rocksdb_prefetch.cc
-        files/direct_table.cc
+    set_property(SOURCE rocksdb/hooks/rocksdb_blocks.cc rocksdb/hooks/rocksdb_prefetch.cc
+        rocksdb/hooks/direct_table.cc
         APPEND # for clang-tidy, as below
         PROPERTY COMPILE_OPTIONS -std=gnu++${CMAKE_CXX_STANDARD})
     target_compile_definitions(columba_store_rocksdb INTERFACE COLUMBA_HAS_ROCKSDB)
@@ -74,7 +71,7 @@ if(COLUMBA_ROCKSDB)
     columba_unit_test(engine_damage LIBS columba_store_rocksdb)
     columba_unit_test(engine_files LIBS columba_store_rocksdb)
     if(COLUMBA_TESTS AND NOT COLUMBA_SANITIZE)
-        columba_program(test_rocksdb_handles SOURCES rocksdb/rocksdb_handles_check.cc
+        columba_program(test_rocksdb_handles SOURCES rocksdb/hooks/rocksdb_handles_check.cc
             LIBS columba_rocksdb)
         # For clang-tidy, whose default is older: CMake omits a standard that is the compiler's own.
         target_compile_options(test_rocksdb_handles PRIVATE -std=gnu++${CMAKE_CXX_STANDARD})

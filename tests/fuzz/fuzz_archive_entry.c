@@ -2,7 +2,7 @@
 #include <sodium.h>
 
 #include "base/assert.h"
-#include "client/store/archive_entry.h"
+#include "client/store/archive/archive_entry.h"
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);
 

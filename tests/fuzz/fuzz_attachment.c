@@ -2,7 +2,7 @@
 #include <string.h>
 
 #include "base/assert.h"
-#include "client/secure/attachment.h"
+#include "client/secure/attachments/attachment.h"
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);
 

@@ -6,7 +6,7 @@
 
 #include "base/assert.h"
 #include "columba/v1/backend.pb-c.h"
-#include "gateway/codec.h"
+#include "gateway/codec/codec.h"
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);
 

@@ -4,7 +4,7 @@
 
 #include "base/assert.h"
 #include "base/name.h"
-#include "gateway/login.h"
+#include "gateway/login/login.h"
 #include "gateway/provider/jwks.h"
 
 #define NOW_MS 1000000u

@@ -2,7 +2,7 @@
 #include <sodium.h>
 
 #include "base/assert.h"
-#include "client/secure/roster.h"
+#include "client/secure/device_lists/roster.h"
 #include "tests/unit/support/trust_cast.h"
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);

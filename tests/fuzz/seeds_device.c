@@ -4,10 +4,10 @@
 #include "base/assert.h"
 #include "base/bytes.h"
 #include "base/cursor.h"
-#include "client/secure/attachment.h"
-#include "client/secure/roster.h"
-#include "client/store/archive_entry.h"
-#include "client/store/file_key.h"
+#include "client/secure/attachments/attachment.h"
+#include "client/secure/device_lists/roster.h"
+#include "client/store/archive/archive_entry.h"
+#include "client/store/database/file_key.h"
 #include "tests/fuzz/seed.h"
 #include "tests/unit/support/trust_cast.h"
 
@@ -63,7 +63,8 @@ static void seeds_of_sealed_files(void)
     sodium_free(key);
 }
 
-/* parts: the reference to two parts of zeros (client/secure/parts.c), and what each part lacks. */
+/* parts: the reference to two parts of zeros (client/secure/groups/parts.c), and what each part
+ * lacks. */
 static void seeds_of_parts(void)
 {
     enum { HASH_AT = 6, HASH_BYTES = 32, LACKING_AT = HASH_AT + HASH_BYTES, LACKING = 100 };

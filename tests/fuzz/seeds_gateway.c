@@ -4,7 +4,7 @@
 
 #include "base/assert.h"
 #include "columba/v1/backend.pb-c.h"
-#include "gateway/codec.h"
+#include "gateway/codec/codec.h"
 #include "tests/fuzz/seed.h"
 
 static const char *sample_of(const ProtobufCFieldDescriptor *field)

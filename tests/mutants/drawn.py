@@ -14,7 +14,7 @@ import re
 from slips import Slip, slips_of
 from tree import MUTANTS_MAX
 
-LEFT_OUT = ("tests/", "bench/", "examples/", "packaging/", "tools/chat/", "client/mls/tools/")
+LEFT_OUT = ("tests/", "bench/", "examples/", "packaging/", "tools/chat/")
 TURNS = {"<": "<=", ">": ">=", "<=": "<", ">=": ">", "&&": "||", "||": "&&", "==": "!=",
          "+ 1": "", "- 1": ""}
 DECLARES = r"(const|struct|enum|long|static|return|unsigned|void)\b|\w+ [*\w]+( =|\[|;|,)"

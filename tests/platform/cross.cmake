@@ -11,7 +11,7 @@ function(check_program name)
     add_dependencies(checks ${name})
 endfunction()
 
-check_program(platform_unicode ${CMAKE_CURRENT_LIST_DIR}/unicode.c ${ROOT}/client/store/words.c)
+check_program(platform_unicode ${CMAKE_CURRENT_LIST_DIR}/unicode.c ${ROOT}/client/store/lists/words.c)
 target_link_libraries(platform_unicode PRIVATE columba_mls)
 if(SYSTEM STREQUAL wasm)
     return()

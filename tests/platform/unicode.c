@@ -9,7 +9,7 @@
 
 #include "base/assert.h"
 #include "base/name.h"
-#include "client/store/words.h"
+#include "client/store/lists/words.h"
 
 static unsigned long long digest;
 static unsigned valid_names;

@@ -16,7 +16,7 @@
 #include <unistd.h>
 
 #include "tools/convert/convert.h"
-#include "node/store/rocksdb/rocksdb_merge.h"
+#include "node/store/rocksdb/hooks/rocksdb_merge.h"
 #include "node/store/row/row.h"
 
 #define OLD_FORMAT 1

@@ -35,7 +35,9 @@ set(native files tunnel platform/native platform/threaded)
 set(host_wasm platform/wasm bridge)
 set(host_windows ${native} platform/windows bridge)
 set(host_macos ${native} platform/posix platform/apple bridge)
-set(folders core runtime calls secure store store/chat ${host_${SYSTEM}})
+set(folders core runtime calls ${host_${SYSTEM}}
+    secure secure/attachments secure/device_lists secure/groups secure/messages
+    store store/archive store/chat store/database store/lists store/queue)
 list(TRANSFORM folders PREPEND client/)
 columba_part(columba_mls STATIC
     base client/mls client/mls/crypto client/mls/group client/mls/tree client/mls/wire)

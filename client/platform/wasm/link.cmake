@@ -11,6 +11,6 @@ target_link_libraries(columba.wasm PRIVATE columba_objects wasi-emulated-signal)
 target_link_options(columba.wasm PRIVATE -mexec-model=reactor ${exports}
     -Wl,-z,stack-size=1048576 -Wl,--max-memory=2147483648)
 
-file(GLOB checker ${ROOT}/client/mls/tools/vectors*.c)
+file(GLOB checker ${ROOT}/tests/mls/vectors*.c)
 add_executable(mls-vectors.wasm EXCLUDE_FROM_ALL ${checker})
 target_link_libraries(mls-vectors.wasm PRIVATE columba_mls jansson wasi-emulated-signal)

@@ -25,7 +25,7 @@ else()
     # Encryption at rest, table checksums and the disk reserve have no hooks in RocksDB's C API. They
     # need what lies behind its handles, and there is no node without them.
     try_run(ROCKSDB_HANDLES_STATUS ROCKSDB_HANDLES_COMPILE
-        SOURCES ${CMAKE_CURRENT_LIST_DIR}/rocksdb_handles_check.cc NO_CACHE
+        SOURCES ${CMAKE_CURRENT_LIST_DIR}/hooks/rocksdb_handles_check.cc NO_CACHE
         CMAKE_FLAGS "-DINCLUDE_DIRECTORIES=${PROJECT_SOURCE_DIR};${ROCKSDB_INCLUDE_DIR}"
         LINK_LIBRARIES ${ROCKSDB_LIBRARY}
         COMPILE_OUTPUT_VARIABLE compiler_output RUN_OUTPUT_VARIABLE output)
@@ -51,7 +51,7 @@ if(COLUMBA_ROCKSDB_STATIC AND uses_internals AND NOT COLUMBA_SANITIZE)
         message(FATAL_ERROR "there is no librocksdb.a: install it, or say -DCOLUMBA_ROCKSDB_STATIC=OFF")
     endif()
     pkg_check_modules(ISAL REQUIRED IMPORTED_TARGET libisal)
-    columba_library(columba_store_rocksdb_archive SOURCES rocksdb/rocksdb_crc.c
+    columba_library(columba_store_rocksdb_archive SOURCES rocksdb/hooks/rocksdb_crc.c
         LIBS ${ROCKSDB_ARCHIVE} snappy z bz2 lz4 zstd stdc++ PkgConfig::ISAL)
     set(crc _ZN7rocksdb6crc32c6ExtendEjPKcm)
     target_compile_definitions(columba_store_rocksdb_archive PUBLIC ROCKSDB_CRC_SYMBOL="${crc}")

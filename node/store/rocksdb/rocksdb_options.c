@@ -10,11 +10,11 @@
 
 #include "base/limits.h"
 #include "node/store/memtable/memtable.h"
-#include "node/store/rocksdb/rocksdb_blocks.h"
-#include "node/store/rocksdb/rocksdb_files.h"
-#include "node/store/rocksdb/rocksdb_memtable.h"
-#include "node/store/rocksdb/rocksdb_upkeep.h"
-#include "node/store/rocksdb/rocksdb_waits.h"
+#include "node/store/rocksdb/hooks/rocksdb_blocks.h"
+#include "node/store/rocksdb/hooks/rocksdb_files.h"
+#include "node/store/rocksdb/hooks/rocksdb_memtable.h"
+#include "node/store/rocksdb/compaction/rocksdb_upkeep.h"
+#include "node/store/rocksdb/hooks/rocksdb_waits.h"
 
 /* A page of 50 small rows lies in two or three blocks; larger blocks read more than is asked. */
 #define BLOCK_BYTES (16u * KIB)

@@ -6,7 +6,7 @@
 
 #include "node/store/engine/engine.h"
 #include "node/store/memtable/memtable.h"
-#include "node/store/rocksdb/rocksdb_merge.h"
+#include "node/store/rocksdb/hooks/rocksdb_merge.h"
 
 /* Bytes of a key that name what is read together: in the rows space token, partition and table; in
  * the local space the table, a token and a user. Filters are made of them. */

@@ -6,9 +6,9 @@
 
 #include "base/assert.h"
 #include "node/store/rocksdb/rocksdb_gap.h"
-#include "node/store/rocksdb/rocksdb_merge.h"
+#include "node/store/rocksdb/hooks/rocksdb_merge.h"
 #include "node/store/rocksdb/rocksdb_options.h"
-#include "node/store/rocksdb/rocksdb_prefetch.h"
+#include "node/store/rocksdb/hooks/rocksdb_prefetch.h"
 #include "node/store/rocksdb/rocksdb_status.h"
 
 void rocksdb_reader_init(struct rocksdb_reader *reader, bool is_encrypted)

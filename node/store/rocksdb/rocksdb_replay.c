@@ -7,7 +7,7 @@
 #include "node/store/files/data_format.h"
 #include "node/store/files/file_cipher.h"
 #include "node/store/files/log_frames.h"
-#include "node/store/rocksdb/rocksdb_files.h"
+#include "node/store/rocksdb/hooks/rocksdb_files.h"
 #include "node/store/rocksdb/rocksdb_status.h"
 #include "node/store/files/store_files.h"
 

@@ -11,7 +11,7 @@
 #include "node/store/files/data_format.h"
 #include "node/store/rocksdb/durable_mark.h"
 #include "node/store/engine/engine.h"
-#include "node/store/rocksdb/rocksdb_files.h"
+#include "node/store/rocksdb/hooks/rocksdb_files.h"
 #include "node/store/rocksdb/rocksdb_status.h"
 #include "node/store/files/store_files.h"
 

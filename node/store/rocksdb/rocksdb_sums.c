@@ -10,7 +10,7 @@
 
 #include "base/limits.h"
 #include "node/store/files/file_cipher.h"
-#include "node/store/rocksdb/rocksdb_files.h"
+#include "node/store/rocksdb/hooks/rocksdb_files.h"
 #include "node/store/files/store_files.h"
 
 /* Read at once, and between two words to the watch. */

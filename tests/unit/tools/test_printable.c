@@ -17,7 +17,7 @@
 
 #include "tools/common/printable.h"
 #include "tools/common/progress.h"
-#include "tools/columba/qr_code.h"
+#include "tools/columba/encryption/qr_code.h"
 #include "tools/common/tool.h"
 
 static void shows(const char *text, const char *expected)

@@ -4,7 +4,7 @@
  */
 #include "commands_world.h"
 
-#include "tools/columba/live_devices.h"
+#include "tools/columba/import_export/live_devices.h"
 
 #define USERS_MAX 260u
 #define SENT_MAX 100u

@@ -15,8 +15,8 @@
 #include "tools/import/json_walk.h"
 #include "tools/import/line_reader.h"
 #include "tools/import/name_index.h"
-#include "tools/columba/secure_device.h"
-#include "tools/columba/store_secret.h"
+#include "tools/columba/encryption/secure_device.h"
+#include "tools/columba/devices/store_secret.h"
 #include "tests/unit/support/trust_cast.h"
 #include "tests/unit/support/wrap.h"
 

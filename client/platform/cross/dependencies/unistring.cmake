@@ -1,4 +1,4 @@
-# The parts of libunistring that base/name.c and client/store/words.c use. It is the release that
+# The parts of libunistring that base/name.c and client/store/lists/words.c use. It is the release that
 # Debian 12's nodes link, so every system accepts the same names and finds the same words.
 set(lib ${SOURCES}/libunistring/lib)
 foreach(name unitypes unistr unictype uninorm unicase uniwbrk)

@@ -7,7 +7,7 @@
 #include <cmocka.h>
 
 #include "base/cursor.h"
-#include "client/secure/roster.h"
+#include "client/secure/device_lists/roster.h"
 #include "tests/unit/support/trust_cast.h"
 
 #define NAME(text) slice_of(text, sizeof(text) - 1)

@@ -1,5 +1,5 @@
 /* Of test_secure: what is of one conversation, one device or one claim is of no other. */
-#include "client/secure/trail.h"
+#include "client/secure/groups/trail.h"
 #include "secure_trio.h"
 
 /* ---- conversations ---- */

@@ -6,7 +6,7 @@
 #define group_register device_group_register
 #include "client/secure/file.h"
 #include "client/secure/job.h"
-#include "client/secure/known.h"
+#include "client/secure/device_lists/known.h"
 #undef person
 #undef group_register
 

@@ -6,7 +6,7 @@
 #define person device_person
 #define group_register device_group_register
 #include "client/secure/job.h"
-#include "client/secure/known.h"
+#include "client/secure/device_lists/known.h"
 #include "client/secure/refusal.h"
 #undef person
 #undef group_register

@@ -536,7 +536,7 @@ static void a_url_is_read_up_to_its_bounds(void **state)
     }
 }
 
-/* As client/secure/attachment.h describes it, for readers of other versions. */
+/* As client/secure/attachments/attachment.h describes it, for readers of other versions. */
 static void a_file_is_one_stream_under_a_key_of_its_own(void **state)
 {
     (void)state;

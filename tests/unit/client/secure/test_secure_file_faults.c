@@ -2,7 +2,7 @@
 #include "base/bytes.h"
 #include "secure_file_world.h"
 
-#include "client/secure/attachment.h"
+#include "client/secure/attachments/attachment.h"
 #include "tests/unit/support/call_faults.h"
 
 #define FILE_CALLS "open pwrite ftruncate fsync rename renameat2"

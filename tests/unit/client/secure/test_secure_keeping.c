@@ -4,7 +4,7 @@
 #include <fcntl.h>
 #include <sys/stat.h>
 
-#include "client/secure/attachment.h"
+#include "client/secure/attachments/attachment.h"
 
 static void file_alter(struct device *device, const char *sql)
 {

@@ -7,7 +7,7 @@
 #define person device_person
 #define group_register device_group_register
 #include "client/secure/job.h"
-#include "client/secure/known.h"
+#include "client/secure/device_lists/known.h"
 #undef person
 #undef group_register
 

@@ -7,8 +7,8 @@
 #include <sodium.h>
 
 #include "client/mls/crypto/secret_heap.h"
-#include "client/store/archive_entry.h"
-#include "client/store/archive_file.h"
+#include "client/store/archive/archive_entry.h"
+#include "client/store/archive/archive_file.h"
 #include "client/store/internal.h"
 #include "columba_secure.h"
 #include "proto/change.h"

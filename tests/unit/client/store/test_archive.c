@@ -3,7 +3,7 @@
  */
 #include "tests/unit/client/support/secrecy_world.h"
 
-#include "client/store/archive_entry.h"
+#include "client/store/archive/archive_entry.h"
 
 /* As a device that was put out can, with the key that it had. */
 static void thief_saves(const char *key_text, const struct archive_entry *entry)

@@ -8,7 +8,7 @@
 
 #include <cmocka.h>
 
-#include "client/store/changes.h"
+#include "client/store/lists/changes.h"
 
 #define ROWS_MAX 40u
 

@@ -9,7 +9,7 @@
 #include <cmocka.h>
 #include <sodium.h>
 
-#include "client/store/archive_entry.h"
+#include "client/store/archive/archive_entry.h"
 #include "proto/change.h"
 #include "proto/content.h"
 

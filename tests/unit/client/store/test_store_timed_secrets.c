@@ -1,7 +1,7 @@
 /* Part of test_store_timed: a device's secrets, and its archive where things are odd. */
 #include <sys/wait.h>
 
-#include "client/store/archive_file.h"
+#include "client/store/archive/archive_file.h"
 
 /* Behind it, whose parameters have the names of its variables. */
 #include "store_timed_keys.h"

@@ -8,7 +8,7 @@
 #include <cmocka.h>
 
 #include "client/store/internal.h"
-#include "client/store/words.h"
+#include "client/store/lists/words.h"
 
 static bool finds(struct slice query, struct slice text)
 {

@@ -1,7 +1,7 @@
 /* The backlog of a store with several levels, as RocksDB itself reports their sizes. */
 #include "engine_disk.h"
 
-#include "node/store/rocksdb/compaction_pace.h"
+#include "node/store/rocksdb/compaction/compaction_pace.h"
 #include "node/store/rocksdb/rocksdb_options.h"
 
 #define BATCH_MIB 1u

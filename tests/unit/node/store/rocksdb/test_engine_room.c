@@ -6,9 +6,9 @@
 
 #include "engine_disk.h"
 #include "tests/unit/support/wrap.h"
-#include "node/store/rocksdb/rocksdb_compact.h"
-#include "node/store/rocksdb/rocksdb_room.h"
-#include "node/store/rocksdb/rocksdb_upkeep.h"
+#include "node/store/rocksdb/compaction/rocksdb_compact.h"
+#include "node/store/rocksdb/compaction/rocksdb_room.h"
+#include "node/store/rocksdb/compaction/rocksdb_upkeep.h"
 
 #define DISK_MIB 20u /* its reserve is four memtables of 1 MiB */
 #define TABLES 4u    /* that begin a compaction */

@@ -1,7 +1,7 @@
 /* Which tables of level 0 are merged, and when. test_engine_grown.c reads what a merge wrote. */
 #include "engine_disk.h"
 
-#include "node/store/rocksdb/level0_merge.h"
+#include "node/store/rocksdb/compaction/level0_merge.h"
 #include "node/store/rocksdb/rocksdb_options.h"
 
 /* Each of three flushed tables is a little larger than this. */

@@ -8,7 +8,7 @@
 
 #include "base/limits.h"
 #include "base/random.h"
-#include "node/store/rocksdb/rocksdb_crc.h"
+#include "node/store/rocksdb/hooks/rocksdb_crc.h"
 
 uint32_t rocksdbs_own(uint32_t crc, const char *bytes,
                       size_t size) __asm__("__real_" ROCKSDB_CRC_SYMBOL);

@@ -3,7 +3,7 @@
 
 #include "base/random.h"
 #include "engine_disk.h"
-#include "node/store/rocksdb/rocksdb_memtable.h"
+#include "node/store/rocksdb/hooks/rocksdb_memtable.h"
 
 #define KEY_BYTES 41u
 

@@ -9,7 +9,7 @@
 #include <pthread.h>
 #include <time.h>
 
-#include "node/store/rocksdb/rocksdb_waits.h"
+#include "node/store/rocksdb/hooks/rocksdb_waits.h"
 
 #define WAIT_MS 30
 

@@ -6,8 +6,8 @@
 #include <errno.h>
 
 #include "engine_disk.h"
-#include "node/store/rocksdb/compaction_pace.h"
-#include "node/store/rocksdb/write_rate.h"
+#include "node/store/rocksdb/compaction/compaction_pace.h"
+#include "node/store/rocksdb/compaction/write_rate.h"
 #include "tests/unit/support/wrap.h"
 
 #define NS_PER_MS UINT64_C(1000000)

@@ -1,0 +1,726 @@
+/*
+ * The user's archive on the nodes: a row for each message (archive_entry.h), and a head with the
+ * format, by which an archive exists.
+ *
+ * Each call is a run through a list of steps; the store runs `syncing` by itself when there is
+ * something to do. How far a run has got is in the file (archive_file.h), and every step can be
+ * repeated, so a run may be dropped at any moment: a call does that to one that nobody waits for.
+ */
+#include <sodium.h>
+#include <stdio.h>
+#include <stdlib.h>
+
+#include "client/secure/handover.h"
+#include "client/store/archive/archive_file.h"
+
+#define TABLE "mls history"
+#define FORMAT "1"
+#define HEAD "" /* its one zero byte comes before all places */
+/* Under way at once: enough to share the nodes' syncs, too few to hold up a chat. */
+#define WRITES_MAX 32u
+/* One transaction, during which nothing else happens. */
+#define PAGE_ROWS 200u
+/* A run asks for the head and the user's devices: not for every message. */
+#define LOOK_FIRST_MS 1000u
+#define LOOK_EACH_MS 10000u
+
+typedef void (*archive_step)(struct archive *archive);
+typedef void (*archive_heard)(struct archive *archive, const struct columba_future *answer);
+
+struct archive {
+    struct columba_store *store;
+    struct alarm alarm;
+    struct arena arena;              /* of one entry */
+    struct columba_error_info error; /* of the last run */
+    struct run {
+        const archive_step *steps;     /* that are left; NULL: there is no run */
+        struct columba_future *future; /* NULL: nobody waits */
+        struct columba_call call;
+        struct columba_future *asking[WRITES_MAX];
+        size_t asking_count;
+        archive_heard heard; /* the last of their answers */
+        struct recovery_key key;
+        uint8_t partition[COLUMBA_NAME_MAX_BYTES + 1 + ID_BYTES];
+        char device[COLUMBA_NAME_MAX_BYTES + 1]; /* to share with */
+        uint64_t saved;                          /* unsaved messages, by number: up to here … */
+        uint64_t last;                           /* … of these */
+        uint64_t too_large;
+    } run;
+};
+
+/* ---- runs ---- */
+
+static void run_drop(struct archive *archive)
+{
+    for (size_t i = 0; i < archive->run.asking_count; i++) {
+        columba_future_destroy(archive->run.asking[i]);
+    }
+    sodium_memzero(&archive->run, sizeof(archive->run));
+    arena_clear(&archive->arena);
+}
+
+static void run_end(struct archive *archive, const struct columba_error_info *error)
+{
+    struct columba_future *future = archive->run.future;
+    archive->error = *error;
+    run_drop(archive);
+    store_changed(archive->store);
+    if (future != NULL) {
+        future->left = NULL;
+        future->error = archive->error;
+        future_done(future);
+    }
+}
+
+static void run_fail(struct archive *archive, enum columba_error code, const char *text)
+{
+    struct columba_error_info error;
+    error_fill(&error, code, "%s", text);
+    run_end(archive, &error);
+}
+
+static void run_done(struct archive *archive)
+{
+    run_end(archive, &(struct columba_error_info){.code = COLUMBA_ERROR_OK});
+}
+
+static void run_next(struct archive *archive)
+{
+    (*archive->run.steps++)(archive);
+}
+
+static void went_well(struct archive *archive, const struct columba_future *answer)
+{
+    (void)answer;
+    run_next(archive);
+}
+
+static void answered(struct columba_future *answer, void *user)
+{
+    struct archive *archive = user;
+    struct run *run = &archive->run;
+    for (size_t i = 0; i < run->asking_count; i++) {
+        if (run->asking[i] == answer) {
+            run->asking[i] = run->asking[--run->asking_count];
+        }
+    }
+    /* A message that fits into no row must not hold up those behind it. */
+    bool is_skipped = answer->error.code == COLUMBA_ERROR_TOO_LARGE && run->saved > 0;
+    run->too_large += is_skipped;
+    if (answer->client == NULL) {
+        /* The client was destroyed, and all futures have ended. */
+    } else if (answer->error.code != COLUMBA_ERROR_OK && !is_skipped) {
+        run_end(archive, &answer->error);
+    } else if (run->asking_count == 0) {
+        run->heard(archive, answer);
+    }
+    columba_future_destroy(answer);
+}
+
+/* False: the run has failed. */
+static bool run_ask(struct archive *archive, struct columba_future *question, archive_heard heard)
+{
+    if (question == NULL) {
+        run_fail(archive, ERR_NO_MEMORY, error_text(ERR_NO_MEMORY));
+        return false;
+    }
+    archive->run.asking[archive->run.asking_count++] = question;
+    archive->run.heard = heard;
+    columba_future_set_callback(question, answered, archive);
+    return true;
+}
+
+static struct database *file_begin(struct archive *archive, enum database_use use)
+{
+    database_begin(&archive->store->database, use);
+    return &archive->store->database;
+}
+
+/* False: the run has failed. */
+static bool file_end(struct archive *archive)
+{
+    struct database *database = &archive->store->database;
+    if (database_end(database) != COLUMBA_OK) {
+        run_fail(archive, database->error, database->text);
+        return false;
+    }
+    return true;
+}
+
+/* ---- rows ---- */
+
+static struct columba_row_range range_of(struct archive *archive)
+{
+    const struct id id = recovery_key_partition(&archive->run.key);
+    size_t size = strlen(archive->store->user) + 1;
+    memcpy(archive->run.partition, archive->store->user, size);
+    memcpy(archive->run.partition + size, id.bytes, ID_BYTES);
+    return (struct columba_row_range){
+        .table = TABLE, .partition = archive->run.partition, .partition_bytes = size + ID_BYTES};
+}
+
+static struct columba_row_write write_of(struct archive *archive, struct slice row)
+{
+    const struct columba_row_range range = range_of(archive);
+    return (struct columba_row_write){.table = TABLE,
+                                      .partition = range.partition,
+                                      .partition_bytes = range.partition_bytes,
+                                      .row = row.data,
+                                      .row_bytes = row.size};
+}
+
+/* A long text and its edit are more than one column takes. */
+static struct columba_future *value_put(struct archive *archive, struct slice row,
+                                        struct slice value, uint32_t lifetime_s)
+{
+    size_t first =
+        value.size < COLUMBA_ROW_VALUE_MAX_BYTES ? value.size : COLUMBA_ROW_VALUE_MAX_BYTES;
+    const struct columba_row_column columns[] = {
+        {.name = "1", .value = value.data, .value_bytes = first, .lifetime_s = lifetime_s},
+        {.name = "2",
+         .value = value.data + first,
+         .value_bytes = value.size - first,
+         .lifetime_s = lifetime_s}};
+    struct columba_row_write write = write_of(archive, row);
+    write.columns = columns;
+    write.column_count = first < value.size ? 2 : 1;
+    write.replaces = true;
+    return columba_row_put(archive->store->client, &write, &archive->run.call);
+}
+
+/* ERR_CORRUPT: more than two columns take. No row can use up the arena, and so stop a load. */
+static enum columba_error value_take(const struct columba_row *row, struct arena *arena,
+                                     struct slice *out_value)
+{
+    size_t size = 0;
+    for (size_t i = 0; i < row->column_count; i++) {
+        size += row->columns[i].value_bytes;
+    }
+    if (size > 2 * COLUMBA_ROW_VALUE_MAX_BYTES) {
+        return ERR_CORRUPT;
+    }
+    uint8_t *bytes = arena_allocate(arena, size + 1);
+    if (bytes == NULL) {
+        return ERR_NO_MEMORY;
+    }
+    struct writer writer = writer_of(bytes, size);
+    for (size_t i = 0; i < row->column_count; i++) {
+        writer_bytes(&writer, slice_of(row->columns[i].value, row->columns[i].value_bytes));
+    }
+    *out_value = writer_done(&writer);
+    return COLUMBA_OK;
+}
+
+/* ---- steps: the key ---- */
+
+static void key_read(struct archive *archive)
+{
+    bool has_key = archive_file_key(file_begin(archive, DATABASE_READ), &archive->run.key);
+    if (!file_end(archive)) {
+        return;
+    }
+    if (has_key) {
+        run_next(archive);
+    } else {
+        run_fail(archive, ERR_NOT_FOUND, "this device has no archive: create or join one");
+    }
+}
+
+static void key_parse(struct archive *archive, const char *text)
+{
+    if (recovery_key_from_text(text, &archive->run.key)) {
+        run_next(archive);
+    } else {
+        run_fail(archive, ERR_INVALID, "not a recovery key: expected 64 digits, 0-9 and a-f");
+    }
+}
+
+static void key_made(struct archive *archive, const struct columba_future *answer)
+{
+    recovery_key_make(answer->stamp, &archive->run.key);
+    run_next(archive);
+}
+
+static void key_make(struct archive *archive)
+{
+    run_ask(archive, handover_generation(archive->store->secure, &archive->run.call), key_made);
+}
+
+static void key_taken(struct archive *archive, const struct columba_future *answer)
+{
+    key_parse(archive, answer->secret);
+}
+
+static void key_take(struct archive *archive)
+{
+    run_ask(archive, handover_take(archive->store->secure, &archive->run.call), key_taken);
+}
+
+static void key_give(struct archive *archive)
+{
+    struct run *run = &archive->run;
+    char text[COLUMBA_RECOVERY_KEY_TEXT_BYTES];
+    recovery_key_to_text(&run->key, text);
+    run_ask(archive, handover_give(archive->store->secure, run->device, text, &run->call),
+            went_well);
+    sodium_memzero(text, sizeof(text));
+}
+
+/* Else the device would stop saving to the archive in use, and forget its key. */
+static void key_weigh(struct archive *archive, bool takes_equal)
+{
+    const struct recovery_key *given = &archive->run.key;
+    struct recovery_key ours;
+    bool is_refused = archive_file_key(file_begin(archive, DATABASE_READ), &ours) &&
+                      sodium_memcmp(&ours, given, sizeof(ours)) != 0 &&
+                      (recovery_key_generation(&ours) == recovery_key_generation(given)
+                           ? !takes_equal
+                           : recovery_key_generation(&ours) > recovery_key_generation(given));
+    sodium_memzero(&ours, sizeof(ours));
+    if (!file_end(archive)) {
+        return;
+    }
+    if (is_refused) {
+        run_fail(
+            archive, ERR_IN_USE,
+            "this device has another archive, whose key it would lose: load this one on a device "
+            "that has none, or delete this device's archive first");
+    } else {
+        run_next(archive);
+    }
+}
+
+static void key_compare(struct archive *archive)
+{
+    key_weigh(archive, false);
+}
+
+/* The nodes may show what was shared before a device was put out. */
+static void shared_compare(struct archive *archive)
+{
+    key_weigh(archive, true);
+}
+
+/* A new archive is loaded like any other, which finds nothing. */
+static void key_keep(struct archive *archive)
+{
+    struct database *database = file_begin(archive, DATABASE_MAKE_SURE);
+    archive_file_adopt(database, &archive->run.key);
+    archive_file_load_begin(database);
+    if (file_end(archive)) {
+        alarm_set(archive->store->client, &archive->alarm, LOOK_FIRST_MS);
+        run_next(archive);
+    }
+}
+
+static void key_forget(struct archive *archive)
+{
+    archive_file_forget(file_begin(archive, DATABASE_MAKE_SURE), &archive->run.key);
+    if (file_end(archive)) {
+        run_next(archive);
+    }
+}
+
+static void key_judged(struct archive *archive, const struct columba_future *answer)
+{
+    if (answer->stamp == recovery_key_generation(&archive->run.key)) {
+        run_next(archive);
+    } else {
+        run_fail(archive, ERR_NOT_ALLOWED,
+                 "saving to this archive has stopped, because a removed device may have its key: "
+                 "create a new archive");
+    }
+}
+
+/* The answer holds for what was here before the question. */
+static void key_judge(struct archive *archive)
+{
+    archive->run.last = archive_file_state(file_begin(archive, DATABASE_READ)).last_unsaved;
+    if (file_end(archive)) {
+        run_ask(archive, handover_generation(archive->store->secure, &archive->run.call),
+                key_judged);
+    }
+}
+
+/* ---- steps: the archive as a whole ---- */
+
+#define NO_ARCHIVE_TEXT                                                                            \
+    "the user has no archive with this recovery key: it is mistyped, or the archive was deleted"
+
+static void head_put(struct archive *archive)
+{
+    run_ask(archive, value_put(archive, slice_of(HEAD, sizeof(HEAD)), slice_of_text(FORMAT), 0),
+            went_well);
+}
+
+static void head_told(struct archive *archive, const struct columba_future *answer)
+{
+    const struct columba_row_page *page = columba_future_rows(answer);
+    struct slice format = {NULL, 0};
+    if (page->row_count == 0 || page->rows[0].row_bytes != sizeof(HEAD)) {
+        run_fail(archive, ERR_WRONG_KEY, NO_ARCHIVE_TEXT);
+    } else if (value_take(page->rows, &archive->arena, &format) == ERR_NO_MEMORY) {
+        run_fail(archive, ERR_NO_MEMORY, error_text(ERR_NO_MEMORY));
+    } else if (!slice_equal(format, slice_of_text(FORMAT))) {
+        run_fail(archive, ERR_NEWER_FORMAT,
+                 "a newer version of this library created the archive: upgrade the library");
+    } else {
+        run_next(archive);
+    }
+}
+
+static void first_ask(struct archive *archive, archive_heard heard)
+{
+    struct columba_row_range range = range_of(archive);
+    range.limit = 1;
+    run_ask(archive, columba_row_scan(archive->store->client, &range, &archive->run.call), heard);
+}
+
+static void head_check(struct archive *archive)
+{
+    first_ask(archive, head_told);
+}
+
+static void rest_told(struct archive *archive, const struct columba_future *answer)
+{
+    const struct columba_row_page *page = columba_future_rows(answer);
+    if (page->row_count == 0 && !page->more) {
+        run_fail(archive, ERR_WRONG_KEY, NO_ARCHIVE_TEXT);
+    } else {
+        run_next(archive);
+    }
+}
+
+/* A deletion that was broken off has left rows without a head. */
+static void rest_check(struct archive *archive)
+{
+    first_ask(archive, rest_told);
+}
+
+static void rows_delete(struct archive *archive)
+{
+    const struct columba_row_range range = range_of(archive);
+    run_ask(archive, columba_row_delete_range(archive->store->client, &range, &archive->run.call),
+            went_well);
+}
+
+/* ---- steps: loading ---- */
+
+static void load(struct archive *archive);
+
+/* Into the archive's arena, in the place of the one before. */
+static enum columba_error entry_take(struct archive *archive, const struct columba_row *row,
+                                     struct archive_entry *out_entry)
+{
+    struct slice value;
+    arena_reset(&archive->arena);
+    enum columba_error error = value_take(row, &archive->arena, &value);
+    if (error != COLUMBA_OK) {
+        return error;
+    }
+    return archive_entry_open(&archive->run.key, slice_of(row->row, row->row_bytes), value,
+                              &archive->arena, out_entry);
+}
+
+static void page_told(struct archive *archive, const struct columba_future *answer)
+{
+    const struct columba_row_page *page = columba_future_rows(answer);
+    struct database *database = file_begin(archive, DATABASE_WRITE);
+    struct archive_entry entry;
+    uint64_t loaded = 0, refused = 0;
+    for (size_t i = 0; i < page->row_count; i++) {
+        const struct columba_row *row = &page->rows[i];
+        const enum columba_error error = entry_take(archive, row, &entry);
+        if (error == COLUMBA_OK) {
+            archive_file_load(archive->store, &entry, &archive->arena);
+            loaded++;
+        } else if (error == ERR_NO_MEMORY) {
+            database_fail(database, error, error_text(error)); /* the page is asked for again */
+        } else {
+            refused += row->row_bytes != sizeof(HEAD);
+        }
+    }
+    archive_file_loaded(database, slice_of(page->next, page->next_bytes), loaded, refused);
+    if (file_end(archive)) {
+        store_changed(archive->store);
+        load(archive);
+    }
+}
+
+static void load(struct archive *archive)
+{
+    const struct archive_state state = archive_file_state(file_begin(archive, DATABASE_READ));
+    if (!file_end(archive)) {
+        return;
+    }
+    if (!state.is_loading) {
+        run_next(archive);
+        return;
+    }
+    struct columba_row_range range = range_of(archive);
+    range.limit = PAGE_ROWS;
+    range.cursor = state.cursor_bytes > 0 ? state.cursor : NULL;
+    range.cursor_bytes = state.cursor_bytes;
+    run_ask(archive, columba_row_scan(archive->store->client, &range, &archive->run.call),
+            page_told);
+}
+
+static void load_done(struct archive *archive)
+{
+    uint64_t refused = archive_file_state(file_begin(archive, DATABASE_READ)).refused;
+    if (!file_end(archive)) {
+        return;
+    }
+    if (refused > 0) {
+        run_fail(archive, ERR_CORRUPT,
+                 "some messages in the archive were altered and were skipped; the rest were "
+                 "loaded. A device that has them can create a new archive");
+    } else {
+        run_done(archive);
+    }
+}
+
+/* ---- steps: saving ---- */
+
+static void save(struct archive *archive);
+
+static struct columba_future *unsaved_write(struct archive *archive, const struct unsaved *unsaved)
+{
+    const struct id place = archive_entry_place(&archive->run.key, &unsaved->entry);
+    const struct slice row = slice_of(place.bytes, ID_BYTES);
+    if (unsaved->action == UNSAVED_DELETE) {
+        const struct columba_row_write write = write_of(archive, row);
+        return columba_row_delete(archive->store->client, &write, &archive->run.call);
+    }
+    arena_reset(&archive->arena);
+    struct slice sealed = archive_entry_seal(&archive->run.key, &unsaved->entry, &archive->arena);
+    return sealed.size == 0 ? NULL : value_put(archive, row, sealed, unsaved->lifetime_s);
+}
+
+/* False: the run has failed. */
+static bool saved_note(struct archive *archive)
+{
+    archive_file_saved(file_begin(archive, DATABASE_WRITE), archive->run.saved);
+    return file_end(archive);
+}
+
+static void written(struct archive *archive, const struct columba_future *answer)
+{
+    (void)answer;
+    if (saved_note(archive)) {
+        save(archive);
+    }
+}
+
+static void save(struct archive *archive)
+{
+    struct run *run = &archive->run;
+    struct unsaved unsaved;
+    while (run->asking_count < WRITES_MAX && run->saved < run->last) {
+        file_begin(archive, DATABASE_READ);
+        bool is_there = archive_file_unsaved(archive->store, run->saved, run->last, &unsaved);
+        run->saved = is_there ? unsaved.number : run->last;
+        if (!file_end(archive) || (is_there && unsaved.action != UNSAVED_NOTHING &&
+                                   !run_ask(archive, unsaved_write(archive, &unsaved), written))) {
+            return;
+        }
+    }
+    if (run->asking_count > 0 || !saved_note(archive)) {
+        return;
+    }
+    run->saved = 0;
+    if (run->too_large > 0) {
+        run_fail(archive, ERR_TOO_LARGE,
+                 "a message with its edit and reactions is too large for the archive and was "
+                 "skipped; the rest were saved");
+    } else {
+        run_next(archive);
+    }
+}
+
+/* A key that is given takes the place of the first step. */
+static const archive_step creating[] = {key_make, head_put, key_keep, run_done};
+static const archive_step joining[] = {key_take, head_check, shared_compare,
+                                       key_keep, load,       load_done};
+static const archive_step recovering[] = {NULL, head_check, key_compare, key_keep, load, load_done};
+static const archive_step syncing[] = {key_read, head_check, load, key_judge, save, run_done};
+static const archive_step sharing[] = {key_read, head_check, key_judge, save, key_give, run_done};
+static const archive_step deleting[] = {key_read, rows_delete, key_forget, run_done};
+static const archive_step deleting_by_key[] = {NULL, rest_check, rows_delete, key_forget, run_done};
+
+/* ---- by itself ---- */
+
+/* Not while it catches up: it would save texts of whose deletion it is about to hear. */
+static void archive_look(struct alarm *alarm)
+{
+    struct archive *archive = container_of(alarm, struct archive, alarm);
+    struct columba_store *store = archive->store;
+    const struct archive_state state = archive_file_state(file_begin(archive, DATABASE_READ));
+    if (database_end(&store->database) != COLUMBA_OK || state.has_key) {
+        alarm_set(store->client, alarm, LOOK_EACH_MS);
+    }
+    if (archive->run.steps == NULL && store->follower.is_complete && !store->is_stopped &&
+        (state.is_loading || state.last_unsaved > 0)) {
+        archive->run.steps = syncing;
+        run_next(archive);
+    }
+}
+
+struct archive *archive_create(struct columba_store *store)
+{
+    struct archive *archive = calloc(1, sizeof(*archive));
+    if (archive != NULL) {
+        archive->store = store;
+        arena_init(&archive->arena, memory_system(), STORE_ARENA_MAX_BYTES);
+        alarm_init(&archive->alarm, archive_look);
+    }
+    return archive;
+}
+
+void archive_begin(struct archive *archive)
+{
+    const struct columba_store *store = archive->store;
+    if (store->secure != NULL) {
+        alarm_set(store->client, &archive->alarm, LOOK_FIRST_MS);
+    }
+}
+
+void archive_end(struct archive *archive)
+{
+    if (archive->run.future != NULL) {
+        future_refuse(archive->run.future, ERR_CANCELLED, "the store was closed");
+    }
+    run_drop(archive);
+    alarm_clear(&archive->alarm);
+}
+
+void archive_destroy(struct archive *archive)
+{
+    free(archive);
+}
+
+/* ---- calls ---- */
+
+static void caller_left(struct columba_future *future)
+{
+    struct archive *archive = future->state;
+    future->left = NULL;
+    archive->run.future = NULL;
+}
+
+/* False: the future is refused, or there is none. */
+static bool run_begin(struct columba_store *store, struct columba_future *future,
+                      const archive_step *steps, const struct columba_call *call)
+{
+    if (!call_is_begun(future)) {
+        return false;
+    }
+    struct archive *archive = store->archive;
+    if (store->secure == NULL) {
+        future_refuse(
+            future, ERR_INVALID,
+            "an archive holds encrypted conversations: open the store with the device's keys");
+    } else if (archive->run.future != NULL) {
+        future_refuse(future, ERR_IN_USE, "another archive call is in progress: wait for it");
+    } else {
+        run_drop(archive);
+        archive->run.steps = steps;
+        archive->run.future = future;
+        (void)arguments_take(call, &archive->run.call,
+                             sizeof(*call)); /* NULL leaves the defaults */
+        archive->run.call.size = 0;
+        future->state = archive;
+        future->left = caller_left;
+    }
+    return !future->is_done;
+}
+
+static struct columba_future *archive_call(struct columba_store *store, const archive_step *steps,
+                                           const char *key, const struct columba_call *call)
+{
+    struct columba_future *future = call_begin_own(store == NULL ? NULL : store->client, call);
+    if (run_begin(store, future, key != NULL ? steps + 1 : steps, call)) {
+        if (key != NULL) {
+            key_parse(store->archive, key);
+        } else {
+            run_next(store->archive);
+        }
+    }
+    return call_end(future);
+}
+
+struct columba_future *columba_archive_create(struct columba_store *store,
+                                              const struct columba_call *call)
+{
+    return archive_call(store, creating, NULL, call);
+}
+
+struct columba_future *columba_archive_join(struct columba_store *store, const char *recovery_key,
+                                            const struct columba_call *call)
+{
+    return archive_call(store, recovery_key != NULL ? recovering : joining, recovery_key, call);
+}
+
+struct columba_future *columba_archive_sync(struct columba_store *store,
+                                            const struct columba_call *call)
+{
+    return archive_call(store, syncing, NULL, call);
+}
+
+struct columba_future *columba_archive_delete(struct columba_store *store, const char *recovery_key,
+                                              const struct columba_call *call)
+{
+    return archive_call(store, recovery_key != NULL ? deleting_by_key : deleting, recovery_key,
+                        call);
+}
+
+struct columba_future *columba_archive_share(struct columba_store *store, const char *device,
+                                             const struct columba_call *call)
+{
+    struct columba_future *future = call_begin_own(store == NULL ? NULL : store->client, call);
+    struct slice name;
+    if (call_is_begun(future) && call_name(future, "device", device, &name) &&
+        run_begin(store, future, sharing, call)) {
+        memcpy(store->archive->run.device, name.data, name.size);
+        run_next(store->archive);
+    }
+    return call_end(future);
+}
+
+enum columba_error_code columba_archive_key(struct columba_store *store, char *out_key)
+{
+    struct recovery_key key;
+    if (store == NULL || out_key == NULL || !library_is_own(store->client)) {
+        return COLUMBA_ERROR_INVALID;
+    }
+    if (!archive_file_key(file_begin(store->archive, DATABASE_READ), &key)) {
+        database_fail(&store->database, ERR_NOT_FOUND, "it has no archive: create or join one");
+    }
+    enum columba_error error = database_end(&store->database);
+    if (error == COLUMBA_OK) {
+        recovery_key_to_text(&key, out_key);
+    }
+    snprintf(store->error, sizeof(store->error), "%.*s", (int)sizeof(store->error) - 1,
+             store->database.text);
+    sodium_memzero(&key, sizeof(key));
+    return (enum columba_error_code)error;
+}
+
+void columba_archive_status_get(struct columba_store *store,
+                                struct columba_archive_status *out_status)
+{
+    if (store == NULL || out_status == NULL || !library_is_own(store->client)) {
+        return;
+    }
+    struct database *database = file_begin(store->archive, DATABASE_READ);
+    const struct archive_state state = archive_file_state(database);
+    *out_status = (struct columba_archive_status){.has_archive = state.has_key,
+                                                  .is_loading = state.is_loading,
+                                                  .loaded = state.loaded,
+                                                  .refused = state.refused,
+                                                  .unsaved = archive_file_unsaved_count(database),
+                                                  .error = store->archive->error};
+    if (database_end(database) != COLUMBA_OK) {
+        error_fill(&out_status->error, database->error, "%s", database->text);
+    }
+}

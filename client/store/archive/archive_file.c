@@ -1,0 +1,191 @@
+#include "client/store/archive/archive_file.h"
+
+#include <sodium.h>
+#include <stdio.h>
+
+#include "client/store/chat/chat.h"
+
+struct archive_state archive_file_state(struct database *database)
+{
+    struct archive_state state = {.has_key = false};
+    sqlite3_stmt *row = database_ask(database,
+                                     "SELECT is_loading, cursor, loaded, refused,"
+                                     " (SELECT max(number) FROM unsaved) FROM archive",
+                                     NO_VALUES);
+    if (database_row(database, row)) {
+        struct slice cursor = column_bytes(row, 1);
+        state = (struct archive_state){.has_key = true,
+                                       .is_loading = column_number(row, 0) != 0,
+                                       .loaded = column_number(row, 2),
+                                       .refused = column_number(row, 3),
+                                       .last_unsaved = column_number(row, 4)};
+        if (cursor.size > sizeof(state.cursor)) {
+            database_fail(database, ERR_CORRUPT, "its key in the archive is too long");
+        } else if (cursor.size > 0) {
+            memcpy(state.cursor, cursor.data, cursor.size);
+            state.cursor_bytes = cursor.size;
+        }
+    }
+    database_enough(row);
+    return state;
+}
+
+uint64_t archive_file_unsaved_count(struct database *database)
+{
+    sqlite3_stmt *row = database_ask(database, "SELECT count(*) FROM unsaved", NO_VALUES);
+    uint64_t count = database_row(database, row) ? column_number(row, 0) : 0;
+    database_enough(row);
+    return count;
+}
+
+/* ---- the key ---- */
+
+bool archive_file_key(struct database *database, struct recovery_key *out_key)
+{
+    sqlite3_stmt *row = database_ask(database, "SELECT key FROM archive", NO_VALUES);
+    bool is_there = database_row(database, row) && column_bytes(row, 0).size == RECOVERY_KEY_BYTES;
+    if (is_there) {
+        memcpy(out_key->bytes, column_bytes(row, 0).data, RECOVERY_KEY_BYTES);
+    }
+    database_enough(row);
+    return is_there;
+}
+
+static bool is_ours(struct database *database, const struct recovery_key *key)
+{
+    struct recovery_key ours;
+    bool is = archive_file_key(database, &ours) && sodium_memcmp(&ours, key, sizeof(ours)) == 0;
+    sodium_memzero(&ours, sizeof(ours));
+    return is;
+}
+
+void archive_file_adopt(struct database *database, const struct recovery_key *key)
+{
+    if (!is_ours(database, key)) {
+        database_do(database, "REPLACE INTO archive (only, key) VALUES (1, ?1)",
+                    VALUES(of_bytes(slice_of(key->bytes, RECOVERY_KEY_BYTES))));
+        database_do_once(database, "REPLACE INTO unsaved (conversation, id) SELECT conversation, id"
+                                   " FROM message WHERE is_sealed AND state IN (0, 3)");
+    }
+}
+
+void archive_file_forget(struct database *database, const struct recovery_key *key)
+{
+    if (is_ours(database, key)) {
+        database_do_once(database, "DELETE FROM archive; DELETE FROM unsaved");
+    }
+}
+
+/* ---- loading ---- */
+
+void archive_file_load_begin(struct database *database)
+{
+    database_do_once(database, "UPDATE archive SET is_loading = 1, loaded = 0, refused = 0"
+                               " WHERE NOT is_loading");
+}
+
+static bool is_hidden(struct database *database, const struct archive_entry *entry)
+{
+    sqlite3_stmt *row = database_ask(
+        database, "SELECT 1 FROM unsaved WHERE conversation = ?1 AND id = ?2 AND is_hidden",
+        VALUES(of_id(&entry->conversation), of_id(&entry->row.message)));
+    bool is = database_row(database, row);
+    database_enough(row);
+    return is;
+}
+
+/* What this device has opened itself counts as the newer: the nodes may show an old entry. */
+void archive_file_load(struct columba_store *store, const struct archive_entry *entry,
+                       struct arena *arena)
+{
+    struct database *database = &store->database;
+    struct message_history_row here, merged = entry->row;
+    struct post post;
+    if (post_is_waiting(&merged.message) || is_hidden(database, entry)) {
+        return;
+    }
+    if (clear_covers(database, &entry->conversation, &merged.message, true)) {
+        post_unsave(database, &entry->conversation, &merged.message, true);
+        return;
+    }
+    const bool is_here = post_find(store, &entry->conversation, &merged.message, &post) &&
+                         post_row(store, &post, arena, &here);
+    if (is_here && !post.is_sealed && here.is_deleted && !merged.is_deleted) {
+        return; /* signed, for all that a new device knows; and the nodes could withhold the entry
+                 */
+    }
+    if (is_here && post.is_sealed && !row_merge_opened(&entry->row, &here, true, arena, &merged)) {
+        database_fail(database, ERR_NO_MEMORY, error_text(ERR_NO_MEMORY));
+        return;
+    }
+    conversation_tell(database, &entry->conversation, entry->name);
+    post_put(store, &entry->conversation, &merged, ROW_OPENED);
+    conversation_touch(database, &entry->conversation);
+    const struct slice ours = row_encode(&merged, arena), saved = row_encode(&entry->row, arena);
+    if (ours.size == 0 || saved.size == 0) {
+        database_fail(database, ERR_NO_MEMORY, error_text(ERR_NO_MEMORY));
+    } else if (slice_equal(ours, saved)) {
+        database_do(database, "DELETE FROM unsaved WHERE conversation = ?1 AND id = ?2",
+                    VALUES(of_id(&entry->conversation), of_id(&merged.message)));
+    } else {
+        post_unsave(database, &entry->conversation, &merged.message, false);
+    }
+}
+
+void archive_file_loaded(struct database *database, struct slice next, uint64_t loaded,
+                         uint64_t refused)
+{
+    database_do(database,
+                "UPDATE archive SET cursor = ?1, is_loading = ?1 != x'',"
+                " loaded = loaded + ?2, refused = refused + ?3",
+                VALUES(of_bytes(next), of_number(loaded), of_number(refused)));
+}
+
+/* ---- saving ---- */
+
+/* Of a message that it could not read a device may have a reaction: that must not take the place of
+ * the text which another one has saved. */
+static void message_take(struct columba_store *store, struct unsaved *unsaved)
+{
+    struct archive_entry *entry = &unsaved->entry;
+    uint64_t now_ms = client_unix_ms(store->client->core);
+    struct post post;
+    if (post_find(store, &entry->conversation, &entry->row.message, &post) &&
+        (post.gone_ms == 0 || post.gone_ms > now_ms) &&
+        post_row(store, &post, &store->scratch, &entry->row) && row_is_opened(&entry->row)) {
+        unsaved->action = UNSAVED_PUT;
+        unsaved->lifetime_s =
+            post.gone_ms == 0 ? 0 : (uint32_t)((post.gone_ms - now_ms + 999) / 1000);
+    }
+}
+
+bool archive_file_unsaved(struct columba_store *store, uint64_t after, uint64_t last,
+                          struct unsaved *out)
+{
+    sqlite3_stmt *row =
+        database_ask(&store->database,
+                     "SELECT u.number, u.conversation, u.id, u.is_hidden, c.name FROM unsaved AS u"
+                     " LEFT JOIN conversation AS c ON c.id = u.conversation"
+                     " WHERE u.number > ?1 AND u.number <= ?2 ORDER BY u.number LIMIT 1",
+                     VALUES(of_number(after), of_number(last)));
+    if (!database_row(&store->database, row)) {
+        return false;
+    }
+    const char *name = (const char *)sqlite3_column_text(row, 4);
+    *out = (struct unsaved){
+        .number = column_number(row, 0),
+        .action = column_number(row, 3) != 0 ? UNSAVED_DELETE : UNSAVED_NOTHING,
+        .entry = {.conversation = column_id(row, 1), .row.message = column_id(row, 2)}};
+    snprintf(out->entry.name, sizeof(out->entry.name), "%s", name != NULL ? name : "");
+    database_enough(row);
+    if (out->action != UNSAVED_DELETE) {
+        message_take(store, out);
+    }
+    return true;
+}
+
+/* One that has changed meanwhile has a later number. */
+void archive_file_saved(struct database *database, uint64_t last)
+{
+    database_do(database, "DELETE FROM unsaved WHERE number <= ?1", VALUES(of_number(last)));
+}

@@ -1,0 +1,51 @@
+/*
+ * What the store's file knows of the archive: its key, how far it was loaded, and which messages it
+ * lacks (table `unsaved`, filled by triggers in the transaction that changes them). All inside a
+ * transaction.
+ */
+#ifndef COLUMBA_CLIENT_STORE_ARCHIVE_FILE_H
+#define COLUMBA_CLIENT_STORE_ARCHIVE_FILE_H
+
+#include "client/store/archive/archive_entry.h"
+#include "client/store/internal.h"
+
+struct archive_state {
+    bool has_key;
+    bool is_loading;
+    uint8_t cursor[2 * COLUMBA_ROW_KEY_MAX_BYTES];
+    size_t cursor_bytes;
+    uint64_t loaded;
+    uint64_t refused;
+    uint64_t last_unsaved; /* its number; 0: all is saved */
+};
+
+struct archive_state archive_file_state(struct database *database);
+uint64_t archive_file_unsaved_count(struct database *database);
+/* False: there is none. */
+bool archive_file_key(struct database *database, struct recovery_key *out_key);
+/* The store's archive from now on. If it is another one it lacks all that is here. */
+void archive_file_adopt(struct database *database, const struct recovery_key *key);
+/* If it is the store's. */
+void archive_file_forget(struct database *database, const struct recovery_key *key);
+
+/* From the start, unless one was broken off. */
+void archive_file_load_begin(struct database *database);
+void archive_file_load(struct columba_store *store, const struct archive_entry *entry,
+                       struct arena *arena);
+/* `next` is empty behind the last page. */
+void archive_file_loaded(struct database *database, struct slice next, uint64_t loaded,
+                         uint64_t refused);
+
+struct unsaved {
+    uint64_t number;
+    enum { UNSAVED_NOTHING, UNSAVED_PUT, UNSAVED_DELETE } action;
+    uint32_t lifetime_s; /* that is left; 0: no end */
+    struct archive_entry entry;
+};
+
+/* The first behind `after`, up to `last`; views into the store's scratch memory. False: none. */
+bool archive_file_unsaved(struct columba_store *store, uint64_t after, uint64_t last,
+                          struct unsaved *out);
+void archive_file_saved(struct database *database, uint64_t last);
+
+#endif

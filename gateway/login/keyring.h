@@ -1,0 +1,36 @@
+/* Every key and certificate that the gateway reads from files, at its start and at a reload. */
+#ifndef COLUMBA_GATEWAY_KEYRING_H
+#define COLUMBA_GATEWAY_KEYRING_H
+
+#include "gateway/login/jws.h"
+#include "gateway/http/tls.h"
+#include "tools/common/tool.h"
+
+#define KEYRING_TEXT_BYTES 1024U
+
+/* NULL: the option was not given. */
+struct key_files {
+    char *algorithm;
+    char **jwt;        /* ends with NULL */
+    bool has_provider; /* then `jwt` is optional, and has no default */
+    char *tls_certificate;
+    char *tls_key;
+    char *issuer;
+    const char *identity;
+};
+
+struct keyring {
+    struct jws_keys jwt;
+    struct tls *tls; /* NULL: plain HTTP */
+    char *identity;  /* NULL: none */
+    char *issuer;    /* NULL: no keys are certified */
+    enum tool_exit exit;
+    char problem[KEYRING_TEXT_BYTES];
+    char warning[KEYRING_TEXT_BYTES]; /* empty: none */
+};
+
+/* False: see `problem` and `exit`. The caller clears the keyring in any case. */
+bool keyring_load(struct keyring *keyring, const struct key_files *files);
+void keyring_clear(struct keyring *keyring);
+
+#endif

@@ -1,0 +1,228 @@
+#include "gateway/login/login.h"
+
+#include <stdlib.h>
+#include <strings.h>
+
+#include "base/bytes.h"
+#include "base/name.h"
+
+/* A public-key signature costs more than the rest of a call, and a device repeats its token. The
+ * cache is direct-mapped and takes at most 18 MB. */
+#define CACHE_SLOTS 16384u
+/* The signer's clock may be ahead, and a new token must work at once. */
+#define NOT_BEFORE_LEEWAY_S 30
+/* The year 5138. A larger `exp` is in milliseconds by mistake, and would never expire. */
+#define EXPIRY_MAX_S 1e11
+
+struct verified_token {
+    uint8_t hash[crypto_generichash_BYTES];
+    double not_before_s;
+    double expires_s;
+    bool is_backend;
+    bool has_names; /* they are read only for a user's call */
+    struct claims claims;
+};
+
+bool login_init(struct login *login, const struct jws_keys *keys, struct login_rules rules)
+{
+    *login = (struct login){
+        .keys = keys, .rules = rules, .cache = calloc(CACHE_SLOTS, sizeof(login->cache[0]))};
+    return login->cache != NULL;
+}
+
+void login_forget(struct login *login)
+{
+    memset(login->cache, 0, CACHE_SLOTS * sizeof(login->cache[0]));
+}
+
+void login_clear(struct login *login)
+{
+    free(login->cache);
+}
+
+static bool string_equals(const json_t *json, const char *text)
+{
+    return json_is_string(json) && strcmp(json_string_value(json), text) == 0;
+}
+
+/* The claim is a string, or a list of strings. */
+static bool claim_has(const json_t *claim, const char *text)
+{
+    bool is_listed = string_equals(claim, text);
+    for (size_t i = 0; i < json_array_size(claim); i++) {
+        is_listed |= string_equals(json_array_get(claim, i), text);
+    }
+    return is_listed;
+}
+
+static bool claim_check(const json_t *payload, const char *claim, const char *meaning,
+                        char *const *allowed, struct status *status)
+{
+    for (char *const *at = allowed; *at != NULL; at++) {
+        if (claim_has(json_object_get(payload, claim), *at)) {
+            return true;
+        }
+    }
+    return status_fail(status, STATUS_UNAUTHENTICATED, "the token's %s (%s) must be \"%s\"%s",
+                       meaning, claim, allowed[0],
+                       allowed[1] != NULL ? " or another configured one" : "");
+}
+
+static bool rules_check(const json_t *payload, struct login_rules rules, struct status *status)
+{
+    static char *const usual[] = {AUDIENCE_DEFAULT, NULL};
+    return claim_check(payload, "aud", "audience",
+                       rules.audiences != NULL ? rules.audiences : usual, status) &&
+           (rules.issuers == NULL || claim_check(payload, "iss", "issuer", rules.issuers, status));
+}
+
+static bool name_read(const json_t *payload, const char *claim, const char *meaning, char *out_name,
+                      struct status *status)
+{
+    const char *name = json_string_value(json_object_get(payload, claim));
+    const char *problem = name == NULL ? "is missing or not a string"
+                          : strlen(name) > COLUMBA_NAME_MAX_BYTES
+                              ? "is too long"
+                              : name_problem(slice_of_text(name));
+    if (problem != NULL) {
+        return status_fail(status, STATUS_UNAUTHENTICATED, "the token's %s (%s) %s", meaning, claim,
+                           problem);
+    }
+    memcpy(out_name, name, strlen(name) + 1);
+    return true;
+}
+
+/* Many providers let users enter any address, and say here whether it is theirs. */
+static bool email_check(const json_t *payload, struct status *status)
+{
+    const json_t *verified = json_object_get(payload, "email_verified");
+    return verified == NULL || json_is_true(verified) || string_equals(verified, "true") ||
+           status_fail(status, STATUS_UNAUTHENTICATED, "the token's email is not verified");
+}
+
+static bool names_read(const json_t *payload, struct login_rules rules, struct claims *claims,
+                       struct status *status)
+{
+    const char *user = rules.user_claim != NULL ? rules.user_claim : "sub";
+    const char *device = rules.device_claim != NULL ? rules.device_claim : "did";
+    return name_read(payload, user, "user", claims->user, status) &&
+           name_read(payload, device, "device", claims->device, status) &&
+           (strcmp(user, "email") != 0 || email_check(payload, status));
+}
+
+/* Scopes are separated by spaces (RFC 8693, section 4.2), but some providers send a list. */
+static bool has_scope(const json_t *payload, const char *wanted)
+{
+    const char *at = json_string_value(json_object_get(payload, "scope"));
+    while (at != NULL && *at != '\0') {
+        const size_t size = strcspn(at, " ");
+        if (slice_equal(slice_of(at, size), slice_of_text(wanted))) {
+            return true;
+        }
+        at += size + strspn(at + size, " ");
+    }
+    return claim_has(json_object_get(payload, "scope"), wanted);
+}
+
+static bool times_read(const json_t *payload, struct verified_token *token, struct status *status)
+{
+    const json_t *expires = json_object_get(payload, "exp");
+    const json_t *not_before = json_object_get(payload, "nbf");
+    token->expires_s = json_number_value(expires);
+    token->not_before_s = json_number_value(not_before);
+    if (!json_is_number(expires) || token->expires_s > EXPIRY_MAX_S) {
+        return status_fail(status, STATUS_UNAUTHENTICATED,
+                           "the token needs an expiry (exp) in Unix seconds");
+    }
+    token->claims.expires_ms = token->expires_s > 0 ? (uint64_t)(token->expires_s * 1000) : 0;
+    return not_before == NULL || json_is_number(not_before) ||
+           status_fail(status, STATUS_UNAUTHENTICATED, "the token's nbf must be in Unix seconds");
+}
+
+static json_t *payload_verify(const struct login *login, const char *text, const uint8_t *hash,
+                              struct status *status)
+{
+    struct login_provider *provider = login->provider;
+    json_t *payload =
+        jws_verify(login->keys, provider == NULL ? NULL : &provider->set, text, status);
+    if (payload != NULL || provider == NULL || status->code != STATUS_NOT_FOUND) {
+        return payload;
+    }
+    if (provider->key_request(provider, bytes_get_u64_be(hash))) {
+        status_fail(status, STATUS_UNAVAILABLE,
+                    "the token's key has not been fetched from the identity provider; try again");
+    } else {
+        status_fail(status, STATUS_UNAUTHENTICATED,
+                    "the token's signature matches none of the identity provider's keys");
+    }
+    return NULL;
+}
+
+static bool token_verify(const struct login *login, const char *text, struct verified_token *token,
+                         struct status *status)
+{
+    json_t *payload = payload_verify(login, text, token->hash, status);
+    const bool is_valid =
+        payload != NULL && rules_check(payload, login->rules, status) &&
+        times_read(payload, token, status) &&
+        (!token->has_names || names_read(payload, login->rules, &token->claims, status));
+    token->is_backend = has_scope(payload, LOGIN_BACKEND_SCOPE);
+    token->claims.is_admin = has_scope(payload, LOGIN_ADMIN_SCOPE);
+    json_decref(payload);
+    return is_valid;
+}
+
+static bool time_check(const struct verified_token *token, double now_s, struct status *status)
+{
+    if (now_s >= token->expires_s) {
+        return status_fail(status, STATUS_UNAUTHENTICATED,
+                           "the token expired %.0f s ago; get a new one", now_s - token->expires_s);
+    }
+    return now_s + NOT_BEFORE_LEEWAY_S >= token->not_before_s ||
+           status_fail(status, STATUS_UNAUTHENTICATED,
+                       "the token is not valid yet (nbf); check the signer's clock");
+}
+
+static const struct verified_token *token_check(struct login *login, const char *authorization,
+                                                uint64_t unix_ms, bool needs_names,
+                                                struct status *status)
+{
+    static const char scheme[] = "Bearer ";
+    if (authorization == NULL || strncasecmp(authorization, scheme, strlen(scheme)) != 0) {
+        status_fail(status, STATUS_UNAUTHENTICATED,
+                    "send a token in the header \"Authorization: Bearer JWT\"");
+        return NULL;
+    }
+    const char *text = authorization + strlen(scheme);
+    text += strspn(text, " ");
+    struct verified_token token = {.has_names = needs_names};
+    crypto_generichash(token.hash, sizeof(token.hash), (const uint8_t *)text, strlen(text), NULL,
+                       0);
+    struct verified_token *cached = &login->cache[bytes_get_u32_be(token.hash) % CACHE_SLOTS];
+    if (crypto_verify_32(cached->hash, token.hash) != 0 || (needs_names && !cached->has_names)) {
+        if (!token_verify(login, text, &token, status)) {
+            return NULL;
+        }
+        *cached = token;
+    }
+    return time_check(cached, (double)unix_ms / 1000, status) ? cached : NULL;
+}
+
+const struct claims *login_check(struct login *login, const char *authorization, uint64_t unix_ms,
+                                 struct status *status)
+{
+    const struct verified_token *token = token_check(login, authorization, unix_ms, true, status);
+    return token == NULL ? NULL : &token->claims;
+}
+
+bool login_check_backend(struct login *login, const char *authorization, uint64_t unix_ms,
+                         struct status *status)
+{
+    const struct verified_token *token = token_check(login, authorization, unix_ms, false, status);
+    if (token == NULL) {
+        return false;
+    }
+    return token->is_backend ||
+           status_fail(status, STATUS_PERMISSION_DENIED,
+                       "this method needs a token with the scope " LOGIN_BACKEND_SCOPE);
+}

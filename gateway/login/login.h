@@ -1,0 +1,52 @@
+/* Who makes a call: the claims of its JSON Web Token (RFC 7519). */
+#ifndef COLUMBA_GATEWAY_LOGIN_H
+#define COLUMBA_GATEWAY_LOGIN_H
+
+#include "gateway/login/jws.h"
+
+#define AUDIENCE_DEFAULT "columba"
+#define LOGIN_ADMIN_SCOPE "columba:admin"
+#define LOGIN_BACKEND_SCOPE "columba:backend"
+
+struct claims {
+    uint64_t expires_ms;
+    char user[COLUMBA_NAME_MAX_BYTES + 1];
+    char device[COLUMBA_NAME_MAX_BYTES + 1];
+    bool is_admin;
+};
+
+/* A token must name one entry of each list. Lists end with NULL. */
+struct login_rules {
+    char **audiences;   /* NULL: the default */
+    char **issuers;     /* NULL: not checked */
+    char *user_claim;   /* NULL: sub */
+    char *device_claim; /* NULL: did */
+};
+
+struct login_provider {
+    struct jws_set set;
+    /* Reports a token, by its hash, whose key the set lacks. True: a fetch may still bring it. */
+    bool (*key_request)(struct login_provider *provider, uint64_t token);
+};
+
+struct login {
+    const struct jws_keys *keys;
+    struct login_rules rules;
+    struct verified_token *cache;
+    struct login_provider *provider; /* NULL: none */
+};
+
+/* Keys and lists must outlive the login. False: out of memory. */
+bool login_init(struct login *login, const struct jws_keys *keys, struct login_rules rules);
+/* After a change of the keys: every token is verified again. */
+void login_forget(struct login *login);
+void login_clear(struct login *login);
+/* Checks an Authorization header, which may be NULL. The claims are valid until the next check.
+ * NULL: see `status`; after UNAVAILABLE the same token may yet be accepted. */
+const struct claims *login_check(struct login *login, const char *authorization, uint64_t unix_ms,
+                                 struct status *status);
+/* Checks that the header has a backend's token, which need not name a user or device. */
+bool login_check_backend(struct login *login, const char *authorization, uint64_t unix_ms,
+                         struct status *status);
+
+#endif

@@ -1,0 +1,113 @@
+#include "gateway/methods/call.h"
+
+#include <stdlib.h>
+
+#include "base/assert.h"
+#include "gateway/codec/codec.h"
+#include "gateway/respond.h"
+
+struct call *call_create(struct gateway *gateway, struct http_request *request,
+                         const ProtobufCServiceDescriptor *service, const struct method *method)
+{
+    struct call *call = malloc(sizeof(*call));
+    if (call == NULL) {
+        return NULL;
+    }
+    *call = (struct call){
+        .gateway = gateway,
+        .request = request,
+        .method = method,
+        .descriptor = protobuf_c_service_descriptor_get_method_by_name(service, method->name),
+        .is_backend = service == &BACKEND_SERVICE,
+        .started_ns = uv_hrtime(),
+        .client = gateway->config->client,
+        .options = COLUMBA_CALL_AS(NULL, NULL),
+    };
+    COLUMBA_ASSERT(call->descriptor != NULL);
+    gateway->call_count++;
+    return call;
+}
+
+static void result_encode(struct call *call, struct http_response *response)
+{
+    struct arena *arena = &call->gateway->response_arena;
+    ProtobufCMessage *output = codec_message_create(call->descriptor->output, arena);
+    if (output != NULL && call->method->fill != NULL) {
+        call->method->fill(call, output);
+    }
+    if (output != NULL && call->status.code == STATUS_OK) {
+        response->body = (call->is_json ? codec_encode_json
+                                        : codec_encode_binary)(output, &response->body_bytes);
+    }
+    if (response->body == NULL) {
+        status_no_memory(&call->status);
+    }
+    arena_reset(arena);
+}
+
+void call_finish(struct call *call)
+{
+    struct gateway *gateway = call->gateway;
+    struct http_response response = {.status = 200};
+    if (call->status.code == STATUS_OK) {
+        result_encode(call, &response);
+    }
+    if (call->status.code == STATUS_OK) {
+        http_header_add(&response, "Content-Type",
+                        call->is_json ? "application/json" : "application/proto");
+        respond(gateway, call->request, &response);
+    } else {
+        respond_error(gateway, call->request, &call->status);
+    }
+    const ptrdiff_t index =
+        call->is_backend ? CHAT_SERVICE.n_methods + (call->descriptor - BACKEND_SERVICE.methods)
+                         : call->descriptor - CHAT_SERVICE.methods;
+    metrics_record(&gateway->metrics[index], call->status.code,
+                   (double)(uv_hrtime() - call->started_ns) / 1e9);
+    gateway->call_count--;
+    columba_future_destroy(call->future);
+    free(call->state);
+    free(call);
+}
+
+static void on_done(struct columba_future *future, void *context)
+{
+    struct call *call = context;
+    if (columba_future_code(future) != COLUMBA_ERROR_OK) {
+        status_from_library(&call->status, columba_future_error(future));
+    }
+    call->next(call);
+}
+
+void *call_keep(struct call *call, const void *data, size_t bytes)
+{
+    free(call->state);
+    call->state = malloc(bytes + 1);
+    call->state_bytes = bytes;
+    if (call->state == NULL) {
+        status_no_memory(&call->status);
+    } else if (bytes > 0) {
+        memcpy(call->state, data, bytes);
+    }
+    return call->state;
+}
+
+void call_await(struct call *call, struct columba_future *future)
+{
+    call_then(call, future, call->method->done != NULL ? call->method->done : call_finish);
+}
+
+void call_then(struct call *call, struct columba_future *future, void (*next)(struct call *call))
+{
+    call->next = next;
+    columba_future_destroy(call->future);
+    call->future = future;
+    if (future != NULL) {
+        columba_future_set_callback(future, on_done, call);
+        return;
+    }
+    if (call->status.code == STATUS_OK) {
+        status_no_memory(&call->status);
+    }
+    call_finish(call);
+}

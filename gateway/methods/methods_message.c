@@ -1,0 +1,317 @@
+/* Sending, changing and reading messages. */
+#include <stdlib.h>
+
+#include "gateway/files/message_file.h"
+#include "gateway/methods/methods.h"
+
+/* The state of a Send that has a file, and of a Delete. */
+struct sent_file {
+    char url[COLUMBA_MEDIA_URL_MAX_BYTES + 1]; /* "": the message has none */
+    char sender[COLUMBA_NAME_MAX_BYTES + 1];
+    struct columba_id message;
+    size_t request_bytes;
+    uint8_t request[]; /* a Send's, packed, while its file is checked */
+};
+
+/* The message is deleted either way, and the next sweep makes up for a failure. */
+static void on_file_removed(struct call *call)
+{
+    call->status = (struct status){0};
+    call_finish(call);
+}
+
+static struct columba_future *sweep_request(struct call *call, const struct sent_file *file)
+{
+    const struct columba_sweep sweep = {.bucket = files_bucket(&call->gateway->config->storage),
+                                        .user = file->sender,
+                                        .url = file->url,
+                                        .conversation = call->conversation,
+                                        .message = file->message};
+    return columba_files_sweep(call->client, &sweep, &call->options.call);
+}
+
+/* Ties a file to the message that was sent, or removes it with the one that was deleted. */
+static void file_sweep(struct call *call, void (*next)(struct call *call))
+{
+    const struct sent_file *file = call->state;
+    if (call->status.code != STATUS_OK || file == NULL || file->url[0] == '\0') {
+        call_finish(call);
+        return;
+    }
+    call_then(call, sweep_request(call, file), next);
+}
+
+static void file_note(struct sent_file *file, const char *sender, const char *url)
+{
+    snprintf(file->sender, sizeof(file->sender), "%s", sender);
+    snprintf(file->url, sizeof(file->url), "%s", url);
+}
+
+static struct slice send_body(struct call *call, const Columba__V1__SendRequest *request)
+{
+    switch (request->content_case) {
+    case COLUMBA__V1__SEND_REQUEST__CONTENT_TEXT:
+        return slice_of_text(request->text);
+    case COLUMBA__V1__SEND_REQUEST__CONTENT_DATA:
+        return slice_of(request->data.data, request->data.len);
+    default:
+        input_require(call, *request->media_url != '\0', "set text, data or media_url");
+        return slice_of_text("");
+    }
+}
+
+/* The library rejects a bad name, so then the copy for the response is never used. */
+static void recipient_read(struct call *call, const Columba__V1__SendRequest *request,
+                           struct columba_message_send *send)
+{
+    if (request->recipient_case == COLUMBA__V1__SEND_REQUEST__RECIPIENT_CONVERSATION) {
+        send->to = request->conversation;
+        snprintf(call->conversation, sizeof(call->conversation), "%s", send->to);
+    } else if (request->recipient_case == COLUMBA__V1__SEND_REQUEST__RECIPIENT_TO_USER) {
+        send->to_user = request->to_user;
+        columba_direct_name(send->from, send->to_user, call->conversation);
+    } else {
+        input_require(call, false, "set conversation or to_user");
+    }
+}
+
+static struct columba_envelope envelope_read(struct call *call,
+                                             const Columba__V1__SendRequest *request,
+                                             struct columba_id mentions[COLUMBA_MENTIONS_MAX])
+{
+    struct columba_envelope envelope = {.mentions = mentions,
+                                        .mentions_everybody = request->mentions_everybody,
+                                        .lifetime_s = request->ttl_seconds};
+    input_require(call, request->n_mentions <= COLUMBA_MENTIONS_MAX, "mentions: at most 64 users");
+    for (size_t i = 0; input_is_valid(call) && i < request->n_mentions; i++) {
+        mentions[envelope.mention_count++] = columba_user_id(request->mentions[i]);
+    }
+    if (*request->reply_to != '\0') {
+        envelope.reply_to = input_id(call, "reply_to", request->reply_to);
+    }
+    return envelope;
+}
+
+static struct columba_future *file_check(struct call *call, const Columba__V1__SendRequest *request)
+{
+    const size_t bytes = protobuf_c_message_get_packed_size(&request->base);
+    struct sent_file *file = calloc(1, sizeof(*file) + bytes);
+    if (file == NULL) {
+        return NULL;
+    }
+    call->state = file;
+    file->request_bytes = protobuf_c_message_pack(&request->base, file->request);
+    file_note(file, call->claims.user, request->media_url);
+    return sweep_request(call, file);
+}
+
+/* With a file it runs twice: to check the file, and then to send. */
+static struct columba_future *send_start(struct call *call, const void *input)
+{
+    const Columba__V1__SendRequest *request = input;
+    struct columba_id mentions[COLUMBA_MENTIONS_MAX];
+    const struct columba_envelope envelope = envelope_read(call, request, mentions);
+    const struct slice body = send_body(call, request);
+    struct columba_message_send send = {
+        .size = sizeof(send),
+        .from = call->claims.user,
+        .body = body.data,
+        .body_bytes = body.size,
+        .type = (uint8_t)request->type,
+        .media_url = input_optional(request->media_url),
+        .message = input_idempotency_key(call, request->idempotency_key),
+        .envelope = &envelope,
+        .move_after_ms = COLUMBA_MOVE_AFTER_MS,
+    };
+    recipient_read(call, request, &send);
+    input_require(call, request->type <= UINT8_MAX, "type: at most 255");
+    /* Only a device can delete a message of this type, so plain text must not pass for one. */
+    input_require(call, request->type != COLUMBA_TYPE_SECURE,
+                  "type: 7 is reserved for the library's end-to-end encryption");
+    struct columba_attachment about;
+    if (input_is_valid(call) && call->state == NULL &&
+        columba_attachment_of(send.media_url, &about) == COLUMBA_ERROR_OK) {
+        return file_check(call, request);
+    }
+    return input_is_valid(call) ? columba_send(call->client, &send, &call->options.call) : NULL;
+}
+
+static void on_file_sent(struct call *call)
+{
+    struct sent_file *file = call->state;
+    file->message = columba_future_message(call->future);
+    file_sweep(call, call_finish);
+}
+
+static void send_done(struct call *call)
+{
+    const struct sent_file *file = call->state;
+    if (file == NULL || call->status.code != STATUS_OK) {
+        call_finish(call);
+        return;
+    }
+    Columba__V1__SendRequest *request =
+        columba__v1__send_request__unpack(NULL, file->request_bytes, file->request);
+    struct columba_future *sent = request != NULL ? send_start(call, request) : NULL;
+    columba__v1__send_request__free_unpacked(request, NULL);
+    call_then(call, sent, on_file_sent);
+}
+
+static void send_fill(struct call *call, void *output)
+{
+    Columba__V1__SendResponse *response = output;
+    const struct sent_file *file = call->state;
+    response->message_id =
+        output_id(call, file != NULL ? file->message : columba_future_message(call->future));
+    response->conversation = call->conversation;
+}
+
+static struct columba_future *edit_start(struct call *call, const void *input)
+{
+    const Columba__V1__EditRequest *request = input;
+    if (request->content_case == COLUMBA__V1__EDIT_REQUEST__CONTENT__NOT_SET) {
+        input_require(call, false, "set text or data");
+        return NULL;
+    }
+    const struct slice body = request->content_case == COLUMBA__V1__EDIT_REQUEST__CONTENT_TEXT
+                                  ? slice_of_text(request->text)
+                                  : slice_of(request->data.data, request->data.len);
+    const struct columba_message_edit edit = {
+        .size = sizeof(edit),
+        .from = call->claims.user,
+        .conversation = request->conversation,
+        .message = input_id(call, "message_id", request->message_id),
+        .body = body.data,
+        .body_bytes = body.size,
+        .change = input_idempotency_key(call, request->idempotency_key),
+    };
+    return input_is_valid(call) ? columba_edit(call->client, &edit, &call->options.call) : NULL;
+}
+
+static struct columba_future *deletion_request(struct call *call, const char *conversation,
+                                               struct columba_id message, bool only_for_me)
+{
+    const struct columba_message_delete deletion = {
+        .size = sizeof(deletion),
+        .from = call->claims.user,
+        .conversation = conversation,
+        .message = message,
+        .only_for_me = only_for_me,
+        .flags = call->claims.is_admin && !only_for_me ? COLUMBA_DELETE_AS_MODERATOR : 0,
+    };
+    return columba_delete(call->client, &deletion, &call->options.call);
+}
+
+/* A deleted message no longer names its file, so it is read first. */
+static struct columba_future *delete_start(struct call *call, const void *input)
+{
+    const Columba__V1__DeleteRequest *request = input;
+    const struct sent_file file = {.message = input_id(call, "message_id", request->message_id)};
+    if (!input_is_valid(call)) {
+        return NULL;
+    }
+    if (request->only_for_me || strlen(request->conversation) > COLUMBA_NAME_MAX_BYTES) {
+        return deletion_request(call, request->conversation, file.message, request->only_for_me);
+    }
+    snprintf(call->conversation, sizeof(call->conversation), "%s", request->conversation);
+    return call_keep(call, &file, sizeof(file)) == NULL
+               ? NULL
+               : message_file_read(call->client, request->conversation, file.message,
+                                   &call->options);
+}
+
+static void on_deleted(struct call *call)
+{
+    file_sweep(call, on_file_removed);
+}
+
+static void delete_done(struct call *call)
+{
+    struct sent_file *file = call->state;
+    if (file == NULL ||
+        (call->status.code != STATUS_OK && columba_future_error(call->future)->retryable)) {
+        call_finish(call);
+        return;
+    }
+    struct columba_attachment about;
+    const struct columba_message *message =
+        call->status.code == STATUS_OK ? message_file_find(call->future, &about, &call->status)
+                                       : NULL;
+    call->status = (struct status){0}; /* the deletion gives its own reasons */
+    if (message != NULL) {
+        file_note(file, message->from, message->media_url);
+    }
+    call_then(call, deletion_request(call, call->conversation, file->message, false), on_deleted);
+}
+
+static struct columba_future *react_start(struct call *call, const void *input)
+{
+    const Columba__V1__ReactRequest *request = input;
+    const struct columba_message_react react = {
+        .size = sizeof(react),
+        .from = call->claims.user,
+        .conversation = request->conversation,
+        .message = input_id(call, "message_id", request->message_id),
+        .reaction = request->reaction,
+        .change = input_idempotency_key(call, request->idempotency_key),
+    };
+    return input_is_valid(call) ? columba_react(call->client, &react, &call->options.call) : NULL;
+}
+
+static struct columba_future *pin_start(struct call *call, const void *input)
+{
+    const Columba__V1__PinRequest *request = input;
+    const struct columba_message_pin pin = {
+        .size = sizeof(pin),
+        .from = call->claims.user,
+        .conversation = request->conversation,
+        .message = input_id(call, "message_id", request->message_id),
+        .is_taken_down = request->unpin,
+        .change = input_idempotency_key(call, request->idempotency_key),
+    };
+    return input_is_valid(call) ? columba_pin(call->client, &pin, &call->options.call) : NULL;
+}
+
+static struct columba_future *history_start(struct call *call, const void *input)
+{
+    const Columba__V1__GetHistoryRequest *request = input;
+    const struct columba_history_read read = {
+        .size = sizeof(read),
+        .conversation = request->conversation,
+        .reader = call->options.as_user,
+        .before = input_optional_id(call, "before", request->before),
+        .after = input_optional_id(call, "after", request->after),
+        .around = input_optional_id(call, "around", request->around),
+        .limit = request->limit,
+        .oldest_first = request->oldest_first,
+        .without_deleted = request->without_deleted,
+        .only_pinned = request->only_pinned,
+        .replies_to = input_optional_id(call, "replies_to", request->replies_to),
+        .with_reply_counts = request->with_reply_counts,
+    };
+    return input_is_valid(call) ? columba_history(call->client, &read, &call->options.call) : NULL;
+}
+
+static void history_fill(struct call *call, void *output)
+{
+    Columba__V1__GetHistoryResponse *response = output;
+    const struct columba_history_page *page = columba_future_history(call->future);
+    response->messages =
+        output_list(call, &columba__v1__message__descriptor, page->count, &response->n_messages);
+    for (size_t i = 0; i < response->n_messages; i++) {
+        output_message_fill(call, &page->messages[i], response->messages[i]);
+    }
+    if (page->more) {
+        response->next = output_id(call, page->next);
+    }
+}
+
+const struct method message_methods[] = {
+    {.name = "Send", .start = send_start, .fill = send_fill, .done = send_done},
+    {.name = "Edit", .start = edit_start},
+    {.name = "Delete", .start = delete_start, .done = delete_done},
+    {.name = "React", .start = react_start},
+    {.name = "Pin", .start = pin_start},
+    {.name = "GetHistory", .start = history_start, .fill = history_fill},
+    {.name = NULL},
+};

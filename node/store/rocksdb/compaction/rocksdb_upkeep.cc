@@ -1,0 +1,288 @@
+#include <rocksdb/listener.h>
+#include <rocksdb/rate_limiter.h>
+#include <rocksdb/sst_file_manager.h>
+#include <sys/stat.h>
+
+#include <algorithm>
+#include <atomic>
+#include <chrono>
+#include <cstring>
+#include <future>
+#include <map>
+#include <memory>
+#include <mutex>
+
+#include "node/store/rocksdb/hooks/rocksdb_handles.h"
+
+extern "C" {
+#include "node/store/rocksdb/compaction/rocksdb_upkeep.h"
+#include "node/store/rocksdb/compaction/write_rate.h"
+}
+
+namespace
+{
+
+using namespace rocksdb;
+
+class Limiter : public RateLimiter
+{
+  public:
+    explicit Limiter(uint64_t bytes_per_s)
+    {
+        write_rate_init(&rate_, bytes_per_s);
+    }
+
+    ~Limiter() override
+    {
+        write_rate_clear(&rate_);
+    }
+
+    write_rate *Rate()
+    {
+        return &rate_;
+    }
+
+    /* A compaction is low, unless commits wait for it. */
+    using RateLimiter::Request;
+    void Request(int64_t bytes, Env::IOPriority priority) override
+    {
+        write_rate_wait(&rate_, static_cast<uint64_t>(bytes), priority != Env::IO_LOW);
+    }
+
+    int64_t GetSingleBurstBytes() const override
+    {
+        return static_cast<int64_t>(write_rate_piece_bytes(&rate_));
+    }
+
+    int64_t GetBytesPerSecond() const override
+    {
+        return static_cast<int64_t>(write_rate_get(&rate_));
+    }
+
+    void SetBytesPerSecond(int64_t bytes_per_s) override
+    {
+        write_rate_set(&rate_, static_cast<uint64_t>(bytes_per_s));
+    }
+
+    /* Nobody asks for these two. */
+    int64_t GetTotalBytesThrough(Env::IOPriority) const override
+    {
+        return 0;
+    }
+
+    int64_t GetTotalRequests(Env::IOPriority) const override
+    {
+        return 0;
+    }
+
+  private:
+    write_rate rate_;
+};
+
+class Claims : public EventListener
+{
+  public:
+    void OnCompactionBegin(DB *, const CompactionJobInfo &job) override
+    {
+        uint64_t bytes = 0;
+        for (const std::string &path : job.input_files) {
+            struct stat table;
+            bytes += stat(path.c_str(), &table) == 0 ? static_cast<uint64_t>(table.st_size) : 0;
+        }
+        const std::lock_guard<std::mutex> lock(mutex_);
+        jobs_[job.job_id] = {bytes, 0,
+                             job.compaction_reason == CompactionReason::kManualCompaction};
+    }
+
+    void OnTableFileCreated(const TableFileCreationInfo &table) override
+    {
+        const std::lock_guard<std::mutex> lock(mutex_);
+        const auto job = jobs_.find(table.job_id);
+        if (job != jobs_.end()) {
+            job->second.bytes -= std::min(job->second.bytes, table.file_size);
+            job->second.written_bytes += table.file_size;
+            asked_bytes_ += job->second.is_asked ? table.file_size : 0;
+        }
+    }
+
+    void OnCompactionCompleted(DB *, const CompactionJobInfo &job) override
+    {
+        const std::lock_guard<std::mutex> lock(mutex_);
+        jobs_.erase(job.job_id);
+    }
+
+    void OnFlushCompleted(DB *database, const FlushJobInfo &) override
+    {
+        database_ = database;
+        changes_++;
+    }
+
+    uint64_t Changes() const
+    {
+        return changes_;
+    }
+
+    DB *Database() const
+    {
+        return database_;
+    }
+
+    /* RocksDB does not tell listeners when CompactFiles begins and ends. */
+    void Merge(const std::vector<std::string> &names, uint64_t bytes)
+    {
+        std::unique_lock<std::mutex> lock(mutex_);
+        jobs_[MERGE_JOB] = {bytes, 0, false};
+        lock.unlock();
+        CompactionOptions options;
+        options.compression = kDisableCompressionOption; /* as for any other table */
+        Database()->CompactFiles(options, names, 0).PermitUncheckedError();
+        lock.lock();
+        jobs_.erase(MERGE_JOB);
+        changes_++;
+    }
+
+    upkeep_use Use(SstFileManager &tables)
+    {
+        const uint64_t table_bytes = tables.GetTotalSize();
+        const std::lock_guard<std::mutex> lock(mutex_);
+        upkeep_use use = {table_bytes, 0, asked_bytes_, tables.GetTotalTrashSize(), 0};
+        for (const auto &job : jobs_) {
+            use.claimed_bytes += job.second.bytes;
+            use.written_bytes += job.second.written_bytes;
+        }
+        return use;
+    }
+
+  private:
+    struct Job {
+        uint64_t bytes; /* yet to be written */
+        uint64_t written_bytes;
+        bool is_asked;
+    };
+
+    static constexpr int MERGE_JOB = -1;
+
+    std::atomic<DB *> database_{nullptr};
+    std::atomic<uint64_t> changes_{0};
+    std::mutex mutex_;
+    std::map<int, Job> jobs_;
+    uint64_t asked_bytes_ = 0;
+};
+
+/* RocksDB's limit of all tables ends the database's writing when a flush reaches it. So it is set
+ * this much too high, and compactions alone have to leave as much unused. */
+const int64_t FAR_BYTES = INT64_C(1) << 60;
+
+/* Freeing a large file at once blocks the disk, and so every commit, for a fifth of a second on a
+ * file system that discards. Obsolete files are therefore renamed to *.trash and cut down in steps.
+ */
+const int64_t TRASH_BYTES_PER_S = INT64_C(256) << 20;
+const uint64_t TRASH_STEP_BYTES = UINT64_C(2) << 20;
+/* Once trash takes this share of the spare room, files are deleted at once. */
+const double TRASH_SPARE_SHARE = 0.25;
+
+constexpr std::chrono::milliseconds ASK_INTERVAL(100);
+
+Claims &claims_of(const rocksdb_options_t *options)
+{
+    return static_cast<Claims &>(*options->rep.listeners[0]);
+}
+
+} // namespace
+
+write_rate *rocksdb_upkeep_limit(rocksdb_options_t *options, uint64_t bytes_per_s)
+{
+    const auto limiter = std::make_shared<Limiter>(bytes_per_s);
+    options->rep.rate_limiter = limiter;
+    return limiter->Rate();
+}
+
+void rocksdb_upkeep_watch(rocksdb_options_t *options, uint64_t bytes_per_s)
+{
+    /* Logs become obsolete too, and are larger than their tables. */
+    const int64_t trash_rate = std::max(TRASH_BYTES_PER_S, 4 * static_cast<int64_t>(bytes_per_s));
+    options->rep.sst_file_manager.reset(NewSstFileManager(options->rep.env, nullptr, "", trash_rate,
+                                                          true, nullptr, 0, TRASH_STEP_BYTES));
+    options->rep.sst_file_manager->SetCompactionBufferSize(FAR_BYTES);
+    options->rep.listeners = {std::make_shared<Claims>()};
+}
+
+void rocksdb_upkeep_allow(const rocksdb_options_t *options, int64_t bytes)
+{
+    SstFileManager *tables = options->rep.sst_file_manager.get();
+    if (tables != nullptr) {
+        const uint64_t limit = static_cast<uint64_t>(FAR_BYTES + std::min(bytes, FAR_BYTES));
+        tables->SetMaxAllowedSpaceUsage(limit + tables->GetTotalSize());
+        tables->SetMaxTrashDBRatio(TRASH_SPARE_SHARE *
+                                   static_cast<double>(std::max<int64_t>(bytes, 0)) /
+                                   static_cast<double>(tables->GetTotalSize() + 1));
+    }
+}
+
+upkeep_use rocksdb_upkeep_use(const rocksdb_options_t *options)
+{
+    SstFileManager *tables = options->rep.sst_file_manager.get();
+    if (tables == nullptr) {
+        return {0, 0, 0, 0, 0};
+    }
+    return claims_of(options).Use(*tables);
+}
+
+uint64_t rocksdb_upkeep_changes(const rocksdb_options_t *options)
+{
+    return claims_of(options).Changes();
+}
+
+size_t rocksdb_upkeep_level0(const rocksdb_options_t *options, upkeep_table *out_tables,
+                             size_t count_max)
+{
+    ColumnFamilyMetaData rows;
+    claims_of(options).Database()->GetColumnFamilyMetaData(&rows);
+    size_t count = 0;
+    for (const SstFileMetaData &table : rows.levels[0].files) {
+        if (table.being_compacted || count == count_max) {
+            break;
+        }
+        out_tables[count++] = {table.file_number, table.size};
+    }
+    return count;
+}
+
+void rocksdb_upkeep_merge(const rocksdb_options_t *options, const upkeep_table *tables,
+                          size_t count)
+{
+    std::vector<std::string> names;
+    uint64_t bytes = 0;
+    for (size_t i = 0; i < count; i++) {
+        names.push_back(std::to_string(tables[i].number) + ".sst");
+        bytes += tables[i].bytes;
+    }
+    claims_of(options).Merge(names, bytes);
+}
+
+void rocksdb_upkeep_step_set(rocksdb_t *database, rocksdb_column_family_handle_t *family,
+                             uint64_t bytes)
+{
+    /* It takes effect even if the options file cannot be written. */
+    database->rep->SetOptions(family->rep, {{"max_compaction_bytes", std::to_string(bytes)}})
+        .PermitUncheckedError();
+}
+
+void rocksdb_upkeep_compact(rocksdb_t *database, rocksdb_column_family_handle_t *family,
+                            const rocksdb_compactoptions_t *options, bool (*goes_on)(void *context),
+                            void *context, char **errptr)
+{
+    std::atomic<bool> is_stopped(!goes_on(context));
+    CompactRangeOptions stoppable = options->rep;
+    stoppable.canceled = &is_stopped;
+    /* The call waits to its end, so it has a thread; where none can be had it is made in get(). */
+    std::future<Status> call = std::async(
+        [&] { return database->rep->CompactRange(stoppable, family->rep, nullptr, nullptr); });
+    while (call.wait_for(ASK_INTERVAL) == std::future_status::timeout) {
+        is_stopped = !goes_on(context) || is_stopped;
+    }
+    const Status status = call.get();
+    if (!status.ok()) {
+        *errptr = strdup(status.ToString().c_str());
+    }
+}

@@ -1,0 +1,211 @@
+/*
+ * archive create|key|sync|join|recover|delete USER, archive share USER DEVICE
+ *     [--device DEVICE] [--store FILE] [--recovery-key-file FILE]
+ *
+ *   {"archive": whether the device has one, "loaded", "unsaved"; of create and key "recovery_key"}
+ *
+ * On the store of `chat`, which is brought up to date first.
+ */
+#include <inttypes.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "tools/columba/encryption/secure_device.h"
+
+struct archiving {
+    struct tool *tool;
+    char *device;
+    char *path;
+    struct tool_secret recovery; /* as its passphrase */
+    struct columba_secure *secure;
+    struct columba_store *store;
+    char shown[COLUMBA_RECOVERY_KEY_TEXT_BYTES]; /* "": no key is */
+};
+
+static bool finish(struct archiving *it, struct columba_future *future, const char *doing)
+{
+    bool is_done = tool_wait(it->tool, future, "%s the archive", doing);
+    columba_future_destroy(future);
+    return is_done;
+}
+
+static bool catch_up(struct archiving *it)
+{
+    struct columba_store_status status;
+    do {
+        columba_dispatch(it->tool->client, 100);
+        columba_store_status_get(it->store, &status);
+    } while (status.state != COLUMBA_STORE_LIVE && status.error.code == COLUMBA_ERROR_OK);
+    if (status.state != COLUMBA_STORE_LIVE) {
+        tool_say_error(it->tool, "fetching new messages", &status.error);
+    }
+    return status.state == COLUMBA_STORE_LIVE;
+}
+
+static bool key_run(struct archiving *it)
+{
+    if (columba_archive_key(it->store, it->shown) != COLUMBA_ERROR_OK) {
+        tool_say(it->tool, "%s", columba_store_error(it->store));
+        return false;
+    }
+    return true;
+}
+
+static bool sync_run(struct archiving *it)
+{
+    return finish(it, columba_archive_sync(it->store, NULL), "saving to");
+}
+
+static bool create_run(struct archiving *it)
+{
+    if (!finish(it, columba_archive_create(it->store, NULL), "creating")) {
+        return false;
+    }
+    if (!sync_run(it)) {
+        tool_say(it->tool, "the archive was created: 'archive sync' resumes the upload, 'archive "
+                           "key' shows its recovery key");
+        return false;
+    }
+    tool_say(it->tool, "keep this recovery key away from your devices: anyone who has it can read "
+                       "your history, and it cannot be re-created");
+    return key_run(it);
+}
+
+static bool share_run(struct archiving *it)
+{
+    return finish(it, columba_archive_share(it->store, it->tool->arguments[2], NULL), "sharing");
+}
+
+static bool join_run(struct archiving *it)
+{
+    return finish(it, columba_archive_join(it->store, it->recovery.passphrase, NULL), "loading");
+}
+
+static bool recover_run(struct archiving *it)
+{
+    if (!it->recovery.passphrase && !secret_ask(&it->recovery, "Recovery key: ")) {
+        tool_say(it->tool, "the recovery key is missing: pass --recovery-key-file FILE");
+        return false;
+    }
+    return join_run(it);
+}
+
+static bool delete_run(struct archiving *it)
+{
+    return finish(it, columba_archive_delete(it->store, it->recovery.passphrase, NULL), "deleting");
+}
+
+static const struct action {
+    const char *name;
+    size_t arguments;
+    bool (*run)(struct archiving *it);
+} actions[] = {
+    {"create", 2, create_run}, {"key", 2, key_run},   {"sync", 2, sync_run},
+    {"share", 3, share_run},   {"join", 2, join_run}, {"recover", 2, recover_run},
+    {"delete", 2, delete_run},
+};
+
+static const struct action *action_find(const struct tool *tool)
+{
+    for (size_t i = 0; i < sizeof(actions) / sizeof(actions[0]); i++) {
+        if (strcmp(tool->arguments[0], actions[i].name) == 0 &&
+            tool->argument_count == actions[i].arguments) {
+            return &actions[i];
+        }
+    }
+    return NULL;
+}
+
+static bool files_open(struct archiving *it)
+{
+    const char *user = it->tool->arguments[1];
+    struct columba_error_info error;
+    char *keys;
+    it->device = it->device ? it->device : command_device(it->tool);
+    if (!it->path && it->device) {
+        it->path = command_store_path(it->tool, user, it->device, true);
+    }
+    if (!it->path || !it->device || asprintf(&keys, "%s.keys", it->path) < 0) {
+        tool_say(it->tool, "no folder for the device store: set HOME or pass --store FILE");
+        return false;
+    }
+    it->secure = command_secure(it->tool, user, it->device, keys);
+    free(keys);
+    const struct columba_store_new open = {
+        .path = it->path, .user = user, .device = it->device, .secure = it->secure};
+    if (it->secure && !(it->store = store_secret_open(it->tool, &open, &error))) {
+        tool_say_error(it->tool, "opening the device store", &error);
+    }
+    return it->store != NULL;
+}
+
+static void result_print(struct archiving *it)
+{
+    struct columba_archive_status status;
+    columba_archive_status_get(it->store, &status);
+    if (it->tool->is_json) {
+        tool_print_json(it->tool,
+                        json_pack("{s:b, s:I, s:I, s:s*}", "archive", status.has_archive, "loaded",
+                                  (json_int_t)status.loaded, "unsaved", (json_int_t)status.unsaved,
+                                  "recovery_key", it->shown[0] ? it->shown : NULL));
+    } else if (it->shown[0]) {
+        printf("%s\n", it->shown);
+    } else if (status.has_archive) {
+        printf("messages loaded: %" PRIu64 ", still to be saved: %" PRIu64 "\n", status.loaded,
+               status.unsaved);
+    }
+}
+
+static enum tool_exit archive(struct archiving *it)
+{
+    const struct action *action = action_find(it->tool);
+    enum tool_exit result;
+    if (!action) {
+        return tool_wrong(it->tool, "'%s': unknown sub-command or wrong number of arguments",
+                          it->tool->arguments[0]);
+    }
+    bool takes_key =
+        action->run == recover_run || action->run == join_run || action->run == delete_run;
+    if (it->recovery.passphrase_file && !takes_key) {
+        return tool_wrong(it->tool, "--recovery-key-file applies only to recover, join and delete");
+    }
+    if (!tool_connect(it->tool, &result)) {
+        return result;
+    }
+    if (!secret_read(it->tool, &it->recovery) || !files_open(it) ||
+        (action->run != key_run && !catch_up(it)) || !action->run(it)) {
+        return TOOL_FAILED;
+    }
+    result_print(it);
+    return TOOL_DONE;
+}
+
+enum tool_exit archive_command(struct tool *tool, int argc, const char **argv)
+{
+    struct archiving it = {.tool = tool};
+    const struct poptOption table[] = {
+        {"device", 'd', POPT_ARG_STRING, &it.device, 0,
+         "device name (default: the one that chat uses)", "DEVICE"},
+        {"store", 0, POPT_ARG_STRING, &it.path, 0, "device store (default: in your data folder)",
+         "FILE"},
+        {"recovery-key-file", 0, POPT_ARG_STRING, &it.recovery.passphrase_file, 0,
+         "file with the recovery key, for recover (default: prompt) or to delete an earlier "
+         "archive",
+         "FILE"},
+        STORE_KEY_OPTION(tool),
+        PASSPHRASE_OPTION(tool),
+        POPT_TABLEEND,
+    };
+    enum tool_exit result;
+    if (tool_parse(tool, argc, argv, table, 2, 3, &result)) {
+        result = archive(&it);
+    }
+    columba_store_close(it.store);
+    columba_secure_close(it.secure);
+    tool_secret_clear(&it.recovery);
+    explicit_bzero(it.shown, sizeof(it.shown));
+    free(it.device);
+    free(it.path);
+    return result;
+}

@@ -1,0 +1,759 @@
+/*
+ * import FILE: {"messages", "conversations", "members", "bad_lines", "failed", "differing"}, and
+ * "dry_run" where nothing was to be written, and "names" of the first conversations then, or where
+ * they were made of another program's file. A dry run adds "readers" (import_readers.h).
+ *
+ * For each part of the file (chat_log.h), one step after the other, each with many calls under way:
+ *   0. what is stored already at the times of the file (chat_alignment.h)
+ *   1. every conversation with its senders as members, made at the time of its first message;
+ *      one that was not there gets the kind, title and rule of history that the file says
+ *   2. which conversations are channels, and which are set otherwise than the file says
+ *   3. the messages, then those columns that a table's rows have (chat_columns.h)
+ *   4. the members' inbox rows: newest message, everything read
+ *
+ * Each step may be repeated without an effect, so an import that broke off is simply run again;
+ * it then sends only the messages that step 0 did not find.
+ * What one conversation is refused for is said, and the rest goes on; what is wrong with the
+ * cluster itself ends the import.
+ *
+ * With --live: live_import.h.
+ */
+#include <inttypes.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <time.h>
+
+#include "proto/change.h"
+#include "proto/pair.h"
+#include "tools/import/chat_alignment.h"
+#include "tools/import/chat_columns.h"
+#include "tools/import/chat_log.h"
+#include "tools/import/chat_options.h"
+#include "tools/columba/columba_commands.h"
+#include "tools/common/flight.h"
+#include "tools/columba/import_export/import_readers.h"
+#include "tools/columba/import_export/live_import.h"
+#include "tools/common/printable.h"
+#include "tools/common/progress.h"
+#include "tools/records/full_export.h"
+
+/* Enough to keep three nodes busy while each waits for its disk. */
+#define CALLS_MAX 32u
+#define BYTES_MAX (8u << 20)
+/* Rows of a call share a commit; past some hundred nothing is gained, and others wait longer. */
+#define BATCH_ROWS 500u
+#define BATCH_BYTES (256u << 10)
+/* Of each message beside body and sender, as COLUMBA_IMPORT_MAX_BYTES counts. */
+#define ROW_OVERHEAD_BYTES 160u
+/* Conversations that the outcome names; the rest is counted. */
+#define NAMES_SHOWN 20u
+
+struct import {
+    struct tool *tool;
+    struct chat_log log;
+    char *const *excluded; /* by --not-member */
+    struct flight flight;
+    bool *has_failed;  /* of each conversation */
+    bool *is_channel;  /* of each conversation */
+    bool *is_to_set;   /* of each conversation: it was not there, and the file has settings */
+    uint64_t problems; /* said or not */
+    uint64_t progress;
+    /* Of the parts so far: */
+    uint64_t messages;
+    uint64_t stored; /* before this run */
+    size_t conversations;
+    size_t failed;
+    char names[NAMES_SHOWN][COLUMBA_NAME_MAX_BYTES + 1];
+    uint64_t members;
+    uint64_t outsiders; /* senders who do not become members */
+    uint64_t differing; /* messages that are stored otherwise, which was kept */
+    bool is_aborted;
+    bool tells_names;
+    bool is_step_shown; /* by the bar; a file in parts has one bar, for its messages */
+    struct columba_import_inbox rows[BATCH_ROWS]; /* of step 4, not yet sent */
+    size_t row_owners[BATCH_ROWS];
+    size_t row_count;
+};
+
+/* One call: what it was for. */
+struct job {
+    struct import *import;
+    size_t conversation;
+    uint64_t weight;    /* progress it makes */
+    size_t owner_count; /* step 4: conversations of its rows */
+    size_t owners[];
+};
+
+/* --- calls -------------------------------------------------------------------------------------
+ */
+
+static bool is_the_clusters(const struct columba_error_info *error)
+{
+    return error->retryable || error->code >= COLUMBA_ERROR_MALFORMED;
+}
+
+static void job_failed(struct job *job, const struct columba_error_info *error)
+{
+    struct import *import = job->import;
+    import->has_failed[job->conversation] = true;
+    for (size_t i = 0; i < job->owner_count; i++) {
+        import->has_failed[job->owners[i]] = true;
+    }
+    if (import->problems++ < CHAT_PROBLEMS_SHOWN && !import->is_aborted) {
+        char doing[COLUMBA_NAME_MAX_BYTES + 32];
+        snprintf(doing, sizeof(doing), "importing %s",
+                 import->log.conversations[job->conversation].name);
+        tool_say_error(import->tool, doing, error);
+    }
+    import->is_aborted |= is_the_clusters(error);
+}
+
+static void job_differs(struct job *job, uint32_t count)
+{
+    struct import *import = job->import;
+    import->differing += count;
+    if (import->problems++ < CHAT_PROBLEMS_SHOWN) {
+        tool_say(import->tool,
+                 "importing %s: %u messages differ from the stored ones, which were kept",
+                 import->log.conversations[job->conversation].name, count);
+    }
+}
+
+/* Also how an import that broke off between making and setting is noticed by the next. */
+static void settings_compare(struct job *job, const struct columba_conversation *stored)
+{
+    struct import *import = job->import;
+    const struct chat_conversation *conversation = &import->log.conversations[job->conversation];
+    const struct chat_settings *said = &conversation->settings;
+    if (said->history && said->history != stored->history) {
+        tool_say(import->tool,
+                 "importing %s: the file has --history joining but the conversation does not; it "
+                 "was left unchanged, so new members can read everything (change that with "
+                 "conversation set)",
+                 conversation->name);
+    }
+    bool differs = (said->kind && said->kind != stored->kind) ||
+                   (said->title && strcmp(said->title, stored->title) != 0);
+    if (differs) {
+        tool_say(import->tool,
+                 "importing %s: the conversation's kind or title differs from the file's and was "
+                 "left unchanged",
+                 conversation->name);
+    }
+}
+
+static void job_landed(struct flight *flight, struct columba_future *future, void *user)
+{
+    struct job *job = user;
+    (void)flight;
+    if (columba_future_code(future) != COLUMBA_ERROR_OK) {
+        job_failed(job, columba_future_error(future));
+    } else if (columba_future_differing(future) > 0) {
+        job_differs(job, columba_future_differing(future));
+    } else if (columba_future_conversation(future)) {
+        job->import->is_channel[job->conversation] =
+            columba_future_conversation(future)->is_channel;
+        settings_compare(job, columba_future_conversation(future));
+    }
+    job->import->progress += job->import->is_step_shown ? job->weight : 0;
+    progress_set(job->import->progress);
+    free(job);
+}
+
+static void lookup_landed(struct flight *flight, struct columba_future *future, void *user)
+{
+    struct job *job = user;
+    (void)flight;
+    if (columba_future_code(future) == COLUMBA_ERROR_UNKNOWN_CONVERSATION) {
+        job->import->is_to_set[job->conversation] = true;
+    } else if (columba_future_code(future) != COLUMBA_ERROR_OK) {
+        job_failed(job, columba_future_error(future));
+    }
+    free(job);
+}
+
+static void job_drop(struct import *import, struct job *job)
+{
+    tool_say(import->tool, "out of memory");
+    import->is_aborted = true;
+    free(job);
+}
+
+/* Settings follow at once, not as a step: to a second import the conversation is not new. */
+static void create_landed(struct flight *flight, struct columba_future *future, void *user)
+{
+    struct job *job = user;
+    struct import *import = job->import;
+    if (columba_future_code(future) != COLUMBA_ERROR_OK || !import->is_to_set[job->conversation]) {
+        job_landed(flight, future, job);
+        return;
+    }
+    const struct chat_conversation *conversation = &import->log.conversations[job->conversation];
+    const struct columba_conversation_change change = {.conversation = conversation->name,
+                                                       .title = conversation->settings.title,
+                                                       .history = conversation->settings.history};
+    if (change.history) {
+        tool_say(import->tool,
+                 "importing %s: --history joining applies to members added from now on; the file's "
+                 "members can read everything, even those who joined late",
+                 conversation->name);
+    }
+    if (!flight_submit(flight, columba_conversation_set(flight->client, &change, NULL), 0,
+                       job_landed, job)) {
+        job_drop(import, job);
+    }
+}
+
+/* Takes the future over, and waits for room. */
+static void submit(struct import *import, struct columba_future *future, size_t bytes,
+                   size_t conversation, uint64_t weight, flight_landed landed)
+{
+    struct job *job = malloc(sizeof(*job) + import->row_count * sizeof(size_t));
+    if (job) {
+        *job = (struct job){.import = import,
+                            .conversation = conversation,
+                            .weight = weight,
+                            .owner_count = import->row_count};
+        memcpy(job->owners, import->row_owners, import->row_count * sizeof(size_t));
+    } else {
+        columba_future_destroy(future);
+    }
+    if (!job || !flight_submit(&import->flight, future, bytes, landed, job)) {
+        job_drop(import, job);
+    }
+    flight_wait_for_room(&import->flight);
+}
+
+static void step_begin(struct import *import, const char *label, uint64_t total)
+{
+    import->is_step_shown = !import->log.parts;
+    if (import->is_step_shown) {
+        import->progress = 0;
+        progress_begin(label, total);
+    }
+}
+
+static void step_end(struct import *import)
+{
+    flight_wait_for_all(&import->flight);
+    progress_set(import->progress);
+}
+
+/* --- the four steps ----------------------------------------------------------------------------
+ */
+
+/* Never 0: by its date the nodes know an import, which puts nobody back who has gone. */
+static uint64_t created_at(const struct chat_conversation *conversation)
+{
+    uint64_t at_ms = conversation->created_at_ms;
+    if (at_ms == 0 && conversation->message_count > 0) {
+        at_ms = conversation->messages[0].ts_ms;
+    }
+    return at_ms != 0 ? at_ms : (uint64_t)time(NULL) * 1000;
+}
+
+static void create_conversation(struct import *import, size_t number, const char **names)
+{
+    const struct chat_conversation *conversation = &import->log.conversations[number];
+    size_t count = 0;
+    if (conversation->owner) {
+        names[count++] = conversation->owner;
+    }
+    for (size_t i = 0; i < conversation->member_count; i++) {
+        const struct chat_member *member = &conversation->members[i];
+        if (!member->has_left && member->name != conversation->owner) {
+            names[count++] = member->name;
+        }
+    }
+    /* Only an erasure takes a user out of a direct conversation. */
+    if (count < 2 && conversation->members_are_all &&
+        pair_is_named(slice_of_text(conversation->name))) {
+        names[count++] = ERASED_SENDER;
+    }
+    const struct columba_conversation_new create = {
+        .name = conversation->name,
+        .members = names,
+        .member_count = count,
+        .kind = conversation->settings.kind,
+        .created_at_ms = created_at(conversation),
+    };
+    submit(import, columba_conversation_create(import->flight.client, &create, NULL),
+           count * COLUMBA_ID_TEXT_BYTES, number, 1, create_landed);
+}
+
+/* Nodes give a kind to new conversations only, but would set the rest for any. */
+static void find_new(struct import *import)
+{
+    for (size_t i = 0; i < import->log.conversation_count && !import->is_aborted; i++) {
+        const struct chat_conversation *conversation = &import->log.conversations[i];
+        if (!import_readers_check(import->tool, conversation) ||
+            !import_readers_exclude(import->tool, conversation, import->excluded)) {
+            import->has_failed[i] = true;
+        } else if (conversation->settings.title || conversation->settings.history) {
+            submit(import,
+                   columba_conversation_get(import->flight.client, conversation->name, NULL), 0, i,
+                   0, lookup_landed);
+        }
+    }
+    flight_wait_for_all(&import->flight);
+}
+
+static void create_conversations(struct import *import)
+{
+    step_begin(import, "conversations", import->log.conversation_count);
+    for (size_t i = 0; i < import->log.conversation_count && !import->is_aborted; i++) {
+        if (import->has_failed[i]) {
+            continue;
+        }
+        const char **names = calloc(import->log.conversations[i].member_count + 1, sizeof(*names));
+        if (!names) {
+            tool_say(import->tool, "out of memory");
+            import->is_aborted = true;
+            break;
+        }
+        create_conversation(import, i, names);
+        free((void *)names);
+    }
+    step_end(import);
+}
+
+static void find_channels(struct import *import)
+{
+    step_begin(import, "channels", import->log.conversation_count);
+    for (size_t i = 0; i < import->log.conversation_count && !import->is_aborted; i++) {
+        if (!import->has_failed[i]) {
+            submit(import,
+                   columba_conversation_get(import->flight.client,
+                                            import->log.conversations[i].name, NULL),
+                   0, i, 1, job_landed);
+        }
+    }
+    step_end(import);
+}
+
+/* As columba.h counts it. */
+#define ENVELOPE_BYTES 1120u
+
+static size_t message_bytes(const struct chat_message *message)
+{
+    return message->text_bytes + strlen(message->sender) +
+           (message->envelope ? ENVELOPE_BYTES : 0) +
+           (message->media_url ? strlen(message->media_url) : 0) + ROW_OVERHEAD_BYTES;
+}
+
+/* Sends as many of the messages as one call takes; returns how many. */
+static size_t import_batch(struct import *import, size_t number,
+                           const struct chat_message *messages, size_t count)
+{
+    struct columba_import_message rows[BATCH_ROWS];
+    size_t taken = 0;
+    size_t bytes = 0;
+    if (messages[0].is_stored) {
+        import->progress++;
+        import->stored++;
+        return 1;
+    }
+    while (taken < count && taken < BATCH_ROWS && !messages[taken].is_stored &&
+           (taken == 0 || bytes + message_bytes(&messages[taken]) <= BATCH_BYTES)) {
+        const struct chat_message *message = &messages[taken];
+        rows[taken++] = (struct columba_import_message){.id = message->id,
+                                                        .from = message->sender,
+                                                        .body = message->text,
+                                                        .body_bytes = message->text_bytes,
+                                                        .created_at_ms = message->ts_ms,
+                                                        .type = message->type,
+                                                        .media_url = message->media_url,
+                                                        .envelope = message->envelope,
+                                                        .retention_s = message->retention_s};
+        bytes += message_bytes(message);
+    }
+    submit(import,
+           columba_history_import(import->flight.client, import->log.conversations[number].name,
+                                  rows, taken, NULL),
+           bytes, number, taken, job_landed);
+    return taken;
+}
+
+static void import_messages(struct import *import)
+{
+    step_begin(import, "messages", import->log.message_count);
+    import->is_step_shown = true;
+    for (size_t i = 0; i < import->log.conversation_count; i++) {
+        const struct chat_conversation *conversation = &import->log.conversations[i];
+        size_t done = 0;
+        while (done < conversation->message_count && !import->has_failed[i] &&
+               !import->is_aborted) {
+            done += import_batch(import, i, &conversation->messages[done],
+                                 conversation->message_count - done);
+        }
+    }
+    step_end(import);
+}
+
+static void import_columns(struct import *import)
+{
+    step_begin(import, "columns", import->log.message_count);
+    for (size_t i = 0; i < import->log.conversation_count; i++) {
+        const struct chat_conversation *conversation = &import->log.conversations[i];
+        size_t left = conversation->message_count;
+        while (left > 0 && !import->has_failed[i] && !import->is_aborted) {
+            const struct chat_message *first =
+                &conversation->messages[conversation->message_count - left];
+            size_t count = 1;
+            if (chat_columns_are_due(first)) {
+                count = left < COLUMBA_RECORDS_MAX ? left : COLUMBA_RECORDS_MAX;
+                submit(import,
+                       chat_columns_write(import->flight.client, conversation->name, first, count),
+                       count * ROW_OVERHEAD_BYTES, i, count, job_landed);
+            }
+            left -= count;
+        }
+    }
+    step_end(import);
+}
+
+static void send_inbox_rows(struct import *import)
+{
+    if (import->row_count > 0 && !import->is_aborted) {
+        submit(import,
+               columba_inbox_import(import->flight.client, import->rows, import->row_count, NULL),
+               import->row_count * sizeof(import->rows[0]), import->row_owners[0],
+               import->row_count, job_landed);
+    }
+    import->row_count = 0;
+}
+
+static void add_inbox_row(struct import *import, size_t number, const struct chat_member *member)
+{
+    const struct chat_conversation *conversation = &import->log.conversations[number];
+    struct columba_id newest = conversation->messages[conversation->message_count - 1].id;
+    import->row_owners[import->row_count] = number;
+    import->rows[import->row_count++] =
+        (struct columba_import_inbox){.user = member->name,
+                                      .conversation = conversation->name,
+                                      .last = newest,
+                                      .marker = member->has_marker ? member->marker : newest,
+                                      .is_channel = import->is_channel[number]};
+    if (import->row_count == BATCH_ROWS) {
+        send_inbox_rows(import);
+    }
+}
+
+static void import_inboxes(struct import *import)
+{
+    step_begin(import, "inboxes", import->members);
+    for (size_t i = 0; i < import->log.conversation_count && !import->is_aborted; i++) {
+        const struct chat_conversation *conversation = &import->log.conversations[i];
+        bool is_due = conversation->message_count > 0 && conversation->until_ms == 0;
+        for (size_t m = 0; m < conversation->member_count && !import->has_failed[i] && is_due;
+             m++) {
+            if (!conversation->members[m].has_left) {
+                add_inbox_row(import, i, &conversation->members[m]);
+            }
+        }
+    }
+    send_inbox_rows(import);
+    step_end(import);
+}
+
+/* --- the outcome -------------------------------------------------------------------------------
+ */
+
+static size_t count_failed(const struct import *import)
+{
+    size_t failed = 0;
+    for (size_t i = 0; i < import->log.conversation_count; i++) {
+        failed += import->has_failed[i] && import->log.conversations[i].until_ms == 0;
+    }
+    return failed;
+}
+
+static size_t count_named(const struct import *import)
+{
+    size_t count = import->tells_names ? import->conversations : 0;
+    return count < NAMES_SHOWN ? count : NAMES_SHOWN;
+}
+
+static json_t *names_json(const struct import *import)
+{
+    json_t *names = json_array();
+    for (size_t i = 0; i < count_named(import); i++) {
+        json_array_append_new(names, json_string(import->names[i]));
+    }
+    return names;
+}
+
+static void print_names(const struct import *import)
+{
+    size_t count = count_named(import);
+    for (size_t i = 0; i < count; i++) {
+        fputs("  ", stdout);
+        printable_put(stdout, import->names[i]);
+        putchar('\n');
+    }
+    if (count > 0 && count < import->conversations) {
+        printf("  … %zu more\n", import->conversations - count);
+    }
+}
+
+/* Up to the items of "readers", which may not fit in memory. */
+static void print_json_head(struct tool *tool, json_t *outcome)
+{
+    char *text = json_dumps(outcome, JSON_COMPACT);
+    if (text) {
+        text[strlen(text) - 1] = ',';
+    }
+    printable_json(stdout, text ? text : "{\"error\":{\"code\":\"NO_MEMORY\"},");
+    fputs("\"readers\":[", stdout);
+    tool->has_printed = true;
+    free(text);
+    json_decref(outcome);
+}
+
+static void print_outcome(struct import *import, size_t failed, bool is_dry)
+{
+    if (import->tool->is_json) {
+        json_t *outcome =
+            json_pack("{s:I, s:I, s:I, s:I, s:I, s:I}", "messages", (json_int_t)import->messages,
+                      "conversations", (json_int_t)import->conversations, "members",
+                      (json_int_t)import->members, "bad_lines", (json_int_t)import->log.bad_lines,
+                      "failed", (json_int_t)failed, "differing", (json_int_t)import->differing);
+        if (is_dry) {
+            json_object_set_new(outcome, "dry_run", json_true());
+        }
+        if (import->tells_names) {
+            json_object_set_new(outcome, "names", names_json(import));
+        }
+        (is_dry ? print_json_head : tool_print_json)(import->tool, outcome);
+        return;
+    }
+    printf("%" PRIu64 " messages in %zu conversations with %" PRIu64 " members; %" PRIu64
+           " bad lines, %zu conversations failed%s\n",
+           import->messages, import->conversations, import->members, import->log.bad_lines, failed,
+           is_dry ? "; nothing was written (--dry-run)" : "");
+    if (!is_dry) {
+        print_names(import);
+    }
+}
+
+static enum tool_exit finish(struct import *import)
+{
+    size_t failed = import->failed;
+    if (import->problems > CHAT_PROBLEMS_SHOWN) {
+        tool_say(import->tool, "… %" PRIu64 " more failures",
+                 import->problems - CHAT_PROBLEMS_SHOWN);
+    }
+    if (import->is_aborted) {
+        tool_say(
+            import->tool,
+            "the import stopped early; what was imported is kept, and it is safe to run again");
+        return TOOL_FAILED;
+    }
+    if (import->log.parts && import->stored > 0) {
+        tool_say(import->tool,
+                 "resumed: %" PRIu64 " messages were already stored and were not sent again",
+                 import->stored);
+    }
+    if (import->differing > 0) {
+        tool_say(import->tool,
+                 "%" PRIu64
+                 " messages differ from the stored messages with the same ids, which were kept; "
+                 "the key, the text or the file has changed ('columba verify' lists them)",
+                 import->differing);
+    }
+    if (import->outsiders > 0 && import->tells_names) {
+        tool_say(import->tool,
+                 "%" PRIu64 " senders had left or may only be quoted, and were not made members; "
+                 "--dry-run lists them",
+                 import->outsiders);
+    }
+    print_outcome(import, failed, false);
+    return failed > 0 || import->log.bad_lines > 0 || import->differing > 0 ? TOOL_FAILED
+                                                                            : TOOL_DONE;
+}
+
+static void count_part(struct import *import)
+{
+    import->messages += import->log.message_count;
+    for (size_t i = 0; i < chat_log_new_conversations(&import->log); i++) {
+        const struct chat_conversation *conversation = &import->log.conversations[i];
+        if (import->conversations < NAMES_SHOWN) {
+            snprintf(import->names[import->conversations], sizeof(import->names[0]), "%s",
+                     conversation->name);
+        }
+        import->conversations++;
+        for (size_t m = 0; m < conversation->member_count; m++) {
+            import->members += !conversation->members[m].has_left;
+            import->outsiders += conversation->members[m].has_left;
+        }
+    }
+}
+
+static bool flags_renew(bool **flags, size_t count)
+{
+    free(*flags);
+    *flags = calloc(count, sizeof(bool));
+    return *flags != NULL;
+}
+
+/* A part that continues a conversation keeps what is known of it. False: failed (said). */
+static bool import_part(struct import *import)
+{
+    size_t count = chat_log_new_conversations(&import->log);
+    if (count > 0 &&
+        !(flags_renew(&import->has_failed, count) && flags_renew(&import->is_channel, count) &&
+          flags_renew(&import->is_to_set, count))) {
+        tool_say(import->tool, "out of memory");
+        return false;
+    }
+    if (!chat_align(&import->log, import->tool, &import->flight)) {
+        return false;
+    }
+    count_part(import);
+    if (count > 0) {
+        find_new(import);
+        create_conversations(import);
+        find_channels(import);
+    }
+    import_messages(import);
+    if (import->log.is_table) {
+        import_columns(import);
+    }
+    import_inboxes(import);
+    import->failed += count_failed(import);
+    return true;
+}
+
+static enum tool_exit import_log(struct import *import)
+{
+    bool is_done;
+    progress_begin("messages", import->log.total_messages);
+    do {
+        is_done = import_part(import);
+    } while (is_done && !import->is_aborted && chat_log_next(&import->log));
+    progress_end();
+    import->is_aborted |= !is_done || import->log.has_failed;
+    return is_done || import->conversations > 0 ? finish(import) : TOOL_FAILED;
+}
+
+static enum tool_exit tell_only(struct import *import)
+{
+    struct disk_table readers = {0};
+    bool is_listed = true;
+    do {
+        count_part(import);
+        for (size_t i = 0; is_listed && i < chat_log_new_conversations(&import->log); i++) {
+            is_listed = import_readers_add(import->tool, &readers, &import->log.conversations[i]);
+        }
+    } while (is_listed && chat_log_next(&import->log));
+    if (is_listed && !import->log.has_failed) {
+        print_outcome(import, 0, true);
+        is_listed = import_readers_print(import->tool, &readers);
+        fputs(import->tool->is_json ? "]}\n" : "", stdout);
+    }
+    disk_table_clear(&readers);
+    return !is_listed || import->log.has_failed || import->log.bad_lines > 0 ? TOOL_FAILED
+                                                                             : TOOL_DONE;
+}
+
+/* The file is read first: what is wrong with it is known before anything is written. */
+/* How the file is taken, beside what it is. */
+struct import_way {
+    int is_dry;
+    int is_live;
+    int admits_senders;
+    char *rate;
+    char *devices;
+};
+
+static enum tool_exit run(struct import *import, struct chat_options *options,
+                          const struct import_way *way)
+{
+    enum tool_exit result;
+    struct tool *tool = import->tool;
+    struct live_options live = {.admits_senders = way->admits_senders != 0};
+    if ((way->rate && !tool_number(tool, "--rate", way->rate, 1, 1000000, &live.rate_per_s)) ||
+        (way->devices &&
+         !tool_number(tool, "--devices", way->devices, 1, 1000000, &live.devices_max))) {
+        return TOOL_USAGE;
+    }
+    if ((way->rate || way->devices) && !way->is_live) {
+        return tool_wrong(tool, "%s applies only with --live", way->rate ? "--rate" : "--devices");
+    }
+    if (way->admits_senders && (!way->is_live || way->is_dry || options->membership.others)) {
+        return tool_wrong(
+            tool, "--all-senders applies only with --live, and without --dry-run or --not-member");
+    }
+    if (!way->is_live && full_import_applies(tool, options->formats)) {
+        if (options->membership.members || options->membership.others) {
+            return tool_wrong(tool, "--member and --not-member apply only to WhatsApp exports");
+        }
+        return full_import(tool, tool->arguments[0], way->is_dry);
+    }
+    options->membership.must_be_certain = !way->admits_senders;
+    options->needs_whole_log = way->is_live;
+    if (!chat_options_read(options, tool, tool->arguments[0], &import->log, &result)) {
+        return result;
+    }
+    import->excluded = options->membership.others;
+    import->tells_names = way->is_dry || options->makes_names;
+    if (way->is_dry) {
+        return tell_only(import);
+    }
+    if (way->is_live) {
+        return live_import(tool, &import->log, &live);
+    }
+    if (!tool_connect(tool, &result)) {
+        return result;
+    }
+    import->flight =
+        (struct flight){.client = tool->client, .calls_max = CALLS_MAX, .bytes_max = BYTES_MAX};
+    return import_log(import);
+}
+
+enum tool_exit import_command(struct tool *tool, int argc, const char **argv)
+{
+    struct chat_options options = {0};
+    struct import_way way = {0};
+    const struct poptOption table[] = {
+        CHAT_OPTIONS(&options),
+        {"dry-run", 0, POPT_ARG_NONE, &way.is_dry, 0,
+         "check FILE and list who could read each conversation, without writing anything", NULL},
+        {"member", 0, POPT_ARG_ARGV, &options.membership.members, 0,
+         "whatsapp: this sender is a member, although the lines could be pasted; repeatable",
+         "NAME"},
+        {"not-member", 0, POPT_ARG_ARGV, &options.membership.others, 0,
+         "whatsapp: this sender may not read the chat; repeatable", "NAME"},
+        {"live", 0, POPT_ARG_NONE, &way.is_live, 0,
+         "test the cluster: replay the messages now while users' devices connect and disconnect, "
+         "then check that each device received what was sent",
+         NULL},
+        {"all-senders", 0, POPT_ARG_NONE, &way.admits_senders, 0,
+         "with --live: make every sender a member, even one who left or was only quoted", NULL},
+        {"rate", 0, POPT_ARG_STRING, &way.rate, 0,
+         "with --live: messages per second (default: as many as possible)", "N"},
+        {"devices", 0, POPT_ARG_STRING, &way.devices, 0,
+         "with --live: maximum number of connected users (default: all)", "N"},
+        POPT_TABLEEND,
+    };
+    enum tool_exit result;
+    struct import *import = calloc(1, sizeof(*import));
+    if (!import) {
+        tool_say(tool, "out of memory");
+        return TOOL_FAILED;
+    }
+    if (tool_parse(tool, argc, argv, table, 1, 1, &result)) {
+        import->tool = tool;
+        result = run(import, &options, &way);
+        chat_log_clear(&import->log);
+    }
+    free(import->has_failed);
+    free(import->is_channel);
+    free(import->is_to_set);
+    free(import);
+    free(way.rate);
+    free(way.devices);
+    chat_options_clear(&options);
+    return result;
+}
