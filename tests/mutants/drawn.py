@@ -50,7 +50,7 @@ class Mutation:
 
     def __init__(self, file, line_number, line, at, operator=None, column=0):
         self.file, self.line_number, self.at, self.operator = file, line_number, at, operator
-        self.before, self.note, self.applies = line, "", True
+        self.before, self.note = line, ""
         self.rule = "statement" if operator is None else "operator"
         self.after = ";" if operator is None else \
             line[:column] + TURNS[operator] + line[column + len(operator):]

@@ -157,7 +157,7 @@ class Slip:
 
     def __init__(self, file, text, found):
         self.rule, function, self.begin, self.end, instead, self.head, self.tail = found
-        self.file, self.note, self.applies = file, "", True
+        self.file, self.note = file, ""
         self.line_number = text.count("\n", 0, self.begin) + 1
         first, last = text.rfind("\n", 0, self.begin), text.find("\n", self.end)
         self.shown = " ".join(f"{function}: {text[first:self.begin]}[{text[self.begin:self.end]} → "

@@ -40,7 +40,7 @@ def origin(name, line):
 
 
 class Tree:
-    """`kind` is the module of the mutations, written or drawn. `mutations_of(name)` gives those of
+    """`kind` is the module of the mutations. `mutations_of(name)` gives those of
     a file; they are numbered by file, so that a change of one leaves the others built."""
 
     def __init__(self, kind, files, mutations_of):
@@ -52,7 +52,7 @@ class Tree:
         self.copied, self.unbuilt = known.get("copied", {}), set(known.get("unbuilt", ()))
 
     def numbered(self, name):
-        mutations = [it for it in self.mutations_of(name) if it.applies]
+        mutations = list(self.mutations_of(name))
         assert len(mutations) <= MUTANTS_A_FILE, name
         return list(enumerate(mutations, self.firsts[name]))
 
