@@ -28,7 +28,7 @@
     X(TEXT, node_name, "node_name", NULL, 1, NODE_NAME_MAX_BYTES, "",                               \
       "Name of this node, recorded in its data directory. It must appear in `nodes` if that list is given.") \
     X(TEXT, listen, "listen", "", 0, 259, "",                                                       \
-      "Address and port to listen on, TCP and UDP. Empty: `advertise`, this node's address in `nodes`, or 127.0.0.1:7411; where that is a host name, its port on all IPv4 interfaces.") \
+      "Address and port to listen on, TCP and UDP. If it is empty, the node uses `advertise`, or else its address in `nodes`, or else 127.0.0.1:7411. If that address is a host name, the node listens on its port on all IPv4 interfaces.") \
     X(TEXT, advertise, "advertise", "", 0, 259, "",                                                 \
       "Host name or IP address, and port, at which nodes and clients reach this node. It may differ from one start to the next. Empty: this node's address in `nodes`, or `listen`.") \
     X(TEXT, identity, "identity", "", 0, 1024, "",                                                  \
@@ -90,9 +90,9 @@
     X(DURATION, read_timeout_ms, "read_timeout", "5s", 10, 600000, "",                              \
       "A read that has not met its consistency level in this time fails with TIMEOUT.")             \
     X(DURATION, speculative_read_ms, "speculative_read", "50ms", 1, 600000, "",                     \
-      "Delay before a slow read is retried speculatively on one more replica. The delay grows up to five times if that replica is slow too, as under overload.") \
+      "Delay before a slow read is retried speculatively on one more replica. If the other replica is slow too, as under overload, the delay grows to at most five times this value.") \
     X(DURATION, takeover_delay_ms, "takeover_delay", "5s", 100, 3600000, "",                        \
-      "Delay before a replica finishes a message delivery that its coordinator left unfinished, multiplied by the replica's rank. It is 200 ms after the connection to a node is lost.") \
+      "If a message's coordinator fails before it has delivered the message, a replica finishes the delivery. The first replica waits this long before it does so, the second twice as long, and so on. After the connection to a node is lost, the delay is 200 ms instead.") \
     X(DURATION, hint_window_ms, "hints.window", "3h", 0, 30 * CONFIG_DAY_MS, "",                     \
       "How long hints are stored for a node that misses writes. After that, read repair and anti-entropy repair bring it up to date. 0: hinted handoff is disabled.") \
     X(BYTES, hint_bytes_max, "hints.node_max", "1GiB", 1 * MIB, 1024 * CONFIG_GIB, "",              \
@@ -100,7 +100,7 @@
     X(BYTES, hints_bytes_max, "hints.max", "4GiB", 1 * MIB, 1024 * CONFIG_GIB, "",                  \
       "Maximum size of the hints for all nodes together.")                                          \
     X(BYTES, hint_bytes_per_s, "hints.rate", "4MiB", 1 * KIB, 1 * CONFIG_GIB, "",                   \
-      "Bytes of hints per second replayed to a node that is up again; a quarter of that while writes are waiting.") \
+      "Bytes of hints per second replayed to a node that is up again. While writes are waiting, the node replays at a quarter of this rate.") \
     X(DURATION, log_retention_ms, "log_retention", "720h", 1000, 315360000000, "",                  \
       "How long a user's events are kept for offline devices. Use the same value on every node.")   \
     X(DURATION, change_retention_ms, "change_retention", "0s", 0, 30 * CONFIG_DAY_MS, "",            \
@@ -118,7 +118,7 @@
     X(BYTES, memory_limit_bytes, "memory_limit", "auto", 256 * MIB, 4096 * CONFIG_GIB, "",          \
       "Resident memory that the node stays below. Every size that is `auto` follows from it. auto: 3/4 of the cgroup's limit, or else half of the machine's memory.") \
     X(BYTES, memtable_bytes, "memtable_size", "auto", 1 * MIB, 16 * CONFIG_GIB, "",                 \
-      "Size of the memtable, the writes held in memory before a flush. Each node uses between 3/4 and all of this value. auto is also reduced, down to 64 MiB, to 1/256 of the free disk space. It never exceeds 1/256 of the disk.") \
+      "Size of the memtable, the writes held in memory before a flush. Each node uses between 3/4 and all of this value. auto follows memory_limit, and shrinks on a disk with little free space: to 1/256 of that space, but not below 64 MiB. On a small disk, auto is at most 1/256 of the whole disk.") \
     X(BYTES, block_cache_bytes, "block_cache_size", "auto", 1 * MIB, 1024 * CONFIG_GIB, "",         \
       "Size of the cache of data, index and filter blocks.")                                        \
     X(BYTES, history_cache_bytes, "history_cache_size", "auto", 0, 1024 * CONFIG_GIB, "",                 \
@@ -130,9 +130,9 @@
     X(BYTES, disk_reserve_bytes, "disk_reserve", "0", 0, 1024 * CONFIG_GIB, "",                     \
       "Free space below which the node rejects writes but still serves reads. 0: 5% of the disk, at most 1 GiB. It is never less than four memtables, which the store needs to reopen.") \
     X(BYTES, fingerprint_bytes_per_s, "fingerprint_rate", "32MiB", 0, 64 * CONFIG_GIB, "",          \
-      "Bytes per second that a node reads to compute fingerprints of conversations. With them, a quorum read needs the disk of only one replica. A node scans its store once after each start, if 1024 pages have missed any node's history cache, so never without that cache. 0: disabled.") \
+      "Bytes per second that a node reads to compute fingerprints of conversations. With them, a quorum read needs the disk of only one replica. The nodes begin to use fingerprints when one of them has counted 1024 misses of its history cache. Each node then scans its whole store, and does so again after each restart. Without a history cache there are no misses, so fingerprints are not used. 0: disabled.") \
     X(BYTES, repair_bytes_per_s, "repair_rate", "16MiB", 0, 64 * CONFIG_GIB, "",                     \
-      "Bytes per second that anti-entropy repair reads; a sixteenth of that while writes are waiting, unless the round is over a week old. 0: disabled, leaving only read repair.") \
+      "Bytes per second that anti-entropy repair reads. While writes are waiting, it reads at a sixteenth of this rate, unless its current round began over a week ago. 0: disabled, leaving only read repair.") \
     X(DURATION, repair_pause_ms, "repair_pause", "60s", 10, 86400000, "",                           \
       "Delay between a write and the anti-entropy repair of its range.")                            \
     X(NUMBER, background_threads, "background_threads", "2", 1, 64, "",                             \
@@ -207,7 +207,7 @@
     X(NUMBER, outbox_entries_max, "limits.outbox_entries", "100000", 16, 10000000, "",              \
       "Maximum messages acknowledged but not yet fanned out; more fail with OVERLOADED.")           \
     X(NUMBER, conversations_cached_max, "limits.conversations_cached", "auto", 16, 10000000, "",    \
-      "Number of conversations whose membership is cached in memory, at about 480 bytes each, which includes the fingerprints of eight conversations. auto: 100000, plus as many as fit in 6% of memory_limit.")                              \
+      "Number of conversations whose membership is cached in memory. The node also keeps the fingerprints of eight times as many conversations. Both together take about 480 bytes for each unit of this number. auto: 100000, plus as many as fit in 6% of memory_limit.")                              \
     X(NUMBER, engine_open_files_max, "limits.engine_open_files", "512", 64, 1000000, "",            \
       "Maximum files the storage engine keeps open; an SSTable holds up to 64 MiB. Reading a closed file first reloads its index.") \
     X(TEXT, http_listen, "http_listen", "", 0, 260, "",                                             \
