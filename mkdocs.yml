@@ -68,6 +68,7 @@ nav:
       - reference/guarantees.md
       - reference/limits.md
       - reference/security.md
+      - reference/alternatives.md
       - reference/cassandra.md
       - reference/performance.md
       - reference/comparison.md

@@ -1,6 +1,6 @@
 /*
  * The bridge: an end-to-end encrypted device behind a few functions and JSON, for language
- * bindings. README.md lists the methods and events.
+ * bindings. docs/internals/bridge.md lists the methods and events.
  *
  *     struct columba_bridge *bridge = columba_bridge_open("{\"folder\": …}", key, 32);
  *     columba_bridge_call(bridge, 1, "send", "{\"to\": \"garden\", \"text\": \"hi\"}", NULL, 0);

@@ -1,4 +1,4 @@
-/* The library's structs as the JSON types of README.md. */
+/* The library's structs as the JSON types of docs/internals/bridge.md. */
 #include "base/assert.h"
 #include "client/bridge/internal.h"
 #include "proto/pair.h"

@@ -77,7 +77,7 @@ struct client_config {
     uint32_t requests_max;
     bool is_administrator; /* has a place where clients have none; asks ADMIN only */
     uint64_t seed;         /* for jitter and message ids: has to differ between clients */
-    /* The contacts are load balancers or gateways, perhaps over a slow link: README.md. */
+    /* The contacts are load balancers or gateways, perhaps over a slow link. */
     bool is_single_address;
 };
 

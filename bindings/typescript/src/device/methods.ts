@@ -1,4 +1,4 @@
-// The methods that pass through unchanged to the bridge (client/bridge/README.md).
+// The methods that pass through unchanged to the bridge (docs/internals/bridge.md).
 
 import type { CallOptions, Conversation, Details, NewMessage, PageOf, Person, Profile, Query, Role, Status } from "./types.js";
 
