@@ -56,11 +56,12 @@ struct message row_question_ask(struct row_question *question)
 {
     const struct id partition = id_of_name(ID_WIDE, slice_of_text("conditions"));
     if (!question->is_change) {
+        const enum consistency level = question->asks_all ? CONSISTENCY_ALL : CONSISTENCY_SERIAL;
         return (struct message){.type = MESSAGE_WIDE_READ,
                                 .wide_read = {.partition = partition,
                                               .from = slice_of_text(key),
                                               .to = slice_of(key, sizeof key),
-                                              .consistency = CONSISTENCY_SERIAL}};
+                                              .consistency = level}};
     }
     struct message_wide_change change = {.partition = partition, .key = slice_of_text(key)};
     *(question->expected != 0 ? &change.has : &change.lacks) =

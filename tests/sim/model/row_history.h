@@ -22,6 +22,7 @@ struct row_history {
 struct row_question {
     uint64_t began;
     bool is_change;
+    bool asks_all;  /* a read at ALL, which is in order only once no change is unfinished */
     uint8_t tested; /* the column … */
     uint8_t written;
     uint32_t expected; /* … and its number; 0: it is not there */

@@ -229,6 +229,14 @@ static void audit_answered(void *context, const struct message *answer)
     const bool is_told = is_row ? row_answer_check(player, answer) : answer_check(player, answer);
     if (is_told && !is_row) {
         steps_add(player, &answer->register_state);
+    } else if (is_told && !player->row_question.asks_all) {
+        /* SERIAL reads a quorum, which may be the same one on every coordinator. Only a read at
+         * ALL repairs a replica whose hint was lost with its coordinator. */
+        player->row_question =
+            (struct row_question){.began = world_now_us(world), .asks_all = true};
+        player->tries = 0;
+        audit_ask(player, 0);
+        return;
     } else if (!is_told) {
         if (++player->tries < (is_row ? ROW_AUDIT_TRIES : AUDIT_TRIES)) {
             schedule_after(&world->schedule, MICROSECONDS_PER_SECOND, audit_ask, player, 0);
