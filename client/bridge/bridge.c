@@ -51,9 +51,8 @@ void columba_bridge_close(struct columba_bridge *bridge)
 static const struct bridge_method *method_find(const char *name)
 {
     static const struct bridge_method *const tables[] = {
-        bridge_messages,    bridge_lists,    bridge_conversations,
-        bridge_attachments, bridge_devices,  bridge_recovery,
-        bridge_lifecycle,   bridge_profiles, NULL};
+        bridge_messages, bridge_lists,     bridge_conversations, bridge_attachments, bridge_devices,
+        bridge_recovery, bridge_lifecycle, bridge_profiles,      bridge_preview,     NULL};
     for (size_t i = 0; tables[i] != NULL; i++) {
         for (const struct bridge_method *method = tables[i]; method->name != NULL; method++) {
             if (strcmp(method->name, name) == 0) {

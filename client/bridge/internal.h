@@ -49,6 +49,7 @@ struct bridge_call {
     uint8_t *file;        /* to upload, or downloaded */
     size_t file_bytes;
     bool returns_file;
+    struct slice decrypted; /* preview.c: in the memory of `future` */
     bool is_watch;
     struct columba_list *list;
     struct bridge_report report;
@@ -63,6 +64,7 @@ struct columba_bridge {
     struct columba_secure *secure;
     struct columba_store *store; /* NULL: opening has failed */
     bool is_suspended;
+    bool is_copy;                                 /* preview.c */
     struct columba_store_status suspended_status; /* as it was before */
     struct columba_archive_status suspended_archive;
 
@@ -123,7 +125,8 @@ void bridge_device_close(struct columba_bridge *bridge);
 
 /* Each in the file of its name. */
 extern const struct bridge_method bridge_attachments[], bridge_conversations[], bridge_devices[],
-    bridge_lifecycle[], bridge_lists[], bridge_messages[], bridge_profiles[], bridge_recovery[];
+    bridge_lifecycle[], bridge_lists[], bridge_messages[], bridge_preview[], bridge_profiles[],
+    bridge_recovery[];
 
 /* attachments.c: shortens a name that is too long, and keeps its extension. */
 void bridge_file_name(const char *name, char out[COLUMBA_ATTACHMENT_NAME_MAX_BYTES + 1]);

@@ -184,6 +184,8 @@ void client_now(struct client *client, uint64_t monotonic_ms, uint64_t unix_ms);
 void client_submit(struct client *client, struct client_request *request);
 /* The caller loses interest: no completion follows, and the request is the caller's again. */
 void client_cancel(struct client *client, struct client_request *request);
+/* From now on, a request that could change anything on the nodes fails with FORBIDDEN unsent. */
+void client_forbid_writes(struct client *client);
 
 /* Events of connections. A connection that was closed by either side is not named again until a
  * CLIENT_EFFECT_CONNECT brings its number back. */

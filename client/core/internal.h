@@ -171,6 +171,7 @@ struct client {
     uint16_t keyspace; /* its number, by which the nodes place what is in it */
     uint32_t contact_count;
     bool is_suspended;
+    bool is_read_only;
 
     uint64_t now_ms;
     struct nodes_clock clock;

@@ -18,6 +18,13 @@ static bool is_write(const struct client_request *request)
                         : request->message.type == MESSAGE_ADMIN;
 }
 
+/* A session confirms events and displaces the device's other session, and typing reaches users. */
+static bool has_effects(const struct client_request *request)
+{
+    return is_write(request) || request->message.type == MESSAGE_SYNC ||
+           request->message.type == MESSAGE_TYPING;
+}
+
 /* A change on a condition that was done would be judged anew, by the row that it made. */
 static bool may_be_repeated(const struct client_request *request)
 {
@@ -512,7 +519,18 @@ void client_submit(struct client *client, struct client_request *request)
         request_finish(client, request);
         return;
     }
+    if (client->is_read_only && has_effects(request)) {
+        struct text text = error_set(request, ERR_FORBIDDEN);
+        text_add(&text, "this client may only read");
+        request_finish(client, request);
+        return;
+    }
     request_route(client, request);
+}
+
+void client_forbid_writes(struct client *client)
+{
+    client->is_read_only = true;
 }
 
 void client_cancel(struct client *client, struct client_request *request)

@@ -609,6 +609,25 @@ static void a_page_without_end_is_an_error_and_asked_of_another_node(void **stat
 
 /* --- limits ---------------------------------------------------------------------------------- */
 
+static void a_read_only_client_sends_nothing_but_reads(void **state)
+{
+    (void)state;
+    const enum message_type forbidden[] = {MESSAGE_SEND,       MESSAGE_SYNC,
+                                           MESSAGE_TYPING,     MESSAGE_REGISTER_CHANGE,
+                                           MESSAGE_WIDE_WRITE, MESSAGE_MARK_DELIVERED};
+    world_start(&world, 1, 1);
+    client_forbid_writes(world.client);
+    struct client_request read = world_read_request(&conversation);
+    assert_int_equal(world_do(&world, &read), COLUMBA_OK);
+    for (size_t i = 0; i < sizeof(forbidden) / sizeof(forbidden[0]); i++) {
+        struct client_request request = world_send_request(&conversation);
+        request.message.type = forbidden[i];
+        assert_int_equal(world_do(&world, &request), ERR_FORBIDDEN);
+    }
+    assert_int_equal(world.nodes[0].asked, 1);
+    world_end(&world);
+}
+
 static void requests_under_way_are_bounded(void **state)
 {
     (void)state;
@@ -749,6 +768,7 @@ int main(void)
         cmocka_unit_test(what_is_not_idempotent_is_asked_once_even_after_silence),
         cmocka_unit_test(a_connection_that_stays_silent_is_closed_and_made_anew),
         cmocka_unit_test(a_page_without_end_is_an_error_and_asked_of_another_node),
+        cmocka_unit_test(a_read_only_client_sends_nothing_but_reads),
         cmocka_unit_test(requests_under_way_are_bounded),
         cmocka_unit_test(a_cancelled_request_never_completes),
         cmocka_unit_test(any_allocation_may_fail),
