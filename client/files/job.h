@@ -5,22 +5,10 @@
 #ifndef COLUMBA_CLIENT_FILES_JOB_H
 #define COLUMBA_CLIENT_FILES_JOB_H
 
-#include "client/include/columba_files.h"
-#include "client/runtime/http.h"
-
-#define BUCKET_TEXT_BYTES 256U
-#define OBJECT_NAME_BYTES 48U
+#include "client/files/bucket.h"
 
 struct file_job;
 typedef void file_step(struct file_job *job);
-
-struct object_request {
-    enum http_method method;
-    char name[OBJECT_NAME_BYTES];
-    uint8_t *body;
-    size_t bytes; /* after a GET, what has arrived */
-    unsigned failures;
-};
 
 struct file_job {
     struct columba_client *client;
@@ -34,15 +22,8 @@ struct file_job {
     file_step *next;
     struct columba_future *pending;
     struct alarm pause;
-    struct alarm retry;
-    struct http *http;
     struct object_request object;
-    struct {
-        char url[HTTP_URL_MAX_BYTES + 1]; /* "": no bucket */
-        char region[BUCKET_TEXT_BYTES];
-        char key_id[BUCKET_TEXT_BYTES];
-        char secret[BUCKET_TEXT_BYTES];
-    } bucket;
+    struct bucket bucket;
 };
 
 /* `bucket` may be NULL. Returns NULL, or what is wrong with it. */

@@ -26,6 +26,11 @@ struct columba_bucket {
     const char *region; /* NULL: us-east-1 */
     const char *key_id;
     const char *secret;
+    /* The rest needs `size`. */
+    const char *session_token; /* of a temporary key */
+    /* In place of the key: a file in the format of AWS's tools, which is read for each request. */
+    const char *credentials_file;
+    const char *ca_file; /* PEM: trust only these authorities. NULL: the system's */
 };
 
 struct columba_upload_new {

@@ -1,5 +1,6 @@
 /*
- * Requests to one HTTP server, one at a time, by the host within the client's dispatches.
+ * Requests to one HTTP server, one at a time, by the host within the client's dispatches. The
+ * client keeps the connections, so later requests reuse them, also through another `struct http`.
  *
  * The server is not believed: it gets no more room than was given, redirects nobody, and is given
  * up when it stalls. libcurl is loaded when it is first needed, so that programs without HTTP
@@ -12,10 +13,14 @@
 
 #define HTTP_URL_MAX_BYTES 2048u
 #define HTTP_AUTHORIZATION_MAX_BYTES 8192u
+/* Of one client. Further requests wait in line, however long those ahead of them take. */
+#define HTTP_CONNECTIONS_MAX 32U
 
 enum http_method { HTTP_HEAD, HTTP_GET, HTTP_PUT, HTTP_DELETE };
 
 struct http;
+struct s3_response;
+struct s3_signer;
 
 /* Within a dispatch; it may destroy the http. `bytes`: that a GET has brought, or a HEAD was told
  * of. The errors are those of struct columba_endpoint. */
@@ -24,14 +29,19 @@ typedef void (*http_done)(void *user, const struct columba_error_info *error, si
 /* All of `server` is copied. NULL: INVALID, NOT_SUPPORTED, NO_MEMORY, IO. */
 struct http *http_create(struct columba_client *client, const struct columba_endpoint *server,
                          void *user, struct columba_error_info *out_error);
-/* Native hosts only, like HTTP_DELETE: signs every request for S3. False: libcurl cannot. */
-bool http_sign(struct http *http, const char *region, const char *key_id, const char *secret);
 /* What is under way ends without a word. Takes NULL. */
 void http_destroy(struct http *http);
 /* For `name` below the server's URL. `body` is what is put, or room for what is got, until `done`.
  */
 void http_ask(struct http *http, enum http_method method, const char *name, uint8_t *body,
               size_t body_bytes, http_done done);
+/* Native hosts only, like HTTP_DELETE. The same to S3: signed, and through no proxy. Any response
+ * counts as a success, and is described in `out_response`. No error names the URL. */
+void http_ask_s3(struct http *http, enum http_method method, const char *name, uint8_t *body,
+                 size_t body_bytes, const struct s3_signer *signer,
+                 struct s3_response *out_response, http_done done);
+/* Closes the client's connections. Each of its `struct http` must have been destroyed. */
+void http_pool_destroy(struct columba_client *client);
 
 /* http_rules.c, for hosts. NULL: the endpoint is valid. */
 const char *http_endpoint_problem(const struct columba_endpoint *server);

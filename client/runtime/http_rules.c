@@ -40,7 +40,7 @@ void http_status_judge(enum http_method method, long status, const char *url,
     } else if (status == 413) {
         code = ERR_TOO_LARGE;
         text = "the server must accept bodies of 1 MiB";
-    } else if (status == 429 || status >= 500) {
+    } else if (status == 408 || status == 429 || status >= 500) {
         code = ERR_UNAVAILABLE;
         text = "try again later";
     }

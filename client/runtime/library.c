@@ -5,6 +5,7 @@
 #include <string.h>
 
 #include "base/assert.h"
+#include "client/runtime/http.h"
 #include "client/runtime/library.h"
 #include "client/runtime/login.h"
 #include "client/runtime/resolver.h"
@@ -258,6 +259,7 @@ void library_release(struct columba_client *client)
         list_remove(alarm);
     }
     futures_release(client, &due);
+    http_pool_destroy(client);
     client_destroy(client->core);
     sockets_destroy(client);
     login_destroy(client->login);

@@ -231,6 +231,9 @@ struct columba_client {
 
     struct list held_files; /* struct held_file */
 
+    struct http_pool *http_pool; /* NULL until the first http_create */
+    bool has_warned_of_versions; /* in a bucket for files */
+
     struct list guards;    /* struct text_guard */
     struct list alarms;    /* that are set */
     uint64_t last_session; /* a device's later sessions have greater numbers */

@@ -90,6 +90,12 @@ struct http *http_create(struct columba_client *client, const struct columba_end
     return http;
 }
 
+/* The browser keeps the connections. */
+void http_pool_destroy(struct columba_client *client)
+{
+    (void)client;
+}
+
 void http_destroy(struct http *http)
 {
     if (http == NULL) {

@@ -69,7 +69,7 @@ static bool object_stat(struct s3 *s3, const char *path, struct stored_file *out
     }
     free(request.response);
     out_file->bytes = request.content_bytes;
-    memcpy(out_file->version, request.etag, sizeof out_file->version);
+    memcpy(out_file->version, request.head.etag, sizeof out_file->version);
     return true;
 }
 

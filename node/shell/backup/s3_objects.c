@@ -7,6 +7,7 @@
 
 #include "base/assert.h"
 #include "base/limits.h"
+#include "base/s3/signature.h"
 #include "node/shell/backup/s3_xml.h"
 #include "node/shell/os/path.h"
 
@@ -59,7 +60,8 @@ static bool page_read(struct s3 *s3, struct listing *listing)
     char prefix[PATH_MAX];
     char query[PATH_MAX] = "";
     struct s3_request request = {.method = "GET", .path = listing->bucket, .query = query};
-    if (s3_escape(listing->token, "", token) && s3_escape(listing->prefix, "", prefix)) {
+    if (s3_escape(listing->token, "", token, sizeof token) &&
+        s3_escape(listing->prefix, "", prefix, sizeof prefix)) {
         path_print(query, "%s%s%sdelimiter=%%2F&list-type=2&prefix=%s",
                    *token != '\0' ? "continuation-token=" : "", token, *token != '\0' ? "&" : "",
                    prefix);
@@ -146,7 +148,7 @@ static bool multipart_begin(struct upload *upload)
     }
     *upload->query = '\0';
     if (s3_xml_find(request.response, "/InitiateMultipartUploadResult/UploadId", id) &&
-        s3_escape(id, "", escaped) && strlen(escaped) < PATH_MAX / 2) {
+        s3_escape(id, "", escaped, sizeof escaped) && strlen(escaped) < PATH_MAX / 2) {
         path_print(upload->query, "uploadId=%s", escaped);
     }
     free(request.response);
@@ -165,7 +167,7 @@ static bool parts_send(const struct upload *upload, FILE *receipts)
             return false;
         }
         fprintf(receipts, "<Part><PartNumber>%u</PartNumber><ETag>%s</ETag></Part>", i + 1,
-                request.etag);
+                request.head.etag);
     }
     fputs("</CompleteMultipartUpload>", receipts);
     return fflush(receipts) == 0 && !ferror(receipts);

@@ -7,27 +7,22 @@
 #include <stdarg.h>
 #include <stdlib.h>
 #include <string.h>
-#include <strings.h>
 #include <unistd.h>
 
 #include "base/assert.h"
-#include "node/shell/backup/s3_credentials.h"
-#include "node/shell/backup/s3_xml.h"
+#include "base/s3/signature.h"
+#include "base/wall_clock.h"
 #include "node/shell/config/config.h"
 #include "node/shell/os/path.h"
 
 /* Pauses double, and add up to between 25 and 50 seconds. */
 #define ATTEMPTS_MAX 10u
-#define PAUSE_US 50000u
+/* How soon a cancellation ends a pause. */
+#define PAUSE_STEP_MS 50U
 #define CONNECT_TIMEOUT_S 10L
 #define STALL_TIMEOUT_S 60L
 /* The manifest of a store with 200,000 tables fits. */
 #define RESPONSE_MAX_BYTES ((size_t)64 * MIB)
-/* The first release that signs the payload hash given in a header. */
-#define CURL_VERSION_MIN 0x075700
-#define LETTERS "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789"
-
-enum outcome { OUTCOME_DONE, OUTCOME_MISSING, OUTCOME_RETRY, OUTCOME_FAILED };
 
 struct transfer {
     struct s3 *s3;
@@ -35,20 +30,9 @@ struct transfer {
     size_t sent;
     uint64_t delivered; /* to the sink, in all attempts */
     uint64_t received;  /* in this attempt */
+    unsigned failures;  /* in a row */
     int local_errno;
 };
-
-bool s3_escape(const char *text, const char *kept, char out_text[PATH_MAX])
-{
-    size_t size = 0;
-    *out_text = '\0';
-    for (; *text != '\0' && size + sizeof "%00" <= PATH_MAX; text++) {
-        const bool is_plain = strchr(LETTERS "-_.~", *text) != NULL || strchr(kept, *text) != NULL;
-        size += (size_t)snprintf(out_text + size, sizeof "%00", is_plain ? "%c" : "%%%02X",
-                                 (unsigned char)*text);
-    }
-    return *text == '\0';
-}
 
 static bool session_end(struct s3 *s3)
 {
@@ -135,9 +119,14 @@ static size_t body_receive(char *data, size_t size, size_t count, void *context)
 {
     struct transfer *transfer = context;
     const struct slice bytes = slice_of(data, size * count);
-    const bool is_taken = transfer->request->sink != NULL && status_of(transfer->s3) / 100 == 2
-                              ? sink_deliver(transfer, bytes)
-                              : response_append(transfer->request, bytes);
+    struct s3_request *request = transfer->request;
+    const bool is_content =
+        strcmp(request->method, "GET") == 0 && status_of(transfer->s3) / 100 == 2;
+    if (!is_content) {
+        s3_response_add_body(&request->head, bytes);
+    }
+    const bool is_taken = is_content && request->sink != NULL ? sink_deliver(transfer, bytes)
+                                                              : response_append(request, bytes);
     transfer->local_errno = is_taken ? 0 : errno;
     return is_taken ? bytes.size : 0;
 }
@@ -145,14 +134,7 @@ static size_t body_receive(char *data, size_t size, size_t count, void *context)
 static size_t header_receive(char *data, size_t size, size_t count, void *context)
 {
     struct s3_request *request = context;
-    char line[S3_TEXT_BYTES];
-    snprintf(line, sizeof line, "%.*s", (int)(size * count), data);
-    if (strncasecmp(line, "etag:", strlen("etag:")) == 0) {
-        const char *value = line + strlen("etag:");
-        value += strspn(value, " \t");
-        snprintf(request->etag, sizeof request->etag, "%.*s",
-                 (int)strspn(value, LETTERS "\"-_./+=:"), value);
-    }
+    s3_response_add_header(&request->head, slice_of(data, size * count));
     return size * count;
 }
 
@@ -168,16 +150,16 @@ static int progress_tick(void *s3, curl_off_t down_total, curl_off_t down, curl_
 
 /* ---- one attempt ---- */
 
-static bool url_set(struct s3 *s3, const struct s3_request *request)
+static bool url_set(struct s3 *s3, const struct s3_request *request, char url[PATH_MAX])
 {
     char path[PATH_MAX];
     char escaped[PATH_MAX];
-    char url[PATH_MAX] = "";
     const char *endpoint = s3->config->backup_s3_endpoint;
     const bool has_query = request->query != NULL;
     COLUMBA_ASSERT(path_is_s3(request->path));
+    *url = '\0';
     path_normalize(request->path + strlen(S3_SCHEME), path);
-    if (*path != '\0' && s3_escape(path, "/", escaped)) {
+    if (*path != '\0' && s3_escape(path, "/", escaped, sizeof escaped)) {
         path_print(url, "%s%s%s%s%s", endpoint, endpoint[strlen(endpoint) - 1] == '/' ? "" : "/",
                    escaped, has_query ? "?" : "", has_query ? request->query : "");
     }
@@ -215,66 +197,39 @@ static void options_set(struct transfer *transfer)
     curl_easy_setopt(curl, CURLOPT_NOPROGRESS, 0L);
 }
 
-/* The store rejects a body that does not match the signed hash. NULL: no memory. */
-static struct curl_slist *headers_create(struct slice body, const char *token)
-{
-    uint8_t hash[crypto_hash_sha256_BYTES];
-    char hex[2 * sizeof hash + 1];
-    char line[S3_CREDENTIALS_MAX_BYTES + 32];
-    crypto_hash_sha256(hash, body.data, body.size);
-    sodium_bin2hex(hex, sizeof hex, hash, sizeof hash);
-    snprintf(line, sizeof line, "x-amz-content-sha256: %s", hex);
-    struct curl_slist *headers = curl_slist_append(NULL, line);
-    if (headers == NULL || token == NULL) {
-        return headers;
-    }
-    snprintf(line, sizeof line, "x-amz-security-token: %s", token);
-    if (curl_slist_append(headers, line) == NULL) {
-        curl_slist_free_all(headers);
-        return NULL;
-    }
-    return headers;
-}
-
-static CURLcode signed_perform(struct transfer *transfer, const struct s3_credentials *credentials)
+static CURLcode signed_perform(struct transfer *transfer, const char *url,
+                               const struct s3_credentials *credentials)
 {
     CURL *curl = transfer->s3->curl;
-    char scope[S3_TEXT_BYTES];
-    snprintf(scope, sizeof scope, "aws:amz:%s:s3", transfer->s3->config->backup_s3_region);
-    struct curl_slist *headers = headers_create(transfer->request->body, credentials->token);
+    const struct s3_request *request = transfer->request;
+    const struct s3_signer signer = {.credentials = credentials,
+                                     .region = transfer->s3->config->backup_s3_region,
+                                     .now_ms = wall_clock_ms(),
+                                     .signs_body = true};
+    struct s3_headers headers;
+    struct curl_slist list[S3_HEADERS_MAX];
+    const bool is_signed = s3_sign(&signer, request->method, url, request->body, &headers);
+    for (size_t i = 0; i < headers.count; i++) {
+        list[i] =
+            (struct curl_slist){headers.lines[i], i + 1 < headers.count ? &list[i + 1] : NULL};
+    }
     const bool is_set =
-        headers != NULL && curl_easy_setopt(curl, CURLOPT_HTTPHEADER, headers) == CURLE_OK &&
-        curl_easy_setopt(curl, CURLOPT_CUSTOMREQUEST, transfer->request->method) == CURLE_OK &&
-        curl_easy_setopt(curl, CURLOPT_PROXY, "") == CURLE_OK &&
-        curl_easy_setopt(curl, CURLOPT_AWS_SIGV4, scope) == CURLE_OK &&
-        curl_easy_setopt(curl, CURLOPT_USERNAME, credentials->id) == CURLE_OK &&
-        curl_easy_setopt(curl, CURLOPT_PASSWORD, credentials->secret) == CURLE_OK;
+        is_signed && curl_easy_setopt(curl, CURLOPT_HTTPHEADER, list) == CURLE_OK &&
+        curl_easy_setopt(curl, CURLOPT_CUSTOMREQUEST, request->method) == CURLE_OK &&
+        curl_easy_setopt(curl, CURLOPT_PROXY, "") == CURLE_OK;
     const CURLcode code = is_set ? curl_easy_perform(curl) : CURLE_OUT_OF_MEMORY;
-    curl_slist_free_all(headers);
+    sodium_memzero(&headers, sizeof headers);
     return code;
 }
 
-static enum outcome response_classify(struct s3 *s3, const struct s3_request *request)
+static enum s3_outcome response_judge(struct s3 *s3, struct s3_response *head)
 {
-    char code[S3_XML_TEXT_BYTES] = "";
-    const long status = status_of(s3);
-    /* Completing a multipart upload can fail after the status 200 was sent. */
-    if (status / 100 != 2 || strcmp(request->method, "POST") == 0) {
-        (void)s3_xml_find(request->response, "/Error/Code", code);
-    }
-    if (status / 100 == 2 && *code == '\0') {
-        return OUTCOME_DONE;
-    }
-    code[strspn(code, LETTERS)] = '\0';
-    const bool is_missing = status == 404 && strcmp(code, "NoSuchBucket") != 0;
-    const bool is_passing = status >= 500 || status == 200 || status == 408 || status == 429 ||
-                            strcmp(code, "RequestTimeout") == 0;
-    snprintf(s3->problem, sizeof s3->problem, "HTTP %ld %.48s%s", status, code,
-             is_missing || is_passing ? "" : "; check the bucket and the backup_s3 options");
-    if (is_missing) {
-        return OUTCOME_MISSING;
-    }
-    return is_passing ? OUTCOME_RETRY : OUTCOME_FAILED;
+    head->status = status_of(s3);
+    const enum s3_outcome outcome = s3_response_judge(head, s3->problem);
+    s3->has_archived |= head->is_archived || outcome == S3_ARCHIVED;
+    s3->has_expiring |= head->is_expiring;
+    s3->has_versions |= head->is_delete_marker;
+    return outcome;
 }
 
 static void response_clear(struct s3_request *request)
@@ -282,36 +237,36 @@ static void response_clear(struct s3_request *request)
     free(request->response);
     request->response = NULL;
     request->response_bytes = 0;
-    *request->etag = '\0';
+    request->head = (struct s3_response){0};
 }
 
-/* The credentials are read each time, because temporary ones may expire during a backup. */
-static enum outcome transfer_attempt(struct transfer *transfer)
+static enum s3_outcome transfer_attempt(struct transfer *transfer)
 {
     struct s3 *s3 = transfer->s3;
     struct s3_credentials credentials;
+    char url[PATH_MAX];
     transfer->sent = 0;
     transfer->received = 0;
     response_clear(transfer->request);
     curl_easy_reset(s3->curl);
     options_set(transfer);
-    if (!url_set(s3, transfer->request)) {
-        return OUTCOME_FAILED;
+    if (!url_set(s3, transfer->request, url)) {
+        return S3_FAILED;
     }
     const char *problem = s3_credentials_read(&credentials, s3->config->backup_s3_credentials);
-    const CURLcode code = problem == NULL ? signed_perform(transfer, &credentials) : CURLE_OK;
+    const CURLcode code = problem == NULL ? signed_perform(transfer, url, &credentials) : CURLE_OK;
     sodium_memzero(&credentials, sizeof credentials);
     if (problem != NULL) {
         snprintf(s3->problem, sizeof s3->problem, "backup_s3_credentials: %s", problem);
-        return OUTCOME_FAILED;
+        return transfer->failures + 1 < S3_CREDENTIALS_ATTEMPTS_MAX ? S3_RETRY : S3_FAILED;
     }
     if (code == CURLE_OK) {
-        return response_classify(s3, transfer->request);
+        return response_judge(s3, &transfer->request->head);
     }
     snprintf(s3->problem, sizeof s3->problem, "backup_s3_endpoint: %s", curl_easy_strerror(code));
     const bool is_final = transfer->local_errno != 0 || code == CURLE_URL_MALFORMAT ||
                           code == CURLE_PEER_FAILED_VERIFICATION;
-    return is_final ? OUTCOME_FAILED : OUTCOME_RETRY;
+    return is_final ? S3_FAILED : S3_RETRY;
 }
 
 /* ---- retries ---- */
@@ -320,23 +275,22 @@ static enum outcome transfer_attempt(struct transfer *transfer)
 static bool backoff_wait(struct s3 *s3, unsigned failures)
 {
     COLUMBA_ASSERT(failures > 0 && failures < ATTEMPTS_MAX);
-    const unsigned pause_us = PAUSE_US + randombytes_uniform(PAUSE_US);
-    for (unsigned i = 0; i < 1u << (failures - 1) && session_continues(s3, 0); i++) {
-        usleep(pause_us);
+    const uint32_t pause_ms = s3_retry_pause_ms(failures);
+    for (uint32_t ms = 0; ms < pause_ms && session_continues(s3, 0); ms += PAUSE_STEP_MS) {
+        usleep(PAUSE_STEP_MS * 1000);
     }
     return !s3->is_cancelled;
 }
 
-static enum outcome transfer_run(struct transfer *transfer)
+static enum s3_outcome transfer_run(struct transfer *transfer)
 {
-    enum outcome outcome;
-    unsigned failures = 0;
+    enum s3_outcome outcome;
     do {
         const uint64_t delivered = transfer->delivered;
         outcome = transfer_attempt(transfer);
-        failures = transfer->delivered > delivered ? 1 : failures + 1;
-    } while (outcome == OUTCOME_RETRY && failures < ATTEMPTS_MAX &&
-             backoff_wait(transfer->s3, failures));
+        transfer->failures = transfer->delivered > delivered ? 1 : transfer->failures + 1;
+    } while (outcome == S3_RETRY && transfer->failures < ATTEMPTS_MAX &&
+             backoff_wait(transfer->s3, transfer->failures));
     return outcome;
 }
 
@@ -344,9 +298,6 @@ static bool session_open(struct s3 *s3)
 {
     if (*s3->config->backup_s3_endpoint == '\0') {
         return s3_fail(s3, "set backup_s3_endpoint and backup_s3_credentials");
-    }
-    if (curl_version_info(CURLVERSION_NOW)->version_num < CURL_VERSION_MIN) {
-        return s3_fail(s3, "S3 needs libcurl 7.87 or later");
     }
     s3->curl = curl_easy_init();
     return s3->curl != NULL || s3_fail(s3, "out of memory");
@@ -358,14 +309,16 @@ bool s3_request_run(struct s3 *s3, struct s3_request *request)
     if (s3->has_failed || (s3->curl == NULL && !session_open(s3))) {
         return session_end(s3);
     }
-    const enum outcome outcome = transfer_run(&transfer);
-    if (outcome == OUTCOME_DONE) {
+    const enum s3_outcome outcome = transfer_run(&transfer);
+    if (outcome == S3_DONE) {
         curl_off_t bytes = 0;
         curl_easy_getinfo(s3->curl, CURLINFO_CONTENT_LENGTH_DOWNLOAD_T, &bytes);
         request->content_bytes = bytes < 0 ? 0 : (uint64_t)bytes;
         return true;
     }
     response_clear(request);
-    errno = outcome == OUTCOME_MISSING ? ENOENT : transfer.local_errno;
+    errno = outcome == S3_MISSING    ? ENOENT
+            : outcome == S3_ARCHIVED ? ENOMEDIUM
+                                     : transfer.local_errno;
     return errno == 0 ? session_end(s3) : false;
 }

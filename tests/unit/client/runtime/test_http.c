@@ -173,6 +173,7 @@ static void each_status_has_its_error_and_advice(void **state)
         {HTTP_GET, 404, COLUMBA_ERROR_NOT_FOUND, "not at this endpoint"},
         {HTTP_HEAD, 410, COLUMBA_ERROR_NOT_FOUND, "not at this endpoint"},
         {HTTP_PUT, 413, COLUMBA_ERROR_TOO_LARGE, "bodies of 1 MiB"},
+        {HTTP_PUT, 408, COLUMBA_ERROR_UNAVAILABLE, "again later"},
         {HTTP_PUT, 429, COLUMBA_ERROR_UNAVAILABLE, "again later"},
         {HTTP_GET, 500, COLUMBA_ERROR_UNAVAILABLE, "again later"},
     };
@@ -189,11 +190,15 @@ static void each_status_has_its_error_and_advice(void **state)
 
 static enum columba_error_code made_for(const char *where, const char *authorization)
 {
+    http_destroy(http);
+    http = NULL;
+    http_pool_destroy(client);
     told.code = COLUMBA_ERROR_INTERNAL;
     struct http *made = http_create(
         client, &(struct columba_endpoint){.url = where, .authorization = authorization}, NULL,
         &told);
     http_destroy(made);
+    http_pool_destroy(client);
     return made != NULL ? COLUMBA_ERROR_OK : told.code;
 }
 
@@ -226,6 +231,7 @@ static void an_endpoint_is_a_host_a_path_and_a_line(void **state)
         http_create(client, &(struct columba_endpoint){.url = "https://a"}, NULL, &told);
     assert_int_equal(fcntl(STDIN_FILENO, F_GETFD), FD_CLOEXEC);
     http_destroy(made);
+    http_pool_destroy(client);
     assert_int_equal(dup(input), STDIN_FILENO);
     close(input);
     getrlimit(RLIMIT_NOFILE, &limit);
@@ -322,7 +328,8 @@ static void a_request_that_is_given_up_closes_its_connection_and_is_not_told(voi
     const int fd = asked(HTTP_GET);
     http_destroy(http);
     http = NULL;
-    assert_true(list_is_empty(&client->alarms) && !is_told);
+    columba_dispatch(client, 0);
+    assert_false(is_told);
     assert_int_equal(poll(&(struct pollfd){.fd = fd, .events = POLLIN}, 1, 10000), 1);
     close(fd);
     server_end();
@@ -350,6 +357,37 @@ static void the_longest_url_and_authorization_leave_whole_and_pieces_count_toget
     }
     assert_int_equal(told.code, COLUMBA_ERROR_BAD_ANSWER);
     close(fd);
+    server_end();
+}
+
+static void requests_beyond_the_limit_wait_and_then_reuse_a_connection(void **state)
+{
+    (void)state;
+    struct http *all[HTTP_CONNECTIONS_MAX + 1];
+    int fds[HTTP_CONNECTIONS_MAX];
+    server_begin();
+    http_destroy(http);
+    for (unsigned i = 0; i <= HTTP_CONNECTIONS_MAX; i++) {
+        http = all[i] = http_create(client, &(struct columba_endpoint){.url = url}, &told, &told);
+        if (i < HTTP_CONNECTIONS_MAX) {
+            fds[i] = asked(HTTP_GET);
+        }
+    }
+    http_ask(http, HTTP_GET, "late", body, sizeof(body), tell);
+    columba_dispatch(client, 0);
+    dprintf(fds[3], "HTTP/1.1 200 So\r\nContent-Length: 0\r\n\r\n");
+    while (!is_told) {
+        columba_dispatch(client, -1);
+    }
+    is_told = false;
+    dispatch_until_readable(fds[3]);
+    assert_true(read(fds[3], request, sizeof(request)) > 0);
+    assert_memory_equal(request, "GET /files/late ", 16);
+    assert_int_equal(poll(&(struct pollfd){.fd = listening->listener, .events = POLLIN}, 1, 0), 0);
+    for (unsigned i = 0; i < HTTP_CONNECTIONS_MAX; i++) {
+        http_destroy(all[i]);
+        close(fds[i]);
+    }
     server_end();
 }
 
@@ -468,7 +506,8 @@ static void nothing_is_asked_unless_libcurl_has_taken_every_option(void **state)
     (void)state;
     guards = 0;
     server_begin();
-    assert_int_equal(guards, 7);
+    assert_int_equal(guards & 7, 7);
+    guards = 0;
     for (unsigned nth = 1; refused_option == 0; nth++) {
         refused_option = nth;
         is_told = false;
@@ -506,6 +545,7 @@ int main(void)
         cmocka_unit_test(a_page_about_an_error_has_a_limit_and_a_short_body_its_own_length),
         cmocka_unit_test(a_request_that_is_given_up_closes_its_connection_and_is_not_told),
         cmocka_unit_test(the_longest_url_and_authorization_leave_whole_and_pieces_count_together),
+        cmocka_unit_test(requests_beyond_the_limit_wait_and_then_reuse_a_connection),
         cmocka_unit_test(a_child_that_lets_go_leaves_its_parent_the_request),
         cmocka_unit_test(
             either_libcurl_serves_if_it_is_whole_and_no_authorization_is_left_in_memory),

@@ -1,0 +1,90 @@
+"""Files in a bucket that keeps Amazon's rules."""
+
+import os
+import ssl
+import subprocess
+import sys
+import threading
+import unittest.mock
+from concurrent.futures import ThreadPoolExecutor
+
+import test_files
+from support import CLUSTER, RANDOM, ROOT, certificate_files, unique
+
+sys.path.append(str(ROOT / "tests/cluster/operations"))
+from s3_amazon import Bucket
+
+KEY = {"AWS_ACCESS_KEY_ID": "id", "AWS_SECRET_ACCESS_KEY": "secret"}
+
+
+class Amazon(test_files.FileCase):
+    def setUp(self) -> None:
+        super().setUp()
+        self.certificate, key = certificate_files()
+        tls = ssl.SSLContext(ssl.PROTOCOL_TLS_SERVER)
+        tls.load_cert_chain(self.certificate, key)
+        self.bucket = self.enterContext(Bucket(tls=tls))
+        threading.Thread(target=self.bucket.serve_forever, args=[0.05]).start()
+        self.addCleanup(self.bucket.shutdown)
+        self.log = CLUSTER.parent / unique("log")
+
+    def serve(self, **variables: str) -> subprocess.Popen:
+        address = f"https://127.0.0.1:{self.bucket.server_port}/bucket/día+1"
+        variables = {"AWS_CA_BUNDLE": str(self.certificate)} | variables
+        inherited = {name: value for name, value in os.environ.items() if name[:4] != "AWS_"}
+        environment = unittest.mock.patch.dict(os.environ, inherited | variables, clear=True)
+        with environment, self.log.open("w") as log:
+            gateway = self.gateway("--file-bucket", address, "--file-sweep", "0", stderr=log)
+        self.url = gateway.url
+        return gateway
+
+    def test_connections_are_reused_and_bounded(self) -> None:
+        self.serve(**KEY)
+        data = RANDOM.randbytes(20_000)
+        message = self.send(self.upload(data))
+        for _ in range(5):
+            self.assertEqual(self.get(message).body, data)
+        self.assertEqual(self.bucket.connections, 1)
+        with ThreadPoolExecutor(60) as pool:
+            bodies = set(pool.map(lambda _: self.get(message).body, range(120)))
+        self.assertEqual(bodies, {data})
+        self.assertLessEqual(self.bucket.connections, 32)
+
+    def test_an_unknown_authority_is_not_trusted(self) -> None:
+        self.serve(**KEY, AWS_CA_BUNDLE="")
+        self.assert_error(self.request(self.ann, b"x"), 400, "failed_precondition", "certificate")
+
+    def test_a_roles_credentials_work_and_their_file_is_read_again(self) -> None:
+        self.bucket.keys = {"id": ("secret", "to+ken=")}
+        self.serve(**KEY, AWS_SESSION_TOKEN="to+ken=")
+        self.upload(b"x")
+        file = CLUSTER.parent / unique("credentials")
+        for name in "first", "second":
+            self.bucket.keys = {name: (name, name)}
+            fields = "access_key_id", "secret_access_key", "session_token"
+            file.write_text("".join(f"aws_{field} = {name}\n" for field in fields))
+            if name == "first":
+                self.serve(AWS_SHARED_CREDENTIALS_FILE=str(file))
+            self.upload(b"x")
+
+    def test_passing_errors_are_retried_and_no_error_shows_the_address(self) -> None:
+        self.serve(**KEY)
+        self.bucket.errors = [(400, "RequestTimeout"), (408, ""), (503, "SlowDown")]
+        response = self.begin(self.ann, "POST", {"Content-Length": 0}).getresponse()
+        self.assertEqual((response.status, self.bucket.errors), (200, []))
+        for errors, status in ([(500, "InternalError")] * 5, 503), ([(404, "NoSuchBucket")], 400):
+            self.bucket.errors = errors.copy()
+            response = self.begin(self.ann, "POST", {"Content-Length": 0}).getresponse()
+            text = response.read().decode()
+            self.assertEqual(response.status, status)
+            self.assertIn(errors[0][1], text)
+            self.assertNotIn("127.0.0.1", text)
+
+    def test_a_locked_bucket_accepts_files(self) -> None:
+        self.bucket.rules.add("lock")
+        self.serve(**KEY)
+        message = self.send(self.upload(b"heron"))
+        self.assertEqual(self.get(message).body, b"heron")
+        self.assertEqual([key.split("/")[0] for key in self.bucket.objects], ["día+1"])
+        self.ann.call("Delete", url=self.url, conversation=self.room, messageId=message)
+        self.assertEqual(self.bucket.objects, {})
