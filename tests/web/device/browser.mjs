@@ -1,18 +1,18 @@
-// A headless Chromium or Firefox with a new profile.
+// A headless Chromium or Firefox with a new profile, unless the options name one.
 import { execFileSync } from "node:child_process";
 import puppeteer from "puppeteer-core";
 
 const found = (program) => execFileSync("which", [program], { encoding: "utf8" }).trim();
 
-export function launch(name) {
-  const timeouts = { timeout: 120_000, protocolTimeout: 600_000 };
+export function launch(name, options = {}) {
+  const common = { timeout: 120_000, protocolTimeout: 600_000, ...options };
   if (name === "firefox") {
     const extraPrefsFirefox = { "network.proxy.type": 0, "network.dns.disabled": true };
-    return puppeteer.launch({ browser: name, executablePath: found("firefox-esr"), extraPrefsFirefox, ...timeouts });
+    return puppeteer.launch({ browser: name, executablePath: found("firefox-esr"), extraPrefsFirefox, ...common });
   }
   const args = ["--disable-gpu", "--disable-quic", "--disable-component-update", "--no-proxy-server",
     "--host-resolver-rules=MAP * ~NOTFOUND, EXCLUDE 127.0.0.1", ...(process.getuid() === 0 ? ["--no-sandbox"] : [])];
-  return puppeteer.launch({ executablePath: found("chromium"), args, ...timeouts });
+  return puppeteer.launch({ executablePath: found("chromium"), args, ...common });
 }
 
 /** In it, `world` is a World, and `to` its conversation. */

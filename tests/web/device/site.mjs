@@ -36,7 +36,7 @@ async function respond(files, request) {
   return type ? [200, { "Content-Type": type, "Content-Length": body.length }, body] : [404];
 }
 
-export async function serveSite() {
+export async function serveSite(port = 0) {
   const files = new Map([
     ["/", ["text/html", '<!doctype html><meta charset="utf-8"><script type="module" src="page.js"></script>']],
     ["/page.js", ["text/javascript", bundle("./page.mjs")]],
@@ -47,6 +47,6 @@ export async function serveSite() {
     const [status, headers, body] = await respond(files, request);
     response.writeHead(status, headers).end(body);
   });
-  await once(server.listen(0, "127.0.0.1").unref(), "listening");
+  await once(server.listen(port, "127.0.0.1").unref(), "listening");
   return { site: `http://127.0.0.1:${server.address().port}`, files };
 }
