@@ -4,9 +4,10 @@ if(COLUMBA_SANITIZE OR NOT COLUMBA_ROCKSDB)
 endif()
 add_test(NAME kotlin_build COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/build)
 add_test(NAME kotlin_lint COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/lint)
+add_test(NAME kotlin_released COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/released)
 add_test(NAME kotlin COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/run)
-set_tests_properties(kotlin_build kotlin_lint kotlin PROPERTIES LABELS "tidy;twice"
+set_tests_properties(kotlin_build kotlin_lint kotlin_released kotlin PROPERTIES LABELS "tidy;twice"
     ENVIRONMENT COLUMBA_BUILD_DIR=${CMAKE_BINARY_DIR})
 set_tests_properties(kotlin PROPERTIES LABELS "cluster;heavy;twice")
 set_tests_properties(kotlin_build PROPERTIES FIXTURES_SETUP kotlin)
-set_tests_properties(kotlin_lint kotlin PROPERTIES FIXTURES_REQUIRED kotlin)
+set_tests_properties(kotlin_lint kotlin_released kotlin PROPERTIES FIXTURES_REQUIRED kotlin)
