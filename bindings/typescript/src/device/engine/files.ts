@@ -9,7 +9,8 @@ export const FOLDER = "/device";
 // A database under any other name must fail instead of living in memory.
 const TRANSIENT = /-(lock|journal|new|new-wal)$/;
 
-class MemoryFile implements File {
+export class MemoryFile implements File {
+  /** The start of a buffer that may be larger. */
   bytes = new Uint8Array();
 
   get size(): number {
@@ -28,9 +29,14 @@ class MemoryFile implements File {
   }
 
   truncate(size: number): void {
-    const resized = new Uint8Array(size);
-    this.read(resized, 0);
-    this.bytes = resized;
+    if (size <= this.bytes.buffer.byteLength) {
+      this.bytes = new Uint8Array(this.bytes.buffer, 0, size).fill(0, this.size);
+      return;
+    }
+    // Doubling keeps a log that grows by small appends from being copied for each.
+    const grown = new Uint8Array(new ArrayBuffer(Math.max(size, 2 * this.size)), 0, size);
+    grown.set(this.bytes);
+    this.bytes = grown;
   }
 
   sync(): void {}
@@ -78,7 +84,7 @@ export function fileImports(memory: Memory, durable: Map<string, File>) {
     file_truncate: (fd: number, size: number) => attempt(descriptors.get(fd)?.file, (file) => file.truncate(size)),
     file_sync: (fd: number) => attempt(descriptors.get(fd)?.file, (file) => file.sync()),
     file_remove: (path: number) => attempt(paths.get(memory.text(path)), (file) => {
-      if (file instanceof MemoryFile) paths.delete(memory.text(path));
+      if (TRANSIENT.test(memory.text(path))) paths.delete(memory.text(path));
       else file.truncate(0);
     }),
     // Copying is not atomic, so it may only fill an empty file: storage.ts covers that case.
