@@ -241,7 +241,8 @@ COLUMBA_API enum columba_error_code columba_store_reply(struct columba_store *st
 COLUMBA_API enum columba_error_code columba_store_edit(struct columba_store *store, uint64_t number,
                                                        const void *body, size_t body_bytes);
 /* One of the user's messages, or as an admin or owner anybody's, for everyone; or any message, only
- * for the user. One that is nowhere but here is as if it had not been written. */
+ * for the user. One that is nowhere but here is as if it had not been written. Of one that is
+ * SENDING and deleted for everyone, the text is not sent again. */
 COLUMBA_API enum columba_error_code columba_store_delete(struct columba_store *store,
                                                          uint64_t number, bool only_for_me);
 /* The user's one reaction to a message; NULL or "": none any more. */

@@ -18,5 +18,8 @@ struct columba_future *handover_take(struct columba_secure *secure,
 /* future->message: `up_to` if a device of the user has signed that clearing; otherwise zero. */
 struct columba_future *secure_clearing_check(struct columba_secure *secure,
                                              const char *conversation, const struct id *up_to);
+/* False only if the message was never encrypted, and no task is about to encrypt it. */
+bool secure_may_have_sent(struct columba_secure *secure, const struct id *conversation,
+                          const struct id *message);
 
 #endif

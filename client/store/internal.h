@@ -10,6 +10,7 @@
  *   undecided.c      messages that came without a body, until they have one
  *   inbox.c          the user's conversations, as the nodes list them
  *   sender.c         what is queued, out of it
+ *   unsent.c         messages that are deleted or edited while they are being sent
  *   markers.c        what was read, to the cluster
  *   choices.c        what the user has chosen, to the cluster
  *   blocked.c        whom the user has blocked, to the cluster and from it
@@ -421,6 +422,9 @@ void post_rewrite(struct columba_store *store, const struct post *post, const st
                   struct slice content);
 /* Inside a transaction: queues a message again, without its id. */
 void queue_renew(struct columba_store *store, const struct post *post);
+/* Queues a message that no node has again, with another text, under this id. */
+void queue_rewrite(struct columba_store *store, const struct post *post, const struct id *id,
+                   struct slice body);
 void post_remove(struct columba_store *store, const struct post *post);
 /* The same, and it is not unread any more. */
 void post_leave(struct columba_store *store, const struct post *post);
@@ -480,6 +484,14 @@ char *changes_find(struct columba_store *store, const char *words);
 /* False: no memory. */
 bool changes_show(struct columba_store *store, struct columba_future *page,
                   struct columba_stored_message *out);
+
+/* ---- unsent.c, inside a transaction ---- */
+
+/* Removes or edits a message that is SENDING, if it is known never to have left. */
+void unsent_apply(struct columba_store *store, const struct id *conversation, struct arena *arena);
+/* What to send for the message: `sent`, or an empty content if the user has deleted it. */
+struct slice unsent_content(struct columba_store *store, const struct post *post, struct slice sent,
+                            struct arena *arena);
 
 /* ---- way.c, inside a transaction ---- */
 

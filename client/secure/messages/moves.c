@@ -15,6 +15,8 @@
 #include "client/mls/group/support.h"
 #include "client/runtime/library.h"
 #include "client/secure/device.h"
+#include "client/secure/handover.h"
+#include "client/secure/job.h"
 #include "proto/content.h"
 
 #define DAY_MS (UINT64_C(24) * 3600 * 1000)
@@ -60,13 +62,30 @@ static bool is_overtaken(struct device *device, const struct id *message)
                    VALUES(of_id(&device->conversation), of_id(message)));
 }
 
-static bool may_have_left(struct device *device, const struct id *message)
+static bool may_have_left(struct device *device, const struct id *conversation,
+                          const struct id *message)
 {
     return has_row(&device->database,
                    "SELECT 1 FROM texts WHERE conversation = ?1 AND message = ?2"
                    " UNION ALL SELECT 1 FROM forgotten WHERE conversation = ?1 AND sender = x''"
                    " AND newest >= ?2 UNION ALL SELECT 1 FROM owner WHERE was_restored",
-                   VALUES(of_id(&device->conversation), of_id(message)));
+                   VALUES(of_id(conversation), of_id(message)));
+}
+
+bool secure_may_have_sent(struct columba_secure *secure, const struct id *conversation,
+                          const struct id *message)
+{
+    struct device *device = secure->device;
+    list_for_each(link, &device->tasks)
+    {
+        const struct task *task = container_of(link, struct task, link);
+        if (memcmp(task->message.bytes, message->bytes, ID_BYTES) == 0) {
+            return true;
+        }
+    }
+    database_begin(&device->database, DATABASE_READ);
+    const bool has_left = may_have_left(device, conversation, message);
+    return database_end(&device->database) != COLUMBA_OK || has_left;
 }
 
 bool moves_prepare(struct device *device)
@@ -83,7 +102,8 @@ bool moves_prepare(struct device *device)
     if (made_ms + task->move_after_ms < device->unix_ms) {
         database_begin(&device->database, DATABASE_READ);
         is_too_old = made_ms + OVERTAKEN_MAX_MS < device->unix_ms && is_overtaken(device, &message);
-        is_late_and_unsent = task->is_queued && !may_have_left(device, &message);
+        is_late_and_unsent =
+            task->is_queued && !may_have_left(device, &device->conversation, &message);
         if (!task_file_end(device)) {
             return false;
         }

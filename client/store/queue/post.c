@@ -370,7 +370,11 @@ static bool opened_fits(struct columba_store *store, const struct post *post,
 {
     const struct slice sender = sender_of(row).bytes;
     const bool is_foreign = sender.size > 0 && is_anothers(older, row);
-    if (store->secure != NULL && (is_foreign || row_contradicts(older, row))) {
+    /* A message that was deleted in flight comes back without its text (unsent.c). */
+    const bool has_second_text =
+        row_contradicts(older, row) &&
+        !(is_own(store, row) && changes_removal(&store->database, post->number).deletes);
+    if (store->secure != NULL && (is_foreign || has_second_text)) {
         secure_note_second_text(store->secure, &post->conversation, &row->message, sender);
     }
     return !is_foreign;

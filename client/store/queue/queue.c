@@ -164,12 +164,11 @@ static bool is_here_only(const struct post *post)
     return post->state == COLUMBA_MESSAGE_QUEUED || post->state == COLUMBA_MESSAGE_FAILED;
 }
 
-/* Another text for a message that is nowhere but here; it goes out as if it had been written so. */
-static void rewrite(struct columba_store *store, const struct post *post, struct slice body)
+void queue_rewrite(struct columba_store *store, const struct post *post, const struct id *id,
+                   struct slice body)
 {
     struct message_history_row row;
     struct content content;
-    struct id waiting = post_waiting_id(post->number);
     if (!post_row(store, post, &store->scratch, &row) ||
         content_decode(row.content, &content) != COLUMBA_OK) {
         database_fail(&store->database, ERR_CORRUPT, "a queued message is malformed");
@@ -184,8 +183,15 @@ static void rewrite(struct columba_store *store, const struct post *post, struct
         return;
     }
     content_encode(&content, bytes);
-    post_rewrite(store, post, &waiting, slice_of(bytes, size));
+    post_rewrite(store, post, id, slice_of(bytes, size));
     post_state(store, post->number, COLUMBA_MESSAGE_QUEUED, NULL);
+}
+
+/* It goes out as if it had been written so. */
+static void rewrite(struct columba_store *store, const struct post *post, struct slice body)
+{
+    const struct id waiting = post_waiting_id(post->number);
+    queue_rewrite(store, post, &waiting, body);
 }
 
 /* Under the id that it has it is refused for ever: a lifetime counts from the time in that. */

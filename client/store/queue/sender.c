@@ -9,7 +9,7 @@
  *
  *   QUEUED    has no id, and its text is not sealed
  *   SENDING   was given both when a node was in reach, and they are on the disk before the first
- *             byte leaves: whatever happens, the same bytes are sent again
+ *             byte leaves: the same bytes are sent again, unless the user deletes it (unsent.c)
  *   STORED    a quorum has it
  *   FAILED    the nodes do not take it, or it has no way to leave (way.c); the next one's turn
  *
@@ -105,7 +105,7 @@ static bool message_take(struct sender *sender, struct leaving *out)
             conversation_touch(&store->database, &post->conversation);
             store_changed(store);
         }
-        out->content = row.content;
+        out->content = unsent_content(store, post, row.content, &sender->arena);
     }
     return database_end(&store->database) == COLUMBA_OK && is_found;
 }
@@ -268,6 +268,7 @@ static bool change_take(struct sender *sender)
     arena_reset(&sender->arena);
     *change = (struct change){.number = 0};
     database_begin(&store->database, DATABASE_MAKE_SURE);
+    unsent_apply(store, &sender->conversation, &sender->arena);
     bool is_found = change_next(store, &sender->conversation, &sender->arena, change);
     if (is_found && id_is_zero(&change->id)) {
         change->id = client_message_id(store->client->core, &store->user_id);
@@ -296,6 +297,10 @@ static bool message_move(struct sender *sender, const struct id *offered)
     if (!next_find(sender, &post) || post.number != sender->number ||
         way_of(store, &post, NULL) == WAY_NONE) {
         return false;
+    }
+    if (changes_removal(&store->database, post.number).is_wanted) {
+        post_remove(store, &post); /* the nodes have ruled out that they store it */
+        return true;
     }
     const struct id old = post.id;
     if (sender->is_plain) {
@@ -352,6 +357,10 @@ static void sending_answered(struct columba_future *future, void *user)
     database_begin(&store->database, moves ? DATABASE_MAKE_SURE : DATABASE_WRITE);
     if (sender->change.number != 0) {
         change_answered(store, &sender->change, state, &error);
+    } else if (error.code == COLUMBA_ERROR_ID_CONFLICT &&
+               changes_removal(&store->database, sender->number).deletes) {
+        /* The attempt with the text was stored first. */
+        post_state(store, sender->number, COLUMBA_MESSAGE_STORED, NULL);
     } else if (!moves || !message_move(sender, &offered)) {
         post_state(store, sender->number, state, error.code != COLUMBA_ERROR_OK ? &error : NULL);
         post_retain(store, sender->number, retention_s);

@@ -168,6 +168,59 @@ static bool one_id_is_too_late(struct fake_node *whose, const struct message *re
            id_equal(&request->send.message, &late_id);
 }
 
+static size_t sent_body_bytes;
+
+static bool body_is_measured(struct fake_node *whose, const struct message *request,
+                             struct message *answer)
+{
+    (void)whose;
+    (void)answer;
+    struct content content;
+    if (request->type == MESSAGE_SEND) {
+        assert_int_equal(content_decode(request->send.content, &content), COLUMBA_OK);
+        sent_body_bytes = content.body.size;
+    }
+    return false;
+}
+
+static void a_message_that_is_deleted_in_flight_is_repeated_without_its_text(void **state)
+{
+    (void)state;
+    device_opens();
+    world.refusals[MESSAGE_SEND] =
+        (struct message_status){.error = ERR_TIMEOUT, .outcome_unknown = true};
+    const uint64_t number = sent_to("garden", "regretted", 0);
+    const struct id id = world.last[MESSAGE_SEND].send.message;
+    OK(columba_store_delete(store, number, false));
+    pass(2 * MINUTE);
+    assert_int_equal(columba_store_cancel(store, number), COLUMBA_ERROR_NOT_QUEUED);
+    world.refusals[MESSAGE_SEND].error = COLUMBA_OK;
+    world.script = body_is_measured;
+    sent_body_bytes = SIZE_MAX;
+    pass(MINUTE);
+    assert_true(id_equal(&world.last[MESSAGE_SEND].send.message, &id));
+    assert_int_equal(sent_body_bytes, 0);
+    assert_true(id_equal(&world.last[MESSAGE_CHANGE].change.message, &id));
+    assert_true(message_at(0)->message.is_deleted);
+    assert_int_equal(status_now().queued + status_now().failed, 0);
+}
+
+static void a_deleted_message_that_is_too_late_gets_no_new_id(void **state)
+{
+    (void)state;
+    device_opens();
+    world.refusals[MESSAGE_SEND] =
+        (struct message_status){.error = ERR_TIMEOUT, .outcome_unknown = true};
+    const uint64_t number = sent_to("garden", "regretted", 0);
+    late_id = world.last[MESSAGE_SEND].send.message;
+    OK(columba_store_delete(store, number, false));
+    world.refusals[MESSAGE_SEND].error = COLUMBA_OK;
+    world.script = one_id_is_too_late;
+    pass(2 * MINUTE);
+    assert_int_equal(node->row_count, 1);
+    assert_int_equal(status_now().queued + status_now().failed, 0);
+}
+
 static void a_late_message_moves_to_the_end_and_a_queued_reply_follows_it(void **state)
 {
     (void)state;
@@ -756,6 +809,8 @@ int test_store_timed_trouble(void)
         TIMED_TEST(a_device_that_cannot_note_its_cluster_asks_for_no_news),
         TIMED_TEST(no_message_leaves_before_its_direct_conversation_is_made),
         TIMED_TEST(what_is_over_or_untold_is_seen_to_when_there_is_room_again),
+        TIMED_TEST(a_message_that_is_deleted_in_flight_is_repeated_without_its_text),
+        TIMED_TEST(a_deleted_message_that_is_too_late_gets_no_new_id),
         TIMED_TEST(a_late_message_moves_to_the_end_and_a_queued_reply_follows_it),
         TIMED_TEST(a_message_is_renewed_with_its_text_or_stays_as_it_was),
         TIMED_TEST(a_list_with_all_that_a_row_can_have_is_whole_or_as_it_was),
