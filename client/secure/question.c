@@ -1,6 +1,7 @@
 /* The device's questions become calls of its client, and what these bring its answers. */
 #include <stdio.h>
 
+#include "client/calls/call_clear.h"
 #include "client/calls/members_only.h"
 #include "client/include/columba_moderation.h"
 #include "client/include/columba_profile.h"
@@ -59,9 +60,8 @@ static struct columba_future *ask_call(struct columba_client *client, const stru
     case ASK_BAN:
         return columba_members_ban(client, &ask->of.change, call);
     case ASK_CLEAR_CHAT:
-        return columba_conversation_clear(client, ask->of.deletion.from,
-                                          ask->of.deletion.conversation, &ask->of.deletion.message,
-                                          call);
+        return call_clear_signed(client, ask->of.deletion.from, ask->of.deletion.conversation,
+                                 &ask->of.deletion.message, call);
     case ASK_NOTHING:
         break;
     }

@@ -134,7 +134,11 @@ ann("unban", members=["eve"], **CLUB)
 bob("addMembers", members=["eve"], **CLUB)
 
 print("- the nodes alone cannot clear what was decrypted")
-columba("send", "--from", "bob", "--to", "club", "plain")
+unsigned = subprocess.run(["columba", "conversation", "clear", "club", "--by", "ann"],
+                          capture_output=True, text=True, check=False)
+assert "NOT_ALLOWED" in unsigned.stderr, unsigned.stderr
+for _ in range(50):  # the library looks no further back for encrypted messages
+    columba("send", "--from", "bob", "--to", "club", "plain")
 until(lambda: "plain" in laptop.texts())
 columba("conversation", "clear", "club", "--by", "ann")
 until(lambda: "plain" in laptop.texts(), False)

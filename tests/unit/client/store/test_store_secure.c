@@ -7,6 +7,7 @@
  */
 #include "tests/unit/client/support/store_secure_world.h"
 
+#include <columba_profile.h>
 #include <sqlite3.h>
 #include <sys/wait.h>
 
@@ -558,10 +559,9 @@ static int begin_without_alice(void **state)
     return 0;
 }
 
-static void a_newcomers_message_stays_queued_until_a_member_is_online(void **state)
+/* Alice is new, and can encrypt nothing until bob comes online. */
+static uint64_t alice_waits_with(const char *text)
 {
-    (void)state;
-    struct columba_store_status status = {.queued = 1};
     const time_t begun = time(NULL);
     struct columba_future *unread =
         columba_secure_send(bob.secure, &(struct columba_message_send){.to = "garden"}, NULL);
@@ -570,7 +570,7 @@ static void a_newcomers_message_stays_queued_until_a_member_is_online(void **sta
     columba_future_destroy(unread);
     alice = person_of("alice");
     store_open(&alice);
-    const uint64_t number = alice_says("answer");
+    const uint64_t number = alice_says(text);
     const struct columba_stored_message *own = NULL;
     while (own == NULL || own->number != number || own->failure == COLUMBA_ERROR_OK) {
         assert_true(time(NULL) < begun + 120);
@@ -580,7 +580,13 @@ static void a_newcomers_message_stays_queued_until_a_member_is_online(void **sta
     }
     assert_int_equal(own->failure, COLUMBA_ERROR_STALE_MEMBERS);
     assert_int_equal(own->state, COLUMBA_MESSAGE_SENDING);
+    return number;
+}
 
+static void bob_comes_online(void)
+{
+    struct columba_store_status status = {.queued = 1};
+    const time_t begun = time(NULL);
     struct columba_future *online = columba_session_next(columba_secure_session(bob.secure), NULL);
     assert_int_equal(columba_future_wait(online), COLUMBA_ERROR_OK);
     columba_future_destroy(online);
@@ -591,7 +597,43 @@ static void a_newcomers_message_stays_queued_until_a_member_is_online(void **sta
         columba_store_status_get(alice.store, &status);
     }
     assert_int_equal(status.failed, 0);
+}
+
+static void a_newcomers_message_stays_queued_until_a_member_is_online(void **state)
+{
+    (void)state;
+    alice_waits_with("answer");
+    bob_comes_online();
     assert_string_equal(bob_hears(), "message answer");
+}
+
+static void a_waiting_message_that_is_deleted_never_leaves(void **state)
+{
+    (void)state;
+    const uint64_t number = alice_waits_with("regretted");
+    assert_int_equal(columba_store_delete(alice.store, number, false), COLUMBA_ERROR_OK);
+    alice_says("sorry");
+    bob_comes_online();
+    assert_string_equal(bob_hears(), "message sorry");
+    alice_sees("sorry|");
+}
+
+static void a_waiting_message_that_is_edited_leaves_with_the_new_text(void **state)
+{
+    (void)state;
+    const uint64_t number = alice_waits_with("regretted");
+    assert_int_equal(columba_store_edit(alice.store, number, "better", 6), COLUMBA_ERROR_OK);
+    bob_comes_online();
+    assert_string_equal(bob_hears(), "message better");
+    alice_sees("better|");
+}
+
+static void an_unsigned_clearing_of_encrypted_messages_is_rejected(void **state)
+{
+    (void)state;
+    const struct columba_id secret = bob_says("secret");
+    ENDS(columba_conversation_clear(bob.client, "bob", "garden", NULL, NULL), NOT_ALLOWED);
+    ENDS(columba_conversation_clear(bob.client, "bob", "garden", &secret, NULL), NOT_ALLOWED);
 }
 
 int main(int argc, char **argv)
@@ -605,6 +647,10 @@ int main(int argc, char **argv)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test_setup_teardown(a_newcomers_message_stays_queued_until_a_member_is_online,
                                         begin_without_alice, end_both),
+        cmocka_unit_test_setup_teardown(a_waiting_message_that_is_deleted_never_leaves,
+                                        begin_without_alice, end_both),
+        cmocka_unit_test_setup_teardown(a_waiting_message_that_is_edited_leaves_with_the_new_text,
+                                        begin_without_alice, end_both),
 #define TEST(name) cmocka_unit_test_setup_teardown(name, begin_both, end_both)
         TEST(a_store_shows_and_sends_what_is_encrypted),
         cmocka_unit_test_setup_teardown(an_application_with_a_key_of_its_own_sees_the_same,
@@ -613,6 +659,7 @@ int main(int argc, char **argv)
                                         begin_leaving_plain, end_both),
         cmocka_unit_test_setup_teardown(a_plain_conversation_is_left_so_until_somebody_encrypts,
                                         begin_leaving_plain, end_both),
+        TEST(an_unsigned_clearing_of_encrypted_messages_is_rejected),
         TEST(what_no_device_has_signed_changes_nothing),
         TEST(a_store_of_encrypted_texts_sends_nothing_in_the_clear),
         TEST(a_recovery_key_brings_the_history_as_it_is_now),
