@@ -24,6 +24,18 @@ bool message_is_over(const struct id *message, uint32_t lifetime_s, uint64_t now
     return lifetime_s > 0 && message_id_unix_ms(message) + lifetime_s * UINT64_C(1000) <= now_ms;
 }
 
+bool tombstone_is_of_erasure(const struct cell *deleted)
+{
+    return deleted->timestamp == 0 || (deleted->timestamp <= UINT32_MAX &&
+                                       slice_equal(deleted->value, slice_of_text(ERASED_SENDER)));
+}
+
+static bool is_expired_tombstone(const struct cell *cell, const struct id *message, uint64_t now_ms)
+{
+    return cell->column == COLUMN_MESSAGE_DELETED && tombstone_is_of_erasure(cell) &&
+           message_is_over(message, (uint32_t)cell->timestamp, now_ms);
+}
+
 static void cell_show(const struct cell *cell, struct message_history_row *row)
 {
     struct edit edit;
@@ -85,7 +97,8 @@ bool message_row_show(const struct packed_row *packed, const struct message_view
             row.marks.size = (size_t)(reader.reader.at - row.marks.data);
         }
         at = reader.reader.at;
-        is_hidden = is_hidden || is_hidden_from(&cell, &view->user);
+        is_hidden = is_hidden || is_hidden_from(&cell, &view->user) ||
+                    is_expired_tombstone(&cell, &row.message, view->now_ms);
     }
     *out_row = row;
     /* A change of a message that has not come yet is no message. */

@@ -32,4 +32,8 @@ struct message_view {
 bool message_row_show(const struct packed_row *packed, const struct message_view *view,
                       struct message_history_row *out_row);
 
+/* An erasure's tombstone has the message's TTL in seconds as its timestamp, 0 for none. That is
+ * below every real timestamp, and lets the tombstone expire when the message would have. */
+bool tombstone_is_of_erasure(const struct cell *deleted);
+
 #endif

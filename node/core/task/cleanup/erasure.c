@@ -1,6 +1,7 @@
 #include "node/core/task/cleanup/erasure.h"
 
 #include "base/assert.h"
+#include "node/core/coordinator/message_row.h"
 #include "node/store/row/erased.h"
 #include "proto/change.h"
 #include "proto/content.h"
@@ -125,13 +126,14 @@ static void message_erase(struct row_writer *out, const struct erasures *erasure
 {
     struct row_reader reader;
     struct cell cell;
-    if (row_find(row, COLUMN_MESSAGE_DELETED, &cell) && cell.timestamp == 0) {
+    if (row_find(row, COLUMN_MESSAGE_DELETED, &cell) && tombstone_is_of_erasure(&cell)) {
         return;
     }
     if (scope_of(erasures, key, key->partition.bytes) != 0 ||
         scope_of_user(erasures, key, sender_of(row)) == ERASE_USER_AND_MESSAGES) {
         /* The lowest timestamp wins, so this also replaces a tombstone that has the name. */
         row_writer_cell(out, &(struct cell){.column = COLUMN_MESSAGE_DELETED,
+                                            .timestamp = message_lifetime_of(row),
                                             .value = slice_of_text(ERASED_SENDER)});
         return;
     }

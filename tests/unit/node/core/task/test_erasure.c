@@ -4,7 +4,9 @@
 #include <stdlib.h>
 
 #include "node/core/task/cleanup/erasure.h"
+#include "node/core/coordinator/message_row.h"
 #include "node/store/row/erased.h"
+#include "node/store/row/message_end.h"
 #include "proto/change.h"
 #include "proto/content.h"
 
@@ -317,6 +319,33 @@ static void of_many_erasures_each_applies_in_its_widest_scope(void **state)
     assert_int_equal(mutation_of(&(struct erasures){0}, &in_garden, by_mallory, 1).size, 0);
 }
 
+static void an_erased_message_expires_when_it_would_have(void **state)
+{
+    (void)state;
+    const uint64_t sent_ms = 1700000000000;
+    const struct erasures erasures = {
+        &(struct erasure){id_in(KEYSPACE, mallory), ERASE_USER_AND_MESSAGES}, 1};
+    const struct example in_lunch = {.table = TABLE_MESSAGE, .partition = lunch};
+    const struct id id = message_id_make(sent_ms, 0, &mallory);
+    const struct cell content = content_by("mallory");
+    struct kept kept;
+    const struct slice row = ROW(content, kept_cell(content.value, 60, &kept));
+    uint8_t key[ID_BYTES];
+    clustering_of_id(TABLE_MESSAGE, &id, key);
+    const struct packed_row erased = {
+        TABLE_MESSAGE, slice_of(key, ID_BYTES),
+        merged(TABLE_MESSAGE, row, mutation_of(&erasures, &in_lunch, row, 1))};
+    struct message_history_row shown;
+    assert_true(
+        message_row_show(&erased, &(struct message_view){.now_ms = sent_ms + 59999}, &shown));
+    assert_true(shown.is_deleted && shown.content.size == 0);
+    assert_false(
+        message_row_show(&erased, &(struct message_view){.now_ms = sent_ms + 60000}, &shown));
+    /* The task sweeps until a pass finds nothing, also when the conversation is erased later. */
+    const struct erasures all = {&(struct erasure){id_in(KEYSPACE, lunch), ERASE_CONVERSATION}, 1};
+    assert_int_equal(mutation_of(&all, &in_lunch, erased.row, 1).size, 0);
+}
+
 static void an_inbox_stops_counting_only_the_erased_senders_messages(void **state)
 {
     (void)state;
@@ -339,6 +368,7 @@ int main(void)
         cmocka_unit_test(each_scope_erases_its_rows_and_no_others),
         cmocka_unit_test(an_erasure_wins_over_cells_from_a_faster_clock),
         cmocka_unit_test(of_many_erasures_each_applies_in_its_widest_scope),
+        cmocka_unit_test(an_erased_message_expires_when_it_would_have),
         cmocka_unit_test(an_inbox_stops_counting_only_the_erased_senders_messages),
     };
     return cmocka_run_group_tests(tests, set_up, tear_down);
