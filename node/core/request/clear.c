@@ -3,8 +3,12 @@
  *
  * The id goes into the member's row, which a page reads anyway, and then into the inbox's row. The
  * user's devices are notified by the second write, so a page that they then read is cleared.
+ *
+ * A message in flight may have a lower id. A new membership version makes coordinators load the
+ * member's row, and they then move such a message to the end (send_late.h).
  */
 #include "base/assert.h"
+#include "node/core/coordinator/members/act.h"
 #include "node/core/coordinator/members/admission.h"
 #include "node/core/coordinator/messages/watermark.h"
 #include "node/core/machine/answer.h"
@@ -14,6 +18,28 @@
 #include "node/core/request/table.h"
 #include "node/core/state.h"
 #include "proto/happening.h"
+
+/* A send with an older id is moved for its age alone. */
+#define IN_FLIGHT_MAX_MS 60000U
+
+/* The members of a channel are not loaded, so a new version would tell coordinators nothing. */
+static void inbox_written(struct core *core, struct op *op)
+{
+    const struct message_conversation_clear *clear = op->request;
+    if (op->status.error != COLUMBA_OK || op->admission->is_channel ||
+        message_id_unix_ms(&clear->up_to) + IN_FLIGHT_MAX_MS < core->unix_ms) {
+        op_finish(core, op);
+        return;
+    }
+    op->act = op_allocate(op, sizeof(*op->act));
+    if (op->act == NULL) {
+        op_refuse(core, op, ERR_NO_MEMORY, NULL);
+        return;
+    }
+    *op->act =
+        (struct act){.conversation = clear->conversation, .kind = ACT_SET, .only_confirms = true};
+    act_begin(core, op);
+}
 
 static void member_written(struct core *core, struct op *op)
 {
@@ -34,7 +60,7 @@ static void member_written(struct core *core, struct op *op)
                                       .event_message = clear->up_to};
     const struct partition partition = partition_user(&core->cluster, &clear->user);
     op->may_be_applied = true;
-    fragment_write(core, op, &partition, &write, op_finish);
+    fragment_write(core, op, &partition, &write, inbox_written);
 }
 
 static void member_write(struct core *core, struct op *op)
@@ -77,6 +103,9 @@ void request_conversation_clear(struct core *core, const struct event *event)
     }
     if (request_id_is_ahead(core, &request->up_to)) {
         request_reject(core, event, ERR_CLOCK_AHEAD, NULL);
+        return;
+    }
+    if (!request_within_quota(core, event, &request->user, 0)) {
         return;
     }
     struct op *op = request_begin(core, event, request->consistency, sizeof(*request));

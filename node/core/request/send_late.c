@@ -2,6 +2,7 @@
 
 #include "base/assert.h"
 #include "node/core/coordinator/levels.h"
+#include "node/core/coordinator/members/admission.h"
 #include "node/core/coordinator/read/read.h"
 #include "node/core/coordinator/rows/registers.h"
 #include "node/core/coordinator/write.h"
@@ -39,7 +40,9 @@ bool send_is_late(const struct core *core, const struct op *op, const struct mes
         return false;
     }
     const uint32_t after_ms = send->move_after_ms > LATE_MIN_MS ? send->move_after_ms : LATE_MIN_MS;
-    return message_id_unix_ms(&send->message) + after_ms < core->unix_ms &&
+    const bool is_old = message_id_unix_ms(&send->message) + after_ms < core->unix_ms;
+    const bool is_cleared = id_compare(&send->message, &op->admission->cleared_by_any) <= 0;
+    return (is_old || is_cleared) &&
            !level_is_weak(level_for_writing(core, op, &send->conversation));
 }
 
@@ -124,9 +127,22 @@ static bool has_body(struct slice row, struct slice body)
     return message_is_left(row) && message_left_had(row, body);
 }
 
+/* A fence that has not expired would be read as a message. The client waits, and sends again. */
+static void retry_demand(struct core *core, struct op *op, uint64_t after_unix_ms)
+{
+    COLUMBA_ASSERT(after_unix_ms >= core->unix_ms);
+    op->status = (struct message_status){
+        .error = ERR_RATE_LIMITED,
+        .retry_after_ms = (uint32_t)(after_unix_ms - core->unix_ms + 1),
+        .text = slice_of_text("a member cleared the conversation while this message was in "
+                              "flight: send it again in two seconds")};
+    op_finish(core, op);
+}
+
 static void row_read(struct core *core, struct op *op)
 {
     const struct late *late = op->request;
+    const uint64_t late_from_ms = message_id_unix_ms(&late->message) + LATE_MIN_MS;
     struct packed_row row;
     if (op->status.error != COLUMBA_OK) {
         op_finish(core, op);
@@ -141,6 +157,8 @@ static void row_read(struct core *core, struct op *op)
         late_stay(core, op);
     } else if (!needs_fence || late->has_written) {
         op_refuse(core, op, ERR_OUTCOME_UNKNOWN, NULL);
+    } else if (!is_taken && late_from_ms >= core->unix_ms) {
+        retry_demand(core, op, late_from_ms);
     } else {
         /* Also if it was found: a read spreads the remnant of a minority's fence without a vote. */
         fence_write(core, op);

@@ -13,7 +13,11 @@
  * 2. A register holds the new time, so every attempt is told the same one. The fence cannot hold
  *    it, since compaction leaves only the hash of an expired body.
  *
- * Both need a quorum of all replicas, so sends at weaker levels are not moved.
+ * A younger send is moved too if a member has cleared the conversation up to a later id, because
+ * that member would never see it. It first has to become old enough for an expired fence.
+ *
+ * The fence and the register need a quorum of all replicas, so sends at weaker levels are not
+ * moved.
  */
 #ifndef COLUMBA_NODE_CORE_REQUEST_SEND_LATE_H
 #define COLUMBA_NODE_CORE_REQUEST_SEND_LATE_H

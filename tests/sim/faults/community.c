@@ -41,11 +41,17 @@ enum step {
     GET_BLOCKED_PROFILE,
     CREATE_DIRECT,
     SEND_BLOCKED,
+    CREATE_HALF,
+    ADD_BLOCKER,
+    SEND_BLOCKED_LATER,
     AWAIT_EXPIRY,
     READ_THREAD,
     COUNT_REPLIES,
     CLEAR,
     READ_CLEARED,
+    SEND_LAST,
+    CLEAR_LAST,
+    SEND_IN_FLIGHT,
     SUSPEND,
     LISTEN_SUSPENDED,
     LIFT,
@@ -54,7 +60,7 @@ enum step {
 };
 
 struct round {
-    char name[24]; /* of the owner, and of the group; from its second letter, of a direct one */
+    char name[24]; /* of the owner and the group; from letter 2 or 3 on, of a direct one */
     enum step step;
     uint32_t tries;
     struct id ids[STEPS];      /* of messages and changes, kept for retries */
@@ -105,6 +111,21 @@ static struct message send_of(struct community *community, const char *conversat
                                .content = slice_of(community->content, content_size(&content))}};
 }
 
+/* The first has a new id. The second was made just before it, and arrives after the clearing. */
+static struct message racing_send_of(struct community *community)
+{
+    struct round *round = &community->round;
+    const struct id user = id_of_name(ID_USER, guest.name);
+    if (id_is_zero(&round->ids[SEND_LAST])) {
+        const uint64_t unix_ms = caller_unix_ms(&community->backend);
+        round->ids[SEND_LAST] = message_id_make(unix_ms, SEND_LAST, &user);
+        round->ids[SEND_IN_FLIGHT] = message_id_make(unix_ms - 1, SEND_IN_FLIGHT, &user);
+    }
+    struct message send = send_of(community, round->name);
+    send.send.move_after_ms = round->step == SEND_IN_FLIGHT ? 1 : 0;
+    return send;
+}
+
 #define REQUEST(type, member, ...) ((struct message){MESSAGE_##type, .member = {__VA_ARGS__}})
 
 static struct message request_of(struct community *community, const struct message_member both[2])
@@ -127,6 +148,21 @@ static struct message request_of(struct community *community, const struct messa
         return send_of(community, round->name);
     case SEND_BLOCKED:
         return send_of(community, round->name + 1);
+    case CREATE_HALF:
+        return REQUEST(CONVERSATION_CREATE, conversation_create, slice_of_text(round->name + 2),
+                       .members = &guest, .member_count = 1);
+    case ADD_BLOCKER:
+        return REQUEST(MEMBERS_CHANGE, members_change,
+                       id_of_name(ID_CONVERSATION, slice_of_text(round->name + 2)), .kind = ACT_ADD,
+                       .members = both, .member_count = 1);
+    case SEND_BLOCKED_LATER:
+        return send_of(community, round->name + 2);
+    case SEND_LAST:
+    case SEND_IN_FLIGHT:
+        return racing_send_of(community);
+    case CLEAR_LAST:
+        return REQUEST(CONVERSATION_CLEAR, conversation_clear, owner, group,
+                       .up_to = round->ids[SEND_LAST]);
     case DELETE:
         return REQUEST(CHANGE, change, group, round->ids[SEND_DELETED],
                        step_id(community, guest.name), CHANGE_DELETION, .actor = guest.name);
@@ -251,7 +287,11 @@ static bool success_check(struct community *community, const struct message *ans
         return demand(community, answer->profile.display_name.size == 0,
                       "a blocked user reads the profile");
     case SEND_BLOCKED:
+    case SEND_BLOCKED_LATER:
         return demand(community, false, "a blocked user sends");
+    case SEND_IN_FLIGHT:
+        return demand(community, community->world->has_wild_clocks,
+                      "a message is stored behind a clearing");
     case LISTEN_SUSPENDED:
         return demand(community, false, "a suspended user listens");
     default:
@@ -267,7 +307,7 @@ static bool failure_check(struct community *community, const struct message_stat
     round->may_come_late[step] |= status->outcome_unknown;
     if (status->error == ERR_NOT_ALLOWED) {
         return demand(community,
-                      step == ADD_BANNED || step == SEND_BLOCKED ||
+                      step == ADD_BANNED || step == SEND_BLOCKED || step == SEND_BLOCKED_LATER ||
                           (step == ADD_AGAIN && round->may_come_late[BAN]),
                       "an allowed request is rejected");
     }
@@ -275,7 +315,8 @@ static bool failure_check(struct community *community, const struct message_stat
         return demand(community, step == LISTEN_SUSPENDED || round->may_come_late[SUSPEND],
                       "a lifted suspension holds");
     }
-    return status->error == ERR_MESSAGE_EXPIRED && step == SEND_EXPIRING;
+    return (status->error == ERR_MESSAGE_EXPIRED && step == SEND_EXPIRING) ||
+           (status->error == ERR_TOO_LATE && step == SEND_IN_FLIGHT);
 }
 
 /* ---- the script ---- */
@@ -292,7 +333,9 @@ static void step_schedule(struct community *community)
         *round = (struct round){.step = CREATE};
         (void)snprintf(round->name, sizeof(round->name), "founder%u", community->rounds);
     }
-    const uint32_t mean_us = round->step == AWAIT_EXPIRY ? EXPIRY_PAUSE_MEAN_US : PAUSE_MEAN_US;
+    const uint32_t mean_us = round->step == AWAIT_EXPIRY || round->step == SEND_IN_FLIGHT
+                                 ? EXPIRY_PAUSE_MEAN_US
+                                 : PAUSE_MEAN_US;
     schedule_after(&community->world->schedule, 1 + random_exponential(&community->random, mean_us),
                    step_run, community, 0);
 }

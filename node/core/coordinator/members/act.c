@@ -138,6 +138,7 @@ static bool act_again(struct core *core, struct op *op)
     op->may_be_applied = op->may_be_applied || op->status.outcome_unknown;
     act->rows_after = (struct id){{0}};
     act->is_empty = false;
+    act->blocked_member_stamp = 0;
     act->heir = (struct act_subject){.name = {0}};
     if (op->ending == NULL) {
         return turn_await(core, op);
@@ -378,7 +379,8 @@ static struct act_outcome outcome_of(const struct core *core, const struct act *
                                                    : kind_by_members(core, count);
     }
     /* Whoever takes the place of a user who has left does not inherit that user's block. */
-    const bool outgrows = count > 2 || (load->has_blocked && count > load->count);
+    const bool drops_block = load->has_blocked && act->blocked_member_stamp == 0;
+    const bool outgrows = count > 2 || (drops_block && count > load->count);
     if ((outcome.is_new ? outcome.kind : load->kind) == KIND_DIRECT && outgrows) {
         outcome.kind = KIND_GROUP;
     }

@@ -69,6 +69,10 @@ struct act {
     uint64_t created_at_ms;     /* 0: now */
     struct id owner;            /* of a conversation it makes or finds empty; zero: none */
     struct id erased_peer;      /* of a direct conversation that an import makes; zero: none */
+    /* The member who is alone in a named direct conversation, and whom the user being added has
+     * blocked with this timestamp; 0: there is no such block. */
+    struct id blocked_member;
+    uint64_t blocked_member_stamp;
     struct act_settings settings;
     /* Nothing but a new version, if the conversation exists: everybody reads the members anew. */
     bool only_confirms;

@@ -198,10 +198,22 @@ static void heir_row(const struct act *act, struct writer *packed)
     row_put(packed, TABLE_MEMBER, slice_of(act->heir.user.bytes, ID_BYTES), &row);
 }
 
+static void blocked_member_row(const struct act *act, struct writer *packed)
+{
+    static const uint8_t is_blocked = 1;
+    uint8_t buffer[ROW_BYTES];
+    struct row_writer row;
+    COLUMBA_ASSERT(act->kind == ACT_ADD && !id_is_zero(&act->blocked_member));
+    row_writer_init(&row, buffer, sizeof(buffer));
+    cell_put(&row, COLUMN_MEMBER_BLOCKED, act->blocked_member_stamp, &is_blocked, 1);
+    row_put(packed, TABLE_MEMBER, slice_of(act->blocked_member.bytes, ID_BYTES), &row);
+}
+
 static size_t pack_bytes(const struct act *act)
 {
     size_t size = 1280 + act->name.size + 2 * act->by.size + act->settings.title.size;
     size += act->settings.avatar.size + act->settings.fields.size;
+    size += act->blocked_member_stamp != 0 ? 64 : 0;
     for (uint32_t i = 0; i < act->subject_count; i++) {
         size += 160 + ID_BYTES + act->subjects[i].name.size + act->subjects[i].was.reads.size;
     }
@@ -344,6 +356,9 @@ struct slice act_pack(struct core *core, struct op *op, const struct act_outcome
     }
     if (!id_is_zero(&act->heir.user)) {
         heir_row(act, &packed);
+    }
+    if (act->blocked_member_stamp != 0 && act->kind == ACT_ADD) {
+        blocked_member_row(act, &packed);
     }
     if (outcome->is_new && !id_is_zero(&act->erased_peer)) {
         const struct slice peer = slice_of(act->erased_peer.bytes, ID_BYTES);

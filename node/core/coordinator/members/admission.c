@@ -215,6 +215,7 @@ static void admission_loaded(struct core *core, struct op *op)
     admission->membership_version = load->version;
     admission->only_admins_send = load->may_send == ADMINS_MAY;
     admission->has_blocked = load->has_blocked;
+    admission->cleared_by_any = load->cleared;
     admission->is_pair = pair_is_named(load->name);
     admission->retention_s = members_retention(core, &load->conversation, load->retention_s);
     bool denies = !load->found || (!is_anybody(admission) && !needs_row(admission) && !is_in);
@@ -269,6 +270,7 @@ static bool admission_cached(struct core *core, struct op *op)
     admission->membership_version = members->version;
     admission->only_admins_send = members->only_admins_send;
     admission->has_blocked = members->has_blocked;
+    admission->cleared_by_any = members->cleared;
     admission->is_pair = members->is_pair;
     admission->retention_s = members_retention(core, &members->id, members->retention_s);
     if (admission->wants == ADMIT_SENDING && members->is_channel &&

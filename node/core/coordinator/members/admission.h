@@ -39,6 +39,7 @@ struct admission {
     struct slice reads;   /* ADMIT_READING: coordinator/reading.h */
     struct id cleared;    /* these two are known where the user's row was read */
     uint8_t role;
+    struct id cleared_by_any; /* members.h */
 
     op_next *next;
     uint8_t wants;        /* enum admission_wants */

@@ -56,16 +56,16 @@ static void invitation_end(struct core *core, struct op *part)
 
 /* Stamped by the members that it was judged on, not by the clock: a mark that comes late lies below
  * the user's acceptance, and one after the user has left lies above it. Who is allowed takes away
- * what a stranger's failed act has left. */
-static void mark_write(struct core *core, const struct op *op, struct op *part, bool is_request)
+ * what a stranger's failed act has left. `writer` is `op` or one of its parts. */
+static void mark_write(struct core *core, const struct op *op, struct op *writer,
+                       const struct id *user, bool is_request, op_next *next)
 {
-    const struct id *user = &subject_of(op, part)->user;
     const uint8_t flag = is_request;
     uint8_t cells[MARK_BYTES];
-    uint8_t *bytes = op_allocate(part, MARK_BYTES);
+    uint8_t *bytes = op_allocate(writer, MARK_BYTES);
     if (bytes == NULL) {
-        part->status.error = ERR_NO_MEMORY;
-        invitation_end(core, part);
+        writer->status.error = ERR_NO_MEMORY;
+        next(core, writer);
         return;
     }
     struct row_writer row;
@@ -81,7 +81,7 @@ static void mark_write(struct core *core, const struct op *op, struct op *part, 
     COLUMBA_ASSERT(!packed.failed);
     struct message_write write = {.packed = writer_done(&packed)};
     struct partition partition = partition_user(&core->cluster, user);
-    write_start(core, part, &partition, &write, level_writes(core, user), invitation_end);
+    write_start(core, writer, &partition, &write, level_writes(core, user), next);
 }
 
 static void contact_known(struct core *core, struct op *part)
@@ -98,7 +98,8 @@ static void contact_known(struct core *core, struct op *part)
         op->act->invitations->blocker = subject_of(op, part);
         part_end(core, part);
     } else {
-        mark_write(core, op, part, rule == CONTACT_ASKS);
+        mark_write(core, op, part, &subject_of(op, part)->user, rule == CONTACT_ASKS,
+                   invitation_end);
     }
 }
 
@@ -136,7 +137,12 @@ static struct act_subject *partner_of(const struct op *op)
     return is_direct && count == 2 && !pair_is_named(act->name) ? partner : NULL;
 }
 
-/* The copy has the rule's timestamp, so that lifting the block wins over it. */
+/* The copy has the rule's timestamp, so that lifting the block wins over it. 0: no block. */
+static uint64_t block_stamp(const struct op *op, const struct id *other)
+{
+    return contact_found_block(op, other) ? contact_found(op, other).stamp : 0;
+}
+
 static void own_rule_known(struct core *core, struct op *op)
 {
     struct act_subject *partner = partner_of(op);
@@ -145,8 +151,7 @@ static void own_rule_known(struct core *core, struct op *op)
         op_finish(core, op);
         return;
     }
-    partner->blocked_stamp =
-        contact_found_block(op, &partner->user) ? contact_found(op, &partner->user).stamp : 0;
+    partner->blocked_stamp = block_stamp(op, &partner->user);
     op->act->invitations->done(core, op);
 }
 
@@ -185,9 +190,9 @@ static void pair_rows_read(struct core *core, struct op *op)
 }
 
 /* Their `direct:` conversation has the blocks of both users, even if it does not exist. */
-static void pair_rows_ask(struct core *core, struct op *op, op_next *next)
+static void pair_rows_ask(struct core *core, struct op *op)
 {
-    struct act *act = op->act;
+    const struct act *act = op->act;
     uint8_t name[NAME_MAX_BYTES];
     const size_t size = pair_name(act->subjects[0].name, act->subjects[1].name, name);
     const struct id pair =
@@ -195,8 +200,81 @@ static void pair_rows_ask(struct core *core, struct op *op, op_next *next)
     const struct partition place = partition_conversation(&core->cluster, &pair);
     const struct message_read query = {
         .table = TABLE_MEMBER, .limit_rows = 2, .limit_bytes = PAGE_MAX_BYTES};
-    act->look_done = next;
     read_start(core, op, &place, &query, level_for_loading(core, op, &pair), pair_rows_read);
+}
+
+static void second_inbox_marked(struct core *core, struct op *op)
+{
+    if (op->status.error != COLUMBA_OK) {
+        op_finish(core, op);
+    } else {
+        pair_rows_ask(core, op);
+    }
+}
+
+static void first_inbox_marked(struct core *core, struct op *op)
+{
+    if (op->status.error != COLUMBA_OK) {
+        op_finish(core, op);
+    } else {
+        mark_write(core, op, op, &op->act->subjects[1].user, false, second_inbox_marked);
+    }
+}
+
+/* A later block finds the conversation through both inboxes (named_direct.h), which would otherwise
+ * have no row for it before the first message. An import writes the inboxes itself. */
+static void pair_begin(struct core *core, struct op *op)
+{
+    const struct act *act = op->act;
+    COLUMBA_ASSERT(act->subject_count == 2);
+    if (!op->load->found && act->conversation_kind == KIND_DIRECT && act->created_at_ms == 0) {
+        mark_write(core, op, op, &act->subjects[0].user, false, first_inbox_marked);
+    } else {
+        pair_rows_ask(core, op);
+    }
+}
+
+/* ---- a named direct conversation to which a backend adds the second user ---- */
+
+static void newcomers_rule_known(struct core *core, struct op *op)
+{
+    struct act *act = op->act;
+    if (op->status.error != COLUMBA_OK) {
+        op_finish(core, op);
+        return;
+    }
+    act->blocked_member = op->load->users[0];
+    act->blocked_member_stamp = block_stamp(op, &act->blocked_member);
+    act->look_done(core, op);
+}
+
+static void members_rule_known(struct core *core, struct op *op)
+{
+    struct act_subject *newcomer = partner_of(op);
+    COLUMBA_ASSERT(newcomer != NULL && op->load->count == 1);
+    if (op->status.error != COLUMBA_OK) {
+        op_finish(core, op);
+        return;
+    }
+    newcomer->blocked_stamp = block_stamp(op, &newcomer->user);
+    contact_read(core, op, &newcomer->user, &op->load->users[0],
+                 level_for_loading(core, op, &newcomer->user), newcomers_rule_known);
+}
+
+/* Nobody is asked when a backend adds users, but a direct conversation copies their blocks. */
+static void backend_check(struct core *core, struct op *op, op_next *next)
+{
+    const struct act_subject *partner = partner_of(op);
+    op->act->look_done = next;
+    if (partner != NULL && op->load->count == 1) {
+        const struct id *member = &op->load->users[0];
+        contact_read(core, op, member, &partner->user, level_for_loading(core, op, member),
+                     members_rule_known);
+    } else if (partner != NULL && op->act->subject_count == 2) {
+        pair_begin(core, op);
+    } else {
+        next(core, op);
+    }
 }
 
 /* ---- all of them ---- */
@@ -256,13 +334,12 @@ static bool invitations_count(struct core *core, struct op *op)
 void invitations_check(struct core *core, struct op *op, op_next *next)
 {
     struct act *act = op->act;
-    if (!core->config.ignores_contacts && act->kind == ACT_ADD && id_is_zero(&act->actor) &&
-        act->subject_count == 2 && partner_of(op) != NULL) {
-        pair_rows_ask(core, op, next);
+    if (act->kind != ACT_ADD || core->config.ignores_contacts) {
+        next(core, op);
         return;
     }
-    if (act->kind != ACT_ADD || act->by.size == 0 || core->config.ignores_contacts) {
-        next(core, op);
+    if (act->by.size == 0) {
+        backend_check(core, op, next);
         return;
     }
     if (!invitations_count(core, op)) {

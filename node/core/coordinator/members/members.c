@@ -181,6 +181,16 @@ static void member_choose(struct members_load *load, const struct packed_row *ro
     }
 }
 
+static void cleared_take(struct members_load *load, struct slice row)
+{
+    struct cell cell;
+    struct id cleared;
+    if (row_find(row, COLUMN_MEMBER_CLEARED, &cell) && id_from_slice(cell.value, &cleared) &&
+        id_compare(&cleared, &load->cleared) > 0) {
+        load->cleared = cleared;
+    }
+}
+
 /* False: no memory. */
 static bool page_take(struct op *op)
 {
@@ -196,6 +206,7 @@ static bool page_take(struct op *op)
         } else if (load->count < load->users_max && row.clustering.size == ID_BYTES &&
                    member_is_in(row.row)) {
             member_choose(load, &row);
+            cleared_take(load, row.row);
             load->has_blocked = load->has_blocked ||
                                 (load->kind == KIND_DIRECT && member_row_read(row.row).is_blocked);
         } else if (row_is_erased(row.row) && pair_is_named(load->name)) {
@@ -239,6 +250,7 @@ static void load_finish(struct core *core, struct op *op)
         if (members != NULL) {
             members->only_admins_send = load->may_send == ADMINS_MAY;
             members->has_blocked = load->has_blocked;
+            members->cleared = load->cleared;
             members->is_pair = pair_is_named(load->name);
             members->retention_s = load->retention_s;
             members->channel_since = load->channel_since;

@@ -45,6 +45,7 @@ struct members_load {
     uint8_t may_send; /* enum who_may */
     uint8_t may_add;
     bool has_blocked;       /* one of the two has blocked the other */
+    struct id cleared;      /* the newest message that a member of a group has cleared */
     uint32_t retention_s;   /* of what is sent; 0: for ever */
     uint64_t channel_since; /* the version of the act that made it one; 0: it is none by decision */
     /* More members than are fanned out to; then not all of them were read. */

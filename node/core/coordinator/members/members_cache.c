@@ -123,6 +123,7 @@ struct members *members_cache_put(struct members_cache *cache, const struct id *
     entry->only_admins_send = false;
     entry->has_blocked = false;
     entry->is_pair = false;
+    entry->cleared = (struct id){{0}};
     entry->retention_s = 0;
     entry->channel_since = 0;
     entry->count = count;

@@ -21,7 +21,8 @@
 struct members {
     struct id id;
     uint64_t version;
-    bool is_channel; /* more members than are fanned out to; `users` is then empty */
+    struct id cleared; /* members.h */
+    bool is_channel;   /* more members than are fanned out to; `users` is then empty */
     bool only_admins_send;
     bool has_blocked;
     bool is_pair;           /* proto/pair.h */

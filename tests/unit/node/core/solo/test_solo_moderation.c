@@ -58,6 +58,87 @@ static void a_late_copy_of_a_lifted_suspension_locks_nobody_out(void **state)
     assert_asked(sync, COLUMBA_OK);
 }
 
+static void block(const char *user, const char *other)
+{
+    assert_asked(
+        MESSAGE(CONTACT_SET, .contact_set = {TEXT(user), TEXT(other), .rule = CONTACT_BLOCKED}),
+        COLUMBA_OK);
+}
+
+static void assert_sent(struct id conversation, const char *sender, enum columba_error error)
+{
+    assert_asked(MESSAGE(SEND, .send = {conversation, id_at(solo.unix_ms, sender),
+                                        .content = text_of(sender, "")}),
+                 error);
+}
+
+static void a_block_holds_whichever_user_a_backend_adds_later(void **state)
+{
+    (void)state;
+    block("ben", "zed");
+    const char *const orders[][2] = {{"zed", "ben"}, {"ben", "zed"}};
+    for (size_t i = 0; i < COUNT_OF(orders); i++) {
+        const struct id match = conversation_make(orders[i][0], orders[i][0], NULL);
+        members_change(match, ACT_ADD, orders[i][1]);
+        assert_sent(match, "zed", ERR_NOT_ALLOWED);
+        assert_sent(match, "ben", COLUMBA_OK);
+    }
+    const struct id again = conversation_make("again", "zed", NULL);
+    conversation_make("again", "zed", "ben", NULL);
+    assert_sent(again, "zed", ERR_NOT_ALLOWED);
+}
+
+static void a_block_holds_when_the_blocker_returns_but_not_for_a_successor(void **state)
+{
+    (void)state;
+    block("ben", "zed");
+    const struct id match = conversation_make("match", "ben", "zed", NULL);
+    members_change(match, ACT_REMOVE, "ben");
+    members_change(match, ACT_ADD, "ben");
+    assert_sent(match, "zed", ERR_NOT_ALLOWED);
+    members_change(match, ACT_REMOVE, "ben");
+    members_change(match, ACT_ADD, "cy");
+    assert_sent(match, "zed", COLUMBA_OK);
+}
+
+static void a_block_finds_a_direct_conversation_before_its_first_message(void **state)
+{
+    (void)state;
+    const struct message_member both[] = {{TEXT("ben")}, {TEXT("zed")}};
+    assert_asked(
+        MESSAGE(CONVERSATION_CREATE, .conversation_create = {TEXT("match"), .kind = 1,
+                                                             .members = both, .member_count = 2}),
+        COLUMBA_OK);
+    assert_int_equal(ask(MESSAGE(INBOX_READ, .inbox_read.user = user_of("ben")))->inbox.row_count,
+                     0);
+    block("ben", "zed");
+    assert_sent(conversation_of("match"), "zed", ERR_NOT_ALLOWED);
+}
+
+static void a_message_in_flight_moves_behind_a_clearing(void **state)
+{
+    (void)state;
+    conversation_make("club", "ann", "ben", NULL);
+    const struct id stored = send_text(CLUB, "ann", "hello");
+    struct message *send = message_kept(
+        MESSAGE(SEND, .send = {CLUB, id_at(solo.unix_ms, "ann"), .content = text_of("ann", "wait"),
+                               .move_after_ms = 2 * SECOND_MS}));
+    solo_wait(20);
+    const struct id bye = send_text(CLUB, "ben", "bye");
+    assert_asked(MESSAGE(CONVERSATION_CLEAR, .conversation_clear = {user_of("ben"), CLUB, bye}),
+                 COLUMBA_OK);
+    assert_asked(MESSAGE(SEND, .send = {CLUB, stored, .content = text_of("ann", "hello"),
+                                        .move_after_ms = 2 * SECOND_MS}),
+                 COLUMBA_OK);
+    const struct message_status early = ask(send)->status;
+    assert_int_equal(early.error, ERR_RATE_LIMITED);
+    assert_int_equal(ask(MESSAGE(HISTORY_READ, .history_read = {CLUB}))->history.row_count, 2);
+    solo_wait(early.retry_after_ms);
+    const struct message_status late = ask(send)->status;
+    assert_int_equal(late.error, ERR_TOO_LATE);
+    assert_true(late.moved_to_ms > message_id_unix_ms(&bye));
+}
+
 static void no_new_column_is_written_before_the_format_is_active(void **state)
 {
     (void)state;
@@ -132,6 +213,10 @@ int test_solo_moderation(void)
         TEST(an_addition_that_surfaces_after_a_ban_admits_nobody),
         TEST(an_import_does_not_undo_a_ban),
         TEST(a_late_copy_of_a_lifted_suspension_locks_nobody_out),
+        TEST(a_block_holds_whichever_user_a_backend_adds_later),
+        TEST(a_block_holds_when_the_blocker_returns_but_not_for_a_successor),
+        TEST(a_block_finds_a_direct_conversation_before_its_first_message),
+        TEST(a_message_in_flight_moves_behind_a_clearing),
         TEST(no_new_column_is_written_before_the_format_is_active),
         TEST(details_are_accepted_up_to_their_limits),
     };
