@@ -25,6 +25,7 @@
 #include "node/core/replica/relay.h"
 #include "node/core/replica/session/signal.h"
 #include "node/core/replica/write.h"
+#include "node/core/request/device_set.h"
 #include "node/core/request/table.h"
 #include "node/core/state.h"
 #include "node/core/task/repair/hint_replay.h"
@@ -223,6 +224,9 @@ void core_step(struct core *core, const struct event *event)
     case EVENT_PUSHED:
         outbox_push_done(core, &event->pushed.conversation, &event->pushed.message,
                          event->pushed.is_done);
+        break;
+    case EVENT_UNREGISTERED:
+        device_token_clear(core, event);
         break;
     case EVENT_DISK:
         core->disk_is_full = event->disk.is_full;

@@ -49,6 +49,7 @@ struct push_target {
     struct slice conversation_name;
     struct slice sender; /* name; empty: the user was erased */
     uint32_t badge;      /* task/delivery/badge.h */
+    uint64_t registered; /* the write timestamp of the token */
 };
 
 struct effect {

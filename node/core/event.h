@@ -34,6 +34,7 @@ enum event_type {
     EVENT_REPAIR,  /* rows are to be compared with the other replicas' now */
     EVENT_FOLD,    /* the node stops: some users' events go from memory into their logs */
     EVENT_TICK,    /* nothing but time; due at core_next_deadline_ms */
+    EVENT_UNREGISTERED, /* the push service has rejected a device's token permanently */
 };
 
 struct event {
@@ -82,6 +83,11 @@ struct event {
             struct id message;
             bool is_done; /* false: some found no room, and all are to be woken again later */
         } pushed;
+        struct {
+            struct id user; /* with its keyspace */
+            struct id device;
+            uint64_t registered; /* push_target.registered */
+        } unregistered;
         struct {
             bool is_full; /* the replica takes no more writes; it reads, folds and forgets */
             enum disk_reserve reserve; /* the exceptions, while it is full */

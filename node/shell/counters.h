@@ -42,6 +42,7 @@
     X(requests_over_budget, "writes rejected: a user was over a limits.identity_* limit")          \
     X(batch_bytes, "bytes queued behind the current commit (now)")                                 \
     X(pushes_rejected, "notifications dropped because the push service rejected them")             \
+    X(push_tokens_unregistered, "notifications whose token the push service reported as dead")     \
     X(pushes_failed, "failed calls to the push service")                                           \
     X(requests_draining, "requests rejected with SHUTTING_DOWN")                                   \
     X(requests_abandoned, "requests abandoned without a response")                                 \

@@ -250,6 +250,7 @@ on what each option may be.
   push_command: ""  # 0 to 4096 bytes
   push_url: ""  # 0 to 4096 bytes
   push_secret: ""  # 0 to 128 bytes
+  push_format: lines  # lines, json
   push_silences: user  # user, device
   limits:
     connections_max: 12000  # 8 to 1000000

@@ -13,6 +13,8 @@
  * without a claim. It is cleared just above its own timestamp: that beats a write which is still in
  * flight, and spares a token that the device has registered since.
  */
+#include "node/core/request/device_set.h"
+
 #include "base/assert.h"
 #include "base/cursor.h"
 #include "base/name.h"
@@ -151,4 +153,17 @@ void request_device_set(struct core *core, const struct event *event)
     set->wish.change.id = id_of_name_beside(&set->user, ID_PUSH_TOKEN, request->push_token);
     set->wish.done = claim_answered;
     claim_propose(core, op);
+}
+
+void device_token_clear(struct core *core, const struct event *event)
+{
+    COLUMBA_ASSERT(event->type == EVENT_UNREGISTERED);
+    struct op *op = op_begin_coordinated(core);
+    if (op == NULL) {
+        return;
+    }
+    /* A token that was registered at this very timestamp wins the tie against the empty value. */
+    const struct cell cleared = {.column = COLUMN_DEVICE_PUSH,
+                                 .timestamp = event->unregistered.registered + 1};
+    cell_write(core, op, &event->unregistered.user, &event->unregistered.device, &cleared, op_end);
 }

@@ -148,6 +148,8 @@
       "Alternative to push_command: a URL to which the JSON lines are POSTed. A 2xx status means accepted.") \
     X(TEXT, push_secret, "push_secret", "", 0, 128, "",                                             \
       "Signs requests to push_url, following Standard Webhooks: `whsec_` and 24 to 64 random bytes in base64.") \
+    X(CHOICE, push_format, "push_format", "lines", 0, 0, "lines|json",                              \
+      "Body of a request to push_url: JSON lines, or one JSON object with the array `notifications`. The Standard Webhooks libraries expect `json`.") \
     X(CHOICE, push_silences, "push_silences", "user", 0, 0, "user|device",                          \
       "Who gets no notification once a device has confirmed a message. With `device`, an open desktop does not silence the phone.") \
     X(NUMBER, connections_max, "limits.connections_max", "12000", 8, 1000000, "",                   \

@@ -1,23 +1,61 @@
 /* push_url: one POST for each batch of lines, on a thread of libuv's pool. */
 #include <curl/curl.h>
+#include <jansson.h>
 
 #include "base/assert.h"
 #include "base/wall_clock.h"
 #include "node/shell/config/push_secret.h"
 #include "node/shell/node.h"
 
-/* What the service answers is of no concern; its status is. */
-static size_t answer_pass_over(char *bytes, size_t size, size_t count, void *context)
+/* Enough for every position of a batch, each on an indented line of its own. */
+#define RESPONSE_MAX_BYTES ((size_t)16 * PUSHER_BATCH_LINES)
+
+struct response {
+    size_t size;
+    char bytes[RESPONSE_MAX_BYTES];
+};
+
+/* The rest of a longer response is discarded; its status still counts. */
+static size_t response_append(char *bytes, size_t size, size_t count, void *context)
 {
-    (void)bytes;
-    (void)context;
-    return size * count;
+    struct response *response = context;
+    COLUMBA_ASSERT(size == 1 && response->size <= RESPONSE_MAX_BYTES);
+    const size_t free_bytes = RESPONSE_MAX_BYTES - response->size;
+    const size_t kept = count < free_bytes ? count : free_bytes;
+    memcpy(response->bytes + response->size, bytes, kept);
+    response->size += kept;
+    return count;
 }
 
-/* Other statuses, such as 401 or 404, say nothing about the lines. */
-static enum push_blame blame_of(long status)
+/* A service may respond with anything, so whatever has another shape is ignored. */
+static void unregistered_read(struct push_call *call, const struct response *response)
 {
-    if (status == 400 || status == 410 || status == 413 || status == 422) {
+    COLUMBA_ASSERT(call->line_count <= PUSHER_BATCH_LINES);
+    json_t *json = json_loadb(response->bytes, response->size, 0, NULL);
+    const json_t *positions = json_object_get(json, "unregistered");
+    for (size_t i = 0; i < json_array_size(positions); i++) {
+        const json_t *item = json_array_get(positions, i);
+        const json_int_t position = json_is_integer(item) ? json_integer_value(item) : -1;
+        if (position >= 0 && position < call->line_count) {
+            call->is_unregistered[position] = true;
+        }
+    }
+    json_decref(json);
+}
+
+/* The Standard Webhooks libraries parse a verified body as one JSON value, and their caller takes
+ * the failure for a bad signature. One line alone passes, and is never dropped for this status. */
+static bool may_pass_alone(const struct push_call *call, long status)
+{
+    const bool is_signed = *call->node->config->push_secret != '\0';
+    return (status == 401 || status == 403) && is_signed && !call->is_json && call->line_count > 1;
+}
+
+/* Other statuses, such as 404, say nothing about the lines. */
+static enum push_blame blame_of(const struct push_call *call, long status)
+{
+    if (status == 400 || status == 410 || status == 413 || status == 422 ||
+        may_pass_alone(call, status)) {
         return PUSH_BLAME_LINE;
     }
     return status == 500 ? PUSH_BLAME_UNKNOWN : PUSH_BLAME_SERVICE;
@@ -64,12 +102,14 @@ static bool headers_sign(struct curl_slist *headers, const struct push_call *cal
 static void post(struct push_call *call, CURL *curl, struct curl_slist *headers)
 {
     long status = 0;
+    struct response response = {0};
     curl_easy_setopt(curl, CURLOPT_URL, call->node->config->push_url);
     curl_easy_setopt(curl, CURLOPT_PROTOCOLS_STR, "http,https");
     curl_easy_setopt(curl, CURLOPT_HTTPHEADER, headers);
     curl_easy_setopt(curl, CURLOPT_POSTFIELDSIZE_LARGE, (curl_off_t)call->body_bytes);
     curl_easy_setopt(curl, CURLOPT_POSTFIELDS, call->body);
-    curl_easy_setopt(curl, CURLOPT_WRITEFUNCTION, answer_pass_over);
+    curl_easy_setopt(curl, CURLOPT_WRITEFUNCTION, response_append);
+    curl_easy_setopt(curl, CURLOPT_WRITEDATA, &response);
     curl_easy_setopt(curl, CURLOPT_TIMEOUT_MS, (long)PUSHER_TIMEOUT_MS);
     curl_easy_setopt(curl, CURLOPT_NOSIGNAL, 1L);
     CURLcode failed = curl_easy_perform(curl);
@@ -82,7 +122,9 @@ static void post(struct push_call *call, CURL *curl, struct curl_slist *headers)
         curl_easy_getinfo(curl, CURLINFO_RETRY_AFTER, &after_s);
         after_s = after_s < PUSHER_RETRY_AFTER_MAX_S ? after_s : PUSHER_RETRY_AFTER_MAX_S;
         call->retry_after_ms = after_s > 0 ? 1000 * (uint64_t)after_s : 0;
-        call->blame = after_s > 0 ? PUSH_BLAME_SERVICE : blame_of(status);
+        call->blame = after_s > 0 ? PUSH_BLAME_SERVICE : blame_of(call, status);
+    } else {
+        unregistered_read(call, &response);
     }
 }
 
@@ -90,7 +132,9 @@ static void post_run(uv_work_t *work)
 {
     struct push_call *call = &((struct node *)work->data)->pusher.call;
     CURL *curl = curl_easy_init();
-    struct curl_slist *headers = curl_slist_append(NULL, "Content-Type: application/x-ndjson");
+    struct curl_slist *headers =
+        curl_slist_append(NULL, call->is_json ? "Content-Type: application/json"
+                                              : "Content-Type: application/x-ndjson");
     if (curl == NULL || headers == NULL || !headers_sign(headers, call)) {
         snprintf(call->problem, sizeof call->problem, "out of memory");
     } else {

@@ -5,17 +5,20 @@
 #include <stdlib.h>
 
 #include "base/assert.h"
+#include "base/hlc.h"
 #include "node/shell/node.h"
 
 struct push_line {
     struct list link;
     struct id user;
+    struct id device;
     struct id conversation;
     struct id message;
-    bool is_end;       /* of the message; else `text` wakes somebody */
-    bool is_cut;       /* at the end: some lines found no room */
-    uint32_t tries;    /* how often it was held */
-    uint64_t accepted; /* the pusher's, when it was first held */
+    bool is_end;         /* of the message; else `text` wakes somebody */
+    bool is_cut;         /* at the end: some lines found no room */
+    uint64_t registered; /* push_target.registered */
+    uint32_t tries;      /* how often it was held */
+    uint64_t accepted;   /* the pusher's, when it was first held */
     char text[];
 };
 
@@ -229,6 +232,29 @@ static uint64_t call_failed(struct node *node)
     return wait_ms;
 }
 
+static void tokens_clear(struct node *node)
+{
+    const struct push_call *call = &node->pusher.call;
+    COLUMBA_ASSERT(call->line_count <= node->pusher.handing);
+    struct list *link = node->pusher.lines.next;
+    for (uint32_t position = 0; position < call->line_count; link = link->next) {
+        const struct push_line *line = container_of(link, struct push_line, link);
+        if (line->is_end) {
+            continue;
+        }
+        const bool has_keyspace =
+            topology_keyspace_by_number(node->topology, id_keyspace(&line->user)) != NULL;
+        if (call->is_unregistered[position] && has_keyspace) {
+            node->counters.push_tokens_unregistered++;
+            turn_event(node, &(struct event){.type = EVENT_UNREGISTERED,
+                                             .unregistered = {.user = line->user,
+                                                              .device = line->device,
+                                                              .registered = line->registered}});
+        }
+        position++;
+    }
+}
+
 static void call_accepted(struct node *node)
 {
     struct pusher *pusher = &node->pusher;
@@ -238,6 +264,7 @@ static void call_accepted(struct node *node)
         pusher->accepted++;
     }
     pusher->suspects = lines > 0 && pusher->suspects > lines ? pusher->suspects - lines : 0;
+    tokens_clear(node);
     lines_taken(node);
 }
 
@@ -262,6 +289,17 @@ static void call_done(struct node *node, const char *problem)
     }
 }
 
+static void line_write(struct push_call *call, const struct push_line *line, FILE *body)
+{
+    COLUMBA_ASSERT(!line->is_end && call->line_count < PUSHER_BATCH_LINES);
+    if (call->is_json) {
+        fprintf(body, "%s%s", call->line_count == 0 ? "{\"notifications\":[" : ",", line->text);
+    } else {
+        fprintf(body, "%s\n", line->text);
+    }
+    call->line_count++;
+}
+
 /* The lines at the front, as one text. */
 static bool call_make(struct node *node)
 {
@@ -271,6 +309,7 @@ static bool call_make(struct node *node)
     uint32_t count = 0;
     uint32_t lines_max = pusher->suspects > 0 ? (pusher->suspects + 1) / 2 : PUSHER_BATCH_LINES;
     *call = (struct push_call){.node = node, .done = call_done};
+    call->is_json = *node->config->push_command == '\0' && node->config->push_format != 0;
     FILE *body = open_memstream(&call->body, &size);
     if (body == NULL) {
         return false;
@@ -284,9 +323,11 @@ static bool call_make(struct node *node)
         }
         count++;
         if (!line->is_end) {
-            fprintf(body, "%s\n", line->text);
-            call->line_count++;
+            line_write(call, line, body);
         }
+    }
+    if (call->is_json && call->line_count > 0) {
+        fputs("]}", body);
     }
     bool failed = ferror(body) != 0;
     if (fclose(body) != 0 || failed) {
@@ -341,21 +382,25 @@ static struct push_line *line_make(const struct topology *topology,
     id_keyspace_set(&named, 0); /* as clients know it */
     id_to_text(&named, conversation);
     id_to_text(&target->message, message);
-    json_t *json = json_pack(
-        "{s:s, s:s%, s:s%, s:s%, s:s, s:s, s:s, s:s%, s:s%, s:I}", "keyspace", keyspace->name.data,
-        "user", target->user.data, target->user.size, "device", target->device.data,
-        target->device.size, "token", target->token.data, target->token.size, "priority",
-        target->is_urgent ? "high" : "normal", "conversation", conversation, "message", message,
-        "conversation_name", text_of(target->conversation_name), target->conversation_name.size,
-        "sender", text_of(target->sender), target->sender.size, "badge", (json_int_t)target->badge);
+    json_t *json =
+        json_pack("{s:s, s:s%, s:s%, s:s%, s:s, s:s, s:s, s:s%, s:s%, s:I, s:I}", "keyspace",
+                  keyspace->name.data, "user", target->user.data, target->user.size, "device",
+                  target->device.data, target->device.size, "token", target->token.data,
+                  target->token.size, "priority", target->is_urgent ? "high" : "normal",
+                  "conversation", conversation, "message", message, "conversation_name",
+                  text_of(target->conversation_name), target->conversation_name.size, "sender",
+                  text_of(target->sender), target->sender.size, "badge", (json_int_t)target->badge,
+                  "registered_ms", (json_int_t)hlc_unix_ms(target->registered));
     char *text = json == NULL ? NULL : json_dumps(json, JSON_COMPACT);
     size_t size = text == NULL ? 0 : strlen(text) + 1;
     struct push_line *line = text == NULL ? NULL : malloc(sizeof(*line) + size);
     if (line != NULL) {
         *line = (struct push_line){
             .user = id_of_name_beside(&target->conversation, ID_USER, target->user),
+            .device = id_of_name(ID_DEVICE, target->device),
             .conversation = target->conversation,
-            .message = target->message};
+            .message = target->message,
+            .registered = target->registered};
         memcpy(line->text, text, size);
     }
     free(text);

@@ -3,13 +3,18 @@
  * many at once, a line of JSON each:
  *
  *     {"user": "bob", "device": "phone", "token": "…", "priority": "high" | "normal",
- *      "conversation": ID, "message": ID, "conversation_name": "…", "sender": "ann", "badge": 3}
+ *      "conversation": ID, "message": ID, "conversation_name": "…", "sender": "ann", "badge": 3,
+ *      "registered_ms": 1767225600000}
  *
  * push_command: a program of the operator's gets them on its standard input; it has them all when
  * it ends with 0. push_url: they are the body of an HTTP POST (application/x-ndjson), which a
  * status of 2xx ends. Anything else, or no end within PUSHER_TIMEOUT_MS: all of them again, after a
  * second, two, four, … a minute. So each line comes at least once. Bodies of messages are never in
  * them.
+ *
+ * With `push_format: json` the body is {"notifications": [LINE, …]} instead. In either format, a
+ * 2xx response {"unregistered": [0, 3]} names the positions of lines whose tokens are to be
+ * cleared.
  *
  * One bad line must not hold up the others. A batch that is rejected is halved until that line is
  * alone, and the line is dropped. A batch that keeps failing for an unknown reason is halved too,
@@ -62,7 +67,9 @@ struct push_call {
     char problem[256];
     enum push_blame blame; /* for the problem */
     uint64_t retry_after_ms;
-    uint32_t line_count; /* in the body */
+    uint32_t line_count;                      /* in the body */
+    bool is_json;                             /* the body is one JSON object */
+    bool is_unregistered[PUSHER_BATCH_LINES]; /* by position, as the response said */
 };
 
 struct pusher {

@@ -52,6 +52,7 @@ enum input_type {
     INPUT_READ_DONE,
     INPUT_UNSENT,
     INPUT_PUSHED,
+    INPUT_UNREGISTERED, /* its bytes are the event */
     INPUT_FORGED,
 };
 

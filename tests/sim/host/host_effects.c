@@ -15,6 +15,8 @@
 
 #define READ_DELAY_MEAN_US 800u
 #define PUSH_DELAY_MEAN_US 50000u
+/* Often longer than the device takes to register again. */
+#define REJECTION_DELAY_MEAN_US 200000u
 #define SLOW_DISK_FACTOR 40u
 #define READ_FAILS_PERMILLE 200u
 /* Times the seed's permille of the other points. */
@@ -285,11 +287,46 @@ static void push_called(void *context, uint64_t argument)
     free(call);
 }
 
+struct rejection {
+    struct host *host;
+    uint64_t life;
+    struct event event;
+};
+
+static void rejection_arrive(void *context, uint64_t argument)
+{
+    struct rejection *rejection = context;
+    (void)argument;
+    if (rejection->life == rejection->host->life) {
+        host_input(rejection->host, INPUT_UNREGISTERED,
+                   slice_of(&rejection->event, sizeof rejection->event));
+    }
+    free(rejection);
+}
+
+static void token_reject(struct host *host, const struct push_target *target)
+{
+    struct rejection *rejection = malloc(sizeof *rejection);
+    COLUMBA_ASSERT(rejection != NULL);
+    *rejection = (struct rejection){
+        .host = host,
+        .life = host->life,
+        .event = {.type = EVENT_UNREGISTERED,
+                  .unregistered = {
+                      .user = id_of_name_beside(&target->conversation, ID_USER, target->user),
+                      .device = id_of_name(ID_DEVICE, target->device),
+                      .registered = target->registered}}};
+    schedule_after(&host->world->schedule,
+                   random_exponential(&host->random, REJECTION_DELAY_MEAN_US), rejection_arrive,
+                   rejection, 0);
+}
+
 static void carry_push(struct host *host, const struct push_target *target)
 {
     if (target->token.size > 0) {
-        if (!pests_take_push(host->world->pests, target)) {
-            pushes_take(host->world->pushes, target);
+        if (!pests_take_push(host->world->pests, target) &&
+            !pushes_take(host->world->pushes, target)) {
+            token_reject(host, target);
         }
         return;
     }

@@ -70,11 +70,21 @@ static void step_pushed(struct host *host, const struct input *input)
     core_step(host->core, &event);
 }
 
+static void step_unregistered(struct host *host, const struct input *input)
+{
+    struct event event;
+    memcpy(&event, input->bytes, sizeof event);
+    core_step(host->core, &event);
+}
+
 static void take_input(struct host *host, const struct input *input)
 {
     switch (input->type) {
     case INPUT_PUSHED:
         step_pushed(host, input);
+        break;
+    case INPUT_UNREGISTERED:
+        step_unregistered(host, input);
         break;
     case INPUT_COMMITTED:
         step_committed(host, input);

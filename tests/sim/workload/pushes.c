@@ -23,7 +23,8 @@ struct pushes {
     struct world *world;
     struct caller caller;
     struct random random;
-    uint32_t next;         /* the user whose device is being made known */
+    uint32_t next; /* the user whose device is being made known */
+    bool has_rejected;
     uint64_t *known_at_us; /* by user; NEVER: its device is not known */
     struct woken *woken;
     uint32_t woken_count;
@@ -113,15 +114,24 @@ static void notice_add(struct pushes *pushes, uint32_t user, const struct id *me
     pushes->woken[pushes->woken_count++] = (struct woken){*message, user};
 }
 
-void pushes_take(struct pushes *pushes, const struct push_target *target)
+bool pushes_take(struct pushes *pushes, const struct push_target *target)
 {
     struct id id = id_of_name(ID_USER, target->user);
     uint32_t user = model_user_by_id(pushes->world->model, &id);
     if (user == UINT32_MAX || !slice_equal(target->device, slice_of_text(DEVICE))) {
         findings_add(&pushes->world->findings, "a device is woken that nobody has");
-        return;
+        return true;
     }
     notice_add(pushes, user, &target->message);
+    if (pushes->has_rejected || user + 1 != pushes->next || !pushes_is_done(pushes)) {
+        return true;
+    }
+    pushes->has_rejected = true;
+    pushes->known_at_us[user] = NEVER;
+    pushes->next = user;
+    schedule_after(&pushes->world->schedule, 1 + random_exponential(&pushes->random, PAUSE_MEAN_US),
+                   device_make, pushes, 0);
+    return false;
 }
 
 /* A node that is down, or still reads its outbox back, may have an entry too. */

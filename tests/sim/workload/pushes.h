@@ -3,6 +3,9 @@
  * host is slow and now and then refuses; whoever got a message as a member while the device was
  * known has to be woken for it at least once, whatever became of its coordinator, unless one of
  * the user's listeners has confirmed it in time, or it was read or deleted in time.
+ *
+ * The service rejects the last user's token once, and that device registers it again. The report of
+ * the rejection may reach a node after that, and must then spare the new registration.
  */
 #ifndef COLUMBA_SIM_PUSHES_H
 #define COLUMBA_SIM_PUSHES_H
@@ -21,8 +24,8 @@ void pushes_destroy(struct pushes *pushes);
 /* Makes the devices known. */
 void pushes_start(struct pushes *pushes);
 bool pushes_is_done(const struct pushes *pushes);
-/* A host's service was called for a device. */
-void pushes_take(struct pushes *pushes, const struct push_target *target);
+/* A host's service was called for a device. False: it rejects the token. */
+bool pushes_take(struct pushes *pushes, const struct push_target *target);
 /* A device of the user sends its confirmation of the message. */
 void pushes_confirm(struct pushes *pushes, uint32_t user, const struct id *conversation,
                     const struct id *message);

@@ -459,7 +459,8 @@ static bool device_take(const struct op *op, struct op *part, const struct packe
     device->target = (struct push_target){.conversation = push->conversation,
                                           .conversation_name = push->conversation_name,
                                           .message = push->message,
-                                          .is_urgent = op->load->kind == KIND_DIRECT};
+                                          .is_urgent = op->load->kind == KIND_DIRECT,
+                                          .registered = cell.timestamp};
     list_append(&member->devices, &device->link);
     member->target_count++;
     return op_keep(part, user, &device->target.user) &&

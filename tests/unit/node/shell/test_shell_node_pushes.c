@@ -5,6 +5,7 @@
 #include <poll.h>
 
 #include "base/bytes.h"
+#include "base/hlc.h"
 #include "tests/unit/node/shell/held_world.h"
 
 /* The letter of messages that come and go beside those that are looked at. */
@@ -15,6 +16,7 @@ static struct runner runner;
 static int service = -1;
 static char ends[256]; /* what the core was told: each message's letter, and + or - */
 static char request[512 * KIB];
+static const char *response;
 
 /* What curl is told in numbers. Any other would change what it trusts, or where lines go. */
 static _Atomic long curl_timeout_ms, curl_is_without_signals, curl_others;
@@ -45,6 +47,9 @@ static void end_hear(const struct event *event)
     if (event->type == EVENT_PUSHED && event->pushed.message.bytes[0] != PASSING) {
         assert_int_equal(event->pushed.conversation.bytes[0], 0xc0);
         strcat(ends, printed("%c%c", event->pushed.message.bytes[0], "-+"[event->pushed.is_done]));
+    }
+    if (event->type == EVENT_UNREGISTERED) {
+        strcat(ends, printed("(%u)", (unsigned)event->unregistered.registered));
     }
 }
 
@@ -82,6 +87,7 @@ static void service_begin(void)
 static int begin(void **state)
 {
     ends[0] = '\0';
+    response = "so.";
     runner.socket = service = -1;
     return world_begin(state);
 }
@@ -141,8 +147,8 @@ static unsigned serve(int status)
         body = strstr(request, "\r\n\r\n");
     }
     status = strstr(body, "\"bad\"") != NULL ? bad_status : status;
-    dprintf(asker, "HTTP/1.1 %d So\r\n%sContent-Length: 3\r\n\r\nso.", status,
-            status == 429 ? "Retry-After: 30\r\n" : "");
+    dprintf(asker, "HTTP/1.1 %d So\r\n%sContent-Length: %zu\r\n\r\n%s", status,
+            status == 429 ? "Retry-After: 30\r\n" : "", strlen(response), response);
     close(asker);
     unsigned lines = 0;
     for (body += 4; (body = strchr(body, '\n')) != NULL; body++) {
@@ -173,6 +179,7 @@ static void lines_gather_and_are_posted_together(void **state)
     urgent.conversation_name = slice_of_text("club");
     urgent.sender = slice_of_text("ann");
     urgent.badge = 3;
+    urgent.registered = hlc_of_unix_ms(5) + 1;
     id_keyspace_set(&dropped.conversation, 9);
     pusher_add(node, &urgent);
     held_leap(10);
@@ -189,7 +196,8 @@ static void lines_gather_and_are_posted_together(void **state)
                          "\"token\":\"to\\\\\"ken\",\"priority\":\"high\","
                          "\"conversation\":\"c0000000-0000-0000-0000-000000000000\","
                          "\"message\":\"61000000-0000-0000-0000-000000000000\","
-                         "\"conversation_name\":\"club\",\"sender\":\"ann\",\"badge\":3}\n"
+                         "\"conversation_name\":\"club\",\"sender\":\"ann\",\"badge\":3,"
+                         "\"registered_ms\":5}\n"
                          "{*\"priority\":\"normal\",*\"message\":\"62*}\n");
     assert_int_equal(serve(200), 1);
     UNTIL(strcmp(ends, "a+b+") == 0);
@@ -384,6 +392,69 @@ static void retry_after_is_obeyed(void **state)
     UNTIL(!is_handing());
     assert_hands_after(30000);
     assert_int_equal(serve(200), 2);
+}
+
+static void only_positions_in_an_accepted_batch_are_unregistered(void **state)
+{
+    (void)state;
+    static char too_long[20000];
+    snprintf(too_long, sizeof too_long, "{\"unregistered\": [0]%19000s}", "");
+    const struct {
+        int status;
+        const char *response, *ends;
+    } cases[] = {{200, "{\"unregistered\": [2, 1, 2]}", "(1)(2)a+b+c+"},
+                 {200, "{\"unregistered\": [-1, 3, 1000, \"0\", 0.0, null, [0]]}", "a+b+c+"},
+                 {200, "{\"unregistered\": 0}", "a+b+c+"},
+                 {200, "[0]", "a+b+c+"},
+                 {200, too_long, "a+b+c+"},
+                 {503, "{\"unregistered\": [0]}", ""}};
+    service_begin();
+    held.is_still = true;
+    for (size_t i = 0; i < LENGTH_OF(cases); i++) {
+        ends[0] = '\0';
+        for (unsigned line = 0; line < 3; line++) {
+            struct push_target target = target_of((char)('a' + line), "t");
+            target.registered = line;
+            pusher_add(node, &target);
+            end_add((char)('a' + line));
+        }
+        assert_hands_after(PUSHER_GATHER_MS);
+        response = cases[i].response;
+        assert_int_equal(serve(cases[i].status), 3);
+        UNTIL(!is_handing());
+        assert_string_equal(ends, cases[i].ends);
+    }
+    assert_int_equal(node->counters.push_tokens_unregistered, 2);
+}
+
+static void the_json_format_is_one_object(void **state)
+{
+    (void)state;
+    node_begin(printed("push_url: %s\npush_format: json", service_open()));
+    end_add('a'); /* without lines there is no request */
+    UNTIL(strcmp(ends, "a+") == 0);
+    lines_add('b', 2);
+    serve(200);
+    assert_like(request, "*Content-Type: application/json\r\n*\r\n\r\n"
+                         "{\"notifications\":\\[{\"keyspace\"*},{\"keyspace\"*}]}");
+}
+
+static void signed_lines_that_fail_verification_together_are_sent_alone_and_not_dropped(
+    void **state)
+{
+    (void)state;
+    node_begin(printed("push_url: %s\npush_secret: whsec_%032d", service_open(), 0));
+    lines_add('a', 2);
+    end_add('a');
+    assert_int_equal(serve(401), 2);
+    assert_int_equal(serve(401), 1);
+    UNTIL(node->counters.pushes_failed == 1);
+    held_leap(1000);
+    assert_int_equal(serve(403), 2);
+    assert_int_equal(serve(200), 1);
+    assert_int_equal(serve(200), 1);
+    UNTIL(strcmp(ends, "a+") == 0);
+    assert_int_equal(node->counters.pushes_rejected, 0);
 }
 
 /* ---- a program ---- */
@@ -595,6 +666,9 @@ int test_shell_node_pushes(void)
         PUSH_TEST(a_rejected_line_is_dropped_and_holds_up_nobody),
         PUSH_TEST(a_line_that_crashes_the_service_is_retried_alone_for_an_hour),
         PUSH_TEST(retry_after_is_obeyed),
+        PUSH_TEST(only_positions_in_an_accepted_batch_are_unregistered),
+        PUSH_TEST(the_json_format_is_one_object),
+        PUSH_TEST(signed_lines_that_fail_verification_together_are_sent_alone_and_not_dropped),
         PUSH_TEST(only_http_is_spoken),
         PUSH_TEST(a_line_names_its_keyspace_and_the_id_that_clients_know),
         PUSH_TEST(a_node_ends_whether_or_not_a_call_is_under_way),

@@ -238,6 +238,34 @@ static void a_token_belongs_to_the_device_that_registered_it_last(void **state)
     assert_wakes(club, "ben/reinstalled/newer ");
 }
 
+static void bens_token_reject(uint64_t registered)
+{
+    solo_step(&(struct event){.type = EVENT_UNREGISTERED,
+                              .unregistered = {.user = user_of("ben"),
+                                               .device = id_of_name(ID_DEVICE, TEXT("phone")),
+                                               .registered = registered}});
+    solo_wait(10);
+}
+
+static void a_rejected_token_is_cleared_unless_it_was_registered_again(void **state)
+{
+    (void)state;
+    const struct id club = club_start();
+    token_register("cy", TEXT("phone"), "");
+    token_register("ben", TEXT("phone"), "t");
+    assert_wakes(club, "ben/phone/t ");
+    const uint64_t first = last_woken.registered;
+    token_register("ben", TEXT("phone"), "t");
+    bens_token_reject(first);
+    assert_wakes(club, "ben/phone/t ");
+    bens_token_reject(last_woken.registered - 1);
+    assert_wakes(club, "ben/phone/t ");
+    bens_token_reject(last_woken.registered);
+    assert_wakes(club, "");
+    token_register("ben", TEXT("phone"), "t");
+    assert_wakes(club, "ben/phone/t ");
+}
+
 static void the_badge_counts_unread_messages_but_only_mentions_where_muted(void **state)
 {
     (void)state;
@@ -933,6 +961,7 @@ int test_solo_pushes(void)
         TEST(a_message_that_arrives_behind_the_read_position_is_pushed),
         TEST(a_push_follows_a_short_outage_promptly_and_backs_off_in_a_long_one),
         TEST(a_token_belongs_to_the_device_that_registered_it_last),
+        TEST(a_rejected_token_is_cleared_unless_it_was_registered_again),
         TEST(the_badge_counts_unread_messages_but_only_mentions_where_muted),
         TEST(a_replica_that_is_down_is_not_waited_for),
         TEST(so_many_devices_of_a_user_are_woken_and_only_those_with_a_token),
