@@ -1,0 +1,197 @@
+"""Sends what is queued. Each lane has a task of its own, so that none holds up another.
+
+A failure postpones its recipient. When several notifications in a row fail at their first attempt,
+the service is taken to be down: the lane pauses, and then probes with one request at a time.
+"""
+
+import asyncio
+import contextlib
+import logging
+import math
+import random
+import sqlite3
+import time
+from collections import Counter
+from dataclasses import dataclass, field
+
+from aiohttp import ClientConnectorError
+from google.auth.exceptions import GoogleAuthError
+
+from .queue import Entry, Queue
+from .service import Notification, Outcome, Result, Service
+
+SERVICES = ("webpush", "fcm", "apns", "apns-sandbox")
+REQUEST_TIMEOUT_S = 20
+# A lane starts with one request in flight and gains one with each response. FCM asks senders to
+# ramp up, and APNs allows one request on a connection until it has accepted the signing key.
+WINDOW_MAX = 64
+FAILURES_BEFORE_PAUSE = 5
+PAUSE_MAX_S = 60
+BACKOFF_MAX_S = 900
+# A mistaken Retry-After must not stop notifications for days.
+RETRY_AFTER_MAX_S = 3600
+SWEEP_INTERVAL_S = 1
+WARNING_INTERVAL_S = 60
+
+log = logging.getLogger("relay")
+
+
+def backoff_s(failures: int, result: Result) -> float:
+    """With jitter, so that the retries of an outage do not arrive together."""
+    wait_s = min(2.0 ** min(failures, 30), BACKOFF_MAX_S) * random.uniform(0.75, 1)
+    return max(wait_s, min(result.retry_after_s, RETRY_AFTER_MAX_S))
+
+
+@dataclass
+class Lane:
+    name: str
+    window: int = 1
+    sending: set[bytes] = field(default_factory=set)
+    failures: int = 0  # of first attempts, in a row
+    pauses: int = 0
+    paused_until: float = 0
+    changed: asyncio.Event = field(default_factory=asyncio.Event)
+
+    def note(self, entry: Entry, result: Result, now: float) -> None:
+        if result.outcome is not Outcome.UNAVAILABLE:
+            self.window = min(self.window + 1, WINDOW_MAX)
+            self.failures = 0
+            self.pauses = 0
+            return
+        self.window = max(self.window // 2, 1)
+        if entry.failures > 0:
+            return  # or a few tokens that always fail would keep the lane paused
+        self.failures += 1
+        if self.failures >= FAILURES_BEFORE_PAUSE and now >= self.paused_until:
+            self.paused_until = now + min(backoff_s(self.pauses, result), PAUSE_MAX_S)
+            self.pauses += 1
+
+
+class Dispatcher:
+    def __init__(
+        self, queue: Queue, services: dict[str, Service], ttl_s: int, tasks: asyncio.TaskGroup
+    ) -> None:
+        self.queue = queue
+        self.services = services
+        self.ttl_s = ttl_s
+        self.tasks = tasks
+        self.lanes: dict[str, Lane] = {}
+        self.counts: Counter[tuple[str, str]] = Counter()  # by service and result
+        self.warned: dict[tuple[str, str], float] = {}
+        for name in queue.lanes():
+            self.wake(name)
+        tasks.create_task(self.sweep())
+
+    def count(self, service: str, result: str, warning: str = "", amount: int = 1) -> None:
+        """Logs each kind of warning once a minute. No warning names a user or a token."""
+        self.counts[service, result] += amount
+        if warning and time.monotonic() >= self.warned.get((service, result), 0):
+            self.warned[service, result] = time.monotonic() + WARNING_INTERVAL_S
+            log.warning("%s", warning)
+
+    def lane_of(self, notification: Notification) -> str:
+        if notification.service not in SERVICES:
+            raise ValueError(f"it must start with one of {', '.join(f'{s}:' for s in SERVICES)}")
+        service = self.services.get(notification.service)
+        # An operator may have forgotten a service's options, so its notifications wait.
+        server = service.lane(notification.address) if service else ""
+        return f"{notification.service} {server}".rstrip()
+
+    def accept(self, batch: list[Notification]) -> list[int]:
+        """Queues the batch durably, and returns the positions of dead tokens."""
+        queued, unregistered = [], []
+        for position, notification in enumerate(batch):
+            if self.queue.is_unregistered(notification):
+                unregistered.append(position)
+                continue
+            try:
+                queued.append((self.lane_of(notification), notification))
+            except ValueError as error:
+                self.count("", "malformed", f"dropped a notification for a bad token: {error}")
+        now = time.time()
+        if dropped := self.queue.add(queued, now, now + self.ttl_s):
+            self.count("", "overflowed", "dropped the oldest notifications of a device", dropped)
+        for name in {name for name, _ in queued}:
+            self.wake(name)
+        return unregistered
+
+    def wake(self, name: str) -> None:
+        if name not in self.lanes:
+            self.lanes[name] = Lane(name)
+            self.tasks.create_task(self.run(self.lanes[name]))
+        self.lanes[name].changed.set()
+
+    async def run(self, lane: Lane) -> None:
+        while True:
+            lane.changed.clear()
+            wait_s = self.start_due(lane)
+            if wait_s is None and not lane.sending:
+                del self.lanes[lane.name]
+                return
+            with contextlib.suppress(TimeoutError):
+                async with asyncio.timeout(wait_s):
+                    await lane.changed.wait()
+
+    def start_due(self, lane: Lane) -> float | None:
+        """Returns when to look again. None: when a request has ended, if any is in flight."""
+        now = time.time()
+        if now < lane.paused_until:
+            return lane.paused_until - now
+        for recipient, due in self.queue.schedule(lane.name, len(lane.sending) + lane.window):
+            if recipient in lane.sending:
+                continue
+            if len(lane.sending) >= lane.window:
+                break
+            if due > now:
+                return due - now
+            lane.sending.add(recipient)
+            self.tasks.create_task(self.deliver(lane, self.queue.oldest(recipient)))
+        return None
+
+    async def deliver(self, lane: Lane, entry: Entry) -> None:
+        result = await self.send(entry)
+        try:
+            self.record(lane, entry, result)
+        except sqlite3.OperationalError as error:
+            # The entry is still due. Without a wait, the device would get it again and again.
+            self.count("", "unrecorded", f"cannot write the queue: {error}")
+            await asyncio.sleep(PAUSE_MAX_S)
+        lane.sending.remove(entry.recipient)
+        lane.changed.set()
+
+    async def send(self, entry: Entry) -> Result:
+        service = self.services.get(entry.notification.service)
+        if service is None:
+            return Result(Outcome.UNAVAILABLE, "the relay was started without its options")
+        try:
+            async with asyncio.timeout(REQUEST_TIMEOUT_S):
+                ttl_s = max(math.ceil(entry.expires - time.time()), 0)
+                return await service.send(entry.notification, ttl_s)
+        except TimeoutError:
+            return Result(Outcome.UNAVAILABLE, f"no response within {REQUEST_TIMEOUT_S} s")
+        except (ClientConnectorError, GoogleAuthError) as error:
+            return Result(Outcome.UNAVAILABLE, " ".join(str(error).split()))
+        except Exception as error:  # whatever a user's server provokes must not stop the relay
+            # Only the type, because the text may quote a URL that holds the token.
+            return Result(Outcome.UNAVAILABLE, type(error).__name__)
+
+    def record(self, lane: Lane, entry: Entry, result: Result) -> None:
+        now, warning = time.time(), ""
+        lane.note(entry, result, now)
+        if result.outcome in (Outcome.SENT, Outcome.DROPPED):
+            self.queue.remove(entry, now)
+        elif result.outcome is Outcome.UNREGISTERED:
+            self.queue.unregister(entry, now)
+        else:
+            self.queue.postpone(entry, now + backoff_s(entry.failures, result))
+            warning = f"{lane.name} did not accept a notification: {result.reason}. Will retry"
+        self.count(entry.notification.service, result.outcome.name.lower(), warning)
+
+    async def sweep(self) -> None:
+        while True:
+            try:
+                if expired := self.queue.expire(time.time()):
+                    self.count("", "expired", "dropped notifications older than --ttl", expired)
+            except sqlite3.OperationalError as error:
+                self.count("", "unrecorded", f"cannot write the queue: {error}")
+            await asyncio.sleep(SWEEP_INTERVAL_S)
