@@ -48,6 +48,11 @@ foreach(program columbad columba-bench)
     endif()
 endforeach()
 set_target_properties(${programs} PROPERTIES INSTALL_RPATH "$ORIGIN/${lib_from_bin}")
+# To make room for that path, CMake pads a built program's RUNPATH with empty entries, which the
+# loader takes for the current folder. With the usual layout, the installed path fits the build too.
+if(lib_from_bin STREQUAL ../lib AND NOT CMAKE_SKIP_INSTALL_RPATH)
+    set_target_properties(${programs} PROPERTIES BUILD_WITH_INSTALL_RPATH ON)
+endif()
 install(TARGETS ${programs} RUNTIME DESTINATION ${CMAKE_INSTALL_BINDIR} COMPONENT program)
 install(PROGRAMS ${CMAKE_SOURCE_DIR}/cluster-scripts/columba-cluster
     DESTINATION ${CMAKE_INSTALL_BINDIR} COMPONENT program)

@@ -8,6 +8,11 @@ add_test(NAME tidy_bugs
 add_test(NAME tidy_lint COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/lint ${CMAKE_BINARY_DIR})
 set_tests_properties(tidy_bugs tidy_lint PROPERTIES LABELS tidy TIMEOUT 1500 SKIP_RETURN_CODE 77)
 columba_tests_compute(tidy_shell tidy_format tidy_lint)
+# Other layouts are for packages, which are installed before they run.
+if(CMAKE_INSTALL_LIBDIR STREQUAL lib AND NOT CMAKE_SKIP_INSTALL_RPATH)
+    add_test(NAME tidy_runpath COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/runpath ${CMAKE_BINARY_DIR})
+    set_tests_properties(tidy_runpath PROPERTIES LABELS tidy)
+endif()
 # Sanitizers and unoptimised code import symbols of their own.
 if(NOT COLUMBA_SANITIZE AND NOT CMAKE_BUILD_TYPE STREQUAL Debug)
     add_test(NAME tidy_symbols COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/symbols ${CMAKE_BINARY_DIR})
