@@ -186,6 +186,11 @@ static void backlogs_examine(const struct health *health, const json_t *info)
         health_report(health, HEALTH_backup_old, "was last backed up %.1f days ago",
                       backup_s / DAY_S);
     }
+    if (number(info, "risk", "backup_warnings") > 0) {
+        const char *text = json_string_value(field(info, "risk", "backup_warning"));
+        health_report(health, HEALTH_backup_retention, "warns that backup %s",
+                      text != NULL ? text : "retention has failed");
+    }
 }
 
 static void load_examine(const struct health *health, const json_t *info)

@@ -161,6 +161,14 @@ groups:
           summary: "The backups have not passed a verification for 26 hours."
           runbook_url: file:///usr/share/doc/columba-node/runbook.md#old-backup
 
+      - alert: ColumbaBackupRetention
+        expr: columba_backup_warnings > 0
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.node }} cannot remove old backups, or a lifecycle rule affects them."
+          runbook_url: file:///usr/share/doc/columba-node/runbook.md#old-backup
+
       - alert: ColumbaUpgradeUnfinished
         expr: max by (job) (columba_upgrade_pending) == 1
         for: 24h

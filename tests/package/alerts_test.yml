@@ -321,6 +321,20 @@ tests:
               summary: The backups have not passed a verification for 26 hours.
               runbook_url: file:///usr/share/doc/columba-node/runbook.md#old-backup
 
+  - interval: 15s
+    input_series:
+      - {series: 'columba_backup_warnings{node="a"}', values: 1+0x70}
+      - {series: 'columba_backup_warnings{node="b"}', values: 0+0x70}
+    alert_rule_test:
+      - {alertname: ColumbaBackupRetention, eval_time: 0s, exp_alerts: []}
+      - alertname: ColumbaBackupRetention
+        eval_time: 6m
+        exp_alerts:
+          - exp_labels: {node: a, severity: warning}
+            exp_annotations:
+              summary: a cannot remove old backups, or a lifecycle rule affects them.
+              runbook_url: file:///usr/share/doc/columba-node/runbook.md#old-backup
+
   - interval: 4m
     input_series:
       - {series: 'columba_upgrade_pending{node="a"}', values: 1+0x400}

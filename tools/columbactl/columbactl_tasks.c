@@ -73,7 +73,8 @@ static void result_text(const json_t *task, char *out_text, size_t size)
     const char *text = json_string_value(json_object_get(task, "text"));
     json_int_t found = number_of(task, "found");
     char counts[64] = "";
-    if (found > 0) {
+    /* A backup counts its warning, and repairs nothing. */
+    if (found > 0 && strcmp(show_text(task, "kind"), "backup") != 0) {
         snprintf(counts, sizeof counts,
                  "%" JSON_INTEGER_FORMAT " differed, %" JSON_INTEGER_FORMAT " repaired", found,
                  number_of(task, "mended"));

@@ -204,8 +204,11 @@ static json_t *file_before(const struct backup *backup, const char *name, uint64
         return NULL;
     }
     path_print(path, "%s/%s", backup->files, hash);
-    return destination_stat(backup->order->s3, path, out_file) && out_file->bytes == bytes ? entry
-                                                                                           : NULL;
+    if (!destination_stat(backup->order->s3, path, out_file)) {
+        return NULL;
+    }
+    return out_file->bytes == bytes && !out_file->is_archived && !out_file->expires_early ? entry
+                                                                                          : NULL;
 }
 
 static bool has_version(const json_t *manifest, const char *hash, const struct stored_file *file)
@@ -329,6 +332,12 @@ static enum columba_error copy_keep(struct backup *backup, const char *from, con
     if (stored.bytes != bytes) {
         return backup_fail(backup, ERR_IO, "%s was stored with a wrong size: check %.300s", name,
                            backup->files);
+    }
+    if (stored.is_archived) {
+        return backup_fail(
+            backup, ERR_IO,
+            "the bucket archives new objects, so %s cannot be read: change its storage class",
+            name);
     }
     version_note(backup, hash, &stored);
     backup->result.copied_files++;
@@ -762,7 +771,7 @@ enum columba_error backup_make(const struct backup_order *order, const struct ba
         error = new_copy(&backup, snapshot);
     }
     if (error == COLUMBA_OK) {
-        retention_apply(order, backup.record);
+        retention_apply(order, backup.record, backup.result.retention_problem);
     }
     json_decref(backup.previous);
     json_decref(backup.before);

@@ -2,7 +2,8 @@
  * Backups of a node: what a snapshot of its store holds is copied into a folder that is best on
  * other disks (manifest.h has the layout). Tables never change, so those that the folder has from
  * an earlier backup are not copied again, nor read, unless they were written to since or a
- * verification has found them corrupt. A folder takes one cluster's backups only (lineage.h).
+ * verification has found them corrupt. What a bucket's lifecycle rule has archived, or will soon
+ * delete, is copied again. A folder takes one cluster's backups only (lineage.h).
  *
  * A backup that a crash, a full disk or an abort ends leaves the earlier ones as they were: its
  * manifest comes last. Files that no manifest names go with the next backup.
@@ -57,6 +58,7 @@ struct backup_result {
     uint64_t copied_files; /* of them, not there before */
     uint64_t copied_bytes;
     bool has_gap; /* a journal was wanted, and the log does not reach back to the backup before */
+    char retention_problem[S3_TEXT_BYTES]; /* why old backups have stayed; "": none has */
 };
 
 /* On any thread. ERR_CANCELLED, ERR_IN_USE, ERR_DISK_FULL, ERR_IO, …: out_text

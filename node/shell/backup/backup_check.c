@@ -66,7 +66,7 @@ static enum columba_error file_check(struct check *check, const char *folder, co
     path_print(path, "%s/files/%s", folder, name);
     enum columba_error error = destination_hash(check->s3, path, -1, part_read, check, hash);
     const bool is_missing = error == ERR_IO && errno == ENOENT;
-    const char *what = error == ERR_IO                                  ? strerror(errno)
+    const char *what = error == ERR_IO ? destination_problem(check->s3)
                        : error == COLUMBA_OK && strcmp(hash, name) != 0 ? "was altered"
                                                                         : NULL;
     if (is_missing && is_pruned(check, folder, name)) {

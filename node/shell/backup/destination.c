@@ -1,11 +1,13 @@
 #include "node/shell/backup/destination.h"
 
+#include <curl/curl.h>
 #include <dirent.h>
 #include <errno.h>
 #include <fcntl.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/stat.h>
+#include <time.h>
 #include <unistd.h>
 
 #include "base/limits.h"
@@ -14,6 +16,8 @@
 #include "node/shell/storage/node_file.h"
 
 #define PART_BYTES ((size_t)1 * MIB)
+/* Lifecycle rules count in days. */
+#define DAY_S 86400
 
 bool destination_has_failed(const struct s3 *s3)
 {
@@ -24,6 +28,9 @@ const char *destination_problem(const struct s3 *s3)
 {
     if (destination_has_failed(s3)) {
         return s3->problem;
+    }
+    if (errno == ENOMEDIUM && s3 != NULL && s3->has_archived) {
+        return "the object is archived: restore it in the bucket";
     }
     return errno == ENOMEM ? "out of memory" : strerror(errno);
 }
@@ -68,7 +75,11 @@ static bool object_stat(struct s3 *s3, const char *path, struct stored_file *out
         return false;
     }
     free(request.response);
-    out_file->bytes = request.content_bytes;
+    *out_file = (struct stored_file){.bytes = request.content_bytes,
+                                     .is_archived = request.head.is_archived,
+                                     .expires_early = request.head.is_expiring &&
+                                                      curl_getdate(request.head.modified, NULL) <
+                                                          time(NULL) - DAY_S};
     memcpy(out_file->version, request.head.etag, sizeof out_file->version);
     return true;
 }
@@ -82,7 +93,7 @@ bool destination_stat(struct s3 *s3, const char *path, struct stored_file *out_f
     if (stat(path, &status) != 0) {
         return false;
     }
-    out_file->bytes = (uint64_t)status.st_size;
+    *out_file = (struct stored_file){.bytes = (uint64_t)status.st_size};
     snprintf(out_file->version, sizeof out_file->version, "%lld.%09ld",
              (long long)status.st_mtim.tv_sec, status.st_mtim.tv_nsec);
     return true;

@@ -18,6 +18,8 @@
 struct stored_file {
     uint64_t bytes;
     char version[S3_TEXT_BYTES]; /* changes when the file is written: its time, or its ETag */
+    bool is_archived;            /* so it cannot be read */
+    bool expires_early;          /* a lifecycle rule deletes it over a day before a new copy */
 };
 
 /* The text for errno. */

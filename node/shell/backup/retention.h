@@ -13,7 +13,8 @@
 
 #include "node/shell/backup/backup.h"
 
-/* `record`: the node's node.json. */
-void retention_apply(const struct backup_order *order, const json_t *record);
+/* `record`: the node's node.json. `out_problem`: the first reason why something was left, or "". */
+void retention_apply(const struct backup_order *order, const json_t *record,
+                     char out_problem[S3_TEXT_BYTES]);
 
 #endif

@@ -193,6 +193,29 @@ static const char *subfolder_of(const struct config *config, const char *root,
     return buffer[size] == '/' && utf8_is_valid(slice_of_text(buffer)) ? buffer + size + 1 : NULL;
 }
 
+/* The backup is complete, but needs its operator. The warning takes the place of the task's text,
+ * where monitor/risk.c finds it, also after a restart. */
+static void retention_report(struct job *job, const struct s3 *s3,
+                             const struct backup_result *result, char said[ENGINE_TEXT_MAX_BYTES])
+{
+    const char *label = ((const struct copying *)job->context)->name;
+    if (s3->has_versions) {
+        log_warning(job->node->log, "backup_versions", S3_VERSIONS_WARNING);
+    }
+    if (s3->has_archived || s3->has_expiring) {
+        snprintf(said, ENGINE_TEXT_MAX_BYTES,
+                 "%s is complete, but a lifecycle rule of the bucket %s backups: remove the rule",
+                 label, s3->has_archived ? "archives" : "deletes");
+    } else if (*result->retention_problem != '\0' && !s3->is_cancelled) {
+        snprintf(said, ENGINE_TEXT_MAX_BYTES, "%s is complete, but cannot remove old backups: %s",
+                 label, result->retention_problem);
+    } else {
+        return;
+    }
+    atomic_store(&job->found, 1);
+    log_warning(job->node->log, "backup_retention", "backup %s", said);
+}
+
 static enum columba_error backup_work(struct job *job)
 {
     char said[ENGINE_TEXT_MAX_BYTES] = "";
@@ -233,12 +256,10 @@ static enum columba_error backup_work(struct job *job)
                  " bytes, were new%s",
                  copying->name, result.files, result.bytes, result.copied_files,
                  result.copied_bytes, result.has_gap ? "; no journal" : "");
+        retention_report(job, &s3, &result, said);
     } else {
         log_error(node->log, "backup_failed", "backup %s failed: %s", copying->name,
                   *said != '\0' ? said : error_text(error));
-    }
-    if (error == COLUMBA_OK && s3.has_failed && !s3.is_cancelled) {
-        log_warning(node->log, "backup_retention", "cannot remove old backups: %s", s3.problem);
     }
     if (error == COLUMBA_OK && result.has_gap) {
         log_warning(

@@ -1,6 +1,7 @@
 #include "node/shell/monitor/risk.h"
 
-#include "node/core/machine/tasks.h"
+#include <stdio.h>
+
 #include "node/shell/node.h"
 #include "node/shell/report/report.h"
 #include "ring/placement.h"
@@ -65,6 +66,8 @@ void risk_tick(struct risk *risk, struct node *node)
         if (task->kind == TASK_BACKUP && task->state == TASK_DONE &&
             task->begun_ms > risk->backup_ms) {
             risk->backup_ms = task->begun_ms;
+            snprintf(risk->backup_warning, sizeof risk->backup_warning, "%s",
+                     task->found > 0 ? task->text : "");
         }
         if (task->kind == TASK_BACKUP_CHECK && task->state == TASK_DONE && task->done > 0 &&
             task->found == 0 && task->ended_ms > risk->verified_ms) {
@@ -100,8 +103,9 @@ json_t *risk_report(struct risk *risk, struct node *node)
         }
     }
     risk_tick(risk, node);
+    const bool has_warning = *risk->backup_warning != '\0';
     return json_pack(
-        "{s:i, s:i, s:i, s:i, s:i, s:o, s:I, s:o, s:o*, s:i}", "ranges", ranges.total,
+        "{s:i, s:i, s:i, s:i, s:i, s:o, s:I, s:o, s:o*, s:i, s:o*, s:i}", "ranges", ranges.total,
         "ranges_under_replicated", ranges.under_replicated, "ranges_at_risk", ranges.at_risk,
         "ranges_unavailable", ranges.unavailable, "peers_unreachable", unreachable, "peers_down",
         down, "repair_age_ms", repair_age_ms(risk, node), "backup_age_ms",
@@ -109,5 +113,7 @@ json_t *risk_report(struct risk *risk, struct node *node)
                              : json_integer(age_ms(node->turn.unix_ms, risk->backup_ms)),
         "backup_verified_age_ms",
         risk->verified_ms == 0 ? NULL : json_integer(age_ms(node->turn.unix_ms, risk->verified_ms)),
-        "upgrade_pending", formats->active < formats->supported);
+        "backup_warnings", has_warning, "backup_warning",
+        has_warning ? report_text(slice_of_text(risk->backup_warning)) : NULL, "upgrade_pending",
+        formats->active < formats->supported);
 }

@@ -5,6 +5,8 @@
 #include <jansson.h>
 #include <stdint.h>
 
+#include "node/core/machine/tasks.h"
+
 struct node;
 
 /* What outlasts a ring change. */
@@ -14,6 +16,7 @@ struct risk {
     uint64_t backup_ms;   /* Unix time at which the newest complete backup began; 0: unknown */
     uint64_t verified_ms; /* … at which a verification last found backups, and no problem */
     uint64_t push_behind_ms; /* monotonic: since when the push service is behind; 0: it is not */
+    char backup_warning[TASK_TEXT_BYTES]; /* of the newest complete backup; "": none */
 };
 
 /* Token ranges of all keyspaces. */

@@ -43,6 +43,7 @@ static const struct rule {
      "repair_age_seconds > " TEXT(HEALTH_REPAIR_HOURS) " * 3600"},
     {"backup_old", "risk", "backup_age_ms", 93600000, 93600001,
      "backup_age_seconds or columba_uptime_seconds) > " TEXT(HEALTH_BACKUP_HOURS) " * 3600"},
+    {"backup_retention", "risk", "backup_warnings", 0, 1, "backup_warnings > 0\n"},
     {"memory_low", "risk", "memory_missing_bytes", 0, 1, "memory_missing_bytes > 0\n"},
     {"hot_conversation", "traffic", "top_conversation_per_s", 49, 50,
      "conversation_rate >= " TEXT(HEALTH_HOT_PER_S) " and columba_top_conversation_ratio >= " TEXT(

@@ -40,9 +40,11 @@ static void labelled_backups_and_the_last_verified_one_stay(void **state)
     file_put("root/.verified", "{");
     make(timed(6));
     assert_string_equal(timed_kept(), "1456");
+    assert_non_null(strstr(result.retention_problem, "verification cannot be read"));
     verify();
     make(timed(7));
     assert_string_equal(timed_kept(), "67");
+    assert_string_equal(result.retention_problem, "");
     assert_whole("precious", 0);
 }
 
