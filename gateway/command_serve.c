@@ -138,12 +138,38 @@ static enum tool_exit listener_open(struct tool *tool, const char *text,
     return is_open ? TOOL_DONE : TOOL_FAILED;
 }
 
+static void client_line_log(enum columba_log_level level, const char *text, void *context)
+{
+    const struct tool *tool = context;
+    struct log log = gateway_log_of(tool->is_json ? LOG_JSON : LOG_TEXT);
+    if (level == COLUMBA_LOG_WARNING) {
+        log_warning(&log, "client_warning", "%s", text);
+    }
+}
+
+/* Only this client logs: those of the sessions would repeat what it says of the nodes. */
+static enum tool_exit client_create(struct tool *tool, struct columba_options *options)
+{
+    struct columba_error_info error;
+    columba_options_set_log(options, client_line_log, tool);
+    tool->client = columba_client_create(options, &error);
+    columba_options_set_log(options, NULL, NULL);
+    if (tool->client == NULL) {
+        tool_say_error(tool, "starting", &error);
+        return TOOL_FAILED;
+    }
+    return TOOL_DONE;
+}
+
 static enum tool_exit resources_load(struct tool *tool, const struct serve_options *options,
                                      struct resources *resources)
 {
     enum tool_exit result = key_files_load(tool, &options->files, &resources->keyring);
-    if (result == TOOL_DONE && tool_connect(tool, &result)) {
+    if (result == TOOL_DONE) {
         resources->client_options = tool_options(tool, &result);
+    }
+    if (resources->client_options != NULL) {
+        result = client_create(tool, resources->client_options);
     }
     /* Otherwise each later client would read $COLUMBA_IDENTITY, even while it is being replaced. */
     if (result == TOOL_DONE && resources->keyring.identity != NULL &&
@@ -240,8 +266,9 @@ enum tool_exit serve_command(struct tool *tool, int argc, const char **argv)
         {"file-quota", 0, POPT_ARG_STRING, &options.storage.quota, 0,
          "limit on all files of one user (default: none)", "MIB"},
         {"file-bucket", 0, POPT_ARG_STRING, &options.storage.bucket, 0,
-         "store new files in S3, at https://HOST/BUCKET[/PREFIX], with $AWS_ACCESS_KEY_ID, "
-         "$AWS_SECRET_ACCESS_KEY and $AWS_REGION (default: on the nodes)",
+         "store new files in S3, at https://HOST/BUCKET[/PREFIX], with $AWS_REGION and either "
+         "$AWS_ACCESS_KEY_ID and $AWS_SECRET_ACCESS_KEY or $AWS_SHARED_CREDENTIALS_FILE (default: "
+         "on the nodes)",
          "URL"},
         {"file-unsent", 0, POPT_ARG_STRING, &options.storage.unsent, 0,
          "time to send an upload, which may itself take half of it (default 7200)", "SECONDS"},

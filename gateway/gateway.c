@@ -29,6 +29,12 @@ static uint64_t log_now_ms(struct log *log)
     return wall_clock_ms();
 }
 
+struct log gateway_log_of(enum log_format format)
+{
+    return (struct log){
+        .level = LOG_INFO, .format = format, .write = line_write, .now_unix_ms = log_now_ms};
+}
+
 static void on_probed(struct columba_future *future, void *context)
 {
     struct gateway *gateway = context;
@@ -134,10 +140,7 @@ bool gateway_run(const struct gateway_config *config)
         return false;
     }
     gateway->config = config;
-    gateway->log = (struct log){.level = LOG_INFO,
-                                .format = config->log_format,
-                                .write = line_write,
-                                .now_unix_ms = log_now_ms};
+    gateway->log = gateway_log_of(config->log_format);
     gateway->http = (struct http_server){.handle = routes_handle,
                                          .may_upload = routes_may_upload,
                                          .streams_body = files_is_upload,

@@ -65,5 +65,7 @@ struct gateway {
 
 /* Serves until SIGTERM or SIGINT, then finishes the calls in flight. False: it could not start. */
 bool gateway_run(const struct gateway_config *config);
+/* Writes to standard error. */
+struct log gateway_log_of(enum log_format format);
 
 #endif

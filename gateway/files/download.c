@@ -14,6 +14,9 @@
 #define TAG_BYTES (2U * COLUMBA_MEDIA_HASH_BYTES + sizeof("\"\""))
 #define DISPOSITION_BYTES (32U + 3U * COLUMBA_ATTACHMENT_NAME_MAX_BYTES)
 #define CONTENT_RANGE_BYTES 72U
+#define POLICY "sandbox; default-src 'none'"
+/* A browser's player loads the file again under its policy. Scripts stay forbidden. */
+#define INLINE_POLICY "sandbox allow-same-origin; default-src 'none'; media-src 'self'"
 #define DIGITS "0123456789"
 #define UNRESERVED "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ" DIGITS "-._"
 
@@ -121,7 +124,7 @@ static void head_respond(struct exchange *exchange)
     }
     http_header_add(&response, "Content-Type", type != NULL ? type : "application/octet-stream");
     http_header_add(&response, "Content-Disposition", disposition);
-    http_header_add(&response, "Content-Security-Policy", "sandbox; default-src 'none'");
+    http_header_add(&response, "Content-Security-Policy", type != NULL ? INLINE_POLICY : POLICY);
     http_header_add(&response, "Cache-Control", "private, no-cache");
     http_header_add(&response, "Accept-Ranges", "bytes");
     http_header_add(&response, "ETag", tag);

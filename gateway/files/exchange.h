@@ -7,7 +7,17 @@
 
 #include <columba_secure.h>
 
+#include "gateway/files/body.h"
 #include "gateway/gateway.h"
+
+struct upload {
+    struct upload_body body;
+    char conversation[COLUMBA_NAME_MAX_BYTES + 1];
+    char to_user[COLUMBA_NAME_MAX_BYTES + 1];
+    bool is_dry_run;   /* it ends once it has claimed its space */
+    bool has_claim;    /* and is unfinished */
+    uint64_t asked_ms; /* for the next part of the body */
+};
 
 struct exchange {
     struct http_stream stream;
@@ -26,7 +36,8 @@ struct exchange {
     uint64_t end;
     bool is_partial;                 /* of a download */
     struct columba_attachment about; /* of a download */
-    uint8_t *chunk;                  /* of an upload */
+    struct upload upload;
+    uint8_t *chunk;
 };
 
 /* NULL: it has responded. */

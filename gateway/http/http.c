@@ -2,6 +2,7 @@
 
 #include <gnutls/gnutls.h>
 #include <microhttpd.h>
+#include <stdio.h>
 #include <stdlib.h>
 
 #include "base/assert.h"
@@ -19,10 +20,16 @@
 /* A run sends at most one. */
 #define TLS_RECORD_BYTES 16384U
 #define STREAM_BLOCK_BYTES 65536U
-/* A rejected upload up to this size is read to its end, or a browser would not see the error. */
-#define DISCARDED_MAX_BYTES ((uint64_t)64 * 1024 * 1024)
 
 enum phase { PHASE_IDLE, PHASE_HEADERS, PHASE_BODY, PHASE_HANDLING, PHASE_RESPONDING };
+
+/* How far libmicrohttpd has come with a body whose request was handled before it. */
+enum stream_stage {
+    STREAM_NONE,
+    STREAM_HEAD, /* it repeats the call for the headers until one leaves the connection running */
+    STREAM_BODY,
+    STREAM_ENDED,
+};
 
 struct connection {
     struct http_request request;
@@ -34,8 +41,10 @@ struct connection {
     enum phase phase;
     bool is_suspended;
     bool is_aborted;
-    bool streams_body;
-    uint64_t unread_bytes; /* of a streamed body */
+    enum stream_stage stage;
+    bool wants_part;
+    bool is_discarding;  /* the rest of the body, after an early response */
+    size_t recent_bytes; /* of a streamed body, since its deadline was set */
     uint64_t deadline_ms;
     uint8_t *body;
     size_t buffered_bytes; /* of the request's body, later of the response's */
@@ -70,23 +79,42 @@ static void progress_note(struct http_server *server, size_t bytes_to_send)
     }
 }
 
-/* libmicrohttpd cannot respond in the middle of a request or with a full buffer, so the error goes
- * to the socket. The caller closes the connection. */
+/* libmicrohttpd cannot respond in the middle of a request or with a full buffer, so the response
+ * goes to the socket. It is short, and nothing else is being sent. */
+static void response_write(struct MHD_Connection *handle, const struct http_response *response)
+{
+    char *text = NULL;
+    size_t bytes = 0;
+    FILE *out = open_memstream(&text, &bytes);
+    if (out == NULL) {
+        return;
+    }
+    (void)fprintf(out, "HTTP/1.1 %u %s\r\nConnection: close\r\n", response->status,
+                  MHD_get_reason_phrase_for(response->status));
+    for (unsigned i = 0; i < response->header_count; i++) {
+        (void)fprintf(out, "%s: %s\r\n", response->headers[i].name, response->headers[i].value);
+    }
+    (void)fprintf(out, "Content-Length: %zu\r\n\r\n%.*s", response->body_bytes,
+                  (int)response->body_bytes, response->body != NULL ? response->body : "");
+    const bool is_printed = fclose(out) == 0 && text != NULL;
+    if (is_printed && session_of(handle) != NULL) {
+        gnutls_record_send(session_of(handle), text, bytes);
+    } else if (is_printed) {
+        send(socket_of(handle), text, bytes, MSG_NOSIGNAL | MSG_DONTWAIT);
+    }
+    free(text);
+}
+
+/* The caller closes the connection. */
 static void error_write(struct MHD_Connection *handle, const struct status *status)
 {
     char body[sizeof(status->text) + 64];
-    char response[sizeof(body) + 256];
     snprintf(body, sizeof(body), "{\"code\":\"%s\",\"message\":\"%s\"}\n",
              status_code_name(status->code), status->text);
-    snprintf(response, sizeof(response),
-             "HTTP/1.1 %u %s\r\nConnection: close\r\n"
-             "Content-Type: application/json\r\nContent-Length: %zu\r\n\r\n%s",
-             status->http, MHD_get_reason_phrase_for(status->http), strlen(body), body);
-    if (session_of(handle) != NULL) {
-        gnutls_record_send(session_of(handle), response, strlen(response));
-    } else {
-        send(socket_of(handle), response, strlen(response), MSG_NOSIGNAL | MSG_DONTWAIT);
-    }
+    struct http_response response = {
+        .status = status->http, .body = body, .body_bytes = strlen(body)};
+    http_header_add(&response, "Content-Type", "application/json");
+    response_write(handle, &response);
 }
 
 static void phase_enter(struct connection *connection, enum phase phase, uint64_t timeout_ms)
@@ -130,7 +158,9 @@ static void request_clear(struct connection *connection)
     if (connection->request.stream != NULL) {
         connection->request.stream->on_closed(connection->request.stream);
     }
-    connection->streams_body = false;
+    connection->stage = STREAM_NONE;
+    connection->wants_part = false;
+    connection->is_discarding = false;
     connection->server->request_count -= connection->phase >= PHASE_HANDLING;
     if (connection->response != NULL) {
         MHD_destroy_response(connection->response);
@@ -234,7 +264,7 @@ static void request_handle(struct connection *connection)
     connection->server->handle(connection->server, &connection->request);
     free(connection->body);
     connection->body = NULL;
-    if (connection->phase == PHASE_HANDLING) {
+    if (connection->phase == PHASE_HANDLING && !connection->wants_part) {
         connection_suspend(connection);
     }
 }
@@ -246,8 +276,7 @@ static void headers_handle(struct connection *connection)
     const unsigned long long bytes = length == NULL ? 0 : strtoull(length, NULL, 10);
     connection->phase = PHASE_BODY;
     if (connection->server->streams_body(request)) {
-        connection->streams_body = true;
-        connection->unread_bytes = bytes;
+        connection->stage = STREAM_HEAD;
         request_handle(connection);
         return;
     }
@@ -256,38 +285,33 @@ static void headers_handle(struct connection *connection)
     } else if (connection->server->buffered_bytes > BUFFERED_MAX_BYTES) {
         request->body_state = HTTP_BODY_DROPPED;
     }
-    /* An early response closes the connection, and a client that is still writing may see only the
-     * reset. So a moderately oversized body is read and discarded first. */
+    /* An early response closes the connection, so a moderately oversized body is read first. */
     if (bytes > 16 * HTTP_BODY_MAX_BYTES) {
+        connection->stage = STREAM_HEAD;
         request_handle(connection);
     }
 }
 
-static void stream_advance(struct http_stream *stream, size_t bytes)
+/* False: the part stays with libmicrohttpd, which hands over the chunks that it has read even
+ * after the connection was suspended. */
+static bool stream_receive(struct connection *connection, struct slice part)
 {
-    stream->data += bytes;
-    stream->bytes -= bytes;
-    if (stream->bytes == 0) {
-        stream->on_moved(stream);
+    if (!connection->wants_part && !connection->is_discarding) {
+        return false;
     }
-}
-
-/* Returns how many bytes it has used. After a response it discards them. */
-static size_t stream_receive(struct connection *connection, struct slice part)
-{
-    struct http_stream *stream = connection->request.stream;
-    size_t bytes = part.size;
-    if (connection->phase == PHASE_HANDLING) {
-        COLUMBA_ASSERT(stream != NULL && stream->bytes > 0);
-        bytes = bytes < stream->bytes ? bytes : stream->bytes;
-        memcpy(stream->data, part.data, bytes);
-        if (bytes == stream->bytes) {
-            connection_suspend(connection);
-        }
-        stream_advance(stream, bytes);
+    if (part.size == 0) {
+        connection->stage = STREAM_ENDED;
     }
-    connection->unread_bytes -= bytes;
-    return bytes;
+    if (connection->is_discarding) {
+        return true;
+    }
+    connection->wants_part = false;
+    connection->recent_bytes += part.size;
+    connection->request.stream->on_received(connection->request.stream, part);
+    if (connection->phase == PHASE_HANDLING && !connection->wants_part) {
+        connection_suspend(connection);
+    }
+    return true;
 }
 
 static ssize_t stream_send(void *context, uint64_t position, char *out, size_t max_bytes)
@@ -305,15 +329,26 @@ static ssize_t stream_send(void *context, uint64_t position, char *out, size_t m
     }
     memcpy(out, stream->data, bytes);
     progress_note(connection->server, bytes);
-    stream_advance(stream, bytes);
+    stream->data += bytes;
+    stream->bytes -= bytes;
+    if (stream->bytes == 0) {
+        stream->on_moved(stream);
+    }
     return (ssize_t)bytes;
 }
 
-static bool must_discard_first(const struct connection *connection)
+/* Closing a connection with unread input resets it, and a client that reads only after it has sent
+ * everything, as browsers do, would lose the response. */
+static bool must_discard(const struct connection *connection, unsigned status)
 {
-    return connection->streams_body && connection->unread_bytes > 0 &&
-           connection->unread_bytes <= DISCARDED_MAX_BYTES &&
-           http_header(&connection->request, "Expect") == NULL;
+    const struct http_request *request = &connection->request;
+    if (connection->stage != STREAM_HEAD) {
+        return connection->stage == STREAM_BODY;
+    }
+    const char *length = http_header(request, "Content-Length");
+    const bool has_body = length != NULL ? strtoull(length, NULL, 10) > 0
+                                         : http_header(request, "Transfer-Encoding") != NULL;
+    return status >= MHD_HTTP_BAD_REQUEST && has_body && http_header(request, "Expect") == NULL;
 }
 
 /* Called for the headers, for each part of the body, at the body's end, and after a resume. */
@@ -337,9 +372,10 @@ static enum MHD_Result on_request(void *context, struct MHD_Connection *handle, 
         connection->request =
             (struct http_request){.method = method, .path = http_target_path(path)};
         headers_handle(connection);
-    } else if (*part_bytes > 0 && connection->streams_body) {
-        *part_bytes -= stream_receive(connection, slice_of(part, *part_bytes));
-        return MHD_YES;
+    } else if (connection->stage == STREAM_BODY) {
+        if (stream_receive(connection, slice_of(part, *part_bytes))) {
+            *part_bytes = 0;
+        }
     } else if (*part_bytes > 0) {
         if (connection->request.body_state == HTTP_BODY_COMPLETE) {
             connection->request.body_state = body_append(connection, slice_of(part, *part_bytes));
@@ -348,7 +384,13 @@ static enum MHD_Result on_request(void *context, struct MHD_Connection *handle, 
     } else if (connection->phase == PHASE_BODY) {
         request_handle(connection);
     }
-    if (connection->phase != PHASE_RESPONDING || must_discard_first(connection)) {
+    if (connection->stage == STREAM_HEAD && !connection->is_suspended) {
+        connection->stage = STREAM_BODY;
+    }
+    if (connection->is_discarding) {
+        return connection->stage == STREAM_ENDED ? MHD_NO : MHD_YES;
+    }
+    if (connection->phase != PHASE_RESPONDING) {
         return MHD_YES;
     }
     return connection->response == NULL
@@ -428,6 +470,25 @@ bool http_query(const struct http_request *request, const char *name, char *out,
     return http_unescape(slice_of_text(text != NULL ? text : ""), out, size);
 }
 
+struct MHD_Connection *http_connection(struct http_request *request)
+{
+    return container_of(request, struct connection, request)->handle;
+}
+
+/* A client gets more time for each block, so that a trickle cannot hold the connection. */
+void http_stream_receive(struct http_request *request)
+{
+    struct connection *connection = container_of(request, struct connection, request);
+    COLUMBA_ASSERT(connection->stage == STREAM_HEAD || connection->stage == STREAM_BODY);
+    COLUMBA_ASSERT(connection->phase == PHASE_HANDLING && !connection->wants_part);
+    connection->wants_part = true;
+    if (connection->deadline_ms == NO_DEADLINE || connection->recent_bytes >= STREAM_BLOCK_BYTES) {
+        connection->recent_bytes = 0;
+        phase_enter(connection, PHASE_HANDLING, IDLE_TIMEOUT_MS);
+    }
+    connection_resume(connection);
+}
+
 void http_stream_continue(struct http_request *request, void *data, size_t bytes)
 {
     struct connection *connection = container_of(request, struct connection, request);
@@ -498,7 +559,13 @@ void http_respond(struct http_request *request, const struct http_response *resp
     struct connection *connection = container_of(request, struct connection, request);
     COLUMBA_ASSERT(connection->phase == PHASE_HANDLING);
     connection->status = response->status;
-    connection->response = response_create(connection, response);
+    connection->is_discarding = must_discard(connection, response->status);
+    if (connection->is_discarding) {
+        COLUMBA_ASSERT(!response->is_streamed);
+        response_write(connection->handle, response);
+    } else {
+        connection->response = response_create(connection, response);
+    }
     if (connection->response == NULL) {
         free(response->body);
     }
@@ -529,7 +596,7 @@ static void connection_expire(struct connection *connection)
 static bool is_abandoned_upload(const struct connection *connection)
 {
     char byte;
-    return connection->streams_body && !connection->is_suspended && connection->unread_bytes > 0 &&
+    return connection->stage == STREAM_BODY && !connection->is_suspended &&
            recv(socket_of(connection->handle), &byte, 1, MSG_PEEK | MSG_DONTWAIT) == 0;
 }
 

@@ -4,9 +4,9 @@
  * The handler gets each request once its body has arrived, and calls http_respond exactly once,
  * then or later. Until that call the request stays valid, even if its client has gone.
  *
- * A handler that sets a stream moves a body through one buffer at a time instead. While the stream
- * has no buffer the socket rests, so the slower side sets the pace. Its request is valid until
- * on_closed.
+ * A handler that sets a stream moves a body piece by piece instead. Until it asks for the next one
+ * the socket rests, so the slower side sets the pace. Its request is valid until on_closed. It may
+ * respond before the request's body has ended, which also ends the connection.
  */
 #ifndef COLUMBA_GATEWAY_HTTP_H
 #define COLUMBA_GATEWAY_HTTP_H
@@ -27,7 +27,9 @@ enum http_body {
 };
 
 struct http_stream {
-    /* The buffer was filled from the request or, after http_respond, taken for the response. */
+    /* The part that http_stream_receive has asked for. An empty one ends the request's body. */
+    void (*on_received)(struct http_stream *stream, struct slice part);
+    /* The buffer of http_stream_continue was taken for the response. */
     void (*on_moved)(struct http_stream *stream);
     /* The request has ended, completely or not. */
     void (*on_closed)(struct http_stream *stream);
@@ -67,7 +69,7 @@ struct http_config {
 
 struct http_server {
     void (*handle)(struct http_server *server, struct http_request *request);
-    /* True: the handler gets the request before its body, which needs a Content-Length. */
+    /* True: the handler gets the request before its body. */
     bool (*streams_body)(const struct http_request *request);
     /* Asked before a large body is buffered. */
     bool (*may_upload)(struct http_server *server, const struct http_request *request);
@@ -101,7 +103,11 @@ bool http_query(const struct http_request *request, const char *name, char *out,
 bool http_unescape(struct slice text, char *out, size_t size);
 void http_header_add(struct http_response *response, const char *name, const char *value);
 void http_respond(struct http_request *request, const struct http_response *response);
-/* Gives the stream its next buffer. */
+/* For libmicrohttpd's parser of forms. */
+struct MHD_Connection *http_connection(struct http_request *request);
+/* Asks for the next part of the request's body. */
+void http_stream_receive(struct http_request *request);
+/* Gives a streamed response its next buffer. */
 void http_stream_continue(struct http_request *request, void *data, size_t bytes);
 /* Closes the connection. on_closed follows from a later iteration of the loop. */
 void http_stream_abort(struct http_request *request);

@@ -79,8 +79,9 @@ class Amazon(test_files.FileCase):
             self.assertEqual(response.status, status)
             self.assertIn(errors[0][1], text)
             self.assertNotIn("127.0.0.1", text)
+        self.assertRegex(self.log.read_text(), "https://127.0.0.1.*: HTTP 404 NoSuchBucket")
 
-    def test_a_locked_bucket_accepts_files(self) -> None:
+    def test_a_locked_bucket_accepts_files_and_its_versions_are_reported(self) -> None:
         self.bucket.rules.add("lock")
         self.serve(**KEY)
         message = self.send(self.upload(b"heron"))
@@ -88,3 +89,4 @@ class Amazon(test_files.FileCase):
         self.assertEqual([key.split("/")[0] for key in self.bucket.objects], ["día+1"])
         self.ann.call("Delete", url=self.url, conversation=self.room, messageId=message)
         self.assertEqual(self.bucket.objects, {})
+        self.assertIn("noncurrent versions", self.log.read_text())

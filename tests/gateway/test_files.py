@@ -267,6 +267,13 @@ class Serving(FileCase):
         photo = self.get(self.send(self.upload(b"x", "IMAGE/PNG; a=,text/html")))
         self.assertEqual(photo.getheader("Content-Type"), "image/png")
 
+    def test_a_browsers_player_may_load_a_video(self) -> None:
+        video = self.get(self.send(self.upload(b"x", "video/webm")))
+        self.assertEqual(
+            video.getheader("Content-Security-Policy"),
+            "sandbox allow-same-origin; default-src 'none'; media-src 'self'",
+        )
+
     def test_conditions_and_odd_ranges(self) -> None:
         message = self.send(self.upload(b"heron"))
         head = self.request(self.ben, method="HEAD", messageId=message)
@@ -335,7 +342,9 @@ class Serving(FileCase):
         for user, headers, query, status in [
             (self.ann, waiting | {"Content-Length": 16 * MIB + 1}, {}, 413),
             (self.ann, {"Content-Length": 1 << 40}, {}, 413),
-            (self.ann, {"Transfer-Encoding": "chunked"}, {}, 411),
+            (self.ann, {"Transfer-Encoding": "chunked"}, {"bytes": 1 << 40}, 413),
+            (self.ann, waiting, {"bytes": "nine"}, 400),
+            (self.ann, waiting, {"dryRun": "true"}, 400),
             (self.ann, waiting | {"Content-Encoding": "gzip"}, {}, 501),
             (self.ann, waiting, {"toUser": "ben"}, 400),
             (self.ann, waiting, {"conversation": ""}, 400),

@@ -31,6 +31,8 @@ interface Transfer {
 
 // fetch reports no progress, so a body gets the time that it takes on a link of 64 kbit/s.
 const BYTES_PER_MS_MIN = 8;
+// A browser shows a response only after it has sent the whole body, so a larger file is announced first.
+const UNANNOUNCED_BYTES_MAX = 1 << 20;
 const TIMER_MAX_MS = 2 ** 31 - 1;
 
 async function bodyOf(response: Response, { isExpected }: Transfer): Promise<Blob> {
@@ -74,12 +76,17 @@ export async function upload(
   transport: RetryingTransport, recipient: Record<string, string>, { file, name }: NewFile, call?: CallOptions,
 ): Promise<{ mediaUrl: string }> {
   if (typeof file?.stream !== "function") throw new ConnectError("file must be a Blob or a File", Code.InvalidArgument);
-  const response = await run(transport, {
-    query: { ...recipient, name: name ?? (file as Partial<File>).name ?? "file" },
+  const query = { ...recipient, name: name ?? (file as Partial<File>).name ?? "file" };
+  const transfer: Transfer = {
+    query,
     headers: { "Content-Type": file.type || "application/octet-stream" },
     body: file,
     isExpected: ({ status, headers }) => status === 200 && mediaType(headers) === "application/json",
-  }, call);
+  };
+  if (file.size > UNANNOUNCED_BYTES_MAX) {
+    await run(transport, { ...transfer, query: { ...query, bytes: String(file.size), dryRun: "true" }, body: new Blob() }, call);
+  }
+  const response = await run(transport, transfer, call);
   return JSON.parse(await response.text()) as { mediaUrl: string };
 }
 

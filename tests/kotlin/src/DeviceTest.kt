@@ -138,6 +138,7 @@ class DeviceTest {
             assertEquals(Attachment("a.png", "image/png", size.toLong()), message.attachment)
             assertContentEquals(photo, di.download(message.mediaUrl!!))
         }
+        assertCode("TOO_LARGE") { cy.upload("garden", "a.mp4", "video/mp4", ByteArray(17 * 1024 * 1024)) }
         val group = di.inbox().mapNotNull { page -> page.items.find { it.title == "mum" && it.role != null } }.first()
         assertFalse(group.direct)
         assertEquals("cy", group.addedBy)

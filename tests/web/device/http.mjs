@@ -1,5 +1,6 @@
 // The HTTP client's files, against the gateway that the devices use.
 import assert from "node:assert/strict";
+import { mock } from "node:test";
 import { Code, connect, errorName } from "@columba/client";
 
 export async function filesOverHttp(world, conversation) {
@@ -20,7 +21,11 @@ export async function filesOverHttp(world, conversation) {
 
   // The gateway rejects these before it has read them.
   const large = (mebibytes) => ({ conversation, file: new Blob([Buffer.alloc(mebibytes << 20)]) });
+  const fetched = mock.method(globalThis, "fetch");
   await assert.rejects(ada.upload(large(17)), { code: Code.ResourceExhausted });
+  fetched.mock.restore();
+  assert.deepEqual(new Set(fetched.mock.calls.map((call) => call.arguments[1].body.size)), new Set([0]));
+  assert.match((await ada.upload(large(2))).mediaUrl, /^columba-file:/);
   for (const call of [() => eve.upload(large(15)), () => eve.download(address), () => eve.fileUrl(address)]) {
     await assert.rejects(call, (error) => errorName(error) === "NOT_A_MEMBER");
   }
