@@ -28,6 +28,7 @@
 struct input_settings {
     const char *encoding;   /* of text without a byte order mark, for iconv; NULL: UTF-8 */
     uint64_t expansion_max; /* 0: the default */
+    bool keeps_media;       /* of an archive: its other members are copied too */
 };
 
 struct input_file {

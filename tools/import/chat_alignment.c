@@ -3,6 +3,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <xxhash.h>
 
 #include "tools/import/chat_columns.h"
 #include "tools/import/chat_places.h"
@@ -13,6 +14,7 @@
 struct alignment {
     struct tool *tool;
     struct flight *flight;
+    struct arena *arena; /* the log's */
     uint64_t done;
     size_t displaced;
     bool has_bar; /* a log in parts has one bar for everything */
@@ -46,6 +48,26 @@ static uint64_t time_at(const struct walk *walk, size_t at)
                : UINT64_MAX;
 }
 
+static int stored_compare(const void *id, const void *stored)
+{
+    return memcmp(id, &((const struct chat_stored *)stored)->id, sizeof(struct columba_id));
+}
+
+/* A message that has just taken a stored one's id is normally sent again, and the nodes compare the
+ * two. They would find a difference in the URL of an upload, or in mentions that 0.3.0 left out. */
+static void presence_note(const struct chat_stamp *stamp, struct chat_message *message)
+{
+    const struct chat_stored *stored =
+        bsearch(&message->id, stamp->stored, stamp->stored_count, sizeof(*stored), stored_compare);
+    if (!stored || message->is_present) {
+        return;
+    }
+    message->is_present = true;
+    message->is_stored = (message->may_be_uploaded || message->may_lack_mentions) &&
+                         stored->has_text && !stored->has_other_key &&
+                         stored->text_hash == XXH3_64bits(message->text, message->text_bytes);
+}
+
 /* All that is stored at its time is known. */
 static bool stamp_pass(struct walk *walk)
 {
@@ -62,6 +84,9 @@ static bool stamp_pass(struct walk *walk)
                                                   end == walk->conversation->message_count};
     if (stamp.stored_count > 0 && !chat_places_find(&stamp, &displaced)) {
         return out_of_memory(walk->alignment);
+    }
+    for (size_t i = 0; stamp.stored_count > 0 && i < stamp.count; i++) {
+        presence_note(&stamp, &stamp.messages[i]);
     }
     walk->alignment->displaced += displaced;
     walk->stored_count = 0;
@@ -101,6 +126,18 @@ static int message_order(const void *id, const void *message)
     return memcmp(id, &((const struct chat_message *)message)->id, sizeof(struct columba_id));
 }
 
+/* The import that uploaded the file may have stopped before it tied the file to its message. */
+static void upload_adopt(struct alignment *alignment, struct chat_message *message, const char *url)
+{
+    char *kept = arena_allocate(alignment->arena, strlen(url) + 1);
+    if (!kept) {
+        out_of_memory(alignment);
+        return;
+    }
+    message->media_url = memcpy(kept, url, strlen(url) + 1);
+    message->is_uploaded = true;
+}
+
 /* An export has the newest edit. Nodes would compare it with what was sent first, and cannot do
  * better: edits are sealed each for itself. And what a device has encrypted need not be under the
  * key that the import would put around it. */
@@ -114,6 +151,7 @@ static void sameness_note(const struct walk *walk, const struct columba_message 
         return;
     }
     walk->conversation->has_stored_message = true;
+    message->is_present = true;
     message->has_stored_columns = stored->is_deleted || chat_columns_match(message, stored);
     struct chat_message expected = *message;
     expected.lacks_parent = message->source_reply_to != NULL; /* the link depends on the file */
@@ -121,6 +159,13 @@ static void sameness_note(const struct walk *walk, const struct columba_message 
     message->is_stored = chat_message_difference(&expected, stored) == NULL &&
                          (stored->edit_number > 0 || stored->type == COLUMBA_TYPE_SECURE ||
                           stored->is_encrypted == (walk->alignment->tool->key_file != NULL));
+    if (!message->is_stored || message->file == 0 || stored->edit_number > 0) {
+        return;
+    }
+    message->lacks_upload = !chat_url_is_of_upload(stored->media_url);
+    if (!message->lacks_upload) {
+        upload_adopt(walk->alignment, message, stored->media_url);
+    }
 }
 
 static bool page_take(struct walk *walk, const struct columba_history_page *page)
@@ -242,7 +287,8 @@ static bool legacy_names_adopt(struct chat_log *log, struct tool *tool)
 
 bool chat_align(struct chat_log *log, struct tool *tool, struct flight *flight)
 {
-    struct alignment alignment = {.tool = tool, .flight = flight, .has_bar = !log->parts};
+    struct alignment alignment = {
+        .tool = tool, .flight = flight, .arena = &log->arena, .has_bar = !log->parts};
     if (!legacy_names_adopt(log, tool)) {
         return false;
     }

@@ -70,7 +70,19 @@ static enum format_id format_of_json(const char *head)
     return is_telegram ? TELEGRAM : UNKNOWN;
 }
 
-static enum format_id format_of_text(char *head)
+/* Some IRC bots write WhatsApp's stamps and "nick: text", and only their events differ. */
+static bool has_irc_event(char *rest)
+{
+    while (rest) {
+        const char *line = strsep(&rest, "\r\n");
+        if (chat_whatsapp_recognises(line) && chat_irc_recognises(line)) {
+            return true;
+        }
+    }
+    return false;
+}
+
+static enum format_id format_of_text(struct chat_reading *reading, char *head, bool is_guessed)
 {
     for (char *rest = head; rest;) {
         rest += strspn(rest, " \t\r\n");
@@ -82,6 +94,10 @@ static enum format_id format_of_text(char *head)
             return IRC;
         }
         if (chat_whatsapp_recognises(line)) {
+            if (is_guessed && has_irc_event(rest)) {
+                chat_reading_fail(reading, "some lines look like WhatsApp's and others like IRC's: "
+                                           "pass --format whatsapp or --format irc");
+            }
             return WHATSAPP;
         }
         if (chat_csv_recognises(line)) {
@@ -106,7 +122,11 @@ static enum format_id format_of_file(struct chat_reading *reading, const struct 
         return UNKNOWN;
     }
     head[size] = '\0';
-    return chat_json_table_recognises(head, reading->options) ? JSON_TABLE : format_of_text(head);
+    const bool is_guessed = !reading->options->format && !reading->input->is_collection &&
+                            !input_file_matches(file, formats[WHATSAPP].landmark);
+    return chat_json_table_recognises(head, reading->options)
+               ? JSON_TABLE
+               : format_of_text(reading, head, is_guessed);
 }
 
 static bool is_json_table(struct chat_reading *reading)
@@ -165,6 +185,20 @@ static void files_select(struct chat_reading *reading, struct input *input, enum
     }
 }
 
+/* No line was a message, so the file may be a table whose keys have other names. */
+static void json_keys_report(struct chat_reading *reading)
+{
+    char head[HEAD_BYTES + 1];
+    char problem[BYTE_SOURCE_PROBLEM_BYTES];
+    const ssize_t size = byte_source_head(reading->file, head, HEAD_BYTES, problem);
+    if (size < 0) {
+        chat_reading_fail(reading, "%s", problem);
+        return;
+    }
+    head[size] = '\0';
+    chat_json_table_advise(reading, head);
+}
+
 static bool input_read(struct chat_reading *reading, struct input *input)
 {
     const char *name = reading->options->format;
@@ -193,6 +227,10 @@ static bool input_read(struct chat_reading *reading, struct input *input)
     }
     reading->log->format = formats[id].name;
     reading->log->unit = formats[id].unit;
+    if (formats[id].has_attachments) {
+        reading->log->files = input->members;
+        input->members = NULL;
+    }
     if (formats[id].reads_all_files) {
         return formats[id].read(reading);
     }
@@ -200,6 +238,10 @@ static bool input_read(struct chat_reading *reading, struct input *input)
     for (size_t i = 0; is_read && i < input->count; i++) {
         reading->file = &input->files[i];
         is_read = formats[id].read(reading);
+    }
+    if (is_read && id == JSONL && reading->log->total_messages == 0 &&
+        reading->log->bad_lines > 0) {
+        json_keys_report(reading);
     }
     return is_read;
 }

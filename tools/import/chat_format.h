@@ -35,6 +35,9 @@ bool chat_json_table_recognises(const char *line, const struct chat_log_options 
 bool chat_whatsapp_recognises(const char *line);
 bool chat_irc_recognises(const char *line);
 
+/* Reports which --column options would make a table of JSON lines like this one. */
+void chat_json_table_advise(struct chat_reading *reading, const char *line);
+
 /* Of --column and --dialect. */
 bool chat_csv_mapping_is_valid(const char *mapping);
 bool chat_csv_dialect_exists(const char *name);

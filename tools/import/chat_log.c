@@ -5,6 +5,8 @@
 #include <string.h>
 #include <xxhash.h>
 
+#include <columba_secure.h>
+
 #include "base/assert.h"
 #include "tools/dates/timestamp.h"
 #include "tools/import/chat_draft.h"
@@ -406,6 +408,12 @@ bool chat_drafts_assemble(struct chat_reading *reading)
     return true;
 }
 
+bool chat_url_is_of_upload(const char *url)
+{
+    struct columba_attachment about;
+    return columba_attachment_of(url, &about) == COLUMBA_ERROR_OK;
+}
+
 const char *chat_message_difference(const struct chat_message *expected,
                                     const struct columba_message *got)
 {
@@ -430,13 +438,19 @@ const char *chat_message_difference(const struct chat_message *expected,
         return "another type";
     }
     if (strcmp(got->media_url, expected->media_url ? expected->media_url : "") != 0 &&
-        (got->media_url[0] || !expected->may_lack_url)) {
+        (got->media_url[0] || !expected->may_lack_url) &&
+        !(expected->may_be_uploaded && chat_url_is_of_upload(got->media_url))) {
         return "another media URL";
     }
     struct columba_envelope envelope =
         expected->envelope ? *expected->envelope : (struct columba_envelope){0};
     if (expected->lacks_parent) { /* a longer file may have had it */
         envelope.reply_to = got->envelope->reply_to;
+    }
+    if (expected->may_lack_mentions && got->envelope->mention_count == 0 &&
+        !got->envelope->mentions_everybody) {
+        envelope.mention_count = 0;
+        envelope.mentions_everybody = false;
     }
     if (!envelope_is_same(got->envelope, &envelope)) {
         return "another reply, mention, lifetime or medium";

@@ -29,10 +29,12 @@
 #include <stdint.h>
 
 #include <columba.h>
+#include <jansson.h>
 
 #include "base/arena.h"
 #include "tools/dates/date_order.h"
 #include "tools/import/byte_source.h"
+#include "tools/import/export_files.h"
 #include "tools/import/name_index.h"
 
 /* A place's bits, and those of the hash below them. */
@@ -60,13 +62,19 @@ struct chat_message {
     uint32_t legacy_hash; /* in the id that legacy_text gives */
     uint32_t place;       /* among those of its time */
     uint32_t retention_s; /* of the conversation that it was exported from; 0: none */
+    uint32_t file;        /* in the log's `files`, counted from 1; 0: it brings none along */
     uint8_t type;
     bool has_own_id;         /* Columba's: it stays */
     bool has_foreign_id;     /* its hash is of that, not of its text */
     bool is_stored;          /* with the same content, so it is not sent again */
+    bool is_present;         /* its id is stored, with whatever content */
+    bool is_uploaded;        /* media_url is that of its file in the file store */
+    bool lacks_upload;       /* it has a `file`, but is stored with only the name of that */
     bool has_stored_columns; /* chat_columns.h */
     bool is_ciphertext;      /* the source system encrypted it */
     bool may_lack_url;       /* where 0.2.0 stored it, which counts as equal */
+    bool may_be_uploaded;    /* the URL of a stored file counts as equal to its media URL */
+    bool may_lack_mentions;  /* where 0.3.0 stored it, which counts as equal */
     bool lacks_parent;       /* source_reply_to is not in the file */
 };
 
@@ -123,6 +131,8 @@ struct chat_log {
     bool is_table; /* its rows have no order, and their ids are kept as columns */
     bool has_replies;
     bool has_failed;
+    struct export_files *files;     /* may be NULL */
+    json_t *profiles;               /* user: {"display_name", "avatar"}; may be NULL */
     struct chat_parts *parts;       /* NULL: it is all in memory */
     struct disk_table *earlier_ids; /* of this conversation's earlier parts; may be NULL */
 };
@@ -157,6 +167,12 @@ struct chat_membership {
     char **others;        /* likewise */
 };
 
+enum chat_files {
+    CHAT_FILES_IGNORED, /* messages keep the names of their files, and nothing is reported */
+    CHAT_FILES_WANTED,
+    CHAT_FILES_UNSAFE, /* the texts get an application key, which cannot protect a file */
+};
+
 struct chat_log_options {
     const char *path;   /* "-": standard input */
     const char *format; /* NULL: it is detected */
@@ -167,6 +183,7 @@ struct chat_log_options {
     bool is_unordered;    /* lines out of order are expected */
     uint64_t now_ms;      /* bounds the times that are taken */
     enum date_order date_order;
+    enum chat_files files;
     struct input_settings input;
     struct csv_options csv;
     struct chat_membership membership;
@@ -194,6 +211,8 @@ uint64_t chat_id_bits(const struct columba_id *id);
 void chat_message_make_id(struct chat_message *message);
 /* Messages in the order of ids, after places have changed. */
 void chat_conversation_order(struct chat_conversation *conversation);
+/* Whether the URL is that of a file in Columba's file store. */
+bool chat_url_is_of_upload(const char *url);
 /* What differs; NULL if nothing does. */
 const char *chat_message_difference(const struct chat_message *expected,
                                     const struct columba_message *got);

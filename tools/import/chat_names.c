@@ -218,24 +218,49 @@ int chat_names_find_similar(const struct name_index *names, const char *out_pair
     return result;
 }
 
-uint8_t chat_type_of_file(const char *name)
+struct file_kind {
+    const char *ending;
+    uint8_t type;
+    const char *media_type;
+};
+
+static struct file_kind kind_of_file(const char *name)
 {
-    static const struct {
-        const char *ending;
-        uint8_t type;
-    } kinds[] = {
-        {".jpg", COLUMBA_TYPE_IMAGE},  {".jpeg", COLUMBA_TYPE_IMAGE}, {".png", COLUMBA_TYPE_IMAGE},
-        {".gif", COLUMBA_TYPE_IMAGE},  {".webp", COLUMBA_TYPE_IMAGE}, {".heic", COLUMBA_TYPE_IMAGE},
-        {".mp4", COLUMBA_TYPE_VIDEO},  {".mov", COLUMBA_TYPE_VIDEO},  {".3gp", COLUMBA_TYPE_VIDEO},
-        {".webm", COLUMBA_TYPE_VIDEO}, {".opus", COLUMBA_TYPE_AUDIO}, {".ogg", COLUMBA_TYPE_AUDIO},
-        {".m4a", COLUMBA_TYPE_AUDIO},  {".mp3", COLUMBA_TYPE_AUDIO},  {".aac", COLUMBA_TYPE_AUDIO},
-        {".amr", COLUMBA_TYPE_AUDIO},  {".wav", COLUMBA_TYPE_AUDIO},
+    static const struct file_kind kinds[] = {
+        {".jpg", COLUMBA_TYPE_IMAGE, "image/jpeg"},
+        {".jpeg", COLUMBA_TYPE_IMAGE, "image/jpeg"},
+        {".png", COLUMBA_TYPE_IMAGE, "image/png"},
+        {".gif", COLUMBA_TYPE_IMAGE, "image/gif"},
+        {".webp", COLUMBA_TYPE_IMAGE, "image/webp"},
+        {".heic", COLUMBA_TYPE_IMAGE, "image/heic"},
+        {".mp4", COLUMBA_TYPE_VIDEO, "video/mp4"},
+        {".mov", COLUMBA_TYPE_VIDEO, "video/quicktime"},
+        {".3gp", COLUMBA_TYPE_VIDEO, "video/3gpp"},
+        {".webm", COLUMBA_TYPE_VIDEO, "video/webm"},
+        {".opus", COLUMBA_TYPE_AUDIO, "audio/ogg"},
+        {".ogg", COLUMBA_TYPE_AUDIO, "audio/ogg"},
+        {".m4a", COLUMBA_TYPE_AUDIO, "audio/mp4"},
+        {".mp3", COLUMBA_TYPE_AUDIO, "audio/mpeg"},
+        {".aac", COLUMBA_TYPE_AUDIO, "audio/aac"},
+        {".amr", COLUMBA_TYPE_AUDIO, "audio/amr"},
+        {".wav", COLUMBA_TYPE_AUDIO, "audio/wav"},
+        {".pdf", COLUMBA_TYPE_FILE, "application/pdf"},
     };
     const char *ending = strrchr(name, '.');
     for (size_t i = 0; ending && i < sizeof(kinds) / sizeof(kinds[0]); i++) {
         if (strcasecmp(ending, kinds[i].ending) == 0) {
-            return kinds[i].type;
+            return kinds[i];
         }
     }
-    return COLUMBA_TYPE_FILE;
+    return (struct file_kind){"", COLUMBA_TYPE_FILE, "application/octet-stream"};
+}
+
+uint8_t chat_type_of_file(const char *name)
+{
+    return kind_of_file(name).type;
+}
+
+const char *chat_media_type_of_file(const char *name)
+{
+    return kind_of_file(name).media_type;
 }

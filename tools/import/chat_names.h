@@ -35,5 +35,7 @@ bool chat_conversation_name(struct chat_reading *reading, char *out_name);
 int chat_names_find_similar(const struct name_index *names, const char *out_pair[2]);
 /* The kind of a file by the ending of its name. */
 uint8_t chat_type_of_file(const char *name);
+/* The same as a media type, such as "image/png". */
+const char *chat_media_type_of_file(const char *name);
 
 #endif

@@ -184,7 +184,9 @@ bool chat_options_read(struct chat_options *options, struct tool *tool, const ch
                                    .timezone = options->timezone,
                                    .is_unordered = options->sort != 0,
                                    .now_ms = (uint64_t)time(NULL) * 1000,
-                                   .input = {.encoding = options->encoding},
+                                   .files = options->files,
+                                   .input = {.encoding = options->encoding,
+                                             .keeps_media = options->files == CHAT_FILES_WANTED},
                                    .say = say,
                                    .user = options};
     options->tool = tool;

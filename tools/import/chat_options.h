@@ -25,6 +25,7 @@ struct chat_options {
     char *content_encoding;
     struct csv_options csv;
     struct chat_membership membership;
+    enum chat_files files;
     bool needs_whole_log; /* in memory, whatever its size */
     /* Set by chat_options_read. */
     struct tool *tool;

@@ -281,5 +281,7 @@ void chat_log_clear(struct chat_log *log)
         free(log->parts);
     }
     log_free(log);
+    export_files_destroy(log->files);
+    json_decref(log->profiles);
     *log = (struct chat_log){0};
 }

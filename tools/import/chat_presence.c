@@ -6,6 +6,7 @@ enum state {
     STATE_UNDECIDED,
     STATE_QUOTED, /* not a member, unless the operator says so */
     STATE_OUT,
+    STATE_JOINED, /* certainly, but has no line yet */
 };
 
 static enum state state_of(const json_t *entry)
@@ -18,25 +19,33 @@ static bool is_outsider(enum state state)
     return state == STATE_QUOTED || state == STATE_OUT;
 }
 
+static bool has_line(enum state state)
+{
+    return state != STATE_NO_LINE && state != STATE_JOINED;
+}
+
 static enum state state_after(enum state state, enum chat_presence presence)
 {
     switch (presence) {
     case PRESENCE_WRITES:
         return STATE_MEMBER;
     case PRESENCE_UNCERTAIN:
-        return state == STATE_NO_LINE ? STATE_QUOTED : state;
+        return has_line(state) ? state : STATE_QUOTED;
     case PRESENCE_MAY_WRITE:
-        return state == STATE_MEMBER ? state : STATE_UNDECIDED;
+        return state == STATE_MEMBER || state == STATE_JOINED ? STATE_MEMBER : STATE_UNDECIDED;
     case PRESENCE_MAY_RETURN:
         return is_outsider(state) ? STATE_UNDECIDED : state;
     case PRESENCE_DOUBTED:
+        if (!has_line(state)) {
+            return STATE_NO_LINE;
+        }
         return state == STATE_MEMBER ? STATE_UNDECIDED : state;
     case PRESENCE_LEAVES:
-        return state == STATE_NO_LINE ? state : STATE_OUT;
+        return has_line(state) ? STATE_OUT : STATE_NO_LINE;
     case PRESENCE_RETURNS:
         break;
     }
-    return state == STATE_NO_LINE ? state : STATE_MEMBER;
+    return has_line(state) ? STATE_MEMBER : STATE_JOINED;
 }
 
 bool chat_presence_note(struct chat_reading *reading, const char *conversation, const char *user,
@@ -71,7 +80,8 @@ static bool choice_apply(struct chat_reading *reading, const char *user, bool is
     json_object_foreach(reading->presence, conversation, users)
     {
         json_t *entry = json_object_get(users, user);
-        if (entry && (!is_member || may_be_admitted(reading, state_of(entry)))) {
+        if (has_line(state_of(entry)) &&
+            (!is_member || may_be_admitted(reading, state_of(entry)))) {
             json_integer_set(entry, is_member ? STATE_MEMBER : STATE_OUT);
             is_found = true;
         }

@@ -11,7 +11,7 @@ enum chat_presence {
     PRESENCE_WRITES,
     PRESENCE_UNCERTAIN, /* a line in the user's name that somebody else may have written */
     PRESENCE_MAY_WRITE, /* the same, but as likely genuine: the operator has to decide */
-    PRESENCE_LEAVES,    /* this and the next two do nothing for a user who has no line yet */
+    PRESENCE_LEAVES,    /* this and the next two apply once the user has a line */
     PRESENCE_RETURNS,
     PRESENCE_MAY_RETURN,
     PRESENCE_DOUBTED, /* the line that made the user a member may have been pasted */

@@ -7,9 +7,11 @@
 #include <uninorm.h>
 #include <xxhash.h>
 
+#include "base/details.h"
 #include "base/name.h"
 #include "base/utf8.h"
 #include "tools/common/progress.h"
+#include "tools/import/chat_media.h"
 #include "tools/import/chat_spool.h"
 
 static const char *const type_names[] = {
@@ -47,13 +49,31 @@ const char *chat_kind_name(enum columba_kind kind)
 /* ---- entries -----------------------------------------------------------------------------------
  */
 
-/* A name as names have to be, in `out_name` with a NUL behind it. Another form of the same letters
- * (files of some systems have decomposed ones) becomes the one form; what else is wrong with it is
- * said. */
+/* Files of some systems have decomposed letters. False: the composed form is no name either. */
+static bool name_compose(struct slice name, char *out_name)
+{
+    size_t size = COLUMBA_NAME_MAX_BYTES;
+    if (!utf8_is_valid(name)) {
+        return false;
+    }
+    uint8_t *normal = u8_normalize(UNINORM_NFC, name.data, name.size, (uint8_t *)out_name, &size);
+    if (normal != (uint8_t *)out_name) {
+        free(normal);
+        return false;
+    }
+    out_name[size] = '\0';
+    return !name_problem(slice_of(out_name, size));
+}
+
+bool chat_name_normalize(const char *name, char *out_name)
+{
+    return name[0] && name_compose(slice_of_text(name), out_name);
+}
+
+/* A name as names have to be, in `out_name` with a NUL behind it. What is wrong with it is said. */
 static bool take_name(struct chat_reading *reading, uint64_t line, const char *what,
                       struct slice name, char *out_name)
 {
-    size_t size = COLUMBA_NAME_MAX_BYTES;
     if (name.size == 0 || name.size > COLUMBA_NAME_MAX_BYTES) {
         chat_reading_bad(reading, line, "\"%s\" has %zu bytes; it must have 1 to %d", what,
                          name.size, COLUMBA_NAME_MAX_BYTES);
@@ -62,21 +82,11 @@ static bool take_name(struct chat_reading *reading, uint64_t line, const char *w
     memcpy(out_name, name.data, name.size);
     out_name[name.size] = '\0';
     const char *problem = strcmp(what, "title") == 0 ? title_problem(name) : name_problem(name);
-    if (problem && utf8_is_valid(name)) {
-        uint8_t *normal =
-            u8_normalize(UNINORM_NFC, name.data, name.size, (uint8_t *)out_name, &size);
-        if (normal == (uint8_t *)out_name && !name_problem(slice_of(out_name, size))) {
-            out_name[size] = '\0';
-            problem = NULL;
-        }
-        if (normal != (uint8_t *)out_name) {
-            free(normal);
-        }
-    }
-    if (problem) {
+    if (problem && !name_compose(name, out_name)) {
         chat_reading_bad(reading, line, "the name in \"%s\" %s", what, problem);
+        return false;
     }
-    return !problem;
+    return true;
 }
 
 /* `id_ms`: the time in the message's id, which is the one that nodes hold against their clocks. */
@@ -218,6 +228,10 @@ static bool entry_add(struct chat_reading *reading, const char *conversation,
     message.has_foreign_id = entry->id.size > 0 && !message.has_own_id;
     message.is_ciphertext = entry->is_ciphertext;
     message.may_lack_url = entry->may_lack_url;
+    message.may_lack_mentions = entry->may_lack_mentions;
+    if (!chat_media_find(reading, entry->media, &message)) {
+        return false;
+    }
     reading->log->has_replies |= message.source_reply_to != NULL;
     reading->log->total_messages++;
     return chat_draft_add(reading, conversation, &message) && spool_if_full(reading);
@@ -307,6 +321,25 @@ bool chat_reading_guessed_name(struct chat_reading *reading, struct slice conver
     const struct chat_draft_created draft = {.settings.is_name_guessed = true};
     return !take_name(reading, 0, "conversation", conversation, name) ||
            (chat_draft_add_created(reading, name, draft) && spool_if_full(reading));
+}
+
+bool chat_reading_profile(struct chat_reading *reading, const char *user, const char *display_name,
+                          const char *avatar)
+{
+    struct chat_log *log = reading->log;
+    char name[COLUMBA_NAME_MAX_BYTES + 1];
+    const bool has_name = display_name[0] && strlen(display_name) <= COLUMBA_NAME_MAX_BYTES &&
+                          !line_problem(slice_of_text(display_name));
+    const bool has_avatar = avatar[0] && !avatar_problem(slice_of_text(avatar));
+    if (!(has_name || has_avatar) || !chat_name_normalize(user, name) ||
+        json_object_get(log->profiles, name)) {
+        return true;
+    }
+    log->profiles = log->profiles ? log->profiles : json_object();
+    json_t *profile = json_pack("{s:s*, s:s*}", "display_name", has_name ? display_name : NULL,
+                                "avatar", has_avatar ? avatar : NULL);
+    return json_object_set_new(log->profiles, name, profile) == 0 ||
+           chat_reading_fail(reading, "out of memory");
 }
 
 size_t chat_line_strip_nul(char *line, size_t size)

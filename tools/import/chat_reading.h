@@ -17,6 +17,15 @@
 #define CHAT_UNKNOWN_ENCODING                                                                      \
     "the text is neither UTF-8 nor Windows-1252: name its encoding with --encoding"
 
+/* What an entry's media URL is. */
+enum chat_media {
+    CHAT_MEDIA_URL,        /* the application's own, or there is none */
+    CHAT_MEDIA_LINK,       /* to a file that stays with the other program */
+    CHAT_MEDIA_OMITTED,    /* at most the name of a file that was not exported */
+    CHAT_MEDIA_PATH,       /* from the log's folder, written by the other program */
+    CHAT_MEDIA_TYPED_NAME, /* of a file beside the log, which the sender may have typed */
+};
+
 /* One message. The texts need to live during the call only. */
 struct chat_entry {
     struct slice conversation;
@@ -30,8 +39,10 @@ struct chat_entry {
     const struct columba_envelope *envelope; /* NULL: nothing beside the text */
     int64_t ts_ms;
     uint8_t type; /* 0: text */
+    enum chat_media media;
     bool is_ciphertext;
-    bool may_lack_url;   /* as in struct chat_message */
+    bool may_lack_url; /* these two as in struct chat_message */
+    bool may_lack_mentions;
     bool may_be_seconds; /* ts_ms is a number that somebody's script wrote */
     uint32_t retention_s;
     uint64_t line;
@@ -85,6 +96,8 @@ struct chat_reading {
     uint64_t unordered_line;
     uint64_t converted_line; /* the first one in Windows-1252 */
     bool has_local_times;
+    const struct input_file *checked_file; /* chat_media.c: the log that the next is about */
+    bool shares_folder;                    /* with another log */
 };
 
 /* False: no memory, the reading ends. A bad entry is said and left out. */
@@ -99,6 +112,12 @@ bool chat_reading_recipient(struct chat_reading *reading, struct slice conversat
 /* A sender who is not a member. False: no memory. */
 bool chat_reading_outsider(struct chat_reading *reading, struct slice conversation,
                            struct slice sender);
+/* What the export says of a user; "" for nothing. What no profile can hold is left out. False: no
+ * memory. */
+bool chat_reading_profile(struct chat_reading *reading, const char *user, const char *display_name,
+                          const char *avatar);
+/* The name that Columba has for it, in COLUMBA_NAME_MAX_BYTES + 1 bytes. False: it is no name. */
+bool chat_name_normalize(const char *name, char *out_name);
 /* Another chat can have this conversation's name too. False: no memory. */
 bool chat_reading_guessed_name(struct chat_reading *reading, struct slice conversation);
 /* Removes the NUL bytes, which phones and crashes leave in text files, from a line that is followed

@@ -41,6 +41,7 @@ struct slack {
     json_t *channels; /* path of the folder: conversation */
     json_t *listed;   /* conversations that have a list of members */
     bool has_guests;  /* senders from another workspace */
+    bool has_details; /* of users, which profiles do not get */
     char conversation[NAME_BYTES];
     uint64_t number; /* of the message in the whole */
 };
@@ -94,6 +95,34 @@ static bool take_name(struct slack *slack, json_t *user)
         json_object_set_new(slack->names, text_of(user, "id"), json_string(name));
     }
     return true;
+}
+
+/* Slack's default pictures are Gravatar's, whose URLs reveal a hash of the e-mail address. */
+static const char *picture_of(const json_t *profile)
+{
+    const char *original = text_of(profile, "image_original");
+    const char *scaled = text_of(profile, "image_192");
+    const bool is_own = original[0] || json_is_true(json_object_get(profile, "is_custom_image"));
+    return is_own && scaled[0] ? scaled : original;
+}
+
+/* Every user can read a profile, so addresses and the like stay behind. */
+static bool take_user(struct slack *slack, json_t *user)
+{
+    static const char *const details[] = {"email", "phone", "title", "status_text"};
+    const json_t *profile = json_object_get(user, "profile");
+    const char *shown = text_of(profile, "display_name");
+    char name[NAME_BYTES];
+    char display_name[NAME_BYTES];
+    for (size_t i = 0; i < sizeof(details) / sizeof(details[0]); i++) {
+        slack->has_details |= text_of(profile, details[i])[0] != '\0';
+    }
+    shown = shown[0] ? shown : text_of(profile, "real_name");
+    shown = shown[0] ? shown : text_of(user, "real_name");
+    take_name(slack, user);
+    user_name(slack, text_of(user, "id"), name);
+    chat_name_clean(slice_of_text(shown), display_name);
+    return chat_reading_profile(slack->reading, name, display_name, picture_of(profile));
 }
 
 /* "ann, ben, cy", for a conversation without a name of its own. */
@@ -296,6 +325,7 @@ static void take_file(struct slack *slack, const json_t *message, struct chat_en
     }
     url = url[0] ? url : text_of(file, "permalink");
     entry->media_url = slice_of_text(url);
+    entry->media = url[0] ? CHAT_MEDIA_LINK : CHAT_MEDIA_OMITTED;
     if (url[0] && entry->type == COLUMBA_TYPE_TEXT) {
         entry->type = chat_type_of_file(text_of(file, "name"));
     }
@@ -321,8 +351,11 @@ static bool take_message(struct slack *slack, json_t *message)
         chat_reading_leave_out(reading, entry.line, "the record of an edit or a deletion");
         return true;
     }
-    char *text = slack_text_create(slack->names, message, false);
-    char *legacy_text = text ? slack_text_create(slack->names, message, true) : NULL;
+    struct slack_mentions mentions = {.count = 0};
+    /* "@ann has joined the channel" mentions nobody. */
+    char *text = slack_text_create(slack->names, message, false,
+                                   entry.type == COLUMBA_TYPE_SYSTEM ? NULL : &mentions);
+    char *legacy_text = text ? slack_text_create(slack->names, message, true, NULL) : NULL;
     if (!legacy_text) {
         free(text);
         return chat_reading_fail(reading, "out of memory");
@@ -333,6 +366,14 @@ static bool take_message(struct slack *slack, json_t *message)
     if (json_object_get(message, "reactions")) {
         chat_reading_leave_out(reading, entry.line, "\"reactions\"");
     }
+    if (mentions.has_too_many) {
+        chat_reading_leave_out(reading, entry.line, "a mention after a message's first 64");
+    }
+    const struct columba_envelope envelope = {.mentions = mentions.users,
+                                              .mention_count = mentions.count,
+                                              .mentions_everybody = mentions.has_everybody};
+    entry.envelope = mentions.count > 0 || mentions.has_everybody ? &envelope : NULL;
+    entry.may_lack_mentions = entry.envelope != NULL;
     entry.conversation = slice_of_text(slack->conversation);
     entry.sender = slice_of_text(sender);
     entry.text = slice_of_text(text);
@@ -407,7 +448,7 @@ bool chat_slack_read(struct chat_reading *reading)
     if (reading->input->is_collection) {
         tell_other_files(reading);
         is_read =
-            take_files(&slack, USER_LISTS, take_name) &&
+            take_files(&slack, USER_LISTS, take_user) &&
             take_files(&slack, CHANNEL_LISTS, take_members) &&
             take_files(&slack, DAYS, take_message) &&
             (slack.number > 0 ||
@@ -416,6 +457,11 @@ bool chat_slack_read(struct chat_reading *reading)
         reading->file = &reading->input->files[0];
         is_read =
             chat_conversation_name(reading, slack.conversation) && take_list(&slack, take_message);
+    }
+    if (is_read && slack.has_details) {
+        chat_reading_note(reading,
+                          "users' e-mail addresses, phone numbers, titles and status texts "
+                          "were skipped, because every user can read a profile");
     }
     json_decref(slack.names);
     json_decref(slack.channels);

@@ -274,7 +274,15 @@ static bool take_message(struct telegram *telegram, const json_t *message)
     /* "(File not included. …)" stands where the export was made without media. */
     entry.may_lack_url = file[0] == '(';
     entry.media_url = slice_of_text(entry.may_lack_url ? text_of(message, "file_name") : file);
+    if (file[0]) {
+        entry.media = entry.may_lack_url ? CHAT_MEDIA_OMITTED : CHAT_MEDIA_PATH;
+    }
     tell_left_out(telegram, message);
+    char shown[NAME_BYTES];
+    chat_name_clean(slice_of_text(text_of(message, is_service ? "actor" : "from")), shown);
+    if (strcmp(shown, sender) != 0 && !chat_reading_profile(reading, sender, shown, "")) {
+        return false;
+    }
     const uint64_t taken = reading->log->total_messages;
     return chat_reading_take(reading, &entry) &&
            (reading->log->total_messages == taken ||

@@ -106,6 +106,14 @@ static bool is_quoted(const char *text, const char *at)
     return behind % 2 == 1 && (count_quotes(text) - behind) % 2 == 1;
 }
 
+/* "ann, quitting. (Quit: Leaving.)", from an IRC bot that writes the same stamps. */
+static bool is_in_parentheses(const char *text, const char *at)
+{
+    const char *open = memrchr(text, '(', (size_t)(at - text));
+    return open && open > text && open[-1] == ' ' && isalpha((unsigned char)open[1]) &&
+           !memchr(open, ')', (size_t)(at - open)) && text[strlen(text) - 1] == ')';
+}
+
 static void sender_find(struct whatsapp_head *head)
 {
     const char *text = head->text;
@@ -115,7 +123,7 @@ static void sender_find(struct whatsapp_head *head)
     if (!colon && size > 1 && text[size - 1] == ':') {
         colon = &text[size - 1]; /* an empty message */
     }
-    if (colon && !is_quoted(text, colon)) {
+    if (colon && !is_quoted(text, colon) && !is_in_parentheses(text, colon)) {
         head->name_end = (size_t)(colon - text);
         head->body = head->name_end + 1 + utf8_length(slice_of_text(colon + 1));
     }
@@ -449,6 +457,7 @@ static bool hand_over(struct whatsapp *chat)
     if (find_file(head->text + head->body, file)) {
         entry.type = chat_type_of_file(file);
         entry.media_url = slice_of_text(file);
+        entry.media = CHAT_MEDIA_TYPED_NAME;
     }
     return entry_take(chat, &entry);
 }

@@ -12,6 +12,8 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include <columba_secure.h>
+
 #include "tools/import/archive_reader.h"
 
 #define COPY_BYTES (64u << 10)
@@ -67,12 +69,18 @@ static void skipped_count(struct input *input, const char *path)
     }
 }
 
+static bool name_count(struct input *input, size_t files_before, size_t path_bytes)
+{
+    input->names_bytes += path_bytes;
+    return (files_before < INPUT_FILES_MAX && input->names_bytes <= INPUT_NAMES_MAX_BYTES) ||
+           fail(input, "too many files; the limit is a million, or 96 MiB of paths");
+}
+
 static bool file_add(struct input *input, struct input_file file)
 {
     size_t path_bytes = strlen(file.path) + 1;
-    input->names_bytes += path_bytes;
-    if (input->count == INPUT_FILES_MAX || input->names_bytes > INPUT_NAMES_MAX_BYTES) {
-        return fail(input, "too many files; the limit is a million, or 96 MiB of paths");
+    if (!name_count(input, input->count, path_bytes)) {
+        return false;
     }
     if (input->count == input->capacity) {
         size_t capacity = input->capacity * 2 + 1;
@@ -178,17 +186,42 @@ static bool stream_copy(struct input *input, const char *path)
     return is_ok;
 }
 
-static bool member_add(struct input *input, struct archive_reader *archive, const char *path)
+/* Stops once it has copied more than `most_bytes`. */
+static bool member_copy(struct input *input, struct archive_reader *archive, uint64_t most_bytes)
 {
     char bytes[COPY_BYTES];
-    uint64_t offset = input->scratch_bytes;
-    ssize_t got;
-    while ((got = archive_reader_read(archive, bytes, sizeof(bytes))) > 0) {
+    const uint64_t offset = input->scratch_bytes;
+    ssize_t got = 0;
+    while (input->scratch_bytes - offset <= most_bytes &&
+           (got = archive_reader_read(archive, bytes, sizeof(bytes))) > 0) {
         if (!scratch_append(input, bytes, got)) {
             return false;
         }
     }
-    return got == 0 && file_add(input, scratch_range(input, path, offset));
+    return got >= 0;
+}
+
+/* Any member can be a message's file, also one that is named like a log. */
+static bool member_add(struct input *input, struct archive_reader *archive, const char *path,
+                       const char *name)
+{
+    const uint64_t offset = input->scratch_bytes;
+    const bool is_log = !input->is_collection || may_hold_messages(path);
+    const bool is_kept = input->members != NULL && !archive->is_link;
+    if (!is_log) {
+        skipped_count(input, path);
+    }
+    if ((is_log || is_kept) &&
+        !member_copy(input, archive, is_log ? UINT64_MAX : COLUMBA_ATTACHMENT_MAX_BYTES)) {
+        return false;
+    }
+    if (is_kept && !is_log && !name_count(input, input->members->count, strlen(name) + 1)) {
+        return false;
+    }
+    if (is_kept && !export_files_add(input->members, name, offset, input->scratch_bytes - offset)) {
+        return fail(input, "out of memory");
+    }
+    return !is_log || file_add(input, scratch_range(input, path, offset));
 }
 
 static bool members_add(struct input *input, struct archive_reader *archive, const char *path)
@@ -207,13 +240,17 @@ static bool members_add(struct input *input, struct archive_reader *archive, con
                      "%.180s is a link: unpack the archive, and import the folder", name);
             return false;
         }
-        if (!input->is_collection || may_hold_messages(member)) {
-            is_ok = member_add(input, archive, member);
-        } else {
-            skipped_count(input, member);
-        }
+        is_ok = member_add(input, archive, member, name);
     }
     return is_ok;
+}
+
+static bool members_list_create(struct input *input)
+{
+    if (input->settings.keeps_media) {
+        input->members = export_files_create(fcntl(input->scratch_fd, F_DUPFD_CLOEXEC, 0), true);
+    }
+    return !input->settings.keeps_media || input->members || fail(input, "out of memory");
 }
 
 static bool archive_add(struct input *input, const struct input_file *file)
@@ -229,7 +266,8 @@ static bool archive_add(struct input *input, const struct input_file *file)
         return fail(input, strerror(errno));
     }
     input->is_collection = true;
-    bool is_ok = scratch_create(input) && archive_reader_open(&archive, fd, &input->settings) &&
+    bool is_ok = scratch_create(input) && members_list_create(input) &&
+                 archive_reader_open(&archive, fd, &input->settings) &&
                  members_add(input, &archive, file->path);
     if (archive.problem[0]) {
         is_ok = fail(input, archive.problem);
@@ -305,6 +343,7 @@ void input_close(struct input *input)
         free((void *)input->files[i].path);
     }
     free(input->files);
+    export_files_destroy(input->members);
     if (input->scratch_fd >= 0) {
         close(input->scratch_fd);
     }

@@ -9,6 +9,7 @@
 #define COLUMBA_CLIENT_TOOLS_INPUT_H
 
 #include "tools/import/byte_source.h"
+#include "tools/import/export_files.h"
 
 /* Bound the memory of the list. Slack writes one file per channel and day. */
 #define INPUT_FILES_MAX 1000000u
@@ -26,6 +27,7 @@ struct input {
     char skipped_name[256];
     bool is_collection; /* a folder or an archive */
     struct input_settings settings;
+    struct export_files *members; /* of an archive, with keeps_media; otherwise NULL */
     int scratch_fd;
     uint64_t scratch_bytes;
     char problem[BYTE_SOURCE_PROBLEM_BYTES];

@@ -1,15 +1,18 @@
 /*
  * import FILE: {"messages", "conversations", "members", "bad_lines", "failed", "differing"}, and
  * "dry_run" where nothing was to be written, and "names" of the first conversations then, or where
- * they were made of another program's file. A dry run adds "readers" (import_readers.h).
+ * they were made of another program's file; "files" and "profiles" where there were any. A dry run
+ * adds "readers" (import_readers.h).
  *
  * For each part of the file (chat_log.h), one step after the other, each with many calls under way:
  *   0. what is stored already at the times of the file (chat_alignment.h)
  *   1. every conversation with its senders as members, made at the time of its first message;
  *      one that was not there gets the kind, title and rule of history that the file says
  *   2. which conversations are channels, and which are set otherwise than the file says
- *   3. the messages, then those columns that a table's rows have (chat_columns.h)
+ *   3. the messages with their files (import_files.h), then those columns that a table's rows
+ *      have (chat_columns.h)
  *   4. the members' inbox rows: newest message, everything read
+ * The users' profiles follow the last part (import_profiles.h).
  *
  * Each step may be repeated without an effect, so an import that broke off is simply run again;
  * it then sends only the messages that step 0 did not find.
@@ -32,6 +35,8 @@
 #include "tools/import/chat_options.h"
 #include "tools/columba/columba_commands.h"
 #include "tools/common/flight.h"
+#include "tools/columba/import_export/import_files.h"
+#include "tools/columba/import_export/import_profiles.h"
 #include "tools/columba/import_export/import_readers.h"
 #include "tools/columba/import_export/live_import.h"
 #include "tools/common/printable.h"
@@ -44,6 +49,8 @@
 /* Rows of a call share a commit; past some hundred nothing is gained, and others wait longer. */
 #define BATCH_ROWS 500u
 #define BATCH_BYTES (256u << 10)
+/* Its files must all be uploaded well within the two hours for which an unsent one is kept. */
+#define BATCH_FILES 64u
 /* Of each message beside body and sender, as COLUMBA_IMPORT_MAX_BYTES counts. */
 #define ROW_OVERHEAD_BYTES 160u
 /* Conversations that the outcome names; the rest is counted. */
@@ -54,6 +61,7 @@ struct import {
     struct chat_log log;
     char *const *excluded; /* by --not-member */
     struct flight flight;
+    struct import_files files;
     bool *has_failed;  /* of each conversation */
     bool *is_channel;  /* of each conversation */
     bool *is_to_set;   /* of each conversation: it was not there, and the file has settings */
@@ -61,11 +69,13 @@ struct import {
     uint64_t progress;
     /* Of the parts so far: */
     uint64_t messages;
-    uint64_t stored; /* before this run */
+    uint64_t stored;    /* before this run */
+    uint64_t file_less; /* of those, the ones that have only the name of their file */
     size_t conversations;
     size_t failed;
     char names[NAMES_SHOWN][COLUMBA_NAME_MAX_BYTES + 1];
     uint64_t members;
+    uint64_t profiles;
     uint64_t outsiders; /* senders who do not become members */
     uint64_t differing; /* messages that are stored otherwise, which was kept */
     bool is_aborted;
@@ -338,40 +348,76 @@ static void find_channels(struct import *import)
 static size_t message_bytes(const struct chat_message *message)
 {
     return message->text_bytes + strlen(message->sender) +
+           (import_file_is_due(message) ? COLUMBA_MEDIA_URL_MAX_BYTES : 0) +
            (message->envelope ? ENVELOPE_BYTES : 0) +
            (message->media_url ? strlen(message->media_url) : 0) + ROW_OVERHEAD_BYTES;
 }
 
-/* Sends as many of the messages as one call takes; returns how many. */
-static size_t import_batch(struct import *import, size_t number,
-                           const struct chat_message *messages, size_t count)
+/* How many of the messages one call takes. */
+static size_t batch_size(const struct chat_message *messages, size_t count, size_t *out_files)
 {
-    struct columba_import_message rows[BATCH_ROWS];
     size_t taken = 0;
     size_t bytes = 0;
-    if (messages[0].is_stored) {
-        import->progress++;
-        import->stored++;
-        return 1;
-    }
-    while (taken < count && taken < BATCH_ROWS && !messages[taken].is_stored &&
+    *out_files = 0;
+    while (taken < count && taken < BATCH_ROWS && *out_files < BATCH_FILES &&
+           !messages[taken].is_stored &&
            (taken == 0 || bytes + message_bytes(&messages[taken]) <= BATCH_BYTES)) {
-        const struct chat_message *message = &messages[taken];
-        rows[taken++] = (struct columba_import_message){.id = message->id,
-                                                        .from = message->sender,
-                                                        .body = message->text,
-                                                        .body_bytes = message->text_bytes,
-                                                        .created_at_ms = message->ts_ms,
-                                                        .type = message->type,
-                                                        .media_url = message->media_url,
-                                                        .envelope = message->envelope,
-                                                        .retention_s = message->retention_s};
+        bytes += message_bytes(&messages[taken]);
+        *out_files += import_file_is_due(&messages[taken]);
+        taken++;
+    }
+    return taken;
+}
+
+static void batch_send(struct import *import, size_t number, const struct chat_message *messages,
+                       size_t count)
+{
+    struct columba_import_message rows[BATCH_ROWS];
+    size_t bytes = 0;
+    for (size_t i = 0; i < count; i++) {
+        const struct chat_message *message = &messages[i];
+        rows[i] = (struct columba_import_message){.id = message->id,
+                                                  .from = message->sender,
+                                                  .body = message->text,
+                                                  .body_bytes = message->text_bytes,
+                                                  .created_at_ms = message->ts_ms,
+                                                  .type = message->type,
+                                                  .media_url = message->media_url,
+                                                  .envelope = message->envelope,
+                                                  .retention_s = message->retention_s};
         bytes += message_bytes(message);
     }
     submit(import,
            columba_history_import(import->flight.client, import->log.conversations[number].name,
-                                  rows, taken, NULL),
-           bytes, number, taken, job_landed);
+                                  rows, count, NULL),
+           bytes, number, count, job_landed);
+}
+
+/* Sends as many of the messages as one call takes; returns how many. */
+static size_t import_batch(struct import *import, size_t number, struct chat_message *messages,
+                           size_t count)
+{
+    const struct chat_conversation *conversation = &import->log.conversations[number];
+    size_t files = 0;
+    if (messages[0].is_stored) {
+        import_files_tie(&import->files, conversation, messages, 1);
+        import->progress++;
+        import->stored++;
+        import->file_less += messages[0].lacks_upload;
+        return 1;
+    }
+    const size_t taken = batch_size(messages, count, &files);
+    if (files > 0 && !import_files_upload(&import->files, conversation, messages, taken)) {
+        import->is_aborted = true;
+        return taken;
+    }
+    batch_send(import, number, messages, taken);
+    if (files > 0) {
+        flight_wait_for_all(&import->flight);
+    }
+    if (files > 0 && !import->has_failed[number]) {
+        import_files_tie(&import->files, conversation, messages, taken);
+    }
     return taken;
 }
 
@@ -388,6 +434,8 @@ static void import_messages(struct import *import)
                                  conversation->message_count - done);
         }
     }
+    flight_wait_for_all(&import->files.flight);
+    import->is_aborted |= import->files.has_failed;
     step_end(import);
 }
 
@@ -519,6 +567,12 @@ static void print_outcome(struct import *import, size_t failed, bool is_dry)
                       "conversations", (json_int_t)import->conversations, "members",
                       (json_int_t)import->members, "bad_lines", (json_int_t)import->log.bad_lines,
                       "failed", (json_int_t)failed, "differing", (json_int_t)import->differing);
+        if (import->files.uploaded > 0) {
+            json_object_set_new(outcome, "files", json_integer((json_int_t)import->files.uploaded));
+        }
+        if (import->profiles > 0) {
+            json_object_set_new(outcome, "profiles", json_integer((json_int_t)import->profiles));
+        }
         if (is_dry) {
             json_object_set_new(outcome, "dry_run", json_true());
         }
@@ -532,6 +586,10 @@ static void print_outcome(struct import *import, size_t failed, bool is_dry)
            " bad lines, %zu conversations failed%s\n",
            import->messages, import->conversations, import->members, import->log.bad_lines, failed,
            is_dry ? "; nothing was written (--dry-run)" : "");
+    if (import->files.uploaded > 0 || import->profiles > 0) {
+        printf("%" PRIu64 " files and %" PRIu64 " profiles\n", import->files.uploaded,
+               import->profiles);
+    }
     if (!is_dry) {
         print_names(import);
     }
@@ -554,6 +612,12 @@ static enum tool_exit finish(struct import *import)
         tool_say(import->tool,
                  "resumed: %" PRIu64 " messages were already stored and were not sent again",
                  import->stored);
+    }
+    if (import->file_less > 0) {
+        tool_say(import->tool,
+                 "%" PRIu64 " files were skipped, because their messages are already stored "
+                 "without them and an import never changes a message",
+                 import->file_less);
     }
     if (import->differing > 0) {
         tool_say(import->tool,
@@ -634,15 +698,31 @@ static enum tool_exit import_log(struct import *import)
     } while (is_done && !import->is_aborted && chat_log_next(&import->log));
     progress_end();
     import->is_aborted |= !is_done || import->log.has_failed;
+    if (!import->is_aborted && !import_profiles(import->tool, &import->log, &import->profiles)) {
+        import->is_aborted = true;
+    }
     return is_done || import->conversations > 0 ? finish(import) : TOOL_FAILED;
+}
+
+static size_t count_files(const struct chat_log *log)
+{
+    size_t count = 0;
+    for (size_t c = 0; c < log->conversation_count; c++) {
+        for (size_t i = 0; i < log->conversations[c].message_count; i++) {
+            count += log->conversations[c].messages[i].file != 0;
+        }
+    }
+    return count;
 }
 
 static enum tool_exit tell_only(struct import *import)
 {
     struct disk_table readers = {0};
     bool is_listed = true;
+    import->profiles = json_object_size(import->log.profiles);
     do {
         count_part(import);
+        import->files.uploaded += count_files(&import->log);
         for (size_t i = 0; is_listed && i < chat_log_new_conversations(&import->log); i++) {
             is_listed = import_readers_add(import->tool, &readers, &import->log.conversations[i]);
         }
@@ -663,6 +743,7 @@ struct import_way {
     int is_dry;
     int is_live;
     int admits_senders;
+    int skips_files;
     char *rate;
     char *devices;
 };
@@ -693,6 +774,9 @@ static enum tool_exit run(struct import *import, struct chat_options *options,
     }
     options->membership.must_be_certain = !way->admits_senders;
     options->needs_whole_log = way->is_live;
+    if (!way->is_live && !way->skips_files) {
+        options->files = tool->key_file ? CHAT_FILES_UNSAFE : CHAT_FILES_WANTED;
+    }
     if (!chat_options_read(options, tool, tool->arguments[0], &import->log, &result)) {
         return result;
     }
@@ -709,6 +793,7 @@ static enum tool_exit run(struct import *import, struct chat_options *options,
     }
     import->flight =
         (struct flight){.client = tool->client, .calls_max = CALLS_MAX, .bytes_max = BYTES_MAX};
+    import_files_init(&import->files, tool, &import->log);
     return import_log(import);
 }
 
@@ -725,6 +810,8 @@ enum tool_exit import_command(struct tool *tool, int argc, const char **argv)
          "NAME"},
         {"not-member", 0, POPT_ARG_ARGV, &options.membership.others, 0,
          "whatsapp: this sender may not read the chat; repeatable", "NAME"},
+        {"without-files", 0, POPT_ARG_NONE, &way.skips_files, 0,
+         "telegram, whatsapp: upload no files; messages keep the files' names", NULL},
         {"live", 0, POPT_ARG_NONE, &way.is_live, 0,
          "test the cluster: replay the messages now while users' devices connect and disconnect, "
          "then check that each device received what was sent",

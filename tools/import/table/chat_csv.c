@@ -399,11 +399,12 @@ static bool rows_visit(struct csv *csv, bool (*visit)(struct csv *csv))
         while (goes_on && csv_table_next(&csv->table)) {
             goes_on = visit(csv);
         }
-        if (!csv_table_close(&csv->table) || !has_columns) {
-            return chat_reading_fail(
-                reading, "cannot find the columns conversation_id, sender_id, content and "
-                         "created_at: map the file's names with --column sender_id=NAME, list all "
-                         "columns of a file without a header with --header, or pass --separator");
+        if (!csv_table_close(&csv->table)) {
+            return false;
+        }
+        if (!has_columns) {
+            csv_table_report_columns(&csv->table, csv->dialect);
+            return false;
         }
     }
     reading->file = NULL;

@@ -185,24 +185,31 @@ static size_t known_names_count(char *const *mappings, const struct csv_row *row
     return count;
 }
 
+/* NULL: the first line that is not blank is no JSON object. */
+static json_t *first_object(const char *text)
+{
+    json_error_t error;
+    text += strspn(text, " \t\r\n");
+    return text[0] != '{'
+               ? NULL
+               : json_parse_repaired(slice_of(text, strcspn(text, "\r\n")), JSON_ALLOW_NUL, &error);
+}
+
 bool chat_json_table_recognises(const char *line, const struct chat_log_options *options)
 {
     char *const *mappings = options->csv.columns;
     struct csv_row keys;
-    json_error_t error;
-    line += strspn(line, " \t\r\n");
-    json_t *object = line[0] != '{' ? NULL
-                                    : json_parse_repaired(slice_of(line, strcspn(line, "\r\n")),
-                                                          JSON_ALLOW_NUL, &error);
+    json_t *object = first_object(line);
     json_rows_keys(object, &keys);
     const bool is_log = json_object_get(object, "conversation") &&
                         json_object_get(object, "sender") && json_object_get(object, "ts_ms") &&
                         json_object_get(object, "text");
-    const bool is_table = (mappings || !is_log) && has_column(mappings, &keys, FIELD_SENDER) &&
-                          has_column(mappings, &keys, FIELD_CONTENT) &&
-                          has_column(mappings, &keys, FIELD_TIME) &&
-                          (has_column(mappings, &keys, FIELD_CONVERSATION) ||
-                           has_column(mappings, &keys, FIELD_RECIPIENT) || options->conversation);
+    const bool has_columns =
+        has_column(mappings, &keys, FIELD_SENDER) && has_column(mappings, &keys, FIELD_CONTENT) &&
+        has_column(mappings, &keys, FIELD_TIME) &&
+        (has_column(mappings, &keys, FIELD_CONVERSATION) ||
+         has_column(mappings, &keys, FIELD_RECIPIENT) || options->conversation);
+    const bool is_table = mappings ? object != NULL : !is_log && has_columns;
     json_decref(object);
     return is_table;
 }
@@ -216,6 +223,24 @@ bool chat_csv_recognises(const char *line)
            (row.count >= USUAL_WIDTH && timestamp_of_uuid(row.fields[1], &time));
 }
 
+/* "a, b, c", cut at a whole name. */
+static void names_list(const struct csv_row *row, char out_names[CSV_NAMES_BYTES])
+{
+    static const char more[] = ", ...";
+    size_t used = 0;
+    out_names[0] = '\0';
+    for (size_t i = 0; i < row->count; i++) {
+        const struct slice name = csv_trim(row->fields[i]);
+        if (used + strlen(", ") + name.size + sizeof(more) > CSV_NAMES_BYTES) {
+            snprintf(out_names + used, CSV_NAMES_BYTES - used, "%s", used ? more : more + 2);
+            return;
+        }
+        snprintf(out_names + used, CSV_NAMES_BYTES - used, "%s%.*s", i ? ", " : "", (int)name.size,
+                 (const char *)name.data);
+        used += strlen(out_names + used);
+    }
+}
+
 static bool field_map(struct csv_table *table, const struct csv_row *header, enum csv_field field)
 {
     char *const *mappings = table->reading->options->csv.columns;
@@ -227,16 +252,19 @@ static bool field_map(struct csv_table *table, const struct csv_row *header, enu
                 continue;
             }
             if (*column > 0) {
-                return chat_reading_fail(
-                    table->reading,
-                    "columns %zu and %zu could both be %s: choose one with --column %s=NAME",
-                    *column, i + 1, fields[field].name, fields[field].name);
+                return chat_reading_fail(table->reading,
+                                         "columns %zu and %zu could both be %s: choose one with "
+                                         "--column %s=NAME; the file's columns are %s",
+                                         *column, i + 1, fields[field].name, fields[field].name,
+                                         table->names);
             }
             *column = i + 1;
         }
     }
     return *column > 0 || !mapped || !mapped[0] ||
-           chat_reading_fail(table->reading, "--column: the file has no column '%s'", mapped);
+           chat_reading_fail(table->reading,
+                             "--column: the file has no column '%s'; its columns are %s", mapped,
+                             table->names);
 }
 
 static void unused_list(struct csv_table *table, const struct csv_row *header)
@@ -255,13 +283,59 @@ static void unused_list(struct csv_table *table, const struct csv_row *header)
     }
 }
 
-static bool require(struct csv_table *table, enum csv_field field, bool has_substitute)
+#define OPTIONS_BYTES 200
+
+/* The options for the required fields that no column has. Empty: there are none. */
+static void options_list(const struct chat_log_options *options, const struct csv_row *header,
+                         char out_options[OPTIONS_BYTES])
 {
-    return table->columns[field] > 0 || has_substitute ||
-           chat_reading_fail(table->reading, "no column is %s: name it with --column %s=NAME%s%s%s",
-                             fields[field].name, fields[field].name,
-                             field == FIELD_CONVERSATION ? ", or pass --conversation" : "",
-                             table->unused[0] ? "; the unused columns are " : "", table->unused);
+    static const struct {
+        enum csv_field field;
+        enum csv_field substitute;
+    } required[] = {{FIELD_SENDER, FIELD_SENDER},
+                    {FIELD_CONTENT, FIELD_CONTENT},
+                    {FIELD_TIME, FIELD_ID},
+                    {FIELD_CONVERSATION, FIELD_RECIPIENT}};
+    out_options[0] = '\0';
+    for (size_t i = 0; i < sizeof(required) / sizeof(required[0]); i++) {
+        const bool is_conversation = required[i].field == FIELD_CONVERSATION;
+        const size_t used = strlen(out_options);
+        if (!has_column(options->csv.columns, header, required[i].field) &&
+            !has_column(options->csv.columns, header, required[i].substitute) &&
+            !(is_conversation && options->conversation)) {
+            snprintf(out_options + used, OPTIONS_BYTES - used, " --column %s=NAME%s",
+                     fields[required[i].field].name, is_conversation ? " (or --conversation)" : "");
+        }
+    }
+}
+
+static bool required_check(struct csv_table *table, const struct csv_row *header)
+{
+    char options[OPTIONS_BYTES];
+    options_list(table->reading->options, header, options);
+    return !options[0] ||
+           chat_reading_fail(table->reading,
+                             "some columns are not recognised: pass%s; the file's columns are %s",
+                             options, table->names);
+}
+
+void chat_json_table_advise(struct chat_reading *reading, const char *line)
+{
+    struct csv_row keys;
+    char names[CSV_NAMES_BYTES];
+    char options[OPTIONS_BYTES];
+    json_t *object = first_object(line);
+    json_rows_keys(object, &keys);
+    names_list(&keys, names);
+    options_list(reading->options, &keys, options);
+    if (!options[0] && !has_column(reading->options->csv.columns, &keys, FIELD_TIME)) {
+        snprintf(options, sizeof(options), " --column %s=NAME", fields[FIELD_TIME].name);
+    }
+    if (keys.count >= HEADER_NAMES_MIN && options[0] && !json_object_get(object, "conversation")) {
+        chat_reading_note(reading, "to read it as a table, pass%s; the first line's keys are %s",
+                          options, names);
+    }
+    json_decref(object);
 }
 
 /* From 1; 0: there is none. */
@@ -292,6 +366,7 @@ static void date_and_time_map(struct csv_table *table, const struct csv_row *hea
 static bool header_map(struct csv_table *table, const struct csv_row *header)
 {
     table->width = header->count;
+    names_list(header, table->names);
     while (table->header_line > 0 && csv_trim(header->fields[table->width - 1]).size == 0 &&
            table->width > 1) {
         table->width--;
@@ -308,10 +383,7 @@ static bool header_map(struct csv_table *table, const struct csv_row *header)
         mapping_of(table->reading->options->csv.columns, FIELD_CONVERSATION) != NULL;
     table->is_conversation_vague =
         conversation > 0 && csv_name_is(header->fields[conversation - 1], "channel channel_id");
-    return require(table, FIELD_SENDER, false) && require(table, FIELD_CONTENT, false) &&
-           require(table, FIELD_TIME, table->columns[FIELD_ID] > 0) &&
-           require(table, FIELD_CONVERSATION,
-                   table->columns[FIELD_RECIPIENT] > 0 || table->reading->options->conversation);
+    return required_check(table, header);
 }
 
 static const char *usual_header_of(const struct csv_row *row)
@@ -413,6 +485,44 @@ static bool continues_previous_file(const struct csv_table *table)
            strncmp(file[-1].path, file->path, (size_t)(strrchr(file->path, '.') - file->path)) == 0;
 }
 
+/* No row has enough known names. The likeliest header is the one with the most of those, and then
+ * with the most fields. */
+void csv_table_report_columns(struct csv_table *table, enum csv_dialect dialect)
+{
+    const struct chat_log_options *options = table->reading->options;
+    const struct csv_row *row = &table->reader.row;
+    const char given[] = {options->csv.separator, '\0'};
+    char missing[OPTIONS_BYTES] = "";
+    size_t best = 0;
+    for (const char *separator = given[0] ? given : CSV_SEPARATORS; *separator; separator++) {
+        csv_reader_open(&table->reader, table->reading->file,
+                        (struct csv_syntax){.dialect = dialect, .separator = *separator});
+        for (size_t i = 0; i < HEADER_ROWS_MAX && csv_reader_next(&table->reader); i++) {
+            const size_t known =
+                has_time(&options->csv, row) ? 0 : known_names_count(options->csv.columns, row);
+            const size_t rank = known * (CSV_FIELDS_MAX + 1) + row->count;
+            if (rank > best && (known > 0 || i == 0)) {
+                best = rank;
+                names_list(row, table->names);
+                options_list(options, row, missing);
+            }
+        }
+        csv_reader_close(&table->reader);
+    }
+    if (options->csv.header) {
+        chat_reading_fail(table->reading,
+                          "no row has as many fields as --header has names: list every column, or "
+                          "pass --separator; the file's columns are %s",
+                          table->names);
+        return;
+    }
+    chat_reading_fail(table->reading,
+                      "cannot find the columns: pass%s; the file's columns are %s. If those are "
+                      "values, name all columns with --header; if they are split wrongly, pass "
+                      "--separator",
+                      missing[0] ? missing : " --column FIELD=NAME", table->names);
+}
+
 bool csv_table_open(struct csv_table *table, enum csv_dialect dialect)
 {
     struct chat_reading *reading = table->reading;
@@ -455,8 +565,11 @@ static bool json_next(struct csv_table *table)
     const bool has_row = json_rows_next(&table->json, &table->reader.row);
     for (enum csv_field field = 0; field < FIELD_COUNT; field++) {
         if (table->columns[field] > 0 && table->json.is_nested[table->columns[field] - 1]) {
-            table->reader.row.problem = "a value is an object or a list: flatten it with jq, or "
-                                        "choose another key with --column";
+            snprintf(table->problem, sizeof(table->problem),
+                     "a value is an object or a list: flatten \"%.60s\" with jq, or choose another "
+                     "key with --column %s=KEY",
+                     json_rows_key(&table->json, table->columns[field] - 1), fields[field].name);
+            table->reader.row.problem = table->problem;
         }
     }
     return has_row;
@@ -496,6 +609,22 @@ bool csv_table_next(struct csv_table *table)
     return true;
 }
 
+/* Only a writer that quotes every text puts quotes around a plain word. */
+static bool quotes_every_text(const struct csv_row *row)
+{
+    for (size_t i = 0; i < row->count; i++) {
+        size_t plain = 0;
+        while (row->is_quoted[i] && plain < row->fields[i].size &&
+               (isalnum(row->fields[i].data[plain]) || row->fields[i].data[plain] == '-')) {
+            plain++;
+        }
+        if (plain > 0 && plain == row->fields[i].size) {
+            return true;
+        }
+    }
+    return false;
+}
+
 struct slice csv_table_field(const struct csv_table *table, enum csv_field field)
 {
     size_t column = table->columns[field];
@@ -504,7 +633,10 @@ struct slice csv_table_field(const struct csv_table *table, enum csv_field field
     }
     struct slice value = table->reader.row.fields[column - 1];
     if (field == FIELD_CONTENT) {
-        return value;
+        const bool is_null = !table->reader.row.is_quoted[column - 1] &&
+                             table_value_is_null(value, table->reading->options->csv.nulls) &&
+                             quotes_every_text(&table->reader.row);
+        return slice_of(value.data, is_null ? 0 : value.size);
     }
     value = csv_trim(value);
     bool is_null = table_value_is_null(value, table->reading->options->csv.nulls);

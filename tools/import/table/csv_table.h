@@ -34,12 +34,14 @@ struct csv_table {
     struct chat_reading *reading;
     size_t columns[FIELD_COUNT]; /* from 1; 0: the file has none */
     size_t width;
-    uint64_t header_line;         /* 0: it has no header */
-    size_t title_rows;            /* above the header */
-    const char *assumed_header;   /* if the columns were recognised by their values */
-    char unused[CSV_NAMES_BYTES]; /* names of the other columns */
-    bool is_conversation_given;   /* by --column */
-    bool is_conversation_vague;   /* "channel" can also be the medium, such as SMS */
+    uint64_t header_line;          /* 0: it has no header */
+    size_t title_rows;             /* above the header */
+    const char *assumed_header;    /* if the columns were recognised by their values */
+    char unused[CSV_NAMES_BYTES];  /* names of the other columns */
+    char names[CSV_NAMES_BYTES];   /* of all columns, or the first row if none is a header */
+    char problem[CSV_NAMES_BYTES]; /* of the current row */
+    bool is_conversation_given;    /* by --column */
+    bool is_conversation_vague;    /* "channel" can also be the medium, such as SMS */
     struct json_rows json;
     struct csv_reader reader;
 };
@@ -49,10 +51,12 @@ bool csv_table_open(struct csv_table *table, enum csv_dialect dialect);
 bool csv_table_open_json(struct csv_table *table);
 /* False: the reading has failed (reported). */
 bool csv_table_close(struct csv_table *table);
+/* For a closed table whose columns were not found: fails the reading, with the options to pass. */
+void csv_table_report_columns(struct csv_table *table, enum csv_dialect dialect);
 /* Reads the next data row into reader.row. One of the wrong width gets a `problem`. */
 bool csv_table_next(struct csv_table *table);
 /* Of the current row; empty if there is no such column. Only the content keeps its spaces, and
- * the words for null. */
+ * the words for null unless they lack the quotes that the row's other texts have. */
 struct slice csv_table_field(const struct csv_table *table, enum csv_field field);
 
 /* Whether `text` is one of the space-separated `names`, ignoring case and punctuation. */

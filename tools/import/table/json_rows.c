@@ -95,6 +95,32 @@ static json_t *scalar_spell(const json_t *value)
     return size > 0 ? json_stringn(text, size) : NULL;
 }
 
+/* mongoexport writes MongoDB Extended JSON, such as {"$date": {"$numberLong": "1710515040000"}}. */
+static json_t *mongo_unwrap(json_t *value)
+{
+    static const char *const wrappers[] = {
+        "$date", "$oid", "$uuid", "$numberInt", "$numberLong", "$numberDouble", "$numberDecimal"};
+    for (size_t i = 0; i < sizeof(wrappers) / sizeof(wrappers[0]); i++) {
+        if (json_object_size(value) == 1 && json_object_get(value, wrappers[i])) {
+            value = json_object_get(value, wrappers[i]);
+        }
+    }
+    return value;
+}
+
+const char *json_rows_key(const struct json_rows *rows, size_t column)
+{
+    const char *key;
+    const json_t *index;
+    json_object_foreach(rows->columns, key, index)
+    {
+        if ((size_t)json_integer_value(index) == column) {
+            return key;
+        }
+    }
+    return "";
+}
+
 bool json_rows_next(struct json_rows *rows, struct csv_row *out_row)
 {
     const char *key;
@@ -107,7 +133,7 @@ bool json_rows_next(struct json_rows *rows, struct csv_row *out_row)
     out_row->problem = json_is_object(rows->object) ? NULL : "not a JSON object of at most 2 MiB";
     json_object_foreach(rows->columns, key, index)
     {
-        json_t *value = json_object_get(rows->object, key);
+        json_t *value = mongo_unwrap(json_object_get(rows->object, key));
         if (json_is_number(value) || json_is_boolean(value)) {
             value = scalar_spell(value);
             if (json_object_set_new(rows->object, key, value) != 0) {

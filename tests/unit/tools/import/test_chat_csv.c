@@ -217,6 +217,56 @@ static void json_lines_can_be_a_table(void **state)
         NULL, "rows", (struct chat_log_options){.csv.columns = (char *[]){"sender_id=who", NULL}}));
     has(0, "log", "a@" MAY_1 ":x|");
     assert_true(was_said("b 2 a value is an object"));
+    assert_true(
+        was_said("flatten \"who\" with jq, or choose another key with --column sender_id="));
+}
+
+static void mongoexport_wraps_ids_numbers_and_dates(void **state)
+{
+    (void)state;
+    ROWS(NULL, "{`_id`:{`$oid`:`0a`},`room`:`log`,`body`:`x`,%s}",
+         {"`author`:`a`,`sentAt`:{`$date`:`2024-05-01T00:00:00Z`}", SAYS("x")},
+         {"`author`:`a`,`sentAt`:{`$date`:" MAY_1 "000}", SAYS("x")},
+         {"`author`:{`$numberInt`:`7`},`sentAt`:{`$date`:{`$numberLong`:`" MAY_1 "000`}}",
+          "00:00:00 7: x|"});
+}
+
+static void a_bare_null_is_no_text_where_every_text_has_quotes(void **state)
+{
+    (void)state;
+    ROWS(NULL, "chat,ts,from,text\n%s", {"`log`," MAY_1 ",`a`,NULL", SAYS("")},
+         {"`log`," MAY_1 ",`a`,NA", SAYS("")}, {"`log`," MAY_1 ",`a`,`NULL`", SAYS("NULL")},
+         {"log," MAY_1 ",a,NULL", SAYS("NULL")},
+         {"log," MAY_1 ",`a, b`,None", "00:00:00 a, b: None|"});
+}
+
+static void assert_advice(const char *name, const char *content, struct csv_options options,
+                          const char *option, const char *columns)
+{
+    write_file(name, content);
+    read_log(NULL, name, (struct chat_log_options){.csv = options});
+    if (chat.total_messages > 0 || !was_said(option) || !was_said(columns)) {
+        fail_msg("%s: %s", content, said);
+    }
+}
+
+static void an_error_about_columns_lists_them_and_the_option(void **state)
+{
+    (void)state;
+    const struct csv_options none = {0};
+    const struct csv_options who = {.columns = (char *[]){"sender_id=who", NULL}};
+    const char *both = "pass --column content=NAME --column created_at=NAME;";
+    assert_advice("t.csv", "Export\nchat;when;sender;said\ng;2024-05-01;a;x", none, both,
+                  "are chat, when, sender, said");
+    assert_advice("t.csv", "chat,type,sender,said\ng,text,a,x", none, both,
+                  "are chat, type, sender, said");
+    assert_advice("t.csv", "p,q,r\n1,2,3", none, "--header", "are p, q, r");
+    assert_advice("t.csv", "chat,ts,from,text,body", none, "--column content=NAME",
+                  "are chat, ts, from, text, body");
+    assert_advice("t.csv", "chat,ts,text,whom", who, "no column 'who'", "are chat, ts, text, whom");
+    assert_advice("t.jsonl", "{`chat`:`g`,`sender`:`a`,`said`:`x`}", none, both,
+                  "are chat, sender, said");
+    assert_advice("t.jsonl", "{`chat`:`g`,`who`:`a`,`said`:`x`}", who, both, "are chat, who, said");
 }
 
 int main(void)
@@ -228,6 +278,9 @@ int main(void)
         cmocka_unit_test(rows_of_one_time_follow_their_ids),
         cmocka_unit_test(deleted_rows_stay_deleted),
         cmocka_unit_test(json_lines_can_be_a_table),
+        cmocka_unit_test(mongoexport_wraps_ids_numbers_and_dates),
+        cmocka_unit_test(a_bare_null_is_no_text_where_every_text_has_quotes),
+        cmocka_unit_test(an_error_about_columns_lists_them_and_the_option),
         cmocka_unit_test(a_spreadsheet_may_have_any_layout),
         cmocka_unit_test(an_ambiguous_file_is_rejected_with_the_option_that_settles_it),
         cmocka_unit_test(a_bad_row_is_named_by_its_line_and_costs_no_other),

@@ -33,6 +33,33 @@ static void text_gives(const char *content, const char *expected)
     members_are("log", (struct chat_log_options){0}, expected);
 }
 
+static void a_certain_notice_of_joining_settles_a_doubtful_line(void **state)
+{
+    (void)state;
+    const struct chat_log_options certain = {.membership.must_be_certain = true};
+#define C_JOINED "1.5.24 9:00 - a: x\n1.5.24 9:01 - c joined using this group's invite link\n"
+#define C_MAY_WRITE "1.5.24 9:05 - a: x\n1.5.24 9:05 - c: x\n"
+    write_file("log", C_JOINED C_MAY_WRITE);
+    members_are("log", certain, "log: a c;");
+    write_file("log", C_JOINED);
+    members_are("log", certain, "log: a;");
+    write_file("log", C_JOINED "1.5.24 9:02 - c left\n" C_MAY_WRITE);
+    assert_false(read_log(NULL, "log", certain));
+    write_file("log", "1.5.24 9:00 - a: x\n1.5.24 9:00 - a added c\n" C_MAY_WRITE);
+    assert_false(read_log(NULL, "log", certain));
+}
+
+static void an_irc_bots_events_make_no_members(void **state)
+{
+    (void)state;
+    text_gives("[2024-05-01 09:00:00] a: x\n[2024-05-01 09:01:00] b, quitting. (Quit: Bye.)\n"
+               "[2024-05-01 09:02:00] c (work): y (z)\n",
+               "log: a c (work);");
+    write_file("log", "[2024-05-01 09:00:00] a: x\n[2024-05-01 09:01:00] *** Joins: b (b@host)\n");
+    assert_false(read_log(NULL, "log", (struct chat_log_options){0}));
+    assert_true(was_said("--format irc"));
+}
+
 static void a_null_is_neither_a_user_nor_a_conversation(void **state)
 {
     (void)state;
@@ -219,6 +246,8 @@ static void two_peoples_chats_with_a_third_stay_apart(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
+        cmocka_unit_test(a_certain_notice_of_joining_settles_a_doubtful_line),
+        cmocka_unit_test(an_irc_bots_events_make_no_members),
         cmocka_unit_test(a_null_is_neither_a_user_nor_a_conversation),
         cmocka_unit_test(a_placeholder_or_a_medium_does_not_join_private_chats),
         cmocka_unit_test(numbers_name_the_right_users),
