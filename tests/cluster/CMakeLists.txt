@@ -102,7 +102,7 @@ columba_cluster_test(live_channels SCRIPT real_live ARGUMENTS irc-channels 2000 
     1800)
 columba_cluster_test(live_channels_whole SCRIPT real_live ARGUMENTS irc-channels 236313 --devices 10
     LABELS slow TIMEOUT 3600)
-columba_cluster_test(console LABELS heavy)
+columba_cluster_test(console LABELS heavy clients)
 columba_cluster_test(console_faults SCRIPT console ARGUMENTS faults LABELS heavy slow)
 columba_cluster_test(web_chat LABELS heavy)
 set_tests_properties(cluster_web_chat PROPERTIES FIXTURES_REQUIRED web)
@@ -112,7 +112,7 @@ columba_cluster_test(periodic_sync)
 columba_cluster_test(repair)
 columba_cluster_test(together)
 columba_cluster_test(js_node SCRIPT js_device ARGUMENTS node LABELS heavy)
-columba_cluster_test(js_chromium SCRIPT js_device ARGUMENTS chromium LABELS heavy twice)
+columba_cluster_test(js_chromium SCRIPT js_device ARGUMENTS chromium LABELS heavy)
 columba_cluster_test(js_installed SCRIPT js_device ARGUMENTS installed LABELS heavy twice)
 columba_cluster_test(js_firefox SCRIPT js_device ARGUMENTS firefox LABELS heavy slow)
 set_tests_properties(cluster_js_node cluster_js_chromium cluster_js_installed cluster_js_firefox
