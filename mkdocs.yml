@@ -36,6 +36,7 @@ nav:
       - how-to/files.md
       - how-to/devices.md
       - how-to/gateway.md
+      - how-to/login.md
       - how-to/tunnel.md
       - how-to/encryption.md
       - how-to/c-app.md

@@ -17,7 +17,7 @@ set_source_files_properties(${generated} PROPERTIES COMPILE_OPTIONS -w)
 columba_library(columba_gateway_input
     FOLDERS codec
     SOURCES http/gzip.c login/jws.c login/login.c provider/jwks.c ${generated}
-    LIBS columba_base PkgConfig::PROTOBUFC PkgConfig::JANSSON PkgConfig::SODIUM PkgConfig::GNUTLS
+    LIBS columba_proto PkgConfig::PROTOBUFC PkgConfig::JANSSON PkgConfig::SODIUM PkgConfig::GNUTLS
          PkgConfig::ZLIB)
 target_include_directories(columba_gateway_input
     PUBLIC ${PROJECT_SOURCE_DIR}/client/include ${PROJECT_BINARY_DIR}/include)
@@ -30,8 +30,8 @@ columba_unit_test(tunnel_relay SOURCES tunnel/relay.c LIBS columba_tunnel_input 
 
 columba_program(columba-gateway
     FOLDERS . backend files methods tunnel
-    SOURCES http/http.c http/http_head.c http/tls.c login/keyring.c provider/download.c
-            provider/provider.c
+    SOURCES http/http.c http/http_head.c http/tls.c login/admission.c login/keyring.c
+            provider/download.c provider/provider.c
     LIBS columba_gateway_input columba_records columba_tool PkgConfig::CURL PkgConfig::MICROHTTPD
          PkgConfig::UV columba_tunnel_input)
 

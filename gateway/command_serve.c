@@ -16,6 +16,7 @@
 #define READ_TIMEOUT_MAX_MS 600000u
 #define CONNECTIONS_DEFAULT 16384u
 #define CONNECTIONS_MAX 1000000u
+#define SHUTDOWN_DELAY_MAX_S 600U
 #define HOST_BYTES 256u
 
 struct serve_options {
@@ -27,6 +28,7 @@ struct serve_options {
     char **origins;
     char *connections;
     char *read_timeout;
+    char *shutdown_delay;
     struct tunnel_options tunnel;
     struct files_options storage;
 };
@@ -202,6 +204,11 @@ static enum tool_exit serve(struct tool *tool, const struct serve_options *optio
         !provider_options_read(tool, &options->rules, options->refresh, &config.provider)) {
         return TOOL_USAGE;
     }
+    if (options->shutdown_delay != NULL &&
+        !tool_number(tool, "--shutdown-delay", options->shutdown_delay, 0, SHUTDOWN_DELAY_MAX_S,
+                     &config.shutdown_delay_s)) {
+        return TOOL_USAGE;
+    }
     const char *address = options->listen != NULL ? options->listen : LISTEN_DEFAULT;
     const enum tool_exit result = listener_open(tool, address, resources, &config.http.listener);
     if (result == TOOL_DONE && !gateway_run(&config)) {
@@ -232,7 +239,15 @@ enum tool_exit serve_command(struct tool *tool, int argc, const char **argv)
         {"jwt-user-claim", 0, POPT_ARG_STRING, &options.rules.user_claim, 0,
          "claim that names the user (default sub)", "NAME"},
         {"jwt-device-claim", 0, POPT_ARG_STRING, &options.rules.device_claim, 0,
-         "claim that names the device (default did)", "NAME"},
+         "claim that names the device (default did); if a token lacks it, the client names its "
+         "device",
+         "NAME"},
+        {"jwt-audience-claim", 0, POPT_ARG_STRING, &options.rules.audience_claim, 0,
+         "claim that names the audience (default aud)", "NAME"},
+        {"jwt-scope-claim", 0, POPT_ARG_STRING, &options.rules.scope_claim, 0,
+         "claim that grants columba:admin and columba:backend (default scope); a dot leads into an "
+         "object",
+         "NAME"},
         {"jwks-url", 0, POPT_ARG_STRING, &options.provider.url, 0,
          "accept tokens signed with an identity provider's keys; needs --jwt-issuer", "URL"},
         {"jwks-ca", 0, POPT_ARG_STRING, &options.provider.ca_file, 0,
@@ -249,6 +264,8 @@ enum tool_exit serve_command(struct tool *tool, int argc, const char **argv)
          "limit on HTTP connections, and on syncing devices (default 16384)", "N"},
         {"read-timeout", 0, POPT_ARG_STRING, &options.read_timeout, 0,
          "time for a client to send a whole request (default 10000)", "MS"},
+        {"shutdown-delay", 0, POPT_ARG_STRING, &options.shutdown_delay, 0,
+         "after SIGTERM, fail /readyz but keep serving for this long (default 0)", "SECONDS"},
         {"issuer", 0, POPT_ARG_STRING, &options.files.issuer, 0,
          "serve tunnels, and certify the keys of devices with this issuer identity", "FILE"},
         {"tunnel", 0, POPT_ARG_NONE, &options.tunnel.is_enabled, 0,

@@ -13,6 +13,7 @@ struct token_options {
     char *issuer;
     char *device;
     char *ttl;
+    int has_no_device;
     int is_admin;
     int is_backend;
 };
@@ -60,6 +61,9 @@ static enum tool_exit token_print(struct tool *tool, const struct token_options 
         (options->ttl != NULL && !tool_number(tool, "--ttl", options->ttl, 1, TTL_MAX_S, &ttl_s))) {
         return TOOL_USAGE;
     }
+    if (options->has_no_device && options->device != NULL) {
+        return tool_wrong(tool, "give either --device or --no-device");
+    }
     if (keys->count > 1) {
         tool_warn(tool, "warning: a token has one signature; only the first --jwt-key is used");
     }
@@ -67,6 +71,10 @@ static enum tool_exit token_print(struct tool *tool, const struct token_options 
     json_t *payload = json_pack("{ss ss so ss* sI ss*}", "sub", user, "did", device, "aud",
                                 audience_claim(options->audiences), "iss", options->issuer, "exp",
                                 (json_int_t)expires_s, "scope", scope_claim(options));
+    if (options->has_no_device) {
+        json_object_del(payload, "did");
+        json_object_set_new(payload, "iat", json_integer((json_int_t)(expires_s - ttl_s)));
+    }
     char token[JWS_MAX_BYTES];
     const bool is_signed = jws_sign(keys, payload, token);
     json_decref(payload);
@@ -92,6 +100,8 @@ enum tool_exit token_command(struct tool *tool, int argc, const char **argv)
         {"jwt-issuer", 0, POPT_ARG_STRING, &options.issuer, 0, "the token's issuer", "NAME"},
         {"device", 0, POPT_ARG_STRING, &options.device, 0, "the user's device (default cli)",
          "NAME"},
+        {"no-device", 0, POPT_ARG_NONE, &options.has_no_device, 0,
+         "name only the user, as an identity provider does", NULL},
         {"ttl", 0, POPT_ARG_STRING, &options.ttl, 0, "time until the token expires (default 3600)",
          "SECONDS"},
         {"admin", 0, POPT_ARG_NONE, &options.is_admin, 0,

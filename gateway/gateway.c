@@ -50,9 +50,25 @@ static void on_probed(struct columba_future *future, void *context)
     columba_future_destroy(future);
 }
 
+static void on_tick(uv_timer_t *timer);
+
+static void drain_begin(struct gateway *gateway)
+{
+    log_info(&gateway->log, "draining", "finishing the calls in flight");
+    gateway->is_stopping = true;
+    gateway->is_draining = true;
+    gateway->drain_deadline_ms = uv_now(&gateway->loop) + DRAIN_MS;
+    sync_drain(gateway);
+    uv_timer_start(&gateway->tick, on_tick, 0, DRAIN_TICK_MS);
+}
+
 static void on_tick(uv_timer_t *timer)
 {
     struct gateway *gateway = container_of(timer, struct gateway, tick);
+    if (gateway->is_stopping && !gateway->is_draining &&
+        uv_now(&gateway->loop) >= gateway->drain_at_ms) {
+        drain_begin(gateway);
+    }
     http_tick(&gateway->http);
     tunnels_tick(gateway);
     files_tick(gateway);
@@ -76,15 +92,17 @@ static void on_signal(uv_signal_t *handle, int number)
     if (gateway->is_draining) {
         return;
     }
+    const uint64_t delay_s = gateway->config->shutdown_delay_s;
     if (number == SIGHUP) {
         gateway_reload(gateway);
-        return;
+    } else if (number == SIGTERM && delay_s > 0 && !gateway->is_stopping) {
+        log_info(&gateway->log, "stopping", "failing /readyz, and serving for %u s more",
+                 (unsigned)delay_s);
+        gateway->is_stopping = true;
+        gateway->drain_at_ms = uv_now(&gateway->loop) + delay_s * 1000;
+    } else {
+        drain_begin(gateway);
     }
-    log_info(&gateway->log, "draining", "finishing the calls in flight");
-    gateway->is_draining = true;
-    gateway->drain_deadline_ms = uv_now(&gateway->loop) + DRAIN_MS;
-    sync_drain(gateway);
-    uv_timer_start(&gateway->tick, on_tick, 0, DRAIN_TICK_MS);
 }
 
 static void serve(struct gateway *gateway)

@@ -7,6 +7,7 @@
 #include "columba/v1/backend.pb-c.h"
 #include "gateway/files/files.h"
 #include "gateway/http/http.h"
+#include "gateway/login/admission.h"
 #include "gateway/login/keyring.h"
 #include "gateway/metrics.h"
 #include "gateway/provider/provider.h"
@@ -26,6 +27,7 @@ struct gateway_config {
     struct columba_options *options;
     struct columba_client *client;
     uint32_t timeout_ms; /* of a call other than Sync */
+    uint64_t shutdown_delay_s;
     const struct key_files *files;
     struct keyring *keyring; /* a reload replaces its content */
     struct login_rules rules;
@@ -43,6 +45,7 @@ struct gateway {
     struct http_server http;
     struct columba_uv adapter;
     struct login login;
+    struct admissions admissions;
     struct provider provider;
     struct sessions sessions;
     struct tunnels tunnels;
@@ -56,7 +59,9 @@ struct gateway {
     struct columba_future *probe;
     bool was_probed;
     bool is_ready;
+    bool is_stopping; /* /readyz fails, but calls are served until the gateway drains */
     bool is_draining;
+    uint64_t drain_at_ms;
     uint64_t drain_deadline_ms;
     uint64_t failed_reloads;
     size_t call_count;

@@ -28,7 +28,7 @@ void respond(const struct gateway *gateway, struct http_request *request,
                         "Columba-Error, Retry-After, Content-Range, Content-Disposition, ETag");
         http_header_add(response, "Vary", "Origin");
     }
-    if (gateway->is_draining) {
+    if (gateway->is_stopping) {
         http_header_add(response, "Connection", "close");
     }
     http_header_add(response, "X-Content-Type-Options", "nosniff");
@@ -78,7 +78,9 @@ void respond_preflight(const struct gateway *gateway, struct http_request *reque
     http_header_add(&response, "Access-Control-Allow-Methods", "GET, POST");
     /* The wildcard, for tracing headers and the like, does not cover Authorization. */
     http_header_add(&response, "Access-Control-Allow-Headers",
-                    "Authorization, Content-Type, Connect-Protocol-Version, Connect-Timeout-Ms, *");
+                    "Authorization, Content-Type, Connect-Protocol-Version, "
+                    "Connect-Timeout-Ms, " ADMISSION_NAME_HEADER ", " ADMISSION_SECRET_HEADER
+                    ", *");
     http_header_add(&response, "Access-Control-Max-Age", "7200");
     respond(gateway, request, &response);
 }

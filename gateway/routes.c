@@ -96,13 +96,6 @@ static bool timeout_read(struct call *call)
            status_fail(&call->status, STATUS_DEADLINE_EXCEEDED, "Connect-Timeout-Ms is 0");
 }
 
-static const struct claims *claims_of(struct gateway *gateway, const struct http_request *request,
-                                      struct status *status)
-{
-    return login_check(&gateway->login, http_header(request, "Authorization"), wall_clock_ms(),
-                       status);
-}
-
 static bool backend_check(struct gateway *gateway, const struct http_request *request,
                           struct status *status)
 {
@@ -116,12 +109,10 @@ static bool authenticate(struct call *call)
     if (call->is_backend) {
         return backend_check(call->gateway, call->request, &call->status);
     }
-    const struct claims *claims = claims_of(call->gateway, call->request, &call->status);
-    if (claims == NULL) {
+    if (!admission_claims(call->gateway, &call->claims, &call->status)) {
         return false;
     }
-    call->claims = *claims;
-    if (!claims->is_admin) {
+    if (!call->claims.is_admin) {
         call->options.as_user = call->claims.user;
         call->options.as_device = call->claims.device;
     }
@@ -226,13 +217,33 @@ static void rpc_route(struct gateway *gateway, struct http_request *request)
     respond_error(gateway, request, &status);
 }
 
-static void health_route(struct gateway *gateway, struct http_request *request, const char *problem)
+static void health_respond(struct gateway *gateway, struct http_request *request, bool is_healthy,
+                           const char *text)
 {
-    struct http_response response = {.status = problem == NULL ? 200 : 503,
-                                     .body = strdup(problem == NULL ? "ok\n" : problem)};
+    struct http_response response = {.status = is_healthy ? 200 : 503, .body = strdup(text)};
     response.body_bytes = response.body == NULL ? 0 : strlen(response.body);
     http_header_add(&response, "Content-Type", "text/plain");
     respond(gateway, request, &response);
+}
+
+/* A failing provider alone takes no gateway out of service: it would take out all of them. */
+static void ready_route(struct gateway *gateway, struct http_request *request)
+{
+    const struct provider *provider = &gateway->provider;
+    const char *problem = NULL;
+    if (gateway->is_stopping) {
+        problem = "shutting down";
+    } else if (!provider_is_ready(provider)) {
+        problem = provider->last_success == 0 ? "the identity provider's keys have not been fetched"
+                                              : "the identity provider has no usable key";
+    } else if (!gateway->is_ready) {
+        problem = "the cluster is not reachable";
+    }
+    char text[2 * DOWNLOAD_PROBLEM_BYTES];
+    const bool warns = provider->problem[0] != '\0';
+    snprintf(text, sizeof(text), "%s\n%s%s%s", problem != NULL ? problem : "ok",
+             warns ? "--jwks-url: " : "", provider->problem, warns ? "\n" : "");
+    health_respond(gateway, request, problem == NULL, text);
 }
 
 /* Without CORS headers: no web page needs to read the metrics. */
@@ -258,19 +269,17 @@ void routes_handle(struct http_server *server, struct http_request *request)
     if (strcmp(request->method, "OPTIONS") == 0 && !is_probe) {
         respond_preflight(gateway, request);
     } else if (strcmp(request->path, "/livez") == 0) {
-        health_route(gateway, request, NULL);
+        health_respond(gateway, request, true, "ok\n");
     } else if (strcmp(request->path, "/readyz") == 0) {
-        const char *problem = gateway->is_ready ? NULL : "the cluster is not reachable\n";
-        if (!provider_is_ready(&gateway->provider)) {
-            problem = "the identity provider's keys have not been fetched\n";
-        }
-        health_route(gateway, request, gateway->is_draining ? "shutting down\n" : problem);
+        ready_route(gateway, request);
     } else if (strcmp(request->path, "/metrics") == 0) {
         metrics_route(gateway, request);
     } else if (strcmp(request->path, TUNNEL_PATH) == 0) {
         tunnels_route(gateway, request);
     } else if (strcmp(request->path, FILES_PATH) == 0) {
-        files_route(gateway, request);
+        admission_begin(gateway, request, files_route);
+    } else if (is_under(request, SERVICE_PATH)) {
+        admission_begin(gateway, request, rpc_route);
     } else {
         rpc_route(gateway, request);
     }
@@ -280,6 +289,9 @@ bool routes_may_upload(struct http_server *server, const struct http_request *re
 {
     struct status ignored;
     struct gateway *gateway = container_of(server, struct gateway, http);
-    return is_under(request, BACKEND_PATH) ? backend_check(gateway, request, &ignored)
-                                           : claims_of(gateway, request, &ignored) != NULL;
+    if (is_under(request, BACKEND_PATH)) {
+        return backend_check(gateway, request, &ignored);
+    }
+    return login_check(&gateway->login, http_header(request, "Authorization"), wall_clock_ms(),
+                       &ignored) != NULL;
 }

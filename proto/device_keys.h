@@ -5,6 +5,7 @@
 #include "proto/sharing.h"
 
 #define DEVICE_KEYS_COLUMN "device"
+#define DEVICE_KEYS_SECRET_COLUMN "secret"
 /* The row key of a pin: the public key and a zero, so that it sorts before the key's bindings. */
 #define DEVICE_KEYS_PIN_BYTES 33U
 

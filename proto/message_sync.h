@@ -152,9 +152,11 @@ struct message_device {
 struct message_devices {
     const struct message_device *rows; /* by id */
     uint32_t row_count;
-    bool more; /* than fit a page; there is no next one */
+    bool more;            /* than fit a page; there is no next one */
+    uint64_t unlinked_ms; /* Unix time of the user's latest unlink; 0: none */
 };
-#define DEVICES_FIELDS(F) F(ROWS, rows, row_count, PAGE_MAX_ROWS, device, Device) F(BOOL, more)
+#define DEVICES_FIELDS(F)                                                                          \
+    F(ROWS, rows, row_count, PAGE_MAX_ROWS, device, Device) F(BOOL, more) F(U64, unlinked_ms)
 
 /* Its sessions end, and nothing is kept for it any more. */
 struct message_device_unlink {

@@ -5,6 +5,16 @@
 
 #define SIZE_BYTES 2U
 
+bool tunnel_secret_is_valid(const char *secret)
+{
+    size_t size = 0;
+    while (secret[size] > ' ' && secret[size] <= '~') {
+        size++;
+    }
+    return secret[size] == '\0' && size >= TUNNEL_SECRET_MIN_BYTES &&
+           size <= TUNNEL_SECRET_MAX_BYTES;
+}
+
 bool tunnel_record_is_partial(struct slice bytes)
 {
     if (bytes.size < SIZE_BYTES) {
@@ -39,6 +49,11 @@ size_t tunnel_login_encode(const struct tunnel_login *login, uint8_t *out)
     struct writer writer = record_begin(out);
     text_write(&writer, login->jwt);
     text_write(&writer, login->request);
+    if (login->device != NULL) {
+        text_write(&writer, login->device);
+        text_write(&writer, login->secret);
+        text_write(&writer, login->former_secret);
+    }
     return record_end(&writer, out);
 }
 
@@ -75,9 +90,14 @@ static const char *text_read(struct reader *reader)
 bool tunnel_login_decode(struct slice bytes, struct tunnel_login *out_login)
 {
     struct reader reader = record_open(bytes);
-    struct tunnel_login login;
+    struct tunnel_login login = {.device = "", .secret = "", .former_secret = ""};
     login.jwt = text_read(&reader);
     login.request = text_read(&reader);
+    if (reader_left(&reader) > 0) {
+        login.device = text_read(&reader);
+        login.secret = text_read(&reader);
+        login.former_secret = text_read(&reader);
+    }
     if (!reader.failed) {
         *out_login = login;
     }

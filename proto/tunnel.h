@@ -4,7 +4,8 @@
  * encrypted protocol (trust/channel.h). The client waits for the reply before it sends more.
  *
  *   record  u16 size of the rest, u8 TUNNEL_VERSION, fields; later versions may append fields
- *   login   text JWT, text certificate request (trust/key_request.h) or ""
+ *   login   text JWT, text certificate request (trust/key_request.h) or ""; optionally three more
+ *           texts, each of which may be "": the device's name, its secret and its former secret
  *   reply   u8 error, u32 ms until the gateway ends the tunnel, u8 1 if the JWT expires then,
  *           text keyspace or "", text identity without its key, or "", or the error's reason
  *
@@ -18,12 +19,15 @@
 
 #define TUNNEL_PATH "/tunnel"
 #define TUNNEL_VERSION 1U
-/* Holds a JWT of 8 KiB and a certificate request. */
-#define TUNNEL_RECORD_MAX_BYTES 9216U
+/* Holds a JWT of 12 KiB, a certificate request, and a device's name and secrets. */
+#define TUNNEL_RECORD_MAX_BYTES 14336U
 
 struct tunnel_login {
     const char *jwt;
     const char *request;
+    const char *device; /* NULL when encoding: these three are left out */
+    const char *secret;
+    const char *former_secret;
 };
 
 struct tunnel_reply {
@@ -33,6 +37,12 @@ struct tunnel_reply {
     const char *keyspace;
     const char *text;
 };
+
+/* Whether a text can be a device's secret, in a tunnel's login or in an HTTP header. */
+bool tunnel_secret_is_valid(const char *secret);
+#define TUNNEL_SECRET_MIN_BYTES 22U
+#define TUNNEL_SECRET_MAX_BYTES 128U
+#define TUNNEL_SECRET_RULE "must be 22 to 128 random, visible ASCII characters, such as a UUID"
 
 /* Whether the bytes begin a record that is still incomplete. */
 bool tunnel_record_is_partial(struct slice bytes);

@@ -19,7 +19,10 @@ extern "C" {
 
 /* --- gateway: logging in with a URL and a JWT ------------------------------------------------- */
 
-#define COLUMBA_JWT_MAX_BYTES 8192
+#define COLUMBA_JWT_MAX_BYTES 12288
+/* A device's secret is random text of visible ASCII characters, such as a version 4 UUID. */
+#define COLUMBA_DEVICE_SECRET_MIN_BYTES 22
+#define COLUMBA_DEVICE_SECRET_MAX_BYTES 128
 
 /* The gateway's base URL: https://, http://, wss:// or ws://. The client then ignores its contacts
  * and $COLUMBA_IDENTITY. If the options have an identity with a key, no key is certified. */
@@ -31,6 +34,11 @@ COLUMBA_API enum columba_error_code columba_options_set_jwt(struct columba_optio
 /* The file is read now and before each login, so another program can keep it fresh. */
 COLUMBA_API enum columba_error_code columba_options_set_jwt_file(struct columba_options *options,
                                                                  const char *path);
+/* Names the device for a JWT that names only the user. The first login binds the name to the
+ * secret. A client that opens a store or key file needs no such call: the file has both. */
+COLUMBA_API enum columba_error_code columba_options_set_device(struct columba_options *options,
+                                                               const char *name,
+                                                               const char *secret);
 /* PEM certificates to trust for the gateway, instead of the system's. */
 COLUMBA_API enum columba_error_code columba_options_set_ca_file(struct columba_options *options,
                                                                 const char *path);
@@ -49,7 +57,8 @@ COLUMBA_API void columba_client_set_jwt_callback(struct columba_client *client,
                                                  columba_jwt_callback callback, void *user);
 
 /* The claims `sub` and `did` of the client's JWT, read offline and not verified; "" if absent.
- * Valid until the next dispatch or columba_client_set_jwt. */
+ * columba_options_set_device overrides `did`. Valid until the next dispatch or
+ * columba_client_set_jwt. */
 COLUMBA_API const char *columba_client_user(const struct columba_client *client);
 COLUMBA_API const char *columba_client_device(const struct columba_client *client);
 
@@ -77,11 +86,20 @@ COLUMBA_API void columba_client_network_changed(struct columba_client *client);
 struct columba_login {
     size_t size; /* 0, or sizeof */
     const char *user;
-    const char *device;
+    const char *device;  /* NULL, without a request: only the user is checked */
     const char *jwt;     /* already verified; the request is signed over it */
     const char *request; /* the device's certificate request; NULL: certify nothing */
     const char *issuer;  /* the text of an issuer's identity */
     uint32_t ttl_s;      /* of the certificate */
+    /* The fields below need `size`. */
+    const char *secret;        /* the name is bound to it; NULL: the device sent none */
+    const char *former_secret; /* also proves the name, and is then replaced; may be NULL */
+    /* When the user signed in, in Unix time. A device that is not linked yet fails with NOT_ALLOWED
+     * if the user has unlinked another one since. 0: not checked. */
+    uint64_t signed_in_ms;
+    /* The JWT does not name the device. The login fails with UNLINKED if the name is bound to
+     * another secret, or is that of a linked device without one. */
+    bool is_named_by_client;
 };
 
 /* For a service: checks that the device is not unlinked, and certifies its key for that device

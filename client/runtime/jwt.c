@@ -40,7 +40,7 @@ const char *jwt_parse(struct slice text, struct jwt *out_jwt)
         text.size--;
     }
     if (text.size > COLUMBA_JWT_MAX_BYTES) {
-        return "the JWT is longer than 8 KiB: leave out claims";
+        return "the JWT is longer than 12 KiB: leave out claims";
     }
     size_t dots[2];
     size_t count = 0;

@@ -17,8 +17,12 @@
 /* Keeps JWTs that expire at once from making the client spin. */
 #define RENEW_MIN_MS 500U
 
-_Static_assert(COLUMBA_JWT_MAX_BYTES + KEY_REQUEST_TEXT_BYTES + 8 < TUNNEL_RECORD_MAX_BYTES,
+_Static_assert(COLUMBA_JWT_MAX_BYTES + KEY_REQUEST_TEXT_BYTES + sizeof(struct login_owner) + 8 <
+                   TUNNEL_RECORD_MAX_BYTES,
                "any login fits");
+_Static_assert(COLUMBA_DEVICE_SECRET_MIN_BYTES == TUNNEL_SECRET_MIN_BYTES &&
+                   COLUMBA_DEVICE_SECRET_MAX_BYTES == TUNNEL_SECRET_MAX_BYTES,
+               "the public limits are those of the login");
 
 /* ---- the JWT ---- */
 
@@ -32,6 +36,12 @@ static bool jwt_fits(const struct client_login *login, const struct jwt *jwt, co
 bool login_check_owner(const struct client_login *login, const char *user, const char *device,
                        struct columba_error_info *out_error)
 {
+    const char *named = login != NULL ? login->options.device : "";
+    if (*named != '\0' && device != NULL && strcmp(named, device) != 0) {
+        error_fill(out_error, ERR_INVALID, "the client's options name the device '%s', not '%s'",
+                   named, device);
+        return false;
+    }
     if (login == NULL || jwt_fits(login, &login->options.jwt, user, device)) {
         return true;
     }
@@ -41,12 +51,39 @@ bool login_check_owner(const struct client_login *login, const char *user, const
     return false;
 }
 
-void login_set_owner(struct client_login *login, const char *user, const char *device)
+/* One-way, because the gateway sees the secret, and a key file's seed also signs. */
+static void secret_derive(struct slice seed, char out_secret[COLUMBA_DEVICE_SECRET_MAX_BYTES + 1])
+{
+    static const char purpose[] = "columba device secret 1";
+    uint8_t secret[crypto_generichash_BYTES];
+    COLUMBA_ASSERT(seed.size == crypto_generichash_KEYBYTES);
+    crypto_generichash(secret, sizeof(secret), (const uint8_t *)purpose, strlen(purpose), seed.data,
+                       seed.size);
+    sodium_bin2hex(out_secret, COLUMBA_DEVICE_SECRET_MAX_BYTES + 1, secret, sizeof(secret));
+    sodium_memzero(secret, sizeof(secret));
+}
+
+void login_set_owner(struct client_login *login, const char *user, const char *device,
+                     enum login_file file, struct slice seed)
 {
     COLUMBA_ASSERT(user != NULL && device != NULL);
-    if (login != NULL) {
-        snprintf(login->owner_user, sizeof(login->owner_user), "%s", user);
-        snprintf(login->owner_device, sizeof(login->owner_device), "%s", device);
+    if (login == NULL) {
+        return;
+    }
+    struct login_owner *owner = &login->owner;
+    const bool is_new = strcmp(owner->device, device) != 0;
+    if (is_new) {
+        *owner = (struct login_owner){0};
+    }
+    snprintf(owner->user, sizeof(owner->user), "%s", user);
+    snprintf(owner->device, sizeof(owner->device), "%s", device);
+    if (seed.size > 0) {
+        secret_derive(seed, file == LOGIN_KEY_FILE ? owner->keys_secret : owner->store_secret);
+    }
+    /* An earlier login was rejected for naming no device, or was for the JWT's session. */
+    if (is_new && login->has_sent_login && login->certifies &&
+        login->options.jwt.device[0] == '\0' && login->options.device[0] == '\0') {
+        columba_client_network_changed(login->client);
     }
 }
 
@@ -58,7 +95,7 @@ static const char *jwt_replace(struct client_login *login, const struct jwt *fre
         (strcmp(jwt->user, fresh->user) != 0 || strcmp(jwt->device, fresh->device) != 0)) {
         return "the JWT is for another user or device: create a new client";
     }
-    if (!jwt_fits(login, fresh, login->owner_user, login->owner_device)) {
+    if (!jwt_fits(login, fresh, login->owner.user, login->owner.device)) {
         return "the JWT is for another user or device than the client's files";
     }
     if (strcmp(jwt->text, fresh->text) != 0) {
@@ -156,6 +193,23 @@ uint32_t login_wait_ms(struct client_login *login)
     return waits ? JWT_WAIT_MS : 0;
 }
 
+/* A store may have logged in with its own secret before it got a key file. */
+static void device_offer(const struct client_login *login, struct tunnel_login *record)
+{
+    const struct login_options *options = &login->options;
+    const struct login_owner *owner = &login->owner;
+    const bool has_keys = owner->keys_secret[0] != '\0';
+    if (options->device[0] != '\0') {
+        record->device = options->device;
+        record->secret = options->secret;
+        record->former_secret = "";
+    } else if (has_keys || owner->store_secret[0] != '\0') {
+        record->device = owner->device;
+        record->secret = has_keys ? owner->keys_secret : owner->store_secret;
+        record->former_secret = has_keys ? owner->store_secret : "";
+    }
+}
+
 size_t login_record(struct client_login *login, uint8_t *out)
 {
     char request[KEY_REQUEST_TEXT_BYTES] = "";
@@ -167,7 +221,12 @@ size_t login_record(struct client_login *login, uint8_t *out)
         key_request_make(&login->client->identity->pair, jwt, random, request);
     }
     login->has_sent_jwt = true;
-    return tunnel_login_encode(&(struct tunnel_login){.jwt = jwt, .request = request}, out);
+    login->has_sent_login = true;
+    struct tunnel_login record = {.jwt = jwt, .request = request};
+    if (login->certifies) {
+        device_offer(login, &record);
+    }
+    return tunnel_login_encode(&record, out);
 }
 
 static bool identity_complete(const struct identity *own, const char *certified,
@@ -206,15 +265,15 @@ static bool owner_accept(const struct client_login *login, const struct identity
                          struct columba_error_info *out_error)
 {
     struct certificate own;
-    if (login->owner_user[0] == '\0' || !certificate_view(identity->credentials, &own)) {
+    if (login->owner.user[0] == '\0' || !certificate_view(identity->credentials, &own)) {
         return true;
     }
-    const struct id owner = certificate_subject(own.kind, slice_of_text(login->owner_user));
+    const struct id owner = certificate_subject(own.kind, slice_of_text(login->owner.user));
     if (!id_equal(&owner, &own.subject)) {
         error_fill(out_error, ERR_NO_NODE,
                    "the gateway does not log this JWT in as '%s': give the user that its "
                    "--jwt-user-claim names",
-                   login->owner_user);
+                   login->owner.user);
         return false;
     }
     return true;
@@ -366,5 +425,9 @@ const char *columba_client_user(const struct columba_client *client)
 
 const char *columba_client_device(const struct columba_client *client)
 {
-    return client != NULL && client->login != NULL ? client->login->options.jwt.device : "";
+    if (client == NULL || client->login == NULL) {
+        return "";
+    }
+    const struct login_options *options = &client->login->options;
+    return options->device[0] != '\0' ? options->device : options->jwt.device;
 }

@@ -5,6 +5,9 @@
  * replacing the connection. That happens late in the tunnel's lifetime. If the JWT ends with the
  * tunnel, the client first asks the application for another one.
  *
+ * The login also names the device, with a secret that proves the name, in case the JWT names only
+ * the user. Both come from the options, or else from the device's files.
+ *
  * Until the first reply, the client's identity has only a key. Its cluster key is zero, so it
  * trusts nobody. The first reply names the cluster, which open files must agree with.
  */
@@ -16,6 +19,16 @@
 #define LOGIN_URL_BYTES 1024U
 #define LOGIN_PATH_BYTES 4096U
 
+enum login_file { LOGIN_KEY_FILE, LOGIN_STORE };
+
+/* Of the opened files; each text is "" before its file. */
+struct login_owner {
+    char user[COLUMBA_NAME_MAX_BYTES + 1];
+    char device[COLUMBA_NAME_MAX_BYTES + 1];
+    char keys_secret[COLUMBA_DEVICE_SECRET_MAX_BYTES + 1];
+    char store_secret[COLUMBA_DEVICE_SECRET_MAX_BYTES + 1];
+};
+
 /* Empty texts are options that were not set. */
 struct login_options {
     char url[LOGIN_URL_BYTES]; /* of the tunnel, with http:// or https:// */
@@ -24,13 +37,14 @@ struct login_options {
     char ca_file[LOGIN_PATH_BYTES];
     char jwt_file[LOGIN_PATH_BYTES];
     struct jwt jwt;
+    char device[COLUMBA_NAME_MAX_BYTES + 1];
+    char secret[COLUMBA_DEVICE_SECRET_MAX_BYTES + 1];
 };
 
 struct client_login {
     struct columba_client *client;
     struct login_options options;
-    char owner_user[COLUMBA_NAME_MAX_BYTES + 1]; /* of the opened files; "" before the first */
-    char owner_device[COLUMBA_NAME_MAX_BYTES + 1];
+    struct login_owner owner;
     columba_jwt_callback callback;
     void *callback_user;
     struct alarm alarm; /* to renew, or to ask for a JWT */
@@ -40,6 +54,7 @@ struct client_login {
     bool ends_with_jwt; /* the tunnel that was opened last */
     bool needs_jwt;
     bool has_dialled;
+    bool has_sent_login;
     bool was_rejected; /* since the last successful login */
 };
 
@@ -56,7 +71,9 @@ void login_hasten(struct client_login *login);
  * JWT before opening a file, and then set the owner for later JWTs. Both accept a NULL login. */
 bool login_check_owner(const struct client_login *login, const char *user, const char *device,
                        struct columba_error_info *out_error);
-void login_set_owner(struct client_login *login, const char *user, const char *device);
+/* `seed` is 32 random bytes that the file keeps for ever. The device's secret derives from them. */
+void login_set_owner(struct client_login *login, const char *user, const char *device,
+                     enum login_file file, struct slice seed);
 
 /* Before each connection: how long to wait for the application's first JWT instead; 0: dial. */
 uint32_t login_wait_ms(struct client_login *login);

@@ -5,6 +5,7 @@
 #include <stdlib.h>
 #include <unistd.h>
 
+#include "base/name.h"
 #include "client/runtime/login.h"
 #include "proto/tunnel.h"
 
@@ -82,6 +83,15 @@ static const char *ca_file_parse(struct login_options *options, const char *path
     return NULL;
 }
 
+static const char *secret_parse(struct login_options *options, const char *secret)
+{
+    if (!tunnel_secret_is_valid(secret)) {
+        return "the device's secret " TUNNEL_SECRET_RULE;
+    }
+    snprintf(options->secret, sizeof(options->secret), "%s", secret);
+    return NULL;
+}
+
 /* `label` names the value in an error, and is never a secret. */
 static enum columba_error_code option_set(struct columba_options *options, option_parser parse,
                                           const char *text, const char *label)
@@ -124,6 +134,21 @@ enum columba_error_code columba_options_set_jwt_file(struct columba_options *opt
                                                      const char *path)
 {
     return option_set(options, jwt_file_parse, path, path);
+}
+
+enum columba_error_code columba_options_set_device(struct columba_options *options,
+                                                   const char *name, const char *secret)
+{
+    const char *problem = name_problem(slice_of_text(name != NULL ? name : ""));
+    if (options != NULL && problem != NULL) {
+        snprintf(options->error, sizeof(options->error), "the name of the device %s", problem);
+        return COLUMBA_ERROR_INVALID;
+    }
+    const enum columba_error_code code = option_set(options, secret_parse, secret, "");
+    if (code == COLUMBA_ERROR_OK) {
+        snprintf(options->login->device, sizeof(options->login->device), "%s", name);
+    }
+    return code;
 }
 
 enum columba_error_code columba_options_set_ca_file(struct columba_options *options,

@@ -597,7 +597,8 @@ struct columba_secure *columba_secure_open(struct columba_client *client,
     session_open_by(secure->session, &secure->opener);
     secure->guard.encrypts = guard_encrypts;
     client->dependents++;
-    login_set_owner(client->login, open.user, open.device);
+    login_set_owner(client->login, open.user, open.device, LOGIN_KEY_FILE,
+                    mls_identity_seed(secure->device->identity));
     secure->held =
         (struct held_file){.release = secure_release, .take = secure_take, .bind = secure_bind};
     list_append(&client->held_files, &secure->held.link);

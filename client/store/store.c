@@ -297,7 +297,7 @@ struct columba_store *columba_store_open(struct columba_client *client,
         error_fill(error, COLUMBA_OK, "%s", "");
         client->dependents++;
         if (!open.is_read_only) { /* a reader sends nothing, and need not name a device */
-            login_set_owner(client->login, open.user, open.device);
+            login_set_owner(client->login, open.user, open.device, LOGIN_STORE, slice_of("", 0));
         }
         secure_retain(store->secure);
         store->held =

@@ -4,7 +4,6 @@
 
 #include "base/assert.h"
 #include "base/utf8.h"
-#include "base/wall_clock.h"
 #include "gateway/respond.h"
 
 /* At 0.3 MiB each, or 1.3 MiB with S3. */
@@ -65,10 +64,9 @@ bool exchange_admit(struct exchange *exchange, const struct claims *claims)
 
 bool exchange_login(struct exchange *exchange)
 {
-    const struct claims *claims =
-        login_check(&exchange->gateway->login, http_header(exchange->request, "Authorization"),
-                    wall_clock_ms(), &exchange->status);
-    return claims != NULL && exchange_admit(exchange, claims);
+    struct claims claims;
+    return admission_claims(exchange->gateway, &claims, &exchange->status) &&
+           exchange_admit(exchange, &claims);
 }
 
 bool exchange_query(struct exchange *exchange, const char *name, char *out, size_t size)

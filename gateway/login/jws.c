@@ -280,7 +280,7 @@ static enum status_code set_verify(const struct jws_set *set, const json_t *head
         }
         tried++;
     }
-    return kid != NULL && tried > 0 ? STATUS_UNAUTHENTICATED : STATUS_NOT_FOUND;
+    return STATUS_NOT_FOUND; /* even with a known kid, which a provider may give to a new key */
 }
 
 static bool is_public(const struct jws_algorithm *algorithm)

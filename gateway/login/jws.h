@@ -21,8 +21,8 @@
 #define JWS_KEYS_MAX 4u
 /* Of an identity provider. A token is tried with at most JWS_KEYS_MAX of them. */
 #define JWS_SET_MAX 100U
-/* Leaves room for the other headers in a connection's buffer. */
-#define JWS_MAX_BYTES 4096u
+/* Holds Entra's 200 groups, and leaves room for the other headers in a connection's buffer. */
+#define JWS_MAX_BYTES 12288u
 
 struct jws_keys {
     const struct jws_algorithm *algorithm;

@@ -5,6 +5,7 @@
 
 #include "base/bytes.h"
 #include "base/name.h"
+#include "proto/tunnel.h"
 
 /* A public-key signature costs more than the rest of a call, and a device repeats its token. The
  * cache is direct-mapped and takes at most 18 MB. */
@@ -55,6 +56,18 @@ static bool claim_has(const json_t *claim, const char *text)
     return is_listed;
 }
 
+/* A dot leads into an object, as in Keycloak's realm_access.roles, unless a claim has that name. */
+static const json_t *claim_find(const json_t *object, const char *path)
+{
+    const char *dot = strchr(path, '.');
+    while (dot != NULL && json_object_get(object, path) == NULL) {
+        object = json_object_getn(object, path, (size_t)(dot - path));
+        path = dot + 1;
+        dot = strchr(path, '.');
+    }
+    return json_object_get(object, path);
+}
+
 static bool claim_check(const json_t *payload, const char *claim, const char *meaning,
                         char *const *allowed, struct status *status)
 {
@@ -71,7 +84,12 @@ static bool claim_check(const json_t *payload, const char *claim, const char *me
 static bool rules_check(const json_t *payload, struct login_rules rules, struct status *status)
 {
     static char *const usual[] = {AUDIENCE_DEFAULT, NULL};
-    return claim_check(payload, "aud", "audience",
+    /* Clerk signs such tokens for users who have not finished signing in. */
+    if (string_equals(json_object_get(payload, "sts"), "pending")) {
+        return status_fail(status, STATUS_UNAUTHENTICATED, "the token's session (sts) is pending");
+    }
+    const char *audience = rules.audience_claim != NULL ? rules.audience_claim : "aud";
+    return claim_check(payload, audience, "audience",
                        rules.audiences != NULL ? rules.audiences : usual, status) &&
            (rules.issuers == NULL || claim_check(payload, "iss", "issuer", rules.issuers, status));
 }
@@ -100,20 +118,49 @@ static bool email_check(const json_t *payload, struct status *status)
            status_fail(status, STATUS_UNAUTHENTICATED, "the token's email is not verified");
 }
 
+static const char *device_claim_of(struct login_rules rules)
+{
+    return rules.device_claim != NULL ? rules.device_claim : "did";
+}
+
+/* These change at every sign-in, so they name a device only if the client does not. */
+static bool is_session_claim(const char *claim)
+{
+    return strcmp(claim, "sid") == 0 || strcmp(claim, "session_id") == 0 ||
+           strcmp(claim, "origin_jti") == 0;
+}
+
+/* A refresh renews `iat`, so it is the last resort. Clerk's `fva` begins with the minutes since the
+ * user gave the first factor. */
+static uint64_t signed_in_read(const json_t *payload)
+{
+    const json_t *authenticated = json_object_get(payload, "auth_time");
+    const double age_min = json_number_value(json_array_get(json_object_get(payload, "fva"), 0));
+    double time_s = json_number_value(json_object_get(payload, "iat"));
+    if (authenticated != NULL) {
+        time_s = json_number_value(authenticated);
+    } else if (age_min > 0) {
+        time_s -= 60 * age_min;
+    }
+    return time_s >= 1 && time_s <= EXPIRY_MAX_S ? (uint64_t)(time_s * 1000) : 1;
+}
+
 static bool names_read(const json_t *payload, struct login_rules rules, struct claims *claims,
                        struct status *status)
 {
     const char *user = rules.user_claim != NULL ? rules.user_claim : "sub";
-    const char *device = rules.device_claim != NULL ? rules.device_claim : "did";
+    const char *device = device_claim_of(rules);
+    const bool has_device = json_object_get(payload, device) != NULL;
+    claims->signed_in_ms = has_device && !is_session_claim(device) ? 0 : signed_in_read(payload);
     return name_read(payload, user, "user", claims->user, status) &&
-           name_read(payload, device, "device", claims->device, status) &&
+           (!has_device || name_read(payload, device, "device", claims->device, status)) &&
            (strcmp(user, "email") != 0 || email_check(payload, status));
 }
 
 /* Scopes are separated by spaces (RFC 8693, section 4.2), but some providers send a list. */
-static bool has_scope(const json_t *payload, const char *wanted)
+static bool has_scope(const json_t *scopes, const char *wanted)
 {
-    const char *at = json_string_value(json_object_get(payload, "scope"));
+    const char *at = json_string_value(scopes);
     while (at != NULL && *at != '\0') {
         const size_t size = strcspn(at, " ");
         if (slice_equal(slice_of(at, size), slice_of_text(wanted))) {
@@ -121,7 +168,7 @@ static bool has_scope(const json_t *payload, const char *wanted)
         }
         at += size + strspn(at + size, " ");
     }
-    return claim_has(json_object_get(payload, "scope"), wanted);
+    return claim_has(scopes, wanted);
 }
 
 static bool times_read(const json_t *payload, struct verified_token *token, struct status *status)
@@ -166,8 +213,10 @@ static bool token_verify(const struct login *login, const char *text, struct ver
         payload != NULL && rules_check(payload, login->rules, status) &&
         times_read(payload, token, status) &&
         (!token->has_names || names_read(payload, login->rules, &token->claims, status));
-    token->is_backend = has_scope(payload, LOGIN_BACKEND_SCOPE);
-    token->claims.is_admin = has_scope(payload, LOGIN_ADMIN_SCOPE);
+    const char *scope_claim = login->rules.scope_claim;
+    const json_t *scopes = claim_find(payload, scope_claim != NULL ? scope_claim : "scope");
+    token->is_backend = has_scope(scopes, LOGIN_BACKEND_SCOPE);
+    token->claims.is_admin = has_scope(scopes, LOGIN_ADMIN_SCOPE);
     json_decref(payload);
     return is_valid;
 }
@@ -213,6 +262,35 @@ const struct claims *login_check(struct login *login, const char *authorization,
 {
     const struct verified_token *token = token_check(login, authorization, unix_ms, true, status);
     return token == NULL ? NULL : &token->claims;
+}
+
+bool login_choose_device(const struct login *login, struct claims *claims, const char *name,
+                         const char *secret, struct status *status)
+{
+    const char *claim = device_claim_of(login->rules);
+    if (*name == '\0' && *secret == '\0') {
+        return claims->device[0] != '\0' ||
+               status_fail(status, STATUS_UNAUTHENTICATED,
+                           "the token names no device (%s), so the client must send a device's "
+                           "name and secret",
+                           claim);
+    }
+    const char *problem = name_problem(slice_of_text(name));
+    if (problem != NULL) {
+        return status_fail(status, STATUS_INVALID_ARGUMENT, "the device's name %s", problem);
+    }
+    if (!tunnel_secret_is_valid(secret)) {
+        return status_fail(status, STATUS_INVALID_ARGUMENT,
+                           "the device's secret " TUNNEL_SECRET_RULE);
+    }
+    claims->is_named_by_client = strcmp(name, claims->device) != 0;
+    if (claims->is_named_by_client && claims->signed_in_ms == 0) {
+        return status_fail(status, STATUS_UNAUTHENTICATED,
+                           "the token is for the device '%.100s' (%s), not '%.100s'",
+                           claims->device, claim, name);
+    }
+    memcpy(claims->device, name, strlen(name) + 1);
+    return true;
 }
 
 bool login_check_backend(struct login *login, const char *authorization, uint64_t unix_ms,

@@ -10,17 +10,23 @@
 
 struct claims {
     uint64_t expires_ms;
+    /* When the user last authenticated, at least 1. It is 0 if the token's signer chose the device,
+     * and so decides itself which devices a user may have. */
+    uint64_t signed_in_ms;
     char user[COLUMBA_NAME_MAX_BYTES + 1];
-    char device[COLUMBA_NAME_MAX_BYTES + 1];
+    char device[COLUMBA_NAME_MAX_BYTES + 1]; /* "": none yet */
+    bool is_named_by_client;
     bool is_admin;
 };
 
 /* A token must name one entry of each list. Lists end with NULL. */
 struct login_rules {
-    char **audiences;   /* NULL: the default */
-    char **issuers;     /* NULL: not checked */
-    char *user_claim;   /* NULL: sub */
-    char *device_claim; /* NULL: did */
+    char **audiences;     /* NULL: the default */
+    char **issuers;       /* NULL: not checked */
+    char *user_claim;     /* NULL: sub */
+    char *device_claim;   /* NULL: did */
+    char *audience_claim; /* NULL: aud */
+    char *scope_claim;    /* NULL: scope */
 };
 
 struct login_provider {
@@ -45,6 +51,10 @@ void login_clear(struct login *login);
  * NULL: see `status`; after UNAVAILABLE the same token may yet be accepted. */
 const struct claims *login_check(struct login *login, const char *authorization, uint64_t unix_ms,
                                  struct status *status);
+/* Gives a copy of a token's claims its device: the one that the client names, or with "" the
+ * token's. The cluster has yet to check the secret, which may be "" too. False: see `status`. */
+bool login_choose_device(const struct login *login, struct claims *claims, const char *name,
+                         const char *secret, struct status *status);
 /* Checks that the header has a backend's token, which need not name a user or device. */
 bool login_check_backend(struct login *login, const char *authorization, uint64_t unix_ms,
                          struct status *status);

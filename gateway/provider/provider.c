@@ -1,6 +1,7 @@
 #include "gateway/provider/provider.h"
 
 #include <curl/curl.h>
+#include <stdio.h>
 
 #include "base/assert.h"
 #include "base/list.h"
@@ -8,13 +9,14 @@
 
 /* Anyone can send tokens with unknown keys, and must not flood the provider through us. */
 #define PAUSE_MS 2000U
+#define NO_KEYS "no signing key for RS256 (2048 bits or more), ES256 or EdDSA"
 
 static void on_due(uv_timer_t *timer);
 
 static void fetch_schedule(struct provider *provider)
 {
     COLUMBA_ASSERT(!provider->is_fetching);
-    const bool is_urgent = provider->is_wanted || provider->last_success < provider->fetches;
+    const bool is_urgent = provider->is_wanted || provider->problem[0] != '\0';
     const uint64_t due_ms =
         provider->ended_ms + (is_urgent ? PAUSE_MS : provider->config->refresh_s * 1000);
     const uint64_t now_ms = uv_now(provider->timer.loop);
@@ -39,8 +41,7 @@ static const char *keys_replace(struct provider *provider, struct slice document
         login_forget(provider->login);
     }
     if (is_changed && provider->keys.set.count == 0) {
-        log_warning(provider->log, "jwks_empty",
-                    "--jwks-url has no signing key for RS256, ES256 or EdDSA");
+        log_warning(provider->log, "jwks_empty", "--jwks-url has " NO_KEYS);
     } else if (is_changed || provider->last_success + 1 < provider->fetches) {
         log_info(provider->log, "jwks_loaded", "keys in use from --jwks-url: %u",
                  provider->keys.set.count);
@@ -70,6 +71,9 @@ static void on_fetched(uv_work_t *work, int status)
         log_warning(provider->log, "jwks_failed", "--jwks-url: %s; retrying, with %u keys in use",
                     problem, provider->keys.set.count);
     }
+    const char *without_failure = provider->keys.set.count == 0 ? NO_KEYS : "";
+    snprintf(provider->problem, sizeof(provider->problem), "%s",
+             problem != NULL ? problem : without_failure);
     provider->ended_ms = uv_now(work->loop);
     fetch_schedule(provider);
 }
@@ -105,7 +109,7 @@ static bool key_request(struct login_provider *keys, uint64_t token)
         *miss = (struct provider_miss){token, provider->fetches};
     }
     provider_refresh(provider);
-    return provider->last_success <= miss->fetches;
+    return provider->last_success <= miss->fetches || keys->set.count == 0;
 }
 
 void provider_start(struct provider *provider, const struct provider_config *config,
@@ -128,7 +132,7 @@ void provider_start(struct provider *provider, const struct provider_config *con
 
 bool provider_is_ready(const struct provider *provider)
 {
-    return provider->config == NULL || provider->last_success > 0;
+    return provider->config == NULL || provider->keys.set.count > 0;
 }
 
 void provider_stop(struct provider *provider)

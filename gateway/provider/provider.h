@@ -1,10 +1,10 @@
 /*
  * Keeps a login supplied with an identity provider's keys.
  *
- * They are fetched at the start, at an interval, and when a token names an unknown key. Such a
- * token is rejected only once a fetch that began after it has succeeded. Until then it gets
+ * They are fetched at the start, at an interval, and when no key verifies a token. Such a token is
+ * rejected only once a fetch that began after it has brought usable keys. Until then it gets
  * `unavailable`, so neither a rotation nor an outage logs anybody out. A failed fetch changes
- * nothing.
+ * nothing. A set without a usable key withdraws the earlier keys.
  */
 #ifndef COLUMBA_GATEWAY_PROVIDER_PROVIDER_H
 #define COLUMBA_GATEWAY_PROVIDER_PROVIDER_H
@@ -37,6 +37,7 @@ struct provider {
     uint64_t fetches;      /* that have begun */
     uint64_t last_success; /* that fetch's number, from 1 */
     uint64_t failures;
+    char problem[DOWNLOAD_PROBLEM_BYTES]; /* of the latest fetch; empty: none */
     struct provider_miss {
         uint64_t token;
         uint64_t fetches; /* when the token was first seen */
@@ -50,7 +51,7 @@ void provider_start(struct provider *provider, const struct provider_config *con
                     uv_loop_t *loop, struct login *login, struct log *log);
 /* Fetches as soon as the pause between fetches allows. */
 void provider_refresh(struct provider *provider);
-/* False until the first fetch has succeeded. */
+/* False while there is no usable key. */
 bool provider_is_ready(const struct provider *provider);
 /* The loop must run to its end before the provider is freed. */
 void provider_stop(struct provider *provider);

@@ -93,6 +93,9 @@ static void on_checked(struct columba_future *future, void *context)
     case COLUMBA_ERROR_OK:
         login_accept(tunnel, future);
         break;
+    case COLUMBA_ERROR_NOT_ALLOWED: /* a JWT of a newer sign-in will do */
+        login_reject(tunnel, ERR_UNTRUSTED, error->text);
+        break;
     case COLUMBA_ERROR_UNLINKED:
     case COLUMBA_ERROR_SUSPENDED:
     case COLUMBA_ERROR_INVALID:
@@ -107,6 +110,11 @@ static void on_checked(struct columba_future *future, void *context)
     columba_future_destroy(future);
 }
 
+static const char *text_or_null(const char *text)
+{
+    return *text != '\0' ? text : NULL;
+}
+
 static void device_check(struct tunnel *tunnel, const struct tunnel_login *login,
                          const struct claims *claims, uint64_t unix_ms)
 {
@@ -114,10 +122,15 @@ static void device_check(struct tunnel *tunnel, const struct tunnel_login *login
     const uint64_t ttl_ms = gateway->config->tunnel.ttl_s * 1000;
     const uint64_t jwt_ms = claims->expires_ms > unix_ms ? claims->expires_ms - unix_ms : 1;
     const uint64_t lifetime_ms = jwt_ms < ttl_ms ? jwt_ms : ttl_ms;
-    const struct columba_login wish = {.user = claims->user,
-                                       .device = claims->device,
+    const struct columba_login wish = {.size = sizeof(wish),
+                                       .user = claims->user,
+                                       .device = text_or_null(claims->device),
                                        .jwt = login->jwt,
-                                       .request = *login->request != '\0' ? login->request : NULL,
+                                       .request = text_or_null(login->request),
+                                       .secret = text_or_null(login->secret),
+                                       .former_secret = text_or_null(login->former_secret),
+                                       .signed_in_ms = claims->signed_in_ms,
+                                       .is_named_by_client = claims->is_named_by_client,
                                        .issuer = gateway->config->keyring->issuer,
                                        .ttl_s = (uint32_t)((lifetime_ms + 999) / 1000)};
     gateway->tunnels.count++;
@@ -133,6 +146,24 @@ static void device_check(struct tunnel *tunnel, const struct tunnel_login *login
     }
 }
 
+/* A client with an identity of its own needs no name here, because the nodes bar its key. */
+static bool claims_read(struct gateway *gateway, const struct tunnel_login *login, uint64_t unix_ms,
+                        struct claims *claims, struct status *status)
+{
+    char authorization[sizeof("Bearer ") + TUNNEL_RECORD_MAX_BYTES];
+    snprintf(authorization, sizeof(authorization), "Bearer %s", login->jwt);
+    const struct claims *verified = login_check(&gateway->login, authorization, unix_ms, status);
+    if (verified == NULL) {
+        return false;
+    }
+    *claims = *verified;
+    if (*login->request == '\0' && *login->device == '\0' && *login->secret == '\0') {
+        claims->signed_in_ms = 0;
+        return true;
+    }
+    return login_choose_device(&gateway->login, claims, login->device, login->secret, status);
+}
+
 static void on_login(struct relay *relay, struct slice record)
 {
     struct tunnel *tunnel = container_of(relay, struct tunnel, relay);
@@ -143,12 +174,10 @@ static void on_login(struct relay *relay, struct slice record)
                      "the first bytes are not a login that this gateway knows");
         return;
     }
-    char authorization[sizeof("Bearer ") + TUNNEL_RECORD_MAX_BYTES];
-    snprintf(authorization, sizeof(authorization), "Bearer %s", login.jwt);
     const uint64_t unix_ms = wall_clock_ms();
     struct status status;
-    const struct claims *claims = login_check(&gateway->login, authorization, unix_ms, &status);
-    if (claims == NULL) {
+    struct claims claims;
+    if (!claims_read(gateway, &login, unix_ms, &claims, &status)) {
         login_reject(tunnel, status.code == STATUS_UNAVAILABLE ? ERR_UNAVAILABLE : ERR_UNTRUSTED,
                      *login.jwt != '\0' ? status.text : "the client has no JWT: give it one");
     } else if (*login.request != '\0' && gateway->config->keyring->issuer == NULL) {
@@ -159,7 +188,7 @@ static void on_login(struct relay *relay, struct slice record)
         login_reject(tunnel, ERR_OVERLOADED,
                      "the gateway has no capacity for another tunnel; try again");
     } else {
-        device_check(tunnel, &login, claims, unix_ms);
+        device_check(tunnel, &login, &claims, unix_ms);
     }
 }
 

@@ -34,7 +34,9 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
         struct tunnel_login login;
         struct tunnel_reply reply;
         if (tunnel_login_decode(payload, &login)) {
-            COLUMBA_ASSERT(strlen(login.jwt) + strlen(login.request) < payload.size);
+            COLUMBA_ASSERT(strlen(login.jwt) + strlen(login.request) + strlen(login.device) +
+                               strlen(login.secret) + strlen(login.former_secret) <
+                           payload.size);
         }
         if (tunnel_reply_decode(payload, &reply)) {
             COLUMBA_ASSERT(strlen(reply.keyspace) + strlen(reply.text) < payload.size);

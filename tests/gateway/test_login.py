@@ -51,9 +51,10 @@ class Login(Case):
             (token(sub="ann\0x"), "JWT"),
             (token(sub="ann\ud83d"), "sub"),
             (token(did=None), "did"),
+            (token(did=7), "did"),
             ("..", "JWT"),
             ("word", "JWT"),
-            (token(filler="x" * 4000), "4096"),
+            (token(filler="x" * 9200), "12288"),
         ]:
             with self.subTest(bearer):
                 self.assert_rejected(bearer, words)

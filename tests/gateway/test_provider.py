@@ -1,6 +1,7 @@
 """Login with keys from a JWKS URL: from a real OpenID provider, and from one that misbehaves."""
 
 import hashlib
+import http.client
 import http.server
 import json
 import shutil
@@ -17,6 +18,7 @@ from cryptography.hazmat.primitives.asymmetric import ec, ed25519, rsa
 from jwt.algorithms import get_default_algorithms
 from jwt.utils import base64url_encode
 
+from provider_shapes import SHAPES, Shape
 from support import (
     BACKEND,
     CLUSTER,
@@ -182,11 +184,11 @@ class KeySets(Case):
             self.assertEqual(final_status(key.token(), url), 200)
             self.assertEqual(status(token(key.private, key.algorithm, iss="us"), url), 200)
         for bearer in [good[0].token(iss="them"), good[0].token(aud="other"), token(iss="us"),
-                       token("s" * 32, headers={"kid": "s"}, iss="us"), token(None, "none"),
-                       token(bad[1].private, "EdDSA", {"kid": good[2].kid}, iss="us")]:
+                       token("s" * 32, headers={"kid": "s"}, iss="us"), token(None, "none")]:
             self.assertEqual(status(bearer, url), 401)
         self.assertEqual(len(server.times), 1)
         bearers = [key.token() for key in bad]
+        bearers.append(token(bad[1].private, "EdDSA", {"kid": good[2].kid}, iss="us"))
         self.assertEqual({status(bearer, url) for bearer in bearers}, {503})
         self.assertEqual({final_status(bearer, url) for bearer in bearers}, {401})
         for before, after in zip(server.times, server.times[1:], strict=False):
@@ -203,6 +205,56 @@ class KeySets(Case):
         by_signal.send_signal(signal.SIGHUP)
         eventually(lambda: 200 not in (status(bearer, by_time.url), status(bearer, by_signal.url)))
 
+    def test_a_new_key_under_an_old_kid_is_fetched(self) -> None:
+        old, new = Key(), Key()
+        new.kid = old.kid
+        server = self.serve(old.jwk())
+        url = self.gateway(*server.options).url
+        self.assertEqual(final_status(old.token(), url), 200)
+        server.publish(new.jwk())
+        self.assertEqual([final_status(key.token(), url) for key in (new, old)], [200, 401])
+
+    def test_a_set_without_a_usable_key_fails_readiness_and_logs_nobody_out(self) -> None:
+        key = Key()
+        server, bearer = self.serve(Key("RS256", 1024).jwk()), key.token()
+        url = self.gateway(*server.options).url
+        self.assertEqual(status(bearer, url), 503)
+        eventually(lambda: len(server.times) > 2)
+        ready = fetch("/readyz", url=url)
+        self.assertEqual([ready.status, status(bearer, url)], [503, 503])
+        self.assertIn(b"no signing key for RS256", ready.body)
+        server.publish(key.jwk())
+        eventually(lambda: fetch("/readyz", url=url).body == b"ok\n")
+        self.assertEqual(status(bearer, url), 200)
+
+    def test_the_usual_tokens_of_providers(self) -> None:
+        """The settings come from the manual, so that it cannot drift."""
+        key, manual = Key("RS256"), (ROOT / "docs/how-to/login.md").read_text()
+        server = self.serve(key.jwk())
+        for name, shape in SHAPES.items():
+            with self.subTest(name):
+                section = manual.split(f"### {name}\n")[1]
+                words = section.split("GATEWAY_OPTIONS=")[1].split("```")[0].split()
+                url = self.gateway(*(word for word in words if word != "\\"), server.options[0]).url
+                self.check_shape(url, key, shape)
+
+    def check_shape(self, url: str, key: Key, shape: Shape) -> None:
+        def ask(method: str, claims: dict, **options: str) -> http.client.HTTPResponse:
+            times = {"iat": int(time.time()), "did": None, "aud": None}
+            bearer = key.token(**times | shape.claims | claims)
+            return eventually(lambda: (response := post(
+                method, "{}", bearer, device, url=url, **options)).status != 503 and response)
+
+        device = {"Columba-Device": "tv", "Columba-Device-Secret": "s" * 22}
+        self.assert_has(json.loads(ask("GetIdentity", {}).body), user=shape.user, device="tv")
+        for claims in shape.rejected:
+            self.assertEqual(ask("GetIdentity", claims).status, 401, claims)
+        self.assertEqual(ask("ListUsers", {}, service=BACKEND).status, 403)
+        if shape.backend:
+            self.assertEqual(ask("ListUsers", shape.backend, service=BACKEND).status, 200)
+            asked_for = {"scope": "columba:backend"}
+            self.assertEqual(ask("ListUsers", asked_for, service=BACKEND).status, 403)
+
     def test_a_bad_response_is_logged_and_changes_nothing(self) -> None:
         key, empty, waiting = Key(), '{"keys": []}', []
         for *response, words in [(500, empty, "status 500"), (302, empty, "redirects"),
@@ -216,6 +268,10 @@ class KeySets(Case):
             waiting.append((url, log, words))
         eventually(lambda: all(words in log.read_text() for _, log, words in waiting))
         self.assertEqual({status(key.token(), url) for url, _, _ in waiting}, {200})
+        for url, _, words in waiting:
+            ready = fetch("/readyz", url=url)
+            self.assertEqual(ready.status, 200)
+            self.assertIn(words, ready.body.decode())
 
     def test_calls_are_served_while_a_fetch_hangs(self) -> None:
         server = self.serve()

@@ -30,8 +30,8 @@ OK, UNAVAILABLE, OVERLOADED, INVALID, UNLINKED, VERSION, UNTRUSTED = 0, 1, 3, 20
 ISSUER = str(CLUSTER / "gateway.issuer")
 
 
-def record(jwt, request=""):
-    body = f"\1{jwt}\0{request}\0".encode()
+def record(jwt, request="", *device):
+    body = ("\1" + "".join(f"{text}\0" for text in (jwt, request, *device))).encode()
     return struct.pack(">H", len(body)) + body
 
 
@@ -86,8 +86,8 @@ class Tunnel:
         self.keyspace, self.text, _ = frame[1][9:].decode().split("\0")
         return error
 
-    def login(self, jwt, request=""):
-        self.send(record(jwt, request))
+    def login(self, jwt, request="", *device):
+        self.send(record(jwt, request, *device))
         return self.reply()
 
     def close_code(self):
@@ -122,6 +122,7 @@ class TunnelTest(Case):
             (record(token(key="x" * 40)), UNTRUSTED, "signature"),
             (record(""), UNTRUSTED, "no JWT"),
             (record(token(), key_request("another JWT")[1]), INVALID, "not signed"),
+            (record(token(), "", "phone"), VERSION, "not a login"),
             (record(token()) + b"\x80", VERSION, "not a login"),
             (b"\xff\xff", VERSION, "not a login"),
             (b"\0\3\2\0\0", VERSION, "not a login"),
@@ -179,6 +180,9 @@ class TunnelTest(Case):
         direct += ["--keyspace", keyspace]
         eventually(lambda: run(*direct, "inbox", name).returncode == 0)
         self.assertIn("another device", run(*direct, "listen", name, "--device", "new").stderr)
+        push = [*direct, "push-token", name]
+        self.assertIn("FORBIDDEN", run(*push, "laptop", "a token").stderr)
+        self.assertEqual(run(*push, "phone", "a token").returncode, 0)
 
         phone.link(url)
         laptop.call("UnlinkDevice", url=url, device="phone")

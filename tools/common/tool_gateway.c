@@ -29,6 +29,11 @@ static const char *options_set(const struct tool *tool, struct columba_options *
         columba_options_set_ca_file(options, tool->ca_file) != COLUMBA_ERROR_OK) {
         return "--ca-file";
     }
+    const char *secret = variable("COLUMBA_DEVICE_SECRET");
+    if (secret != NULL && columba_options_set_device(options, variable("COLUMBA_DEVICE"), secret) !=
+                              COLUMBA_ERROR_OK) {
+        return "COLUMBA_DEVICE and COLUMBA_DEVICE_SECRET";
+    }
     const enum columba_error_code code =
         tool->jwt_file != NULL ? columba_options_set_jwt_file(options, tool->jwt_file)
                                : columba_options_set_jwt(options, variable("COLUMBA_JWT"));

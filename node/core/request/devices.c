@@ -22,6 +22,7 @@ struct listing {
     struct id caller;
     struct id watcher; /* the user who asks for another's presence; zero: none */
     bool caller_is_unlinked;
+    uint64_t unlinked_ms; /* the latest */
     enum message_type answer;
     struct message_device *devices;
     uint32_t count;
@@ -36,6 +37,9 @@ static bool device_take(const struct core *core, struct op *op, const struct pac
     id_from_slice(packed->clustering, &listing->after);
     if (!device_row_show(packed, &row)) {
         return true;
+    }
+    if (row.unlinked_ms > listing->unlinked_ms) {
+        listing->unlinked_ms = row.unlinked_ms;
     }
     if (!device_is_linked(&row)) {
         listing->caller_is_unlinked |= row.unlinked_ms != 0 && !id_is_zero(&listing->caller) &&
@@ -94,8 +98,10 @@ static void listing_reply(struct core *core, struct op *op)
     if (listing->answer == MESSAGE_PRESENCE) {
         message->presence = presence_of(listing);
     } else {
-        message->devices = (struct message_devices){
-            .rows = listing->devices, .row_count = listing->count, .more = listing->more};
+        message->devices = (struct message_devices){.rows = listing->devices,
+                                                    .row_count = listing->count,
+                                                    .more = listing->more,
+                                                    .unlinked_ms = listing->unlinked_ms};
     }
     op_reply(core, op, message);
     op_end(core, op);

@@ -125,12 +125,21 @@ void access_task_clear(struct access_task *task)
     free(task->linked);
 }
 
+/* Removing another device's push token is no impersonation, and an unlink could do the same. */
+static bool speaks_for_other(const struct message *request, const struct id *device)
+{
+    if (request->type == MESSAGE_DEVICE_SET && request->device_set.push_token.size > 0) {
+        const struct id named = id_of_name(ID_DEVICE, request->device_set.device);
+        return !id_equal(&named, device);
+    }
+    return request->type == MESSAGE_SYNC && !id_equal(&request->sync.device, device);
+}
+
 enum columba_error access_refusal(const struct access *access, const struct message *request)
 {
     if (id_is_zero(&access->unlinked)) {
-        const bool is_other_device = request->type == MESSAGE_SYNC &&
-                                     !id_is_zero(&access->pinned) &&
-                                     !id_equal(&request->sync.device, &access->pinned);
+        const bool is_other_device =
+            !id_is_zero(&access->pinned) && speaks_for_other(request, &access->pinned);
         return is_other_device ? ERR_FORBIDDEN : COLUMBA_OK;
     }
     return request->type == MESSAGE_SYNC && id_equal(&request->sync.device, &access->unlinked)

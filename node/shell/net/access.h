@@ -8,6 +8,7 @@
  *     KEY            the key is barred; the value is the device that was unlinked
  *     KEY 0          a gateway has certified the key for one device, the value. This pin expires
  *                    after the certificate, so short-lived keys leave nothing to bar
+ *     DEVICE         the hash of the device's secret, for gateways (client/calls/call_login.c)
  *     0              the user is suspended (node/core/request/suspend.c)
  *
  * A connection holds a request back while this module asks the core, as a service would:
