@@ -131,6 +131,33 @@ def test_a_first_jwt_for_other_names_keeps_the_queue(site):
         assert rae.receive(TIMEOUT).text == "written before the login"
 
 
+def user_jwt(site, user):
+    return site.run("columba-gateway", "token", user, "--no-device",
+                    "--jwt-key", str(site.folder / "cluster/gateway.secret"))
+
+
+def test_a_device_names_itself_if_its_jwt_names_only_the_user(site):
+    with site.login("uma", jwt=user_jwt(site, "uma")) as uma:
+        uma.connect()
+    site.device("val").send("while signed out", to_user="uma")
+    with site.login("uma", jwt=lambda: user_jwt(site, "uma")) as again:
+        assert again.name == uma.name != "python"
+        assert again.receive(TIMEOUT).text == "while signed out"
+    with (site.login("uma", "copy", name=uma.name, jwt=user_jwt(site, "uma")) as copy,
+          pytest.raises(Error, match="another installation")):
+        copy.connect()
+
+
+def test_a_client_names_its_device_in_an_argument(site):
+    options = {"gateway": site.url, "jwt": user_jwt(site, "wim"), "timeout": TIMEOUT}
+    with Client("wim", device=("script", "s" * 22), **options) as wim:
+        wim.send("hello", to_user="val")
+    for device, words in [(("script", "t" * 22), "another installation"), (None, "names no device"),
+                          (("script", "short"), "22 to 128")]:
+        with pytest.raises(Error, match=words), Client("wim", device=device, **options) as wim:
+            wim.send("hello", to_user="val")
+
+
 def test_jwts_are_fetched_as_they_expire(site):
     fay, calls = site.device("fay"), []
 

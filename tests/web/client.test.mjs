@@ -4,7 +4,7 @@ import { once } from "node:events";
 import { createServer } from "node:http";
 import { json } from "node:stream/consumers";
 import { test } from "node:test";
-import { Code, connect, errorName } from "@columba/client";
+import { Code, connect, errorName, newDevice } from "@columba/client";
 
 const hello = { toUser: "bob", text: "Hello" };
 const reply = (body, status = 200, headers = {}) => (response) =>
@@ -48,6 +48,21 @@ test("a send keeps its key through every kind of transient failure", async (t) =
   assert.ok(keys[5] > keys[0]);
   assert.equal(keys[6], "mine");
   assert.deepEqual(states, [false, true]);
+});
+
+test("a device's name and secret go with calls and files", async (t) => {
+  const seen = [];
+  const record = (response) => {
+    seen.push([response.req.headers["columba-device"], response.req.headers["columba-device-secret"]]);
+    reply({})(response);
+  };
+  const { client } = await gateway(t, [record, record]);
+  const device = newDevice("Zoë's tab");
+  await client({ device }).getInbox({});
+  await client({ device }).upload({ toUser: "bob", file: new Blob(["x"]) });
+  assert.deepEqual(seen, Array(2).fill([`Zo%C3%AB's%20tab-${device.name.slice(-12)}`, device.secret]));
+  assert.notEqual(newDevice().secret, device.secret);
+  assert.throws(() => client({ device: { name: "tab" } }), /newDevice/);
 });
 
 test("keys follow the gateway's clock, in order, also after the device's clock is set", async (t) => {

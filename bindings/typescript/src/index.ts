@@ -4,4 +4,4 @@ export type { EventOptions } from "./events.js";
 export type { FileAddress, FileRange } from "./files.js";
 export * from "./gen/columba/v1/backend_pb.js";
 export * from "./gen/columba/v1/chat_pb.js";
-export { type Options, errorName } from "./transport.js";
+export { type DeviceCredentials, type Options, errorName, newDevice } from "./transport.js";

@@ -2,13 +2,27 @@
 
 import { type CallOptions, Code, ConnectError, type Transport } from "@connectrpc/connect";
 import { createConnectTransport } from "@connectrpc/connect-web";
+import { v4 as uuidV4 } from "uuid";
 import { fetchFromGateway } from "./proxy.js";
+
+/** One installation. Its first call binds the name to the secret, so store both, and keep them across logins. */
+export interface DeviceCredentials {
+  name: string;
+  secret: string;
+}
+
+/** Makes the credentials of a new installation. The label begins the name, which shows in the user's list of devices. */
+export function newDevice(label = "web"): DeviceCredentials {
+  return { name: `${label}-${uuidV4().slice(-12)}`, secret: uuidV4() };
+}
 
 export interface Options {
   /** A gateway's URL, or several. The client stays with one until it fails. */
   url: string | readonly string[];
   /** A JWT, or a function that fetches one from your backend, at first and whenever it is rejected. */
   token: string | (() => string | Promise<string>);
+  /** Needed if the token names only the user, as an identity provider's does. See `newDevice`. */
+  device?: DeviceCredentials;
   /** How long a call may take with all its retries. The default is 60,000; 0 is unlimited. */
   timeoutMs?: number;
   /** Sends JSON, which a browser's network panel can show, instead of binary protobuf. */
@@ -118,7 +132,10 @@ export class RetryingTransport implements Transport {
   private connected = true;
 
   constructor(private readonly options: Options) {
-    const { token } = options;
+    const { token, device } = options;
+    if (device !== undefined && !(device?.name && /^[!-~]{22,128}$/.test(device.secret ?? ""))) {
+      throw new TypeError("device must have a name and a secret, as newDevice() returns them");
+    }
     if (typeof token !== "function" && !/^[\w.-]+\s*$/.test(token ?? "")) {
       throw new TypeError("token must be a JWT, or a function that returns one");
     }
@@ -145,6 +162,10 @@ export class RetryingTransport implements Transport {
         token = await this.tokens.get(attemptMs(), signal);
         const headers = new Headers(call.headers);
         headers.set("Authorization", `Bearer ${token}`);
+        if (this.options.device) {
+          headers.set("Columba-Device", encodeURIComponent(this.options.device.name));
+          headers.set("Columba-Device-Secret", this.options.device.secret);
+        }
         const response = await attempt(this.gateways[index]!, headers, attemptMs());
         this.report(true);
         return response;

@@ -8,7 +8,7 @@ import { test } from "node:test";
 import { launch, openTab } from "./browser.mjs";
 import { becomes, equal, fails, texts } from "./checks.mjs";
 import { scenarios } from "./scenarios.mjs";
-import { gateway, serveSite } from "./site.mjs";
+import { gateway, serveSite, sign } from "./site.mjs";
 import { World } from "./world.mjs";
 
 const browser = await launch(process.argv[2]);
@@ -59,6 +59,22 @@ const tunnels = async () => Number(/^columba_gateway_tunnels (\d+)/m.exec(await 
 for (const name of Object.keys(scenarios)) {
   inTabs(name, {}, async ({ newTab }) => (await newTab()).evaluate((name) => scenarios[name](world, to), name));
 }
+
+inTabs("tabs agree on a generated name, which lasts until the device is erased", {}, async ({ room, newTab }) => {
+  const open = async (tab) => tab.evaluate(async (token) => {
+    localStorage.clear();
+    globalThis.ada = await world.online("ada", { device: undefined, token });
+    return ada.name;
+  }, await sign(`ada-${room}`));
+  const tabs = [await newTab(), await newTab()];
+  const [name, same] = await Promise.all(tabs.map(open));
+  equal(same, name);
+  await Promise.all(tabs.map((tab) => tab.close()));
+  const later = await newTab();
+  equal(await open(later), name);
+  await later.evaluate(() => world.erase("ada", ada.name));
+  assert.notEqual(await open(later), name);
+});
 
 inTabs("seven tabs share one connection, and no call is doubled when its owner dies", {}, async ({ room, adaTab, openBen }) => {
   const tabs = [];

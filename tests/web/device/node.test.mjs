@@ -10,7 +10,7 @@ import { test } from "node:test";
 import { becomes, fails, texts } from "./checks.mjs";
 import { filesOverHttp } from "./http.mjs";
 import { scenarios } from "./scenarios.mjs";
-import { gateway, serveSite } from "./site.mjs";
+import { gateway, serveSite, sign } from "./site.mjs";
 import { World } from "./world.mjs";
 
 const { site } = await serveSite();
@@ -61,6 +61,28 @@ inWorld("a device opens with an identity provider's device claim", async (world)
   const options = { token: `e30.${claims}.c2ln`, onStatus: () => {} };
   assert.equal((await world.open("ada", options)).name, "first");
   await fails(world.open("ben", options), "INVALID", "ada");
+});
+
+inWorld("a device whose token names only the user keeps its name, keys and queue", async (world, to) => {
+  const { user } = world.name("ada");
+  const unnamed = (token) => ({ device: undefined, token, onStatus: () => {} });
+  const [first, ben] = await world.pair(unnamed(() => sign(user)));
+  await first.close();
+  await ben.send({ to, text: "while signed out" });
+  await ben.flush();
+
+  let token = await sign(user, undefined, -1);
+  const ada = await world.open("ada", unnamed(() => token));
+  assert.equal(ada.name, first.name);
+  await ada.send({ to, text: "queued" });
+  token = await sign(user);
+  assert.equal((await ada.incoming().next()).value.text, "while signed out");
+  assert.equal((await ben.incoming().next()).value.text, "queued");
+  await ada.close();
+
+  await world.erase("ada", ada.name);
+  await fails(world.online("ada", { ...unnamed(token), device: ada.name }), "UNLINKED", "another installation");
+  assert.notEqual((await world.open("ada", unnamed(token))).name, ada.name);
 });
 
 inWorld("a paused process keeps its lock; a killed one loses it, and no message", async (world, to, t) => {

@@ -56,6 +56,7 @@ class BaseClient(Events, Files, Profiles, Rows, Records, Erasure):
         contacts: str | None = None,
         gateway: str | None = None,
         jwt: Jwt | None = None,
+        device: tuple[str, str] | None = None,
         ca_file: FilePath | None = None,
         single_address: bool = False,
         identity_file: FilePath | None = None,
@@ -73,7 +74,9 @@ class BaseClient(Events, Files, Profiles, Rows, Records, Erasure):
 
         With the URL of a `gateway`, it needs only `jwt`: a token, or a function that returns a
         fresh one and is called in a thread. `ca_file` has the PEM certificates to trust for the
-        gateway. Set `single_address` if the contacts are TCP load balancers.
+        gateway. If the token names only the user, `device` is this installation's name and its
+        secret of 22 to 128 random ASCII characters. Set `single_address` if the contacts are TCP
+        load balancers.
         """
         self._owner: BaseClient | None = None
         self.user = user
@@ -81,7 +84,7 @@ class BaseClient(Events, Files, Profiles, Rows, Records, Erasure):
         self._driver = self._driver_type(create_client(
             contacts, timeout, identity_file=identity_file, identity=identity, keyspace=keyspace,
             key_file=key_file, gateway=gateway, jwt=first_jwt(jwt), ca_file=ca_file,
-            single_address=single_address))
+            device=device, single_address=single_address))
         self._supply_jwts(jwt)
         self._start()
 

@@ -35,7 +35,7 @@ RETENTION_FOREVER = 2**32 - 1
 
 
 def create_client(contacts: str | None, timeout: float, *, single_address: bool = False,
-                  **settings: FilePath | None) -> CData:
+                  device: tuple[str, str] | None = None, **settings: FilePath | None) -> CData:
     """Each setting that is not None goes to the columba_options_set_ function of its name."""
     settings["contacts"] = contacts or os.environ.get("COLUMBA_CONTACT") or None
     if settings["keyspace"] is None:
@@ -48,6 +48,8 @@ def create_client(contacts: str | None, timeout: float, *, single_address: bool 
         for name, value in values.items():
             if code := getattr(lib, f"columba_options_set_{name}")(options, value):
                 raise make_error(code, lib.columba_options_error(options))
+        if device and (code := lib.columba_options_set_device(options, *map(c_string, device))):
+            raise make_error(code, lib.columba_options_error(options))
         if single_address:
             lib.columba_options_set_single_address(options)
         return open_handle(lib.columba_client_create, options)

@@ -9,6 +9,7 @@ from uuid import UUID
 
 from ._client import Client
 from ._connection import create_client, envelope
+from ._device_name import create_name, stored_name
 from ._driver import log
 from ._encryption import Encryption
 from ._events import Event, to_event
@@ -81,7 +82,7 @@ class BaseDevice(Encryption, Profiles):
         """Opens or creates the device `name` of `user` in `folder`. This works offline.
 
         The device in a JWT replaces the default `name`. To learn it, a `jwt` function is called
-        at once.
+        at once. If the JWT names only the user, a new device gets a random name, and keeps it.
 
         If the folder has no identity yet, `token` is exchanged for one, which blocks and needs a
         node. `passphrase` encrypts the keys and messages in the folder. With `encrypted=False`
@@ -104,13 +105,18 @@ class BaseDevice(Encryption, Profiles):
                 save_identity(client, saved)
         if identity_file is None and saved.exists():
             identity_file = saved
+        if name == "python":
+            name = stored_name(Path(folder)) or name
         self._driver = self._driver_type(create_client(
             contacts, timeout, identity_file=identity_file, keyspace=keyspace, gateway=gateway,
             jwt=first_jwt(jwt, needs_claims=name == "python"), ca_file=ca_file,
             single_address=single_address))
         named = to_str(lib.columba_client_device(self._driver.client))
         self.name = named if named and name == "python" else name
+        is_new = not Path(folder, "store").exists() and not Path(folder, "store.keys").exists()
         try:
+            if name == "python" and gateway and jwt and not (named or identity_file) and is_new:
+                self.name = create_name(Path(folder))
             self._supply_jwts(jwt)
             self._open_files(Path(folder), passphrase, encrypted)
         except BaseException:

@@ -1,6 +1,6 @@
 // Checks the options, and derives what the worker needs.
 
-import { v5 as uuidV5 } from "uuid";
+import { v4 as uuidV4, v5 as uuidV5 } from "uuid";
 import { DeviceError } from "./error.js";
 import type { Settings } from "./protocol.js";
 import type { DeviceName, DeviceOptions } from "./types.js";
@@ -20,6 +20,26 @@ function nonEmpty(value: unknown, what: string): string {
 export function locationOf({ user, device, folder = FOLDER_DEFAULT }: DeviceName): Location {
   const names = [nonEmpty(user, "user"), nonEmpty(device, "device")];
   return { folder: nonEmpty(folder, "folder"), subfolder: uuidV5(JSON.stringify(names), NAMESPACE) };
+}
+
+/** Keeps the name that was generated for a user's device, beside the devices' files. */
+export interface NameStore {
+  /** The start of a new name, which shows in the user's list of devices. */
+  prefix: string;
+  read(where: Location): Promise<string | undefined>;
+  /** Stores the name unless there is one already, and returns the one that is stored. */
+  create(where: Location, name: string): Promise<string>;
+  remove(where: Location): Promise<void>;
+}
+
+function nameLocationOf({ user, folder = FOLDER_DEFAULT }: { user: string; folder?: string }): Location {
+  return { folder: nonEmpty(folder, "folder"), subfolder: uuidV5(JSON.stringify([nonEmpty(user, "user")]), NAMESPACE) };
+}
+
+/** A generated name is bound to the erased keys, so the next device needs another one. */
+export async function forgetName(names: NameStore, name: DeviceName): Promise<void> {
+  const where = nameLocationOf(name);
+  if ((await names.read(where)) === name.device) await names.remove(where);
 }
 
 function claimsOf(token: string): { sub?: unknown; did?: unknown } {
@@ -53,14 +73,24 @@ function gatewayOf(url: string | undefined, base?: string): string {
   throw new DeviceError("INVALID", `url must be like "https://chat.example.com", not ${JSON.stringify(url)}`);
 }
 
-export async function settingsOf(options: DeviceOptions, baseUrl?: string): Promise<Settings> {
+/** Asks for a token only if the options and the stored name do not suffice, so that a device opens offline. */
+async function deviceNameOf({ token, user, device, folder }: DeviceOptions, names: NameStore): Promise<DeviceName> {
+  if (typeof token === "function" && user !== undefined) {
+    device ??= await names.read(nameLocationOf({ user, folder }));
+    if (device !== undefined) return { user: nonEmpty(user, "user"), device: nonEmpty(device, "device") };
+  }
+  const claims = claimsOf(typeof token === "function" ? await token() : token);
+  user = nonEmpty(user ?? claims.sub, "user, or the token's claim sub,");
+  const name = device ?? claims.did ??
+    await names.create(nameLocationOf({ user, folder }), `${names.prefix}-${uuidV4().slice(-12)}`);
+  return { user, device: nonEmpty(name, "device, or the token's claim did,") };
+}
+
+export async function settingsOf(options: DeviceOptions, names: NameStore, baseUrl?: string): Promise<Settings> {
   const { token, folder, passphrase, timeoutMs } = options;
   const [first, ...others] = [options.url].flat();
   const urls = [first, ...others].map((url) => gatewayOf(url, baseUrl));
-  const isNamed = options.user !== undefined && options.device !== undefined;
-  const claims = typeof token !== "function" ? claimsOf(token) : isNamed ? {} : claimsOf(await token());
-  const user = nonEmpty(options.user ?? claims.sub, "user, or the token's claim sub,");
-  const device = nonEmpty(options.device ?? claims.did, "device, or the token's claim did,");
+  const { user, device } = await deviceNameOf(options, names);
   if (typeof token === "string") checkToken(token, { user, device });
   return { user, device, urls, passphrase, timeoutMs, ...locationOf({ user, device, folder }) };
 }

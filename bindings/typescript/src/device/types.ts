@@ -8,8 +8,9 @@ export interface DeviceName {
 }
 
 /**
- * `user` and `device` default to the token's `sub` and `did`. Pass both to open without waiting for a token, or if
- * other claims of the token name the user or the device.
+ * `user` and `device` default to the token's `sub` and `did`. If the token has no `did`, the device gets a random name,
+ * and keeps it. Pass `user` to open such a device without waiting for a token; with a `did`, pass `device` too. Also pass
+ * them if other claims of the token name the user or the device.
  */
 export interface DeviceOptions extends Partial<DeviceName> {
   /** A gateway's URL, or several, which are tried in turn. */

@@ -4,11 +4,12 @@ import type { Calls } from "../calls.js";
 import { type Device, startDevice } from "../device.js";
 import { DeviceError, storageCleared, storageError } from "../error.js";
 import type { Settings } from "../protocol.js";
-import { locationOf, settingsOf } from "../settings.js";
+import { forgetName, locationOf, settingsOf } from "../settings.js";
 import type { DeviceName, DeviceOptions } from "../types.js";
 import { deleteKey, watchKey } from "./key.js";
 import { followWorkers } from "./line.js";
 import { type LobbyMessage, nameOf } from "./lobby.js";
+import { names } from "./names.js";
 import { removeFolder } from "./opfs.js";
 import { AT_ONCE, ownInTurn } from "./owner.js";
 
@@ -52,7 +53,7 @@ async function run(settings: Settings, calls: Calls): Promise<void> {
 export async function openDevice(options: DeviceOptions): Promise<Device> {
   checkSupport();
   if (options.passphrase !== undefined) throw new DeviceError("INVALID", "passphrase is only for Node.js: leave it out");
-  const settings = await settingsOf(options, location.href);
+  const settings = await settingsOf(options, names, location.href);
   // Not awaited: Firefox asks the user, who may never answer.
   navigator.storage.persist?.().catch(() => {});
   return startDevice(options, settings, run);
@@ -64,6 +65,7 @@ export async function eraseDevice(device: DeviceName): Promise<void> {
   const where = locationOf(device);
   const lobby = new BroadcastChannel(nameOf(where));
   try {
+    await forgetName(names, device);
     const erased = navigator.locks.request(lobby.name, () => deleteKey(lobby.name).then(() => removeFolder(where)));
     lobby.postMessage({ type: "erase" } satisfies LobbyMessage);
     await erased;

@@ -8,9 +8,10 @@ import type { Calls } from "../calls.js";
 import { type Device, startDevice } from "../device.js";
 import { DeviceError, storageError } from "../error.js";
 import type { Output, Settings } from "../protocol.js";
-import { locationOf, settingsOf } from "../settings.js";
+import { forgetName, locationOf, settingsOf } from "../settings.js";
 import type { DeviceName, DeviceOptions } from "../types.js";
 import { lockFolder } from "./lock.js";
+import { names } from "./names.js";
 
 export * from "../exports.js";
 
@@ -25,17 +26,18 @@ async function run(settings: Settings, calls: Calls): Promise<void> {
 }
 
 export async function openDevice(options: DeviceOptions): Promise<Device> {
-  return startDevice(options, await settingsOf(options), run);
+  return startDevice(options, await settingsOf(options, names), run);
 }
 
 export async function eraseDevice(name: DeviceName): Promise<void> {
   const { folder, subfolder } = locationOf(name);
   const path = resolve(folder, subfolder);
-  if (!existsSync(path)) return;
+  if (!existsSync(path)) return forgetName(names, name);
   let unlock;
   try {
     unlock = await lockFolder(path);
-    // First, so that an interruption cannot leave the keys without their log.
+    await forgetName(names, name);
+    // Before the rest, so that an interruption cannot leave the keys without their log.
     await rm(join(path, "store.keys"), { force: true });
     await rm(path, { recursive: true, force: true });
   } catch (error) {

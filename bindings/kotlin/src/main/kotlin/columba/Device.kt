@@ -32,7 +32,7 @@ private const val NOTICES_KEPT = 1000
  * Any thread may call it. Failures are [ColumbaException]s. A cancelled call may still take effect.
  * Java programs use [FutureDevice].
  */
-class Device private constructor(options: DeviceOptions, firstToken: String?) : AutoCloseable {
+class Device private constructor(options: DeviceOptions, deviceName: String?, firstToken: String?) : AutoCloseable {
     lateinit var user: String
         private set
     lateinit var name: String
@@ -51,7 +51,7 @@ class Device private constructor(options: DeviceOptions, firstToken: String?) : 
             "url" to options.url,
             "token" to firstToken,
             "user" to options.user,
-            "device" to options.device,
+            "device" to deviceName,
             "passphrase" to options.passphrase,
             "caFile" to options.caFile,
             "timeoutMs" to options.timeoutMs,
@@ -389,11 +389,13 @@ class Device private constructor(options: DeviceOptions, firstToken: String?) : 
         /** Opens or creates the device, which then connects in the background. */
         suspend fun open(options: DeviceOptions): Device {
             require(options.storeKey?.size != 0) { "storeKey is empty: give 32 bytes, or null for unencrypted files" }
-            val token = runInterruptible(Dispatchers.IO) {
+            val (name, token) = runInterruptible(Dispatchers.IO) {
                 Files.createDirectories(options.folder.toPath())
-                if (options.user == null || options.device == null) options.token.fetch() else null
+                val known = options.device ?: storedName(options.folder)
+                val token = if (options.user == null || known == null) options.token.fetch() else null
+                (known ?: token?.let { generatedName(options.folder, it) }) to token
             }
-            val device = Device(options, token)
+            val device = Device(options, name, token)
             try {
                 device.start(options.token)
             } catch (failure: Throwable) {

@@ -10,10 +10,10 @@ fun interface TokenSource {
 
 /** [folder] holds one device's keys and messages. [url] is the gateway's. */
 class DeviceOptions(val folder: File, val url: String, val token: TokenSource) {
-    /** The token's `sub` claim. If this and [device] are set, the device opens without a token. */
+    /** The token's `sub` claim. If this is set and the device's name is known, the device opens without a token. */
     var user: String? = null
 
-    /** The token's `did` claim. */
+    /** The token's `did` claim. If the token has none, a new device gets a random name, and keeps it in [folder]. */
     var device: String? = null
 
     /** 32 random bytes that encrypt the folder's files. Keep them in the system's key store. */
