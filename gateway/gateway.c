@@ -73,6 +73,7 @@ static void on_tick(uv_timer_t *timer)
     tunnels_tick(gateway);
     files_tick(gateway);
     sessions_tick(&gateway->sessions);
+    user_listings_tick(&gateway->user_listings, uv_now(&gateway->loop));
     if (gateway->is_draining) {
         const bool is_late = uv_now(&gateway->loop) > gateway->drain_deadline_ms;
         if (gateway->call_count == 0 && list_is_empty(&gateway->tunnels.all) &&
@@ -177,6 +178,7 @@ bool gateway_run(const struct gateway_config *config)
     uv_run(&gateway->loop, UV_RUN_DEFAULT);
     uv_loop_close(&gateway->loop);
     login_clear(&gateway->login);
+    user_listings_clear(&gateway->user_listings);
     arena_clear(&gateway->request_arena);
     arena_clear(&gateway->response_arena);
     free(gateway);

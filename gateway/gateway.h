@@ -5,6 +5,7 @@
 #include "base/arena.h"
 #include "base/log.h"
 #include "columba/v1/backend.pb-c.h"
+#include "gateway/backend/user_listings.h"
 #include "gateway/files/files.h"
 #include "gateway/http/http.h"
 #include "gateway/login/admission.h"
@@ -49,6 +50,7 @@ struct gateway {
     struct provider provider;
     struct sessions sessions;
     struct tunnels tunnels;
+    struct user_listings user_listings;
     struct files files;
     struct {
         struct columba_id user;

@@ -1,4 +1,7 @@
 /* Listing, scanning and following a keyspace. Lists are scans too, because a catalog has state. */
+#include <inttypes.h>
+#include <sodium.h>
+#include <stdio.h>
 #include <stdlib.h>
 
 #include "base/assert.h"
@@ -72,17 +75,62 @@ static void conversations_fill(struct call *call, void *output)
     response->next = next_output(call);
 }
 
+/* A cursor is LISTING.PAGE.POSITION, or a position alone from a gateway before 0.4.0. Returns the
+ * position, which never has a period. */
+static const char *cursor_read(const char *cursor, struct listing_page *out_page)
+{
+    char *end = NULL;
+    *out_page = (struct listing_page){.listing = strtoull(cursor, &end, 16)};
+    if (*end == '.') {
+        out_page->number = (uint32_t)strtoul(end + 1, &end, 16);
+    }
+    if (*end == '.' && out_page->number > 0) {
+        return end + 1;
+    }
+    *out_page = (struct listing_page){.number = 0};
+    randombytes_buf(&out_page->listing, sizeof(out_page->listing));
+    return cursor;
+}
+
+static char *cursor_output(struct call *call, struct listing_page page)
+{
+    const char *position = next_output(call);
+    const size_t size = sizeof("0123456789abcdef.01234567.") + strlen(position);
+    char *cursor = position[0] == '\0' ? NULL : output_allocate(call, size);
+    if (cursor == NULL) {
+        return "";
+    }
+    (void)snprintf(cursor, size, "%" PRIx64 ".%" PRIx32 ".%s", page.listing, page.number + 1,
+                   position);
+    return cursor;
+}
+
 static struct columba_future *users_start(struct call *call, const void *input)
 {
     const Columba__V1__ListUsersRequest *request = input;
-    return names_start(call, COLUMBA_RECORD_MEMBER, request->cursor);
+    struct listing_page page;
+    const char *position = cursor_read(request->cursor, &page);
+    if (call_keep(call, &page, sizeof(page)) == NULL) {
+        return NULL;
+    }
+    return names_start(call, COLUMBA_RECORD_MEMBER, position);
 }
 
 static void users_fill(struct call *call, void *output)
 {
     Columba__V1__ListUsersResponse *response = output;
-    response->users = names_output(call, &response->n_users);
-    response->next = next_output(call);
+    const struct listing_page *page = call->state;
+    struct user_listing *listing = user_listings_begin_page(&call->gateway->user_listings, *page,
+                                                            uv_now(&call->gateway->loop));
+    size_t count = 0;
+    response->users = names_output(call, &count);
+    for (size_t i = 0; i < count; i++) {
+        if (user_listing_admit(listing, response->users[i])) {
+            response->users[response->n_users] = response->users[i];
+            response->n_users++;
+        }
+    }
+    response->next = cursor_output(call, *page);
 }
 
 static uint64_t types_read(struct call *call, char *const *names, size_t count)

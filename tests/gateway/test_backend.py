@@ -160,6 +160,21 @@ class Keyspace(Case):
         eventually(step)
         return order["cursor"]
 
+    def test_a_user_is_listed_once_even_if_a_page_is_requested_again(self) -> None:
+        members = [f"--member=user{number}" for number in range(600)]
+        for room in "a", "b":
+            run("columba", "--keyspace", self.keyspace, "conversation", "create", room, *members)
+        users, page, cursors = [], {"next": ""}, []
+        while "next" in page:
+            cursors.append(page["next"])
+            lost, page = (server.call("ListUsers", url=self.url, cursor=cursors[-1])
+                          for _ in range(2))
+            self.assertEqual(page.get("users"), lost.get("users"))
+            users += page.get("users", [])
+        self.assertEqual((len(users), len(set(users))), (603, 603))
+        position = cursors[1].rpartition(".")[2]  # all that a cursor of 0.3.0 has
+        self.assertTrue(server.call("ListUsers", url=self.url, cursor=position)["users"])
+
     def test_lists_and_records_match_the_command(self) -> None:
         for kind in "users", "conversations":
             self.assertEqual(sorted(set(paged("List" + kind.title(), kind, url=self.url))),
