@@ -1,6 +1,7 @@
 """The relay's process against the mocks. The test plays the nodes."""
 
 import json
+import resource
 import socket
 import subprocess
 import urllib.error
@@ -123,6 +124,18 @@ class Delivery(RelayCase):
             self.push(["fcm:f"], badge)
         self.drain()
         self.assertEqual([len(self.fcm.delivered["f"]), len(self.fcm.access_tokens)], [3, 1])
+
+    def test_a_full_disk_leaves_the_batch_with_the_node(self):
+        self.start()
+        size = (self.state / "queue.sqlite-wal").stat().st_size
+        resource.prlimit(self.relay.pid, resource.RLIMIT_FSIZE, (size, resource.RLIM_INFINITY))
+        with self.assertRaises(urllib.error.HTTPError) as caught:
+            self.push(["fcm:f"])
+        self.assertEqual(caught.exception.code, 503)
+        resource.prlimit(self.relay.pid, resource.RLIMIT_FSIZE, (resource.RLIM_INFINITY,) * 2)
+        self.push(["fcm:f"])
+        self.drain()
+        self.assertEqual(len(self.fcm.delivered["f"]), 1)
 
     def test_the_queue_is_bounded_for_each_device_and_in_time(self):
         self.start(*self.options, "--ttl", "2")
