@@ -35,6 +35,7 @@ nav:
       - how-to/messaging.md
       - how-to/files.md
       - how-to/devices.md
+      - how-to/notifications.md
       - how-to/gateway.md
       - how-to/login.md
       - how-to/tunnel.md
