@@ -177,6 +177,18 @@ static struct message own_rows_read(struct access_task *task)
     return read;
 }
 
+static struct message suspension_read(struct access_task *task)
+{
+    struct message read = rows_read(task, slice_of(NULL, 0));
+    struct writer keys = writer_of(task->row_key, sizeof task->row_key);
+    writer_sized(&keys, device_keys_suspension());
+    COLUMBA_ASSERT(!keys.failed);
+    read.wide_read.keys = writer_done(&keys);
+    read.wide_read.limit = CHECK_ROWS;
+    read.wide_read.consistency = task->is_weak ? CONSISTENCY_ONE : task->level;
+    return read;
+}
+
 static struct message row_write(struct access_task *task, const uint8_t *key, size_t row_key_bytes)
 {
     const struct wide_column column = {.kind = WIDE_LAST,
@@ -212,6 +224,8 @@ struct message access_question(struct access_task *task)
     case ACCESS_PINNED:
         return (struct message){.type = MESSAGE_DEVICES_READ,
                                 .devices_read = {.user = task->user, .caller = task->pinned}};
+    case ACCESS_SUSPENSION:
+        return suspension_read(task);
     case ACCESS_BIND:
         return row_write(task, task->own, ACCESS_ROW_KEY_BYTES);
     case ACCESS_LIST:
@@ -261,12 +275,22 @@ static void own_rows_take(struct access *access, struct access_task *task,
     }
 }
 
+static bool shows_suspension(const struct message_wide_page *page)
+{
+    return page->row_count > 0 && slice_equal(page->rows[0].key, device_keys_suspension());
+}
+
+static bool may_ask_one(const struct access_task *task, enum columba_error error)
+{
+    return !task->is_weak &&
+           (error == ERR_UNAVAILABLE || error == ERR_TIMEOUT || error == ERR_STARTING);
+}
+
 /* A user whose replicas are down can still use conversations whose replicas are up. */
 static enum columba_error check_failed(struct access *access, struct access_task *task,
                                        enum columba_error error, uint64_t now_ms)
 {
-    if (!task->is_weak &&
-        (error == ERR_UNAVAILABLE || error == ERR_TIMEOUT || error == ERR_STARTING)) {
+    if (may_ask_one(task, error)) {
         task->is_weak = true;
     } else if (error == ERR_UNAVAILABLE) {
         own_rows_take(access, task, &(struct message_wide_page){.row_count = 0}, now_ms);
@@ -276,14 +300,41 @@ static enum columba_error check_failed(struct access *access, struct access_task
     return COLUMBA_OK;
 }
 
-/* Without a quorum the device is admitted, for the same reason. No gateway renews it meanwhile. */
+/* As in check_failed, the user is admitted if no replica is up. */
+static enum columba_error suspension_checked(struct access *access, struct access_task *task,
+                                             const struct message *answer, uint64_t now_ms)
+{
+    const enum columba_error error =
+        answer->type == MESSAGE_STATUS ? answer->status.error : COLUMBA_OK;
+    if (may_ask_one(task, error)) {
+        task->is_weak = true;
+        return COLUMBA_OK;
+    }
+    if (error != COLUMBA_OK && error != ERR_UNAVAILABLE) {
+        return error;
+    }
+    if (answer->type == MESSAGE_WIDE_PAGE && shows_suspension(&answer->wide_page)) {
+        return ERR_SUSPENDED;
+    }
+    if (id_is_zero(&task->delegation.user)) {
+        access->checked_until_ms = now_ms + ACCESS_LEASE_MS;
+    } else {
+        lease_renew(access, &task->delegation, now_ms);
+    }
+    task->step = task->after_check;
+    return COLUMBA_OK;
+}
+
+/* Without a quorum the device counts as linked. No gateway renews its certificate meanwhile. */
 static enum columba_error pinned_checked(struct access *access, struct access_task *task,
                                          enum columba_error error, uint64_t now_ms)
 {
     if (error == ERR_UNLINKED) {
         access->unlinked = access->pinned;
         task->step = ACCESS_DONE;
-    } else if (error == COLUMBA_OK || error == ERR_UNAVAILABLE) {
+    } else if (error == ERR_UNAVAILABLE) {
+        task->step = ACCESS_SUSPENSION;
+    } else if (error == COLUMBA_OK) {
         access->checked_until_ms = now_ms + ACCESS_LEASE_MS;
         task->step = task->after_check;
     } else {
@@ -367,12 +418,18 @@ enum columba_error access_answered(struct access *access, struct access_task *ta
     if (task->step == ACCESS_PINNED) {
         return pinned_checked(access, task, error, now_ms);
     }
+    if (task->step == ACCESS_SUSPENSION) {
+        return suspension_checked(access, task, answer, now_ms);
+    }
     if (error == ERR_UNLINKED && !task->is_own_session) {
         return ERR_UNTRUSTED;
     }
-    const bool is_excused = error == ERR_UNAVAILABLE && task->step == ACCESS_DEVICE &&
-                            id_is_zero(&task->delegation.device); /* as in check_failed */
-    if (error != COLUMBA_OK && !is_excused) {
+    if (error == ERR_UNAVAILABLE && task->step == ACCESS_DEVICE &&
+        id_is_zero(&task->delegation.device)) {
+        task->step = ACCESS_SUSPENSION;
+        return COLUMBA_OK;
+    }
+    if (error != COLUMBA_OK) {
         return task->step == ACCESS_CHECK ? check_failed(access, task, error, now_ms) : error;
     }
     if (task->step == ACCESS_DEVICE) {
@@ -390,8 +447,7 @@ enum columba_error access_answered(struct access *access, struct access_task *ta
     }
     COLUMBA_ASSERT(answer->type == MESSAGE_WIDE_PAGE);
     if (task->step == ACCESS_CHECK) {
-        if (answer->wide_page.row_count > 0 &&
-            slice_equal(answer->wide_page.rows[0].key, device_keys_suspension())) {
+        if (shows_suspension(&answer->wide_page)) {
             return ERR_SUSPENDED;
         }
         own_rows_take(access, task, &answer->wide_page, now_ms);

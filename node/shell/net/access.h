@@ -17,6 +17,7 @@
  *             the last answer is ACCESS_LEASE_MS old
  *     DEVICE  the same for a delegated request, which has no key: was its device unlinked?
  *     PINNED  the same for a pinned key, in place of CHECK once that has found the pin
+ *     SUSPENSION  if DEVICE or PINNED finds no quorum: what do the remaining replicas say?
  *     BIND    before a session of a device that the key is not bound to yet
  *     LIST    before an unlink: the devices that are linked,
  *     SCAN    the next key to be barred,
@@ -53,6 +54,7 @@ enum access_step {
     ACCESS_CHECK,
     ACCESS_DEVICE,
     ACCESS_PINNED,
+    ACCESS_SUSPENSION,
     ACCESS_BIND,
     ACCESS_LIST,
     ACCESS_SCAN,
@@ -65,7 +67,7 @@ struct access_task {
     enum access_step step;
     enum access_step after_check;
     enum consistency level;
-    bool is_weak; /* CHECK found no quorum, and asks any one replica */
+    bool is_weak; /* CHECK or SUSPENSION found no quorum, and asks any one replica */
     struct delegation delegation;
     bool is_own_session; /* the request is a SYNC of the delegation's device */
     struct id user;
