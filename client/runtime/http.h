@@ -40,8 +40,8 @@ void http_ask(struct http *http, enum http_method method, const char *name, uint
 void http_ask_s3(struct http *http, enum http_method method, const char *name, uint8_t *body,
                  size_t body_bytes, const struct s3_signer *signer,
                  struct s3_response *out_response, http_done done);
-/* Closes the client's connections. Each of its `struct http` must have been destroyed. */
-void http_pool_destroy(struct columba_client *client);
+/* Closes the client's connections, unless it has a `struct http`. Later requests open new ones. */
+void http_pool_close(struct columba_client *client);
 
 /* http_rules.c, for hosts. NULL: the endpoint is valid. */
 const char *http_endpoint_problem(const struct columba_endpoint *server);

@@ -259,7 +259,7 @@ void library_release(struct columba_client *client)
         list_remove(alarm);
     }
     futures_release(client, &due);
-    http_pool_destroy(client);
+    http_pool_close(client);
     client_destroy(client->core);
     sockets_destroy(client);
     login_destroy(client->login);

@@ -1,5 +1,6 @@
 /* What an application tells the client about its network and its own life cycle. */
 #include "client/runtime/held_files.h"
+#include "client/runtime/http.h"
 #include "client/runtime/login.h"
 
 enum columba_error_code columba_options_set_single_address(struct columba_options *options)
@@ -18,6 +19,7 @@ void columba_client_suspend(struct columba_client *client)
     }
     client->is_suspended = true;
     held_files_release(client);
+    http_pool_close(client);
     library_now(client);
     client_suspend(client->core);
     library_effects(client);
@@ -57,6 +59,7 @@ void columba_client_network_changed(struct columba_client *client)
         return;
     }
     client->resolver.is_stale = true; /* the new network has its own name servers */
+    http_pool_close(client);
     library_now(client);
     client_reconnect(client->core, "the network changed");
     library_effects(client);

@@ -34,6 +34,7 @@ struct http_pool {
     struct list waiting;
     struct list running;
     unsigned running_count;
+    unsigned http_count;
 };
 
 struct http {
@@ -239,14 +240,14 @@ static bool pool_create(struct columba_client *client, struct columba_error_info
     } else {
         return true;
     }
-    http_pool_destroy(client);
+    http_pool_close(client);
     return false;
 }
 
-void http_pool_destroy(struct columba_client *client)
+void http_pool_close(struct columba_client *client)
 {
     struct http_pool *pool = client->http_pool;
-    if (pool == NULL) {
+    if (pool == NULL || pool->http_count > 0) {
         return;
     }
     client->http_pool = NULL;
@@ -346,6 +347,7 @@ struct http *http_create(struct columba_client *client, const struct columba_end
         return NULL;
     }
     http->pool = client->http_pool;
+    http->pool->http_count++;
     http->user = user;
     list_init(&http->link);
     http->name_at = (size_t)snprintf(http->url, sizeof(http->url), "%s", server->url);
@@ -364,6 +366,7 @@ void http_destroy(struct http *http)
         return;
     }
     request_withdraw(http);
+    http->pool->http_count--;
     if (http->easy != NULL && library_is_own(http->pool->client)) {
         http->pool->curl.easy_cleanup(http->easy);
     }

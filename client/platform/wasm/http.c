@@ -91,7 +91,7 @@ struct http *http_create(struct columba_client *client, const struct columba_end
 }
 
 /* The browser keeps the connections. */
-void http_pool_destroy(struct columba_client *client)
+void http_pool_close(struct columba_client *client)
 {
     (void)client;
 }

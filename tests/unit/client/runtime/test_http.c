@@ -192,13 +192,13 @@ static enum columba_error_code made_for(const char *where, const char *authoriza
 {
     http_destroy(http);
     http = NULL;
-    http_pool_destroy(client);
+    http_pool_close(client);
     told.code = COLUMBA_ERROR_INTERNAL;
     struct http *made = http_create(
         client, &(struct columba_endpoint){.url = where, .authorization = authorization}, NULL,
         &told);
     http_destroy(made);
-    http_pool_destroy(client);
+    http_pool_close(client);
     return made != NULL ? COLUMBA_ERROR_OK : told.code;
 }
 
@@ -231,7 +231,7 @@ static void an_endpoint_is_a_host_a_path_and_a_line(void **state)
         http_create(client, &(struct columba_endpoint){.url = "https://a"}, NULL, &told);
     assert_int_equal(fcntl(STDIN_FILENO, F_GETFD), FD_CLOEXEC);
     http_destroy(made);
-    http_pool_destroy(client);
+    http_pool_close(client);
     assert_int_equal(dup(input), STDIN_FILENO);
     close(input);
     getrlimit(RLIMIT_NOFILE, &limit);
@@ -391,6 +391,30 @@ static void requests_beyond_the_limit_wait_and_then_reuse_a_connection(void **st
     server_end();
 }
 
+/* A request on such a connection would wait for its timeout. */
+static void idle_connections_end_when_the_network_changes_or_the_program_is_suspended(void **state)
+{
+    (void)state;
+    void (*const changes[])(struct columba_client *) = {columba_client_network_changed,
+                                                        columba_client_suspend};
+    for (size_t i = 0; i < sizeof(changes) / sizeof(changes[0]); i++) {
+        server_begin();
+        struct pollfd connection = {.fd = asked(HTTP_GET), .events = POLLIN};
+        columba_client_network_changed(client); /* spares what is in flight */
+        dprintf(connection.fd, "HTTP/1.1 200 So\r\nContent-Length: 0\r\n\r\n");
+        while (!is_told) {
+            columba_dispatch(client, -1);
+        }
+        http_destroy(http);
+        http = NULL;
+        assert_int_equal(poll(&connection, 1, 0), 0);
+        changes[i](client);
+        assert_int_equal(poll(&connection, 1, 10000), 1);
+        close(connection.fd);
+        server_end();
+    }
+}
+
 /* Their set of sockets is one and the same. */
 static void a_child_that_lets_go_leaves_its_parent_the_request(void **state)
 {
@@ -546,6 +570,7 @@ int main(void)
         cmocka_unit_test(a_request_that_is_given_up_closes_its_connection_and_is_not_told),
         cmocka_unit_test(the_longest_url_and_authorization_leave_whole_and_pieces_count_together),
         cmocka_unit_test(requests_beyond_the_limit_wait_and_then_reuse_a_connection),
+        cmocka_unit_test(idle_connections_end_when_the_network_changes_or_the_program_is_suspended),
         cmocka_unit_test(a_child_that_lets_go_leaves_its_parent_the_request),
         cmocka_unit_test(
             either_libcurl_serves_if_it_is_whole_and_no_authorization_is_left_in_memory),
