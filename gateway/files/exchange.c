@@ -35,7 +35,6 @@ void exchange_destroy(struct exchange *exchange)
     list_remove(&exchange->link);
     columba_future_destroy(exchange->future);
     columba_transfer_close(exchange->transfer);
-    free(exchange->chunk);
     free(exchange);
 }
 
