@@ -4,11 +4,11 @@
 add_test(NAME relay_install WORKING_DIRECTORY ${CMAKE_SOURCE_DIR} COMMAND sh -ec
     [[python=$(relay/environment) && ln -sfn "${python%/*/bin/python}" "$0/relay-cache"]]
     ${CMAKE_BINARY_DIR})
-add_test(NAME relay COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/run)
+add_test(NAME push_relay COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/run)
 set_tests_properties(relay_install PROPERTIES LABELS tidy FIXTURES_SETUP relay TIMEOUT 900)
-set_tests_properties(relay PROPERTIES LABELS tidy FIXTURES_REQUIRED relay)
+set_tests_properties(push_relay PROPERTIES LABELS tidy FIXTURES_REQUIRED relay)
 if(COLUMBA_ROCKSDB)
-    add_test(NAME cluster_relay COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/run --nodes)
-    set_tests_properties(cluster_relay PROPERTIES LABELS "cluster;once" FIXTURES_REQUIRED relay
+    add_test(NAME cluster_push_relay COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/run --nodes)
+    set_tests_properties(cluster_push_relay PROPERTIES LABELS "cluster;once" FIXTURES_REQUIRED relay
         ENVIRONMENT COLUMBA_BUILD_DIR=${CMAKE_BINARY_DIR})
 endif()
