@@ -91,6 +91,23 @@ class DeviceTest {
         }.first()
 
     @Test
+    fun aDeviceNamesItselfIfItsTokenNamesOnlyTheUser() = scenario {
+        suspend fun signIn(source: TokenSource): Device {
+            val options = DeviceOptions(File("unnamed"), System.getenv("COLUMBA_GATEWAY"), source)
+            options.user = "uma"
+            return Device.open(options).also(opened::add)
+        }
+        val provider = TokenSource {
+            ProcessBuilder("columba-gateway", "token", "uma", "--no-device").start().inputStream.reader().readText()
+        }
+        val first = signIn(provider).also { it.connect() }
+        first.close()
+        signIn(offline).use { assertEquals(first.name, it.name) }
+        connect("val").sendDirect("uma", "while signed out")
+        assertEquals("while signed out", signIn(provider).receive().text)
+    }
+
+    @Test
     fun messagesAndTheirChangesReachTheOtherUser() = scenario {
         val ada = connect("ada")
         val ben = connect("ben")
