@@ -19,7 +19,7 @@
  *
  * Who can read are the conversation's members, with the devices that they have: the first message
  * makes a group of these. Members who come later, or have their first device later, are let in by
- * a device that is in (when they try to send, or with its next message), and read from then on;
+ * a device that is in with its next message, or join when they send, and read from then on;
  * members who have left are out of it before that message. Which devices are whose, the devices
  * themselves say (below): the nodes can add none.
  *
@@ -121,10 +121,10 @@ COLUMBA_API struct columba_session *columba_secure_session(struct columba_secure
  * columba_secure_add); TOO_LARGE; STALE_MEMBERS: this device was away while the group changed
  * often, and sending would cost it the keys of what it has not read: read until a page is_complete,
  * then repeat. Where nobody has written since the changes, each such round takes it eight changes
- * further, and more may be needed. STALE_MEMBERS also if this device is not in the group yet, and
- * no other member's device has added it within three seconds of being asked (by a typing signal):
- * repeat later. The same while no other member has a device; if only some have none, a warning is
- * logged. */
+ * further, and more may be needed. STALE_MEMBERS also if this device cannot join the group, which
+ * has older devices or was restored, and no other member's device has added it within three
+ * seconds: repeat later. The same while no other member has a device; if only some have none, a
+ * warning is logged. */
 COLUMBA_API struct columba_future *columba_secure_send(struct columba_secure *secure,
                                                        const struct columba_message_send *send,
                                                        const struct columba_call *call);

@@ -41,6 +41,7 @@
  *   task.c       tasks, questions and answers
  *   change.c     what commits, credentials and texts are known by
  *   trail.c      in the device's file: the last commits, and whom commits have removed
+ *   unvouched.c  in the same file: devices that came in by themselves
  *   known.c      in the same file: what is known of users
  *   refusal.c    in the same file: how much was refused
  *   withheld.c   in the same file: messages that were sent, and have not come
@@ -58,7 +59,7 @@
  *   alert.c      making all who send look at our user's roster
  *   commit.c     changing a group
  *   setback.c    whether the nodes have lost commits, and giving them back
- *   enter.c      founding one, and coming back into one
+ *   enter.c      founding one, joining one, and coming back into one
  *   members.c    who can read
  *   message.c    sending and reading
  *   moderators.c who may delete others' messages
@@ -164,9 +165,11 @@ struct task {
     /* message_read: OK, or why there is no text. That is no error of the task. */
     enum columba_error problem;
     const char *problem_text;
-    bool was_taken;   /* … the application has had it, and has confirmed that */
-    bool is_copy;     /* … it was accepted under another id: moves.c */
-    bool is_proven;   /* deletion_read, hiding_read: a device that may has signed it */
+    bool was_taken; /* … the application has had it, and has confirmed that */
+    bool is_copy;   /* … it was accepted under another id: moves.c */
+    bool is_proven; /* deletion_read, hiding_read: a device that may has signed it */
+    /* Whether a device that is not in the group may join it by an external commit. */
+    enum { JOIN_FORBIDDEN, JOIN_ALLOWED, JOIN_IN_PROGRESS } join;
     bool must_commit; /* commit_make begins an epoch, also where nobody comes or goes */
     void (*done)(struct task *task, const struct columba_error_info *error);
 };
@@ -215,6 +218,7 @@ struct member_group {
      * could be added; to be done again from then on. */
     uint64_t compared_version;
     uint64_t compare_again_s;
+    uint64_t reported_version;    /* the application was told that one of these cannot read */
     bool has_grown;               /* by another's commit, since the members' version was read */
     uint64_t looked_s;            /* at its users' rosters, … */
     uint64_t looked_epoch;        /* … in this epoch, … */
@@ -616,6 +620,11 @@ bool label_read(struct slice bytes, struct label *out);
 /* Whether an event's text is what the task reads: of this message, and by whom the nodes say.
  * Nobody but its sender edits a message. */
 bool message_fits(const struct task *task, const struct mls_event *event);
+
+/* As MOVES_EXTENSION. It says that the device accepts a new member's external commit, if all in the
+ * group list it. Versions before 0.4 reject such a commit, and would split the group. */
+#define JOINS_EXTENSION 0xf0c2u
+bool group_supports(const struct mls_group *group, uint16_t extension);
 
 /* ---- moves.c ---- */
 

@@ -91,6 +91,9 @@ static const char *const migrations[] = {
            " PRIMARY KEY (conversation, sender, origin)) WITHOUT ROWID;"
            "CREATE TABLE forgotten (conversation BLOB NOT NULL, sender BLOB NOT NULL,"
            " newest BLOB NOT NULL, PRIMARY KEY (conversation, sender)) WITHOUT ROWID",
+    /* unvouched.c */
+    [14] = "CREATE TABLE unvouched (conversation BLOB NOT NULL, key BLOB NOT NULL,"
+           " PRIMARY KEY (conversation, key)) WITHOUT ROWID",
 };
 
 static const struct file_format format = {
@@ -218,7 +221,9 @@ bool file_open(struct device *device, const struct file_secret *secret,
         error_fill(out_error, database->error, "%s", database->text);
         return false;
     }
-    const enum mls_error error = mls_identity_support_extension(device->identity, MOVES_EXTENSION);
+    enum mls_error error = mls_identity_support_extension(device->identity, MOVES_EXTENSION);
+    COLUMBA_ASSERT(error == MLS_OK);
+    error = mls_identity_support_extension(device->identity, JOINS_EXTENSION);
     COLUMBA_ASSERT(error == MLS_OK);
     return true;
 }

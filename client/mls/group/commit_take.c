@@ -261,10 +261,10 @@ static enum mls_error advance(struct taker *taker)
     return error == MLS_OK ? mls_epoch_grow_secrets(group, taker->staged->epoch) : error;
 }
 
-static bool is_plain(const struct mls_change *change)
+static bool is_plain(const struct mls_group *group, const struct mls_change *change)
 {
     return change->reinit == NULL && !change->extensions_are_new && change->psk_count == 0 &&
-           (!change->is_external || change->removed.count > 0);
+           (!change->is_external || change->removed.count > 0 || group->allows_joins);
 }
 
 static enum mls_error take(struct taker *taker)
@@ -274,7 +274,7 @@ static enum mls_error take(struct taker *taker)
     if (error == MLS_OK) {
         error = mls_change_apply(taker->group, taker->from, &taker->change, to->tree);
     }
-    if (error == MLS_OK && taker->group->is_plain && !is_plain(&taker->change)) {
+    if (error == MLS_OK && taker->group->is_plain && !is_plain(taker->group, &taker->change)) {
         error = MLS_ERR_NOT_PLAIN;
     }
     if (error == MLS_OK && taker->change.needs_path && !taker->commit->has_path) {

@@ -460,6 +460,11 @@ bool mls_group_member_supports(const struct mls_group *group, uint32_t leaf, uin
     return node != NULL && mls_types_hold(node->capabilities.extensions, extension);
 }
 
+void mls_group_allow_joins(struct mls_group *group, bool is_allowed)
+{
+    group->allows_joins = is_allowed;
+}
+
 bool mls_group_next_staged_member(const struct mls_group *group, enum mls_staged_kind kind,
                                   uint32_t *leaf, struct mls_credential_view *out)
 {

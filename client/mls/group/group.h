@@ -106,9 +106,10 @@ struct mls_group {
     struct mls_secret_pool pool;
     uint8_t hash_key[16]; /* of tables that others' bytes go into */
     struct mls_storage *storage;
-    uint64_t writer; /* the object's own number: the last that took the storage writes there */
-    bool is_entered; /* a call that changes the group is under way */
-    bool is_plain;   /* mls_group_keep_plain */
+    uint64_t writer;   /* the object's own number: the last that took the storage writes there */
+    bool is_entered;   /* a call that changes the group is under way */
+    bool is_plain;     /* mls_group_keep_plain */
+    bool allows_joins; /* mls_group_allow_joins */
     enum mls_group_state state;
     size_t padding_bytes;
     size_t past_max;

@@ -1,4 +1,5 @@
-/* What members list in their signed capabilities (RFC 9420, 7.2). Not part of the public API. */
+/* What members list in their signed capabilities (RFC 9420, 7.2), and a rule that depends on it.
+ * Not part of the public API. */
 #ifndef COLUMBA_MLS_GROUP_SUPPORT_H
 #define COLUMBA_MLS_GROUP_SUPPORT_H
 
@@ -6,5 +7,8 @@
 
 /* False for an empty leaf. */
 bool mls_group_member_supports(const struct mls_group *group, uint32_t leaf, uint16_t extension);
+/* Lets a group that mls_group_keep_plain restricts accept external commits of new members too. It
+ * is not stored. */
+void mls_group_allow_joins(struct mls_group *group, bool is_allowed);
 
 #endif

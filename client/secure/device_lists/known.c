@@ -7,6 +7,7 @@
 
 #include "client/secure/device.h"
 #include "client/secure/device_lists/known.h"
+#include "client/secure/groups/unvouched.h"
 
 /* The row is open until known_close. */
 static bool known_open(struct device *device, struct slice user, struct known *out,
@@ -54,13 +55,20 @@ bool known_read(struct device *device, struct slice user, struct known *out)
     return roster_read(user, bytes, &judge, &out->roster) == NULL;
 }
 
+/* See unvouched.h. */
+static bool is_unchecked(struct device *device, const struct known *known, struct slice key)
+{
+    return known->looked_s == 0 && unvouched_has(device, key);
+}
+
 static bool is_listed(struct device *device, const struct mls_credential_view *member)
 {
     struct known known;
     sqlite3_stmt *statement;
     bool is_there = known_open(device, credential_user(member->identity), &known, &statement);
     const struct roster_act *listed = roster_find(&known.roster, credential_name(member->identity));
-    bool has = listed != NULL && slice_equal(listed->key, member->signature_key);
+    bool has = listed != NULL && slice_equal(listed->key, member->signature_key) &&
+               !is_unchecked(device, &known, member->signature_key);
     known_close(statement, is_there);
     return has;
 }
@@ -72,6 +80,16 @@ bool known_has(struct device *device, const struct mls_credential_view *member)
     return task_file_end(device) && has;
 }
 
+static bool roster_lists_key(const struct roster *roster, struct slice key)
+{
+    for (size_t i = 0; i < roster->device_count; i++) {
+        if (slice_equal(roster->devices[i].key, key)) {
+            return true;
+        }
+    }
+    return false;
+}
+
 bool known_had(struct device *device, struct slice user, struct slice key)
 {
     struct known known;
@@ -79,6 +97,9 @@ bool known_had(struct device *device, struct slice user, struct slice key)
     database_begin(&device->database, DATABASE_READ);
     bool is_there = known_open(device, user, &known, &statement);
     bool had = roster_had(user, &known.roster, &device->judge, key);
+    if (had && (known.looked_s == 0 || !roster_lists_key(&known.roster, key))) {
+        had = !unvouched_has(device, key);
+    }
     known_close(statement, is_there);
     return task_file_end(device) && had;
 }

@@ -13,7 +13,8 @@
 bool known_read(struct device *device, struct slice user, struct known *out);
 /* Whether a member of a group is one of its user's devices, by name and key. */
 bool known_has(struct device *device, const struct mls_credential_view *member);
-/* … or was once. Both are false too where the task has failed. */
+/* … or was once, unless it is unvouched in the task's conversation. Both are false too where the
+ * task has failed. */
 bool known_had(struct device *device, struct slice user, struct slice key);
 bool known_is_fresh(struct device *device, struct slice user);
 /* Those of the users of whom a device is missing in device->group, or none is known. False: the

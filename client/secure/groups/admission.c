@@ -2,9 +2,11 @@
  * A member whose device is not in the group gets in without waiting for another member's message.
  *
  * The outsider's send signals that its user is typing, which the nodes accept only from a member,
- * and tries again for a few seconds. Any device that hears a user type whose devices are not all in
- * the group compares the group with the members, as it would before a send. The signal is only a
- * reason to look: who is added follows from the member list and the signed device lists alone.
+ * and tries again for a few seconds. From then on it may join by itself (enter.c), unless the group
+ * has devices of an older version or was restored. Such a group depends on the signal. Any device
+ * that hears a user type whose devices are not all in the group compares the group with the
+ * members, as it would before a send. The signal is only a reason to look: who is added follows
+ * from the member list and the signed device lists alone.
  *
  * Signals reach only devices that are online. So a device that had to leave a member out also looks
  * again by itself, when its session has caught up and then every few minutes.
@@ -44,6 +46,7 @@ static void outsider_wait(struct job *job)
     if (job->future != NULL && job->pauses < PAUSES_MAX &&
         library_now(client) + pause_ms + ATTEMPT_MS < job->future->deadline_ms) {
         job->pauses++;
+        job->task.join = JOIN_ALLOWED;
         alarm_init(&job->later, attempt_again);
         alarm_set(client, &job->later, pause_ms);
         return;

@@ -3,6 +3,7 @@
 #include "base/assert.h"
 #include "base/bytes.h"
 #include "base/name.h"
+#include "client/mls/group/support.h"
 #include "client/runtime/library.h"
 #include "client/secure/device.h"
 #include "proto/content.h"
@@ -131,6 +132,17 @@ bool group_has(const struct mls_group *group, struct slice credential, struct sl
         }
     }
     return false;
+}
+
+bool group_supports(const struct mls_group *group, uint16_t extension)
+{
+    struct mls_credential_view member;
+    for (uint32_t leaf = 0; mls_group_next_member(group, &leaf, &member); leaf++) {
+        if (!mls_group_member_supports(group, leaf, extension)) {
+            return false;
+        }
+    }
+    return true;
 }
 
 size_t label_write(const struct label *label, uint8_t *out)

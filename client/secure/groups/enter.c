@@ -2,6 +2,7 @@
 
 #include "client/secure/device.h"
 #include "client/secure/file.h"
+#include "client/secure/groups/unvouched.h"
 #include "client/secure/refusal.h"
 
 /* Changes are looked at, newest first, to find the one that counts: of those that lost their epoch
@@ -105,7 +106,8 @@ static void changes_look(struct device *device);
 static void return_told(struct device *device, const struct answer *answer)
 {
     if (answer->value->was_changed) {
-        if (file_group_adopt(device, &device->draft->mls)) {
+        if (unvouched_mark_all(device, device->draft->mls, false) &&
+            file_group_adopt(device, &device->draft->mls)) {
             draft_drop(device);
             device->returned(device);
         }
@@ -129,7 +131,22 @@ static void invited_or_not(struct device *device)
     }
 }
 
-/* Into the place that our key has in the group; where it has none, we are not in it. */
+/* As a new member. MLS_ERR_NOT_A_MEMBER: the group would not accept that. */
+static enum mls_error draft_join(struct device *device, struct slice info,
+                                 struct mls_buffer *out_commit)
+{
+    const enum mls_error error =
+        mls_group_join_external(device->identity, info, NULL, &device->draft->mls, out_commit);
+    if (error != MLS_OK) {
+        return error;
+    }
+    const struct mls_group *group = device->draft->mls;
+    const bool is_welcome = group_supports(group, JOINS_EXTENSION) &&
+                            mls_group_member_count(group) <= GROUP_DEVICES_MAX;
+    return is_welcome ? MLS_OK : MLS_ERR_NOT_A_MEMBER;
+}
+
+/* Into the place that our key has in the group; where it has none, only if the task joins. */
 static void info_read(struct device *device, struct slice info)
 {
     const struct mls_join_options options = {.resync = true};
@@ -140,6 +157,11 @@ static void info_read(struct device *device, struct slice info)
     }
     enum mls_error error = mls_group_join_external(device->identity, info, &options,
                                                    &device->draft->mls, &bundle.commit);
+    const bool is_new =
+        error == MLS_ERR_NOT_A_MEMBER && device_task(device)->join == JOIN_IN_PROGRESS;
+    if (is_new) {
+        error = draft_join(device, info, &bundle.commit);
+    }
     if (error == MLS_ERR_NO_MEMORY) {
         task_is_well(device, error, "rejoining the group");
         return;
@@ -154,7 +176,7 @@ static void info_read(struct device *device, struct slice info)
         device->returned(device);
         return;
     }
-    if (device->may_be_invited) {
+    if (device->may_be_invited && !is_new) {
         device->may_be_invited = false;
         mls_commit_bundle_clear(&bundle);
         draft_drop(device);
@@ -271,6 +293,31 @@ static void group_go_on(struct device *device);
 
 static void first_told(struct device *device, const struct answer *answer);
 
+static void joined_or_not(struct device *device)
+{
+    device_task(device)->join = JOIN_FORBIDDEN;
+    group_go_on(device);
+}
+
+/* A device that was unlinked stays out. */
+static void joiner_listed(struct device *device)
+{
+    if (!device->is_listed) {
+        device->entered(device);
+        return;
+    }
+    device_task(device)->join = JOIN_IN_PROGRESS;
+    device->may_be_invited = true;
+    group_return(device, joined_or_not);
+}
+
+/* After a restore the nodes may list a member who was removed. Only the others know. */
+static bool may_join(struct device *device)
+{
+    return device_task(device)->join == JOIN_ALLOWED && !group_is_ours(device) &&
+           !device->setback.was_seen;
+}
+
 static void checked_or_astray(struct device *device)
 {
     if (device->setback.is_astray) {
@@ -284,6 +331,8 @@ static void checked_or_astray(struct device *device)
         group_return(device, group_go_on);
     } else if (group_is_ours(device) && mls_group_epoch(device->group->mls) >= device->until) {
         task_fail(device, ERR_STALE_MEMBERS, READ_FIRST_TEXT);
+    } else if (may_join(device)) {
+        people_enter(device, joiner_listed);
     } else {
         device->entered(device);
     }
@@ -336,7 +385,7 @@ static void found_or_not(struct device *device)
         device->may_be_invited = true;
         register_ask(device, 0, first_told);
     } else {
-        group_go_on(device); /* one that has removed us is not entered again */
+        group_go_on(device); /* one that has removed us is entered again only by joining */
     }
 }
 

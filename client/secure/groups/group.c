@@ -3,10 +3,12 @@
 
 #include "base/assert.h"
 #include "base/bytes.h"
+#include "client/mls/group/support.h"
 #include "client/secure/device.h"
 #include "client/secure/file.h"
 #include "client/secure/refusal.h"
 #include "client/secure/groups/trail.h"
+#include "client/secure/groups/unvouched.h"
 
 /* Welcomes to one conversation that are looked through at once: of commits that lost their epoch
  * there may be some. */
@@ -67,7 +69,8 @@ static bool welcome_take(struct device *device, struct slice welcome)
         device->joined_by = mls_key_package_reference(package);
         device->step.commit = slice_of(NULL, 0);
         memcpy(device->step.key, device->places[device->place].data, CHANGE_KEY_BYTES);
-        is_taken = trail_is_new(device, joined) && file_group_adopt(device, &joined);
+        is_taken = trail_is_new(device, joined) && unvouched_mark_all(device, joined, true) &&
+                   file_group_adopt(device, &joined);
         device->joined_by = slice_of(NULL, 0);
     }
     mls_group_destroy(joined);
@@ -269,6 +272,15 @@ static void commit_count_refused(struct device *device)
     }
 }
 
+/* A conversation gets no second group, no extensions, which would outlast their maker, and no key
+ * that only some have. All members must judge a commit alike, so whoever comes from outside is
+ * accepted here, and compared with the members and their devices before the next text. */
+static void rules_set(struct mls_group *group)
+{
+    mls_group_keep_plain(group);
+    mls_group_allow_joins(group, group_supports(group, JOINS_EXTENSION));
+}
+
 static void commit_read(struct device *device, struct slice commit)
 {
     struct mls_group *group = device->group->mls;
@@ -279,11 +291,7 @@ static void commit_read(struct device *device, struct slice commit)
         return;
     }
     device->step.commit = commit;
-    /* From outside come only those who are in already, into their own place (by their own key):
-     * whoever was removed does not come back by itself, and no server lets anybody in. A
-     * conversation gets no second group, no extensions, which would outlast their maker, and no key
-     * that only some have. */
-    mls_group_keep_plain(group);
+    rules_set(group);
     device->can_wait = true; /* it is only staged: the disk has it with the merge */
     enum mls_error error = mls_group_process(group, commit, &event);
     device->can_wait = false;
@@ -428,7 +436,7 @@ static void trial_read(struct device *device, struct slice commit)
         trial_end(device, MLS_ERR_FUTURE_EPOCH);
         return;
     }
-    mls_group_keep_plain(copy);
+    rules_set(copy);
     enum mls_error error = mls_group_process(copy, commit, &event);
     const bool is_own = event.type == MLS_EVENT_OWN_COMMIT;
     mls_event_clear(&event);

@@ -1,9 +1,11 @@
 #include <sodium.h>
+#include <stdio.h>
 
 #include "client/secure/device.h"
 #include "client/secure/file.h"
 #include "client/secure/device_lists/known.h"
 #include "client/secure/groups/trail.h"
+#include "client/secure/groups/unvouched.h"
 
 /* The nodes take one change of members at a time, and send away what has waited or lost too often.
  * That comes again at a random moment within a time that fifty changes fit into. */
@@ -110,6 +112,27 @@ void members_ban(struct device *device)
 #define LOOKS_MAX 16u
 #define LOOKED_LEAVES_MAX 128u
 
+/* Once for each version of the members, and after each start. False: the task has failed. */
+static bool absent_report(struct device *device)
+{
+    const struct task *task = device_task(device);
+    struct member_group *group = device->group;
+    char text[COLUMBA_NAME_MAX_BYTES + 128];
+    const bool has_readers = mls_group_member_count(group->mls) > 1; /* else nothing is sent */
+    if (task->begin != message_send || device->absent == NULL || !has_readers ||
+        group->reported_version == device->members_version) {
+        return true;
+    }
+    group->reported_version = device->members_version;
+    snprintf(
+        text, sizeof(text),
+        "has no encrypting device yet, and will not be able to read what you send in %s until then",
+        task->conversation);
+    database_begin(&device->database, DATABASE_WRITE);
+    known_notice_add(device, slice_of_text(device->absent), text, false);
+    return task_file_end(device);
+}
+
 /* A member without a device is looked for again by the next who sends, each second at most; one
  * whose device cannot be added more seldom, as each time uses a package up. */
 static void members_settled(struct device *device)
@@ -122,6 +145,9 @@ static void members_settled(struct device *device)
         return;
     }
     if (!trail_guard(device) || (device->is_members_due && !has_left_out && !trail_unbar(device))) {
+        return;
+    }
+    if (!unvouched_clear(device) || !absent_report(device)) {
         return;
     }
     if (device->absent == NULL && !has_left_out && device->is_members_due) {

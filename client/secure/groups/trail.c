@@ -7,6 +7,7 @@
 #include "client/mls/crypto/codec.h"
 #include "client/secure/device.h"
 #include "client/secure/groups/trail.h"
+#include "client/secure/groups/unvouched.h"
 
 /* Of each group. Where more were lost, or a longer one, devices rejoin. */
 #define COMMITS_MAX 32u
@@ -73,7 +74,7 @@ static bool proposals_note(struct device *device, enum mls_staged_kind kind)
                        of_bytes(view.credential.identity)));
         }
     }
-    if (adds && kind == MLS_STAGED_RECEIVED) {
+    if (kind == MLS_STAGED_RECEIVED && (unvouched_mark_staged(device) || adds)) {
         growth_note(device);
     }
     return task_file_end(device);

@@ -39,18 +39,9 @@ bool moves_are_unannounced(struct device *device)
         return false;
     }
     const struct mls_group *group = device->group->mls;
-    return !mls_group_member_supports(group, mls_group_own_leaf(group), MOVES_EXTENSION);
-}
-
-static bool all_deduplicate(const struct mls_group *group)
-{
-    struct mls_credential_view member;
-    for (uint32_t leaf = 0; mls_group_next_member(group, &leaf, &member); leaf++) {
-        if (!mls_group_member_supports(group, leaf, MOVES_EXTENSION)) {
-            return false;
-        }
-    }
-    return true;
+    const uint32_t own = mls_group_own_leaf(group);
+    return !mls_group_member_supports(group, own, MOVES_EXTENSION) ||
+           !mls_group_member_supports(group, own, JOINS_EXTENSION);
 }
 
 static bool is_overtaken(struct device *device, const struct id *message)
@@ -108,7 +99,7 @@ bool moves_prepare(struct device *device)
             return false;
         }
     }
-    if (!is_too_old && all_deduplicate(device->group->mls)) {
+    if (!is_too_old && group_supports(device->group->mls, MOVES_EXTENSION)) {
         return true;
     }
     if (!is_too_old && is_late_and_unsent) {

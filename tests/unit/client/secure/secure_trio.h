@@ -121,6 +121,7 @@ int test_secure_apart(void);
 int test_secure_commits(void);
 int test_secure_keeping(void);
 int test_secure_lies(void);
+int test_secure_joins(void);
 int test_secure_moves(void);
 int test_secure_questions(void);
 int test_secure_rosters(void);

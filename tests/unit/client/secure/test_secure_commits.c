@@ -418,7 +418,7 @@ static void a_path_with_another_name_is_refused(void **state)
     carl_becomes(slice_of(bob->credential, bob->credential_size), false);
 }
 
-static void a_member_lets_nobody_in_from_outside(void **state)
+static void nobody_from_outside_takes_a_members_leaf(void **state)
 {
     (void)state;
     all_three_talk();
@@ -427,23 +427,21 @@ static void a_member_lets_nobody_in_from_outside(void **state)
     struct mls_buffer info, commit;
     struct mls_group *joined;
     assert_int_equal(mls_group_info(mls_of(carl), true, &info), MLS_OK);
-    for (unsigned replaces = 0; replaces < 2; replaces++) {
-        const struct mls_join_options options = {.replaced_leaf = replaces ? &leaf : NULL};
-        assert_int_equal(mls_group_join_external(spy->identity, mls_buffer_done(&info), &options,
-                                                 &joined, &commit),
-                         MLS_OK);
-        const char *name = group_register(carl, mls_group_epoch(mls_of(carl)));
-        assert_true(register_change(
-            &(struct columba_cas_change){.name = name,
-                                         .revision = register_of(name, true)->revision,
-                                         .value = commit.data,
-                                         .value_bytes = commit.size}));
-        assert_string_equal(hear(bob, say(ann, "we three")), "we three");
-        assert_int_equal(sents[sent_count - 1].reader_count, 3);
-        mls_group_destroy(joined);
-        mls_buffer_clear(&commit);
-    }
-    assert_string_equal(refusals_of(ann), "00200000");
+    const struct mls_join_options options = {.replaced_leaf = &leaf};
+    assert_int_equal(
+        mls_group_join_external(spy->identity, mls_buffer_done(&info), &options, &joined, &commit),
+        MLS_OK);
+    const char *name = group_register(carl, mls_group_epoch(mls_of(carl)));
+    assert_true(
+        register_change(&(struct columba_cas_change){.name = name,
+                                                     .revision = register_of(name, true)->revision,
+                                                     .value = commit.data,
+                                                     .value_bytes = commit.size}));
+    assert_string_equal(hear(bob, say(ann, "we three")), "we three");
+    assert_int_equal(sents[sent_count - 1].reader_count, 3);
+    mls_group_destroy(joined);
+    mls_buffer_clear(&commit);
+    assert_string_equal(refusals_of(ann), "00100000");
     arena_clear(&carl->arena);
     mls_buffer_clear(&info);
     device_close(spy);
@@ -731,7 +729,7 @@ int test_secure_commits(void)
         TEST(who_is_added_without_a_welcome_can_be_removed_and_added),
         TEST(a_path_with_another_key_is_put_out),
         TEST(a_path_with_another_name_is_refused),
-        TEST(a_member_lets_nobody_in_from_outside),
+        TEST(nobody_from_outside_takes_a_members_leaf),
         TEST(a_deletion_waits_for_the_roster),
         TEST(nobody_enters_a_group_that_has_lost_or_is_anothers_or_has_extensions),
         TEST(a_text_is_taken_in_its_form_alone),

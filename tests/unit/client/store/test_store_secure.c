@@ -548,26 +548,19 @@ static void a_device_that_ends_at_any_write_loses_no_text(void **state)
     }
 }
 
-static int begin_without_alice(void **state)
+static int begin_without_devices(void **state)
 {
     (void)state;
     snprintf(folder, sizeof(folder), "%s/columba-store-secure-XXXXXX", directory_temporary_short());
     assert_non_null(mkdtemp(folder));
     group_node_begin();
-    bob = person_of("bob");
-    bob.session = columba_secure_session(bob.secure);
     return 0;
 }
 
-/* Alice is new, and can encrypt nothing until bob comes online. */
+/* Bob has no device yet, so nobody could read it. */
 static uint64_t alice_waits_with(const char *text)
 {
     const time_t begun = time(NULL);
-    struct columba_future *unread =
-        columba_secure_send(bob.secure, &(struct columba_message_send){.to = "garden"}, NULL);
-    assert_int_equal(columba_future_wait(unread),
-                     COLUMBA_ERROR_STALE_MEMBERS); /* but founds the group */
-    columba_future_destroy(unread);
     alice = person_of("alice");
     store_open(&alice);
     const uint64_t number = alice_says(text);
@@ -587,9 +580,8 @@ static void bob_comes_online(void)
 {
     struct columba_store_status status = {.queued = 1};
     const time_t begun = time(NULL);
-    struct columba_future *online = columba_session_next(columba_secure_session(bob.secure), NULL);
-    assert_int_equal(columba_future_wait(online), COLUMBA_ERROR_OK);
-    columba_future_destroy(online);
+    bob = person_of("bob");
+    bob.session = columba_secure_session(bob.secure);
     while (status.queued > 0) {
         assert_true(time(NULL) < begun + 120);
         columba_dispatch(bob.client, 5);
@@ -599,11 +591,20 @@ static void bob_comes_online(void)
     assert_int_equal(status.failed, 0);
 }
 
-static void a_newcomers_message_stays_queued_until_a_member_is_online(void **state)
+static void a_newcomers_message_leaves_while_no_member_is_online(void **state)
 {
     (void)state;
-    alice_waits_with("answer");
-    bob_comes_online();
+    bob = person_of("bob");
+    bob.session = columba_secure_session(bob.secure);
+    struct columba_future *unread =
+        columba_secure_send(bob.secure, &(struct columba_message_send){.to = "garden"}, NULL);
+    assert_int_equal(columba_future_wait(unread),
+                     COLUMBA_ERROR_STALE_MEMBERS); /* but founds the group */
+    columba_future_destroy(unread);
+    alice = person_of("alice");
+    store_open(&alice);
+    alice_says("answer");
+    alice_has_sent();
     assert_string_equal(bob_hears(), "message answer");
 }
 
@@ -645,12 +646,12 @@ int main(int argc, char **argv)
         step = 1;
     }
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test_setup_teardown(a_newcomers_message_stays_queued_until_a_member_is_online,
-                                        begin_without_alice, end_both),
+        cmocka_unit_test_setup_teardown(a_newcomers_message_leaves_while_no_member_is_online,
+                                        begin_without_devices, end_both),
         cmocka_unit_test_setup_teardown(a_waiting_message_that_is_deleted_never_leaves,
-                                        begin_without_alice, end_both),
+                                        begin_without_devices, end_both),
         cmocka_unit_test_setup_teardown(a_waiting_message_that_is_edited_leaves_with_the_new_text,
-                                        begin_without_alice, end_both),
+                                        begin_without_devices, end_both),
 #define TEST(name) cmocka_unit_test_setup_teardown(name, begin_both, end_both)
         TEST(a_store_shows_and_sends_what_is_encrypted),
         cmocka_unit_test_setup_teardown(an_application_with_a_key_of_its_own_sees_the_same,

@@ -1,0 +1,90 @@
+#include "client/secure/groups/unvouched.h"
+
+#include "base/assert.h"
+
+bool unvouched_has(struct device *device, struct slice key)
+{
+    sqlite3_stmt *row = database_ask(&device->database,
+                                     "SELECT 1 FROM unvouched WHERE conversation = ?1 AND key = ?2",
+                                     VALUES(of_id(&device->conversation), of_bytes(key)));
+    const bool has = database_row(&device->database, row);
+    database_enough(row);
+    return has;
+}
+
+static bool conversation_has_marks(struct device *device)
+{
+    sqlite3_stmt *row =
+        database_ask(&device->database, "SELECT 1 FROM unvouched WHERE conversation = ?1",
+                     VALUES(of_id(&device->conversation)));
+    const bool has = database_row(&device->database, row);
+    database_enough(row);
+    return has;
+}
+
+static void member_mark(struct device *device, const struct mls_credential_view *member)
+{
+    database_do(&device->database, "INSERT OR IGNORE INTO unvouched VALUES (?1, ?2)",
+                VALUES(of_id(&device->conversation), of_bytes(member->signature_key)));
+    database_do(&device->database, "UPDATE users SET looked_s = 0 WHERE name = ?1",
+                VALUES(of_bytes(credential_user(member->identity))));
+}
+
+static bool leaf_holds(const struct mls_group *group, uint32_t leaf,
+                       const struct mls_credential_view *member)
+{
+    struct mls_credential_view present;
+    uint32_t found = leaf;
+    return mls_group_next_member(group, &found, &present) && found == leaf &&
+           slice_equal(present.signature_key, member->signature_key) &&
+           slice_equal(present.identity, member->identity);
+}
+
+bool unvouched_mark_staged(struct device *device)
+{
+    const struct mls_group *group = device->group->mls;
+    struct mls_staged_view staged;
+    struct mls_credential_view member;
+    const enum mls_error error = mls_group_look_at_staged(group, MLS_STAGED_RECEIVED, &staged);
+    COLUMBA_ASSERT(error == MLS_OK);
+    if (staged.sender != MLS_FROM_NEW_MEMBER &&
+        !unvouched_has(device, staged.before.signature_key)) {
+        return false;
+    }
+    bool has_marked = false;
+    for (uint32_t leaf = 0;
+         mls_group_next_staged_member(group, MLS_STAGED_RECEIVED, &leaf, &member); leaf++) {
+        if (!leaf_holds(group, leaf, &member)) {
+            member_mark(device, &member);
+            has_marked = true;
+        }
+    }
+    return has_marked;
+}
+
+bool unvouched_mark_all(struct device *device, const struct mls_group *group, bool is_welcomed)
+{
+    struct mls_credential_view member;
+    database_begin(&device->database, DATABASE_WRITE);
+    const bool is_due = !is_welcomed || conversation_has_marks(device);
+    for (uint32_t leaf = 0; is_due && mls_group_next_member(group, &leaf, &member); leaf++) {
+        if (leaf != mls_group_own_leaf(group)) {
+            member_mark(device, &member);
+        }
+    }
+    return task_file_end(device);
+}
+
+/* A key that was removed keeps its mark, for its messages that have not been read yet. */
+bool unvouched_clear(struct device *device)
+{
+    struct mls_credential_view member;
+    database_begin(&device->database, DATABASE_WRITE);
+    const bool has_marks = conversation_has_marks(device);
+    for (uint32_t leaf = 0; has_marks && mls_group_next_member(device->group->mls, &leaf, &member);
+         leaf++) {
+        database_do(&device->database, "DELETE FROM unvouched WHERE conversation = ?1 AND key = ?2",
+                    VALUES(of_id(&device->conversation), of_bytes(member.signature_key)));
+    }
+    return task_file_end(device);
+}
