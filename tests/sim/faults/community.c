@@ -160,9 +160,9 @@ static struct message request_of(struct community *community, const struct messa
     case SEND_LAST:
     case SEND_IN_FLIGHT:
         return racing_send_of(community);
-    case CLEAR_LAST:
+    case CLEAR_LAST: /* a replica that missed it would accept the message under its old id */
         return REQUEST(CONVERSATION_CLEAR, conversation_clear, owner, group,
-                       .up_to = round->ids[SEND_LAST]);
+                       .up_to = round->ids[SEND_LAST], .consistency = CONSISTENCY_ALL);
     case DELETE:
         return REQUEST(CHANGE, change, group, round->ids[SEND_DELETED],
                        step_id(community, guest.name), CHANGE_DELETION, .actor = guest.name);
