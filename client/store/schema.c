@@ -109,6 +109,10 @@ static const char *const migrations[] = {
            " UPDATE message SET reply_to = new.id WHERE parent = new.number"
            " AND id > x'ffffffffffffffff'; END;"
            "CREATE INDEX message_parent ON message (parent) WHERE parent IS NOT NULL",
+    /* `allows_plain`: columba_store_allow_plain. The index finds the user's own messages for
+     * receipts.c, among any number of other users'. */
+    [11] = "ALTER TABLE conversation ADD COLUMN allows_plain INTEGER NOT NULL DEFAULT 0;"
+           "CREATE INDEX message_stored ON message (conversation, id) WHERE state = 3",
 };
 
 const struct file_format schema_format = {
