@@ -50,6 +50,8 @@ if(COLUMBA_TESTS AND COLUMBA_ROCKSDB)
     add_test(NAME cluster_gateway_go COMMAND ${PROJECT_SOURCE_DIR}/tests/gateway/go/run)
     add_test(NAME cluster_gateway_s3 COMMAND ${PROJECT_SOURCE_DIR}/tests/gateway/s3)
     set_tests_properties(cluster_gateway_s3 PROPERTIES LABELS "cluster;once;twice" SKIP_RETURN_CODE 77)
+    add_test(NAME cluster_gateway_files COMMAND ${PROJECT_SOURCE_DIR}/tests/gateway/model)
+    set_tests_properties(cluster_gateway_files PROPERTIES LABELS "cluster;once;twice")
     # More waiting devices than one connection to each node can carry.
     add_test(NAME cluster_gateway_listeners
         COMMAND ${PROJECT_SOURCE_DIR}/bench/gateway listen --listeners 2000)

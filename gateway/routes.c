@@ -18,8 +18,9 @@
 #define TIMEOUT_DIGITS_MAX 10u
 
 static const struct method *const chat_tables[] = {
-    message_methods, sync_methods,    inbox_methods, conversation_methods,
-    user_methods,    profile_methods, link_methods,  NULL};
+    message_methods,      sync_methods, inbox_methods,
+    conversation_methods, user_methods, profile_methods,
+    link_methods,         file_methods, NULL};
 static const struct method *const backend_tables[] = {row_methods, record_methods, account_methods,
                                                       NULL};
 

@@ -3,6 +3,7 @@
 #include "base/assert.h"
 #include "base/cursor.h"
 #include "base/limits.h"
+#include "proto/file_rows.h"
 
 #define SHARING_BITS 3u
 #define OWNER_BYTES 12u
@@ -186,8 +187,26 @@ static bool is_of_user(const struct sharing_place *place, const struct id *user)
     return id_equal(&owner, user);
 }
 
+/* The row's key has the user's id at this offset, in no keyspace. */
+static bool key_has_user(const struct sharing_place *place, size_t at, const struct id *user)
+{
+    struct id plain = *user;
+    id_keyspace_set(&plain, 0);
+    return place->row.size >= at + ID_BYTES &&
+           memcmp(place->row.data + at, plain.bytes, ID_BYTES) == 0;
+}
+
 bool sharing_is_private(const struct sharing_place *place, const struct id *user)
 {
+    if (is_of_table(place, FILE_LEDGER_TABLE)) {
+        return place->row.size == sizeof(struct file_id) + 1 && key_has_user(place, 0, user);
+    }
+    if (is_of_table(place, FILE_REFERENCES_TABLE)) {
+        return key_has_user(place, 0, user);
+    }
+    if (is_of_table(place, FILE_CHECKS_TABLE)) {
+        return key_has_user(place, sizeof(uint64_t) + sizeof(struct file_id), user);
+    }
     return is_of_table(place, HIDINGS) && is_of_user(place, user);
 }
 
@@ -212,6 +231,9 @@ enum sharing_writers sharing_writers_of(const struct sharing_place *place,
 enum sharing_readers sharing_readers_of(const struct sharing_place *place, const struct id *user,
                                         struct id *out_conversation)
 {
+    if (is_of_table(place, FILE_LEDGER_TABLE) && key_has_user(place, 0, user)) {
+        return READERS_THIS_USER;
+    }
     if (is_of_table(place, WELCOMES) || is_of_table(place, HIDINGS)) {
         return is_of_user(place, user) ? READERS_THIS_USER : READERS_NOT_THIS_USER;
     }

@@ -50,11 +50,12 @@ struct sharing_place {
     enum id_kind kind;
     struct id id;
     struct slice name; /* as the one who asks says */
-    struct slice row;  /* its key; empty: a register, or a range of rows */
+    struct slice row;  /* its key, or what all keys of a range begin with; empty: a register */
 };
 
 bool sharing_needs_name(const struct id *id);
-/* Rows that this user alone writes and reads: the partition's key begins with the user's name. */
+/* Rows that no other user writes: hidings, whose partition's key begins with the user's name, and
+ * the user's rows in the tables of file_rows.h. Of those, users read only their own ledger. */
 bool sharing_is_private(const struct sharing_place *place, const struct id *user);
 /* NONE too, if the id is not the name's. The conversation, of MEMBERS, is in the id's keyspace. */
 enum sharing_writers sharing_writers_of(const struct sharing_place *place,

@@ -65,6 +65,10 @@ size_t tunnel_reply_encode(const struct tunnel_reply *reply, uint8_t *out)
     writer_u8(&writer, reply->ends_with_jwt);
     text_write(&writer, reply->keyspace);
     text_write(&writer, reply->text);
+    if (reply->file_quota_bytes != 0 || reply->file_unsent_s != 0) {
+        writer_u64(&writer, reply->file_quota_bytes);
+        writer_u32(&writer, reply->file_unsent_s);
+    }
     return record_end(&writer, out);
 }
 
@@ -107,12 +111,16 @@ bool tunnel_login_decode(struct slice bytes, struct tunnel_login *out_login)
 bool tunnel_reply_decode(struct slice bytes, struct tunnel_reply *out_reply)
 {
     struct reader reader = record_open(bytes);
-    struct tunnel_reply reply;
+    struct tunnel_reply reply = {0};
     reply.error = error_from_number(reader_u8(&reader));
     reply.lifetime_ms = reader_u32(&reader);
     reply.ends_with_jwt = reader_u8(&reader) != 0;
     reply.keyspace = text_read(&reader);
     reply.text = text_read(&reader);
+    if (reader_left(&reader) >= sizeof(uint64_t) + sizeof(uint32_t)) {
+        reply.file_quota_bytes = reader_u64(&reader);
+        reply.file_unsent_s = reader_u32(&reader);
+    }
     if (!reader.failed) {
         *out_reply = reply;
     }

@@ -7,7 +7,9 @@
  *   login   text JWT, text certificate request (trust/key_request.h) or ""; optionally three more
  *           texts, each of which may be "": the device's name, its secret and its former secret
  *   reply   u8 error, u32 ms until the gateway ends the tunnel, u8 1 if the JWT expires then,
- *           text keyspace or "", text identity without its key, or "", or the error's reason
+ *           text keyspace or "", text identity without its key, or "", or the error's reason;
+ *           optionally u64 the user's quota for files in bytes, u32 seconds that an unused one
+ * stays
  *
  * Numbers are big-endian, and texts end with a NUL.
  */
@@ -36,6 +38,8 @@ struct tunnel_reply {
     bool ends_with_jwt;
     const char *keyspace;
     const char *text;
+    uint64_t file_quota_bytes; /* 0: none */
+    uint32_t file_unsent_s;    /* 0: the device's default */
 };
 
 /* Whether a text can be a device's secret, in a tunnel's login or in an HTTP header. */

@@ -4,7 +4,7 @@
 #include "base/assert.h"
 #include "base/utf8.h"
 #include "client/bridge/internal.h"
-#include "client/secure/attachments/attachment.h"
+#include "client/files/attachment.h"
 
 #define EXTENSION_MAX_BYTES 16
 
@@ -49,6 +49,7 @@ static void upload_begin(struct bridge_call *call, const struct input *input)
                                                  .path = name,
                                                  .name = name,
                                                  .type = input->type.text,
+                                                 .lifetime_s = input->ttl_seconds.u32,
                                                  .endpoint = endpoint_of(input),
                                                  .conversation = input->conversation.text};
     if (call->file != NULL || bridge_call_reserve(call, 0)) {
@@ -81,8 +82,56 @@ static void download_begin(struct bridge_call *call, const struct input *input)
     }
 }
 
+static void file_render(struct output *output, const struct columba_file *file)
+{
+    char id[COLUMBA_ID_TEXT_BYTES];
+    columba_id_to_text(&file->id, id);
+    output_open(output, NULL, '{');
+    output_text(output, "id", id);
+    output_number(output, "bytes", file->bytes);
+    output_number(output, "quotaBytes", file->quota_bytes);
+    output_number(output, "uploadedAtMs", file->uploaded_at_ms);
+    output_text(output, "conversation", file->conversation);
+    output_close(output, '}');
+}
+
+static void files_list(struct bridge_call *call, const struct input *input)
+{
+    const struct columba_file_page *page = columba_future_files(call->future);
+    struct columba_client *client = call->bridge->client;
+    (void)input;
+    if (page == NULL) {
+        output_open(&call->result, "files", '[');
+    }
+    for (size_t i = 0; page != NULL && i < page->count; i++) {
+        file_render(&call->result, &page->files[i]);
+    }
+    if (page == NULL || page->more) {
+        bridge_await(
+            call,
+            columba_files_list(client, call->bridge->user, page != NULL ? &page->next : NULL, NULL),
+            files_list);
+    } else {
+        output_close(&call->result, ']');
+        output_number(&call->result, "quotaBytes", client->file_quota_bytes);
+    }
+}
+
+static void file_delete(struct bridge_call *call, const struct input *input)
+{
+    const struct columba_file_deletion deletion = {
+        .user = call->bridge->user, .id = input->id.id, .url = input->media_url.text};
+    if (input->id.is_set == input->media_url.is_set) {
+        bridge_fail(call, ERR_INVALID, "give either \"id\" or \"mediaUrl\"");
+    } else {
+        bridge_await(call, columba_file_delete(call->bridge->client, &deletion, NULL), NULL);
+    }
+}
+
 const struct bridge_method bridge_attachments[] = {
     {"upload", "name", upload_begin},
     {"download", "mediaUrl", download_begin},
+    {"files", "", files_list},
+    {"deleteFile", "", file_delete},
     {.name = NULL},
 };

@@ -1,6 +1,7 @@
 #include <string.h>
 
 #include "base/name.h"
+#include "client/calls/file_reference.h"
 #include "client/runtime/held_files.h"
 #include "client/runtime/library.h"
 #include "ring/consistency.h"
@@ -336,6 +337,9 @@ void call_submit(struct columba_future *future, struct part *part)
     }
     if (now_ms >= future->deadline_ms) {
         future_refuse(future, ERR_TIMEOUT, "the call timed out before its last step");
+        return;
+    }
+    if (part == &future->first && file_reference_begin(future)) {
         return;
     }
     part->future = future;

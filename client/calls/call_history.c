@@ -1,6 +1,7 @@
 #include "client/runtime/library.h"
 #include "proto/change.h"
 #include "proto/content.h"
+#include "proto/file_rows.h"
 #include "proto/tally.h"
 
 /* --- a page, opened -------------------------------------------------------------------------- */
@@ -50,7 +51,10 @@ static bool text_fill(struct columba_future *future, const struct id *conversati
                       const struct message_history_row *row, const struct content *content,
                       enum seal_use use, struct columba_message *out)
 {
-    out->media_url = call_copy(future, content->media_url);
+    /* A declaration is for sweeps: it has no key, and nobody has signed it. */
+    const bool is_declared =
+        content->type == COLUMBA_TYPE_SECURE && file_is_declaration(content->media_url);
+    out->media_url = call_copy(future, is_declared ? slice_of("", 0) : content->media_url);
     if (out->media_url == NULL) {
         return false;
     }

@@ -1,24 +1,17 @@
 /*
  * A download opens chunks in order until it has the wanted one. To jump, it takes the stream's
- * nonce from the wanted piece. Files of columba_secure_attach have none, and start at the first.
+ * nonce from the wanted piece. Attachments from before 0.4.0 have none, and start at the first.
  */
 #include <inttypes.h>
 
 #include "base/assert.h"
 #include "client/files/transfer.h"
-#include "client/secure/device.h"
 
 static void download_continue(struct file_job *job);
 
 static uint32_t wanted_chunk(const struct columba_transfer *transfer)
 {
     return (uint32_t)(transfer->download.offset / CHUNK_BYTES);
-}
-
-static struct slice response_column(const struct file_job *job, const char *name)
-{
-    const struct columba_row_page *page = columba_future_rows(job->response);
-    return column_of(page->row_count > 0 ? &page->rows[0] : NULL, name);
 }
 
 /* Opens the piece's chunks up to the wanted one. */
@@ -60,7 +53,7 @@ static void object_received(struct file_job *job)
 static void row_received(struct file_job *job)
 {
     struct columba_transfer *transfer = transfer_of(job);
-    const struct slice sealed = response_column(job, "data");
+    const struct slice sealed = piece_row_value(job->response, "data");
     if (piece_is_object(&transfer->work.entry.file)) {
         const struct object_request get = {
             .method = HTTP_GET, .body = transfer->piece, .bytes = transfer->piece_capacity};
@@ -82,7 +75,9 @@ static void download_continue(struct file_job *job)
         piece_open(transfer);
         return;
     }
-    file_job_await(job, piece_row_get(&transfer->work, transfer->chunk, &transfer->options.call),
+    file_job_await(job,
+                   piece_row_get(job->client, &transfer->work.entry.file, transfer->chunk,
+                                 &transfer->options.call),
                    row_received);
 }
 
@@ -92,7 +87,7 @@ static void nonce_received(struct file_job *job)
     struct columba_transfer *transfer = transfer_of(job);
     const struct attachment *file = &transfer->work.entry.file;
     const uint32_t first = wanted_chunk(transfer) - wanted_chunk(transfer) % piece_chunks(file);
-    const struct slice nonce = response_column(job, "nonce");
+    const struct slice nonce = piece_row_value(job->response, "nonce");
     uint8_t counter[sizeof(uint32_t)];
     for (unsigned i = 0; i < sizeof(counter); i++) {
         counter[i] = (uint8_t)((first + 1) >> 8 * i);
@@ -123,7 +118,8 @@ struct columba_future *columba_download_read(struct columba_transfer *transfer, 
         download_continue(&work->job);
     } else {
         file_job_await(&work->job,
-                       piece_row_get(work, wanted_chunk(transfer), &transfer->options.call),
+                       piece_row_get(work->job.client, &work->entry.file, wanted_chunk(transfer),
+                                     &transfer->options.call),
                        nonce_received);
     }
     return call_end(future);
@@ -147,7 +143,7 @@ struct columba_transfer *columba_download_open(struct columba_client *client, co
     if (call_is_begun(check) && problem != NULL) {
         future_refuse(check, ERR_INVALID, "the file's URL: %s", problem);
     } else if (call_is_begun(check)) {
-        transfer = transfer_create(check, &file, bucket, call);
+        transfer = transfer_create(check, &file, bucket, true, call);
     }
     transfer_check_end(check, out_error);
     return transfer;

@@ -13,7 +13,7 @@ typedef void file_step(struct file_job *job);
 struct file_job {
     struct columba_client *client;
     struct columba_future *future; /* NULL: idle */
-    struct columba_call service;   /* at QUORUM, and on no user's behalf */
+    struct columba_call service;   /* at the default level, and on no user's behalf */
     bool has_deadline;             /* the future's; otherwise only each request has one */
     /* Runs in place of the next step. NULL: the future fails. */
     void (*on_error)(struct file_job *job, const struct columba_error_info *error);

@@ -2,123 +2,204 @@
 
 #include "base/assert.h"
 #include "base/bytes.h"
-#include "client/secure/device.h"
 
-#define TABLE "mls ledger"
 #define BEGAN_AT 1U
 #define UNSENT_AT 9U
 #define OWNER_AT 13U
 
-struct ledger_range ledger_range_of(const char *owner, const struct id *file)
+/* ---- rows ---- */
+
+struct row_cursor row_cursor_of(struct file_row row, size_t prefix_bytes)
 {
-    const struct id user = id_of_name(ID_USER, slice_of_text(owner));
-    struct ledger_range range = {.shard = user.bytes[0] % LEDGER_SHARDS, .prefix_bytes = ID_BYTES};
-    memcpy(range.prefix, user.bytes, ID_BYTES);
-    if (file != NULL) {
-        memcpy(range.prefix + ID_BYTES, file->bytes, ID_BYTES);
-        range.prefix_bytes = LEDGER_KEY_BYTES;
-    }
-    return range;
+    COLUMBA_ASSERT(prefix_bytes <= row.key_bytes);
+    row.key_bytes = prefix_bytes;
+    return (struct row_cursor){.first = row, .last = row};
 }
 
-struct columba_future *ledger_scan(const struct file_job *job, const struct ledger_range *range,
-                                   uint32_t limit)
+struct columba_future *row_cursor_read(const struct file_job *job, const struct row_cursor *cursor,
+                                       uint32_t limit, const struct columba_call *call)
 {
-    COLUMBA_ASSERT(range->shard < LEDGER_SHARDS && range->prefix_bytes <= LEDGER_KEY_BYTES);
-    uint8_t end[LEDGER_KEY_BYTES + 1];
+    COLUMBA_ASSERT(!cursor->is_done);
+    uint8_t end[sizeof(cursor->last.key) + 1];
     memset(end, UINT8_MAX, sizeof(end));
-    memcpy(end, range->prefix, range->prefix_bytes);
-    const struct columba_row_range rows = {.table = TABLE,
-                                           .partition = &range->shard,
-                                           .partition_bytes = 1,
-                                           .from = range->prefix,
-                                           .from_bytes = range->prefix_bytes,
+    memcpy(end, cursor->last.key, cursor->last.key_bytes);
+    const struct columba_row_range rows = {.table = cursor->first.table,
+                                           .partition = cursor->first.partition,
+                                           .partition_bytes = cursor->first.partition_bytes,
+                                           .from = cursor->first.key,
+                                           .from_bytes = cursor->first.key_bytes,
                                            .to = end,
                                            .to_bytes = sizeof(end),
-                                           .cursor = range->cursor_bytes > 0 ? range->cursor : NULL,
-                                           .cursor_bytes = range->cursor_bytes,
-                                           .limit = limit,
-                                           .columns = (const char *[]){"bytes"},
-                                           .column_count = limit == 0 ? 1 : 0};
-    return columba_row_scan(job->client, &rows, &job->service);
+                                           .cursor = cursor->next_bytes > 0 ? cursor->next : NULL,
+                                           .cursor_bytes = cursor->next_bytes,
+                                           .limit = limit};
+    return columba_row_scan(job->client, &rows, call);
 }
 
-bool ledger_range_advance(struct ledger_range *range, const struct columba_row_page *page)
+const struct columba_row_page *row_cursor_advance(const struct file_job *job,
+                                                  struct row_cursor *cursor)
 {
-    range->cursor_bytes = page->next_bytes <= sizeof(range->cursor) ? page->next_bytes : 0;
-    if (range->cursor_bytes > 0) {
-        memcpy(range->cursor, page->next, range->cursor_bytes);
+    const struct columba_row_page *page = columba_future_rows(job->response);
+    cursor->is_done = page->next_bytes == 0 || page->next_bytes > sizeof(cursor->next);
+    if (!cursor->is_done) {
+        cursor->next_bytes = page->next_bytes;
+        memcpy(cursor->next, page->next, page->next_bytes);
     }
-    return range->cursor_bytes > 0;
+    return page;
 }
 
-uint64_t ledger_row_bytes(const struct columba_row *row)
+struct columba_row_write row_write_of(const struct file_row *row,
+                                      const struct columba_row_column *columns, size_t count)
 {
-    const struct slice bytes = column_of(row, "bytes");
-    return bytes.size == sizeof(uint64_t) ? bytes_get_u64_be(bytes.data) : 0;
+    return (struct columba_row_write){.table = row->table,
+                                      .partition = row->partition,
+                                      .partition_bytes = row->partition_bytes,
+                                      .row = row->key,
+                                      .row_bytes = row->key_bytes,
+                                      .columns = columns,
+                                      .column_count = count};
+}
+
+const struct columba_row_column *row_column(const struct columba_row *row, const char *name)
+{
+    for (size_t i = 0; row != NULL && i < row->column_count; i++) {
+        if (strcmp(row->columns[i].name, name) == 0) {
+            return &row->columns[i];
+        }
+    }
+    return NULL;
+}
+
+struct slice row_value(const struct columba_row *row, const char *name)
+{
+    const struct columba_row_column *column = row_column(row, name);
+    return column == NULL ? slice_of("", 0) : slice_of(column->value, column->value_bytes);
+}
+
+struct columba_future *row_delete(const struct file_job *job, struct file_row row)
+{
+    const struct columba_row_write write = row_write_of(&row, NULL, 0);
+    return columba_row_delete(job->client, &write, &job->service);
+}
+
+/* ---- entries ---- */
+
+struct file_id file_id_of(const struct attachment *file)
+{
+    return (struct file_id){id_of_name(ID_USER, slice_of_text(file->owner)), file->id};
+}
+
+/* The minimum bounds the number of a user's rows, and so the cost of summing them. */
+uint64_t ledger_charge(uint64_t bytes)
+{
+    return bytes > CHUNK_BYTES ? bytes : CHUNK_BYTES;
+}
+
+static uint64_t row_number(const struct columba_row *row, const char *name)
+{
+    const struct slice value = row_value(row, name);
+    return value.size == sizeof(uint64_t) ? bytes_get_u64_be(value.data) : 0;
 }
 
 bool ledger_row_read(const struct columba_row *row, struct ledger_entry *out_entry)
 {
-    const struct slice upload = column_of(row, "upload");
-    const struct slice conversation = column_of(row, "conversation");
-    const struct slice message = column_of(row, "message");
-    if (row->row_bytes != LEDGER_KEY_BYTES || upload.size <= OWNER_AT ||
-        upload.size > OWNER_AT + COLUMBA_NAME_MAX_BYTES || conversation.size == 0 ||
+    const bool is_from_device = row->row_bytes == sizeof(struct file_id) + 1;
+    const bool is_old = !is_from_device && row_column(row, "conversation") != NULL;
+    const struct slice upload = row_value(row, "upload");
+    const struct slice conversation = row_value(row, is_old ? "conversation" : "to");
+    if ((row->row_bytes != sizeof(struct file_id) && !is_from_device) || upload.size <= OWNER_AT ||
+        upload.size > OWNER_AT + COLUMBA_NAME_MAX_BYTES ||
         conversation.size > COLUMBA_NAME_MAX_BYTES) {
         return false;
     }
-    *out_entry = (struct ledger_entry){
-        .file.about = {.bytes = ledger_row_bytes(row),
+    struct ledger_entry entry = {
+        .file.about = {.bytes = row_number(row, "bytes"),
                        .place = (enum columba_attachment_place)upload.data[0]},
         .began_ms = bytes_get_u64_be(upload.data + BEGAN_AT),
-        .unsent_s = bytes_get_u32_be(upload.data + UNSENT_AT)};
-    memcpy(out_entry->file.id.bytes, (const uint8_t *)row->row + ID_BYTES, ID_BYTES);
-    memcpy(out_entry->file.owner, upload.data + OWNER_AT, upload.size - OWNER_AT);
-    memcpy(out_entry->conversation, conversation.data, conversation.size);
-    if (message.size == ID_BYTES) {
-        memcpy(out_entry->message.bytes, message.data, ID_BYTES);
+        .unsent_s = bytes_get_u32_be(upload.data + UNSENT_AT),
+        .expires_ms = row_number(row, "expires"),
+        .is_from_device = is_from_device,
+        .predates_references = is_old};
+    memcpy(entry.file.id.bytes, (const uint8_t *)row->row + ID_BYTES, ID_BYTES);
+    memcpy(entry.file.owner, upload.data + OWNER_AT, upload.size - OWNER_AT);
+    memcpy(entry.conversation, conversation.data, conversation.size);
+    if (is_old) {
+        (void)id_from_slice(row_value(row, "message"), &entry.message);
     }
+    const struct file_row place = ledger_row_of(&entry);
+    const bool is_on_nodes = entry.file.about.place == COLUMBA_ATTACHMENT_NODES;
+    if (memcmp(place.key, row->row, row->row_bytes) != 0 ||
+        (is_from_device &&
+         (!is_on_nodes || entry.file.about.bytes > COLUMBA_ATTACHMENT_MAX_BYTES))) {
+        return false;
+    }
+    *out_entry = entry;
     return true;
 }
 
-static struct columba_row_write write_of(const struct ledger_range *key)
+void ledger_entry_address(struct ledger_entry *entry, const struct file_address *file)
 {
-    COLUMBA_ASSERT(key->prefix_bytes == LEDGER_KEY_BYTES);
-    return (struct columba_row_write){.table = TABLE,
-                                      .partition = &key->shard,
-                                      .partition_bytes = 1,
-                                      .row = key->prefix,
-                                      .row_bytes = key->prefix_bytes};
+    entry->file.id = file->key.file;
+    entry->file.about.bytes = file->bytes;
+    entry->file.about.place =
+        file->is_on_nodes ? COLUMBA_ATTACHMENT_NODES : COLUMBA_ATTACHMENT_ENDPOINT;
+    memcpy(entry->file.owner, file->owner, sizeof(entry->file.owner));
+}
+
+struct file_row ledger_row_of(const struct ledger_entry *entry)
+{
+    const struct file_id key = file_id_of(&entry->file);
+    return file_ledger_row(&key, entry->is_from_device);
+}
+
+uint64_t ledger_overdue_ms(const struct ledger_entry *entry)
+{
+    return entry->began_ms + entry->unsent_s * UINT64_C(1000);
 }
 
 struct columba_future *ledger_put(const struct file_job *job, const struct ledger_entry *entry)
 {
     const struct slice owner = slice_of_text(entry->file.owner);
     uint8_t bytes[sizeof(uint64_t)];
+    uint8_t expires[sizeof(uint64_t)];
     uint8_t upload[OWNER_AT + COLUMBA_NAME_MAX_BYTES] = {(uint8_t)entry->file.about.place};
     bytes_put_u64_be(bytes, entry->file.about.bytes);
+    bytes_put_u64_be(expires, entry->expires_ms);
     bytes_put_u64_be(upload + BEGAN_AT, entry->began_ms);
     bytes_put_u32_be(upload + UNSENT_AT, entry->unsent_s);
     memcpy(upload + OWNER_AT, owner.data, owner.size);
     const struct columba_row_column columns[] = {
         {.name = "bytes", .value = bytes, .value_bytes = sizeof(bytes)},
         {.name = "upload", .value = upload, .value_bytes = OWNER_AT + owner.size},
-        {.name = "conversation",
-         .value = entry->conversation,
-         .value_bytes = strlen(entry->conversation)},
-        {.name = "message", .value = entry->message.bytes, .value_bytes = ID_BYTES},
+        {.name = "to", .value = entry->conversation, .value_bytes = strlen(entry->conversation)},
+        {.name = "expires", .value = expires, .value_bytes = sizeof(expires)},
     };
-    const struct ledger_range key = ledger_range_of(entry->file.owner, &entry->file.id);
-    struct columba_row_write write = write_of(&key);
-    write.columns = columns;
-    write.column_count = id_is_zero(&entry->message) ? 3 : 4;
+    const struct file_row row = ledger_row_of(entry);
+    const struct columba_row_write write = row_write_of(&row, columns, entry->expires_ms ? 4 : 3);
     return columba_row_put(job->client, &write, &job->service);
 }
 
-struct columba_future *ledger_delete(const struct file_job *job, const struct attachment *file)
+struct columba_future *references_clear(const struct file_job *job, const struct file_id *file)
 {
-    const struct ledger_range key = ledger_range_of(file->owner, &file->id);
-    const struct columba_row_write write = write_of(&key);
-    return columba_row_delete(job->client, &write, &job->service);
+    const struct file_row row = file_reference_row(file, &(struct file_reference){0});
+    const struct columba_row_range all = {
+        .table = row.table, .partition = row.partition, .partition_bytes = row.partition_bytes};
+    return columba_row_delete_range(job->client, &all, &job->service);
+}
+
+struct columba_future *ledger_schedule(const struct file_job *job, const struct attachment *file,
+                                       uint64_t due_ms, bool deletes)
+{
+    const uint64_t now_ms = client_unix_ms(job->client->core);
+    const uint64_t ttl_s = (due_ms > now_ms ? due_ms - now_ms : 0) / 1000 + FILE_ROW_TTL_S;
+    const uint8_t value = deletes;
+    const struct columba_row_column column = {
+        .name = "deletes",
+        .value = &value,
+        .value_bytes = 1,
+        .lifetime_s = ttl_s < COLUMBA_LIFETIME_MAX_S ? (uint32_t)ttl_s : COLUMBA_LIFETIME_MAX_S};
+    const struct file_id key = file_id_of(file);
+    const struct file_row row = file_check_row(&key, due_ms, &key.owner);
+    const struct columba_row_write write = row_write_of(&row, &column, 1);
+    return columba_row_put(job->client, &write, &job->service);
 }

@@ -1,54 +1,69 @@
 /*
- * The ledger has a row for each uploaded file:
+ * The ledger has a row for each file (proto/file_rows.h), with these columns:
  *
- *   table "mls ledger", partition: a shard (1 byte), row: the owner's id and the file's id
- *   "bytes"         u64
- *   "upload"        [place u8][began_ms u64][unsent_s u32][the owner's name]
- *   "conversation"  its name
- *   "message"       its id, once that is known
+ *   "bytes"    u64
+ *   "upload"   [place u8][began_ms u64][unsent_s u32][the owner's name]
+ *   "to"       the conversation that the upload has named, if any
+ *   "expires"  u64 Unix ms, if the file has a TTL
  *
- * Users can reach no "mls" partition with so short a key, and exports omit it (proto/sharing.h).
+ * Rows of 0.3.0 have "conversation" in place of "to", and may have "message", the first one with
+ * the file. Its sweeps know no references, and skip the rows that lack "conversation".
  */
 #ifndef COLUMBA_CLIENT_FILES_LEDGER_H
 #define COLUMBA_CLIENT_FILES_LEDGER_H
 
+#include "client/files/attachment.h"
 #include "client/files/job.h"
-#include "client/secure/attachments/attachment.h"
-
-/* Spreads the rows over the nodes. A sweep reads every shard. */
-#define LEDGER_SHARDS 64U
-#define LEDGER_KEY_BYTES (2U * ID_BYTES)
+#include "proto/file_rows.h"
 
 struct ledger_entry {
     struct attachment file; /* the ledger has its id, owner, size and place */
     char conversation[COLUMBA_NAME_MAX_BYTES + 1];
-    struct id message; /* zero: not known */
     uint64_t began_ms;
     uint32_t unsent_s;
+    uint64_t expires_ms; /* 0: never */
+    bool is_from_device;
+    bool predates_references;
+    struct id message; /* of one that predates them; zero: not known */
 };
 
-/* The rows that are still to be read: those of one shard that begin with a prefix. */
-struct ledger_range {
-    uint8_t shard;
-    uint8_t prefix[LEDGER_KEY_BYTES];
-    size_t prefix_bytes;
-    uint8_t cursor[COLUMBA_ROW_KEY_MAX_BYTES];
-    size_t cursor_bytes;
+/* A scan from `first` on, of the rows whose key begins as that of `last`, or sorts before it. */
+struct row_cursor {
+    struct file_row first;
+    struct file_row last;
+    uint8_t next[COLUMBA_ROW_KEY_MAX_BYTES];
+    size_t next_bytes;
+    bool is_done;
 };
 
-/* `file` NULL: all of the owner's. */
-struct ledger_range ledger_range_of(const char *owner, const struct id *file);
-/* `limit` 0: full pages with only the sizes. */
-struct columba_future *ledger_scan(const struct file_job *job, const struct ledger_range *range,
-                                   uint32_t limit);
-/* False: the page was the last. */
-bool ledger_range_advance(struct ledger_range *range, const struct columba_row_page *page);
-uint64_t ledger_row_bytes(const struct columba_row *row);
-/* False: the row is not an entry. */
+/* The rows whose key has the first `prefix_bytes` of this one's. */
+struct row_cursor row_cursor_of(struct file_row row, size_t prefix_bytes);
+struct columba_future *row_cursor_read(const struct file_job *job, const struct row_cursor *cursor,
+                                       uint32_t limit, const struct columba_call *call);
+/* Takes the job's response to that read. */
+const struct columba_row_page *row_cursor_advance(const struct file_job *job,
+                                                  struct row_cursor *cursor);
+/* It points into `row`. */
+struct columba_row_write row_write_of(const struct file_row *row,
+                                      const struct columba_row_column *columns, size_t count);
+/* NULL: the row lacks it, or is NULL. */
+const struct columba_row_column *row_column(const struct columba_row *row, const char *name);
+struct slice row_value(const struct columba_row *row, const char *name);
+struct columba_future *row_delete(const struct file_job *job, struct file_row row);
+
+struct file_id file_id_of(const struct attachment *file);
+/* What a file counts toward the quota. */
+uint64_t ledger_charge(uint64_t bytes);
+/* False: the row is no entry. Users write some, so nothing in it is taken on trust. */
 bool ledger_row_read(const struct columba_row *row, struct ledger_entry *out_entry);
-
-/* Without a message, it keeps the one that the row has. */
+/* Sets what a URL says of the file. */
+void ledger_entry_address(struct ledger_entry *entry, const struct file_address *file);
+struct file_row ledger_row_of(const struct ledger_entry *entry);
+uint64_t ledger_overdue_ms(const struct ledger_entry *entry);
 struct columba_future *ledger_put(const struct file_job *job, const struct ledger_entry *entry);
-struct columba_future *ledger_delete(const struct file_job *job, const struct attachment *file);
+struct columba_future *references_clear(const struct file_job *job, const struct file_id *file);
+/* Has the first sweep after `due_ms` check the file, or with `deletes` remove it. */
+struct columba_future *ledger_schedule(const struct file_job *job, const struct attachment *file,
+                                       uint64_t due_ms, bool deletes);
 
 #endif

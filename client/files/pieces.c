@@ -4,18 +4,36 @@
 #include <stdio.h>
 
 #include "base/assert.h"
-#include "base/bytes.h"
-#include "client/secure/device.h"
 
 /* Just under 1 MiB, which bounds a transfer's memory. */
 #define OBJECT_CHUNKS 16U
 
 _Static_assert(COLUMBA_FILE_CHUNK_BYTES == CHUNK_BYTES, "a write is a chunk");
 
-struct piece_key {
-    uint8_t partition[COLUMBA_NAME_MAX_BYTES + 1 + ID_BYTES];
-    uint8_t row[ID_BYTES + sizeof(uint32_t)];
-};
+static void job_left(struct columba_future *future)
+{
+    file_job_stop(future);
+    file_job_clear(future->state);
+}
+
+void *piece_job_begin(struct columba_future *future, size_t size,
+                      const struct columba_bucket *bucket, const struct columba_call *call)
+{
+    COLUMBA_ASSERT(size >= sizeof(struct piece_job));
+    struct piece_job *work = call_allocate(future, 1, size);
+    if (work == NULL) {
+        return NULL;
+    }
+    memset(work, 0, size);
+    const char *problem =
+        file_job_init(&work->job, future->client, call != NULL ? call->timeout_ms : 0, bucket);
+    file_job_start(&work->job, future);
+    future->left = job_left;
+    if (problem != NULL) {
+        future_refuse(future, ERR_INVALID, "%s", problem);
+    }
+    return problem == NULL ? work : NULL;
+}
 
 bool piece_is_object(const struct attachment *file)
 {
@@ -34,47 +52,48 @@ size_t chunk_plain_bytes(const struct attachment *file, uint32_t chunk)
     return rest < CHUNK_BYTES ? (size_t)rest : CHUNK_BYTES;
 }
 
-/* The result points into `key`. */
-static struct columba_row_write row_of(const struct attachment *file, uint32_t chunk,
-                                       struct piece_key *key)
+static struct file_row row_of(const struct attachment *file, uint32_t chunk)
 {
-    const size_t partition_bytes =
-        owned_make(slice_of_text(file->owner), slice_of(file->id.bytes, ID_BYTES), key->partition);
-    memcpy(key->row, file->id.bytes, ID_BYTES);
-    bytes_put_u32_be(key->row + ID_BYTES, chunk - chunk % piece_chunks(file));
-    return (struct columba_row_write){.table = "mls files",
-                                      .partition = key->partition,
-                                      .partition_bytes = partition_bytes,
-                                      .row = key->row,
-                                      .row_bytes = sizeof(key->row)};
+    return file_chunk_row(file->owner, &file->id, chunk - chunk % piece_chunks(file));
 }
 
-struct columba_future *piece_row_get(const struct piece_job *work, uint32_t chunk,
-                                     const struct columba_call *call)
+struct columba_future *piece_row_get(struct columba_client *client, const struct attachment *file,
+                                     uint32_t chunk, const struct columba_call *call)
 {
-    struct piece_key key;
-    const struct columba_row_write row = row_of(&work->entry.file, chunk, &key);
+    const struct file_row row = row_of(file, chunk);
     const struct columba_row_read read = {.table = row.table,
                                           .partition = row.partition,
                                           .partition_bytes = row.partition_bytes,
-                                          .row = row.row,
-                                          .row_bytes = row.row_bytes};
-    return columba_row_get(work->job.client, &read, call);
+                                          .row = row.key,
+                                          .row_bytes = row.key_bytes};
+    return columba_row_get(client, &read, call);
 }
 
-struct columba_future *piece_row_put(const struct piece_job *work, uint32_t chunk,
-                                     const uint8_t nonce[NONCE_BYTES], struct slice sealed,
+struct slice piece_row_value(const struct columba_future *response, const char *name)
+{
+    const struct columba_row_page *page = columba_future_rows(response);
+    return row_value(page->row_count > 0 ? &page->rows[0] : NULL, name);
+}
+
+struct columba_future *piece_row_put(struct columba_client *client, const struct attachment *file,
+                                     const struct piece_write *piece,
                                      const struct columba_call *call)
 {
     const struct columba_row_column columns[] = {
-        {.name = "nonce", .value = nonce, .value_bytes = NONCE_BYTES},
-        {.name = "data", .value = sealed.data, .value_bytes = sealed.size},
+        {.name = "nonce",
+         .value = piece->nonce,
+         .value_bytes = NONCE_BYTES,
+         .lifetime_s = piece->lifetime_s},
+        {.name = "data",
+         .value = piece->sealed.data,
+         .value_bytes = piece->sealed.size,
+         .lifetime_s = piece->lifetime_s},
     };
-    struct piece_key key;
-    struct columba_row_write write = row_of(&work->entry.file, chunk, &key);
-    write.columns = columns;
-    write.column_count = piece_is_object(&work->entry.file) ? 1 : 2;
-    return columba_row_put(work->job.client, &write, call);
+    const size_t first = piece->nonce == NULL ? 1 : 0;
+    const size_t end = piece_is_object(file) ? 1 : 2;
+    const struct file_row row = row_of(file, piece->chunk);
+    const struct columba_row_write write = row_write_of(&row, columns + first, end - first);
+    return columba_row_put(client, &write, call);
 }
 
 /* The name depends on the owner, so a URL with another owner names another object. */
@@ -82,15 +101,48 @@ void piece_object_await(struct piece_job *work, uint32_t chunk, struct object_re
                         file_step *next)
 {
     const struct attachment *file = &work->entry.file;
-    const struct ledger_range key = ledger_range_of(file->owner, &file->id);
+    const struct file_id key = file_id_of(file);
     uint8_t hash[crypto_generichash_BYTES_MIN];
     char digits[2 * sizeof(hash) + 1];
     COLUMBA_ASSERT(piece_is_object(file));
-    crypto_generichash(hash, sizeof(hash), key.prefix, key.prefix_bytes, NULL, 0);
+    crypto_generichash(hash, sizeof(hash), (const uint8_t *)&key, sizeof(key), NULL, 0);
     sodium_bin2hex(digits, sizeof(digits), hash, sizeof(hash));
     snprintf(request.name, sizeof(request.name), "%s.%" PRIu32, digits, chunk / OBJECT_CHUNKS);
     work->job.object = request;
     file_job_await_object(&work->job, next);
+}
+
+/* ---- removal ---- */
+
+bool pieces_are_removable(const struct piece_job *work)
+{
+    return !piece_is_object(&work->entry.file) || work->job.bucket.url[0] != '\0';
+}
+
+struct columba_future *pieces_close(const struct piece_job *work, const struct id *element,
+                                    bool is_closing, const struct columba_call *call)
+{
+    const struct columba_row_column column = {.name = "closing",
+                                              .rule = COLUMBA_RULE_SET,
+                                              .value = element->bytes,
+                                              .value_bytes = ID_BYTES,
+                                              .lifetime_s = is_closing ? FILE_ROW_TTL_S : 0};
+    const struct file_row row = file_closing_row(work->entry.file.owner, &work->entry.file.id);
+    const struct columba_row_write write = row_write_of(&row, &column, 1);
+    return (is_closing ? columba_row_put : columba_row_delete)(work->job.client, &write, call);
+}
+
+static void entry_remove(struct file_job *job)
+{
+    const struct piece_job *work = container_of(job, struct piece_job, job);
+    file_job_await(job, row_delete(job, ledger_row_of(&work->entry)), work->on_removed);
+}
+
+static void references_remove(struct file_job *job)
+{
+    const struct piece_job *work = container_of(job, struct piece_job, job);
+    const struct file_id key = file_id_of(&work->entry.file);
+    file_job_await(job, references_clear(job, &key), entry_remove);
 }
 
 static void removal_continue(struct file_job *job);
@@ -99,17 +151,22 @@ static void removal_continue(struct file_job *job);
 static void row_remove(struct file_job *job)
 {
     const struct piece_job *work = container_of(job, struct piece_job, job);
-    struct piece_key key;
-    const struct columba_row_write row = row_of(&work->entry.file, work->removal_end, &key);
-    file_job_await(job, columba_row_delete(job->client, &row, &job->service), removal_continue);
+    file_job_await(job, row_delete(job, row_of(&work->entry.file, work->removal_end)),
+                   removal_continue);
 }
 
 static void removal_continue(struct file_job *job)
 {
     struct piece_job *work = container_of(job, struct piece_job, job);
     const struct attachment *file = &work->entry.file;
+    if (work->removal_end == 0 && piece_is_object(file)) {
+        /* Its closing row stays: with no row, its URL would pass for a device's endpoint. */
+        references_remove(job);
+        return;
+    }
     if (work->removal_end == 0) {
-        file_job_await(job, ledger_delete(job, file), work->on_removed);
+        file_job_await(job, row_delete(job, file_closing_row(file->owner, &file->id)),
+                       references_remove);
         return;
     }
     const uint32_t last = work->removal_end - 1;

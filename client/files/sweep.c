@@ -1,210 +1,202 @@
 /*
- * A sweep takes the ledger's entries one at a time, so it never has more than one request in
- * flight. Any number of sweeps may run at once, because a message that has gone never returns.
- *
- *   message known    it is read; the file goes unless the message still has it
- *   message unknown  the owner's messages since the upload are searched; the entry gets the first
- *                    that has the file, and without one an overdue file goes
+ * A sweep checks one file after the other (check.h), so it never has more than one request in
+ * flight. It takes the files from the scheduled checks that are due, and a full sweep then from the
+ * whole ledger. A scheduled check is deleted once it is done.
  */
 #include <stdio.h>
 
 #include "base/assert.h"
-#include "client/files/pieces.h"
+#include "client/files/check.h"
 
-#define PAGE_ENTRIES 64U
-/* A client may make its message's id before it uploads, by a clock of its own. */
-#define EARLY_MS 60000U
+#define PAGE_ITEMS 64U
+/* A check may be written after its time, or by a node whose clock is behind. */
+#define LATE_MS 300000U
+
+struct item {
+    struct file_id file;
+    struct file_row row; /* the scheduled check, or the entry */
+    bool deletes;
+};
 
 struct sweep {
-    struct piece_job work;
-    struct ledger_range range;
-    unsigned shards_left; /* with the range's */
-    struct ledger_entry page[PAGE_ENTRIES];
+    struct file_check check;
+    struct row_cursor rows;
+    unsigned shards_left; /* after the cursor's */
+    bool is_of_checks;    /* the cursor is */
+    uint64_t since_ms;
+    struct item page[PAGE_ITEMS];
     size_t page_count;
-    char conversation[COLUMBA_NAME_MAX_BYTES + 1]; /* as the caller says, or "" */
-    struct id message;
-    bool is_final; /* the read is at ALL, and the file goes if it finds nothing */
+    struct item item;
+    struct row_cursor entry;
+    struct file_reference reference; /* that the caller reports; its kind is 0 without one */
     struct columba_error_info first_error;
 };
 
-static void entry_next(struct file_job *job);
-static void messages_received(struct file_job *job);
+static void item_next(struct file_job *job);
 
 static struct sweep *sweep_of(struct file_job *job)
 {
-    return container_of(job, struct sweep, work.job);
+    return container_of(job, struct sweep, check.work.job);
 }
 
-static void messages_read(struct sweep *sweep, struct columba_id after)
+/* ---- one file ---- */
+
+static void item_done(struct file_job *job)
 {
-    struct file_job *job = &sweep->work.job;
-    const struct ledger_entry *entry = &sweep->work.entry;
-    const bool is_search = id_is_zero(&entry->message);
-    const struct id behind = call_id_beside(entry->message, 1);
-    const struct columba_id before = id_out(&behind);
-    const struct columba_history_read read = {.conversation = entry->conversation,
-                                              .after = &after,
-                                              .before = is_search ? NULL : &before,
-                                              .from = is_search ? entry->file.owner : NULL,
-                                              .oldest_first = true};
-    struct columba_call call = job->service;
-    if (sweep->is_final) {
-        call.consistency = COLUMBA_CONSISTENCY_ALL;
+    const struct sweep *sweep = sweep_of(job);
+    if (sweep->is_of_checks) {
+        file_job_await(job, row_delete(job, sweep->item.row), item_next);
+    } else {
+        item_next(job);
     }
-    file_job_await(job, columba_history(job->client, &read, &call), messages_received);
 }
 
-static void message_read(struct file_job *job)
+static void file_delete(struct file_job *job)
+{
+    struct piece_job *work = &sweep_of(job)->check.work;
+    pieces_remove(work, attachment_chunks(work->entry.file.about.bytes), item_done);
+}
+
+static void entry_check(struct file_job *job)
 {
     struct sweep *sweep = sweep_of(job);
-    COLUMBA_ASSERT(!id_is_zero(&sweep->work.entry.message));
-    const struct id after = call_id_beside(sweep->work.entry.message, -1);
-    messages_read(sweep, id_out(&after));
-}
-
-static bool is_removable(const struct file_job *job, const struct ledger_entry *entry)
-{
-    return !piece_is_object(&entry->file) || job->bucket.url[0] != '\0';
-}
-
-static void file_remove(struct sweep *sweep)
-{
-    if (!is_removable(&sweep->work.job, &sweep->work.entry)) {
-        entry_next(&sweep->work.job);
-        return;
-    }
-    pieces_remove(&sweep->work, attachment_chunks(sweep->work.entry.file.about.bytes), entry_next);
-}
-
-static void message_missing(struct sweep *sweep)
-{
-    if (sweep->is_final) {
-        file_remove(sweep);
-    } else if (id_is_zero(&sweep->work.entry.message)) {
-        entry_next(&sweep->work.job);
+    if (!pieces_are_removable(&sweep->check.work)) {
+        item_next(job); /* a sweep with the bucket finds its check */
+    } else if (sweep->item.deletes) {
+        file_delete(job);
     } else {
-        sweep->is_final = true;
-        message_read(&sweep->work.job);
+        file_check_begin(&sweep->check, item_done);
     }
 }
 
-static bool has_file(const struct columba_message *message, const struct attachment *file)
-{
-    struct attachment named;
-    return attachment_read(message->media_url, &named) == NULL && id_equal(&named.id, &file->id);
-}
-
-static void messages_received(struct file_job *job)
+static void on_entry(struct file_job *job)
 {
     struct sweep *sweep = sweep_of(job);
-    struct ledger_entry *entry = &sweep->work.entry;
-    const struct columba_history_page *page = columba_future_history(job->response);
-    const bool is_search = id_is_zero(&entry->message);
-    for (size_t i = 0; i < page->count; i++) {
-        const struct columba_message *message = &page->messages[i];
-        if (is_search && has_file(message, &entry->file)) {
-            entry->message = id_in(&message->id);
-            file_job_await(job, ledger_put(job, entry), entry_next);
-            return;
-        }
-        if (message->problem == COLUMBA_ERROR_UNDECIDED || has_file(message, &entry->file)) {
-            entry_next(job);
-            return;
-        }
-        if (!is_search && message->is_deleted) {
-            file_remove(sweep);
-            return;
-        }
-    }
-    if (page->more) {
-        messages_read(sweep, page->next);
+    const struct columba_row_page *page = row_cursor_advance(job, &sweep->entry);
+    const bool is_found =
+        page->row_count > 0 && ledger_row_read(&page->rows[0], &sweep->check.work.entry);
+    if (is_found && sweep->reference.kind != 0) {
+        sweep->check.referrer.reference = sweep->reference;
+        file_job_await(job, file_check_refer(&sweep->check), entry_check);
+    } else if (is_found) {
+        entry_check(job);
+    } else if (sweep->item.deletes) {
+        /* Its owner has removed the rest, and may not remove others' references. */
+        file_job_await(job, references_clear(job, &sweep->item.file), item_done);
     } else {
-        message_missing(sweep);
+        item_done(job);
     }
 }
 
-static bool is_overdue(const struct file_job *job, const struct ledger_entry *entry)
+/* ---- all of them ---- */
+
+static void on_page(struct file_job *job)
 {
-    return client_unix_ms(job->client->core) > entry->began_ms + entry->unsent_s * UINT64_C(1000);
+    struct sweep *sweep = sweep_of(job);
+    const struct columba_row_page *page = row_cursor_advance(job, &sweep->rows);
+    COLUMBA_ASSERT(sweep->page_count == 0);
+    for (size_t i = 0; i < page->row_count && i < PAGE_ITEMS; i++) {
+        const struct slice key = slice_of(page->rows[i].row, page->rows[i].row_bytes);
+        struct item item = {.row = sweep->rows.first};
+        struct id author;
+        if (!sweep->is_of_checks && key.size >= sizeof(item.file)) {
+            memcpy(&item.file, key.data, sizeof(item.file));
+        } else if (sweep->is_of_checks && file_check_decode(key, &item.file, &author)) {
+            memcpy(item.row.key, key.data, key.size);
+            item.row.key_bytes = key.size;
+            item.deletes = id_equal(&author, &item.file.owner) &&
+                           slice_equal(row_value(&page->rows[i], "deletes"), slice_of("\1", 1));
+        } else {
+            continue;
+        }
+        sweep->page[sweep->page_count] = item;
+        sweep->page_count++;
+    }
+    item_next(job);
 }
 
-static void entry_check(struct sweep *sweep)
+/* Sweeps that are often interrupted still reach every shard, because each begins at a random one.
+ */
+static void ledger_begin(struct sweep *sweep)
 {
-    struct file_job *job = &sweep->work.job;
-    struct ledger_entry *entry = &sweep->work.entry;
-    sweep->is_final = false;
-    if (!id_is_zero(&entry->message)) {
-        message_read(job);
-    } else if (!id_is_zero(&sweep->message)) {
-        entry->message = sweep->message;
-        memcpy(entry->conversation, sweep->conversation, sizeof(entry->conversation));
-        file_job_await(job, ledger_put(job, entry), message_read);
-    } else {
-        sweep->is_final = is_overdue(job, entry);
-        messages_read(sweep,
-                      columba_message_id_make(entry->began_ms - EARLY_MS, 0, entry->file.owner));
-    }
+    struct file_id any = {0};
+    randombytes_buf(any.owner.bytes, 1);
+    sweep->rows = row_cursor_of(file_ledger_row(&any, false), 0);
+    sweep->shards_left = FILE_LEDGER_SHARDS - 1;
+    sweep->is_of_checks = false;
+}
+
+static void checks_begin(struct file_job *job)
+{
+    struct sweep *sweep = sweep_of(job);
+    const uint64_t now_ms = client_unix_ms(job->client->core);
+    const uint64_t since_ms = sweep->since_ms < now_ms ? sweep->since_ms : now_ms;
+    const struct id nobody = {{0}};
+    struct file_id any = {0};
+    randombytes_buf(any.file.bytes, 1);
+    sweep->rows = row_cursor_of(
+        file_check_row(&any, since_ms > LATE_MS ? since_ms - LATE_MS : 0, &nobody), sizeof(now_ms));
+    bytes_put_u64_be(sweep->rows.last.key, now_ms);
+    sweep->shards_left = FILE_CHECK_SHARDS - 1;
+    sweep->is_of_checks = true;
+    item_next(job);
 }
 
 static void shard_next(struct sweep *sweep)
 {
+    struct row_cursor *rows = &sweep->rows;
+    const unsigned shards = sweep->is_of_checks ? FILE_CHECK_SHARDS : FILE_LEDGER_SHARDS;
     COLUMBA_ASSERT(sweep->shards_left > 0);
     sweep->shards_left--;
-    sweep->range = (struct ledger_range){.shard = (sweep->range.shard + 1U) % LEDGER_SHARDS};
+    rows->first.partition[0] = (uint8_t)((rows->first.partition[0] + 1U) % shards);
+    rows->next_bytes = 0;
+    rows->is_done = false;
 }
 
-static void page_received(struct file_job *job)
-{
-    struct sweep *sweep = sweep_of(job);
-    const struct columba_row_page *page = columba_future_rows(job->response);
-    COLUMBA_ASSERT(sweep->page_count == 0);
-    for (size_t i = 0; i < page->row_count && i < PAGE_ENTRIES; i++) {
-        struct ledger_entry *entry = &sweep->page[sweep->page_count];
-        if (ledger_row_read(&page->rows[i], entry) &&
-            (is_removable(job, entry) || !id_is_zero(&sweep->message))) {
-            sweep->page_count++;
-        }
-    }
-    if (!ledger_range_advance(&sweep->range, page)) {
-        shard_next(sweep);
-    }
-    entry_next(job);
-}
-
-static void entry_next(struct file_job *job)
+static void item_next(struct file_job *job)
 {
     struct sweep *sweep = sweep_of(job);
     if (sweep->page_count > 0) {
         sweep->page_count--;
-        sweep->work.entry = sweep->page[sweep->page_count];
-        entry_check(sweep);
-    } else if (sweep->shards_left > 0) {
-        file_job_await(job, ledger_scan(job, &sweep->range, PAGE_ENTRIES), page_received);
-    } else {
+        sweep->item = sweep->page[sweep->page_count];
+        sweep->entry =
+            row_cursor_of(file_ledger_row(&sweep->item.file, false), sizeof(struct file_id));
+        file_job_await(job, row_cursor_read(job, &sweep->entry, 1, &job->service), on_entry);
+        return;
+    }
+    if (sweep->rows.is_done && sweep->shards_left > 0) {
+        shard_next(sweep);
+    } else if (sweep->rows.is_done && sweep->is_of_checks && sweep->since_ms == 0) {
+        ledger_begin(sweep);
+    }
+    if (sweep->rows.is_done) {
         job->future->error = sweep->first_error;
         future_done(job->future);
+    } else {
+        file_job_await(job, row_cursor_read(job, &sweep->rows, PAGE_ITEMS, &job->service), on_page);
     }
 }
 
 static void on_error(struct file_job *job, const struct columba_error_info *error)
 {
     struct sweep *sweep = sweep_of(job);
-    if (error->code == COLUMBA_ERROR_UNKNOWN_CONVERSATION && job->next == messages_received) {
-        message_missing(sweep);
-        return;
-    }
     if (sweep->first_error.code == COLUMBA_ERROR_OK) {
         sweep->first_error = *error;
     }
-    if (job->next == page_received) {
-        sweep->shards_left = 0; /* the others would most likely each wait for the same timeout */
+    if (job->next == on_page || job->next == checks_begin) {
+        /* The other shards would most likely each wait for the same timeout. */
+        job->future->error = sweep->first_error;
+        future_done(job->future);
+    } else {
+        item_next(job);
     }
-    entry_next(job);
 }
 
-static void unsent_finish(struct file_job *job, bool is_stored)
+/* ---- the call ---- */
+
+static void on_first_piece(struct file_job *job)
 {
-    if (is_stored) {
+    if (columba_future_rows(job->response)->row_count > 0) {
         file_job_finish(job);
     } else {
         future_refuse(job->future, ERR_NOT_FOUND,
@@ -212,89 +204,75 @@ static void unsent_finish(struct file_job *job, bool is_stored)
     }
 }
 
-static void unsent_piece_received(struct file_job *job)
+static void file_probe(struct piece_job *work, const struct file_address *file)
 {
-    unsent_finish(job, columba_future_rows(job->response)->row_count > 0);
+    ledger_entry_address(&work->entry, file);
+    work->job.on_error = NULL;
+    if (pieces_are_removable(work)) {
+        file_job_await(&work->job,
+                       piece_row_get(work->job.client, &work->entry.file, 0, &work->job.service),
+                       on_first_piece);
+    } else {
+        file_job_finish(&work->job); /* it may be at a device's own endpoint */
+    }
 }
 
-static void unsent_entry_received(struct file_job *job)
+static void file_begin(struct sweep *sweep, const struct columba_sweep *scope,
+                       const struct id *user)
 {
-    struct sweep *sweep = sweep_of(job);
-    struct ledger_entry *entry = &sweep->work.entry;
-    const struct columba_row_page *page = columba_future_rows(job->response);
-    if (page->row_count == 0 || !ledger_row_read(&page->rows[0], entry)) {
-        /* A device's attachment has no entry, and may be stored out of this client's reach. */
-        if (entry->file.about.place == COLUMBA_ATTACHMENT_DIRECTORY || !is_removable(job, entry)) {
-            file_job_finish(job);
-        } else {
-            file_job_await(job, piece_row_get(&sweep->work, 0, &job->service),
-                           unsent_piece_received);
+    struct file_job *job = &sweep->check.work.job;
+    struct file_address file;
+    struct columba_attachment about;
+    struct file_reference reference = {.author = *user,
+                                       .kind = REFERRER_PROFILE,
+                                       .subject = *user,
+                                       .message = id_in(&scope->message)};
+    if (scope->conversation != NULL || !scope->is_avatar) {
+        reference.kind = scope->is_avatar ? REFERRER_CONVERSATION : REFERRER_MESSAGE;
+        if (!call_conversation(job->future, scope->conversation, &reference.subject)) {
+            return;
         }
-    } else if (id_is_zero(&entry->message) && is_overdue(job, entry)) {
-        unsent_finish(job, false);
-    } else if (strcmp(entry->conversation, sweep->conversation) == 0) {
-        file_job_finish(job); /* also if it has a message, because the send may be a retry */
-    } else if (id_is_zero(&entry->message)) {
-        /* If the sender dies after the send, a sweep must know where to search. */
-        memcpy(entry->conversation, sweep->conversation, sizeof(entry->conversation));
-        file_job_await(job, ledger_put(job, entry), file_job_finish);
-    } else {
+    }
+    const bool has_rows = file_address_read(slice_of_text(scope->url), &file);
+    const bool has_message = !id_is_zero(&reference.message);
+    job->has_deadline = true;
+    if ((!has_rows && columba_attachment_of(scope->url, &about) != COLUMBA_ERROR_OK) ||
+        (has_message && (scope->is_avatar || !message_id_is_valid(&reference.message)))) {
         future_refuse(job->future, ERR_INVALID,
-                      "the file belongs to a message in another conversation: upload it again");
-    }
-}
-
-static void unsent_check(struct sweep *sweep, const char *sender)
-{
-    struct file_job *job = &sweep->work.job;
-    job->on_error = NULL;
-    if (strcmp(sweep->work.entry.file.owner, sender) == 0) {
-        file_job_await(job, ledger_scan(job, &sweep->range, 1), unsent_entry_received);
+                      "to sweep one file, give its URL and its message's id");
+    } else if (!has_rows) {
+        file_job_finish(job);
+    } else if (!has_message && !scope->is_avatar) {
+        file_probe(&sweep->check.work, &file);
     } else {
-        file_job_finish(job); /* another user's URL is only text */
+        sweep->reference = reference;
+        sweep->page[0].file = file.key;
+        sweep->page_count = 1;
+        sweep->rows.is_done = true;
+        item_next(job);
     }
 }
 
-static void sweep_stop(struct columba_future *future)
+static void sweep_begin(struct sweep *sweep, const struct columba_sweep *scope)
 {
-    file_job_stop(future);
-    file_job_clear(future->state);
-}
-
-/* False: the future is refused. */
-static bool scope_read(struct sweep *sweep, const struct columba_sweep *scope)
-{
-    struct columba_future *future = sweep->work.job.future;
-    struct attachment file;
+    struct file_job *job = &sweep->check.work.job;
     struct slice name;
+    job->on_error = on_error;
+    sweep->since_ms = scope->since_ms;
     if (scope->user == NULL && scope->url == NULL) {
-        /* Sweeps that are often interrupted still reach every shard. */
-        sweep->range.shard = (uint8_t)randombytes_uniform(LEDGER_SHARDS);
-        sweep->shards_left = LEDGER_SHARDS;
-        return true;
+        file_job_await(job, columba_connect(job->client, &job->service), checks_begin);
+        return;
     }
-    if (!call_name(future, "user", scope->user, &name)) {
-        return false;
+    if (!call_name(job->future, "user", scope->user, &name)) {
+        return;
     }
-    sweep->shards_left = 1;
-    if (scope->url == NULL) {
-        sweep->range = ledger_range_of(scope->user, NULL);
-        return true;
+    const struct file_id all = {.owner = id_of_name(ID_USER, name)};
+    if (scope->url != NULL) {
+        file_begin(sweep, scope, &all.owner);
+    } else {
+        sweep->rows = row_cursor_of(file_ledger_row(&all, false), ID_BYTES);
+        item_next(job);
     }
-    sweep->message = id_in(&scope->message);
-    if (attachment_read(scope->url, &file) != NULL ||
-        !(id_is_zero(&sweep->message) || message_id_is_valid(&sweep->message))) {
-        future_refuse(future, ERR_INVALID, "to sweep one file, give its URL and its message's id");
-        return false;
-    }
-    if (!call_name(future, "conversation", scope->conversation, &name)) {
-        return false;
-    }
-    snprintf(sweep->conversation, sizeof(sweep->conversation), "%s", scope->conversation);
-    sweep->range = ledger_range_of(scope->user, &file.id);
-    sweep->work.entry.file = file;
-    sweep->work.job.has_deadline = true;
-    return true;
 }
 
 struct columba_future *columba_files_sweep(struct columba_client *client,
@@ -303,27 +281,10 @@ struct columba_future *columba_files_sweep(struct columba_client *client,
 {
     struct columba_future *future = call_begin(client, call, call_done_plain);
     struct columba_sweep scope;
-    if (!call_is_begun(future) || !call_arguments(future, given, &scope, sizeof(scope))) {
-        return call_end(future);
-    }
-    struct sweep *sweep = call_allocate(future, 1, sizeof(*sweep));
-    if (sweep == NULL) {
-        return call_end(future);
-    }
-    memset(sweep, 0, sizeof(*sweep));
-    struct file_job *job = &sweep->work.job;
-    const char *problem =
-        file_job_init(job, client, call != NULL ? call->timeout_ms : 0, scope.bucket);
-    file_job_start(job, future);
-    future->left = sweep_stop;
-    job->on_error = on_error;
-    if (problem != NULL) {
-        future_refuse(future, ERR_INVALID, "%s", problem);
-    } else if (scope_read(sweep, &scope)) {
-        if (scope.url != NULL && id_is_zero(&sweep->message)) {
-            unsent_check(sweep, scope.user);
-        } else {
-            entry_next(job);
+    if (call_is_begun(future) && call_arguments(future, given, &scope, sizeof(scope))) {
+        struct sweep *sweep = piece_job_begin(future, sizeof(*sweep), scope.bucket, call);
+        if (sweep != NULL) {
+            sweep_begin(sweep, &scope);
         }
     }
     return call_end(future);

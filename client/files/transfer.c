@@ -43,10 +43,10 @@ static bool file_check(struct columba_future *check, const struct attachment *fi
 
 struct columba_transfer *transfer_create(struct columba_future *check,
                                          const struct attachment *file,
-                                         const struct columba_bucket *bucket,
+                                         const struct columba_bucket *bucket, bool needs_bucket,
                                          const struct columba_call *call)
 {
-    if (!file_check(check, file, bucket != NULL)) {
+    if (!file_check(check, file, bucket != NULL || !needs_bucket)) {
         return NULL;
     }
     const size_t capacity = (size_t)piece_chunks(file) * CHUNK_SEALED_BYTES;

@@ -21,13 +21,10 @@ struct columba_transfer {
     size_t piece_capacity;
     size_t piece_bytes;
     struct {
-        bool is_direct;
+        bool needs_member;
         bool is_import;
         bool has_row; /* in the ledger, perhaps */
-        unsigned claims;
         uint64_t quota_bytes;
-        uint64_t used_bytes;
-        struct ledger_range usage;
         uint8_t nonce[NONCE_BYTES];
         char url[COLUMBA_MEDIA_URL_MAX_BYTES + 1];
     } upload;
@@ -52,7 +49,7 @@ static inline struct columba_transfer *transfer_of(struct file_job *job)
  * has one. */
 struct columba_transfer *transfer_create(struct columba_future *check,
                                          const struct attachment *file,
-                                         const struct columba_bucket *bucket,
+                                         const struct columba_bucket *bucket, bool needs_bucket,
                                          const struct columba_call *call);
 /* Destroys `check`, and reports its error. */
 void transfer_check_end(struct columba_future *check, struct columba_error_info *out_error);

@@ -1,25 +1,25 @@
-/*
- * An upload claims its space in the ledger, and then stores one piece after the other.
- *
- * With a quota it sums the user's rows before and after writing its own. If only the second sum
- * is too high, uploads have raced: each withdraws, and tries again after a random pause.
- */
+/* An upload claims its space in the ledger, and then stores one piece after the other. */
 #include <inttypes.h>
 #include <stdio.h>
 
 #include "base/assert.h"
+#include "client/files/claim.h"
 #include "client/files/transfer.h"
 
 #define UNSENT_DEFAULT_S 7200U
-/* The pauses double, and add up to at most five seconds. */
-#define CLAIMS_MAX 8U
-#define CLAIM_PAUSE_MS 20U
 
 /* ---- opening ---- */
 
 static bool description_read(struct columba_future *check, const struct columba_upload_new *upload,
-                             struct attachment *file)
+                             struct ledger_entry *entry)
 {
+    struct attachment *file = &entry->file;
+    struct file_address address;
+    if (upload->url != NULL && file_is_declaration(slice_of_text(upload->url)) &&
+        file_address_read(slice_of_text(upload->url), &address)) {
+        ledger_entry_address(entry, &address);
+        return true;
+    }
     if (upload->url != NULL) {
         const char *problem = attachment_read(upload->url, file);
         if (problem != NULL) {
@@ -54,6 +54,9 @@ static bool recipient_read(struct columba_future *check, const struct columba_up
     if (upload->to_user != NULL) {
         return send_direct_name(check, &send, entry->conversation);
     }
+    if (upload->to == NULL) {
+        return true; /* an avatar */
+    }
     if (!call_name(check, "conversation", upload->to, &name)) {
         return false;
     }
@@ -71,15 +74,20 @@ struct columba_transfer *columba_upload_open(struct columba_client *client,
     struct columba_upload_new upload = {0};
     struct ledger_entry entry = {0};
     if (call_is_begun(check) && call_arguments(check, given, &upload, sizeof(upload)) &&
-        description_read(check, &upload, &entry.file) && recipient_read(check, &upload, &entry)) {
-        transfer = transfer_create(check, &entry.file, upload.bucket, call);
+        description_read(check, &upload, &entry) && recipient_read(check, &upload, &entry)) {
+        transfer = transfer_create(check, &entry.file, upload.bucket, upload.url == NULL, call);
     }
     if (transfer != NULL) {
         entry.unsent_s = upload.unsent_s > 0 ? upload.unsent_s : UNSENT_DEFAULT_S;
         transfer->work.entry = entry;
         transfer->state = TRANSFER_NEW;
-        transfer->upload.is_direct = upload.to_user != NULL;
+        transfer->upload.needs_member = upload.to != NULL && upload.url == NULL;
         transfer->upload.is_import = upload.url != NULL;
+        if (upload.url != NULL && (file_is_declaration(slice_of_text(upload.url)) ||
+                                   !pieces_are_removable(&transfer->work))) {
+            transfer->chunk = attachment_chunks(entry.file.about.bytes);
+            snprintf(transfer->upload.url, sizeof(transfer->upload.url), "%s", upload.url);
+        }
         transfer->upload.quota_bytes = upload.url != NULL ? 0 : upload.quota_bytes;
         crypto_generichash_init(&transfer->hash, NULL, 0, sizeof(entry.file.about.hash));
     }
@@ -88,14 +96,6 @@ struct columba_transfer *columba_upload_open(struct columba_client *client,
 }
 
 /* ---- claiming space ---- */
-
-static void usage_read(struct file_job *job);
-
-/* The minimum bounds the number of a user's rows, and so the cost of summing them. */
-static uint64_t charge_of(uint64_t bytes)
-{
-    return bytes > CHUNK_BYTES ? bytes : CHUNK_BYTES;
-}
 
 static void step_succeed(struct file_job *job)
 {
@@ -106,66 +106,25 @@ static void step_succeed(struct file_job *job)
     file_job_finish(job);
 }
 
-static void claim_write(struct file_job *job)
+static void space_claim(struct file_job *job)
 {
     struct columba_transfer *transfer = transfer_of(job);
     transfer->work.entry.began_ms = client_unix_ms(job->client->core);
     transfer->upload.has_row = true;
-    transfer->upload.claims++;
-    file_job_await(job, ledger_put(job, &transfer->work.entry),
-                   transfer->upload.quota_bytes > 0 ? usage_read : step_succeed);
+    file_job_await(
+        job,
+        file_claim(job->client, &transfer->work.entry, transfer->upload.quota_bytes, &job->service),
+        step_succeed);
 }
 
-static void claim_withdrawn(struct file_job *job)
+static void on_error(struct file_job *job, const struct columba_error_info *error)
 {
     struct columba_transfer *transfer = transfer_of(job);
-    transfer->upload.has_row = false;
-    if (transfer->upload.claims == CLAIMS_MAX) {
-        future_refuse(job->future, ERR_OVERLOADED,
-                      "too many uploads compete for the rest of the user's quota; try again");
-        return;
+    if (transfer->chunk == 0 && error->code == COLUMBA_ERROR_TOO_LARGE) {
+        transfer->upload.has_row = false; /* the quota has refused it */
     }
-    file_job_pause(job, randombytes_uniform(CLAIM_PAUSE_MS << transfer->upload.claims), usage_read);
-}
-
-static void usage_judge(struct file_job *job)
-{
-    const struct columba_transfer *transfer = transfer_of(job);
-    const struct attachment *file = &transfer->work.entry.file;
-    const bool has_row = transfer->upload.has_row;
-    const uint64_t needed_bytes = has_row ? 0 : charge_of(file->about.bytes);
-    if (transfer->upload.used_bytes + needed_bytes <= transfer->upload.quota_bytes) {
-        (has_row ? step_succeed : claim_write)(job);
-    } else if (has_row) {
-        file_job_await(job, ledger_delete(job, file), claim_withdrawn);
-    } else {
-        future_refuse(job->future, ERR_TOO_LARGE,
-                      "the file needs %" PRIu64 " bytes, and the user has used %" PRIu64
-                      " of a quota of %" PRIu64 ": delete messages with files",
-                      needed_bytes, transfer->upload.used_bytes, transfer->upload.quota_bytes);
-    }
-}
-
-static void usage_add(struct file_job *job)
-{
-    struct columba_transfer *transfer = transfer_of(job);
-    const struct columba_row_page *page = columba_future_rows(job->response);
-    for (size_t i = 0; i < page->row_count; i++) {
-        transfer->upload.used_bytes += charge_of(ledger_row_bytes(&page->rows[i]));
-    }
-    if (ledger_range_advance(&transfer->upload.usage, page)) {
-        file_job_await(job, ledger_scan(job, &transfer->upload.usage, 0), usage_add);
-    } else {
-        usage_judge(job);
-    }
-}
-
-static void usage_read(struct file_job *job)
-{
-    struct columba_transfer *transfer = transfer_of(job);
-    transfer->upload.usage = ledger_range_of(transfer->work.entry.file.owner, NULL);
-    transfer->upload.used_bytes = 0;
-    file_job_await(job, ledger_scan(job, &transfer->upload.usage, 0), usage_add);
+    job->future->error = *error;
+    future_done(job->future);
 }
 
 /* A direct conversation may not exist yet, and an imported file's sender may have left. Then any
@@ -176,9 +135,9 @@ static struct columba_future *admission_request(const struct columba_transfer *t
     const struct columba_members_read read = {
         .conversation = entry->conversation, .reader = entry->file.owner, .limit = 1};
     struct columba_client *client = transfer->work.job.client;
-    return transfer->upload.is_direct || transfer->upload.is_import
-               ? columba_devices(client, entry->file.owner, &transfer->options.call)
-               : columba_members(client, &read, &transfer->options.call);
+    return transfer->upload.needs_member
+               ? columba_members(client, &read, &transfer->options.call)
+               : columba_devices(client, entry->file.owner, &transfer->options.call);
 }
 
 struct columba_future *columba_upload_begin(struct columba_transfer *transfer)
@@ -186,8 +145,8 @@ struct columba_future *columba_upload_begin(struct columba_transfer *transfer)
     struct columba_future *future = transfer_call_begin(transfer, 1U << TRANSFER_NEW);
     if (call_is_begun(future)) {
         transfer->state = TRANSFER_BROKEN;
-        file_job_await(&transfer->work.job, admission_request(transfer),
-                       transfer->upload.quota_bytes > 0 ? usage_read : claim_write);
+        transfer->work.job.on_error = on_error;
+        file_job_await(&transfer->work.job, admission_request(transfer), space_claim);
     }
     return call_end(future);
 }
@@ -233,10 +192,11 @@ static void chunk_write(struct columba_transfer *transfer, struct slice plain)
     if (is_last && !url_complete(transfer)) {
         future_refuse(job->future, ERR_INVALID, "the file does not match the hash in its URL");
     } else if (is_last || transfer->piece_bytes == transfer->piece_capacity) {
-        const struct slice sealed = slice_of(transfer->piece, transfer->piece_bytes);
-        file_job_await(job,
-                       piece_row_put(&transfer->work, chunk, transfer->upload.nonce, sealed,
-                                     &transfer->options.call),
+        const struct piece_write piece = {.chunk = chunk,
+                                          .nonce = transfer->upload.nonce,
+                                          .sealed =
+                                              slice_of(transfer->piece, transfer->piece_bytes)};
+        file_job_await(job, piece_row_put(job->client, file, &piece, &transfer->options.call),
                        piece_is_object(file) ? object_write : step_succeed);
     } else {
         step_succeed(job);
@@ -252,15 +212,11 @@ struct columba_future *columba_upload_write(struct columba_transfer *transfer, c
     }
     const struct ledger_entry *entry = &transfer->work.entry;
     const size_t expected = chunk_plain_bytes(&entry->file, transfer->chunk);
-    /* The other half keeps the last write well ahead of a sweep's removal. */
-    const uint64_t allowed_ms = entry->unsent_s * UINT64_C(1000) / 2;
     transfer->state = TRANSFER_BROKEN;
     if (bytes != expected || (data == NULL && bytes > 0)) {
         future_refuse(future, ERR_INVALID, "this write must have %zu bytes, not %zu", expected,
                       data == NULL ? 0 : bytes);
-    } else if (client_unix_ms(future->client->core) > entry->began_ms + allowed_ms) {
-        future_refuse(future, ERR_TIMEOUT, "the upload took more than %" PRIu64 " ms", allowed_ms);
-    } else {
+    } else if (claim_is_fresh(future, entry)) {
         chunk_write(transfer, slice_of(data, bytes));
     }
     return call_end(future);
@@ -277,6 +233,13 @@ static void stored_remove(struct file_job *job)
     pieces_remove(&transfer->work, transfer->chunk, file_job_finish);
 }
 
+static void removal_schedule(struct file_job *job)
+{
+    const struct attachment *file = &transfer_of(job)->work.entry.file;
+    file_job_await(job, ledger_schedule(job, file, client_unix_ms(job->client->core), true),
+                   stored_remove);
+}
+
 /* What has failed the upload may fail the removal too. Then only the bytes that were written
  * count against the quota, and only until the next sweep. */
 static void claim_shrink(struct columba_transfer *transfer)
@@ -287,7 +250,7 @@ static void claim_shrink(struct columba_transfer *transfer)
         entry->file.about.bytes = written_bytes;
     }
     entry->unsent_s = 0;
-    file_job_await(&transfer->work.job, ledger_put(&transfer->work.job, entry), stored_remove);
+    file_job_await(&transfer->work.job, ledger_put(&transfer->work.job, entry), removal_schedule);
 }
 
 struct columba_future *columba_upload_discard(struct columba_transfer *transfer)

@@ -1,9 +1,9 @@
 /*
- * libcolumba_files: files in conversations without end-to-end encryption.
+ * libcolumba_files: uploading, listing and removing files.
  *
- * Upload a file, and send its URL as the `media_url` of one message. The file is an attachment
- * (columba_secure.h) that lives as long as that message. Uploads and sweeps need a service
- * identity. Include this header in addition to columba.h.
+ * Upload a file, and use its URL as a `media_url` or an avatar. The file stays while a message, a
+ * profile or a conversation refers to it, like an encrypted attachment (columba_secure.h). Uploads
+ * and sweeps need a service identity. Include this header in addition to columba.h.
  */
 #ifndef COLUMBA_FILES_H
 #define COLUMBA_FILES_H
@@ -37,7 +37,7 @@ struct columba_upload_new {
     size_t size; /* 0, or sizeof */
     const char *from;
     const char *to;      /* the conversation, of which `from` must be a member */
-    const char *to_user; /* in place of `to` */
+    const char *to_user; /* in place of `to`; an avatar needs neither */
     const char *name;
     const char *type; /* NULL: application/octet-stream */
     uint64_t bytes;
@@ -46,7 +46,8 @@ struct columba_upload_new {
     /* The file is removed if it is not sent in this time, of which the upload may take half.
      * 0: two hours. */
     uint32_t unsent_s;
-    /* For imports: the URL that the file had, in place of `from`, `name`, `type` and `bytes`. */
+    /* For imports: the URL that the file had, in place of `from`, `name`, `type` and `bytes`. If
+     * it has no key, or is in S3 and `bucket` is NULL, beginning only enters it in the ledger. */
     const char *url;
 };
 
@@ -89,18 +90,62 @@ struct columba_sweep {
     size_t size;                         /* 0, or sizeof */
     const struct columba_bucket *bucket; /* NULL: files in S3 stay */
     const char *user;                    /* only this user's files; NULL: everybody's */
-    /* Only this file, which `user` has sent as `message` of `conversation`. NULL: all.
-     * Before the send, a zero `message` checks the file: NOT_FOUND, INVALID (sent elsewhere). */
+    /* Only this file, which `user` has sent or imported as `message` of `conversation`. NULL: all.
+     * A zero `message` only checks that the file is there: NOT_FOUND. */
     const char *url;
     const char *conversation;
     struct columba_id message;
+    /* The rest needs `size`. Of everybody's files, only those that may have lost a reference since
+     * this Unix time, at which the last successful sweep began. 0: every file. */
+    uint64_t since_ms;
+    bool is_avatar; /* `url` is that of `conversation`, or without one that of `user` */
 };
 
-/* Removes the files whose message is deleted, expired, erased or overdue. It continues after a
+/* Removes the files that nothing refers to, unless their upload is recent. It continues after a
  * file that fails, and reports the first. Without `url` it has no overall time limit. Destroy its
  * future before the client. */
 COLUMBA_API struct columba_future *columba_files_sweep(struct columba_client *client,
                                                        const struct columba_sweep *sweep,
+                                                       const struct columba_call *call);
+
+struct columba_file {
+    struct columba_id id;
+    uint64_t bytes;
+    uint64_t quota_bytes; /* what it counts toward the quota */
+    uint64_t uploaded_at_ms;
+    const char *conversation; /* that its upload named; "": none */
+    uint64_t reserved[4];     /* for later versions */
+};
+
+struct columba_file_page {
+    const struct columba_file *files;
+    size_t count;
+    bool more;
+    struct columba_id next; /* with `more`: the next page's `after` */
+    uint64_t reserved[2];   /* for later versions */
+};
+
+/* The files that count toward the user's quota, by id. `after` may be NULL. For that user or a
+ * backend (FORBIDDEN). */
+COLUMBA_API struct columba_future *columba_files_list(struct columba_client *client,
+                                                      const char *user,
+                                                      const struct columba_id *after,
+                                                      const struct columba_call *call);
+/* Its result, for as long as the future lives; otherwise NULL. */
+COLUMBA_API const struct columba_file_page *columba_future_files(
+    const struct columba_future *future);
+
+struct columba_file_deletion {
+    size_t size;      /* 0, or sizeof */
+    const char *user; /* the owner; may be NULL with `url` */
+    struct columba_id id;
+    const char *url;                     /* in place of `id` */
+    const struct columba_bucket *bucket; /* NULL: a file in S3 goes with the next sweep */
+};
+
+/* Removes a file, even if messages refer to it. For its owner or a backend (FORBIDDEN). */
+COLUMBA_API struct columba_future *columba_file_delete(struct columba_client *client,
+                                                       const struct columba_file_deletion *deletion,
                                                        const struct columba_call *call);
 
 #ifdef __cplusplus

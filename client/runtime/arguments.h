@@ -17,6 +17,7 @@
     X(columba_conversation_change, retention_s)                                                    \
     X(columba_conversation_new, by)                                                                \
     X(columba_erase_order, is_partial)                                                             \
+    X(columba_file_deletion, bucket)                                                               \
     X(columba_file_reseal, new_passphrase)                                                         \
     X(columba_history_read, at_ms)                                                                 \
     X(columba_identity_wish, days)                                                                 \

@@ -117,6 +117,7 @@ enum result_kind {
     RESULT_CONVERSATIONS,
     RESULT_BANS,
     RESULT_ERASE,
+    RESULT_FILES,
 };
 
 struct columba_future {
@@ -177,6 +178,7 @@ struct columba_future {
         struct columba_profile_list profiles;
         struct columba_conversation_list conversations;
         struct columba_ban_page bans;
+        struct columba_file_page files;
     } result;
 };
 
@@ -215,6 +217,8 @@ struct columba_client {
     struct identity *identity;  /* NULL: connections are plain */
     struct memo memo;           /* has rows from the first handshake on */
     struct client_login *login; /* NULL: no gateway */
+    uint64_t file_quota_bytes;  /* as the gateway says; 0: none */
+    uint32_t file_unsent_s;     /* the same */
     bool is_single_address;
     bool is_suspended;
     uint64_t connections_made;

@@ -328,6 +328,8 @@ bool login_replied(struct client_login *login, struct slice record,
         return false;
     }
     client_default_keyspace(login->client->core, slice_of_text(reply.keyspace));
+    login->client->file_quota_bytes = reply.file_quota_bytes;
+    login->client->file_unsent_s = reply.file_unsent_s;
     renewal_plan(login, &reply);
     return true;
 }

@@ -170,15 +170,13 @@ static void on_moved(struct http_stream *stream)
 static bool transfer_open(struct exchange *exchange)
 {
     const struct gateway_config *config = exchange->gateway->config;
-    const struct columba_message *message =
-        message_file_find(exchange->future, &exchange->about, &exchange->status);
-    if (message == NULL) {
+    const char *url = message_file_find(exchange->future, &exchange->about, &exchange->status);
+    if (url == NULL) {
         return false;
     }
     struct columba_error_info error;
-    exchange->transfer =
-        columba_download_open(config->client, message->media_url, files_bucket(&config->storage),
-                              &exchange->options.call, &error);
+    exchange->transfer = columba_download_open(config->client, url, files_bucket(&config->storage),
+                                               &exchange->options.call, &error);
     if (exchange->transfer == NULL) {
         status_from_library(&exchange->status, &error);
     }
@@ -201,14 +199,13 @@ static void on_message(struct exchange *exchange)
     }
 }
 
-static void message_read(struct exchange *exchange, const char *conversation, struct columba_id id)
+static void message_read(struct exchange *exchange, const struct file_holder *holder)
 {
     struct columba_call_as options = exchange->options;
     if (exchange->claims.is_admin) {
         options.as_user = NULL;
     }
-    exchange_await(exchange,
-                   message_file_read(exchange->gateway->config->client, conversation, id, &options),
+    exchange_await(exchange, message_file_read(exchange->gateway->config->client, holder, &options),
                    on_message);
 }
 
@@ -219,7 +216,7 @@ static void link_start(struct exchange *exchange)
     if (exchange_query(exchange, "link", text, sizeof(text)) &&
         link_open(exchange->gateway, text, &link, &exchange->status) &&
         exchange_admit(exchange, &link.claims)) {
-        message_read(exchange, link.conversation, link.message);
+        message_read(exchange, &link.holder);
     } else {
         exchange_fail(exchange);
     }
@@ -227,27 +224,42 @@ static void link_start(struct exchange *exchange)
 
 static void on_link_key(struct exchange *exchange)
 {
-    if (exchange->status.code == STATUS_OK &&
-        link_key_accept(exchange->gateway, exchange->future, &exchange->status)) {
+    struct columba_future *next = link_key_continue(exchange->gateway, &exchange->key_step,
+                                                    exchange->future, &exchange->status);
+    if (next != NULL) {
+        exchange_await(exchange, next, on_link_key);
+    } else if (exchange->status.code == STATUS_OK) {
         link_start(exchange);
     } else {
         exchange_fail(exchange);
     }
 }
 
+/* Without messageId, the avatar of the conversation or of the user is meant. */
+static bool holder_read(struct exchange *exchange, struct file_holder *holder)
+{
+    char text[COLUMBA_ID_TEXT_BYTES];
+    if (!exchange_query(exchange, "user", holder->name, sizeof(holder->name))) {
+        return false;
+    }
+    holder->is_user = holder->name[0] != '\0';
+    if (holder->is_user) {
+        return true;
+    }
+    if (!http_query(exchange->request, "messageId", text, sizeof(text)) ||
+        (*text != '\0' && !columba_id_from_text(text, &holder->message))) {
+        return status_fail(&exchange->status, STATUS_INVALID_ARGUMENT,
+                           "messageId: expected a UUID");
+    }
+    return exchange_query(exchange, "conversation", holder->name, sizeof(holder->name));
+}
+
 static void token_start(struct exchange *exchange)
 {
-    char conversation[COLUMBA_NAME_MAX_BYTES + 1];
-    char text[COLUMBA_ID_TEXT_BYTES];
-    struct columba_id id;
-    if (!exchange_login(exchange) ||
-        !exchange_query(exchange, "conversation", conversation, sizeof(conversation))) {
-        exchange_fail(exchange);
-    } else if (http_query(exchange->request, "messageId", text, sizeof(text)) &&
-               columba_id_from_text(text, &id)) {
-        message_read(exchange, conversation, id);
+    struct file_holder holder = {0};
+    if (exchange_login(exchange) && holder_read(exchange, &holder)) {
+        message_read(exchange, &holder);
     } else {
-        status_fail(&exchange->status, STATUS_INVALID_ARGUMENT, "messageId: expected a UUID");
         exchange_fail(exchange);
     }
 }

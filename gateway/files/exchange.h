@@ -32,6 +32,7 @@ struct exchange {
     bool has_responded;
     void (*next)(struct exchange *exchange);
     struct status status; /* the first error */
+    unsigned key_step;    /* of link_key_continue */
     uint64_t offset;
     uint64_t end;
     bool is_partial;                 /* of a download */

@@ -1,11 +1,14 @@
 #include "gateway/files/files.h"
 
 #include "base/assert.h"
+#include "base/wall_clock.h"
 #include "gateway/files/exchange.h"
 #include "gateway/respond.h"
 
 /* However many files there are, a gateway sweeps for at most a quarter of its time. */
 #define REST_FACTOR 3U
+/* Only a full sweep finds a file whose scheduled check was lost. */
+#define FULL_SWEEP_EACH_MS (UINT64_C(24) * 3600 * 1000)
 
 static void sweep_schedule(struct gateway *gateway, uint64_t rest_ms)
 {
@@ -56,6 +59,8 @@ static void on_swept(struct columba_future *future, void *context)
         gateway->files.failed_sweeps++;
         log_warning(&gateway->log, "sweep_failed", "some files stay until a later sweep: %s",
                     columba_future_error(future)->text);
+    } else {
+        gateway->files.since_ms = gateway->files.began_ms;
     }
     gateway->files.sweeps++;
     sweep_schedule(gateway, REST_FACTOR * (uv_now(&gateway->loop) - gateway->files.sweep_ms));
@@ -84,7 +89,13 @@ void files_tick(struct gateway *gateway)
         exchanges_abort(files);
     }
     if (gateway->is_ready && files->sweep == NULL && (is_due || files->is_sweep_wanted)) {
-        const struct columba_sweep all = {.bucket = files_bucket(config)};
+        if (files->is_sweep_wanted || now_ms >= files->full_due_ms) {
+            files->since_ms = 0;
+            files->full_due_ms = now_ms + FULL_SWEEP_EACH_MS;
+        }
+        const struct columba_sweep all = {
+            .size = sizeof(all), .bucket = files_bucket(config), .since_ms = files->since_ms};
+        files->began_ms = wall_clock_ms();
         files->is_sweep_wanted = false;
         files->sweep_ms = now_ms;
         files->sweep = columba_files_sweep(gateway->config->client, &all, NULL);

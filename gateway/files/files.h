@@ -1,4 +1,4 @@
-/* Files over HTTP: the route, and the sweeps that remove files whose message has gone. */
+/* Files over HTTP: the route, and the sweeps that remove files that nothing refers to. */
 #ifndef COLUMBA_GATEWAY_FILES_FILES_H
 #define COLUMBA_GATEWAY_FILES_FILES_H
 
@@ -23,7 +23,10 @@ struct files {
     uint64_t link_key_until_ms;
     struct columba_future *sweep;
     uint64_t sweep_ms;    /* when it began, or when the next is due */
-    bool is_sweep_wanted; /* before its time */
+    bool is_sweep_wanted; /* a full one, before its time */
+    uint64_t began_ms;    /* Unix time of the running sweep */
+    uint64_t since_ms;    /* the same of the last that has succeeded */
+    uint64_t full_due_ms;
     uint64_t sweeps;
     uint64_t failed_sweeps;
     uint64_t received_bytes;

@@ -5,6 +5,7 @@
 #ifndef COLUMBA_GATEWAY_FILES_LINK_H
 #define COLUMBA_GATEWAY_FILES_LINK_H
 
+#include "gateway/files/message_file.h"
 #include "gateway/gateway.h"
 
 /* Holds three names in base64. */
@@ -12,15 +13,17 @@
 
 struct file_link {
     struct claims claims;
-    char conversation[COLUMBA_NAME_MAX_BYTES + 1];
-    struct columba_id message;
+    struct file_holder holder;
 };
 
 bool link_key_is_fresh(const struct gateway *gateway);
 struct columba_future *link_key_request(const struct gateway *gateway);
-/* After that request has succeeded. False, here and below: see `status`. */
-bool link_key_accept(struct gateway *gateway, const struct columba_future *future,
-                     struct status *status);
+/* Takes the finished request, and its error from `status`. Returns the next request, or NULL once
+ * the key is fresh or `status` has an error. `step` starts as 0. */
+struct columba_future *link_key_continue(struct gateway *gateway, unsigned *step,
+                                         const struct columba_future *future,
+                                         struct status *status);
+/* False: see `status`. */
 bool link_open(const struct gateway *gateway, const char *text, struct file_link *out_link,
                struct status *status);
 

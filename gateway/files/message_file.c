@@ -1,22 +1,8 @@
 #include "gateway/files/message_file.h"
 
+#include <columba_profile.h>
+
 #include "base/assert.h"
-#include "gateway/http/http.h"
-
-#define OWNER_PARAMETER "&owner="
-
-bool message_file_of(const struct columba_message *message, struct columba_attachment *out_about)
-{
-    char owner[COLUMBA_NAME_MAX_BYTES + 1];
-    const char *text = strstr(message->media_url, OWNER_PARAMETER);
-    if (text == NULL) {
-        return false;
-    }
-    text += strlen(OWNER_PARAMETER);
-    return http_unescape(slice_of(text, strcspn(text, "&")), owner, sizeof(owner)) &&
-           strcmp(owner, message->from) == 0 &&
-           columba_attachment_of(message->media_url, out_about) == COLUMBA_ERROR_OK;
-}
 
 static struct columba_id id_add(struct columba_id id, int step)
 {
@@ -30,13 +16,19 @@ static struct columba_id id_add(struct columba_id id, int step)
     return id;
 }
 
-struct columba_future *message_file_read(struct columba_client *client, const char *conversation,
-                                         struct columba_id message,
+struct columba_future *message_file_read(struct columba_client *client,
+                                         const struct file_holder *holder,
                                          const struct columba_call_as *options)
 {
-    const struct columba_id after = id_add(message, -1);
-    const struct columba_id before = id_add(message, 1);
-    const struct columba_history_read read = {.conversation = conversation,
+    if (holder->is_user) {
+        return columba_profiles(client, (const char *[]){holder->name}, 1, &options->call);
+    }
+    if (columba_id_is_zero(&holder->message)) {
+        return columba_conversation_get(client, holder->name, &options->call);
+    }
+    const struct columba_id after = id_add(holder->message, -1);
+    const struct columba_id before = id_add(holder->message, 1);
+    const struct columba_history_read read = {.conversation = holder->name,
                                               .reader = options->as_user,
                                               .after = &after,
                                               .before = &before,
@@ -44,16 +36,22 @@ struct columba_future *message_file_read(struct columba_client *client, const ch
     return columba_history(client, &read, &options->call);
 }
 
-const struct columba_message *message_file_find(const struct columba_future *future,
-                                                struct columba_attachment *out_about,
-                                                struct status *status)
+const char *message_file_find(const struct columba_future *future,
+                              struct columba_attachment *out_about, struct status *status)
 {
     const struct columba_history_page *page = columba_future_history(future);
-    COLUMBA_ASSERT(page != NULL);
-    if (page->count > 0 && message_file_of(&page->messages[0], out_about)) {
-        return &page->messages[0];
+    const struct columba_profile_list *profiles = columba_future_profiles(future);
+    const struct columba_conversation *conversation = columba_future_conversation(future);
+    COLUMBA_ASSERT(page != NULL || profiles != NULL || conversation != NULL);
+    const char *url = profiles != NULL       ? profiles->profiles[0].avatar
+                      : conversation != NULL ? conversation->avatar
+                      : page->count > 0      ? page->messages[0].media_url
+                                             : NULL;
+    if (columba_attachment_of(url, out_about) == COLUMBA_ERROR_OK) {
+        return url;
     }
-    status_fail(status, STATUS_NOT_FOUND,
-                "there is no such message, or it has no file that its sender uploaded");
+    status_fail(status, STATUS_NOT_FOUND, "%s",
+                page != NULL ? "there is no such message, or it has no uploaded file"
+                             : "there is no uploaded avatar");
     return NULL;
 }

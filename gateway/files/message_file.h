@@ -1,4 +1,4 @@
-/* A file is reached only through its message, so whoever may read the one may read the other. */
+/* A file is reached through its message or its avatar, so whoever may read those may read it. */
 #ifndef COLUMBA_GATEWAY_FILES_MESSAGE_FILE_H
 #define COLUMBA_GATEWAY_FILES_MESSAGE_FILE_H
 
@@ -6,15 +6,19 @@
 
 #include "gateway/codec/status.h"
 
-/* False also for a file that is not the sender's: a leaked URL, sent again, opens nothing. */
-bool message_file_of(const struct columba_message *message, struct columba_attachment *out_about);
-/* Reads one message as the options' user. */
-struct columba_future *message_file_read(struct columba_client *client, const char *conversation,
-                                         struct columba_id message,
+/* What has a file. */
+struct file_holder {
+    char name[COLUMBA_NAME_MAX_BYTES + 1]; /* of a conversation, or of a user */
+    bool is_user;
+    struct columba_id message; /* zero: the avatar is meant */
+};
+
+/* Reads it as the options' user. */
+struct columba_future *message_file_read(struct columba_client *client,
+                                         const struct file_holder *holder,
                                          const struct columba_call_as *options);
-/* The message of such a read that has succeeded, if it has a file. NULL: see `status`. */
-const struct columba_message *message_file_find(const struct columba_future *future,
-                                                struct columba_attachment *out_about,
-                                                struct status *status);
+/* The file's URL, from such a read that has succeeded. NULL: see `status`. */
+const char *message_file_find(const struct columba_future *future,
+                              struct columba_attachment *out_about, struct status *status);
 
 #endif

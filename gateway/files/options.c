@@ -1,76 +1,8 @@
 #include "gateway/files/options.h"
 
-#include <errno.h>
-#include <stdlib.h>
-#include <unistd.h>
-
-#include "base/s3/credentials.h"
-
 #define SWEEP_DEFAULT_S 600U
 /* Thirty days: more was meant in another unit. */
 #define TIME_MAX_S 2592000U
-
-/* NULL: it is not set, or empty, which is how templates leave a variable out. */
-static const char *variable_of(const char *name)
-{
-    const char *value = getenv(name);
-    return value != NULL && *value != '\0' ? value : NULL;
-}
-
-static bool credentials_file_check(struct tool *tool, const char *path)
-{
-    struct s3_credentials credentials;
-    const char *problem = s3_credentials_read(&credentials, path);
-    sodium_memzero(&credentials, sizeof(credentials));
-    if (problem != NULL) {
-        tool_wrong(tool, "$AWS_SHARED_CREDENTIALS_FILE: cannot read %s: %s", path, problem);
-    }
-    return problem == NULL;
-}
-
-/* As in AWS's tools, a key in the environment takes precedence over a file. */
-static bool credentials_read(struct tool *tool, struct columba_bucket *bucket)
-{
-    bucket->key_id = variable_of("AWS_ACCESS_KEY_ID");
-    bucket->secret = variable_of("AWS_SECRET_ACCESS_KEY");
-    if (bucket->key_id != NULL && bucket->secret != NULL) {
-        bucket->session_token = variable_of("AWS_SESSION_TOKEN");
-        return true;
-    }
-    bucket->credentials_file = variable_of("AWS_SHARED_CREDENTIALS_FILE");
-    if (bucket->credentials_file == NULL || bucket->key_id != NULL || bucket->secret != NULL) {
-        tool_wrong(tool, "--file-bucket needs $AWS_ACCESS_KEY_ID and $AWS_SECRET_ACCESS_KEY, or "
-                         "only $AWS_SHARED_CREDENTIALS_FILE");
-        return false;
-    }
-    return credentials_file_check(tool, bucket->credentials_file);
-}
-
-static bool bucket_read(struct tool *tool, const char *url, struct columba_bucket *bucket)
-{
-    *bucket = (struct columba_bucket){.size = sizeof(*bucket),
-                                      .url = url,
-                                      .region = variable_of("AWS_REGION"),
-                                      .ca_file = variable_of("AWS_CA_BUNDLE")};
-    if (!credentials_read(tool, bucket)) {
-        return false;
-    }
-    if (bucket->ca_file != NULL && access(bucket->ca_file, R_OK) != 0) {
-        tool_wrong(tool, "$AWS_CA_BUNDLE: cannot read %s: %s", bucket->ca_file, strerror(errno));
-        return false;
-    }
-    /* Opening an upload checks its bucket, and sends nothing. */
-    const struct columba_upload_new upload = {
-        .from = "any", .to = "any", .name = "any", .bucket = bucket};
-    struct columba_error_info error;
-    struct columba_transfer *transfer = columba_upload_open(tool->client, &upload, NULL, &error);
-    if (transfer == NULL) {
-        tool_wrong(tool, "--file-bucket: %s", error.text);
-        return false;
-    }
-    columba_transfer_close(transfer);
-    return true;
-}
 
 bool files_options_read(struct tool *tool, const struct files_options *options,
                         struct files_config *config)
@@ -84,7 +16,7 @@ bool files_options_read(struct tool *tool, const struct files_options *options,
          tool_number(tool, "--file-unsent", options->unsent, 1, TIME_MAX_S, &config->unsent_s)) &&
         (options->sweep == NULL ||
          tool_number(tool, "--file-sweep", options->sweep, 0, TIME_MAX_S, &config->sweep_s)) &&
-        (options->bucket == NULL || bucket_read(tool, options->bucket, &config->bucket));
+        (options->bucket == NULL || tool_bucket_read(tool, options->bucket, &config->bucket));
     config->quota_bytes = quota_mib * 1024 * 1024;
     return is_read;
 }

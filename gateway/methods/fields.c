@@ -177,7 +177,9 @@ static Columba__V1__FileInfo *file_output(struct call *call, const struct columb
 {
     struct columba_attachment about;
     Columba__V1__FileInfo *out =
-        message_file_of(message, &about) ? output_allocate(call, sizeof(*out)) : NULL;
+        columba_attachment_of(message->media_url, &about) == COLUMBA_ERROR_OK
+            ? output_allocate(call, sizeof(*out))
+            : NULL;
     if (out != NULL) {
         columba__v1__file_info__init(out);
         out->name = output_text(call, output_copy(call, slice_of_text(about.name)));

@@ -14,6 +14,7 @@ extern const struct method user_methods[];
 extern const struct method sync_methods[];
 extern const struct method profile_methods[];
 extern const struct method link_methods[];
+extern const struct method file_methods[];
 
 /* Ends every waiting Sync with `unavailable`, so that its device moves to another gateway. */
 void sync_drain(struct gateway *gateway);

@@ -1,51 +1,6 @@
 /* Sending, changing and reading messages. */
-#include <stdlib.h>
-
 #include "gateway/files/message_file.h"
 #include "gateway/methods/methods.h"
-
-/* The state of a Send that has a file, and of a Delete. */
-struct sent_file {
-    char url[COLUMBA_MEDIA_URL_MAX_BYTES + 1]; /* "": the message has none */
-    char sender[COLUMBA_NAME_MAX_BYTES + 1];
-    struct columba_id message;
-    size_t request_bytes;
-    uint8_t request[]; /* a Send's, packed, while its file is checked */
-};
-
-/* The message is deleted either way, and the next sweep makes up for a failure. */
-static void on_file_removed(struct call *call)
-{
-    call->status = (struct status){0};
-    call_finish(call);
-}
-
-static struct columba_future *sweep_request(struct call *call, const struct sent_file *file)
-{
-    const struct columba_sweep sweep = {.bucket = files_bucket(&call->gateway->config->storage),
-                                        .user = file->sender,
-                                        .url = file->url,
-                                        .conversation = call->conversation,
-                                        .message = file->message};
-    return columba_files_sweep(call->client, &sweep, &call->options.call);
-}
-
-/* Ties a file to the message that was sent, or removes it with the one that was deleted. */
-static void file_sweep(struct call *call, void (*next)(struct call *call))
-{
-    const struct sent_file *file = call->state;
-    if (call->status.code != STATUS_OK || file == NULL || file->url[0] == '\0') {
-        call_finish(call);
-        return;
-    }
-    call_then(call, sweep_request(call, file), next);
-}
-
-static void file_note(struct sent_file *file, const char *sender, const char *url)
-{
-    snprintf(file->sender, sizeof(file->sender), "%s", sender);
-    snprintf(file->url, sizeof(file->url), "%s", url);
-}
 
 static struct slice send_body(struct call *call, const Columba__V1__SendRequest *request)
 {
@@ -92,20 +47,6 @@ static struct columba_envelope envelope_read(struct call *call,
     return envelope;
 }
 
-static struct columba_future *file_check(struct call *call, const Columba__V1__SendRequest *request)
-{
-    const size_t bytes = protobuf_c_message_get_packed_size(&request->base);
-    struct sent_file *file = calloc(1, sizeof(*file) + bytes);
-    if (file == NULL) {
-        return NULL;
-    }
-    call->state = file;
-    file->request_bytes = protobuf_c_message_pack(&request->base, file->request);
-    file_note(file, call->claims.user, request->media_url);
-    return sweep_request(call, file);
-}
-
-/* With a file it runs twice: to check the file, and then to send. */
 static struct columba_future *send_start(struct call *call, const void *input)
 {
     const Columba__V1__SendRequest *request = input;
@@ -128,41 +69,13 @@ static struct columba_future *send_start(struct call *call, const void *input)
     /* Only a device can delete a message of this type, so plain text must not pass for one. */
     input_require(call, request->type != COLUMBA_TYPE_SECURE,
                   "type: 7 is reserved for the library's end-to-end encryption");
-    struct columba_attachment about;
-    if (input_is_valid(call) && call->state == NULL &&
-        columba_attachment_of(send.media_url, &about) == COLUMBA_ERROR_OK) {
-        return file_check(call, request);
-    }
     return input_is_valid(call) ? columba_send(call->client, &send, &call->options.call) : NULL;
-}
-
-static void on_file_sent(struct call *call)
-{
-    struct sent_file *file = call->state;
-    file->message = columba_future_message(call->future);
-    file_sweep(call, call_finish);
-}
-
-static void send_done(struct call *call)
-{
-    const struct sent_file *file = call->state;
-    if (file == NULL || call->status.code != STATUS_OK) {
-        call_finish(call);
-        return;
-    }
-    Columba__V1__SendRequest *request =
-        columba__v1__send_request__unpack(NULL, file->request_bytes, file->request);
-    struct columba_future *sent = request != NULL ? send_start(call, request) : NULL;
-    columba__v1__send_request__free_unpacked(request, NULL);
-    call_then(call, sent, on_file_sent);
 }
 
 static void send_fill(struct call *call, void *output)
 {
     Columba__V1__SendResponse *response = output;
-    const struct sent_file *file = call->state;
-    response->message_id =
-        output_id(call, file != NULL ? file->message : columba_future_message(call->future));
+    response->message_id = output_id(call, columba_future_message(call->future));
     response->conversation = call->conversation;
 }
 
@@ -202,46 +115,72 @@ static struct columba_future *deletion_request(struct call *call, const char *co
     return columba_delete(call->client, &deletion, &call->options.call);
 }
 
+struct deletion {
+    struct file_holder holder;
+    char sender[COLUMBA_NAME_MAX_BYTES + 1];
+    char url[COLUMBA_MEDIA_URL_MAX_BYTES + 1]; /* "": the message has no file */
+};
+
 /* A deleted message no longer names its file, so it is read first. */
 static struct columba_future *delete_start(struct call *call, const void *input)
 {
     const Columba__V1__DeleteRequest *request = input;
-    const struct sent_file file = {.message = input_id(call, "message_id", request->message_id)};
+    struct deletion deletion = {.holder.message =
+                                    input_id(call, "message_id", request->message_id)};
     if (!input_is_valid(call)) {
         return NULL;
     }
-    if (request->only_for_me || strlen(request->conversation) > COLUMBA_NAME_MAX_BYTES) {
-        return deletion_request(call, request->conversation, file.message, request->only_for_me);
+    if (request->only_for_me || strlen(request->conversation) > COLUMBA_NAME_MAX_BYTES ||
+        columba_id_is_zero(&deletion.holder.message)) {
+        return deletion_request(call, request->conversation, deletion.holder.message,
+                                request->only_for_me);
     }
-    snprintf(call->conversation, sizeof(call->conversation), "%s", request->conversation);
-    return call_keep(call, &file, sizeof(file)) == NULL
+    snprintf(deletion.holder.name, sizeof(deletion.holder.name), "%s", request->conversation);
+    return call_keep(call, &deletion, sizeof(deletion)) == NULL
                ? NULL
-               : message_file_read(call->client, request->conversation, file.message,
-                                   &call->options);
+               : message_file_read(call->client, &deletion.holder, &call->options);
+}
+
+/* The message is deleted either way, and the next sweep makes up for a failure. */
+static void on_swept(struct call *call)
+{
+    call->status = (struct status){0};
+    call_finish(call);
 }
 
 static void on_deleted(struct call *call)
 {
-    file_sweep(call, on_file_removed);
+    const struct deletion *deletion = call->state;
+    if (call->status.code != STATUS_OK || deletion->url[0] == '\0') {
+        call_finish(call);
+        return;
+    }
+    const struct columba_sweep sweep = {.bucket = files_bucket(&call->gateway->config->storage),
+                                        .user = deletion->sender,
+                                        .url = deletion->url,
+                                        .conversation = deletion->holder.name,
+                                        .message = deletion->holder.message};
+    call_then(call, columba_files_sweep(call->client, &sweep, &call->options.call), on_swept);
 }
 
 static void delete_done(struct call *call)
 {
-    struct sent_file *file = call->state;
-    if (file == NULL ||
+    struct deletion *deletion = call->state;
+    if (deletion == NULL ||
         (call->status.code != STATUS_OK && columba_future_error(call->future)->retryable)) {
         call_finish(call);
         return;
     }
     struct columba_attachment about;
-    const struct columba_message *message =
-        call->status.code == STATUS_OK ? message_file_find(call->future, &about, &call->status)
-                                       : NULL;
-    call->status = (struct status){0}; /* the deletion gives its own reasons */
-    if (message != NULL) {
-        file_note(file, message->from, message->media_url);
+    if (call->status.code == STATUS_OK &&
+        message_file_find(call->future, &about, &call->status) != NULL) {
+        const struct columba_message *message = columba_future_history(call->future)->messages;
+        snprintf(deletion->sender, sizeof(deletion->sender), "%s", message->from);
+        snprintf(deletion->url, sizeof(deletion->url), "%s", message->media_url);
     }
-    call_then(call, deletion_request(call, call->conversation, file->message, false), on_deleted);
+    call->status = (struct status){0}; /* the deletion gives its own reasons */
+    call_then(call, deletion_request(call, deletion->holder.name, deletion->holder.message, false),
+              on_deleted);
 }
 
 static struct columba_future *react_start(struct call *call, const void *input)
@@ -307,7 +246,7 @@ static void history_fill(struct call *call, void *output)
 }
 
 const struct method message_methods[] = {
-    {.name = "Send", .start = send_start, .fill = send_fill, .done = send_done},
+    {.name = "Send", .start = send_start, .fill = send_fill},
     {.name = "Edit", .start = edit_start},
     {.name = "Delete", .start = delete_start, .done = delete_done},
     {.name = "React", .start = react_start},

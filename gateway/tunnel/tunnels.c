@@ -78,7 +78,9 @@ static void login_accept(struct tunnel *tunnel, const struct columba_future *fut
         .lifetime_ms = tunnel->deadline_ms > now_ms ? (uint32_t)(tunnel->deadline_ms - now_ms) : 0,
         .ends_with_jwt = tunnel->ends_with_jwt,
         .keyspace = gateway->config->tunnel.keyspace,
-        .text = columba_future_identity(future)};
+        .text = columba_future_identity(future),
+        .file_quota_bytes = gateway->config->storage.quota_bytes,
+        .file_unsent_s = (uint32_t)gateway->config->storage.unsent_s};
     gateway->tunnels.opened++;
     user_add(tunnel);
     reply_send(tunnel, &reply);

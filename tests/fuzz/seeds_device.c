@@ -4,7 +4,7 @@
 #include "base/assert.h"
 #include "base/bytes.h"
 #include "base/cursor.h"
-#include "client/secure/attachments/attachment.h"
+#include "client/files/attachment.h"
 #include "client/secure/device_lists/roster.h"
 #include "client/store/archive/archive_entry.h"
 #include "client/store/database/file_key.h"

@@ -216,7 +216,6 @@ class Storage(FileCase):
         self.assertEqual(self.get(kept).body, b"kept")
         for name in "deleted", "unsent":
             self.assert_unsendable(404, conversation=self.room, mediaUrl=files[name])
-        self.assert_unsendable(400, toUser=unique("friend"), mediaUrl=files["kept"])
 
     def assert_unsendable(self, status: int, **fields: str) -> None:
         def final_response() -> HTTPResponse | bool:
@@ -330,12 +329,11 @@ class Serving(FileCase):
         self.ann.call("Delete", **target)
         self.assertEqual(fetch(path).status, 404)
 
-    def test_another_users_url_neither_opens_nor_removes_the_file(self) -> None:
-        media_url, eve = self.upload(b"secret"), User(unique("eve"))
-        target = eve.call("Send", toUser=unique("friend"), mediaUrl=media_url)
-        self.assertEqual(self.request(eve, **target).status, 404)
-        eve.call("Delete", **target)
-        self.assertEqual(self.get(self.send(media_url)).body, b"secret")
+    def test_deleting_a_forwarded_copy_leaves_the_file_to_its_sender(self) -> None:
+        media_url, eve = self.upload(b"heron"), User(unique("eve"))
+        message = self.send(media_url)
+        eve.call("Delete", **eve.call("Send", toUser=unique("friend"), mediaUrl=media_url))
+        self.assertEqual(self.get(message).body, b"heron")
 
     def test_bad_uploads_are_rejected_before_their_body(self) -> None:
         waiting = {"Content-Length": 9, "Expect": "100-continue"}
@@ -347,7 +345,6 @@ class Serving(FileCase):
             (self.ann, waiting, {"dryRun": "true"}, 400),
             (self.ann, waiting | {"Content-Encoding": "gzip"}, {}, 501),
             (self.ann, waiting, {"toUser": "ben"}, 400),
-            (self.ann, waiting, {"conversation": ""}, 400),
             *(
                 (self.ann, waiting, {"name": name}, 400)
                 for name in ("a/b", "a\0", b"\xff", "x" * 256)

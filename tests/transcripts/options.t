@@ -13,9 +13,9 @@ The help lists each command with what it does, and then the options of all.
     send             send a message
     history          print a conversation's messages
     download         write a message's file to standard output
+    files            list a user's files, delete one, or sweep
     edit             replace a message's text
     delete           delete a message
-    react            add or remove a reaction
                               LOCAL_QUORUM, EACH_QUORUM
     --key-file FILE           encrypt and decrypt message bodies with the key in
                               FILE (32 bytes or 64 hexadecimal digits)

@@ -51,6 +51,7 @@ enum tool_exit ping_command(struct tool *tool, int argc, const char **argv);
 enum tool_exit profile_command(struct tool *tool, int argc, const char **argv);
 enum tool_exit suspend_command(struct tool *tool, int argc, const char **argv);
 enum tool_exit download_command(struct tool *tool, int argc, const char **argv);
+enum tool_exit files_command(struct tool *tool, int argc, const char **argv);
 
 /* Fills in the name and size. The caller frees the URL. NULL: reported. */
 char *command_upload(struct tool *tool, const char *path, struct columba_upload_new upload);

@@ -32,9 +32,23 @@ const struct tool_command command_table[] = {
         .run = download_command,
         .summary = "write a message's file to standard output",
         .usage = "URL",
-        .text = "Downloads a file that is stored on the nodes, given its message's media URL. "
+        .text = "Downloads a file, given its message's media URL. "
                 "'columba send --file' uploads one.",
         .examples = "columba download \"$URL\" >photo.jpg",
+    },
+    {
+        .name = "files",
+        .run = files_command,
+        .summary = "list a user's files, delete one, or sweep",
+        .usage = "list USER\n"
+                 "delete USER ID\n"
+                 "delete URL\n"
+                 "sweep",
+        .text = "'list' prints the files that count toward the user's quota, as JSON Lines.\n"
+                "'delete' removes a file even if messages refer to it. An encrypted attachment "
+                "from before version 0.4.0 is not listed, and needs its URL.\n"
+                "'sweep' removes the files that nothing refers to. Gateways do so by themselves.",
+        .examples = "columba files list ann",
     },
     {
         .name = "edit",

@@ -122,6 +122,10 @@ bool tool_connect(struct tool *tool, enum tool_exit *out_exit)
         *out_exit = TOOL_FAILED;
         return false;
     }
+    if (tool->bucket_url != NULL && !tool_bucket_read(tool, tool->bucket_url, &tool->bucket)) {
+        *out_exit = TOOL_USAGE;
+        return false;
+    }
     return true;
 }
 
@@ -147,6 +151,7 @@ void tool_clear(struct tool *tool)
     free(tool->ca_file);
     free(tool->format);
     free(tool->timeout);
+    free(tool->bucket_url);
     json_decref(tool->error);
 }
 

@@ -20,6 +20,7 @@
 #include <stdio.h>
 
 #include <columba.h>
+#include <columba_files.h>
 
 enum tool_exit { TOOL_DONE = 0, TOOL_USAGE = 1, TOOL_FAILED = 2 };
 
@@ -75,6 +76,8 @@ struct tool {
     size_t argument_count;
     struct columba_client *client;
     struct tool_secret secret;
+    char *bucket_url; /* of TOOL_BUCKET_OPTION */
+    struct columba_bucket bucket;
 };
 
 /* A row of a program's command table. Help, manual page, completion, suggestions and
@@ -114,6 +117,19 @@ void tool_clear(struct tool *tool);
 void tool_secret_clear(struct tool_secret *secret);
 /* What --keyspace or its variable says; NULL: nothing. */
 const char *tool_keyspace(const struct tool *tool);
+
+/* tool_bucket.c. It needs tool->client. False: said. */
+bool tool_bucket_read(struct tool *tool, const char *url, struct columba_bucket *bucket);
+/* For a command's own options. After tool_connect, tool_bucket has the bucket, or NULL. */
+#define TOOL_BUCKET_OPTION(tool)                                                                   \
+    {                                                                                              \
+        "file-bucket", 0, POPT_ARG_STRING, &(tool)->bucket_url, 0,                                 \
+            "the gateway's S3 bucket for files, with a key in the same AWS_ variables", "URL"      \
+    }
+static inline const struct columba_bucket *tool_bucket(const struct tool *tool)
+{
+    return tool->bucket.url != NULL ? &tool->bucket : NULL;
+}
 
 /* tool_gateway.c */
 bool tool_uses_gateway(const struct tool *tool);

@@ -4,47 +4,30 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include <columba_secure.h>
-
 #include "base/assert.h"
+#include "proto/change.h"
 #include "tools/records/file_lines.h"
 
-/* A forwarded file lives and goes with its owner's message. `url` is a valid attachment's. */
-static bool is_owner(const char *url, const char *user)
-{
-    const char *at = strstr(url, "&owner=");
-    COLUMBA_ASSERT(at != NULL);
-    for (at += strlen("&owner="); *user != '\0'; user++) {
-        char escape[sizeof("%FF")];
-        snprintf(escape, sizeof(escape), "%%%02X", (unsigned char)*user);
-        if (strncmp(at, escape, strlen(escape)) == 0) {
-            at += strlen(escape);
-        } else if (*at == *user && *at != '%' && *at != '&') {
-            at++;
-        } else {
-            return false;
-        }
-    }
-    return *at == '&';
-}
+#define DOING "exporting a file"
+#define OBJECT_CHUNKS 16U
 
-void file_export_note(struct file_export *files, const char *conversation,
-                      const struct columba_message *message)
+/* ---- noting ---- */
+
+void file_export_note(struct file_export *files, const char *url, const char *user,
+                      const char *conversation, const struct columba_id *message)
 {
-    struct columba_attachment about;
+    struct file_address file;
     char id[COLUMBA_ID_TEXT_BYTES];
-    if (columba_attachment_of(message->media_url, &about) != COLUMBA_ERROR_OK ||
-        !is_owner(message->media_url, message->from)) {
+    if (!file_address_read(slice_of_text(url), &file)) {
         return;
     }
-    if (about.place != COLUMBA_ATTACHMENT_NODES) {
-        files->elsewhere++;
-        return;
+    if (message != NULL) {
+        columba_id_to_text(message, id);
     }
-    columba_id_to_text(&message->id, id);
     json_t *line =
-        json_pack("{s:s, s:s, s:s, s:s, s:o}", "record", "file", "conversation", conversation, "id",
-                  id, "sender", message->from, "url", tool_json_text(message->media_url));
+        json_pack("{s:s, s:s*, s:s*, s:o, s:o}", "record", "file", "conversation", conversation,
+                  "id", message != NULL ? id : NULL, "sender",
+                  tool_json_text(user != NULL ? user : file.owner), "url", tool_json_text(url));
     if (files->noted == NULL) {
         files->noted = tmpfile();
     }
@@ -54,6 +37,150 @@ void file_export_note(struct file_export *files, const char *conversation,
     json_decref(line);
 }
 
+static struct slice field_of(const struct columba_record *record, const char *name)
+{
+    for (size_t i = 0; i < record->field_count; i++) {
+        if (strcmp(record->fields[i].name, name) == 0) {
+            return slice_of(record->fields[i].value, record->fields[i].value_bytes);
+        }
+    }
+    return slice_of("", 0);
+}
+
+/* An older device's edit keeps a file without declaring it. */
+static struct slice declaration_of(const struct columba_record *record)
+{
+    struct edit edit;
+    const struct slice edited = edit_decode(field_of(record, "edit"), &edit) == COLUMBA_OK
+                                    ? file_url_of_content(edit.content)
+                                    : slice_of("", 0);
+    return edited.size > 0 ? edited : file_url_of_content(field_of(record, "content"));
+}
+
+static void text_copy(struct slice text, char *out, size_t size)
+{
+    snprintf(out, size, "%.*s", (int)text.size, text.size > 0 ? (const char *)text.data : "");
+}
+
+void file_export_note_record(struct file_export *files, const struct columba_record *record)
+{
+    const struct columba_message *message = record->message;
+    char url[COLUMBA_MEDIA_URL_MAX_BYTES + 1];
+    char user[COLUMBA_NAME_MAX_BYTES + 1];
+    if (record->type == COLUMBA_RECORD_PROFILE) {
+        text_copy(field_of(record, "avatar"), url, sizeof(url));
+        text_copy(field_of(record, "name"), user, sizeof(user));
+        file_export_note(files, url, user, NULL, NULL);
+    } else if (record->type == COLUMBA_RECORD_CONVERSATION && record->conversation != NULL) {
+        text_copy(field_of(record, "avatar"), url, sizeof(url));
+        file_export_note(files, url, NULL, record->conversation, NULL);
+    } else if (message != NULL && record->conversation != NULL && !message->is_deleted) {
+        text_copy(message->type == COLUMBA_TYPE_SECURE ? declaration_of(record)
+                                                       : slice_of_text(message->media_url),
+                  url, sizeof(url));
+        file_export_note(files, url, message->from, record->conversation, &message->id);
+    }
+}
+
+/* ---- writing ---- */
+
+struct columba_future *file_piece_get(struct tool *tool, const struct file_address *file,
+                                      uint64_t offset)
+{
+    const uint32_t chunk = (uint32_t)(offset / COLUMBA_FILE_CHUNK_BYTES);
+    const struct file_row row = file_chunk_row(
+        file->owner, &file->key.file, file->is_on_nodes ? chunk : chunk - chunk % OBJECT_CHUNKS);
+    const struct columba_row_read read = {.table = row.table,
+                                          .partition = row.partition,
+                                          .partition_bytes = row.partition_bytes,
+                                          .row = row.key,
+                                          .row_bytes = row.key_bytes};
+    return columba_row_get(tool->client, &read, NULL);
+}
+
+static struct columba_error_info error_take(struct columba_future *future)
+{
+    (void)columba_future_wait(future);
+    return *columba_future_error(future);
+}
+
+/* `data` NULL: the line has no bytes. */
+static void line_write(struct file_export *files, json_t *line, uint64_t offset, struct slice data,
+                       FILE *out)
+{
+    char text[sodium_base64_ENCODED_LEN(FILE_LINE_MAX_BYTES, sodium_base64_VARIANT_ORIGINAL)];
+    COLUMBA_ASSERT(data.size <= FILE_LINE_MAX_BYTES);
+    sodium_bin2base64(text, sizeof(text), data.data != NULL ? data.data : (const uint8_t *)"",
+                      data.size, sodium_base64_VARIANT_ORIGINAL);
+    if (json_object_set_new(line, "offset", json_integer((json_int_t)offset)) != 0 ||
+        (data.data != NULL && json_object_set_new(line, "base64", json_string(text)) != 0)) {
+        files->error = ENOMEM;
+        return;
+    }
+    tool_json_line(out, line);
+    files->lines++;
+}
+
+static struct slice sealed_of(const struct columba_row_page *page)
+{
+    for (size_t i = 0; page != NULL && page->row_count > 0 && i < page->rows->column_count; i++) {
+        const struct columba_row_column *column = &page->rows->columns[i];
+        if (strcmp(column->name, "data") == 0 && column->value_bytes <= FILE_LINE_MAX_BYTES) {
+            return slice_of(column->value, column->value_bytes);
+        }
+    }
+    return slice_of(NULL, 0);
+}
+
+/* Without `download` they stay sealed. */
+static struct columba_error_info chunks_write(struct file_export *files, struct tool *tool,
+                                              const struct file_address *file,
+                                              struct columba_transfer *download, json_t *line,
+                                              FILE *out)
+{
+    struct columba_error_info error;
+    uint64_t offset = 0;
+    do {
+        struct columba_future *future = download != NULL ? columba_download_read(download, offset)
+                                                         : file_piece_get(tool, file, offset);
+        error = error_take(future);
+        struct slice data = sealed_of(columba_future_rows(future));
+        if (download != NULL) {
+            data.data = columba_download_data(download, &data.size);
+        }
+        if (error.code == COLUMBA_ERROR_OK && data.data == NULL) {
+            error = (struct columba_error_info){.code = COLUMBA_ERROR_NOT_FOUND,
+                                                .text = "the file has expired or was removed"};
+        } else if (error.code == COLUMBA_ERROR_OK) {
+            line_write(files, line, offset, data, out);
+        }
+        columba_future_destroy(future);
+        offset += COLUMBA_FILE_CHUNK_BYTES;
+    } while (error.code == COLUMBA_ERROR_OK && offset < file->bytes && !ferror(out));
+    return error;
+}
+
+/* Without its key, only the last piece's size shows that a URL does not lie about the file's. */
+static struct columba_error_info end_check(struct tool *tool, const struct file_address *file)
+{
+    const uint64_t last = file->bytes > 0 ? file->bytes - 1 : 0;
+    const uint64_t last_bytes =
+        file->bytes - last / COLUMBA_FILE_CHUNK_BYTES * COLUMBA_FILE_CHUNK_BYTES;
+    struct columba_future *future = file_piece_get(tool, file, file->is_on_nodes ? last : 0);
+    struct columba_error_info error = error_take(future);
+    const struct columba_row_page *page = columba_future_rows(future);
+    if (page != NULL &&
+        (file->is_on_nodes
+             ? sealed_of(page).size != last_bytes + FILE_LINE_MAX_BYTES - COLUMBA_FILE_CHUNK_BYTES
+             : page->row_count == 0)) {
+        error = (struct columba_error_info){
+            .code = COLUMBA_ERROR_NOT_FOUND,
+            .text = "it was removed, or is at an endpoint of its sender's"};
+    }
+    columba_future_destroy(future);
+    return error;
+}
+
 /* Users write URLs, so one that leads to no file must not stop an export. */
 static bool is_no_file(enum columba_error_code code)
 {
@@ -61,48 +188,35 @@ static bool is_no_file(enum columba_error_code code)
            code == COLUMBA_ERROR_INVALID || code == COLUMBA_ERROR_TOO_LARGE;
 }
 
-static struct columba_error_info chunks_write(struct file_export *files,
-                                              struct columba_transfer *download, json_t *line,
-                                              FILE *out)
-{
-    char text[sodium_base64_ENCODED_LEN(COLUMBA_FILE_CHUNK_BYTES, sodium_base64_VARIANT_ORIGINAL)];
-    size_t bytes = COLUMBA_FILE_CHUNK_BYTES;
-    for (uint64_t offset = 0; bytes == COLUMBA_FILE_CHUNK_BYTES && !ferror(out); offset += bytes) {
-        struct columba_future *future = columba_download_read(download, offset);
-        (void)columba_future_wait(future);
-        const struct columba_error_info error = *columba_future_error(future);
-        columba_future_destroy(future);
-        const uint8_t *data = columba_download_data(download, &bytes);
-        if (error.code != COLUMBA_ERROR_OK || (bytes == 0 && offset > 0)) {
-            return error;
-        }
-        sodium_bin2base64(text, sizeof(text), data, bytes, sodium_base64_VARIANT_ORIGINAL);
-        if (json_object_set_new(line, "offset", json_integer((json_int_t)offset)) != 0 ||
-            json_object_set_new(line, "base64", json_string(text)) != 0) {
-            files->error = ENOMEM;
-            break;
-        }
-        tool_json_line(out, line);
-        files->lines++;
-    }
-    return (struct columba_error_info){.code = COLUMBA_ERROR_OK};
-}
-
 static bool file_write(struct file_export *files, struct tool *tool, json_t *line, FILE *out)
 {
-    struct columba_error_info error;
+    struct file_address file;
     const char *url = json_string_value(json_object_get(line, "url"));
-    struct columba_transfer *download =
-        columba_download_open(tool->client, url, NULL, NULL, &error);
-    if (download != NULL) {
-        error = chunks_write(files, download, line, out);
+    if (!file_address_read(slice_of_text(url), &file)) {
+        return true; /* it was not UTF-8 */
+    }
+    const bool is_sealed = file_is_declaration(slice_of_text(url));
+    const bool stays = !file.is_on_nodes && (is_sealed || tool_bucket(tool) == NULL);
+    struct columba_error_info error = {.code = COLUMBA_ERROR_OK};
+    struct columba_transfer *download = NULL;
+    if (is_sealed || stays) {
+        error = end_check(tool, &file);
+    } else {
+        download = columba_download_open(tool->client, url, tool_bucket(tool), NULL, &error);
+    }
+    if (error.code == COLUMBA_ERROR_OK && stays) {
+        line_write(files, line, 0, slice_of(NULL, 0), out);
+        files->elsewhere++;
+    } else if (error.code == COLUMBA_ERROR_OK) {
+        error = chunks_write(files, tool, &file, download, line, out);
     }
     columba_transfer_close(download);
+    const char *id = json_string_value(json_object_get(line, "id"));
     if (is_no_file(error.code)) {
-        tool_warn(tool, "skipped the file of message %s: %s",
-                  json_string_value(json_object_get(line, "id")), error.text);
+        tool_warn(tool, "skipped the file of %s%s: %s", id != NULL ? "message " : "an avatar",
+                  id != NULL ? id : "", error.text);
     } else if (error.code != COLUMBA_ERROR_OK) {
-        tool_say_error(tool, "exporting a file", &error);
+        tool_say_error(tool, DOING, &error);
         return false;
     }
     return true;
@@ -125,7 +239,8 @@ bool file_export_write(struct file_export *files, struct tool *tool, FILE *out)
         json_decref(line);
     }
     if (files->elsewhere > 0) {
-        tool_warn(tool, "%" PRIu64 " files are in S3 or elsewhere: only their URLs were exported",
+        tool_warn(tool,
+                  "%" PRIu64 " files stay in S3: give --file-bucket to export their bytes too",
                   files->elsewhere);
     }
     if (files->error != 0) {

@@ -32,9 +32,7 @@ bool full_export_write(struct tool *tool, FILE *out, struct record_counts *count
         for (size_t i = 0; i < page->count; i++) {
             const struct columba_record *record = &page->records[i];
             record_counts_add(counts, record);
-            if (record->message != NULL && record->conversation != NULL) {
-                file_export_note(&files, record->conversation, record->message);
-            }
+            file_export_note_record(&files, record);
         }
         progress_set(counts->messages);
         more = page->more;

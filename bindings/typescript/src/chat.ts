@@ -12,14 +12,14 @@ type SendExtras = Pick<
   SendRequest, "idempotencyKey" | "replyTo" | "mentions" | "mentionsEverybody" | "ttlSeconds" | "mediaUrl" | "type"
 >;
 export type TextMessage = Recipient & { text: string } & Partial<SendExtras>;
-export type Upload = Recipient & NewFile;
+export type Upload = (Recipient | { conversation?: never; toUser?: never }) & NewFile;
 
 /** One device of one user: every call of ChatService, with retries, and the methods below. */
 export interface Chat extends Client<typeof ChatService> {
   /** A shorter `send` for text. */
   sendText(message: TextMessage, options?: CallOptions): Promise<SendResponse>;
   /**
-   * Stores a file. Send its `mediaUrl` in one message, to the same recipient. An upload or download may take a second
+   * Stores a file. Send its `mediaUrl` in messages, or set it as an avatar, which needs no recipient. An upload or download may take a second
    * longer than `timeoutMs` for each 8 kB; a `signal` ends it at once.
    */
   upload(input: Upload, options?: CallOptions): Promise<{ mediaUrl: string }>;
@@ -57,7 +57,8 @@ export function connect(options: Options): Chat {
       return client.send({ ...message, recipient: recipientOf(message), content }, call);
     },
     async upload(input, call) {
-      const recipient = recipientOf(input);
+      if (input.conversation === undefined && input.toUser === undefined) return upload(transport, {}, input, call);
+      const recipient = recipientOf(input as Recipient);
       return upload(transport, { [recipient.case]: recipient.value }, input, call);
     },
     download: (input, call) => download(transport, input, call),

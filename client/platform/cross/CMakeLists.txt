@@ -27,15 +27,18 @@ function(columba_part name kind)
     file(GLOB files ${ARGN})
     # These serve only the programs, and need further libraries.
     list(FILTER files EXCLUDE REGEX "/(base/repeated_options|proto/health|proto/metrics)\\.c$")
+    if(SYSTEM STREQUAL wasm)
+        list(FILTER files EXCLUDE REGEX "/client/files/bucket\\.c$")
+    endif()
     add_library(${name} ${kind} ${files})
     target_link_libraries(${name} PUBLIC columba_options)
 endfunction()
 
-set(native ../base/s3 files tunnel platform/native platform/threaded)
-set(host_wasm platform/wasm bridge)
+set(native ../base/s3 tunnel platform/native platform/threaded)
+set(host_wasm files/wasm platform/wasm bridge)
 set(host_windows ${native} platform/windows bridge)
 set(host_macos ${native} platform/posix platform/apple bridge)
-set(folders core runtime calls ${host_${SYSTEM}}
+set(folders core runtime calls files ${host_${SYSTEM}}
     secure secure/attachments secure/device_lists secure/groups secure/messages
     store store/archive store/chat store/database store/lists store/queue)
 list(TRANSFORM folders PREPEND client/)

@@ -6,7 +6,7 @@
 #define COLUMBA_CLIENT_SECURE_ENDPOINT_H
 
 #include "base/slice.h"
-#include "client/secure/attachments/attachment.h"
+#include "client/files/attachment.h"
 
 struct endpoint;
 

@@ -22,6 +22,8 @@
 
 #include "base/assert.h"
 #include "base/bytes.h"
+#include "client/files/claim.h"
+#include "client/files/pieces.h"
 #include "client/runtime/file_lock.h"
 #include "client/runtime/path.h"
 #include "client/secure/attachments/endpoint.h"
@@ -32,6 +34,8 @@
 #define TURN_CHUNKS 16u
 #define CHUNK_ROW_BYTES (ID_BYTES + 4u)
 #define MARK_BYTES 16u
+/* A device may queue the message, and then be offline for days. */
+#define UNSENT_DEFAULT_S (7u * 24u * 3600u)
 
 struct transfer {
     struct list link; /* in secure->transfers */
@@ -42,13 +46,18 @@ struct transfer {
     void (*step)(struct transfer *transfer);
     struct attachment attachment;
     uint32_t lifetime_s;
-    char *path;                /* of the file in the clear */
-    char *part;                /* … or of that in the directory, as long as it is not whole */
-    char *directory;           /* NULL: it is in none */
-    char *stored;              /* its file there */
-    struct endpoint *endpoint; /* NULL: it is at none */
-    char *url;                 /* the endpoint's */
-    int plain;                 /* -1: not open */
+    uint32_t own_lifetime_s;   /* the caller's, which keeps even a file that is never sent */
+    struct ledger_entry entry; /* of an upload to the nodes */
+    bool is_in_ledger;         /* nodes before 0.4.0 let no device into it */
+    bool is_resumed;
+    uint8_t nonce[NONCE_BYTES]; /* before the chunk in `seal` */
+    char *path;                 /* of the file in the clear */
+    char *part;                 /* … or of that in the directory, as long as it is not whole */
+    char *directory;            /* NULL: it is in none */
+    char *stored;               /* its file there */
+    struct endpoint *endpoint;  /* NULL: it is at none */
+    char *url;                  /* the endpoint's */
+    int plain;                  /* -1: not open */
     int sealed;
     struct transfer_memory memory; /* in place of `plain` and its part */
     struct chunks chunks;
@@ -189,8 +198,7 @@ static bool is_last(const struct transfer *transfer)
 
 static size_t plain_size(const struct transfer *transfer)
 {
-    uint64_t rest = transfer->attachment.about.bytes - (uint64_t)transfer->chunk * CHUNK_BYTES;
-    return rest < CHUNK_BYTES ? (size_t)rest : CHUNK_BYTES;
+    return chunk_plain_bytes(&transfer->attachment, transfer->chunk);
 }
 
 static void stream_begin(struct transfer *transfer)
@@ -288,19 +296,6 @@ static void transfer_done(struct transfer *transfer)
 
 /* ---- the nodes ---- */
 
-/* In the future's memory; `row` has room for a chunk's number. NULL: no memory. */
-static uint8_t *partition_make(struct transfer *transfer, size_t *out_bytes)
-{
-    const struct attachment *attachment = &transfer->attachment;
-    uint8_t *partition =
-        call_allocate(transfer->future, strlen(attachment->owner) + 1 + ID_BYTES, 1);
-    if (partition != NULL) {
-        *out_bytes = owned_make(slice_of_text(attachment->owner),
-                                slice_of(attachment->id.bytes, ID_BYTES), partition);
-    }
-    return partition;
-}
-
 /* True: the node has answered, and all is well. */
 static bool is_answered(struct columba_future *asked, struct transfer *transfer)
 {
@@ -370,30 +365,15 @@ static void endpoint_took(void *user, const struct columba_error_info *error, st
     }
 }
 
-/* With the file's id: of thousands of a user's partitions two may be one (proto/sharing.c). */
-static void row_make(const struct transfer *transfer, uint32_t chunk,
-                     uint8_t out_row[CHUNK_ROW_BYTES])
-{
-    memcpy(out_row, transfer->attachment.id.bytes, ID_BYTES);
-    bytes_put_u32_be(out_row + ID_BYTES, chunk);
-}
-
 static void chunk_put(struct transfer *transfer, size_t size)
 {
-    uint8_t row[CHUNK_ROW_BYTES];
-    const struct columba_row_column column = {.name = "data",
-                                              .value = transfer->seal,
-                                              .value_bytes = size,
-                                              .lifetime_s = transfer->lifetime_s};
-    struct columba_row_write write = {.table = "mls files",
-                                      .row = row,
-                                      .row_bytes = sizeof(row),
-                                      .columns = &column,
-                                      .column_count = 1};
-    row_make(transfer, transfer->chunk, row);
-    write.partition = partition_make(transfer, &write.partition_bytes);
-    if (write.partition != NULL) {
-        transfer_ask(transfer, columba_row_put(transfer->secure->client, &write, NULL),
+    const struct piece_write piece = {.chunk = transfer->chunk,
+                                      .nonce = transfer->is_in_ledger ? transfer->nonce : NULL,
+                                      .sealed = slice_of(transfer->seal, size),
+                                      .lifetime_s = transfer->lifetime_s};
+    if (!transfer->is_in_ledger || claim_is_fresh(transfer->future, &transfer->entry)) {
+        transfer_ask(transfer,
+                     piece_row_put(transfer->secure->client, &transfer->attachment, &piece, NULL),
                      chunk_stored);
     }
 }
@@ -438,6 +418,7 @@ static void attach_step(struct transfer *transfer)
         return;
     }
     size_t size = plain_size(transfer);
+    memcpy(transfer->nonce, transfer->chunks.state.nonce, NONCE_BYTES);
     chunk_seal(&transfer->chunks, slice_of(transfer->bytes, size), is_last(transfer),
                transfer->seal);
     chunk_store(transfer, size + crypto_secretstream_xchacha20poly1305_ABYTES);
@@ -449,7 +430,8 @@ static void rows_told(struct columba_future *asked, void *user)
     struct transfer *transfer = user;
     if (asked->client != NULL && is_answered(asked, transfer)) {
         const struct columba_row_page *page = columba_future_rows(asked);
-        bool is_there = page->row_count > 0 && page->rows[0].row_bytes == CHUNK_ROW_BYTES;
+        bool is_there = page->row_count > 0 && page->rows[0].row_bytes == CHUNK_ROW_BYTES &&
+                        (row_column(page->rows, "nonce") != NULL) == transfer->is_in_ledger;
         transfer->there =
             is_there ? bytes_get_u32_be((const uint8_t *)page->rows[0].row + ID_BYTES) + 1 : 0;
         transfer_next(transfer, attach_step);
@@ -459,20 +441,55 @@ static void rows_told(struct columba_future *asked, void *user)
 
 static void rows_ask(struct transfer *transfer)
 {
-    uint8_t from[CHUNK_ROW_BYTES], to[CHUNK_ROW_BYTES];
-    struct columba_row_range range = {.table = "mls files",
-                                      .from = from,
-                                      .from_bytes = sizeof(from),
-                                      .to = to,
-                                      .to_bytes = sizeof(to),
-                                      .backwards = true,
-                                      .limit = 1};
-    row_make(transfer, 0, from);
-    row_make(transfer, UINT32_MAX, to);
-    range.partition = partition_make(transfer, &range.partition_bytes);
-    if (range.partition != NULL) {
-        transfer_ask(transfer, columba_row_scan(transfer->secure->client, &range, NULL), rows_told);
+    const struct attachment *file = &transfer->attachment;
+    const struct file_row from = file_chunk_row(file->owner, &file->id, 0);
+    const struct file_row to = file_chunk_row(file->owner, &file->id, UINT32_MAX);
+    const struct columba_row_range range = {.table = from.table,
+                                            .partition = from.partition,
+                                            .partition_bytes = from.partition_bytes,
+                                            .from = from.key,
+                                            .from_bytes = from.key_bytes,
+                                            .to = to.key,
+                                            .to_bytes = to.key_bytes,
+                                            .backwards = true,
+                                            .limit = 1};
+    transfer_ask(transfer, columba_row_scan(transfer->secure->client, &range, NULL), rows_told);
+}
+
+static void space_claimed(struct columba_future *asked, void *user)
+{
+    struct transfer *transfer = user;
+    if (asked->client != NULL) {
+        transfer->is_in_ledger = asked->error.code != COLUMBA_ERROR_FORBIDDEN;
+        transfer->asking = NULL;
+        if (!transfer->is_in_ledger || is_answered(asked, transfer)) {
+            transfer_next(transfer, transfer->is_resumed ? rows_ask : attach_step);
+        }
     }
+    columba_future_destroy(asked);
+}
+
+/* The connection has brought the nodes' time, and the gateway's limits. */
+static void node_reached(struct columba_future *asked, void *user)
+{
+    struct transfer *transfer = user;
+    if (asked->client != NULL && is_answered(asked, transfer)) {
+        struct columba_client *client = asked->client;
+        struct ledger_entry *entry = &transfer->entry;
+        entry->file = transfer->attachment;
+        entry->is_from_device = true;
+        entry->began_ms = client_unix_ms(client->core);
+        entry->unsent_s = client->file_unsent_s > 0 ? client->file_unsent_s : UNSENT_DEFAULT_S;
+        if (transfer->lifetime_s > 0) {
+            entry->expires_ms = entry->began_ms + transfer->lifetime_s * UINT64_C(1000);
+        }
+        if (transfer->own_lifetime_s > entry->unsent_s) {
+            entry->unsent_s = transfer->own_lifetime_s;
+        }
+        transfer_ask(transfer, file_claim(client, entry, client->file_quota_bytes, NULL),
+                     space_claimed);
+    }
+    columba_future_destroy(asked);
 }
 
 /* False: the transfer is over. */
@@ -523,13 +540,14 @@ static void attach_hashed(struct transfer *transfer)
     stream_begin(transfer);
     if (transfer->directory != NULL) {
         directory_open(transfer);
-    } else if (is_new) {
-        transfer_next(transfer, attach_step);
-    } else if (transfer->endpoint != NULL) {
-        endpoint_resume(transfer->endpoint);
-        transfer_next(transfer, attach_step);
+    } else if (transfer->endpoint == NULL) {
+        transfer->is_resumed = !is_new;
+        transfer_ask(transfer, columba_connect(transfer->secure->client, NULL), node_reached);
     } else {
-        rows_ask(transfer);
+        if (!is_new) {
+            endpoint_resume(transfer->endpoint);
+        }
+        transfer_next(transfer, attach_step);
     }
 }
 
@@ -614,7 +632,9 @@ struct columba_future *transfer_attach(struct columba_secure *secure,
     }
     transfer->attachment = attachment;
     transfer->memory = memory;
-    transfer->lifetime_s = attach.lifetime_s;
+    transfer->lifetime_s = transfer->own_lifetime_s = attach.lifetime_s;
+    snprintf(transfer->entry.conversation, sizeof(transfer->entry.conversation), "%s",
+             attach.conversation != NULL ? attach.conversation : "");
     if (text_set(transfer, &transfer->path, attach.path, "", "") &&
         (attach.directory == NULL ||
          text_set(transfer, &transfer->directory, attach.directory, "", "")) &&
@@ -706,15 +726,15 @@ static void chunk_came(struct columba_future *asked, void *user)
 {
     struct transfer *transfer = user;
     if (asked->client != NULL && is_answered(asked, transfer)) {
-        const struct columba_row_page *page = columba_future_rows(asked);
-        struct slice data = column_of(page->row_count > 0 ? &page->rows[0] : NULL, "data");
+        const struct slice data = piece_row_value(asked, "data");
         if (data.size > 0) {
             chunk_take(transfer, data);
         } else {
-            future_refuse(transfer->future, ERR_NOT_FOUND,
-                          "the nodes do not have part %" PRIu32 " of %" PRIu32
-                          " of the file: the upload is incomplete, or the file has expired",
-                          transfer->chunk + 1, chunk_count(transfer));
+            future_refuse(
+                transfer->future, ERR_NOT_FOUND,
+                "the nodes do not have part %" PRIu32 " of %" PRIu32
+                " of the file: the upload is incomplete, or the file has expired or was removed",
+                transfer->chunk + 1, chunk_count(transfer));
         }
     }
     columba_future_destroy(asked);
@@ -726,17 +746,6 @@ static void endpoint_gave(void *user, const struct columba_error_info *error, st
         transfer_fail(user, error);
     } else {
         chunk_take(user, chunk);
-    }
-}
-
-static void chunk_ask(struct transfer *transfer)
-{
-    uint8_t row[CHUNK_ROW_BYTES];
-    struct columba_row_read read = {.table = "mls files", .row = row, .row_bytes = sizeof(row)};
-    row_make(transfer, transfer->chunk, row);
-    read.partition = partition_make(transfer, &read.partition_bytes);
-    if (read.partition != NULL) {
-        transfer_ask(transfer, columba_row_get(transfer->secure->client, &read, NULL), chunk_came);
     }
 }
 
@@ -759,7 +768,10 @@ static void save_step(struct transfer *transfer)
     } else if (transfer->endpoint != NULL) {
         endpoint_get(transfer->endpoint, transfer->chunk);
     } else if (transfer->directory == NULL) {
-        chunk_ask(transfer);
+        transfer_ask(
+            transfer,
+            piece_row_get(transfer->secure->client, &transfer->attachment, transfer->chunk, NULL),
+            chunk_came);
     } else {
         ssize_t got = pread(transfer->sealed, transfer->seal, sizeof(transfer->seal),
                             (off_t)transfer->chunk * (off_t)CHUNK_SEALED_BYTES);

@@ -1,7 +1,7 @@
 /*
  * In the device's file: files that are not yet all where they are put to.
  */
-#include "client/secure/attachments/attachment.h"
+#include "client/files/attachment.h"
 #include "client/secure/file.h"
 
 enum columba_error file_upload(struct device *device, struct attachment *attachment,

@@ -6,6 +6,7 @@
 #include "client/secure/refusal.h"
 #include "client/secure/messages/withheld.h"
 #include "proto/content.h"
+#include "proto/file_rows.h"
 
 /* ---- sending ---- */
 
@@ -21,14 +22,27 @@ static void message_sent(struct device *device, const struct answer *answer)
     message_acknowledged(device);
 }
 
-/* What the nodes have to know of it: how long they keep it, and nothing else. */
+/* The outer media URL of the task's text. NULL: none, or the task has failed. */
+static const char *file_declare(struct device *device)
+{
+    const struct task *task = device_task(device);
+    const struct slice url = file_url_of_content(task->body);
+    char *declaration = url.size > 0 ? task_allocate(device, url.size + 1) : NULL;
+    if (declaration != NULL && file_declaration_make(url, declaration)) {
+        return declaration;
+    }
+    return task->kind == TEXT_EDIT ? FILE_SCHEME : NULL;
+}
+
+/* What the nodes have to know of it: how long they keep it, and which file it needs. */
 static struct ask sealed_ask(struct device *device)
 {
     const struct slice sealed = device->sealed;
     const struct task *task = device_task(device);
     struct columba_envelope *open = task_allocate(device, sizeof(*open));
     struct ask ask = {.type = ASK_SEND};
-    if (open == NULL) {
+    const char *file = open == NULL || task->kind == TEXT_REACTION ? NULL : file_declare(device);
+    if (open == NULL || device->is_over) {
         return (struct ask){.type = ASK_NOTHING};
     }
     if (task->kind == TEXT_MESSAGE) {
@@ -40,6 +54,7 @@ static struct ask sealed_ask(struct device *device)
                                                     .body = sealed.data,
                                                     .body_bytes = sealed.size,
                                                     .type = COLUMBA_TYPE_SECURE,
+                                                    .media_url = file,
                                                     .message = &task->message,
                                                     .envelope = open};
     } else if (task->kind == TEXT_EDIT) {
@@ -50,6 +65,7 @@ static struct ask sealed_ask(struct device *device)
                                                     .change = &task->change,
                                                     .body = sealed.data,
                                                     .body_bytes = sealed.size,
+                                                    .media_url = file,
                                                     .type = COLUMBA_TYPE_SECURE};
     } else {
         ask.type = ASK_REACT;

@@ -27,6 +27,7 @@
 #include "node/core/coordinator/read/read.h"
 #include "node/core/coordinator/members/reader.h"
 #include "node/core/coordinator/members/throttle.h"
+#include "node/core/coordinator/rows/file_check.h"
 #include "node/core/coordinator/write.h"
 #include "node/core/machine/answer.h"
 #include "node/core/machine/clock.h"
@@ -39,6 +40,7 @@
 #include "proto/act.h"
 #include "proto/change.h"
 #include "proto/content.h"
+#include "proto/file_rows.h"
 
 /* Rows of pins that were taken down stay, and may lie in front of those that count: so many pages
  * are looked through. */
@@ -637,6 +639,22 @@ static void mark_ask(struct core *core, struct op *op, struct slice row)
     }
 }
 
+/* An edit without a URL may be an older device's, which keeps a file without declaring it. */
+static void file_release(struct core *core, const struct change *change, struct slice row)
+{
+    struct cell cell;
+    struct edit edit;
+    struct slice url = {0};
+    if (row_find(row, COLUMN_MESSAGE_EDITED, &cell) &&
+        edit_decode(cell.value, &edit) == COLUMBA_OK) {
+        url = file_url_of_content(edit.content);
+    }
+    if (url.size == 0 && row_find(row, COLUMN_MESSAGE_CONTENT, &cell)) {
+        url = file_url_of_content(cell.value);
+    }
+    file_check_schedule(core, &change->conversation, url, file_url_of_content(change->content));
+}
+
 static void message_judge(struct core *core, struct op *op, struct slice row)
 {
     struct change *change = op->request;
@@ -655,6 +673,9 @@ static void message_judge(struct core *core, struct op *op, struct slice row)
     }
     if (error == COLUMBA_OK && !is_deleted) {
         change->new_stamp = stamp_make(core, op, change);
+        if (change->kind == CHANGE_DELETION || change->kind == CHANGE_EDIT) {
+            file_release(core, change, row);
+        }
     }
     const bool is_moderators = error == ERR_NOT_THE_SENDER && change->is_moderator;
     const bool is_unsigned = change->is_end_to_end && (change->flags & CHANGE_ONLY_PLAIN) != 0;

@@ -7,6 +7,7 @@
 #include "base/name.h"
 #include "node/core/coordinator/levels.h"
 #include "node/core/coordinator/read/read_one.h"
+#include "node/core/coordinator/rows/file_check.h"
 #include "node/core/machine/answer.h"
 #include "node/core/machine/clock.h"
 #include "node/core/request/begin.h"
@@ -37,6 +38,9 @@ static void stored_read(struct core *core, struct op *op)
         struct cell stored;
         const bool is_stored = row_find(row, set->cells[i].column, &stored);
         set->cells[i].timestamp = clock_stamp_above(core, is_stored ? stored.timestamp : 0);
+        if (is_stored && set->cells[i].column == COLUMN_USER_AVATAR) {
+            file_check_schedule(core, &set->user, stored.value, set->cells[i].value);
+        }
     }
     const struct small_write write = {
         .table = TABLE_USER, .cells = set->cells, .count = set->count};

@@ -163,7 +163,12 @@ void request_wide_read(struct core *core, const struct event *event)
         op_refuse(core, op, ERR_NO_MEMORY, NULL);
         return;
     }
+    const bool has_prefix = request->from.size >= ID_BYTES && request->to.size >= ID_BYTES &&
+                            memcmp(request->from.data, request->to.data, ID_BYTES) == 0;
     const struct sharing_place place = {
-        .kind = ID_WIDE, .id = request->partition, .name = request->name};
+        .kind = ID_WIDE,
+        .id = request->partition,
+        .name = request->name,
+        .row = slice_of(request->from.data, has_prefix ? ID_BYTES : 0)};
     shared_read_admit(core, op, event, &place, reader_admitted);
 }

@@ -7,6 +7,7 @@
 
 #include "proto/pair.h"
 #include "proto/request.h"
+#include "proto/file_rows.h"
 #include "proto/sharing.h"
 
 #define NAME(text) slice_of(text, sizeof(text) - 1)
@@ -129,6 +130,60 @@ static void tokens_makers_and_rows_have_a_register_each(void **state)
 static struct sharing_place table(struct slice name, struct slice row)
 {
     return (struct sharing_place){ID_WIDE, sharing_id(ID_WIDE, name), name, row};
+}
+
+static bool may_write(struct file_row row, const struct id *user)
+{
+    uint8_t name[FILE_PARTITION_NAME_BYTES];
+    const struct sharing_place place =
+        table(file_partition_name(&row, name), slice_of(row.key, row.key_bytes));
+    struct id found;
+    return sharing_is_private(&place, user) || sharing_writers_of(&place, &found) != WRITERS_NONE;
+}
+
+static bool may_read(struct file_row row, const struct id *user)
+{
+    uint8_t name[FILE_PARTITION_NAME_BYTES];
+    const struct sharing_place place =
+        table(file_partition_name(&row, name), slice_of(row.key, row.key_bytes));
+    struct id found;
+    return sharing_readers_of(&place, user, &found) != READERS_NOT_THIS_USER;
+}
+
+static void a_user_has_only_their_own_rows_about_files(void **state)
+{
+    (void)state;
+    const struct file_id file = {.owner = ada, .file = {{7}}};
+    const struct file_row forward =
+        file_reference_row(&file, &(struct file_reference){.author = bob});
+    assert_true(may_write(file_ledger_row(&file, true), &ada));
+    assert_false(may_write(file_ledger_row(&file, false), &ada));
+    assert_false(may_write(file_ledger_row(&file, true), &bob));
+    assert_true(may_read(file_ledger_row(&file, false), &ada));
+    assert_false(may_read(file_ledger_row(&file, true), &bob));
+    assert_true(may_write(forward, &bob));
+    assert_false(may_write(forward, &ada) || may_read(forward, &ada) || may_read(forward, &bob));
+    assert_true(may_write(file_check_row(&file, 1, &ada), &ada));
+    assert_false(may_write(file_check_row(&file, 1, &ada), &bob));
+    assert_false(may_read(file_check_row(&file, 1, &ada), &ada));
+}
+
+static void a_declaration_has_no_key_hash_name_or_type(void **state)
+{
+    (void)state;
+#define FILE_URL "columba-file:nodes/000102030405060708090a0b0c0d0e0f?"
+    const struct slice url = NAME(FILE_URL "key=aa&hash=bb&bytes=12&owner=ad%61&name=x&type=y");
+    char declaration[200];
+    struct file_address file;
+    assert_true(file_declaration_make(url, declaration));
+    assert_string_equal(declaration, FILE_URL "bytes=12&owner=ad%61");
+    assert_true(file_is_declaration(slice_of_text(declaration)) && !file_is_declaration(url));
+    assert_true(file_address_read(slice_of_text(declaration), &file));
+    assert_true(id_equal(&file.key.owner, &ada) && file.key.file.bytes[15] == 15 &&
+                file.bytes == 12);
+    assert_false(file_address_read(NAME(FILE_URL "bytes=1x&owner=ada"), &file));
+    assert_false(file_address_read(NAME(FILE_URL "bytes=1&owner=a%00"), &file));
+    assert_false(file_address_read(NAME("columba-file:nodes/00?bytes=1&owner=ada"), &file));
 }
 
 static void welcomes_and_hidings_are_read_by_their_user(void **state)
@@ -266,6 +321,8 @@ int main(void)
         cmocka_unit_test(keys_are_published_by_whose_they_are),
         cmocka_unit_test(a_roster_is_written_by_whose_it_is),
         cmocka_unit_test(tokens_makers_and_rows_have_a_register_each),
+        cmocka_unit_test(a_user_has_only_their_own_rows_about_files),
+        cmocka_unit_test(a_declaration_has_no_key_hash_name_or_type),
         cmocka_unit_test(welcomes_and_hidings_are_read_by_their_user),
         cmocka_unit_test(a_groups_rows_begin_with_its_whole_id),
         cmocka_unit_test(a_table_that_only_begins_like_a_special_one_is_its_groups),

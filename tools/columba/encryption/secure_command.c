@@ -183,6 +183,11 @@ static bool send_run(struct tool *tool, struct columba_secure *secure,
                                         .body_bytes = strlen(arguments[3]),
                                         .envelope = &envelope};
     struct columba_future *put = NULL;
+    struct columba_attachment forwarded;
+    send.media_url = options->media_url;
+    if (columba_attachment_of(send.media_url, &forwarded) == COLUMBA_ERROR_OK) {
+        send.type = type_of(forwarded.type);
+    }
     if (options->attach) {
         if (!secure_attach(tool, secure, options->attach, options->type, &options->place, &put)) {
             columba_future_destroy(put);
@@ -309,8 +314,9 @@ static bool usage_check(struct tool *tool, const struct action *action,
         problem = "--reply-to and --attach apply only to send";
     } else if (options->for_me && action->run_so != delete_run) {
         problem = "--for-me applies only to delete";
-    } else if (options->media_url && action->run_so != edit_run) {
-        problem = "--media-url applies only to edit";
+    } else if (options->media_url && action->run_so != edit_run &&
+               (action->run_so != send_run || options->attach)) {
+        problem = "--media-url applies only to edit, or to send in place of --attach";
     } else if (options->type && !options->attach) {
         problem = "--type applies only with --attach";
     } else if (has_place && !options->attach && action->run_so != save_run) {
@@ -369,7 +375,7 @@ enum tool_exit secure_command(struct tool *tool, int argc, const char **argv)
         {"type", 0, POPT_ARG_STRING, &options.type, 0,
          "the attachment's media type, such as image/jpeg", "TYPE"},
         {"media-url", 0, POPT_ARG_STRING, &options.media_url, 0,
-         "edit: replace the attachment, or remove it with ''", "URL"},
+         "send: a file to forward; edit: replace the attachment, or remove it with ''", "URL"},
         {"for-me", 0, POPT_ARG_NONE, &options.for_me, 0, "delete: only on USER's own devices",
          NULL},
         {"directory", 0, POPT_ARG_STRING, &options.place.directory, 0,

@@ -100,7 +100,8 @@ static void write_message(struct export *export, const char *conversation,
     add_retention(object, message);
     write_line(export, object);
     if (export->reader && strcmp(export->reader, message->from) == 0) {
-        file_export_note(&export->files, conversation, message);
+        file_export_note(&export->files, message->media_url, message->from, conversation,
+                         &message->id);
     }
     export->messages++;
     progress_set(export->messages);
@@ -279,6 +280,7 @@ static bool write_profile(struct export *export, const char *user)
     if (json_object_size(profile) > 1) {
         json_object_set_new(profile, "record", json_string("profile"));
         tool_json_line(export->out, profile);
+        file_export_note(&export->files, list->profiles->avatar, user, NULL, NULL);
     }
     json_decref(profile);
     columba_future_destroy(future);
@@ -444,6 +446,7 @@ enum tool_exit export_command(struct tool *tool, int argc, const char **argv)
         {"output", 'o', POPT_ARG_STRING, &path, 0,
          "output file (default: standard output); a regular file appears only when it is complete",
          "FILE"},
+        TOOL_BUCKET_OPTION(tool),
         POPT_TABLEEND,
     };
     enum tool_exit result;

@@ -822,6 +822,7 @@ enum tool_exit import_command(struct tool *tool, int argc, const char **argv)
          "with --live: messages per second (default: as many as possible)", "N"},
         {"devices", 0, POPT_ARG_STRING, &way.devices, 0,
          "with --live: maximum number of connected users (default: all)", "N"},
+        TOOL_BUCKET_OPTION(tool),
         POPT_TABLEEND,
     };
     enum tool_exit result;

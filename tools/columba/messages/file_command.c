@@ -88,14 +88,15 @@ enum tool_exit download_command(struct tool *tool, int argc, const char **argv)
 {
     struct columba_error_info error;
     enum tool_exit result;
-    if (!tool_parse(tool, argc, argv, NULL, 1, 1, &result) || !tool_connect(tool, &result)) {
+    const struct poptOption options[] = {TOOL_BUCKET_OPTION(tool), POPT_TABLEEND};
+    if (!tool_parse(tool, argc, argv, options, 1, 1, &result) || !tool_connect(tool, &result)) {
         return result;
     }
     if (isatty(STDOUT_FILENO)) {
         return tool_wrong(tool, "a file could control the terminal: redirect the output");
     }
     struct columba_transfer *transfer =
-        columba_download_open(tool->client, tool->arguments[0], NULL, NULL, &error);
+        columba_download_open(tool->client, tool->arguments[0], tool_bucket(tool), NULL, &error);
     if (transfer == NULL) {
         tool_say_error(tool, "downloading the file", &error);
     }

@@ -60,19 +60,6 @@ static bool file_attach(struct tool *tool, struct send_options *options)
     return options->media_url != NULL;
 }
 
-/* So that the file goes as soon as its message does. If this fails, the next sweep does it. */
-static void file_tie(struct tool *tool, const struct send_options *options,
-                     struct columba_id message)
-{
-    const struct columba_sweep sweep = {.user = options->from,
-                                        .url = options->media_url,
-                                        .conversation = options->to,
-                                        .message = message};
-    struct columba_future *future = columba_files_sweep(tool->client, &sweep, NULL);
-    (void)columba_future_wait(future);
-    columba_future_destroy(future);
-}
-
 static enum tool_exit send_text(struct tool *tool, struct send_options *options,
                                 const struct columba_id *id, struct slice body)
 {
@@ -100,9 +87,6 @@ static enum tool_exit send_text(struct tool *tool, struct send_options *options,
     if (is_sent) {
         struct columba_id message = columba_future_message(sent);
         print_sent(tool, options, &message);
-        if (options->file) {
-            file_tie(tool, options, message);
-        }
     } else if (sent && columba_future_error(sent)->outcome_unknown) {
         struct columba_id message = columba_future_message(sent);
         char text[COLUMBA_ID_TEXT_BYTES];

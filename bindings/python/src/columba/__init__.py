@@ -5,7 +5,7 @@ AsyncClient and AsyncDevice have the same methods for asyncio.
 """
 
 from . import _native
-from ._account import Conversation, Presence
+from ._account import Conversation, Presence, StoredFile
 from ._client import AsyncClient, Client
 from ._device import AsyncDevice, Device
 from ._events import Event, Membership
@@ -34,5 +34,6 @@ __all__ = [
     "AsyncClient", "AsyncDevice", "Bucket", "Changes", "Client", "Column", "Conversation", "Device",
     "Error", "Event", "Field", "File", "InboxEntry", "Member", "Membership", "Message",
     "MessageType", "Notice", "Outcome", "Person", "Presence", "Profile", "Record", "Row", "Status",
+    "StoredFile",
     "StoredColumn", "StoredMessage", "Value", "View", "direct", "user_id",
 ]

@@ -8,7 +8,18 @@ from uuid import UUID
 from ._connection import Connection
 from ._interface import operation
 from ._models import TIME_MAX_MS, enum_name, items, to_time
-from ._native import CData, c_enum, c_required_id, c_string, lib, struct, to_fields, to_str, to_uuid
+from ._native import (
+    CData,
+    c_enum,
+    c_id,
+    c_required_id,
+    c_string,
+    lib,
+    struct,
+    to_fields,
+    to_str,
+    to_uuid,
+)
 
 ContactRule = Literal["allowed", "asks", "blocked", "unset"]
 
@@ -34,6 +45,24 @@ class Conversation:
     retention: int
     avatar: str
     fields: dict[str, str]
+
+
+@dataclass(frozen=True)
+class StoredFile:
+    """`quota_size` is what it counts toward the quota. Only its messages know its name."""
+
+    id: UUID
+    size: int
+    quota_size: int
+    uploaded_at: datetime
+    conversation: str
+
+
+def copy_files(future: CData) -> tuple[list[StoredFile], UUID | None]:
+    page = lib.columba_future_files(future)
+    files = [StoredFile(to_uuid(c.id), c.bytes, c.quota_bytes, to_time(c.uploaded_at_ms),
+                        to_str(c.conversation)) for c in items(page.files, page.count)]
+    return files, to_uuid(page.next) if page.more else None
 
 
 def to_presence(c: CData) -> Presence:
@@ -173,3 +202,22 @@ class Account(Connection):
         """Registers one of the user's devices for push notifications. None turns them off."""
         await self._request(lib.columba_device_set_push, c_string(self._sender()), c_string(device),
                             c_string(token))
+
+    @operation
+    async def files(self) -> list[StoredFile]:
+        """The files that count toward the user's quota, encrypted or not."""
+        files: list[StoredFile] = []
+        after = None
+        while True:
+            page, after = await self._fetch(copy_files, lib.columba_files_list,
+                                            c_string(self._sender()), c_id(after))
+            files += page
+            if after is None:
+                return files
+
+    @operation
+    async def delete_file(self, file: UUID | str) -> None:
+        """Removes one of the user's files, by its id or its media URL, even if messages have it."""
+        which = {"url": file} if isinstance(file, str) else {"id": c_required_id(file)[0]}
+        await self._request(lib.columba_file_delete,
+                            struct("file_deletion", user=self._sender(), **which))

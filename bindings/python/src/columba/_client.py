@@ -16,8 +16,6 @@ from ._models import (
     InboxEntry,
     Message,
     MessageType,
-    direct,
-    file_of,
     items,
     to_inbox_entry,
     to_message,
@@ -133,13 +131,8 @@ class BaseClient(Events, Files, Profiles, Rows, Records, Erasure):
                          body=c_body(body), media_url=media_url, message=c_id(message_id),
                          envelope=envelope(reply_to, mentions, ttl), type=type,
                          move_after_ms=lib.COLUMBA_MOVE_AFTER_MS)
-        if media_url and file_of(media_url):
-            await self._check_file(media_url, to or direct(self._sender(), to_user or ""))
-        stored = await self._fetch(lambda future: to_uuid(lib.columba_future_message(future)),
-                                   lib.columba_send, message)
-        if media_url and file_of(media_url):
-            await self._attach(media_url, to or direct(self._sender(), to_user or ""), stored)
-        return stored
+        return await self._fetch(lambda future: to_uuid(lib.columba_future_message(future)),
+                                 lib.columba_send, message)
 
     @operation
     async def edit(self, conversation: str, message_id: UUID, body: str | bytes) -> None:

@@ -56,13 +56,15 @@ class Encryption(Account):
         return found
 
     @operation
-    async def upload(self, path: FilePath, conversation: str | None = None) -> str:
+    async def upload(self, path: FilePath, conversation: str | None = None, *,
+                     ttl: int | None = None) -> str:
         """Stores an encrypted file on the nodes, and returns a secret `media_url` for send().
 
-        The file expires with the retention of `conversation`.
+        The file expires with the retention of `conversation`, or after `ttl` seconds. With a
+        `conversation` it works offline: the file then waits in the queue with its message.
         """
         upload = struct("secure_upload", path=Path(path), type=mimetypes.guess_type(path)[0],
-                        conversation=conversation)
+                        conversation=conversation, lifetime_s=ttl)
         return await self._driver.result(
             lib.columba_secure_attach(self._keys(), upload, self._call),
             lambda future: to_str(lib.columba_future_secure_file(future).url))

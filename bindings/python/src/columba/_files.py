@@ -1,4 +1,4 @@
-"""A client's files, which are streamed in chunks and live as long as their message."""
+"""A client's files, which are streamed in chunks and live while something refers to them."""
 
 import contextlib
 import io
@@ -8,7 +8,6 @@ from collections.abc import AsyncIterator
 from dataclasses import dataclass, field
 from pathlib import Path
 from typing import IO
-from uuid import UUID
 
 from ._account import Account
 from ._interface import operation, stream
@@ -17,7 +16,6 @@ from ._native import (
     CData,
     Error,
     FilePath,
-    c_required_id,
     c_string,
     ffi,
     lib,
@@ -75,21 +73,6 @@ class Files(Account):
                 raise Error("IO", f"the file ended after {start + len(chunk)} of {size} bytes")
             await self._finish(lib.columba_upload_write(transfer, chunk, wanted))
 
-    async def _check_file(self, url: str, conversation: str) -> None:
-        try:
-            await self._request(lib.columba_files_sweep, struct(
-                "sweep", user=self.user, url=url, conversation=conversation))
-        except Error as error:
-            if error.code != "FORBIDDEN":  # a user's identity cannot read the list of uploads
-                raise
-
-    async def _attach(self, url: str, conversation: str, message: UUID) -> None:
-        # The message is stored, so its send must not fail. A later sweep finds it too.
-        with contextlib.suppress(Error):
-            await self._request(lib.columba_files_sweep, struct(
-                "sweep", user=self.user, url=url, conversation=conversation,
-                message=c_required_id(message)[0]))
-
     @operation
     async def upload(
         self,
@@ -102,10 +85,10 @@ class Files(Account):
         bucket: Bucket | None = None,
         quota: int | None = None,
     ) -> str:
-        """Stores a file, on the nodes or in `bucket`, and returns the `media_url` for one send().
+        """Stores a file, on the nodes or in `bucket`, and returns the `media_url` for send().
 
-        `file` is a path, bytes or a seekable binary file. Send it within two hours, to the same
-        recipient. `quota` limits the bytes of all the user's files. It needs a service identity.
+        `file` is a path, bytes or a seekable binary file. Use it within two hours; an avatar needs
+        no recipient. `quota` limits the bytes of all the user's files. It needs a service identity.
         """
         if quota is not None and quota < 1:  # the library would take 0 for no limit
             raise ValueError(f"quota must be a positive number of bytes or None, not {quota}")
@@ -145,7 +128,7 @@ class Files(Account):
 
     @operation
     async def sweep_files(self, *, bucket: Bucket | None = None) -> None:
-        """Removes the files whose message is deleted, expired, erased or was never sent.
+        """Removes the files that nothing refers to, unless their upload is recent.
 
         Gateways do this regularly. Without a gateway, call it yourself.
         """

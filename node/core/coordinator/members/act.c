@@ -14,6 +14,7 @@
 #include "node/core/coordinator/members/maker.h"
 #include "node/core/coordinator/members/rejoin.h"
 #include "node/core/coordinator/read/read.h"
+#include "node/core/coordinator/rows/file_check.h"
 #include "node/core/coordinator/write.h"
 #include "node/core/machine/answer.h"
 #include "node/core/machine/clock.h"
@@ -723,6 +724,9 @@ static void conversation_loaded(struct core *core, struct op *op)
         act->is_pair = pair_is_named(op->load->name);
         act->may_add = op->load->may_add;
         act->has_blocked = op->load->has_blocked;
+        if (act->kind == ACT_SET && act->settings.has_avatar) {
+            file_check_schedule(core, &act->conversation, op->load->avatar, act->settings.avatar);
+        }
         rows_ask(core, op);
     } else if (act->creates) {
         invitations_check(core, op, act->has_rivals ? name_claim : act_carry_out);

@@ -20,7 +20,7 @@
 
 #include "columba_secure.h"
 
-/* Of three chunks: client/secure/attachments/attachment.h. */
+/* Of three chunks: client/files/attachment.h. */
 #define FILE_BYTES 150000u
 
 static char folder[64];

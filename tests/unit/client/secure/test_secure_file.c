@@ -20,7 +20,7 @@ static struct group_value *chunk_of(uint32_t number)
 static void flip_a_bit(void)
 {
     struct group_value *second = chunk_of(1);
-    second->bytes[second->size - 1] ^= 1;
+    second->bytes[second->size / 2] ^= 1;
 }
 
 static void swap_two_chunks(void)
@@ -536,7 +536,7 @@ static void a_url_is_read_up_to_its_bounds(void **state)
     }
 }
 
-/* As client/secure/attachments/attachment.h describes it, for readers of other versions. */
+/* As client/files/attachment.h describes it, for readers of other versions. */
 static void a_file_is_one_stream_under_a_key_of_its_own(void **state)
 {
     (void)state;

@@ -2,7 +2,7 @@
 #include "base/bytes.h"
 #include "secure_file_world.h"
 
-#include "client/secure/attachments/attachment.h"
+#include "client/files/attachment.h"
 #include "tests/unit/support/call_faults.h"
 
 #define FILE_CALLS "open pwrite ftruncate fsync rename renameat2"
@@ -479,10 +479,13 @@ static bool has_257_chunks(struct fake_node *whose, const struct message *reques
     static struct message_wide_row row = {.key = {key, sizeof(key)}};
     const struct message_wide_read *read = &request->wide_read;
     if (request->type == MESSAGE_WIDE_READ && read->backwards) {
-        const struct group_value *newest = &group_values[group_value_count - 1];
+        static uint8_t bytes[32];
+        struct writer columns = writer_of(bytes, sizeof(bytes));
+        wide_column_write(&columns,
+                          &(struct wide_column){.kind = WIDE_LAST, .name = slice_of_text("nonce")});
         memcpy(key, read->from.data, ID_BYTES);
         bytes_put_u32_be(key + ID_BYTES, 256);
-        row.columns = slice_of(newest->bytes, newest->size);
+        row.columns = writer_done(&columns);
         *answer = (struct message){
             .type = MESSAGE_WIDE_PAGE,
             .wide_page = {.rows = &row,

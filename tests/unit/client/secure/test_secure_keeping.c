@@ -4,7 +4,7 @@
 #include <fcntl.h>
 #include <sys/stat.h>
 
-#include "client/secure/attachments/attachment.h"
+#include "client/files/attachment.h"
 
 static void file_alter(struct device *device, const char *sql)
 {

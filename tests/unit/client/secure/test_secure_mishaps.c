@@ -3,7 +3,7 @@
 #include "secure_trio.h"
 
 #include "client/mls/group/group.h"
-#include "client/secure/attachments/attachment.h"
+#include "client/files/attachment.h"
 #include "client/secure/job.h"
 #include "mishap.h"
 

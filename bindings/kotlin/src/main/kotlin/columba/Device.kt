@@ -143,12 +143,24 @@ class Device private constructor(options: DeviceOptions, deviceName: String?, fi
 
     /**
      * Stores an encrypted file of up to 16 MiB, and returns a secret `mediaUrl` for [send]. The file expires with
-     * the messages of [conversation]; pass null for an avatar.
+     * the messages of [conversation]; pass null for an avatar. With a conversation it works offline: the file then
+     * waits in the queue with its message.
      */
-    suspend fun upload(conversation: String?, name: String, type: String, bytes: ByteArray): String {
-        val arguments = encode("conversation" to conversation, "name" to name, "type" to type)
+    suspend fun upload(conversation: String?, name: String, type: String, bytes: ByteArray): String =
+        upload(conversation, name, type, bytes, null)
+
+    /** With [ttlSeconds], the file expires after that time even if messages refer to it. */
+    suspend fun upload(conversation: String?, name: String, type: String, bytes: ByteArray, ttlSeconds: Int?): String {
+        val arguments =
+            encode("conversation" to conversation, "name" to name, "type" to type, "ttlSeconds" to ttlSeconds)
         return driver.call("upload", arguments, bytes).result.field("mediaUrl")
     }
+
+    /** The files that count toward the user's quota, encrypted or not. */
+    suspend fun files(): StoredFiles = call("files").decode()
+
+    /** Removes one of [files] and frees its space, even if messages refer to it. */
+    suspend fun deleteFile(id: String) = perform("deleteFile", "id" to id)
 
     suspend fun download(mediaUrl: String): ByteArray =
         checkNotNull(driver.call("download", encode("mediaUrl" to mediaUrl)).bytes)

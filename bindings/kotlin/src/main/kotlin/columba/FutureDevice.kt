@@ -173,9 +173,14 @@ class FutureDevice(val device: Device) : AutoCloseable by device {
 
     fun updateInbox(conversation: String, change: InboxChange) = start { device.updateInbox(conversation, change) }
 
-    fun upload(conversation: String?, name: String, type: String, bytes: ByteArray) = start {
-        device.upload(conversation, name, type, bytes)
+    @JvmOverloads
+    fun upload(conversation: String?, name: String, type: String, bytes: ByteArray, ttlSeconds: Int? = null) = start {
+        device.upload(conversation, name, type, bytes, ttlSeconds)
     }
+
+    fun files() = start { device.files() }
+
+    fun deleteFile(id: String) = start { device.deleteFile(id) }
 
     fun download(mediaUrl: String) = start { device.download(mediaUrl) }
 

@@ -5,8 +5,7 @@
  *
  *   columba-file:PLACE/ID?key=…&hash=…&bytes=N&owner=USER&name=…&type=…
  *
- *   PLACE   "nodes": rows ID and 0, 1, … (4 bytes, highest first) of table "mls files",
- *           partition OWNER and ID, a chunk in the column "data" of each; "directory": the chunks
+ *   PLACE   "nodes": in rows (pieces.h); "directory": the chunks
  *           one after the other in a file whose name is the ID; "endpoint": endpoint.h
  *   hash    BLAKE2b-256 of the whole file
  *
@@ -16,8 +15,8 @@
  * be all zeros, and whoever has the key can make the same chunks again: an attempt that was broken
  * off goes on where it was.
  */
-#ifndef COLUMBA_CLIENT_SECURE_ATTACHMENT_H
-#define COLUMBA_CLIENT_SECURE_ATTACHMENT_H
+#ifndef COLUMBA_CLIENT_FILES_ATTACHMENT_H
+#define COLUMBA_CLIENT_FILES_ATTACHMENT_H
 
 #include <sodium.h>
 

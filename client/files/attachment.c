@@ -1,4 +1,4 @@
-#include "client/secure/attachments/attachment.h"
+#include "client/files/attachment.h"
 
 #include <inttypes.h>
 #include <stdarg.h>

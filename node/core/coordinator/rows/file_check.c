@@ -1,0 +1,56 @@
+#include "node/core/coordinator/rows/file_check.h"
+
+#include "base/assert.h"
+#include "node/core/coordinator/levels.h"
+#include "node/core/coordinator/rows/wide_row.h"
+#include "node/core/coordinator/write.h"
+#include "node/core/machine/clock.h"
+#include "node/core/state.h"
+#include "proto/file_rows.h"
+#include "proto/sharing.h"
+#include "proto/wide.h"
+
+#define COLUMNS_BYTES 48U
+
+/* Empty: no memory. */
+static struct slice check_pack(struct core *core, struct op *op, const struct file_row *place)
+{
+    uint8_t bytes[COLUMNS_BYTES];
+    struct writer columns = writer_of(bytes, sizeof(bytes));
+    wide_column_write(&columns, &(struct wide_column){.kind = WIDE_LAST,
+                                                      .expires_ms = FILE_ROW_TTL_S * UINT64_C(1000),
+                                                      .name = slice_of_text("deletes"),
+                                                      .value = slice_of("", 1)});
+    COLUMBA_ASSERT(!columns.failed);
+    const struct message_wide_write write = {.key = slice_of(place->key, place->key_bytes),
+                                             .columns = writer_done(&columns)};
+    const struct slice row = wide_row_make(&write, hlc_next(&core->hlc, core->unix_ms), &op->arena);
+    return row.size == 0 ? row : wide_row_pack(write.key, row, &op->arena);
+}
+
+void file_check_schedule(struct core *core, const struct id *partition, struct slice old_url,
+                         struct slice new_url)
+{
+    struct file_address file;
+    if (slice_equal(old_url, new_url) || !file_address_read(old_url, &file)) {
+        return;
+    }
+    struct op *op = op_begin_coordinated(core);
+    if (op == NULL) {
+        return;
+    }
+    /* By then the caller's write is over, and a read before it as well. */
+    const uint64_t due_ms = core->unix_ms + 2 * (uint64_t)core->config.write_timeout_ms;
+    const struct file_row place = file_check_row(&file.key, due_ms, &(struct id){{0}});
+    const struct message_write write = {.packed = check_pack(core, op, &place)};
+    if (write.packed.size == 0) {
+        op_end(core, op);
+        return;
+    }
+    uint8_t name[FILE_PARTITION_NAME_BYTES];
+    struct id id = sharing_id(ID_WIDE, file_partition_name(&place, name));
+    id_keyspace_set(&id, id_keyspace(partition));
+    const struct partition checks = partition_of(&core->cluster, PARTITION_WIDE, &id);
+    op->reserve = RESERVE_FOR_REMOVAL;
+    write_start(core, op, &checks, &write, level_writes(core, &id), op_end);
+}
