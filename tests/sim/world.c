@@ -26,6 +26,7 @@
 #include "tests/sim/rest.h"
 #include "tests/sim/faults/rings.h"
 #include "tests/sim/faults/upgrades.h"
+#include "tests/sim/faults/uploaders.h"
 #include "tests/sim/workload/wide.h"
 
 #define SETTLE_STEP_US 200000u
@@ -178,9 +179,9 @@ static void world_create(struct world *world, const struct world_options *option
                    world_has(world, EXTRA_ERASE) + world_has(world, EXTRA_LATE) +
                    world_has(world, EXTRA_REACTIONS);
     const uint32_t community = all + (world->plan.has_circle ? CIRCLE_DEVICES : 0);
-    world->network =
-        network_create(&world->schedule, &world->trace, options->seed,
-                       community + COMMUNITY_CALLERS * world_has(world, EXTRA_COMMUNITY));
+    const uint32_t uploaders = community + COMMUNITY_CALLERS * world_has(world, EXTRA_COMMUNITY);
+    world->network = network_create(&world->schedule, &world->trace, options->seed,
+                                    uploaders + UPLOADERS * world_has(world, EXTRA_FILES));
     network_canary(world->network, slice_of_text(WORLD_CANARY));
     if (world->plan.has_centres) {
         network_distance(world->network, random_between(&world->random, FAR_MIN_US, FAR_MAX_US));
@@ -219,6 +220,7 @@ static void world_create(struct world *world, const struct world_options *option
     world->reactions = reactions_create(world, all - 1 - world_has(world, EXTRA_STREAM) -
                                                    world_has(world, EXTRA_LATE));
     world->community = community_create(world, community);
+    world->uploaders = uploaders_create(world, uploaders);
     world->follower = follower_create(world, all - 1);
     world->circle = circle_create(world, all);
     world->receipts = receipts_create(world, endpoints + others);
@@ -230,6 +232,7 @@ static void world_create(struct world *world, const struct world_options *option
 
 static void world_destroy(struct world *world)
 {
+    uploaders_destroy(world->uploaders);
     community_destroy(world->community);
     late_sender_destroy(world->late);
     reactions_destroy(world->reactions);
@@ -789,6 +792,7 @@ void world_run(const struct world_options *options, struct world_result *out_res
     run_listeners(world);
     run_receipts(world);
     run_eraser(world);
+    uploaders_audit(world->uploaders, run_until);
     run_repair(world);
     run_audit(world);
     fill_result(world, out_result);

@@ -86,6 +86,7 @@ struct upgrades;
     X(LATE, "late", false)                  /* attempts at a late send race */                     \
     X(REACTIONS, "reactions", false)        /* reactions outgrow their message's row */            \
     X(COMMUNITY, "community", false)        /* profiles, threads, bans and suspension */           \
+    X(FILES, "files", false)                /* files are sent, forwarded and swept */              \
     X(SEVERAL, "several", false)            /* with ring: several at once in each seed */
 
 enum world_extra {
@@ -189,6 +190,7 @@ struct world {
     struct community *community; /* NULL: none */
     struct late_sender *late;    /* NULL: no send is moved */
     struct eraser *eraser;       /* NULL: nothing is erased */
+    struct uploaders *uploaders; /* NULL: there are no files */
     struct pushes *pushes;       /* NULL: no device is woken */
     struct club *club;           /* NULL: not in this seed */
     struct pests *pests;         /* the same */
