@@ -41,7 +41,8 @@ struct columba_secure {
     bool is_published;
     uint32_t dependents; /* open stores: the last of all to be closed frees it */
     struct list jobs;
-    struct list transfers; /* of files */
+    struct list transfers;  /* of files */
+    struct database *cache; /* the store's, while that is open: attachments/cache.h */
 };
 
 /* A task with all that it needs, whatever becomes of its future. */

@@ -112,7 +112,14 @@ static const char *const migrations[] = {
     /* `allows_plain`: columba_store_allow_plain. The index finds the user's own messages for
      * receipts.c, among any number of other users'. */
     [11] = "ALTER TABLE conversation ADD COLUMN allows_plain INTEGER NOT NULL DEFAULT 0;"
-           "CREATE INDEX message_stored ON message (conversation, id) WHERE state = 3",
+           "CREATE INDEX message_stored ON message (conversation, id) WHERE state = 3;"
+           // The files that open offline. One with a conversation is still to be uploaded.
+           "CREATE TABLE file (id BLOB PRIMARY KEY, bytes INTEGER NOT NULL, used INTEGER NOT NULL,"
+           " conversation TEXT, lifetime_s INTEGER NOT NULL DEFAULT 0) WITHOUT ROWID;"
+           "CREATE TABLE chunk (file BLOB NOT NULL, number INTEGER NOT NULL, sealed BLOB NOT NULL,"
+           " PRIMARY KEY (file, number));"
+           "CREATE TRIGGER file_evicted AFTER DELETE ON file"
+           " BEGIN DELETE FROM chunk WHERE file = old.id; END",
 };
 
 const struct file_format schema_format = {

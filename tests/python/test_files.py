@@ -121,3 +121,32 @@ def test_asyncio_transfers_and_a_device_reads(
     asyncio.run(main())
     eventually(lambda: fay.history(room))
     assert fay.download(fay.history(room)[0], tmp_path).read_bytes() == PHOTO
+
+
+def test_a_seen_file_opens_offline_and_a_new_one_waits_in_the_queue(
+    eventually: Callable, tmp_path: Path
+) -> None:
+    (photo := tmp_path / "photo.png").write_bytes(PHOTO)
+    (film := tmp_path / "film.mp4").write_bytes(PHOTO[::-1])
+    folders = [tmp_path / str(number) for number in range(4)]
+    for folder in folders:
+        folder.mkdir()
+    with Cluster() as cluster:
+        ida, jo = cluster.device("ida"), cluster.device("jo")
+        ida.create_conversation("pond", ["jo"])
+        ida.send("", to="pond", media_url=ida.upload(photo, "pond"))
+        seen = jo.receive()
+        jo.download(seen, folders[0])
+
+        cluster.run("columba-cluster", "stop", "1")
+        assert jo.download(seen, folders[1]).read_bytes() == PHOTO
+        ida.send("", to="pond", media_url=ida.upload(film, "pond", ttl=3600))
+        assert ida.download(ida.history("pond")[0], folders[2]).read_bytes() == PHOTO[::-1]
+
+        cluster.run("columba-cluster", "start", "1")
+        eventually(lambda: len(jo.history("pond")) == 2)
+        assert jo.download(jo.history("pond")[0], folders[3]).read_bytes() == PHOTO[::-1]
+        first, _ = files = ida.files()
+        assert [(file.size, file.conversation) for file in files] == [(len(PHOTO), "pond")] * 2
+        ida.delete_file(first.id)
+        assert ida.files() == files[1:]

@@ -7,6 +7,10 @@
  *   save     into a part beside its path, behind what is there of an attempt before; then it is
  *            hashed, and gets its name
  *
+ * With a store, the chunks of files on the nodes also go to its cache, and come from there. An
+ * attach that cannot reach the nodes then fills only the cache, and the store uploads the file
+ * later.
+ *
  * Both end with an error where something fails, and go on when they are called again. Whatever ends
  * the future ends the transfer, which is gone then: whoever has refused returns.
  */
@@ -26,6 +30,7 @@
 #include "client/files/pieces.h"
 #include "client/runtime/file_lock.h"
 #include "client/runtime/path.h"
+#include "client/secure/attachments/cache.h"
 #include "client/secure/attachments/endpoint.h"
 #include "client/secure/file.h"
 #include "client/secure/job.h"
@@ -34,6 +39,8 @@
 #define TURN_CHUNKS 16u
 #define CHUNK_ROW_BYTES (ID_BYTES + 4u)
 #define MARK_BYTES 16u
+/* How long an attach that could be deferred waits for a connection. */
+#define CONNECT_WAIT_MS 2000u
 /* A device may queue the message, and then be offline for days. */
 #define UNSENT_DEFAULT_S (7u * 24u * 3600u)
 
@@ -50,14 +57,17 @@ struct transfer {
     struct ledger_entry entry; /* of an upload to the nodes */
     bool is_in_ledger;         /* nodes before 0.4.0 let no device into it */
     bool is_resumed;
-    uint8_t nonce[NONCE_BYTES]; /* before the chunk in `seal` */
-    char *path;                 /* of the file in the clear */
-    char *part;                 /* … or of that in the directory, as long as it is not whole */
-    char *directory;            /* NULL: it is in none */
-    char *stored;               /* its file there */
-    struct endpoint *endpoint;  /* NULL: it is at none */
-    char *url;                  /* the endpoint's */
-    int plain;                  /* -1: not open */
+    bool may_defer;
+    bool is_from_cache;                /* it was deferred before */
+    struct columba_error_info offline; /* why it is being deferred; OK: it is not */
+    uint8_t nonce[NONCE_BYTES];        /* before the chunk in `seal` */
+    char *path;                        /* of the file in the clear */
+    char *part;                /* … or of that in the directory, as long as it is not whole */
+    char *directory;           /* NULL: it is in none */
+    char *stored;              /* its file there */
+    struct endpoint *endpoint; /* NULL: it is at none */
+    char *url;                 /* the endpoint's */
+    int plain;                 /* -1: not open */
     int sealed;
     struct transfer_memory memory; /* in place of `plain` and its part */
     struct chunks chunks;
@@ -201,6 +211,12 @@ static size_t plain_size(const struct transfer *transfer)
     return chunk_plain_bytes(&transfer->attachment, transfer->chunk);
 }
 
+static struct database *cache_of(const struct transfer *transfer)
+{
+    return transfer->attachment.about.place == COLUMBA_ATTACHMENT_NODES ? transfer->secure->cache
+                                                                        : NULL;
+}
+
 static void stream_begin(struct transfer *transfer)
 {
     transfer->chunk = 0;
@@ -307,6 +323,25 @@ static bool is_answered(struct columba_future *asked, struct transfer *transfer)
     return true;
 }
 
+/* The same for an attach. After an error that may pass, one that can be deferred goes on with
+ * `offline` instead of failing. */
+static bool is_online(struct columba_future *asked, struct transfer *transfer,
+                      void (*offline)(struct transfer *))
+{
+    if (!transfer->may_defer || (!asked->error.retryable && !asked->error.outcome_unknown)) {
+        return is_answered(asked, transfer);
+    }
+    transfer->asking = NULL;
+    transfer->offline = asked->error;
+    transfer_next(transfer, offline);
+    return false;
+}
+
+static bool is_deferring(const struct transfer *transfer)
+{
+    return transfer->offline.code != COLUMBA_ERROR_OK;
+}
+
 static void transfer_ask(struct transfer *transfer, struct columba_future *asking,
                          columba_callback answered)
 {
@@ -349,7 +384,7 @@ static void attach_stored(struct transfer *transfer)
 static void chunk_stored(struct columba_future *asked, void *user)
 {
     struct transfer *transfer = user;
-    if (asked->client != NULL && is_answered(asked, transfer)) {
+    if (asked->client != NULL && is_online(asked, transfer, attach_stored)) {
         attach_stored(transfer);
     }
     columba_future_destroy(asked);
@@ -380,7 +415,7 @@ static void chunk_put(struct transfer *transfer, size_t size)
 
 static void chunk_store(struct transfer *transfer, size_t size)
 {
-    if (transfer->chunk < transfer->there) {
+    if (transfer->chunk < transfer->there || is_deferring(transfer)) {
         attach_stored(transfer);
     } else if (transfer->endpoint != NULL) {
         endpoint_put(transfer->endpoint, transfer->chunk, slice_of(transfer->seal, size));
@@ -397,12 +432,37 @@ static void chunk_store(struct transfer *transfer, size_t size)
 static void attach_end(struct transfer *transfer)
 {
     struct device *device = transfer->secure->device;
-    if (transfer->directory == NULL || part_keep(transfer, transfer->sealed, transfer->stored)) {
+    struct database *cache = transfer->secure->cache;
+    struct deferred_upload later = {.lifetime_s = transfer->own_lifetime_s};
+    memcpy(later.conversation, transfer->entry.conversation, sizeof(later.conversation));
+    if (is_deferring(transfer) && !cache_defer(cache, &transfer->attachment, &later)) {
+        transfer_fail(transfer, &transfer->offline);
+    } else if (transfer->is_from_cache && !cache_mark_uploaded(cache, &transfer->attachment)) {
+        future_refuse(transfer->future, ERR_IO, "the store cannot record the upload");
+    } else if (transfer->directory == NULL ||
+               part_keep(transfer, transfer->sealed, transfer->stored)) {
         if (file_upload_done(device, &transfer->attachment.id) != COLUMBA_OK) {
             future_refuse(transfer->future, device->database.error, "%s", device->database.text);
         } else {
             transfer_done(transfer);
         }
+    }
+}
+
+/* Opening it brings the stream to the next chunk's nonce. */
+static void cached_step(struct transfer *transfer)
+{
+    const struct database *store = transfer->secure->cache;
+    const size_t size =
+        cache_get(transfer->secure->cache, &transfer->attachment, transfer->chunk, transfer->seal);
+    if (chunk_open(&transfer->chunks, slice_of(transfer->seal, size), is_last(transfer),
+                   transfer->bytes)) {
+        chunk_store(transfer, size);
+    } else if (store == NULL || store->error != COLUMBA_OK) {
+        future_refuse(transfer->future, ERR_IO, "the store cannot read the queued file");
+    } else {
+        future_refuse(transfer->future, ERR_NOT_FOUND,
+                      "the store no longer has the queued file: attach it again");
     }
 }
 
@@ -412,23 +472,29 @@ static void attach_step(struct transfer *transfer)
         attach_end(transfer);
         return;
     }
+    memcpy(transfer->nonce, transfer->chunks.state.nonce, NONCE_BYTES);
+    if (transfer->is_from_cache) {
+        cached_step(transfer);
+        return;
+    }
     if (!plain_read(transfer) || !chunk_is_as_hashed(transfer)) {
         future_refuse(transfer->future, ERR_INVALID, "%s changed while it was being sent",
                       transfer->path);
         return;
     }
     size_t size = plain_size(transfer);
-    memcpy(transfer->nonce, transfer->chunks.state.nonce, NONCE_BYTES);
     chunk_seal(&transfer->chunks, slice_of(transfer->bytes, size), is_last(transfer),
                transfer->seal);
-    chunk_store(transfer, size + crypto_secretstream_xchacha20poly1305_ABYTES);
+    cache_put(cache_of(transfer), &transfer->attachment, transfer->chunk,
+              slice_of(transfer->seal, size + SEAL_BYTES));
+    chunk_store(transfer, size + SEAL_BYTES);
 }
 
 /* The last row that there is of it: they were stored one after the other. */
 static void rows_told(struct columba_future *asked, void *user)
 {
     struct transfer *transfer = user;
-    if (asked->client != NULL && is_answered(asked, transfer)) {
+    if (asked->client != NULL && is_online(asked, transfer, attach_step)) {
         const struct columba_row_page *page = columba_future_rows(asked);
         bool is_there = page->row_count > 0 && page->rows[0].row_bytes == CHUNK_ROW_BYTES &&
                         (row_column(page->rows, "nonce") != NULL) == transfer->is_in_ledger;
@@ -462,7 +528,7 @@ static void space_claimed(struct columba_future *asked, void *user)
     if (asked->client != NULL) {
         transfer->is_in_ledger = asked->error.code != COLUMBA_ERROR_FORBIDDEN;
         transfer->asking = NULL;
-        if (!transfer->is_in_ledger || is_answered(asked, transfer)) {
+        if (!transfer->is_in_ledger || is_online(asked, transfer, attach_step)) {
             transfer_next(transfer, transfer->is_resumed ? rows_ask : attach_step);
         }
     }
@@ -473,7 +539,7 @@ static void space_claimed(struct columba_future *asked, void *user)
 static void node_reached(struct columba_future *asked, void *user)
 {
     struct transfer *transfer = user;
-    if (asked->client != NULL && is_answered(asked, transfer)) {
+    if (asked->client != NULL && is_online(asked, transfer, attach_step)) {
         struct columba_client *client = asked->client;
         struct ledger_entry *entry = &transfer->entry;
         entry->file = transfer->attachment;
@@ -538,8 +604,11 @@ static void attach_hashed(struct transfer *transfer)
         return;
     }
     stream_begin(transfer);
+    (void)cache_use(cache_of(transfer), &transfer->attachment); /* else cache_defer finds out */
     if (transfer->directory != NULL) {
         directory_open(transfer);
+    } else if (is_deferring(transfer)) {
+        transfer_next(transfer, attach_step);
     } else if (transfer->endpoint == NULL) {
         transfer->is_resumed = !is_new;
         transfer_ask(transfer, columba_connect(transfer->secure->client, NULL), node_reached);
@@ -568,17 +637,32 @@ static void hash_step(struct transfer *transfer)
     transfer_next(transfer, hash_step);
 }
 
+/* A file with a TTL starts again, so that all of its chunks last as long. */
+static void cached_begin(struct transfer *transfer)
+{
+    transfer->is_resumed = !is_passing(transfer);
+    transfer_ask(transfer, columba_connect(transfer->secure->client, NULL), node_reached);
+}
+
 static void retention_told(struct columba_future *asked, void *user)
 {
     struct transfer *transfer = user;
-    if (asked->client != NULL && is_answered(asked, transfer)) {
+    if (asked->client != NULL && is_online(asked, transfer, hash_step)) {
         const uint32_t retention_s = columba_future_conversation(asked)->retention_s;
         if (retention_s > 0 && (transfer->lifetime_s == 0 || retention_s < transfer->lifetime_s)) {
             transfer->lifetime_s = retention_s;
         }
-        transfer_next(transfer, hash_step);
+        transfer_next(transfer, transfer->is_from_cache ? cached_begin : hash_step);
     }
     columba_future_destroy(asked);
+}
+
+static void retention_ask(struct transfer *transfer, const char *conversation)
+{
+    struct columba_client *client = transfer->secure->client;
+    const bool is_brief = transfer->may_defer && !client_is_connected(client->core);
+    const struct columba_call call = {.timeout_ms = is_brief ? CONNECT_WAIT_MS : 0};
+    transfer_ask(transfer, columba_conversation_get(client, conversation, &call), retention_told);
 }
 
 /* False: the transfer is over. */
@@ -641,9 +725,8 @@ struct columba_future *transfer_attach(struct columba_secure *secure,
         endpoint_open(transfer, &attach.endpoint, endpoint_took) && plain_open(transfer)) {
         stream_begin(transfer);
         if (attach.conversation != NULL && attachment.about.place == COLUMBA_ATTACHMENT_NODES) {
-            transfer_ask(transfer,
-                         columba_conversation_get(secure->client, attach.conversation, NULL),
-                         retention_told);
+            transfer->may_defer = secure->cache != NULL;
+            retention_ask(transfer, attach.conversation);
         } else {
             transfer_next(transfer, hash_step);
         }
@@ -656,6 +739,35 @@ struct columba_future *columba_secure_attach(struct columba_secure *secure,
                                              const struct columba_call *call)
 {
     return transfer_attach(secure, given, (struct transfer_memory){.data = NULL}, call);
+}
+
+void transfers_cache_in(struct columba_secure *secure, struct database *store)
+{
+    if (secure != NULL) {
+        secure->cache = store;
+    }
+}
+
+struct columba_future *transfer_attach_deferred(struct columba_secure *secure, const char *url)
+{
+    struct attachment attachment;
+    struct deferred_upload upload;
+    if (attachment_read(url, &attachment) != NULL ||
+        attachment.about.place != COLUMBA_ATTACHMENT_NODES ||
+        !cache_is_deferred(secure->cache, &attachment, &upload)) {
+        return NULL;
+    }
+    struct columba_future *future = call_begin_own(secure->client, NULL);
+    struct transfer *transfer = call_is_begun(future) ? transfer_new(secure, future) : NULL;
+    if (transfer != NULL && text_set(transfer, &transfer->path, attachment.about.name, "", "")) {
+        transfer->attachment = attachment;
+        transfer->is_from_cache = true;
+        transfer->lifetime_s = transfer->own_lifetime_s = upload.lifetime_s;
+        memcpy(transfer->entry.conversation, upload.conversation, sizeof(upload.conversation));
+        stream_begin(transfer);
+        retention_ask(transfer, upload.conversation);
+    }
+    return call_end(future);
 }
 
 /* ---- save ---- */
@@ -713,6 +825,9 @@ static void chunk_take(struct transfer *transfer, struct slice sealed)
                       transfer->chunk + 1, chunk_count(transfer));
         return;
     }
+    if (sealed.data != transfer->seal) { /* it has come from the nodes */
+        cache_put(cache_of(transfer), &transfer->attachment, transfer->chunk, sealed);
+    }
     if (!plain_write(transfer)) {
         file_refuse(transfer, transfer->part);
         return;
@@ -749,6 +864,18 @@ static void endpoint_gave(void *user, const struct columba_error_info *error, st
     }
 }
 
+static void chunk_ask(struct transfer *transfer)
+{
+    const struct attachment *file = &transfer->attachment;
+    const size_t size = cache_get(cache_of(transfer), file, transfer->chunk, transfer->seal);
+    if (size > 0) {
+        chunk_take(transfer, slice_of(transfer->seal, size));
+    } else {
+        transfer_ask(transfer, piece_row_get(transfer->secure->client, file, transfer->chunk, NULL),
+                     chunk_came);
+    }
+}
+
 static void save_step(struct transfer *transfer)
 {
     if (transfer->chunk == chunk_count(transfer)) {
@@ -768,10 +895,7 @@ static void save_step(struct transfer *transfer)
     } else if (transfer->endpoint != NULL) {
         endpoint_get(transfer->endpoint, transfer->chunk);
     } else if (transfer->directory == NULL) {
-        transfer_ask(
-            transfer,
-            piece_row_get(transfer->secure->client, &transfer->attachment, transfer->chunk, NULL),
-            chunk_came);
+        chunk_ask(transfer);
     } else {
         ssize_t got = pread(transfer->sealed, transfer->seal, sizeof(transfer->seal),
                             (off_t)transfer->chunk * (off_t)CHUNK_SEALED_BYTES);
@@ -866,6 +990,7 @@ struct columba_future *transfer_save(struct columba_secure *secure,
         if (transfer != NULL) {
             transfer->attachment = attachment;
             transfer->memory = memory;
+            (void)cache_use(cache_of(transfer), &attachment);
             if (memory.data != NULL) {
                 memory_save_begin(transfer, &save);
             } else if (save_begin(transfer, &save)) {

@@ -1,7 +1,9 @@
 #include <stdio.h>
 
+#include "client/files/attachment.h"
 #include "client/store/chat/chat.h"
 #include "client/store/internal.h"
+#include "client/store/queue/queued_file.h"
 #include "client/store/row.h"
 
 /*
@@ -444,6 +446,24 @@ static void clear_answered(struct columba_future *future, void *user)
     }
 }
 
+static void file_uploaded(struct columba_future *future, void *user)
+{
+    struct sender *sender = user;
+    const bool is_gone = future->client == NULL;
+    const enum columba_message_state state = state_after(&future->error);
+    const bool is_over =
+        !is_gone && (state == COLUMBA_MESSAGE_STORED ||
+                     (state == COLUMBA_MESSAGE_FAILED && queued_file_fail(sender, &future->error)));
+    sender->sending = NULL;
+    columba_future_destroy(future);
+    if (is_over) {
+        sender->retry.failures = 0;
+        sender_go(sender);
+    } else if (!is_gone) {
+        retry_later(&sender->retry);
+    }
+}
+
 /* ---- who sends what ---- */
 
 static bool is_taken(const struct columba_store *store, const struct id *conversation)
@@ -533,6 +553,12 @@ static void sender_go(struct sender *sender)
         sender_wait(sender, change_send(sender), sending_answered);
         return;
     }
+    struct columba_future *upload =
+        store->database.error == COLUMBA_OK ? queued_file_upload(sender) : NULL;
+    if (upload != NULL) {
+        sender_wait(sender, upload, file_uploaded);
+        return;
+    }
     if (store->database.error == COLUMBA_OK && message_take(sender, &leaving)) {
         sender->moves = sender->number == leaving.post.number ? sender->moves : 0;
         sender->number = leaving.post.number;
@@ -604,6 +630,7 @@ void senders_begin(struct columba_store *store)
         arena_init(&sender->arena, memory_system(), STORE_ARENA_MAX_BYTES);
         retry_init(&sender->retry, store, sender_again);
     }
+    transfers_cache_in(store->secure, &store->database);
     senders_fill(store);
 }
 
@@ -614,4 +641,5 @@ void senders_end(struct columba_store *store)
         alarm_clear(&store->senders[i].retry.alarm);
         arena_clear(&store->senders[i].arena);
     }
+    transfers_cache_in(store->secure, NULL);
 }

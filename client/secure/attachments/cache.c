@@ -1,0 +1,129 @@
+#include "client/secure/attachments/cache.h"
+
+#include <stdio.h>
+
+#include "base/assert.h"
+
+#define CACHE_MAX_BYTES (UINT64_C(128) * MIB)
+
+/* Anybody can give their file the id of another's, so the owner's id is part of its key. */
+#define OF_FILE(id) of_bytes(slice_of(&(id), sizeof(id)))
+
+/* A queued message is stored as it was written, so its row has the file's id in its URL. */
+static bool oldest_evict(struct database *store, const struct file_id *kept)
+{
+    return database_do(
+               store,
+               "DELETE FROM file WHERE id = (SELECT id FROM file WHERE id != ?1 AND"
+               " (conversation IS NULL OR NOT EXISTS (SELECT 1 FROM (SELECT row FROM message"
+               " WHERE state IN (1, 2) UNION ALL SELECT row FROM message WHERE state = 6)"
+               " WHERE instr(row, CAST(lower(hex(substr(file.id, 17))) AS BLOB))))"
+               " ORDER BY used LIMIT 1)",
+               VALUES(OF_FILE(*kept))) > 0;
+}
+
+bool cache_use(struct database *store, const struct attachment *file)
+{
+    if (store == NULL || file->about.place != COLUMBA_ATTACHMENT_NODES) {
+        return false;
+    }
+    const struct file_id id = file_id_of(file);
+    database_begin(store, DATABASE_WRITE);
+    database_do(store,
+                "INSERT INTO file (id, bytes, used)"
+                " VALUES (?1, ?2, (SELECT ifnull(max(used), 0) + 1 FROM file))"
+                " ON CONFLICT (id) DO UPDATE SET used = excluded.used, bytes = max(bytes, ?2)",
+                VALUES(OF_FILE(id), of_number(ledger_charge(file->about.bytes))));
+    while (database_number(store, "SELECT sum(bytes) FROM file") > CACHE_MAX_BYTES) {
+        if (!oldest_evict(store, &id)) {
+            database_fail(store, ERR_OVERLOADED, "queued files fill the store's cache");
+        }
+    }
+    return database_end(store) == COLUMBA_OK;
+}
+
+void cache_put(struct database *store, const struct attachment *file, uint32_t chunk,
+               struct slice sealed)
+{
+    COLUMBA_ASSERT(sealed.size > 0 && sealed.size <= CHUNK_SEALED_BYTES);
+    if (store != NULL) {
+        const struct file_id id = file_id_of(file);
+        database_begin(store, DATABASE_WRITE);
+        database_do(store,
+                    "INSERT OR IGNORE INTO chunk (file, number, sealed)"
+                    " SELECT id, ?2, ?3 FROM file WHERE id = ?1",
+                    VALUES(OF_FILE(id), of_number(chunk), of_bytes(sealed)));
+        (void)database_end(store);
+    }
+}
+
+size_t cache_get(struct database *store, const struct attachment *file, uint32_t chunk,
+                 uint8_t out[CHUNK_SEALED_BYTES])
+{
+    size_t size = 0;
+    if (store == NULL) {
+        return 0;
+    }
+    const struct file_id id = file_id_of(file);
+    database_begin(store, DATABASE_READ);
+    sqlite3_stmt *row =
+        database_ask(store, "SELECT sealed FROM chunk WHERE file = ?1 AND number = ?2",
+                     VALUES(OF_FILE(id), of_number(chunk)));
+    const struct slice sealed = database_row(store, row) ? column_bytes(row, 0) : slice_of(NULL, 0);
+    if (sealed.size > 0 && sealed.size <= CHUNK_SEALED_BYTES) {
+        size = sealed.size;
+        memcpy(out, sealed.data, size);
+    }
+    database_enough(row);
+    return database_end(store) == COLUMBA_OK ? size : 0;
+}
+
+bool cache_defer(struct database *store, const struct attachment *file,
+                 const struct deferred_upload *upload)
+{
+    if (store == NULL) {
+        return false;
+    }
+    const struct file_id id = file_id_of(file);
+    database_begin(store, DATABASE_MAKE_SURE);
+    const int changed = database_do(
+        store,
+        "UPDATE file SET conversation = ?2, lifetime_s = ?3"
+        " WHERE id = ?1 AND (SELECT count(*) FROM chunk WHERE file = ?1) = ?4",
+        VALUES(OF_FILE(id), of_text(upload->conversation), of_number(upload->lifetime_s),
+               of_number(attachment_chunks(file->about.bytes))));
+    return database_end(store) == COLUMBA_OK && changed > 0;
+}
+
+bool cache_is_deferred(struct database *store, const struct attachment *file,
+                       struct deferred_upload *out_upload)
+{
+    if (store == NULL) {
+        return false;
+    }
+    const struct file_id id = file_id_of(file);
+    database_begin(store, DATABASE_READ);
+    sqlite3_stmt *row = database_ask(
+        store, "SELECT conversation, lifetime_s FROM file WHERE id = ?1 AND conversation NOT NULL",
+        VALUES(OF_FILE(id)));
+    const bool is_deferred = database_row(store, row);
+    if (is_deferred) {
+        const struct slice name = column_bytes(row, 0);
+        snprintf(out_upload->conversation, sizeof(out_upload->conversation), "%.*s", (int)name.size,
+                 (const char *)name.data);
+        out_upload->lifetime_s = (uint32_t)column_number(row, 1);
+    }
+    database_enough(row);
+    return database_end(store) == COLUMBA_OK && is_deferred;
+}
+
+bool cache_mark_uploaded(struct database *store, const struct attachment *file)
+{
+    if (store == NULL) {
+        return false;
+    }
+    const struct file_id id = file_id_of(file);
+    database_begin(store, DATABASE_WRITE);
+    database_do(store, "UPDATE file SET conversation = NULL WHERE id = ?1", VALUES(OF_FILE(id)));
+    return database_end(store) == COLUMBA_OK;
+}

@@ -1,0 +1,38 @@
+/*
+ * The chunks of files on the nodes, as a device store keeps them: so that a file that was seen once
+ * opens offline, and one that is uploaded offline can wait for its message's turn.
+ *
+ * They stay sealed, and their key is only in the message. So deleting the message is enough, and
+ * the chunks go when the space is needed. All functions accept a NULL database.
+ */
+#ifndef COLUMBA_CLIENT_SECURE_ATTACHMENTS_CACHE_H
+#define COLUMBA_CLIENT_SECURE_ATTACHMENTS_CACHE_H
+
+#include "client/files/ledger.h"
+#include "client/store/database/database.h"
+
+/* Makes space for the file, and marks it as the last to be evicted. False: it does not fit beside
+ * the files of queued messages, or the store fails. */
+bool cache_use(struct database *store, const struct attachment *file);
+/* A failure only leaves the chunk out. */
+void cache_put(struct database *store, const struct attachment *file, uint32_t chunk,
+               struct slice sealed);
+/* Returns the chunk's size; 0: it is not there. */
+size_t cache_get(struct database *store, const struct attachment *file, uint32_t chunk,
+                 uint8_t out[CHUNK_SEALED_BYTES]);
+
+struct deferred_upload {
+    char conversation[COLUMBA_NAME_MAX_BYTES + 1];
+    uint32_t lifetime_s;
+};
+
+/* Durably records that the file has yet to be uploaded. False: some of its chunks are missing, or
+ * the store fails. */
+bool cache_defer(struct database *store, const struct attachment *file,
+                 const struct deferred_upload *upload);
+bool cache_is_deferred(struct database *store, const struct attachment *file,
+                       struct deferred_upload *out_upload);
+/* False: the store fails. */
+bool cache_mark_uploaded(struct database *store, const struct attachment *file);
+
+#endif

@@ -1,0 +1,12 @@
+/* A file that was attached offline is uploaded before its message leaves the queue. */
+#ifndef COLUMBA_CLIENT_STORE_QUEUE_QUEUED_FILE_H
+#define COLUMBA_CLIENT_STORE_QUEUE_QUEUED_FILE_H
+
+#include "client/store/internal.h"
+
+/* The upload that the next message of the sender's conversation waits for. NULL: none. */
+struct columba_future *queued_file_upload(struct sender *sender);
+/* After an error that will not pass: that message fails with it. False: the store fails. */
+bool queued_file_fail(struct sender *sender, const struct columba_error_info *error);
+
+#endif
