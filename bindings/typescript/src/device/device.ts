@@ -11,8 +11,13 @@ export interface Upload extends Endpoint {
   file: Blob;
   /** The default is the name of a File. It is shortened to 255 bytes, and keeps its extension. */
   name?: string;
-  /** The nodes keep the file no longer than this conversation's messages. */
+  /**
+   * The nodes keep the file no longer than this conversation's messages. With it, an upload works offline: the file
+   * then waits in the queue with its message.
+   */
   conversation?: string;
+  /** The file expires after this time, even if messages refer to it. */
+  ttlSeconds?: number;
 }
 
 /** One end-to-end encrypted device of one user. */

@@ -14,7 +14,7 @@ const FIELDS: Record<string, string[]> = {
   updateConversation: ["conversation", "title", "avatar", "fields", "retentionSeconds"],
   clear: ["conversation"],
   setProfile: ["name", "avatar", "fields", "hidePresence"],
-  upload: ["file", "name", "type", "conversation", "endpoint", "authorization"],
+  upload: ["file", "name", "type", "conversation", "ttlSeconds", "endpoint", "authorization"],
   setPushToken: ["token"],
   verify: ["user", "digits"],
   deleteArchive: ["recoveryKey"],

@@ -6,6 +6,7 @@ type Call<Input, Output = unknown> = (input: Input, options?: CallOptions) => Pr
 type BareCall<Output = unknown, Input = Record<string, never>> = (input?: Input, options?: CallOptions) => Promise<Output>;
 type Members = { conversation: string; members: string[] };
 type Settings = Pick<Conversation, "archived" | "pinned" | "markedUnread" | "mutedUntilMs" | "draft">;
+type StoredFile = { id: string; bytes: number; quotaBytes: number; uploadedAtMs: number; conversation: string };
 
 export interface OfflineMethods {
   /** Resolves when the message is on disk. It is encrypted and sent once, in the background. */
@@ -69,6 +70,10 @@ export interface OnlineMethods {
   /** The user's devices that the cluster knows, linked or not. */
   devices: BareCall<{ devices: { name: string; online: boolean; lastSeenMs: number }[] }>;
   setPushToken: Call<{ token?: string }>;
+  /** The files that the user has uploaded from any device, and the quota that they count against (0: none). */
+  files: BareCall<{ files: StoredFile[]; quotaBytes: number }>;
+  /** Removes one of the user's files, even if messages refer to it. Give either field. */
+  deleteFile: Call<{ id?: string; mediaUrl?: string }>;
   /** A user's linked devices and safety number; by default, those of the device's own user. */
   person: BareCall<Person, { user?: string }>;
   /** Records that the user reported this safety number. WRONG_KEY: it differs. Without `digits`, undoes that. */
@@ -102,11 +107,11 @@ export const METHODS: Record<keyof Methods, Repeat> = {
   block: "once", markRead: "once", createConversation: "once", updateConversation: "once", addMembers: "once",
   removeMembers: "once", setRole: "once", setPushToken: "once", verify: "once", link: "once", unlink: "once",
   resetDevices: "once", createArchive: "once", shareArchive: "once", joinArchive: "once", deleteArchive: "once",
-  clear: "once", ban: "once", unban: "once", setProfile: "once",
+  clear: "once", ban: "once", unban: "once", setProfile: "once", deleteFile: "once",
 
   acknowledge: "repeatable", directName: "repeatable", list: "repeatable", status: "repeatable",
   archiveKey: "repeatable", suspend: "repeatable", resume: "repeatable", networkChanged: "repeatable",
   connect: "repeatable", flush: "repeatable", members: "repeatable", typing: "repeatable", receipts: "repeatable",
   presence: "repeatable", devices: "repeatable", person: "repeatable", compare: "repeatable", syncArchive: "repeatable",
-  bans: "repeatable", profiles: "repeatable",
+  bans: "repeatable", profiles: "repeatable", files: "repeatable",
 };
