@@ -77,9 +77,7 @@ void login_set_owner(struct client_login *login, const char *user, const char *d
     }
     snprintf(owner->user, sizeof(owner->user), "%s", user);
     snprintf(owner->device, sizeof(owner->device), "%s", device);
-    if (seed.size > 0) {
-        secret_derive(seed, file == LOGIN_KEY_FILE ? owner->keys_secret : owner->store_secret);
-    }
+    secret_derive(seed, file == LOGIN_KEY_FILE ? owner->keys_secret : owner->store_secret);
     /* An earlier login was rejected for naming no device, or was for the JWT's session. */
     if (is_new && login->has_sent_login && login->certifies &&
         login->options.jwt.device[0] == '\0' && login->options.device[0] == '\0') {
@@ -203,7 +201,7 @@ static void device_offer(const struct client_login *login, struct tunnel_login *
         record->device = options->device;
         record->secret = options->secret;
         record->former_secret = "";
-    } else if (has_keys || owner->store_secret[0] != '\0') {
+    } else if (owner->device[0] != '\0') {
         record->device = owner->device;
         record->secret = has_keys ? owner->keys_secret : owner->store_secret;
         record->former_secret = has_keys ? owner->store_secret : "";

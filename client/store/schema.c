@@ -1,5 +1,6 @@
 #include "client/store/schema.h"
 
+#include <sodium.h>
 #include <stdio.h>
 #include <string.h>
 
@@ -111,7 +112,8 @@ static const char *const migrations[] = {
            "CREATE INDEX message_parent ON message (parent) WHERE parent IS NOT NULL",
     /* `allows_plain`: columba_store_allow_plain. The index finds the user's own messages for
      * receipts.c, among any number of other users'. */
-    [11] = "ALTER TABLE conversation ADD COLUMN allows_plain INTEGER NOT NULL DEFAULT 0;"
+    [11] = "ALTER TABLE owner ADD COLUMN seed BLOB;" /* schema_seed */
+           "ALTER TABLE conversation ADD COLUMN allows_plain INTEGER NOT NULL DEFAULT 0;"
            "CREATE INDEX message_stored ON message (conversation, id) WHERE state = 3;"
            // The files that open offline. One with a conversation is still to be uploaded.
            "CREATE TABLE file (id BLOB PRIMARY KEY, bytes INTEGER NOT NULL, used INTEGER NOT NULL,"
@@ -189,4 +191,22 @@ bool schema_open(struct database *database, bool is_read_only, struct schema_own
         database_do(database, "UPDATE owner SET is_secure = 1", NO_VALUES);
     }
     return database->error == COLUMBA_OK;
+}
+
+void schema_seed(struct database *database, uint8_t out_seed[SCHEMA_SEED_BYTES])
+{
+    randombytes_buf(out_seed, SCHEMA_SEED_BYTES);
+    database_do(database, "UPDATE owner SET seed = ?1 WHERE seed IS NULL",
+                VALUES(of_bytes(slice_of(out_seed, SCHEMA_SEED_BYTES))));
+    sqlite3_stmt *statement = database_ask(database, "SELECT seed FROM owner", NO_VALUES);
+    if (!database_row(database, statement)) {
+        return;
+    }
+    const struct slice seed = column_bytes(statement, 0);
+    if (seed.size == SCHEMA_SEED_BYTES) {
+        memcpy(out_seed, seed.data, seed.size);
+    } else {
+        database_fail(database, ERR_CORRUPT, "its login secret cannot be read");
+    }
+    database_enough(statement);
 }

@@ -21,4 +21,9 @@ struct schema_owner {
  * refuses. Inside a transaction; false: it has failed. */
 bool schema_open(struct database *database, bool is_read_only, struct schema_owner *owner);
 
+#define SCHEMA_SEED_BYTES 32U
+/* The file's random bytes for logins (runtime/login.h), made at the first call. Inside a writing
+ * transaction, which it may fail. */
+void schema_seed(struct database *database, uint8_t out_seed[SCHEMA_SEED_BYTES]);
+
 #endif

@@ -1,4 +1,5 @@
 #include <errno.h>
+#include <sodium.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <sys/file.h>
@@ -57,9 +58,9 @@ static bool file_lock(struct columba_store *store, struct columba_error_info *ou
     return is_locked;
 }
 
-/* `secret` is NULL for a released file, whose key is known. */
+/* `secret` is NULL for a released file, whose key is known. `out_seed` may be NULL. */
 static bool database_ready(struct columba_store *store, const struct file_secret *secret,
-                           struct columba_error_info *out_error)
+                           uint8_t *out_seed, struct columba_error_info *out_error)
 {
     struct schema_owner owner = {.user = store->user,
                                  .device = store->device,
@@ -75,6 +76,9 @@ static bool database_ready(struct columba_store *store, const struct file_secret
         database_begin(&store->database, writes ? DATABASE_MAKE_SURE : DATABASE_READ);
         if (schema_open(&store->database, store->is_read_only, &owner) && !store->is_read_only) {
             database_bind(&store->database, library_cluster_key(store->client));
+            if (out_seed != NULL) {
+                schema_seed(&store->database, out_seed);
+            }
         }
         store->is_secure = owner.is_secure;
         store->is_searchable = owner.is_searchable;
@@ -227,7 +231,7 @@ static bool store_take(struct held_file *held, struct columba_error_info *out_er
 {
     struct columba_store *store = container_of(held, struct columba_store, held);
     if (!file_make(store, out_error) || !file_lock(store, out_error) ||
-        !database_ready(store, NULL, out_error)) {
+        !database_ready(store, NULL, NULL, out_error)) {
         file_release(store);
         return false;
     }
@@ -288,17 +292,20 @@ struct columba_store *columba_store_open(struct columba_client *client,
         return NULL;
     }
     struct columba_store *store = store_make(client, &open);
+    uint8_t seed[SCHEMA_SEED_BYTES] = {0};
     if (store == NULL || store->path == NULL || store->user == NULL || store->device == NULL ||
         store->archive == NULL) {
         error_fill(error, ERR_NO_MEMORY, "%s", error_text(ERR_NO_MEMORY));
     } else if (file_make(store, error) && file_lock(store, error) &&
                database_ready(store, &(struct file_secret){open.store_key, open.passphrase},
-                              error)) {
+                              client->login != NULL ? seed : NULL, error)) {
         error_fill(error, COLUMBA_OK, "%s", "");
         client->dependents++;
         if (!open.is_read_only) { /* a reader sends nothing, and need not name a device */
-            login_set_owner(client->login, open.user, open.device, LOGIN_STORE, slice_of("", 0));
+            login_set_owner(client->login, open.user, open.device, LOGIN_STORE,
+                            slice_of(seed, sizeof(seed)));
         }
+        sodium_memzero(seed, sizeof(seed));
         secure_retain(store->secure);
         store->held =
             (struct held_file){.release = store_release, .take = store_take, .bind = store_bind};

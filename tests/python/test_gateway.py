@@ -148,6 +148,18 @@ def test_a_device_names_itself_if_its_jwt_names_only_the_user(site):
         copy.connect()
 
 
+def test_a_store_without_keys_names_itself_and_may_get_keys_later(site):
+    names = set()
+    for encrypted in False, False, True, True:
+        with site.login("xia", jwt=user_jwt(site, "xia"), encrypted=encrypted) as xia:
+            xia.connect()
+            names.add(xia.name)
+    [name] = names
+    with (site.login("xia", "copy", name=name, jwt=user_jwt(site, "xia"), encrypted=False) as copy,
+          pytest.raises(Error, match="another installation")):
+        copy.connect()
+
+
 def test_a_client_names_its_device_in_an_argument(site):
     options = {"gateway": site.url, "jwt": user_jwt(site, "wim"), "timeout": TIMEOUT}
     with Client("wim", device=("script", "s" * 22), **options) as wim:
