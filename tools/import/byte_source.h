@@ -26,9 +26,9 @@
     "--max-expansion"
 
 struct input_settings {
-    const char *encoding;   /* of text without a byte order mark, for iconv; NULL: UTF-8 */
-    uint64_t expansion_max; /* 0: the default */
-    bool keeps_media;       /* of an archive: its other members are copied too */
+    const char *encoding;     /* of text without a byte order mark, for iconv; NULL: UTF-8 */
+    uint64_t expansion_max;   /* 0: the default */
+    uint64_t media_max_bytes; /* of a photo or file that is brought along; 0: none is */
 };
 
 struct input_file {

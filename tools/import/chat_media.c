@@ -108,8 +108,11 @@ static const char *file_take(struct chat_reading *reading, struct chat_message *
     case EXPORT_FOUND:
         break;
     }
-    if (export_files_get(reading->log->files, number)->bytes > COLUMBA_ATTACHMENT_MAX_BYTES) {
-        return "a file of more than 16 MiB";
+    const uint64_t most_bytes = reading->options->input.media_max_bytes;
+    if (export_files_get(reading->log->files, number)->bytes > most_bytes) {
+        return most_bytes == COLUMBA_ATTACHMENT_MAX_BYTES
+                   ? "a file of more than 16 MiB (see --file-bucket)"
+                   : "a file of more than 2 GiB";
     }
     message->file = number;
     return NULL;

@@ -6,6 +6,8 @@
 #include <string.h>
 #include <time.h>
 
+#include <columba_secure.h>
+
 #include "tools/common/progress.h"
 #include "tools/import/chat_format.h"
 #include "tools/import/chat_names.h"
@@ -175,20 +177,28 @@ static bool check_names(struct chat_options *options, const struct name_index *n
     return result >= 0;
 }
 
+static uint64_t media_max_bytes(const struct chat_options *options, const struct tool *tool)
+{
+    if (options->files != CHAT_FILES_WANTED) {
+        return 0;
+    }
+    return tool->bucket_url ? COLUMBA_FILE_MAX_BYTES : COLUMBA_ATTACHMENT_MAX_BYTES;
+}
+
 bool chat_options_read(struct chat_options *options, struct tool *tool, const char *path,
                        struct chat_log *log, enum tool_exit *out_exit)
 {
-    struct chat_log_options how = {.path = path,
-                                   .conversation = options->conversation,
-                                   .date = options->date,
-                                   .timezone = options->timezone,
-                                   .is_unordered = options->sort != 0,
-                                   .now_ms = (uint64_t)time(NULL) * 1000,
-                                   .files = options->files,
-                                   .input = {.encoding = options->encoding,
-                                             .keeps_media = options->files == CHAT_FILES_WANTED},
-                                   .say = say,
-                                   .user = options};
+    struct chat_log_options how = {
+        .path = path,
+        .conversation = options->conversation,
+        .date = options->date,
+        .timezone = options->timezone,
+        .is_unordered = options->sort != 0,
+        .now_ms = (uint64_t)time(NULL) * 1000,
+        .files = options->files,
+        .input = {.encoding = options->encoding, .media_max_bytes = media_max_bytes(options, tool)},
+        .say = say,
+        .user = options};
     options->tool = tool;
     options->path = path;
     options->log = log;

@@ -12,8 +12,6 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-#include <columba_secure.h>
-
 #include "tools/import/archive_reader.h"
 
 #define COPY_BYTES (64u << 10)
@@ -212,7 +210,7 @@ static bool member_add(struct input *input, struct archive_reader *archive, cons
         skipped_count(input, path);
     }
     if ((is_log || is_kept) &&
-        !member_copy(input, archive, is_log ? UINT64_MAX : COLUMBA_ATTACHMENT_MAX_BYTES)) {
+        !member_copy(input, archive, is_log ? UINT64_MAX : input->settings.media_max_bytes)) {
         return false;
     }
     if (is_kept && !is_log && !name_count(input, input->members->count, strlen(name) + 1)) {
@@ -247,10 +245,10 @@ static bool members_add(struct input *input, struct archive_reader *archive, con
 
 static bool members_list_create(struct input *input)
 {
-    if (input->settings.keeps_media) {
+    if (input->settings.media_max_bytes > 0) {
         input->members = export_files_create(fcntl(input->scratch_fd, F_DUPFD_CLOEXEC, 0), true);
     }
-    return !input->settings.keeps_media || input->members || fail(input, "out of memory");
+    return input->settings.media_max_bytes == 0 || input->members || fail(input, "out of memory");
 }
 
 static bool archive_add(struct input *input, const struct input_file *file)

@@ -27,7 +27,7 @@ struct input {
     char skipped_name[256];
     bool is_collection; /* a folder or an archive */
     struct input_settings settings;
-    struct export_files *members; /* of an archive, with keeps_media; otherwise NULL */
+    struct export_files *members; /* of an archive, with media_max_bytes; otherwise NULL */
     int scratch_fd;
     uint64_t scratch_bytes;
     char problem[BYTE_SOURCE_PROBLEM_BYTES];

@@ -99,7 +99,7 @@ static void chunk_send(struct upload *upload)
     step_submit(upload, columba_upload_write(upload->transfer, upload->chunk, bytes));
 }
 
-/* An upload for a conversation needs a member, but one for a user does not. */
+/* An upload that names its conversation needs a member, and this sender may have left. */
 static void transfer_begin(struct upload *upload)
 {
     const char *slash = strrchr(upload->file->path, '/');
@@ -108,11 +108,8 @@ static void transfer_begin(struct upload *upload)
                                        .name = slash != NULL ? slash + 1 : upload->file->path,
                                        .type = chat_media_type_of_file(upload->file->path),
                                        .bytes = upload->file->bytes};
-    if (upload->is_of_outsider) {
-        about.to_user = strcmp(about.from, "import") == 0 ? "imported" : "import";
-    } else {
-        about.to = upload->conversation->name;
-    }
+    about.to = upload->is_of_outsider ? NULL : upload->conversation->name;
+    about.bucket = tool_bucket(upload->files->tool);
     struct columba_client *client = upload->files->tool->client;
     upload->transfer = columba_upload_open(client, &about, NULL, &error);
     if (upload->transfer == NULL && error.code == COLUMBA_ERROR_INVALID) {
@@ -201,7 +198,8 @@ void import_files_tie(struct import_files *files, const struct chat_conversation
         if (!message->is_uploaded || message->file == 0) {
             continue;
         }
-        const struct columba_sweep tie = {.user = message->sender,
+        const struct columba_sweep tie = {.bucket = tool_bucket(files->tool),
+                                          .user = message->sender,
                                           .url = message->media_url,
                                           .conversation = conversation->name,
                                           .message = message->id};
