@@ -342,6 +342,10 @@ COLUMBA_API struct columba_list *columba_store_messages(struct columba_store *st
  * message.reply_count counts those in the file. NULL also if there is no such message. */
 COLUMBA_API struct columba_list *columba_store_thread(struct columba_store *store, uint64_t number,
                                                       uint32_t limit);
+/* A conversation's pinned messages, newest first. The nodes say which they are: until one has
+ * answered, the list is empty and has_more. NULL: as columba_store_messages. */
+COLUMBA_API struct columba_list *columba_store_pinned(struct columba_store *store,
+                                                      const char *conversation);
 /* Messages in this file that have all words of `text`, the last one also as the beginning of a
  * word; newest first; in one conversation, or in all (NULL). Letters' case and accents make no
  * difference. What was never on this device is not found. NULL: as above, or there are no words in
@@ -393,6 +397,20 @@ COLUMBA_API const struct columba_stored_conversation *columba_list_conversation(
 COLUMBA_API bool columba_list_has_more(const struct columba_list *list);
 /* From the next update on; at most COLUMBA_LIST_MAX_ROWS. For scrolling on: limit + 50. */
 COLUMBA_API void columba_list_set_limit(struct columba_list *list, uint32_t limit);
+/* Makes a list of messages, replies or search results a window, from the next update on: up to half
+ * of its rows are newer than the message `number`, and the others are that message and older ones.
+ * 0: the newest rows again. To scroll without a growing list, move it to its first or last row.
+ * INVALID: another kind of list; UNKNOWN_MESSAGE: its conversation has no message of this number.
+ */
+COLUMBA_API enum columba_error_code columba_list_move_to(struct columba_list *list,
+                                                         uint64_t number);
+/* The same, by the id of a message that need not be in the file. NULL: the newest rows again. */
+COLUMBA_API enum columba_error_code columba_list_move_to_id(struct columba_list *list,
+                                                            const struct columba_id *id);
+/* There are, or may be, rows before the first one. */
+COLUMBA_API bool columba_list_has_newer(const struct columba_list *list);
+/* Rows that it lacks are being fetched from a node. The store's callback runs when that ends. */
+COLUMBA_API bool columba_list_is_loading(const struct columba_list *list);
 
 /* --- read: markers, and what the user chooses ------------------------------------------------- */
 
@@ -418,6 +436,14 @@ COLUMBA_API enum columba_error_code columba_store_set_draft(struct columba_store
  * with an unsent change goes after that. Errors: as columba_store_send's. */
 COLUMBA_API enum columba_error_code columba_store_clear(struct columba_store *store,
                                                         const char *conversation);
+
+/* With `secure`: lets this device write to a conversation without encryption, as a channel of more
+ * than 4,096 devices requires, or members without devices. Messages that are already queued stay
+ * encrypted. It has no effect once the device is in the conversation's encrypted group: see
+ * is_encrypted. NOT_ALLOWED: it is in that group now. Other errors: as columba_store_send's. */
+COLUMBA_API enum columba_error_code columba_store_allow_plain(struct columba_store *store,
+                                                              const char *conversation,
+                                                              bool is_allowed);
 
 /* Blocks a user, or makes them a stranger again (columba_contact_set): at once in this file, and at
  * the nodes as soon as one can be reached. What a blocked user has written in groups is in no list

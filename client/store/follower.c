@@ -189,6 +189,11 @@ static void event_keep(struct columba_store *store, const struct columba_future 
     case COLUMBA_SESSION_OTHER:
         spans_forget(database, &conversation);
         break;
+    case COLUMBA_SESSION_PINNED:
+    case COLUMBA_SESSION_UNPINNED:
+        message_keep(store, future, event);
+        lists_pins_changed(store, &conversation);
+        break;
     default:
         message_keep(store, future, event);
         break;

@@ -4,7 +4,7 @@
  *   store.c          open, close, status
  *   archive.c        history for other devices, with archive_file.c and archive_entry.c
  *   trim.c           what leaves the file by itself
- *   list.c           lists, with changes.c; fetches what they lack: loader.c
+ *   list.c           lists, with changes.c and window.c; fetches what they lack: loader.c
  *   queue.c          what the application says of messages to be sent, and of those that were
  *   follower.c       what comes for the user, into the file
  *   undecided.c      messages that came without a body, until they have one
@@ -328,8 +328,10 @@ void trim_look(struct columba_store *store);
 bool lists_show(const struct columba_store *store, const struct id *conversation);
 /* A member of it has got or read something. */
 void lists_heard(struct columba_store *store, const struct id *conversation);
-/* Events were missed, so threads are fetched again. */
+/* Events were missed, so threads and pins are fetched again. */
 void lists_doubt(struct columba_store *store);
+/* One of its messages was pinned or unpinned. */
+void lists_pins_changed(struct columba_store *store, const struct id *conversation);
 /* Drops their requests; the next update of a list repeats them. */
 void lists_stop(struct columba_store *store);
 
@@ -348,6 +350,9 @@ void spans_forget(struct database *database, const struct id *conversation);
 void spans_forget_untold(struct database *database, const struct id *conversation);
 /* The lowest id from which on everything up to `id` is here; `id` itself if nothing is known. */
 struct id span_begin(struct database *database, const struct id *conversation, const struct id *id);
+/* The highest id up to which everything from `id` on is here. False: nothing is known of `id`. */
+bool span_reach(struct database *database, const struct id *conversation, const struct id *id,
+                struct id *out_high);
 
 /* ---- post.c ---- */
 
@@ -518,6 +523,9 @@ void conversation_heard(struct columba_store *store, const struct id *conversati
                         enum secrecy secrecy);
 /* Whether what is written there now is encrypted for devices. */
 bool conversation_encrypts(struct columba_store *store, const struct id *conversation);
+/* See columba_store_allow_plain. */
+void conversation_allow_plain(struct columba_store *store, const struct id *conversation,
+                              bool is_allowed);
 /* The place in the list follows the newest message. */
 void conversation_touch(struct database *database, const struct id *conversation);
 /* Moves the read marker, if that is forward. */
@@ -543,7 +551,7 @@ void conversation_count_to(struct database *database, const struct id *conversat
     " m.conversation = c.id AND m.id > max(c.marker, c.last) AND m.countable = 1"                  \
     " AND m.is_hidden = 0), c.activity, c.muted_until, c.is_archived, c.is_pinned,"                \
     " c.is_marked_unread, c.title, c.other, c.has_left, c.is_request, c.secrecy,"                  \
-    " c.added_by, c.role, c.avatar, c.fields, c.members_version"                                   \
+    " c.added_by, c.role, c.avatar, c.fields, c.members_version, c.allows_plain"                   \
     " FROM conversation AS c LEFT JOIN message ON message.number = (SELECT number FROM message"    \
     " AS m WHERE m.conversation = c.id AND m.is_hidden = 0 ORDER BY m.id DESC LIMIT 1)"
 /* False: no memory. */
@@ -590,6 +598,8 @@ struct want {
     uint32_t rows;    /* that the list lacks */
     const char *name; /* the conversation's, and the list's own; NULL: it is known */
     struct id thread; /* only the replies to this message; zero: all */
+    struct id from;   /* in place of `before`: the hole's older end, from which it is filled */
+    bool only_pinned;
 };
 
 /* Fetches it, a page at a time. */
@@ -597,12 +607,16 @@ struct loader {
     struct retry retry;
     struct columba_future *reading;
     struct want want;
-    struct id thread_from; /* replies from here on were fetched; span_end: none */
+    struct id fetched_from; /* replies or pins from here on were fetched; span_end: none */
+    struct id pins[COLUMBA_PINS_MAX]; /* newest first */
+    uint32_t pin_count;
 };
 
 void loader_init(struct loader *loader, struct columba_store *store);
 /* Begins if nothing is under way. */
 void loader_wants(struct loader *loader, const struct want *want);
+/* The replies or pins that it has fetched, or is fetching, may be outdated. */
+void loader_restart(struct loader *loader);
 void loader_end(struct loader *loader);
 
 /* ---- receipts.c ---- */

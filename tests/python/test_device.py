@@ -172,6 +172,18 @@ def test_flush_reports_rejected_messages(cluster):
     assert [m.text for m in device.history("not yet")] == ["kept"]
 
 
+def test_plain_messages_on_request_and_history_around_one(cluster):
+    device = cluster.device("paula")
+    device.create_conversation("counter", ["clerk"])
+    device.allow_plain("counter")
+    numbers = [device.send(str(i), to="counter") for i in range(7)]
+    device.flush()
+    found = device.history("counter", limit=3, around=numbers[2])
+    assert [(m.text, m.encrypted) for m in found] == [("3", False), ("2", False), ("1", False)]
+    older = device.history("counter", limit=3, around=found[-1].id, fetch=True)
+    assert [m.text for m in older] == ["2", "1", "0"]
+
+
 def test_flush_says_that_nobody_can_decrypt_yet(cluster, eventually):
     device = cluster.device("early")
     device.send("hello", to_user="late")

@@ -10,9 +10,12 @@
 struct value thread_parent(const struct message_history_row *row, struct id *out_parent);
 /* Fills that column after a migration. Resets the scratch memory. */
 void threads_index(struct columba_store *store);
-/* POST_COLUMNS of the replies, newest first. The ids must outlive the statement. */
+/* POST_COLUMNS of the replies up to `top`, newest first. The ids must outlive the statement. */
 sqlite3_stmt *thread_select(struct columba_store *store, const struct id *conversation,
-                            const struct id *parent, uint64_t limit);
+                            const struct id *parent, const struct id *top, uint64_t limit);
+/* The same, of those behind `after`, oldest first. */
+sqlite3_stmt *thread_select_newer(struct columba_store *store, const struct id *conversation,
+                                  const struct id *parent, const struct id *after, uint64_t limit);
 void thread_count(struct columba_store *store, const struct post *parent,
                   struct columba_message *message);
 /* Whether the nodes may have replies that the file lacks. */

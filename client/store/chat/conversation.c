@@ -89,23 +89,45 @@ void conversation_heard(struct columba_store *store, const struct id *conversati
 /* Who reads along has no keys, and goes by what was said there. The keys may know more than the
  * file, which can be younger. */
 static bool encrypts(const struct columba_store *store, const struct id *conversation,
-                     uint64_t secrecy)
+                     uint64_t secrecy, bool allows_plain)
 {
     if (store->is_read_only) {
         return secrecy == SECRECY_ENCRYPTED;
     }
-    return store->secure != NULL && (!store->leaves_plain || secrecy != SECRECY_PLAIN ||
-                                     secure_has_group(store->secure, conversation));
+    const bool may_be_plain = allows_plain || (store->leaves_plain && secrecy == SECRECY_PLAIN);
+    return store->secure != NULL &&
+           (!may_be_plain || secure_has_group(store->secure, conversation));
 }
 
 bool conversation_encrypts(struct columba_store *store, const struct id *conversation)
 {
-    sqlite3_stmt *found =
-        database_ask(&store->database, "SELECT secrecy FROM conversation WHERE id = ?1",
-                     VALUES(of_id(conversation)));
-    uint64_t secrecy = database_row(&store->database, found) ? column_number(found, 0) : 0;
+    sqlite3_stmt *found = database_ask(
+        &store->database, "SELECT secrecy, allows_plain FROM conversation WHERE id = ?1",
+        VALUES(of_id(conversation)));
+    const bool is_found = database_row(&store->database, found);
+    const uint64_t secrecy = is_found ? column_number(found, 0) : 0;
+    const bool allows_plain = is_found && column_number(found, 1) != 0;
     database_enough(found);
-    return encrypts(store, conversation, secrecy);
+    return encrypts(store, conversation, secrecy, allows_plain);
+}
+
+/* Only the keys overrule the application. If a ciphertext did, any member could silence a channel
+ * that is too large to encrypt. */
+void conversation_allow_plain(struct columba_store *store, const struct id *conversation,
+                              bool is_allowed)
+{
+    database_do(&store->database,
+                "UPDATE conversation SET allows_plain = ?2, version = version + 1 WHERE id = ?1",
+                VALUES(of_id(conversation), of_number(is_allowed)));
+    if (!conversation_encrypts(store, conversation)) {
+        return;
+    }
+    if (is_allowed) {
+        database_fail(&store->database, ERR_NOT_ALLOWED,
+                      "this conversation is already encrypted: create another for plain messages");
+    } else {
+        plain_attempts_abandon(store, conversation);
+    }
 }
 
 void conversation_touch(struct database *database, const struct id *conversation)
@@ -212,7 +234,8 @@ bool conversation_open(struct columba_store *store, struct columba_future *page,
         .has_left = column_number(statement, at + 16) != 0,
         .is_request = column_number(statement, at + 17) != 0,
         .role = (enum columba_role)column_number(statement, at + 20),
-        .is_encrypted = encrypts(store, &id, column_number(statement, at + 18))};
+        .is_encrypted = encrypts(store, &id, column_number(statement, at + 18),
+                                 column_number(statement, at + 24) != 0)};
     struct slice title =
         title_of(store, column_bytes(statement, at + 2), column_bytes(statement, at + 14),
                  column_bytes(statement, at + 15));

@@ -56,27 +56,35 @@ void threads_index(struct columba_store *store)
 
 static sqlite3_stmt *replies_query(struct columba_store *store, const char *sql,
                                    const struct id *conversation, const struct id *parent,
-                                   uint64_t limit)
+                                   const struct id *bound, uint64_t limit)
 {
     return database_ask(&store->database, sql,
                         VALUES(of_id(conversation), of_id(parent),
                                of_number(client_unix_ms(store->client->core)),
-                               of_number(CHANGE_DELETION), of_number(limit)));
+                               of_number(CHANGE_DELETION), of_number(limit), of_id(bound)));
 }
 
 sqlite3_stmt *thread_select(struct columba_store *store, const struct id *conversation,
-                            const struct id *parent, uint64_t limit)
+                            const struct id *parent, const struct id *top, uint64_t limit)
 {
-    return replies_query(store, "SELECT" POST_COLUMNS REPLIES " ORDER BY id DESC LIMIT ?5",
-                         conversation, parent, limit);
+    return replies_query(store,
+                         "SELECT" POST_COLUMNS REPLIES " AND id <= ?6 ORDER BY id DESC LIMIT ?5",
+                         conversation, parent, top, limit);
+}
+
+sqlite3_stmt *thread_select_newer(struct columba_store *store, const struct id *conversation,
+                                  const struct id *parent, const struct id *after, uint64_t limit)
+{
+    return replies_query(store, "SELECT" POST_COLUMNS REPLIES " AND id > ?6 ORDER BY id LIMIT ?5",
+                         conversation, parent, after, limit);
 }
 
 void thread_count(struct columba_store *store, const struct post *parent,
                   struct columba_message *message)
 {
     sqlite3_stmt *row =
-        replies_query(store, "SELECT count(*) FROM (SELECT 1" REPLIES " LIMIT ?5)",
-                      &parent->conversation, &parent->id, COLUMBA_REPLY_COUNT_MAX + 1);
+        replies_query(store, "SELECT count(*) FROM (SELECT 1" REPLIES " AND id <= ?6 LIMIT ?5)",
+                      &parent->conversation, &parent->id, &span_end, COLUMBA_REPLY_COUNT_MAX + 1);
     const uint64_t count = database_row(&store->database, row) ? column_number(row, 0) : 0;
     database_enough(row);
     message->reply_count_is_at_least = count > COLUMBA_REPLY_COUNT_MAX;

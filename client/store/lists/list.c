@@ -4,12 +4,11 @@
 #include "client/store/lists/changes.h"
 #include "client/store/chat/chat.h"
 #include "client/store/internal.h"
+#include "client/store/lists/window.h"
 #include "client/store/lists/words.h"
 
 #define CONVERSATIONS_DEFAULT 100u
 #define MESSAGES_DEFAULT 50u
-/* Texts that a list holds; a list of very long messages is shorter than its limit. */
-#define LIST_MAX_BYTES (5u * MIB)
 /* What people type into a search field. */
 #define SEARCH_MAX_BYTES 1000u
 /* In a row's look, above the bits of any version. */
@@ -26,6 +25,7 @@ struct view {
     size_t count;
     size_t capacity;
     bool has_more;
+    bool has_newer;
 };
 
 struct columba_list {
@@ -35,6 +35,8 @@ struct columba_list {
     struct id conversation; /* zero: any */
     char *words;            /* of LIST_FOUND */
     bool has_requests;      /* of LIST_CONVERSATIONS: message requests, and nothing else */
+    bool has_pins;          /* of LIST_MESSAGES: pinned ones, and nothing else */
+    struct window window;
     uint32_t limit;
     uint64_t seen; /* the store's changes that are in the view; 0: none */
     struct view view;
@@ -79,7 +81,18 @@ void lists_doubt(struct columba_store *store)
 {
     list_for_each(link, &store->lists)
     {
-        container_of(link, struct columba_list, link)->loader.thread_from = span_end;
+        loader_restart(&container_of(link, struct columba_list, link)->loader);
+    }
+}
+
+void lists_pins_changed(struct columba_store *store, const struct id *conversation)
+{
+    list_for_each(link, &store->lists)
+    {
+        struct columba_list *list = container_of(link, struct columba_list, link);
+        if (list->has_pins && id_equal(&list->conversation, conversation)) {
+            loader_restart(&list->loader);
+        }
     }
 }
 
@@ -245,8 +258,10 @@ static bool hole_before(struct columba_list *list, struct id *begin, const struc
     bool is_whole = id_compare(begin, older) <= 0;
     if (!is_whole && !want->is_there) {
         bool is_top = id_equal(begin, &span_end);
-        *want = (struct want){true, list->conversation, is_top ? (struct id){{0}} : *begin,
-                              0,    list->name,         {{0}}};
+        *want = (struct want){.is_there = true,
+                              .conversation = list->conversation,
+                              .before = is_top ? (struct id){{0}} : *begin,
+                              .name = list->name};
     }
     if (!is_whole) {
         *begin = span_begin(&list->store->database, &list->conversation, older);
@@ -262,17 +277,57 @@ static void mark_hole(struct view *view)
     }
 }
 
+/* ?1: the conversation, ?2: the limit, ?3: the time, ?4: a bound on the id. */
+#define MESSAGES_SELECT                                                                            \
+    "SELECT" POST_COLUMNS "FROM message WHERE conversation = ?1"                                   \
+    " AND is_hidden = 0 AND gone_ms NOT BETWEEN 1 AND ?3"
+
+static sqlite3_stmt *messages_query(struct columba_list *list, const char *sql,
+                                    const struct id *bound)
+{
+    return database_ask(&list->store->database, sql,
+                        VALUES(of_id(&list->conversation), of_number((uint64_t)list->limit + 1),
+                               of_number(client_unix_ms(list->store->client->core)), of_id(bound)));
+}
+
+/* `newer`: as for window_edge_find. */
+static struct window_edge edge_find(struct columba_list *list, struct view *view,
+                                    sqlite3_stmt *newer)
+{
+    const struct window_edge edge =
+        window_edge_find(&list->store->database, &list->window, newer, list->limit / 2);
+    view->has_newer = edge.has_newer;
+    return edge;
+}
+
+/* A hole above the center is filled from below: its upper end may be any number of pages away. */
+static struct id messages_top(struct columba_list *list, struct view *view, struct want *want)
+{
+    struct id from;
+    if (!window_refresh(list->store, &list->window)) {
+        return span_end;
+    }
+    const struct window_edge edge =
+        edge_find(list, view,
+                  messages_query(list, MESSAGES_SELECT " AND id > ?4 ORDER BY id LIMIT ?2",
+                                 &list->window.center));
+    if (window_has_hole(&list->store->database, &list->window, &list->conversation, &edge, &from)) {
+        view->has_newer = true;
+        *want = (struct want){
+            .is_there = true, .conversation = list->conversation, .name = list->name, .from = from};
+    }
+    return edge.top;
+}
+
 static void messages_read(struct columba_list *list, struct view *view, struct want *want)
 {
     struct columba_store *store = list->store;
     const struct id beginning = {{0}};
-    struct id begin = span_begin(&store->database, &list->conversation, &span_end);
-    sqlite3_stmt *next = database_ask(
-        &store->database,
-        "SELECT" POST_COLUMNS "FROM message WHERE conversation = ?1"
-        " AND is_hidden = 0 AND gone_ms NOT BETWEEN 1 AND ?3 ORDER BY id DESC LIMIT ?2",
-        VALUES(of_id(&list->conversation), of_number((uint64_t)list->limit + 1),
-               of_number(client_unix_ms(store->client->core))));
+    const struct id top = messages_top(list, view, want);
+    struct id begin =
+        span_begin(&store->database, &list->conversation, post_is_waiting(&top) ? &span_end : &top);
+    sqlite3_stmt *next =
+        messages_query(list, MESSAGES_SELECT " AND id <= ?4 ORDER BY id DESC LIMIT ?2", &top);
     while (database_row(&store->database, next)) {
         struct post post = post_read(next);
         if (!post_is_waiting(&post.id) && hole_before(list, &begin, &post.id, want)) {
@@ -288,7 +343,31 @@ static void messages_read(struct columba_list *list, struct view *view, struct w
         mark_hole(view);
         view->has_more = true;
     }
-    want->rows = list->limit - (uint32_t)view->count;
+    want->rows = id_is_zero(&want->from) ? list->limit - (uint32_t)view->count : list->limit;
+}
+
+static void pins_read(struct columba_list *list, struct view *view, struct want *want)
+{
+    const struct loader *loader = &list->loader;
+    for (uint32_t i = 0; i < loader->pin_count && !view_is_full(list, view); i++) {
+        sqlite3_stmt *found =
+            messages_query(list, MESSAGES_SELECT " AND id = ?4 LIMIT ?2", &loader->pins[i]);
+        if (database_row(&list->store->database, found)) {
+            const struct post post = post_read(found);
+            if (message_add(list, view, &post) &&
+                view->messages[view->count - 1].message.is_deleted) {
+                view->count--;
+            }
+        }
+        database_enough(found);
+    }
+    const struct id *from = &loader->fetched_from;
+    view->has_more = !id_is_zero(from);
+    *want = (struct want){.is_there = view->has_more,
+                          .conversation = list->conversation,
+                          .before = id_equal(from, &span_end) ? (struct id){{0}} : *from,
+                          .name = list->name,
+                          .only_pinned = true};
 }
 
 /* False: the file no longer has it. */
@@ -309,11 +388,18 @@ static void thread_read(struct columba_list *list, struct view *view, struct wan
 {
     struct columba_store *store = list->store;
     const struct id *parent = &list->parent.id;
-    const struct id *from = &list->loader.thread_from;
+    const struct id *from = &list->loader.fetched_from;
+    const uint64_t limit = (uint64_t)list->limit + 1;
     struct id oldest = span_end;
+    struct id top = span_end;
     (void)parent_refresh(list);
-    sqlite3_stmt *next =
-        thread_select(store, &list->conversation, parent, (uint64_t)list->limit + 1);
+    if (window_refresh(store, &list->window)) {
+        top = edge_find(list, view,
+                        thread_select_newer(store, &list->conversation, parent,
+                                            &list->window.center, limit))
+                  .top;
+    }
+    sqlite3_stmt *next = thread_select(store, &list->conversation, parent, &top, limit);
     while (database_row(&store->database, next)) {
         const struct post post = post_read(next);
         view->has_more = view_is_full(list, view);
@@ -352,28 +438,47 @@ static void matches_add(struct columba_list *list, struct view *view, sqlite3_st
     database_enough(next);
 }
 
+/* The index has what the nodes gave; what the user is changing is shown otherwise. */
+#define FOUND_SELECT                                                                               \
+    "SELECT" POST_COLUMNS "FROM (SELECT rowid AS found FROM word WHERE word MATCH ?1"              \
+    " AND rowid NOT IN (SELECT post FROM change WHERE kind IN (?5, ?6) AND state != 6)"            \
+    " UNION ALL SELECT value FROM json_each(?4)) JOIN message ON message.number = found"           \
+    " WHERE is_hidden = 0 AND (?2 = x'' OR message.conversation = ?2)"                             \
+    " AND gone_ms NOT BETWEEN 1 AND ?7"
+
+/* ?8 is `bound`. */
+static sqlite3_stmt *found_query(struct columba_list *list, const char *sql, const char *edited,
+                                 const struct id *bound)
+{
+    struct columba_store *store = list->store;
+    const bool is_any = id_is_zero(&list->conversation);
+    return database_ask(&store->database, sql,
+                        VALUES(of_text(list->words),
+                               of_bytes(slice_of(list->conversation.bytes, is_any ? 0 : ID_BYTES)),
+                               of_number((uint64_t)list->limit + 1), of_text(edited),
+                               of_number(CHANGE_EDIT), of_number(CHANGE_DELETION),
+                               of_number(client_unix_ms(store->client->core)), of_id(bound)));
+}
+
 static void found_read(struct columba_list *list, struct view *view)
 {
     struct columba_store *store = list->store;
-    bool is_any = id_is_zero(&list->conversation);
+    struct id top = span_end;
     char *edited = changes_find(store, list->words);
     if (edited == NULL) {
         return;
     }
-    /* The index has what the nodes gave; what the user is changing is shown otherwise. */
-    sqlite3_stmt *next = database_ask(
-        &store->database,
-        "SELECT" POST_COLUMNS "FROM (SELECT rowid AS found FROM word WHERE word MATCH ?1"
-        " AND rowid NOT IN (SELECT post FROM change WHERE kind IN (?5, ?6) AND state != 6)"
-        " UNION ALL SELECT value FROM json_each(?4)) JOIN message ON message.number = found"
-        " WHERE is_hidden = 0 AND (?2 = x'' OR message.conversation = ?2)"
-        " AND gone_ms NOT BETWEEN 1 AND ?7"
-        " ORDER BY message.id DESC LIMIT ?3",
-        VALUES(of_text(list->words),
-               of_bytes(slice_of(list->conversation.bytes, is_any ? 0 : ID_BYTES)),
-               of_number((uint64_t)list->limit + 1), of_text(edited), of_number(CHANGE_EDIT),
-               of_number(CHANGE_DELETION), of_number(client_unix_ms(store->client->core))));
-    matches_add(list, view, next);
+    if (window_refresh(store, &list->window)) {
+        top = edge_find(list, view,
+                        found_query(
+                            list, FOUND_SELECT " AND message.id > ?8 ORDER BY message.id LIMIT ?3",
+                            edited, &list->window.center))
+                  .top;
+    }
+    matches_add(list, view,
+                found_query(list,
+                            FOUND_SELECT " AND message.id <= ?8 ORDER BY message.id DESC LIMIT ?3",
+                            edited, &top));
     free(edited);
 }
 
@@ -414,7 +519,11 @@ static void view_read(struct columba_list *list, struct view *view, struct want 
             view->conversations[0].name = list->name;
             view->conversations[0].title = list->name;
         }
-        (list->parent.number != 0 ? thread_read : messages_read)(list, view, want);
+        if (list->has_pins) {
+            pins_read(list, view, want);
+        } else {
+            (list->parent.number != 0 ? thread_read : messages_read)(list, view, want);
+        }
     } else {
         fail_memory(store);
     }
@@ -534,6 +643,15 @@ struct columba_list *columba_store_messages(struct columba_store *store, const c
     return list;
 }
 
+struct columba_list *columba_store_pinned(struct columba_store *store, const char *conversation)
+{
+    struct columba_list *list = columba_store_messages(store, conversation, COLUMBA_PINS_MAX);
+    if (list != NULL) {
+        list->has_pins = true;
+    }
+    return list;
+}
+
 /* False: the store's error says why. */
 static bool thread_open(struct columba_list *list)
 {
@@ -644,6 +762,57 @@ const struct columba_stored_conversation *columba_list_conversation(const struct
 bool columba_list_has_more(const struct columba_list *list)
 {
     return list != NULL && list->view.has_more;
+}
+
+bool columba_list_has_newer(const struct columba_list *list)
+{
+    return list != NULL && list->view.has_newer;
+}
+
+bool columba_list_is_loading(const struct columba_list *list)
+{
+    return list != NULL && list->loader.reading != NULL && list->store->follower.session != NULL;
+}
+
+static enum columba_error_code list_move(struct columba_list *list, struct window window)
+{
+    if (list == NULL || !library_is_own(list->store->client)) {
+        return COLUMBA_ERROR_INVALID;
+    }
+    struct columba_store *store = list->store;
+    struct post center;
+    database_begin(&store->database, DATABASE_READ);
+    if (list->kind == LIST_CONVERSATIONS || list->kind == LIST_INCOMING || list->has_pins) {
+        database_fail(&store->database, ERR_INVALID,
+                      "only a list of messages, replies or search results can be moved");
+    } else if (window.number != 0) {
+        if (post_of_number(store, window.number, &center) &&
+            (list->kind == LIST_FOUND || id_equal(&center.conversation, &list->conversation))) {
+            window.center = center.id;
+        } else {
+            database_fail(&store->database, ERR_UNKNOWN_MESSAGE,
+                          "the conversation has no message with this number");
+        }
+    }
+    const enum columba_error error = database_end(&store->database);
+    snprintf(store->error, sizeof(store->error), "%s",
+             error == COLUMBA_OK ? "" : store->database.text);
+    if (error == COLUMBA_OK) {
+        list->window = window;
+        list->seen = 0;
+    }
+    return (enum columba_error_code)error;
+}
+
+enum columba_error_code columba_list_move_to(struct columba_list *list, uint64_t number)
+{
+    return list_move(list, (struct window){.number = number});
+}
+
+enum columba_error_code columba_list_move_to_id(struct columba_list *list,
+                                                const struct columba_id *id)
+{
+    return list_move(list, (struct window){.center = id != NULL ? id_in(id) : (struct id){{0}}});
 }
 
 void columba_list_set_limit(struct columba_list *list, uint32_t limit)

@@ -10,18 +10,41 @@ static uint32_t page_rows(const struct want *want)
     return rows < PAGE_ROWS_MAX ? rows : PAGE_ROWS_MAX;
 }
 
-/* The page reaches from where the next one begins, or from the conversation's beginning, up to
- * where it was asked for. What comes later comes as news. */
+/* The page reaches from where it was asked for to where the next one begins, or to that end of the
+ * conversation. What comes later comes as news. */
 static void span_of_page(struct loader *loader, const struct message_history *page)
 {
-    struct id low = {{0}}, high = loader->want.before;
-    if (page->more) {
+    struct id low = loader->want.from, high = loader->want.before;
+    if (page->more && id_is_zero(&low)) {
         low = page->next;
+    } else if (page->more) {
+        high = page->next;
     }
     if (id_is_zero(&high)) {
         high = span_end;
     }
     span_add(&loader->retry.store->database, &loader->want.conversation, &low, &high);
+}
+
+/* Its pages leave messages out, so they close no hole. */
+static bool is_filtered(const struct want *want)
+{
+    return want->only_pinned || !id_is_zero(&want->thread);
+}
+
+static void pins_keep(struct loader *loader, const struct message_history *page)
+{
+    if (id_is_zero(&loader->want.before)) {
+        loader->pin_count = 0;
+    }
+    for (uint32_t i = 0; i < page->row_count && loader->pin_count < COLUMBA_PINS_MAX; i++) {
+        const struct id *id = &page->rows[i].message;
+        const struct id *last = loader->pin_count > 0 ? &loader->pins[loader->pin_count - 1] : NULL;
+        /* Whatever a node answers, a list shows a message once. */
+        if (!post_is_waiting(id) && (last == NULL || id_compare(id, last) < 0)) {
+            loader->pins[loader->pin_count++] = *id;
+        }
+    }
 }
 
 /* What this device sent before its first session comes with no page of one. */
@@ -62,7 +85,7 @@ static enum columba_error page_keep(struct loader *loader, const struct message_
     for (uint32_t i = 0; i < page->row_count && database->error == COLUMBA_OK; i++) {
         row_keep(loader, &page->rows[i], arena);
     }
-    if (id_is_zero(&loader->want.thread)) {
+    if (!is_filtered(&loader->want)) {
         span_of_page(loader, page);
     }
     conversation_touch(database, &loader->want.conversation);
@@ -81,8 +104,11 @@ static void page_read(struct part *part, const struct message *answer)
         future_refuse(part->future, store->database.error, "%s", store->database.text);
         return;
     }
-    if (!id_is_zero(&loader->want.thread)) {
-        loader->thread_from = answer->history.more ? answer->history.next : (struct id){{0}};
+    if (loader->want.only_pinned) {
+        pins_keep(loader, &answer->history);
+    }
+    if (is_filtered(&loader->want)) {
+        loader->fetched_from = answer->history.more ? answer->history.next : (struct id){{0}};
     }
     future_done(part->future);
 }
@@ -99,9 +125,10 @@ static void page_over(struct columba_future *future, void *user)
         return;
     }
     if (code == COLUMBA_ERROR_NOT_SUPPORTED && !id_is_zero(&loader->want.thread)) {
-        loader->thread_from = (struct id){{0}}; /* an older cluster has no index of threads */
+        loader->fetched_from = (struct id){{0}}; /* an older cluster has no index of threads */
     } else if (code != COLUMBA_ERROR_OK) {
         retry_later(&loader->retry);
+        store_changed(store); /* the list is not loading any more */
         return;
     }
     loader->retry.failures = 0;
@@ -120,12 +147,17 @@ static void loader_go(struct loader *loader)
         return;
     }
     struct part *part = &future->first;
+    const bool is_upward = !id_is_zero(&loader->want.from);
+    const struct id after = is_upward ? call_id_beside(loader->want.from, -1) : (struct id){{0}};
     future->state = loader;
     part->request = (struct client_request){.node = CLIENT_NODE_ANY};
     part->request.message =
         (struct message){.type = MESSAGE_HISTORY_READ,
                          .history_read = {.conversation = loader->want.conversation,
                                           .before = loader->want.before,
+                                          .after = after,
+                                          .oldest_first = is_upward,
+                                          .only_pinned = loader->want.only_pinned,
                                           .replies_to = loader->want.thread,
                                           .limit = page_rows(&loader->want),
                                           .reader = store->user_id,
@@ -143,7 +175,7 @@ static void loader_again(struct retry *retry)
 
 void loader_init(struct loader *loader, struct columba_store *store)
 {
-    *loader = (struct loader){.thread_from = span_end};
+    *loader = (struct loader){.fetched_from = span_end};
     retry_init(&loader->retry, store, loader_again);
 }
 
@@ -152,6 +184,7 @@ void loader_wants(struct loader *loader, const struct want *want)
 {
     const struct columba_store *store = loader->retry.store;
     bool is_same = id_equal(&loader->want.before, &want->before) &&
+                   id_equal(&loader->want.from, &want->from) &&
                    id_equal(&loader->want.conversation, &want->conversation);
     bool is_waiting = !list_is_empty(&loader->retry.alarm.link) && is_same;
     /* What comes while the page is read has to come as news. */
@@ -162,6 +195,16 @@ void loader_wants(struct loader *loader, const struct want *want)
     alarm_clear(&loader->retry.alarm);
     loader->want = *want;
     loader_go(loader);
+}
+
+void loader_restart(struct loader *loader)
+{
+    loader->fetched_from = span_end;
+    if (is_filtered(&loader->want)) {
+        columba_future_destroy(loader->reading);
+        loader->reading = NULL;
+        alarm_clear(&loader->retry.alarm);
+    }
 }
 
 void loader_end(struct loader *loader)

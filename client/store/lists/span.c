@@ -71,3 +71,18 @@ struct id span_begin(struct database *database, const struct id *conversation, c
     database_enough(span);
     return begin;
 }
+
+bool span_reach(struct database *database, const struct id *conversation, const struct id *id,
+                struct id *out_high)
+{
+    sqlite3_stmt *span = database_ask(database,
+                                      "SELECT high FROM span WHERE conversation = ?1 AND low <= ?2"
+                                      " AND high >= ?2",
+                                      VALUES(of_id(conversation), of_id(id)));
+    const bool is_known = database_row(database, span);
+    if (is_known) {
+        *out_high = column_id(span, 0);
+    }
+    database_enough(span);
+    return is_known;
+}

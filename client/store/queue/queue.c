@@ -466,6 +466,21 @@ enum columba_error_code columba_store_clear(struct columba_store *store, const c
     return code;
 }
 
+enum columba_error_code columba_store_allow_plain(struct columba_store *store,
+                                                  const char *conversation, bool is_allowed)
+{
+    enum columba_error_code code;
+    struct id id;
+    if (!is_writable(store, &code) || !conversation_id(store, conversation, &id, &code)) {
+        return code;
+    }
+    database_begin(&store->database, DATABASE_MAKE_SURE);
+    conversation_know(&store->database, &id, conversation);
+    conversation_allow_plain(store, &id, is_allowed);
+    const enum columba_error error = database_end(&store->database);
+    return call_over(store, error, store->database.text);
+}
+
 enum columba_error_code columba_store_acknowledge(struct columba_store *store, uint64_t number)
 {
     enum columba_error_code code;

@@ -148,6 +148,14 @@ class BaseDevice(Encryption, Profiles):
             raise Error("INVALID", to_str(lib.columba_store_error(self._store)))
         return ffi.gc(rows, lib.columba_list_destroy)
 
+    def _center(self, rows: CData, around: int | UUID | None) -> None:
+        if isinstance(around, UUID):
+            code = lib.columba_list_move_to_id(rows, c_id(around))
+        else:
+            code = lib.columba_list_move_to(rows, around or 0)
+        if code:
+            raise make_error(code, lib.columba_store_error(self._store))
+
     def _update(self, rows: CData) -> range:
         lib.columba_list_update(rows, ffi.NULL)
         if problem := to_str(lib.columba_store_error(self._store)):
@@ -260,6 +268,11 @@ class BaseDevice(Encryption, Profiles):
         self._write(lib.columba_store_mark_read, c_string(conversation), c_id(up_to))
 
     @operation
+    async def allow_plain(self, conversation: str, allowed: bool = True) -> None:
+        """Lets this device write there without encryption. Call it before the first send."""
+        self._write(lib.columba_store_allow_plain, c_string(conversation), allowed)
+
+    @operation
     async def clear(self, conversation: str) -> None:
         """Permanently removes the messages so far, from all devices of this user alone."""
         self._write(lib.columba_store_clear, c_string(conversation))
@@ -367,19 +380,26 @@ class BaseDevice(Encryption, Profiles):
 
     def _has_gaps(self, rows: CData) -> bool:
         indexes = self._update(rows)
+        if lib.columba_list_is_loading(rows):
+            return True
         if not indexes:
             return bool(lib.columba_list_has_more(rows))
         return any(lib.columba_list_message(rows, i).is_hole_before for i in indexes)
 
     @operation
     async def history(
-        self, conversation: str, *, limit: int = 50, fetch: bool = False
+        self, conversation: str, *, limit: int = 50, fetch: bool = False,
+        around: int | UUID | None = None,
     ) -> list[StoredMessage]:
-        """The newest messages on the device, newest first. `fetch` first loads missing ones."""
+        """The newest messages on the device, newest first. `fetch` first loads missing ones.
+
+        With `around`, a message's number or id, half of them are newer than that message.
+        """
         name = c_string(conversation)
         if fetch:  # the store would retry an unknown conversation without saying so
             await self._request(lib.columba_conversation_get, name)
         with self._list(lib.columba_store_messages, name, row_limit(limit)) as rows:
+            self._center(rows, around)
             if fetch and not await self._driver.until(lambda: not self._has_gaps(rows),
                                                       self._timeout):
                 raise Error("TIMEOUT", f"could not fetch the history of {conversation!r}")
