@@ -9,6 +9,26 @@ static const char *receipt_name(enum columba_receipt_status status)
                                                  : "sent";
 }
 
+/* The names of a setting's values 1 and 2. */
+static const char *const who_names[] = {"all", "admins"};
+static const char *const history_names[] = {"all", "sinceJoining"};
+
+/* 0: it is absent, or the call has failed. */
+static unsigned setting_parse(struct bridge_call *call, const char *key, const char *text,
+                              const char *const names[2])
+{
+    if (text == NULL) {
+        return 0;
+    }
+    for (unsigned i = 0; i < 2; i++) {
+        if (strcmp(text, names[i]) == 0) {
+            return i + 1;
+        }
+    }
+    error_fill(&call->error, ERR_INVALID, "\"%s\" must be %s or %s", key, names[0], names[1]);
+    return 0;
+}
+
 static void conversation_update(struct bridge_call *call, const struct input *input)
 {
     const struct input_field *retention = &input->retention_seconds;
@@ -20,8 +40,53 @@ static void conversation_update(struct bridge_call *call, const struct input *in
         .title = input->title.text,
         .avatar = input->avatar.text,
         .fields = input->fields.attributes,
+        .may_send = setting_parse(call, "maySend", input->may_send.text, who_names),
+        .may_add = setting_parse(call, "mayAdd", input->may_add.text, who_names),
+        .history = setting_parse(call, "history", input->history.text, history_names),
         .retention_s = is_forever ? COLUMBA_RETENTION_FOREVER : retention->u32};
-    bridge_await(call, columba_conversation_set(call->bridge->client, &change, NULL), NULL);
+    if (call->error.code == COLUMBA_ERROR_OK) {
+        bridge_await(call, columba_conversation_set(call->bridge->client, &change, NULL), NULL);
+    }
+}
+
+static void settings_render(struct bridge_call *call, const struct input *input)
+{
+    (void)input;
+    const struct columba_conversation *found = columba_future_conversation(call->future);
+    output_text(&call->result, "maySend", who_names[found->may_send == COLUMBA_WHO_ADMINS]);
+    output_text(&call->result, "mayAdd", who_names[found->may_add == COLUMBA_WHO_ADMINS]);
+    output_text(&call->result, "history",
+                history_names[found->history == COLUMBA_HISTORY_FROM_JOINING]);
+    output_number(&call->result, "retentionSeconds", found->retention_s);
+    output_bool(&call->result, "channel", found->is_channel);
+}
+
+static void settings_get(struct bridge_call *call, const struct input *input)
+{
+    bridge_await(call,
+                 columba_conversation_get(call->bridge->client, input->conversation.text, NULL),
+                 settings_render);
+}
+
+static void pin_change(struct bridge_call *call, bool is_pinned)
+{
+    const struct columba_message_pin pin = {.from = call->bridge->user,
+                                            .conversation = call->input.conversation.text,
+                                            .message = call->input.id.id,
+                                            .is_taken_down = !is_pinned};
+    bridge_await(call, columba_pin(call->bridge->client, &pin, NULL), NULL);
+}
+
+static void message_pin(struct bridge_call *call, const struct input *input)
+{
+    (void)input;
+    pin_change(call, true);
+}
+
+static void message_unpin(struct bridge_call *call, const struct input *input)
+{
+    (void)input;
+    pin_change(call, false);
 }
 
 static void conversation_create(struct bridge_call *call, const struct input *input)
@@ -80,22 +145,52 @@ static struct columba_members_change change_of(const char *by, const struct inpu
                                            .member_count = input->members.count};
 }
 
+/* A change of the encrypted group would create one, and so end a conversation's plain messages. */
+static bool is_plain(struct bridge_call *call)
+{
+    struct columba_list *list =
+        columba_store_messages(call->bridge->store, call->input.conversation.text, 1);
+    columba_list_update(list, NULL);
+    const struct columba_stored_conversation *conversation = columba_list_conversation(list, 0);
+    const bool is_known_plain = conversation != NULL && !conversation->is_encrypted;
+    columba_list_destroy(list);
+    return is_known_plain;
+}
+
 static void members_add(struct bridge_call *call, const struct input *input)
 {
     const struct columba_members_change change = change_of(call->bridge->user, input);
-    bridge_await(call, columba_secure_add(call->bridge->secure, &change, NULL), NULL);
+    bridge_await(call,
+                 is_plain(call) ? columba_members_add(call->bridge->client, &change, NULL)
+                                : columba_secure_add(call->bridge->secure, &change, NULL),
+                 NULL);
 }
 
 static void members_remove(struct bridge_call *call, const struct input *input)
 {
     const struct columba_members_change change = change_of(call->bridge->user, input);
-    bridge_await(call, columba_secure_remove(call->bridge->secure, &change, NULL), NULL);
+    bridge_await(call,
+                 is_plain(call) ? columba_members_remove(call->bridge->client, &change, NULL)
+                                : columba_secure_remove(call->bridge->secure, &change, NULL),
+                 NULL);
 }
 
 static void members_ban(struct bridge_call *call, const struct input *input)
 {
     const struct columba_members_change change = change_of(call->bridge->user, input);
-    bridge_await(call, columba_secure_ban(call->bridge->secure, &change, NULL), NULL);
+    bridge_await(call,
+                 is_plain(call) ? columba_members_ban(call->bridge->client, &change, NULL)
+                                : columba_secure_ban(call->bridge->secure, &change, NULL),
+                 NULL);
+}
+
+/* A device cannot take itself out of an encrypted group: whoever sends next does. */
+static void conversation_leave(struct bridge_call *call, const struct input *input)
+{
+    const char *user = call->bridge->user;
+    const struct columba_members_change change = {
+        .by = user, .conversation = input->conversation.text, .members = &user, .member_count = 1};
+    bridge_await(call, columba_members_remove(call->bridge->client, &change, NULL), NULL);
 }
 
 static void members_unban(struct bridge_call *call, const struct input *input)
@@ -167,6 +262,10 @@ static void receipts_list(struct bridge_call *call, const struct input *input)
 const struct bridge_method bridge_conversations[] = {
     {"createConversation", "conversation members", conversation_create},
     {"updateConversation", "conversation", conversation_update},
+    {"settings", "conversation", settings_get},
+    {"pin", "conversation id", message_pin},
+    {"unpin", "conversation id", message_unpin},
+    {"leave", "conversation", conversation_leave},
     {"members", "conversation", members_list},
     {"addMembers", "conversation members", members_add},
     {"removeMembers", "conversation members", members_remove},

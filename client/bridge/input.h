@@ -31,7 +31,10 @@ struct input_field {
 #define INPUT_FIELDS(X)                                                                            \
     X(accepted, "accepted", FLAG)                                                                  \
     X(allow_plain, "allowPlain", FLAG)                                                             \
+    X(allowed, "allowed", FLAG)                                                                    \
     X(archived, "archived", FLAG)                                                                  \
+    X(around, "around", U64)                                                                       \
+    X(around_id, "aroundId", ID)                                                                   \
     X(authorization, "authorization", TEXT)                                                        \
     X(avatar, "avatar", TEXT)                                                                      \
     X(blocked, "blocked", FLAG)                                                                    \
@@ -47,15 +50,20 @@ struct input_field {
     X(folder, "folder", TEXT)                                                                      \
     X(for_me, "forMe", FLAG)                                                                       \
     X(hide_presence, "hidePresence", FLAG)                                                         \
+    X(history, "history", TEXT)                                                                    \
     X(id, "id", ID)                                                                                \
     X(identity, "identity", TEXT)                                                                  \
     X(keyspace, "keyspace", TEXT)                                                                  \
     X(kind, "kind", TEXT)                                                                          \
     X(limit, "limit", U32)                                                                         \
     X(marked_unread, "markedUnread", FLAG)                                                         \
+    X(may_add, "mayAdd", TEXT)                                                                     \
+    X(may_send, "maySend", TEXT)                                                                   \
     X(media_url, "mediaUrl", TEXT)                                                                 \
     X(members, "members", NAMES)                                                                   \
     X(mentions, "mentions", NAMES)                                                                 \
+    X(mentions_everyone, "mentionsEveryone", FLAG)                                                 \
+    X(message_type, "messageType", U32)                                                            \
     X(muted_until_ms, "mutedUntilMs", U64)                                                         \
     X(name, "name", TEXT)                                                                          \
     X(number, "number", U64)                                                                       \
@@ -66,6 +74,7 @@ struct input_field {
     X(reply_to, "replyTo", U64)                                                                    \
     X(retention_seconds, "retentionSeconds", U32)                                                  \
     X(role, "role", TEXT)                                                                          \
+    X(rule, "rule", TEXT)                                                                          \
     X(text, "text", TEXT)                                                                          \
     X(timeout_ms, "timeoutMs", U32)                                                                \
     X(title, "title", TEXT)                                                                        \

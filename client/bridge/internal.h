@@ -49,7 +49,8 @@ struct bridge_call {
     uint8_t *file;        /* to upload, or downloaded */
     size_t file_bytes;
     bool returns_file;
-    struct slice decrypted; /* preview.c: in the memory of `future` */
+    struct slice decrypted;              /* preview.c: in the memory of `future` */
+    enum columba_contact_rule strangers; /* from one page of contacts, for the end of the result */
     bool is_watch;
     struct columba_list *list;
     struct bridge_report report;

@@ -7,6 +7,12 @@ static bool kind_is(const struct bridge_call *call, const char *kind)
     return strcmp(call->input.kind.text, kind) == 0;
 }
 
+static enum columba_error_code list_move(struct columba_list *list, const struct input *input)
+{
+    return input->around_id.is_set ? columba_list_move_to_id(list, &input->around_id.id)
+                                   : columba_list_move_to(list, input->around.u64);
+}
+
 /* False: the call has failed. */
 static bool list_open(struct bridge_call *call)
 {
@@ -20,14 +26,19 @@ static bool list_open(struct bridge_call *call)
         call->list = columba_store_requests(store, limit);
     } else if (kind_is(call, "messages")) {
         call->list = columba_store_messages(store, conversation, limit);
+    } else if (kind_is(call, "pinned")) {
+        call->list = columba_store_pinned(store, conversation);
     } else if (kind_is(call, "thread")) {
         call->list = columba_store_thread(store, call->input.number.u64, limit);
     } else if (kind_is(call, "search")) {
         call->list = columba_store_search(store, call->input.text.text, conversation, limit);
     } else {
         bridge_fail(call, ERR_INVALID,
-                    "\"kind\" must be inbox, requests, messages, thread or search");
+                    "\"kind\" must be inbox, requests, messages, pinned, thread or search");
         return false;
+    }
+    if (call->list != NULL && (call->input.around.is_set || call->input.around_id.is_set)) {
+        return bridge_check(call, list_move(call->list, &call->input));
     }
     return bridge_check(call, call->list != NULL ? COLUMBA_ERROR_OK : COLUMBA_ERROR_INVALID);
 }
@@ -64,7 +75,9 @@ static void page_render(const struct bridge_call *call, struct output *output)
     }
     output_close(output, ']');
     output_bool(output, "hasMore", columba_list_has_more(call->list));
-    if (kind_is(call, "messages") || kind_is(call, "thread")) {
+    output_bool(output, "hasNewer", columba_list_has_newer(call->list));
+    output_bool(output, "loading", call->is_watch && columba_list_is_loading(call->list));
+    if (kind_is(call, "messages") || kind_is(call, "pinned") || kind_is(call, "thread")) {
         output_open(output, "conversation", '{');
         render_conversation(output, call->bridge, columba_list_conversation(call->list, 0));
         output_close(output, '}');
@@ -74,7 +87,13 @@ static void page_render(const struct bridge_call *call, struct output *output)
 static void list_read(struct bridge_call *call, const struct input *input)
 {
     (void)input;
-    if (list_open(call) && list_refresh(call)) {
+    if ((call->list == NULL && !list_open(call)) || !list_refresh(call)) {
+        return;
+    }
+    /* The file does not know all of a conversation's pins. */
+    if (kind_is(call, "pinned") && columba_list_is_loading(call->list)) {
+        bridge_wait(call, list_read);
+    } else {
         page_render(call, &call->result);
     }
 }
@@ -97,15 +116,33 @@ void bridge_watch_render(struct bridge_call *watch, struct output *output)
     }
 }
 
-static void watch_set_limit(struct bridge_call *call, const struct input *input)
+/* Its next event is due. NULL: the call has failed. */
+static struct columba_list *watched_list(struct bridge_call *call)
 {
-    struct bridge_call *watch = bridge_call_find(call->bridge, input->watch.u32);
+    struct bridge_call *watch = bridge_call_find(call->bridge, call->input.watch.u32);
     if (watch == NULL || !watch->is_watch) {
         bridge_fail(call, ERR_NOT_FOUND, "the list is not being watched");
-        return;
+        return NULL;
     }
     watch->report.is_due = true;
-    columba_list_set_limit(watch->list, input->limit.u32);
+    return watch->list;
+}
+
+static void watch_set_limit(struct bridge_call *call, const struct input *input)
+{
+    columba_list_set_limit(watched_list(call), input->limit.u32);
+}
+
+static void watch_move(struct bridge_call *call, const struct input *input)
+{
+    if (call->bridge->is_suspended) {
+        bridge_wait(call, watch_move);
+        return;
+    }
+    struct columba_list *list = watched_list(call);
+    if (list != NULL && bridge_check(call, list_move(list, input))) {
+        columba_list_set_limit(list, input->limit.u32);
+    }
 }
 
 /* A node could have forged a message that is not encrypted. */
@@ -147,6 +184,7 @@ const struct bridge_method bridge_lists[] = {
     {"list", "kind", list_read},
     {"watch", "kind", watch_begin},
     {"setLimit", "watch limit", watch_set_limit},
+    {"moveTo", "watch", watch_move},
     {"receive", "", message_receive},
     {.name = NULL},
 };

@@ -39,6 +39,14 @@ static void direct_name(struct bridge_call *call, const struct input *input)
 static void message_send(struct bridge_call *call, const struct input *input)
 {
     struct columba_id mentions[COLUMBA_MENTIONS_MAX];
+    const uint32_t type =
+        input->message_type.is_set ? input->message_type.u32 : type_of(input->media_url.text);
+    if (type == 0 || type == COLUMBA_TYPE_SYSTEM || type == COLUMBA_TYPE_SECURE ||
+        type > UINT8_MAX) {
+        bridge_fail(call, ERR_INVALID,
+                    "a message's type must be 1 to 5, or one of the application's from 8 to 255");
+        return;
+    }
     if (input->mentions.count > COLUMBA_MENTIONS_MAX) {
         error_fill(&call->error, ERR_TOO_LARGE, "a message can mention at most %d users",
                    COLUMBA_MENTIONS_MAX);
@@ -49,6 +57,7 @@ static void message_send(struct bridge_call *call, const struct input *input)
     }
     const struct columba_envelope envelope = {.mentions = mentions,
                                               .mention_count = input->mentions.count,
+                                              .mentions_everybody = input->mentions_everyone.flag,
                                               .lifetime_s = input->ttl_seconds.u32};
     const char *text = input->text.is_set ? input->text.text : "";
     const struct columba_message_send message = {.size = sizeof(message),
@@ -56,7 +65,7 @@ static void message_send(struct bridge_call *call, const struct input *input)
                                                  .to_user = input->to_user.text,
                                                  .body = text,
                                                  .body_bytes = strlen(text),
-                                                 .type = type_of(input->media_url.text),
+                                                 .type = (uint8_t)type,
                                                  .media_url = input->media_url.text,
                                                  .envelope = &envelope};
     struct columba_store *store = call->bridge->store;
@@ -144,6 +153,12 @@ static void conversation_clear(struct bridge_call *call, const struct input *inp
     bridge_check(call, columba_store_clear(call->bridge->store, input->conversation.text));
 }
 
+static void plain_allow(struct bridge_call *call, const struct input *input)
+{
+    bridge_check(call, columba_store_allow_plain(call->bridge->store, input->conversation.text,
+                                                 input->allowed.flag));
+}
+
 static void user_block(struct bridge_call *call, const struct input *input)
 {
     bridge_check(call,
@@ -161,6 +176,7 @@ const struct bridge_method bridge_messages[] = {
     {"markRead", "conversation", marker_move},
     {"updateInbox", "conversation", inbox_update},
     {"clear", "conversation", conversation_clear},
+    {"allowPlain", "conversation allowed", plain_allow},
     {"block", "user blocked", user_block},
     {"directName", "user", direct_name},
     {.name = NULL},

@@ -163,6 +163,7 @@ void render_message(struct output *output, const struct columba_bridge *bridge,
     output_text(output, "conversation", conversation);
     output_text(output, "sender", message->from);
     output_bool(output, "own", strcmp(message->from, bridge->user) == 0);
+    output_number(output, "type", message->type);
     output_slice(output, "text", slice_of(message->body, message->body_bytes));
     output_number(output, "createdAtMs", message->created_at_ms);
     if (message->expires_at_ms != 0) {
@@ -178,6 +179,7 @@ void render_message(struct output *output, const struct columba_bridge *bridge,
     output_bool(output, "encrypted", message->is_encrypted);
     output_bool(output, "edited", message->edit_number > 0);
     output_bool(output, "deleted", message->is_deleted);
+    output_bool(output, "pinned", !columba_id_is_zero(&message->pinned_by));
     output_bool(output, "gapBefore", stored->is_hole_before);
     output_bool(output, "mentionsMe", mentions_user(bridge, message->envelope));
     render_error(output, "problem", message->problem, message->problem_text);

@@ -7,7 +7,7 @@ const PAGE_ROWS = 50;
 const ROWS_MAX = 10_000;
 
 export class MessageList {
-  page: Page<Message> = { items: [], hasMore: false };
+  page: Page<Message> = { items: [], hasMore: false, hasNewer: false, loading: false };
   private readonly watch: Watch;
   private limit = PAGE_ROWS;
 

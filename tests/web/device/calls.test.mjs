@@ -19,12 +19,12 @@ test("after a crash, only reads, watches and unsent calls go on", async () => {
   const answered = calls.call("send", { text: "answered" }, METHODS.send);
   const unanswered = calls.call("send", { text: "unanswered" }, METHODS.send);
   calls.call("list", { kind: "inbox" }, METHODS.list);
-  calls.watch({ limit: 1 }, () => {}).setLimit(2);
+  calls.watch({ limit: 1 }, () => {}).update("setLimit", { limit: 2 });
   calls.watch({ kind: "closed" }, () => {}).close();
   calls.detach();
   calls.receive({ id: first[0].id, result: "late" });
   calls.call("send", { text: "unsent" }, METHODS.send);
-  assert.deepEqual(attach(calls).map(({ input }) => input), [{ kind: "inbox" }, { limit: 2 }, { text: "unsent" }]);
+  assert.deepEqual(attach(calls).map(({ input }) => input), [{ kind: "inbox" }, { limit: 2 }, { limit: 2, watch: first[3].id }, { text: "unsent" }]);
   await assert.rejects(unanswered, { code: "INTERRUPTED" });
   assert.equal((await answered).result, "late");
 });

@@ -78,6 +78,106 @@ export const scenarios = {
     equal([await texts(ben, conversation), await texts(ada, conversation)], [[], ["Tea?", "Aside", "Yes"]]);
   },
 
+  async "a watch is a window that scrolls both ways, and reuses its rows"(world, to) {
+    const [ada, ben] = await world.pair();
+    await ada.allowPlain({ conversation: to, allowed: true });
+    for (let i = 0; i < 70; i++) await ada.send({ to, text: `n${i}` });
+    await ada.flush();
+    const [hit] = (await ada.list({ kind: "search", text: "n3", limit: 20 })).items.slice(-1);
+    await ben.close();
+
+    // A new device has none of the messages.
+    const laptop = await world.online("ben", { device: "laptop" });
+    let page;
+    const shown = () => page?.items.map(({ text }) => text);
+    const watch = laptop.watch({ kind: "messages", conversation: to, around: hit.id, limit: 3, maxRows: 8 }, (next) => (page = next));
+    await becomes(() => [shown(), page?.hasNewer, page?.loading], [["n4", "n3", "n2"], true, false]);
+    const [row] = page.items;
+    watch.newer();
+    await becomes(shown, ["n7", "n6", "n5", "n4", "n3", "n2"]);
+    equal(page.items[3] === row, true);
+
+    for (const [step, more] of [["newer", "hasNewer"], ["older", "hasMore"]]) {
+      const seen = new Set();
+      await becomes(() => {
+        equal(page.items.length <= 8, true);
+        if (!page.loading) for (const text of shown()) seen.add(text);
+        watch[step]();
+        return page[more];
+      }, false);
+      equal(seen.size, step === "newer" ? 68 : 70);
+    }
+    watch.moveTo();
+    await becomes(() => [shown(), page.hasNewer], [["n69", "n68", "n67"], false]);
+    await fails(laptop.list({ kind: "messages", conversation: to, around: 9999 }), "UNKNOWN_MESSAGE");
+  },
+
+  async "plain messages only on request, and never in an encrypted group"(world, to) {
+    const notices = [];
+    const [ada, ben] = await world.pair({ onNotice: ({ user, text }) => notices.push([user, text.includes("no encrypting device")]) });
+    const staff = world.name("staff").user;
+    const open = { conversation: `${to}-open`, members: [ben.user] };
+    await ada.createConversation(open);
+    await ada.allowPlain({ ...open, allowed: true });
+    await ada.addMembers({ ...open, members: [staff] });
+    await ada.send({ to: open.conversation, text: "for all" });
+    await becomes(() => texts(ben, open.conversation), ["plain: for all"]);
+    equal(notices, []);
+
+    await ben.send({ to: open.conversation, text: "by default" });
+    await becomes(() => texts(ada, open.conversation), ["plain: for all", "by default"]);
+    await ada.send({ to: open.conversation, text: "from now on" });
+    await becomes(() => texts(ben, open.conversation), ["plain: for all", "by default", "from now on"]);
+    await becomes(() => notices, [[staff, true]]);
+    await fails(ada.allowPlain({ ...open, allowed: true }), "NOT_ALLOWED", "encrypted");
+  },
+
+  async "a channel too large to encrypt rejects a message, until plain ones are allowed"(world, conversation) {
+    const ada = await world.online("ada");
+    await ada.createConversation({ conversation, members: Array.from({ length: 4200 }, (_, i) => `listener-${i}`) });
+    const { number } = await ada.send({ to: conversation, text: "secret" });
+    await ada.flush();
+    await ada.allowPlain({ conversation, allowed: true });
+    await ada.retry({ number });
+    await ada.send({ to: conversation, text: "hello" });
+    await ada.flush();
+    const { items } = await ada.list({ kind: "messages", conversation });
+    equal(items.map(({ text, state, failure }) => [text, failure?.code ?? state]).sort(), [["hello", "stored"], ["secret", "TOO_LARGE"]]);
+  },
+
+  async "structured messages, pins, settings and contact rules"(world, conversation) {
+    const [ada, ben] = await world.pair();
+    const poll = { question: "Tea?", options: ["yes", "no"] };
+    const { number } = await ada.send({ to: conversation, type: 40, data: poll, mentionsEveryone: true });
+    const { value: message } = await ben.incoming().next();
+    equal([message.type, message.data, message.encrypted, message.mentionsMe], [40, poll, true, true]);
+    for (const type of [undefined, 1, 256]) await fails(ada.send({ to: conversation, type, data: poll }), "INVALID", "type");
+    await fails(ada.send({ to: conversation, type: 7, text: "x" }), "INVALID", "type");
+
+    let pins;
+    ada.watch({ kind: "pinned", conversation }, ({ items, hasMore }) => (pins = hasMore || items.map(({ data, pinned }) => [data, pinned])));
+    await becomes(() => pins, []);
+    await ben.pin(message);
+    await becomes(() => pins, [[poll, true]]);
+    await ada.edit({ number, data: { closed: true } });
+    await ben.react({ ...message, reaction: "👍" });
+    await becomes(async () => (await ben.list({ kind: "pinned", conversation })).items.map(({ type, data }) => [type, data]), [[40, { closed: true }]]);
+    await ben.unpin(message);
+    await becomes(() => pins, []);
+
+    const settings = { maySend: "admins", mayAdd: "admins", history: "sinceJoining", retentionSeconds: 3600 };
+    await fails(ada.updateConversation({ conversation, maySend: "owners" }), "INVALID", "admins");
+    await ada.updateConversation({ conversation, ...settings });
+    equal(await ben.settings({ conversation }), { ...settings, channel: false });
+
+    await ben.setStrangers({ rule: "asks" });
+    await ben.setContact({ user: ada.user, rule: "blocked" });
+    equal(await ben.contacts(), { contacts: [{ user: ada.user, rule: "blocked" }], strangers: "asks" });
+    await becomes(() => texts(ben, conversation), []);
+    await ben.leave({ conversation });
+    equal((await ada.members({ conversation })).members.map(({ user }) => user), [ada.user]);
+  },
+
   async "the queue survives offline, and leaves through the next gateway"(world, to) {
     const [online, ben] = await world.pair();
     await online.send({ to, text: "before" });

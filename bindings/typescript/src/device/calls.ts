@@ -5,11 +5,10 @@ import { DeviceError, errorOf, problemOf } from "./error.js";
 import { snapshot } from "./input.js";
 import type { Repeat } from "./methods.js";
 import type { DeviceEvent, ListEvent, Output, Request, Response } from "./protocol.js";
-import type { Problem, Watch } from "./types.js";
+import type { Problem } from "./types.js";
 
 // As many as the store's queue holds.
 const PENDING_MAX = 10_000;
-const LIST_ROWS_MAX = 10_000;
 const INTERRUPTED = problemOf(new DeviceError(
   "INTERRUPTED", "the tab that ran the device closed during this call: check whether it took effect"));
 
@@ -18,6 +17,12 @@ interface Pending {
   repeat: Repeat;
   mayHaveRun: boolean;
   deliver: (output: Response | ListEvent) => void;
+}
+
+export interface Watching {
+  /** Calls the bridge's method for this watch. The next worker's watch starts with `change` too. */
+  update(method: "setLimit" | "moveTo", change: Request["input"]): Promise<unknown>;
+  close(): void;
 }
 
 /** Keeps an exception in the application's callback from interrupting ours. */
@@ -56,13 +61,18 @@ export class Calls {
     });
   }
 
-  watch(query: unknown, deliver: Pending["deliver"]): Watch {
+  watch(query: unknown, deliver: Pending["deliver"]): Watching {
     const { id, input } = this.add({ method: "watch", input: snapshot("watch", query) }, "repeatable", deliver);
     return {
-      setLimit: (limit) => {
-        if (!Number.isInteger(limit) || limit < 1) throw new DeviceError("INVALID", `limit must be a positive integer, not ${limit}`);
-        input.limit = Math.min(limit, LIST_ROWS_MAX);
-        this.post?.({ id: ++this.lastId, method: "setLimit", input: { watch: id, limit: input.limit } });
+      update: async (method, change) => {
+        if (!this.pending.has(id)) return;
+        const before = Object.fromEntries(Object.keys(change).map((key) => [key, input[key]]));
+        Object.assign(input, change);
+        if (!this.post) return;
+        await this.call(method, { ...change, watch: id }, "repeatable").catch((error) => {
+          Object.assign(input, before);
+          if (this.pending.has(id)) throw error;
+        });
       },
       close: () => this.abort(id),
     };

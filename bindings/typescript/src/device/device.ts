@@ -2,10 +2,11 @@
 
 import { Calls, notify } from "./calls.js";
 import { DeviceError, errorOf, problemOf } from "./error.js";
+import { parseData, parsePage, watchList } from "./lists.js";
 import { METHODS, type Methods } from "./methods.js";
 import type { DeviceEvent, Settings } from "./protocol.js";
 import { checkToken } from "./settings.js";
-import type { Attachment, CallOptions, DeviceOptions, Endpoint, Message, PageOf, Query, Status, Watch } from "./types.js";
+import type { Attachment, CallOptions, DeviceOptions, Endpoint, Message, Page, PageOf, Query, Status, Watch } from "./types.js";
 
 export interface Upload extends Endpoint {
   file: Blob;
@@ -50,7 +51,7 @@ async function* incoming(calls: Calls, { signal, allowPlain }: Parameters<Device
     for (;;) {
       const message = (await calls.call("receive", { allowPlain }, "repeatable", signal)).result as Message;
       const { number } = message;
-      yield message;
+      yield parseData(message);
       await calls.call("acknowledge", { number }, "repeatable");
     }
   } catch (error) {
@@ -125,11 +126,14 @@ export async function startDevice(options: DeviceOptions, settings: Settings, ru
   });
   const device: Device = {
     ...methodsOf(calls),
+    list: async (query, call) => {
+      const { result } = await calls.call("list", query, "repeatable", call?.signal);
+      return parsePage(result as Page<unknown>) as PageOf<typeof query>;
+    },
     user: settings.user,
     name: settings.device,
-    watch: (query, onPage, onError = console.error) => calls.watch(query, (output) => {
-      if (output.event === "list" && output.page) notify(onPage, output.page as PageOf<typeof query>);
-      else if (output.error && output.error !== closed) notify(onError, errorOf(output.error));
+    watch: (query, onPage, onError = console.error) => watchList(calls, query, onPage, (problem) => {
+      if (problem !== closed) notify(onError, errorOf(problem));
     }),
     incoming: (loop) => incoming(calls, loop),
     upload: (input, call) => upload(calls, input, call?.signal),

@@ -5,13 +5,17 @@ import { DeviceError } from "./error.js";
 import type { Request } from "./protocol.js";
 import type { Message, NewMessage, Person } from "./types.js";
 
+export const APPLICATION_TYPE_MIN = 8;
+
 // The methods in which a misspelt optional field would do harm, such as deleting for everyone.
 const FIELDS: Record<string, string[]> = {
-  send: ["to", "toUser", "text", "replyTo", "mediaUrl", "mentions", "ttlSeconds"] satisfies (keyof NewMessage)[],
+  send: ["to", "toUser", "text", "replyTo", "mediaUrl", "mentions", "mentionsEveryone", "ttlSeconds", "type", "data"] satisfies
+    (keyof NewMessage)[],
   delete: ["number", "forMe"],
   react: ["number", "reaction"],
   markRead: ["conversation", "upTo"],
-  updateConversation: ["conversation", "title", "avatar", "fields", "retentionSeconds"],
+  updateConversation: ["conversation", "title", "avatar", "fields", "retentionSeconds", "maySend", "mayAdd", "history"],
+  setStrangers: ["rule"],
   clear: ["conversation"],
   setProfile: ["name", "avatar", "fields", "hidePresence"],
   upload: ["file", "name", "type", "conversation", "ttlSeconds", "endpoint", "authorization"],
@@ -23,7 +27,7 @@ const FIELDS: Record<string, string[]> = {
 const MESSAGE = Object.keys({
   number: 0, id: 0, conversation: 0, sender: 0, own: 0, text: 0, createdAtMs: 0, expiresAtMs: 0, replyTo: 0, state: 0,
   change: 0, failure: 0, encrypted: 0, edited: 0, deleted: 0, gapBefore: 0, mentionsMe: 0, problem: 0, mediaUrl: 0,
-  attachment: 0, reactions: 0, replyCount: 0,
+  attachment: 0, reactions: 0, replyCount: 0, type: 0, data: 0, pinned: 0,
 } satisfies Record<keyof Message, 0>);
 const PERSON = Object.keys({ user: 0, devices: 0, digits: 0, verified: 0, linked: 0, problem: 0 } satisfies Record<keyof Person, 0>);
 
@@ -57,11 +61,33 @@ function copyOf(method: string, input: unknown): Request["input"] {
   throw new DeviceError("INVALID", `${method} takes one object of strings, numbers, booleans and arrays`);
 }
 
+/** The bridge knows only texts, and its `type` is that of a file. */
+function encodeMessage(method: string, input: Request["input"]): void {
+  const { data, text, type } = input;
+  if (method === "send" && type !== undefined) input.messageType = type;
+  delete input.type;
+  // An edit of a whole Message has both, and means its text.
+  if (data === undefined || (method === "edit" && text !== undefined && "sender" in input)) return;
+  if (text !== undefined) throw new DeviceError("INVALID", `${method} takes text or data, not both`);
+  if (method === "send" && !(Number(type) >= APPLICATION_TYPE_MIN)) {
+    throw new DeviceError("INVALID", `data needs a type from ${APPLICATION_TYPE_MIN} to 255`);
+  }
+  input.text = JSON.stringify(data);
+  delete input.data;
+}
+
+/** The bridge has a field for each kind of value. */
+export function placeOf(around: unknown): Request["input"] {
+  return typeof around === "string" ? { around: undefined, aroundId: around } : { around, aroundId: undefined };
+}
+
 /** A copy, as the request may be sent later, and postMessage rejects the proxies of UI frameworks. */
 export function snapshot(method: string, input: unknown): Request["input"] {
   const copy = copyOf(method, input);
   checkFields(method, copy);
   // A Message's replyTo is an id instead of a number.
   if (method !== "send") delete copy.replyTo;
-  return copy;
+  if (method === "send" || method === "edit") encodeMessage(method, copy);
+  else if (typeof copy.type === "number" && method !== "upload") delete copy.type;
+  return copy.around === undefined ? copy : { ...copy, ...placeOf(copy.around) };
 }

@@ -1,6 +1,8 @@
 // The methods that pass through unchanged to the bridge (docs/internals/bridge.md).
 
-import type { CallOptions, Conversation, Details, NewMessage, PageOf, Person, Profile, Query, Role, Status } from "./types.js";
+import type {
+  CallOptions, ContactRule, Conversation, Details, GroupSettings, NewMessage, PageOf, Person, Profile, Query, Role, Status,
+} from "./types.js";
 
 type Call<Input, Output = unknown> = (input: Input, options?: CallOptions) => Promise<Output>;
 type BareCall<Output = unknown, Input = Record<string, never>> = (input?: Input, options?: CallOptions) => Promise<Output>;
@@ -11,7 +13,7 @@ type StoredFile = { id: string; bytes: number; quotaBytes: number; uploadedAtMs:
 export interface OfflineMethods {
   /** Resolves when the message is on disk. It is encrypted and sent once, in the background. */
   send: Call<NewMessage, { number: number; conversation: string }>;
-  edit: Call<{ number: number; text: string }>;
+  edit: Call<{ number: number } & ({ text: string } | { data: unknown })>;
   delete: Call<{ number: number; forMe?: boolean }>;
   /** Without `reaction`, removes the user's. */
   react: Call<{ number: number; reaction?: string }>;
@@ -28,6 +30,11 @@ export interface OfflineMethods {
   /** `accepted` moves a message request to the inbox. To decline one, `block` its sender or leave the group. */
   updateInbox: Call<{ conversation: string; accepted?: true } & Partial<Settings>>;
   block: Call<{ user: string; blocked: boolean }>;
+  /**
+   * Lets this device write to a conversation without encryption, as large channels and members without devices need.
+   * Call it before the first `send` there. NOT_ALLOWED: the conversation is already encrypted.
+   */
+  allowPlain: Call<{ conversation: string; allowed: boolean }>;
   /** The name of the direct conversation with a user. */
   directName: Call<{ user: string }, { conversation: string }>;
   /** Reads what the device has stored. */
@@ -50,7 +57,13 @@ export interface OnlineMethods {
    */
   flush: BareCall<Status>;
   createConversation: Call<Members & { title?: string } & Partial<Details>>;
-  updateConversation: Call<{ conversation: string; title?: string; retentionSeconds?: number } & Partial<Details>>;
+  updateConversation: Call<{ conversation: string; title?: string } & Partial<Details & GroupSettings>>;
+  /** `channel` is set for a large conversation, which has no typing events. */
+  settings: Call<{ conversation: string }, GroupSettings & { channel: boolean }>;
+  leave: Call<{ conversation: string }>;
+  /** For all members, up to 50 messages. The nodes see which ones are pinned. */
+  pin: Call<{ conversation: string; id: string }>;
+  unpin: Call<{ conversation: string; id: string }>;
   members: Call<{ conversation: string }, { members: { user: string; role: Role }[] }>;
   addMembers: Call<Members>;
   removeMembers: Call<Members>;
@@ -66,6 +79,10 @@ export interface OnlineMethods {
   setProfile: Call<Partial<Omit<Profile, "user">>>;
   /** Of up to 100 users, in their order. The device does not store them. */
   profiles: Call<{ users: string[] }, { profiles: Profile[] }>;
+  setContact: Call<{ user: string; rule: ContactRule }>;
+  /** The rule for all users who have none of their own. "unset" allows them. */
+  setStrangers: Call<{ rule: ContactRule }>;
+  contacts: BareCall<{ contacts: { user: string; rule: ContactRule }[]; strangers: ContactRule }>;
   presence: Call<{ user: string }, { online: boolean; lastSeenMs: number }>;
   /** The user's devices that the cluster knows, linked or not. */
   devices: BareCall<{ devices: { name: string; online: boolean; lastSeenMs: number }[] }>;
@@ -107,11 +124,12 @@ export const METHODS: Record<keyof Methods, Repeat> = {
   block: "once", markRead: "once", createConversation: "once", updateConversation: "once", addMembers: "once",
   removeMembers: "once", setRole: "once", setPushToken: "once", verify: "once", link: "once", unlink: "once",
   resetDevices: "once", createArchive: "once", shareArchive: "once", joinArchive: "once", deleteArchive: "once",
-  clear: "once", ban: "once", unban: "once", setProfile: "once", deleteFile: "once",
+  clear: "once", ban: "once", unban: "once", setProfile: "once", allowPlain: "once", leave: "once", pin: "once",
+  unpin: "once", setContact: "once", setStrangers: "once", deleteFile: "once",
 
   acknowledge: "repeatable", directName: "repeatable", list: "repeatable", status: "repeatable",
   archiveKey: "repeatable", suspend: "repeatable", resume: "repeatable", networkChanged: "repeatable",
   connect: "repeatable", flush: "repeatable", members: "repeatable", typing: "repeatable", receipts: "repeatable",
   presence: "repeatable", devices: "repeatable", person: "repeatable", compare: "repeatable", syncArchive: "repeatable",
-  bans: "repeatable", profiles: "repeatable", files: "repeatable",
+  bans: "repeatable", profiles: "repeatable", settings: "repeatable", contacts: "repeatable", files: "repeatable",
 };

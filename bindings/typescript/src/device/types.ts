@@ -99,7 +99,11 @@ export interface Message {
   conversation: string;
   sender: string;
   own: boolean;
+  /** 1 text, 2 image, 3 file, 4 audio, 5 video, 6 system, or one of the application's from 8 to 255. */
+  type: number;
   text: string;
+  /** `text`, parsed, if the type is the application's and the text is JSON. Any member can send any value: check it. */
+  data?: unknown;
   createdAtMs: number;
   expiresAtMs?: number;
   /** The id of the message that it replies to. */
@@ -115,6 +119,7 @@ export interface Message {
   encrypted: boolean;
   edited: boolean;
   deleted: boolean;
+  pinned: boolean;
   /** Older messages may be missing between this one and the next in the list. */
   gapBefore: boolean;
   mentionsMe: boolean;
@@ -150,18 +155,30 @@ export interface Conversation extends Details {
   request: boolean;
 }
 
-export type Query = { limit?: number } & (
+export type Query = {
+  limit?: number;
+  /** Centers messages, a thread or search results on the message with this number or id, instead of showing the newest. */
+  around?: number | string;
+  /** How large `older` and `newer` let a watch grow. The default is 200. */
+  maxRows?: number;
+} & (
   | { kind: "inbox" | "requests" }
   | { kind: "messages"; conversation: string }
+  /** The nodes say which messages are pinned, so an offline device reports none, and `hasMore`. */
+  | { kind: "pinned"; conversation: string }
   /** The direct replies to the message with this number. */
   | { kind: "thread"; number: number }
   | { kind: "search"; text: string; conversation?: string }
 );
 
 export interface Page<Item> {
-  /** Newest first. */
+  /** Newest first. In a watch, a row that has not changed is the same object as in the previous page. */
   items: Item[];
+  /** Whether there may be older rows. */
   hasMore: boolean;
+  hasNewer: boolean;
+  /** Whether a watch is fetching rows that the device lacks. */
+  loading: boolean;
   /** Set in a list of one conversation's messages. */
   conversation?: Conversation;
 }
@@ -171,6 +188,12 @@ export type PageOf<Q extends Query> = Page<Q["kind"] extends "inbox" | "requests
 export interface Watch {
   /** Shows more or fewer rows, up to 10,000. */
   setLimit(limit: number): void;
+  /** Shows older messages, and beyond `maxRows` drops newer ones. It does nothing while the page is `loading`. */
+  older(): void;
+  /** The reverse. At the newest message, the watch follows new messages again. */
+  newer(): void;
+  /** Shows the first number of rows `around` this message, or without one, the newest. */
+  moveTo(message?: number | string): void;
   close(): void;
 }
 
@@ -181,6 +204,11 @@ export type NewMessage = ({ to: string; toUser?: never } | { toUser: string; to?
   /** From `upload`. */
   mediaUrl?: string;
   mentions?: string[];
+  mentionsEveryone?: boolean;
+  /** As in a Message. The default follows from the attachment. */
+  type?: number;
+  /** Sent as JSON, in place of `text`. It needs a `type` from 8 to 255. */
+  data?: unknown;
   ttlSeconds?: number;
 };
 
@@ -196,6 +224,19 @@ export interface Person {
 }
 
 export type Role = "member" | "admin" | "owner";
+
+export interface GroupSettings {
+  /** "admins" includes owners. */
+  maySend: "all" | "admins";
+  mayAdd: "all" | "admins";
+  /** Which unencrypted messages a user who is added later can read. */
+  history: "all" | "sinceJoining";
+  /** 0 keeps messages. */
+  retentionSeconds: number;
+}
+
+/** With "asks", the other user's conversations arrive as message requests. "unset" leaves it to the rule for strangers. */
+export type ContactRule = "unset" | "allowed" | "asks" | "blocked";
 
 /** An HTTP server of yours that stores encrypted attachments, instead of the nodes. */
 export interface Endpoint {

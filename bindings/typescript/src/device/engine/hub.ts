@@ -51,7 +51,7 @@ export class Hub {
     const { method, input } = request;
     client.lastId = request.id;
     if (method === "abort") return this.abort(client, input.call as number);
-    if (method === "setLimit") input.watch = client.ids.get(input.watch as number);
+    if (method === "setLimit" || method === "moveTo") input.watch = client.ids.get(input.watch as number);
     const id = ++this.lastId;
     client.ids.set(request.id, id);
     this.handlers.set(id, (output) => {
