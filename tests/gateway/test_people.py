@@ -127,6 +127,8 @@ class Access(FileCase):
             ("GetPresence SetContact", {"user": "cy"}, 200),
             ("GetIdentity GetInbox ListDevices ListContacts Sync SetPushToken", {}, 200),
             ("UnlinkDevice", {"device": "other"}, 404),
+            ("ListFiles", {"user": self.ann.name}, 403),
+            ("DeleteFile", {"user": self.ann.name, "id": message}, 403),
         ]
 
     def test_outsiders_and_suspended_users_are_rejected_everywhere(self) -> None:

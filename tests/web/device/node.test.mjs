@@ -56,6 +56,31 @@ for (const [name, scenario] of Object.entries(scenarios)) inWorld(name, scenario
 
 inWorld("files over HTTP", filesOverHttp);
 
+inWorld("a seen file opens offline, a new one waits in the queue, and its owner deletes it", async (world, to) => {
+  const upload = (device, text, more) => device.upload({ file: new Blob([text]), name: "a.txt", conversation: to, ...more });
+  const read = async (device, { mediaUrl }) => (await device.download({ mediaUrl })).text();
+  const [first, ben] = await world.pair();
+  const seen = await upload(ben, "seen");
+  assert.equal(await read(first, seen), "seen");
+  await first.close();
+
+  const offline = await world.open("ada", { url: site, token: () => new Promise(() => {}) });
+  assert.equal(await read(offline, seen), "seen");
+  await offline.send({ to, ...(await upload(offline, "queued", { ttlSeconds: 3600 })) });
+  await offline.close();
+
+  const ada = await world.online("ada");
+  assert.equal(await read(ben, (await ben.incoming().next()).value), "queued");
+  const { files } = await ada.files();
+  assert.deepEqual(files.map(({ bytes, conversation }) => [bytes, conversation]), [[6, to]]);
+  await ada.deleteFile({ id: files[0].id });
+  assert.deepEqual((await ada.files()).files, []);
+
+  const brief = await upload(ada, "brief", { ttlSeconds: 1 });
+  await new Promise((resolve) => setTimeout(resolve, 2500));
+  await fails(read(ben, brief), "NOT_FOUND");
+});
+
 inWorld("a device opens with an identity provider's device claim", async (world) => {
   const claims = Buffer.from(JSON.stringify({ sub: world.name("ada").user, sid: "first" })).toString("base64url");
   const options = { token: `e30.${claims}.c2ln`, onStatus: () => {} };
