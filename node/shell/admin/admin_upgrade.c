@@ -19,7 +19,7 @@ static void blocker_explain(const struct node *node, const struct upgrade_view *
     } else {
         snprintf(out_text, NEXT_BYTES,
                  "%s is not reachable: start it with " NODE_SOFTWARE
-                 " or later, or remove it (`columbactl removenode %s`)",
+                 " or later. If it is permanently lost, remove it (`columbactl removenode %s`)",
                  name, name);
     }
 }

@@ -7,6 +7,7 @@
 #include "base/assert.h"
 #include "node/shell/report/admin_call.h"
 #include "node/shell/node.h"
+#include "node/shell/topology/ring_absence.h"
 #include "ring/document.h"
 #include "ring/placement.h"
 
@@ -126,12 +127,16 @@ static void quorum_missed(struct node *node)
 {
     char missing[NAMES_BYTES];
     char text[CONFIG_PROBLEM_BYTES];
+    struct member_view views[NODES_MAX];
     missing_name(node, missing);
+    ring_views(node, views);
     snprintf(text, sizeof text,
-             "the agreed topology cannot be read now: a quorum of its replicas is needed%s. If "
-             "they are permanently lost, start one with its old name and address on an empty data "
-             "directory, with --accept-data-loss",
-             missing);
+             "the agreed topology cannot be read now: a quorum of its replicas is needed%s. %s",
+             missing,
+             ring_quorum_is_down(node, views)
+                 ? "If they are permanently lost, start one with its old name and address on an "
+                   "empty data directory, with --accept-data-loss"
+                 : "Try again in a few seconds");
     proposal_end(node, node->proposal.status.error, text);
 }
 

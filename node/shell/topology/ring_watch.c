@@ -5,6 +5,7 @@
 #include "node/shell/node.h"
 #include "node/shell/report/report.h"
 #include "node/shell/storage/ring_history.h"
+#include "node/shell/topology/ring_absence.h"
 #include "ring/document.h"
 #include "ring/placement.h"
 #include "ring/ring_difference.h"
@@ -30,18 +31,6 @@ const struct replica_set *ring_document_replicas(const struct topology *topology
     return placement_replicas(topology, token_of_partition(PARTITION_REGISTER, &document));
 }
 
-/* A quorum of them is there. `at_once`: without those that have to be rebuilt first. */
-static bool can_agree(const struct node *node, const struct member_view *views, bool at_once)
-{
-    const struct replica_set *replicas = ring_document_replicas(node->topology);
-    unsigned there = 0;
-    for (unsigned i = 0; i < replicas->settled; i++) {
-        const uint16_t index = replicas->node[i];
-        there += views[index].is_there && !(at_once && gossiper_is_rebuilding(node, index)) ? 1 : 0;
-    }
-    return there > replicas->settled / 2u;
-}
-
 /* What to do about a node that does not come back. */
 static const char *away_advice(const struct node *node, const struct member_view *views,
                                const struct topology_node *away)
@@ -57,7 +46,7 @@ static const char *away_advice(const struct node *node, const struct member_view
                    : "start it again so that it can finish. After a minute the other nodes "
                      "continue without it";
     }
-    if (!can_agree(node, views, true)) {
+    if (ring_quorum_needs_rebuild(node, views)) {
         return "start it again: the ring cannot change until other nodes are rebuilt. If it is "
                "lost and a rebuild waits for it (`columbactl tasks list`), start it on an empty "
                "directory with `columbad --accept-data-loss`";
@@ -99,7 +88,9 @@ bool ring_awaits(const struct node *node, const struct member_view *views, char 
     }
     const struct topology_node *awaited = &node->topology->nodes[index];
     const char *name = (const char *)awaited->name.data;
-    if (!views[index].is_there && !can_agree(node, views, false)) {
+    if (!views[index].is_there && !ring_member_is_down(node, views, index)) {
+        snprintf(out_text, size, "%s cannot be reached at the moment: it may be reloading", name);
+    } else if (!views[index].is_there && ring_quorum_is_down(node, views)) {
         snprintf(out_text, size,
                  "%s cannot be reached, nor can a quorum of the topology's replicas: start them "
                  "again. If they are permanently lost, start one on an empty directory with "

@@ -120,7 +120,7 @@ static void every_node_of_a_crowd_is_told_with_what_is_its_own(void **state)
     assert_all_are_told("netstats", "peers", CROWD - 1);
     assert_all_are_told("topology", "nodes", CROWD);
     assert_int_equal(json_object_size(member_at(report, "replication")), DATACENTERS_MAX);
-    assert_like(shown_at(report, "waits_for"), "n* cannot be reached, * --accept-data-loss`");
+    assert_like(shown_at(report, "waits_for"), "n* cannot be reached*");
     assert_int_equal(json_array_size(member_at(command("ring"), "ranges/263/replicas")),
                      REPLICAS_MAX);
     assert_int_equal(

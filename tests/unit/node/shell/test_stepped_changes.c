@@ -17,6 +17,20 @@ static void await_down(unsigned index, unsigned gone)
           text_of("{'nodes': ['among', {'name': 'node%u', 'state': 'down'}]}", gone));
 }
 
+/* As ring_awaits, had the nodes that are not there been away for so long. */
+static bool awaits_after(unsigned index, uint64_t away_ms, const struct member_view *views,
+                         char out_text[NODE_FILE_TEXT_BYTES])
+{
+    struct node *node = stepped.nodes[index].node;
+    const struct keeper before = node->ring.keeper;
+    for (uint16_t i = 0; i < node->topology->node_count; i++) {
+        node->ring.keeper.away_ms[i] = views[i].is_there ? 0 : node_now_ms(node) - away_ms;
+    }
+    const bool awaits = ring_awaits(node, views, out_text, NODE_FILE_TEXT_BYTES);
+    node->ring.keeper = before;
+    return awaits;
+}
+
 /* What node0 says that the ring waits for, were one node like that and all others done. */
 static void waits_for(const char *name, struct member_view view, const char *expected)
 {
@@ -27,7 +41,7 @@ static void waits_for(const char *name, struct member_view view, const char *exp
         views[i] = (struct member_view)AS_DONE;
     }
     views[topology_node_by_name(node->topology, slice_of_text(name))] = view;
-    assert_true(ring_awaits(node, views, text, sizeof text));
+    assert_true(awaits_after(0, KEEPER_GONE_MS, views, text));
     if (strncmp(text, name, strlen(name)) != 0 || strstr(text, expected) == NULL) {
         fail_msg("expected \"%s\", got \"%s\"", expected, text);
     }
@@ -304,7 +318,7 @@ static void of_those_that_leave_no_two_may_be_away(void **state)
     expect(stays, text_of("decommission node%u node%u", (stays + 1) % 3, (stays + 2) % 3), "{}");
     await_version(stays, 2);
     views[(keeper + 1) % 3] = views[(keeper + 2) % 3] = away;
-    assert_true(ring_awaits(stepped.nodes[stays].node, views, text, sizeof text));
+    assert_true(awaits_after(stays, KEEPER_GONE_MS, views, text));
     assert_non_null(
         strstr(text, "only one leaving node may be down. If they are permanently lost"));
 }
@@ -381,7 +395,7 @@ static void without_a_quorum_nothing_is_changed_and_the_missing_are_named(void *
     await_down(0, 2);
     await(0, "topology agreed", "UNAVAILABLE: " NO_QUORUM "~needed. Missing: node");
     expect(0, "topology abort", "UNAVAILABLE: " NO_QUORUM "~, node");
-    expect(0, "topology", "{'waits_for': '~cannot be reached, nor can a quorum of the topology'}");
+    await(0, "topology", "{'waits_for': '~cannot be reached, nor can a quorum of the topology'}");
     stepped.nodes[1].is_frozen = stepped.nodes[2].is_frozen = false;
     await(0, "topology agreed", "{}");
 }
@@ -391,7 +405,10 @@ static void half_of_the_replicas_are_no_quorum(void **state)
     (void)state;
     stepped_cluster(2, 2, "");
     stepped_stop(1);
-    expect(0, "topology", "{'waits_for': '~node1 cannot be reached, nor can a quorum'}");
+    expect(0, "topology",
+           "{'waits_for': 'node1 cannot be reached at the moment: it may be reloading'}");
+    expect(0, "topology agreed", "UNAVAILABLE: " NO_QUORUM "~Missing: node1. Try again");
+    await(0, "topology", "{'waits_for': '~node1 cannot be reached, nor can a quorum'}");
     expect(0, "topology agreed", "UNAVAILABLE: " NO_QUORUM "~needed. Missing: node1. If");
 }
 
@@ -401,7 +418,25 @@ static void only_those_who_are_away_are_named_as_missing(void **state)
     stepped_cluster(4, 4, "");
     stepped_stop(2);
     stepped_stop(3);
-    expect(0, "topology agreed", "UNAVAILABLE: " NO_QUORUM "~Missing: node3, node2. If");
+    await(0, "topology agreed", "UNAVAILABLE: " NO_QUORUM "~Missing: node3, node2. If");
+}
+
+static void a_node_that_reloads_beside_a_lost_one_is_no_reason_to_accept_data_loss(void **state)
+{
+    (void)state;
+    struct member_view views[] = {AS_DONE, AS_DONE, AS_DONE};
+    char text[NODE_FILE_TEXT_BYTES];
+    stepped_cluster(3, 3, "");
+    stepped_stop(1);
+    await(0, "topology", "{'waits_for': '~If it is permanently lost, replace'}");
+    const struct node *node = stepped.nodes[0].node;
+    views[(node->self + 1) % 3] = views[(node->self + 2) % 3] = away;
+    assert_true(ring_awaits(node, views, text, sizeof text));
+    assert_null(strstr(text, "--accept-data-loss"));
+    assert_true(awaits_after(0, KEEPER_GONE_MS - 1, views, text));
+    assert_non_null(strstr(text, "it may be reloading"));
+    assert_true(awaits_after(0, KEEPER_GONE_MS, views, text));
+    assert_non_null(strstr(text, "--accept-data-loss"));
 }
 
 static void a_node_that_is_drained_proposes_nothing_more(void **state)
@@ -708,7 +743,7 @@ static void whichever_node_parts_it_is_given_its_minute(void **state)
         expect(stays, text_of("decommission node%u", !stays), "{'version': 2}");
         await_version(stays, 3);
         views[stepped.nodes[stays].node->self] = (struct member_view)AS_DONE;
-        assert_true(ring_awaits(stepped.nodes[stays].node, views, text, sizeof text));
+        assert_true(awaits_after(stays, KEEPER_GONE_MS, views, text));
         assert_ptr_equal(
             strstr(text, text_of("node%u cannot be reached: start it again so", !stays)), text);
         for (unsigned i = 0; i < 2; i++) {
@@ -735,6 +770,7 @@ int test_stepped_changes(void)
         STEPPED_TEST(a_change_that_nobody_was_told_of_is_found),
         STEPPED_TEST(what_the_nodes_have_agreed_on_is_read_once_a_minute),
         STEPPED_TEST(without_a_quorum_nothing_is_changed_and_the_missing_are_named),
+        STEPPED_TEST(a_node_that_reloads_beside_a_lost_one_is_no_reason_to_accept_data_loss),
         STEPPED_TEST(half_of_the_replicas_are_no_quorum),
         STEPPED_TEST(only_those_who_are_away_are_named_as_missing),
         STEPPED_TEST(a_node_that_is_drained_proposes_nothing_more),

@@ -153,7 +153,7 @@ static void nothing_is_proposed_over_what_is_not_read_or_not_understood(void **s
         const char *refusal;
     } reads[] = {
         {failure(ERR_TIMEOUT),
-         "TIMEOUT: " NO_QUORUM " replicas is needed. If they are permanently lost"},
+         "TIMEOUT: " NO_QUORUM " replicas is needed. Try again in a few seconds"},
         {{.type = MESSAGE_PING}, "BAD_ANSWER: " NO_QUORUM},
         {holding((struct message_register_state){.value = slice_of(future, sizeof future)}),
          unusable},
