@@ -58,7 +58,9 @@
     X(ring_changing, WARNING, "Follow it with 'columbactl topology wait'.") \
     X(upgrade_pending, WARNING, "'columbactl upgrade status' names the next step.") \
     X(few_replicas, ADVICE, "With three nodes or more, raise the replication with 'columbactl alter' or 'keyspace alter'.") \
-    X(no_backup, ADVICE, "Set backup_directory, and run 'columbactl backup' regularly.")
+    X(no_backup, ADVICE, "Set backup_directory, and run 'columbactl backup' regularly.") \
+    X(strict_consistency, ADVICE, "Keep three replicas or more in each data centre, and use a quorum as the default consistency level.") \
+    X(few_racks, ADVICE, "Add nodes until each data centre has three racks. Run 'columbactl ok-to-stop' before you stop a rack.")
 /* clang-format on */
 
 enum health_kind {

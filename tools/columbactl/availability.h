@@ -17,4 +17,11 @@ struct shortfall {
 struct shortfall availability_check(const struct survey *survey, const json_t *keyspace,
                                     const json_t *usable);
 
+enum failure_domain { FAILURE_OF_NODE, FAILURE_OF_RACK };
+
+/* The nodes whose failure, or that of their rack, makes a range miss one of those levels although
+ * all other nodes are up. A new object that maps each node's name to the level. */
+json_t *availability_weak_points(const struct survey *survey, const json_t *keyspace,
+                                 enum failure_domain domain);
+
 #endif

@@ -2,6 +2,7 @@
 #include <string.h>
 #include <time.h>
 
+#include "base/limits.h"
 #include "proto/health.h"
 #include "tools/columbactl/availability.h"
 #include "tools/columbactl/columbactl_tables.h"
@@ -40,6 +41,62 @@ static void state_examine(struct doctor *doctor, const json_t *node)
 
 /* ---- the cluster ---- */
 
+/* False if the data centre has a single rack, which is the default of those who name none. */
+static bool has_other_rack(const struct survey *survey, const char *datacenter, const char *rack)
+{
+    const char *name;
+    const json_t *node;
+    json_object_foreach(survey->nodes, name, node)
+    {
+        if (strcmp(show_text(node, "datacenter"), datacenter) == 0 &&
+            strcmp(show_text(node, "rack"), rack) != 0) {
+            return true;
+        }
+    }
+    return false;
+}
+
+static void racks_examine(struct doctor *doctor, const json_t *keyspace)
+{
+    json_t *weak = availability_weak_points(doctor->survey, keyspace, FAILURE_OF_RACK);
+    json_t *reported = json_object();
+    const char *name;
+    const json_t *level;
+    json_object_foreach(weak, name, level)
+    {
+        const json_t *node = json_object_get(doctor->survey->nodes, name);
+        const char *datacenter = show_text(node, "datacenter");
+        const char *rack = show_text(node, "rack");
+        char place[2 * NODE_NAME_MAX_BYTES + sizeof " of "];
+        snprintf(place, sizeof place, "%s of %s", rack, datacenter);
+        if (json_object_get(reported, place) == NULL &&
+            has_other_rack(doctor->survey, datacenter, rack)) {
+            json_object_set_new(reported, place, json_true());
+            health_report(&doctor->health, HEALTH_few_racks,
+                          "keyspace %s cannot meet %s if rack %s fails",
+                          show_text(keyspace, "name"), json_string_value(level), place);
+        }
+    }
+    json_decref(reported);
+    json_decref(weak);
+}
+
+/* Where one node is too much to lose, more racks would not help. */
+static void tolerance_examine(struct doctor *doctor, const json_t *keyspace)
+{
+    json_t *weak = availability_weak_points(doctor->survey, keyspace, FAILURE_OF_NODE);
+    void *first = json_object_iter(weak);
+    if (first != NULL) {
+        health_report(&doctor->health, HEALTH_strict_consistency,
+                      "keyspace %s cannot meet %s if one node fails, such as %s",
+                      show_text(keyspace, "name"), json_string_value(json_object_iter_value(first)),
+                      json_object_iter_key(first));
+    } else {
+        racks_examine(doctor, keyspace);
+    }
+    json_decref(weak);
+}
+
 static void keyspace_examine(struct doctor *doctor, const json_t *keyspace, const json_t *usable)
 {
     const char *name = show_text(keyspace, "name");
@@ -54,6 +111,8 @@ static void keyspace_examine(struct doctor *doctor, const json_t *keyspace, cons
     if (replicas < 3) {
         health_report(&doctor->health, HEALTH_few_replicas,
                       "keyspace %s loses its quorum if one replica fails", name);
+    } else {
+        tolerance_examine(doctor, keyspace);
     }
 }
 

@@ -638,6 +638,33 @@ static void doctor_names_each_fault_and_fails_unless_it_is_advice(void **state)
           "no_backup");
 }
 
+#define RACKED(name, dc, rack)                                                                     \
+    "{`name`:`" name "`,`datacenter`:`" dc "`,`rack`:`" rack "`,`state`:`up`,`connected`:true}"
+/* West's racks have the names of east's. */
+#define RACKS(a, b, c)                                                                             \
+    ",`nodes`:[" RACKED("a", "east", a) "," RACKED("b", "east", b) "," RACKED(                     \
+        "c", "east", c) "," RACKED("d", "west", "r1") "," RACKED("e", "west", "r2") "]"
+#define IN_EAST                                                                                    \
+    ",`keyspaces`:[{`name`:`k`,`replication`:{`east`:3},`write_consistency`:`ONE`,"                \
+    "`read_consistency`:`ONE`}],`ranges`:[{`replicas`:[`a`,`b`,`c`]}]"
+
+static void doctor_names_the_rack_or_node_that_a_keyspace_cannot_lose(void **state)
+{
+    (void)state;
+    ended(surveyed("doctor", "ONE", RACKS("r1", "r2", "r2") IN_EAST), 0,
+          "keyspace k cannot meet QUORUM if rack r2 of east fails");
+    assert_int_equal(times_in(inside.out, "advice"), 1);
+    ended(surveyed("doctor", "LOCAL_QUORUM", RACKS("r1", "r2", "r2")), 0,
+          "keyspace k cannot meet LOCAL_QUORUM if one node fails, such as d");
+    assert_int_equal(times_in(inside.out, "advice"), 1);
+    static const char *const sound[] = {RACKS("r1", "r2", "r3") IN_EAST,
+                                        RACKS("r1", "r1", "r1") IN_EAST, RACKS("r1", "r2", "r2")};
+    for (size_t i = 0; i < COUNT_OF(sound); i++) {
+        ended(surveyed("doctor", "QUORUM", sound[i]), 0, "No problems found.");
+        assert_int_equal(times_in(inside.out, "advice"), 0);
+    }
+}
+
 int commands_admin_tests(void)
 {
     const struct CMUnitTest tests[] = {
@@ -651,6 +678,7 @@ int commands_admin_tests(void)
             whichever_question_is_refused_that_is_said_once_and_the_other_nodes_are_asked),
         COMMANDS_TEST(ok_to_stop_goes_by_the_levels_and_data_centres),
         COMMANDS_TEST(doctor_names_each_fault_and_fails_unless_it_is_advice),
+        COMMANDS_TEST(doctor_names_the_rack_or_node_that_a_keyspace_cannot_lose),
         COMMANDS_TEST(numbers_are_shown_whole_however_large),
         COMMANDS_TEST(what_is_rare_in_an_answer_is_shown_as_what_it_is),
         COMMANDS_TEST(a_file_of_keys_is_made_or_it_is_said_why_not),
