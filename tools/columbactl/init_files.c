@@ -104,6 +104,9 @@ void init_config_print(FILE *out, const struct init_node *node)
             "cluster_name: '%s'\nnode_name: %s\n",
             plan->cluster_name, node->name);
     paths_print(out, node);
+    fputs("# For point-in-time restores. It outlasts two missed hourly backups.\n"
+          "backup_journal: 4h\n",
+          out);
     if (plan->node_memory_mib != 0) {
         fprintf(out, "memory_limit: %" PRIu64 "MiB\n", plan->node_memory_mib);
     }
@@ -195,7 +198,7 @@ void init_backup_timer_print(FILE *out, const struct init_node *node)
             node->host_index, hosts < BACKUP_HOSTS_MAX ? hosts : BACKUP_HOSTS_MAX);
 }
 
-/* systemd would create /var/lib/columba only at the first start, which is after a restore. */
+/* systemd would create these folders only at the first start, after the check and a restore. */
 static void preparation_print(FILE *out, const struct init_node *node)
 {
     const char *backups = node->plan->backup_directory;
@@ -212,6 +215,7 @@ static void preparation_print(FILE *out, const struct init_node *node)
             "    exit 1\nfi\n"
             "id columba >/dev/null 2>&1 || systemd-sysusers\n"
             "install -d -m 700 -o columba -g columba /var/lib/columba\n"
+            "install -d -m 750 -o columba -g columba /var/log/columba\n"
             "chmod 644 cluster.revoked\n"
             "for secret in data.keys s3.credentials; do\n"
             "    [ ! -e $secret ] || { chown columba: $secret; chmod 600 $secret; }\n"

@@ -265,7 +265,9 @@ static enum columba_error backup_work(struct job *job)
         log_warning(
             node->log, "backup_gap",
             "point-in-time restore is not possible between backup %s and the previous one: commit "
-            "logs have expired or are corrupt. Back up more often, or raise backup_journal",
+            "logs have expired or are corrupt. Back up more often, or raise backup_journal. The "
+            "first "
+            "backup after a restore or a rebuild always has this gap",
             copying->name);
     }
     job_say(job, *said != '\0' ? said : error_text(error));

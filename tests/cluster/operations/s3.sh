@@ -69,7 +69,6 @@ s3_start() {
 cluster_init() {
     must columbactl init --in-place --port 21411 --memory 256MiB --backup-directory $backups \
         --s3-endpoint http://127.0.0.1:21005 --s3-credentials credentials --out "$@" >/dev/null
-    echo "backup_journal: 1h" | tee -a "$1"/hosts/*/columbad.yaml >/dev/null
 }
 
 nodes_start() {
