@@ -1,5 +1,6 @@
-# Prometheus alerting rules for Columba. Scrape each cluster as one job whose name starts with
-# "columba". If you host the manual, point each runbook_url at your copy of how-to/runbook.md.
+# Prometheus alerting rules for Columba. Scrape each cluster's nodes as one job and its gateways as
+# another, both with names that start with "columba". If you host the manual, point each runbook_url
+# at your copy of how-to/runbook.md.
 groups:
   - name: columba
     interval: 5s
@@ -176,3 +177,68 @@ groups:
         annotations:
           summary: "An upgrade has not been finalized for a day."
           runbook_url: file:///usr/share/doc/columba-node/runbook.md#unfinished-upgrade
+
+  - name: columba-gateway
+    interval: 5s
+    rules:
+      - alert: ColumbaGatewayNotReady
+        expr: columba_gateway_ready == 0
+        for: 30s
+        labels: {severity: critical}
+        annotations:
+          summary: "The gateway {{ $labels.instance }} cannot reach the cluster."
+          runbook_url: file:///usr/share/doc/columba-node/runbook.md#gateway-errors
+
+      - alert: ColumbaGatewayErrors
+        expr: |
+          sum without (method, code) (
+            rate(columba_gateway_requests_total{code=~"internal|unavailable|deadline_exceeded"}[1m]))
+          > 0.01 * sum without (method, code) (rate(columba_gateway_requests_total[1m]))
+        for: 90s
+        labels: {severity: critical}
+        annotations:
+          summary: "Over 1% of calls fail on the gateway {{ $labels.instance }}."
+          runbook_url: file:///usr/share/doc/columba-node/runbook.md#gateway-errors
+
+      - alert: ColumbaGatewayTunnelFailures
+        expr: |
+          rate(columba_gateway_tunnel_node_failures_total[5m])
+          > 0.5 * rate(columba_gateway_tunnels_opened_total[5m])
+        for: 5m
+        labels: {severity: critical}
+        annotations:
+          summary: "Most tunnels of the gateway {{ $labels.instance }} reach no node."
+          runbook_url: file:///usr/share/doc/columba-node/runbook.md#gateway-errors
+
+      - alert: ColumbaGatewayLatency
+        expr: |
+          histogram_quantile(0.99, sum without (method) (
+            rate(columba_gateway_request_duration_seconds_bucket{method!="Sync"}[1m]))) > 1
+        for: 2m
+        labels: {severity: warning}
+        annotations:
+          summary: "The p99 latency of the gateway {{ $labels.instance }} is over 1 s."
+          runbook_url: file:///usr/share/doc/columba-node/runbook.md#gateway-latency
+
+      - alert: ColumbaGatewayLoginKeys
+        expr: increase(columba_gateway_jwks_failures_total[10m]) > 0
+        for: 15m
+        labels: {severity: warning}
+        annotations:
+          summary: "The gateway {{ $labels.instance }} cannot fetch the identity provider's keys."
+          runbook_url: file:///usr/share/doc/columba-node/runbook.md#gateway-keys
+
+      - alert: ColumbaGatewayReloadFailed
+        expr: increase(columba_gateway_reload_failures_total[1h]) > 0
+        labels: {severity: warning}
+        annotations:
+          summary: "The gateway {{ $labels.instance }} could not reload its keys."
+          runbook_url: file:///usr/share/doc/columba-node/runbook.md#gateway-keys
+
+      - alert: ColumbaGatewaySweepFailing
+        expr: increase(columba_gateway_file_sweep_failures_total[1h]) > 0
+        for: 2h
+        labels: {severity: warning}
+        annotations:
+          summary: "The gateway {{ $labels.instance }} cannot remove the files of deleted messages."
+          runbook_url: file:///usr/share/doc/columba-node/runbook.md#file-sweeps

@@ -348,3 +348,113 @@ tests:
             exp_annotations:
               summary: An upgrade has not been finalized for a day.
               runbook_url: file:///usr/share/doc/columba-node/runbook.md#unfinished-upgrade
+
+  - interval: 15s
+    input_series:
+      - {series: 'columba_gateway_ready{instance="a"}', values: 0+0x200}
+      - {series: 'columba_gateway_ready{instance="b"}', values: 1+0x200}
+    alert_rule_test:
+      - {alertname: ColumbaGatewayNotReady, eval_time: 0s, exp_alerts: []}
+      - alertname: ColumbaGatewayNotReady
+        eval_time: 1m
+        exp_alerts:
+          - exp_labels: {instance: a, severity: critical}
+            exp_annotations:
+              summary: The gateway a cannot reach the cluster.
+              runbook_url: file:///usr/share/doc/columba-node/runbook.md#gateway-errors
+
+  - interval: 15s
+    input_series:
+      - {series: 'columba_gateway_requests_total{instance="a",method="Send",code="ok"}', values: 0+980x200}
+      - {series: 'columba_gateway_requests_total{instance="a",method="Send",code="unavailable"}', values: 0+20x200}
+      - {series: 'columba_gateway_requests_total{instance="b",method="Send",code="ok"}', values: 0+900x200}
+      - {series: 'columba_gateway_requests_total{instance="b",method="Send",code="unavailable"}', values: 0+9x200}
+      - {series: 'columba_gateway_requests_total{instance="b",method="Send",code="not_found"}', values: 0+91x200}
+    alert_rule_test:
+      - {alertname: ColumbaGatewayErrors, eval_time: 0s, exp_alerts: []}
+      - alertname: ColumbaGatewayErrors
+        eval_time: 5m
+        exp_alerts:
+          - exp_labels: {instance: a, severity: critical}
+            exp_annotations:
+              summary: Over 1% of calls fail on the gateway a.
+              runbook_url: file:///usr/share/doc/columba-node/runbook.md#gateway-errors
+
+  - interval: 15s
+    input_series:
+      - {series: 'columba_gateway_tunnel_node_failures_total{instance="a"}', values: 0+6x200}
+      - {series: 'columba_gateway_tunnels_opened_total{instance="a"}', values: 0+10x200}
+      - {series: 'columba_gateway_tunnel_node_failures_total{instance="b"}', values: 0+4x200}
+      - {series: 'columba_gateway_tunnels_opened_total{instance="b"}', values: 0+10x200}
+    alert_rule_test:
+      - {alertname: ColumbaGatewayTunnelFailures, eval_time: 0s, exp_alerts: []}
+      - alertname: ColumbaGatewayTunnelFailures
+        eval_time: 10m
+        exp_alerts:
+          - exp_labels: {instance: a, severity: critical}
+            exp_annotations:
+              summary: Most tunnels of the gateway a reach no node.
+              runbook_url: file:///usr/share/doc/columba-node/runbook.md#gateway-errors
+
+  - interval: 15s
+    input_series:
+      - {series: 'columba_gateway_request_duration_seconds_bucket{instance="a",method="Send",le="1"}', values: 0+90x200}
+      - {series: 'columba_gateway_request_duration_seconds_bucket{instance="a",method="Send",le="5"}', values: 0+100x200}
+      - {series: 'columba_gateway_request_duration_seconds_bucket{instance="a",method="Send",le="+Inf"}', values: 0+100x200}
+      - {series: 'columba_gateway_request_duration_seconds_bucket{instance="b",method="Send",le="1"}', values: 0+100x200}
+      - {series: 'columba_gateway_request_duration_seconds_bucket{instance="b",method="Send",le="5"}', values: 0+100x200}
+      - {series: 'columba_gateway_request_duration_seconds_bucket{instance="b",method="Send",le="+Inf"}', values: 0+100x200}
+      - {series: 'columba_gateway_request_duration_seconds_bucket{instance="b",method="Sync",le="1"}', values: 0+0x200}
+      - {series: 'columba_gateway_request_duration_seconds_bucket{instance="b",method="Sync",le="5"}', values: 0+100x200}
+      - {series: 'columba_gateway_request_duration_seconds_bucket{instance="b",method="Sync",le="+Inf"}', values: 0+100x200}
+    alert_rule_test:
+      - {alertname: ColumbaGatewayLatency, eval_time: 0s, exp_alerts: []}
+      - alertname: ColumbaGatewayLatency
+        eval_time: 5m
+        exp_alerts:
+          - exp_labels: {instance: a, severity: warning}
+            exp_annotations:
+              summary: The p99 latency of the gateway a is over 1 s.
+              runbook_url: file:///usr/share/doc/columba-node/runbook.md#gateway-latency
+
+  - interval: 15s
+    input_series:
+      - {series: 'columba_gateway_jwks_failures_total{instance="a"}', values: 0+1x200}
+      - {series: 'columba_gateway_jwks_failures_total{instance="b"}', values: 0 1+0x200}
+    alert_rule_test:
+      - {alertname: ColumbaGatewayLoginKeys, eval_time: 0s, exp_alerts: []}
+      - alertname: ColumbaGatewayLoginKeys
+        eval_time: 20m
+        exp_alerts:
+          - exp_labels: {instance: a, severity: warning}
+            exp_annotations:
+              summary: The gateway a cannot fetch the identity provider's keys.
+              runbook_url: file:///usr/share/doc/columba-node/runbook.md#gateway-keys
+
+  - interval: 15s
+    input_series:
+      - {series: 'columba_gateway_reload_failures_total{instance="a"}', values: 0 1+0x200}
+      - {series: 'columba_gateway_reload_failures_total{instance="b"}', values: 1+0x200}
+    alert_rule_test:
+      - {alertname: ColumbaGatewayReloadFailed, eval_time: 0s, exp_alerts: []}
+      - alertname: ColumbaGatewayReloadFailed
+        eval_time: 1m
+        exp_alerts:
+          - exp_labels: {instance: a, severity: warning}
+            exp_annotations:
+              summary: The gateway a could not reload its keys.
+              runbook_url: file:///usr/share/doc/columba-node/runbook.md#gateway-keys
+
+  - interval: 15s
+    input_series:
+      - {series: 'columba_gateway_file_sweep_failures_total{instance="a"}', values: 0+1x600}
+      - {series: 'columba_gateway_file_sweep_failures_total{instance="b"}', values: 0 1+0x600}
+    alert_rule_test:
+      - {alertname: ColumbaGatewaySweepFailing, eval_time: 0s, exp_alerts: []}
+      - alertname: ColumbaGatewaySweepFailing
+        eval_time: 130m
+        exp_alerts:
+          - exp_labels: {instance: a, severity: warning}
+            exp_annotations:
+              summary: The gateway a cannot remove the files of deleted messages.
+              runbook_url: file:///usr/share/doc/columba-node/runbook.md#file-sweeps
