@@ -23,6 +23,7 @@
 #include "base/repeated_options.h"
 #include "base/utf8.h"
 #include "node/core/warm_state.h"
+#include "node/shell/admin/check_config.h"
 #include "node/shell/os/account.h"
 #include "node/shell/os/exhaustion.h"
 #include "node/shell/audit/audit_chain.h"
@@ -342,6 +343,10 @@ static int node_restore(const struct config *config, const struct arguments *arg
     enum columba_error error = restore_run(&options, text);
     if (error != COLUMBA_OK) {
         log_error(&log, "restore_failed", "%s", text);
+    } else if (arguments->until != NULL && config->backup_journal_ms == 0) {
+        log_warning(&log, "backup_gap",
+                    "backup_journal is 0, so the restored cluster cannot be restored to a point in "
+                    "time again: set it before you start this node");
     }
     return exit_code_of(error);
 }
@@ -360,12 +365,12 @@ static int audit_check(const char *path)
     return audit_chain_check(stdin, stdout) ? EXIT_DONE : EXIT_FAILED;
 }
 
-/* What only shows when the cluster is made of it counts as well. */
-static int config_check(const char *path, const struct config *config)
+static int config_check(const char *path, struct config *config)
 {
     struct cluster cluster;
-    char text[CONFIG_PROBLEM_BYTES];
-    if (cluster_init(&cluster, config, slice_of(NULL, 0), text) != COLUMBA_OK) {
+    char text[CONFIG_PROBLEM_BYTES] = "out of memory";
+    if (!account_enter(config, text) || !key_source_read(config, text) ||
+        !check_config(config, &cluster, text)) {
         say("columbad: %s: %s", path, text);
         return EXIT_USAGE;
     }
@@ -374,13 +379,7 @@ static int config_check(const char *path, const struct config *config)
             say("columbad: %s: %s", path, text);
         }
     }
-    const enum columba_error error =
-        passport_check(config, &cluster.topology->nodes[cluster.self].host_id, text);
     cluster_clear(&cluster);
-    if (error != COLUMBA_OK) {
-        say("columbad: %s: %s", path, text);
-        return EXIT_USAGE;
-    }
     say("%s: the configuration is valid", path);
     return EXIT_DONE;
 }

@@ -120,8 +120,8 @@ go without.
   $ with 'identity: a.node'; columbad -c b.yaml --check-config
   ! columbad: b.yaml: identity a.node: No such file or directory
   [1]
-  $ with 'insecure_listen: yes'; columbad -c b.yaml --check-config
-  ! columbad: b.yaml:4: insecure_listen: "yes" is not allowed; it must be one of false, true
+  $ with 'insecure_listen: maybe'; columbad -c b.yaml --check-config
+  ! columbad: b.yaml:4: insecure_listen: "maybe" is not allowed; it must be one of false, true
   [1]
   $ echo 'insecure_listen: true' >>a.yaml
   $ with 'nodes: [{name: a, address: 127.0.0.1, datacenter: "\u009bx"}, {name: b, address: 127.0.0.2, datacenter: "\u009bx"}]'
@@ -140,6 +140,35 @@ go without.
   $ columbad -c a.yaml --dry-run
   ! a.yaml: --dry-run needs `join` in the configuration
   [1]
+
+The check also fails for what would stop a start on this machine. It creates nothing.
+
+  $ check() { with "$@"; columbad -c b.yaml --check-config; }
+  $ check 'user: no-such-user'
+  ! columbad: b.yaml: user no-such-user: this machine has no such user: create it (systemd-sysusers, useradd --system)
+  [1]
+  $ check 'data_key_file: none/keys'
+  ! columbad: b.yaml: data_key_file none/keys: No such file or directory
+  [1]
+  $ check 'data_key_command: exit 3'
+  ! columbad: b.yaml: data_key_command: it failed (exit code 3)
+  [1]
+  $ check 'audit_log: none/audit'
+  ! columbad: b.yaml: audit_log none/audit: No such file or directory
+  [1]
+  $ check 'audit_log: .'
+  ! columbad: b.yaml: audit_log .: Is a directory
+  [1]
+  $ check 'http_listen: 127.0.0.1:7411'
+  ! columbad: b.yaml: http_listen: port 7411 is the node's own; choose another port
+  [1]
+  $ check 'join: 127.0.0.2:70000'
+  ! columbad: b.yaml: join: "127.0.0.2:70000" is not an address and port, like 127.0.0.1:7411
+  [1]
+  $ touch data; check; rm data
+  ! columbad: b.yaml: data_directory: cannot write in data: Not a directory. Create the directory for the node's user, and run this check as that user
+  $ check 'audit_log: data/audit'; test ! -e data
+  ! b.yaml: the configuration is valid
 
 Without its user or its keys it touches no data.
 

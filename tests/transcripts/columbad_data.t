@@ -19,6 +19,21 @@ log, and two backups with a moment between them.
   $ columbad -c node2.yaml --dry-run; test ! -e data2
   ! node2.yaml: nothing was changed. node2 would receive *% of all data, 0.0 MiB, in about * s (glob)
 
+--check-config compares the configuration with the data, also while the node runs.
+
+  $ check() { sed "$1" node1.yaml >edited.yaml; columbad -c edited.yaml --check-config; }
+  $ check ''
+  ! edited.yaml: the configuration is valid
+  $ check '/^data_key_file/d'
+  ! columbad: edited.yaml: */store/* is encrypted under the key *, and no key was given. * (glob)
+  [1]
+  $ check 's/^cluster_name.*/cluster_name: other/'
+  ! columbad: edited.yaml: *other* (glob)
+  [1]
+  $ check 's/^engine.*/engine: memory/'
+  ! columbad: edited.yaml: data directory *: holds an on-disk store, which engine: memory would ignore; give another data_directory (glob)
+  [1]
+
 --check-data reads what no node uses, with the keys that the configuration names. SIGTERM ends a node
 in order.
 
@@ -72,7 +87,7 @@ a moment. It needs no leave to listen.
 
   $ grep -v insecure_listen node1.yaml >closed.yaml; columbad -c closed.yaml --restore backups
   ! <now> INFO  restoring: backup tuesday of <now>
-  ! <now> ERROR restore_failed: data directory ~/data1: is not empty; to restore a backup, empty it or give another data_directory
+  ! <now> ERROR restore_failed: data directory ~/data1: is not empty; to restore a backup, move it aside or give another data_directory
   [2]
   $ sed 's/^engine: .*/engine: memory/; /^data_key_file/d; /^backup_journal/d' node1.yaml >memory.yaml
   $ columbad -c memory.yaml --restore backups

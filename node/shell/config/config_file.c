@@ -151,6 +151,42 @@ static enum columba_error unknown_key(const struct file *file, const struct entr
                        *section == '\0' ? "" : " in ", section, allowed);
 }
 
+/* A list of addresses, in the comma-separated form of `join`. NULL: it is no such list. */
+static const char *list_text(struct file *file, const yaml_node_t *list,
+                             char out_text[OPTION_TEXT_BYTES])
+{
+    size_t used = 0;
+    *out_text = '\0';
+    for (const yaml_node_item_t *item = list->data.sequence.items.start;
+         item < list->data.sequence.items.top; item++) {
+        const char *text = scalar_text(yaml_document_get_node(&file->document, *item));
+        if (text == NULL || used + strlen(text) + sizeof "," > OPTION_TEXT_BYTES) {
+            return NULL;
+        }
+        used += (size_t)snprintf(out_text + used, OPTION_TEXT_BYTES - used, "%s%s",
+                                 used > 0 ? "," : "", text);
+    }
+    return out_text;
+}
+
+/* NULL as for scalar_text. The result may be in `buffer`. */
+static const char *option_text(struct file *file, const yaml_node_t *value, unsigned index,
+                               char buffer[OPTION_TEXT_BYTES])
+{
+    if (index == CONFIG_join && value->type == YAML_SEQUENCE_NODE) {
+        return list_text(file, value, buffer);
+    }
+    const char *text = scalar_text(value);
+    const size_t size = text == NULL ? 0 : strlen(text);
+    /* A block scalar (| or >) ends with a line break, also after a library has requoted it. */
+    if (size == 0 || size > OPTION_TEXT_BYTES || text[size - 1] != '\n') {
+        return text;
+    }
+    memcpy(buffer, text, size - 1);
+    buffer[size - 1] = '\0';
+    return buffer;
+}
+
 static enum columba_error option_read(struct file *file, const struct entry *entry, unsigned index)
 {
     struct config *config = file->load->config;
@@ -162,7 +198,8 @@ static enum columba_error option_read(struct file *file, const struct entry *ent
                            option->key, config->lines[index]);
     }
     config->lines[index] = entry->line;
-    const char *value = scalar_text(entry->value);
+    char buffer[OPTION_TEXT_BYTES];
+    const char *value = option_text(file, entry->value, index, buffer);
     if (value == NULL) {
         return wrong_kind(file, entry, allowed);
     }
@@ -367,18 +404,24 @@ static enum columba_error replication_read(struct file *file, const struct entry
     return map_read(file, entry->value, factor_read, NULL);
 }
 
+/* At the top, a key may be written whole, with its dot. */
+static bool key_is(const char *key, const char *section, const char *written)
+{
+    const char *word = *section == '\0' ? key : key_in_section(key, section);
+    return word != NULL && strcmp(word, written) == 0;
+}
+
 /* A section's name is the context. */
 static enum columba_error section_entry_read(struct file *file, const struct entry *entry,
                                              void *context)
 {
     const char *section = context;
     for (unsigned i = 0; i < CONFIG_OPTION_COUNT; i++) {
-        const char *word = key_in_section(options[i].key, section);
-        if (word != NULL && strcmp(word, entry->key) == 0) {
+        if (key_is(options[i].key, section, entry->key)) {
             return option_read(file, entry, i);
         }
     }
-    if (strcmp(section, "keyspace") == 0 && strcmp(entry->key, "replication") == 0) {
+    if (key_is("keyspace.replication", section, entry->key)) {
         return replication_read(file, entry);
     }
     return unknown_key(file, entry, section);
@@ -386,6 +429,10 @@ static enum columba_error section_entry_read(struct file *file, const struct ent
 
 static enum columba_error section_read(struct file *file, const struct entry *entry)
 {
+    const char *text = scalar_text(entry->value);
+    if (text != NULL && *text == '\0') { /* all of its keys are commented out */
+        return COLUMBA_OK;
+    }
     if (entry->value->type != YAML_MAPPING_NODE) {
         return config_fail(file->load, entry->line, "%s: must be a map, not %s", entry->key,
                            kind_name(entry->value));

@@ -1,7 +1,9 @@
 #include "node/shell/config/option.h"
 
 #include <inttypes.h>
+#include <stdlib.h>
 #include <string.h>
+#include <strings.h>
 
 #include "base/assert.h"
 #include "node/shell/config/units.h"
@@ -46,6 +48,62 @@ void option_number_set(const struct option *option, struct config *config, uint6
     } else {
         *(uint64_t *)place = number;
     }
+}
+
+static bool is_among(const char *value, const char *const *words)
+{
+    while (*words != NULL && strcasecmp(value, *words) != 0) {
+        words++;
+    }
+    return *words != NULL;
+}
+
+/* yaml.org/type/bool.html. A YAML 1.1 library rewrites `off` as `false`. */
+static bool is_yaml_true(const char *value)
+{
+    return is_among(value, (const char *const[]){"true", "yes", "on", "y", NULL});
+}
+
+static bool is_yaml_false(const char *value)
+{
+    return is_among(value, (const char *const[]){"false", "no", "off", "n", NULL});
+}
+
+/* Any YAML boolean stands for the option's own word, if it has one. */
+static const char *boolean_translate(const struct option *option, const char *value)
+{
+    if (option == &options[CONFIG_http_listen] && is_yaml_false(value)) {
+        return "off";
+    }
+    if (!is_yaml_true(value) && !is_yaml_false(value)) {
+        return value;
+    }
+    if (strcmp(option->choices, "false|true") == 0) {
+        return is_yaml_true(value) ? "true" : "false";
+    }
+    if (strcmp(option->choices, "on|off") == 0) {
+        return is_yaml_true(value) ? "on" : "off";
+    }
+    return value;
+}
+
+/* Helm writes a million as 1e+06, and a template's arithmetic gives 200.0. Other decimals are
+ * rejected, because 1.000 may mean a thousand. */
+static bool count_parse(const char *text, uint64_t *out_count)
+{
+    const size_t digits = strspn(text, "0123456789");
+    const bool is_float = strcmp(text + digits, ".0") == 0 || strstr(text, "e+") != NULL;
+    if (digits == 0 || !is_float) {
+        return units_parse_number(text, out_count);
+    }
+    char *end;
+    const double number = strtod(text, &end);
+    if (*end != '\0' || text[strspn(text, "0123456789.e+")] != '\0' || number > 0x1p53 ||
+        number > (double)(uint64_t)number) {
+        return false;
+    }
+    *out_count = (uint64_t)number;
+    return true;
 }
 
 static enum columba_error text_set(const struct option *option, struct config *config,
@@ -103,15 +161,17 @@ static enum columba_error choice_set(const struct option *option, struct config 
 
 enum columba_error option_set(const struct option *option, struct config *config, const char *value)
 {
-    if (strcmp(value, OPTION_AUTO) == 0 && strcmp(option->initial, OPTION_AUTO) == 0) {
+    if (strcmp(value, OPTION_AUTO) == 0 && option->initial != NULL &&
+        strcmp(option->initial, OPTION_AUTO) == 0) {
         config->is_auto[option - options] = true;
         return COLUMBA_OK;
     }
+    value = boolean_translate(option, value);
     switch (option->kind) {
     case OPTION_TEXT:
         return text_set(option, config, value);
     case OPTION_NUMBER:
-        return quantity_set(option, config, value, units_parse_number);
+        return quantity_set(option, config, value, count_parse);
     case OPTION_BYTES:
         return quantity_set(option, config, value, units_parse_bytes);
     case OPTION_DURATION:
@@ -134,7 +194,9 @@ static void choice_format(const struct option *option, uint32_t index, char *out
 void option_text_format(const char *value, char *out_text)
 {
     size_t plain = strspn(value, "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ/_.");
-    if (plain > 0 && value[plain] == '\0') {
+    const bool is_keyword = is_yaml_true(value) || is_yaml_false(value) ||
+                            is_among(value, (const char *const[]){"null", ".inf", ".nan", NULL});
+    if (plain > 0 && value[plain] == '\0' && !is_keyword) {
         snprintf(out_text, OPTION_TEXT_BYTES, "%s", value);
         return;
     }

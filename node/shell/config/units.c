@@ -12,15 +12,21 @@ struct unit {
     bool is_printed;
 };
 
+/* No bare M or G: Kubernetes counts them in thousands, Docker and Java in 1024s. */
 static const struct unit size_units[] = {
     {"TiB", UINT64_C(1) << 40, true},
+    {"Ti", UINT64_C(1) << 40, false},
     {"TB", UINT64_C(1000000000000), false},
     {"GiB", UINT64_C(1) << 30, true},
+    {"Gi", UINT64_C(1) << 30, false},
     {"GB", 1000000000u, false},
     {"MiB", 1u << 20, true},
+    {"Mi", 1u << 20, false},
     {"MB", 1000000u, false},
     {"KiB", 1u << 10, true},
+    {"Ki", 1u << 10, false},
     {"KB", 1000u, false},
+    {"kB", 1000u, false},
     {"B", 1, true},
     {NULL, 0, false},
 };
@@ -50,39 +56,93 @@ static bool digits_parse(const char **at, uint64_t *out_number)
     return true;
 }
 
-static bool quantity_parse(const char *text, const struct unit *units, uint64_t *out_value)
+/* Millionths of the largest unit still fit in 64 bits. */
+#define FRACTION_SCALE 1000000u
+
+/* Reads the ".5" at the front, if there is one. */
+static bool millionths_parse(const char **at, uint64_t *out_millionths)
 {
-    uint64_t number;
-    if (!digits_parse(&text, &number)) {
-        return false;
-    }
-    if (number == 0 && *text == '\0') {
-        *out_value = 0;
+    *out_millionths = 0;
+    if (**at != '.') {
         return true;
     }
-    while (*text == ' ') {
-        text++;
+    const char *digit = *at + 1;
+    for (uint64_t weight = FRACTION_SCALE / 10; weight > 0 && *digit >= '0' && *digit <= '9';
+         weight /= 10) {
+        *out_millionths += weight * (uint64_t)(*digit - '0');
+        digit++;
     }
+    const bool has_digits = digit > *at + 1;
+    *at = digit;
+    return has_digits;
+}
+
+/* Reads the unit at the front. NULL: it is none of `units`. */
+static const struct unit *unit_parse(const char **at, const struct unit *units)
+{
+    const char *name = *at + strspn(*at, " ");
+    const size_t size = strcspn(name, " 0123456789");
     for (; units->name != NULL; units++) {
-        if (strcmp(text, units->name) == 0) {
-            if (number > UINT64_MAX / units->factor) {
-                return false;
-            }
-            *out_value = number * units->factor;
-            return true;
+        if (strlen(units->name) == size && memcmp(name, units->name, size) == 0) {
+            *at = name + size;
+            return units;
         }
     }
-    return false;
+    return NULL;
+}
+
+/* Reads the number and unit at the front, adds them to the sum, and returns the unit. NULL: they
+ * are invalid or too large, or the fraction would be lost entirely. */
+static const struct unit *term_add(const char **at, const struct unit *units, uint64_t *sum)
+{
+    uint64_t whole;
+    uint64_t millionths;
+    if (!digits_parse(at, &whole) || !millionths_parse(at, &millionths)) {
+        return NULL;
+    }
+    const struct unit *unit = unit_parse(at, units);
+    if (unit == NULL || whole > (UINT64_MAX - *sum) / unit->factor) {
+        return NULL;
+    }
+    *sum += whole * unit->factor;
+    const uint64_t part = millionths * unit->factor / FRACTION_SCALE;
+    if ((millionths > 0 && part == 0) || part > UINT64_MAX - *sum) {
+        return NULL;
+    }
+    *sum += part;
+    return unit;
+}
+
+static bool is_bare_zero(const char *text)
+{
+    return *text == '0' && text[strspn(text, "0")] == '\0';
 }
 
 bool units_parse_bytes(const char *text, uint64_t *out_bytes)
 {
-    return quantity_parse(text, size_units, out_bytes);
+    uint64_t bytes = 0;
+    if (!is_bare_zero(text) && (term_add(&text, size_units, &bytes) == NULL || *text != '\0')) {
+        return false;
+    }
+    *out_bytes = bytes;
+    return true;
 }
 
 bool units_parse_duration(const char *text, uint64_t *out_ms)
 {
-    return quantity_parse(text, duration_units, out_ms);
+    uint64_t ms = 0;
+    const struct unit *smaller = duration_units;
+    for (bool has_more = !is_bare_zero(text); has_more;) {
+        const struct unit *unit = term_add(&text, smaller, &ms);
+        if (unit == NULL) {
+            return false;
+        }
+        smaller = unit + 1;
+        has_more = *text != '\0';
+        text += strspn(text, " ");
+    }
+    *out_ms = ms;
+    return true;
 }
 
 bool units_parse_number(const char *text, uint64_t *out_number)

@@ -2,8 +2,10 @@
  * Sizes and durations as people write them: `64MiB`, `200ms`, `30d`. A number always carries its
  * unit (0 may stand alone), so that nobody has to guess whether 30 are seconds or days.
  *
- *   sizes      B, KiB, MiB, GiB, TiB (and KB, MB, GB, TB: powers of ten)
- *   durations  ms, s, m, h, d
+ *   sizes      B, KiB, MiB, GiB, TiB or Ki, Mi, Gi, Ti (and KB, MB, GB, TB: powers of ten)
+ *   durations  ms, s, m, h, d; several may follow each other, the largest first: `1m30s`
+ *
+ * A number may have up to six decimals. The result is rounded down to a byte or a millisecond.
  */
 #ifndef COLUMBA_NODE_SHELL_UNITS_H
 #define COLUMBA_NODE_SHELL_UNITS_H
@@ -16,7 +18,7 @@
 #define UNITS_SIZES "B, KiB, MiB, GiB, TiB, KB, MB, GB or TB"
 #define UNITS_DURATIONS "ms, s, m, h or d"
 
-/* False: not a whole number, no unit, an unknown one, or too large for 64 bits. */
+/* False: no number, no unit, an unknown one, or too large for 64 bits. */
 bool units_parse_bytes(const char *text, uint64_t *out_bytes);
 bool units_parse_duration(const char *text, uint64_t *out_ms);
 /* A moment after 1970 by RFC 3339 section 5.6, with its zone: 2026-12-24T17:30:00.250+01:00. */

@@ -14,6 +14,7 @@
 
 #include "base/assert.h"
 #include "base/wall_clock.h"
+#include "node/shell/storage/directory_check.h"
 #include "node/shell/storage/format_record.h"
 #include "node/shell/storage/node_file.h"
 #include "node/shell/ring/ownership.h"
@@ -23,7 +24,8 @@
 #include "node/store/files/data_format.h"
 
 #define WIPED_ADVICE                                                                               \
-    "If the data is permanently lost, empty the directory and start the node once with --rebuild"
+    "If the data is permanently lost, move the directory aside. Then start the node once with "    \
+    "--rebuild or, if no other node has replicas, restore a backup"
 
 __attribute__((format(printf, 4, 5))) static enum columba_error directory_fail(
     const struct directory *directory, enum columba_error error, char *out_text, const char *format,
@@ -326,22 +328,32 @@ static enum columba_error start_count(struct directory *directory,
     return record_write(directory, out_text);
 }
 
-static enum columba_error record_open(struct directory *directory,
-                                      const struct directory_options *options, char *out_text)
+/* *out_record stays NULL for a new directory. */
+static enum columba_error record_read(const struct directory *directory, json_t **out_record,
+                                      char *out_text)
 {
     char why[NODE_FILE_TEXT_BYTES];
-    json_t *was = NULL;
-    enum columba_error error = node_file_read(directory->path, &was, why);
+    enum columba_error error = node_file_read(directory->path, out_record, why);
     if (error != COLUMBA_OK) {
         return directory_fail(directory, error, out_text, "%s", why);
     }
-    if (was == NULL && access(directory->store_path, F_OK) == 0) {
+    if (*out_record == NULL && access(directory->store_path, F_OK) == 0) {
         return directory_fail(
             directory, ERR_CORRUPT, out_text,
             "node.json is missing although there is a store: without its start counter, sequence "
             "numbers would be reused. Restore a copy of node.json");
     }
-    error = start_count(directory, options, was, out_text);
+    return COLUMBA_OK;
+}
+
+static enum columba_error record_open(struct directory *directory,
+                                      const struct directory_options *options, char *out_text)
+{
+    json_t *was = NULL;
+    enum columba_error error = record_read(directory, &was, out_text);
+    if (error == COLUMBA_OK) {
+        error = start_count(directory, options, was, out_text);
+    }
     json_decref(was);
     return error;
 }
@@ -359,7 +371,7 @@ static enum columba_error restoring_begin(const struct directory *directory, con
     if (is_used && !was_interrupted) {
         return directory_fail(
             directory, ERR_INVALID, out_text,
-            "is not empty; to restore a backup, empty it or give another data_directory");
+            "is not empty; to restore a backup, move it aside or give another data_directory");
     }
     bool is_clear = tree_remove(directory->store_path) && tree_remove(record) &&
                     tree_remove(marker) && mkdir(marker, 0750) == 0;
@@ -428,6 +440,24 @@ static struct directory directory_at(const char *path)
     snprintf(made.store_path, sizeof made.store_path, "%.*s/store",
              (int)(sizeof made.store_path - sizeof "/store"), made.path);
     return made;
+}
+
+enum columba_error directory_check(const struct directory_options *options, char *out_text)
+{
+    struct directory directory = directory_at(options->config->data_directory);
+    json_t *was = NULL;
+    directory.is_volatile = options->config->engine == ENGINE_MEMORY;
+    enum columba_error error = restoring_check(&directory, false, out_text);
+    if (error == COLUMBA_OK) {
+        error = record_read(&directory, &was, out_text);
+    }
+    if (error == COLUMBA_OK && was != NULL) {
+        json_t *ownership = ownership_describe(options->config, options->cluster);
+        error = record_check(&directory, options, was, ownership, out_text);
+        json_decref(ownership);
+    }
+    json_decref(was);
+    return error;
 }
 
 enum columba_error directory_format_check(const char *path, char *out_text)

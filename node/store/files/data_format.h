@@ -19,8 +19,8 @@
 #define DATA_FORMAT_FILE "FORMAT"
 /* The end of every sentence about a store that lacks what it had acknowledged. */
 #define DATA_LOSS_ADVICE                                                                           \
-    "Acknowledged writes are missing: restore the files or, if they are permanently lost, empty "  \
-    "the data directory and start the node once with --rebuild"
+    "Acknowledged writes are missing: restore the files or a backup. If other nodes have "         \
+    "replicas, move the data directory aside and start the node once with --rebuild"
 
 /*
  * Checks the directory's format, or claims an empty directory for ours, durably. out_text

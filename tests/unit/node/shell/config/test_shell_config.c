@@ -293,7 +293,17 @@ static const struct mistake {
     {SMALLEST "commit_sync: batches\n", "c.yaml:3: commit_sync", "one of"},
     {SMALLEST "limits: {user_sends_per_s: ''}\n", "c.yaml:3: limits.user_sends_per_s", "whole"},
     {SMALLEST "disk_reserve: MiB\n", "c.yaml:3: disk_reserve", "a size from 0B"},
-    {SMALLEST "hints.max: 1GiB\n", "c.yaml:3: hints.max: unknown key; allowed keys: cluster_", ""},
+    {SMALLEST "hints.most: 1GiB\n", "c.yaml:3: hints.most: unknown key; allowed keys: clu", ""},
+    {SMALLEST "hints.max: 1GiB\nhints: {max: 2GiB}\n", "c.yaml:4: hints.max: given twice", ""},
+    {SMALLEST "hints: {hints.max: 2GiB}\n", "c.yaml:3: hints.max: unknown key in hints", ""},
+    {SMALLEST "memory_limit: 2G\n", "c.yaml:3: memory_limit", "GiB"},
+    {SMALLEST "num_tokens: 1.000\n", "c.yaml:3: num_tokens", "whole number"},
+    {SMALLEST "num_tokens: 1.55e+01\n", "c.yaml:3: num_tokens", "whole number"},
+    {SMALLEST "num_tokens: 1e+999\n", "c.yaml:3: num_tokens", "whole number"},
+    {SMALLEST "http_listen: true\n", "c.yaml:3: http_listen", "`off` or an address"},
+    {SMALLEST "commit_sync: true\n", "c.yaml:3: commit_sync", "one of"},
+    {SMALLEST "join: [[a]]\n", "c.yaml:3: join", "not a list"},
+    {SMALLEST "push_command: |\n  a\n  b\n", "c.yaml:3: push_command", "control characters"},
     {SMALLEST "replication: {dc1: 1}\n", "c.yaml:3: replication: unknown key;", ""},
     {SMALLEST "limits: {name: a}\n", "c.yaml:3: name: unknown key in limits", "keys: connections_"},
     {SMALLEST "nodes: [{name: node1, address: 127.0.0.1}]\nnodes: []\n",
@@ -702,6 +712,64 @@ static void names_that_begin_alike_are_not_the_same(void **state)
     taken(SMALLEST "join: 127.0.0.2\nreplace: node\n");
 }
 
+static void values_are_read_as_tools_write_them(void **state)
+{
+    (void)state;
+    struct config config =
+        parsed("node_name: auto\ndata_directory: d\ndirect_reads: True\ninsecure_listen: yes\n"
+               "audit_members: FALSE\nsandbox: false\nhttp_listen: false\nrack: no\n"
+               "memory_limit: 2Gi\nblock_cache_size: 1.5GiB\nwrite_timeout: 2.5s\n"
+               "drain_timeout: 1m30s\nhints.window: 1h0m0s\nlimits.sessions: 1.5e+06\n"
+               "keyspace.replication: {dc1: 1}\nhints:\nlimits: {requests: 200.0}\n"
+               "join: [db1, 'db2:7412']\npush_command: >\n  relay\n  --quiet\n");
+    assert_string_equal(config.node_name, "auto");
+    assert_true(config.direct_reads && config.insecure_listen && !config.audit_members);
+    assert_int_equal(config.sandbox, SANDBOX_OFF);
+    assert_string_equal(config.http_listen, "off");
+    assert_string_equal(config.rack, "no");
+    assert_int_equal(config.memory_limit_bytes, 2 * CONFIG_GIB);
+    assert_int_equal(config.block_cache_bytes, 1536 * MIB);
+    assert_int_equal(config.write_timeout_ms, 2500);
+    assert_int_equal(config.drain_timeout_ms, 90000);
+    assert_int_equal(config.hint_window_ms, 3600000);
+    assert_int_equal(config.sessions_max, 1500000);
+    assert_int_equal(config.requests_max, 200);
+    assert_true(config.has_replication);
+    assert_string_equal(config.join, "db1,db2:7412");
+    assert_string_equal(config.push_command, "relay --quiet");
+    config_clear(&config);
+}
+
+static void a_doubtful_quantity_is_rejected(void **state)
+{
+    (void)state;
+    static const char *const sizes[] = {"1.GiB", ".5GiB",      "1,5GiB", "0.5B",
+                                        "512m",  "1GiB512MiB", "1.5",    "1.1234567GiB"};
+    static const char *const durations[] = {"1m30", "30s1m", "1s1s",  "0.5ms",
+                                            "1s ",  "",      "1m-1s", "213503982334d23h"};
+    uint64_t value = 7;
+    for (size_t i = 0; i < sizeof sizes / sizeof *sizes; i++) {
+        assert_false(units_parse_bytes(sizes[i], &value));
+    }
+    for (size_t i = 0; i < sizeof durations / sizeof *durations; i++) {
+        assert_false(units_parse_duration(durations[i], &value));
+    }
+    assert_int_equal(value, 7);
+}
+
+static void text_that_yaml_reads_as_another_type_is_printed_in_quotes(void **state)
+{
+    (void)state;
+    static const char *const words[] = {"no", "Off", "y", "TRUE", "null", ".inf", "1e3"};
+    char text[OPTION_TEXT_BYTES];
+    for (size_t i = 0; i < sizeof words / sizeof *words; i++) {
+        option_text_format(words[i], text);
+        assert_int_equal(*text, '"');
+    }
+    option_text_format("north", text);
+    assert_string_equal(text, "north");
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -728,6 +796,9 @@ int main(void)
         cmocka_unit_test(every_option_is_printed_with_what_it_is_for_and_every_section_once),
         cmocka_unit_test(mistakes_far_down_and_the_last_of_many_nodes_are_found),
         cmocka_unit_test(names_that_begin_alike_are_not_the_same),
+        cmocka_unit_test(values_are_read_as_tools_write_them),
+        cmocka_unit_test(a_doubtful_quantity_is_rejected),
+        cmocka_unit_test(text_that_yaml_reads_as_another_type_is_printed_in_quotes),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
