@@ -1,8 +1,13 @@
 import columba.Attachment
 import columba.ColumbaException
 import columba.ConnectionState
+import columba.Contact
+import columba.ContactRule
+import columba.Contacts
 import columba.Device
 import columba.DeviceOptions
+import columba.GroupSettings
+import columba.History
 import columba.InboxChange
 import columba.Member
 import columba.MembersChange
@@ -18,6 +23,8 @@ import columba.Role
 import columba.Status
 import columba.TokenFailure
 import columba.TokenSource
+import columba.Who
+import columba.Window
 import kotlinx.coroutines.CoroutineScope
 import kotlinx.coroutines.CoroutineStart
 import kotlinx.coroutines.Dispatchers
@@ -31,6 +38,7 @@ import kotlinx.coroutines.launch
 import kotlinx.coroutines.runBlocking
 import kotlinx.coroutines.withContext
 import kotlinx.coroutines.withTimeout
+import kotlinx.serialization.json.Json
 import java.io.File
 import java.io.IOException
 import java.util.concurrent.atomic.AtomicReference
@@ -269,6 +277,44 @@ class DeviceTest {
         assertEquals(1, una.awaitMessage("tea") { it.number == parent }.replyCount)
         una.clear("tea")
         assertEquals(emptyList(), una.messages("tea").first().items)
+    }
+
+    @Test
+    fun aWindowScrollsBothWaysWithinItsBound() = scenario {
+        val wil = open("wil", source = offline)
+        val numbers = (0 until 30).map { wil.send("notes", "$it") }
+        val window = Window(limit = 4, maxRows = 8)
+        val oldest = wil.messages("notes", window).first { page ->
+            assertTrue(page.items.size <= 8)
+            window.older(page)
+            page.items.last().text == "0"
+        }
+        assertTrue(oldest.hasNewer)
+        wil.messages("notes", window).first { page -> !page.hasNewer.also { window.newer(page) } }
+        window.moveTo(numbers[10])
+        assertEquals(listOf("12", "11", "10", "9"), wil.messages("notes", window).first().items.map { it.text })
+    }
+
+    @Test
+    fun aPlainGroupHasDataPinsSettingsAndContactRules() = scenario {
+        val pia = connect("pia")
+        val quin = connect("quin")
+        val poll = Json.parseToJsonElement("""{"options":["tea"]}""")
+        pia.createConversation("open", listOf("quin", "staff"))
+        pia.allowPlain("open")
+        pia.sendData("open", 40, poll)
+        val message = quin.receive(allowPlain = true)
+        assertEquals(listOf(40, poll, false), listOf(message.type, message.data, message.encrypted))
+        quin.pin("open", message.id!!)
+        assertTrue(pia.pinned("open").first { it.items.isNotEmpty() }.items.single().pinned)
+
+        pia.updateSettings("open", maySend = Who.ADMINS, history = History.SINCE_JOINING)
+        assertEquals(GroupSettings(Who.ADMINS, Who.ALL, History.SINCE_JOINING, 0, false), quin.settings("open"))
+        quin.leave("open")
+        quin.setContact("pia", ContactRule.BLOCKED)
+        quin.setStrangers(ContactRule.ASKS)
+        assertEquals(Contacts(listOf(Contact("pia", ContactRule.BLOCKED)), ContactRule.ASKS), quin.contacts())
+        assertEquals(setOf("pia", "staff"), pia.members("open").map { it.user }.toSet())
     }
 
     @Test

@@ -10,6 +10,8 @@ import kotlinx.coroutines.flow.Flow
 import kotlinx.coroutines.flow.MutableSharedFlow
 import kotlinx.coroutines.flow.MutableStateFlow
 import kotlinx.coroutines.flow.channelFlow
+import kotlinx.coroutines.flow.collectLatest
+import kotlinx.coroutines.flow.conflate
 import kotlinx.coroutines.flow.filterNotNull
 import kotlinx.coroutines.flow.flow
 import kotlinx.coroutines.flow.flowOn
@@ -20,6 +22,7 @@ import kotlinx.coroutines.launch
 import kotlinx.coroutines.runInterruptible
 import kotlinx.coroutines.sync.Mutex
 import kotlinx.coroutines.withContext
+import kotlinx.serialization.json.JsonElement
 import kotlinx.serialization.json.JsonObject
 import java.nio.file.Files
 
@@ -105,6 +108,18 @@ class Device private constructor(options: DeviceOptions, deviceName: String?, fi
         "conversation" to conversation,
     )
 
+    /** As [messages], for a screen that scrolls or jumps to a message. */
+    fun messages(conversation: String, window: Window): Flow<Page<Message>> =
+        watch("messages", window, "conversation" to conversation)
+
+    fun thread(number: Long, window: Window): Flow<Page<Message>> = watch("thread", window, "number" to number)
+
+    fun search(text: String, conversation: String?, window: Window): Flow<Page<Message>> =
+        watch("search", window, "text" to text, "conversation" to conversation)
+
+    /** The nodes say which messages are pinned. Until one has answered, the page is empty and [Page.hasMore]. */
+    fun pinned(conversation: String): Flow<Page<Message>> = watch("pinned", 0, "conversation" to conversation)
+
     suspend fun status(): Status = call("status").decode()
 
     /** Waits until the device has caught up. From then on, others can encrypt for it. See [events] if it does not. */
@@ -130,6 +145,39 @@ class Device private constructor(options: DeviceOptions, deviceName: String?, fi
         "mentions" to mentions,
         "ttlSeconds" to ttlSeconds,
     ).field("number")
+
+    /** As [send], with JSON in place of a text. [type] is the application's, from 8 to 255. See [Message.data]. */
+    suspend fun sendData(
+        to: String,
+        type: Int,
+        data: JsonElement,
+        mediaUrl: String? = null,
+        replyTo: Long? = null,
+        ttlSeconds: Int? = null,
+    ): Long {
+        require(type >= APPLICATION_TYPE_MIN) { "type must be from $APPLICATION_TYPE_MIN to 255, not $type" }
+        return call(
+            "send",
+            "to" to to,
+            "messageType" to type,
+            "text" to data.toString(),
+            "mediaUrl" to mediaUrl,
+            "replyTo" to replyTo,
+            "ttlSeconds" to ttlSeconds,
+        ).field("number")
+    }
+
+    /**
+     * Lets this device write to a conversation without encryption, as large channels and members without devices need.
+     * Call it before the first [send] there. Throws `NOT_ALLOWED` if the conversation is already encrypted.
+     */
+    suspend fun allowPlain(conversation: String, allowed: Boolean = true) =
+        perform("allowPlain", "conversation" to conversation, "allowed" to allowed)
+
+    /** For all members, up to 50 messages. The nodes see which ones are pinned. */
+    suspend fun pin(conversation: String, id: String) = perform("pin", "conversation" to conversation, "id" to id)
+
+    suspend fun unpin(conversation: String, id: String) = perform("unpin", "conversation" to conversation, "id" to id)
 
     /** As [send], to the direct conversation with a user, which is created if necessary. */
     suspend fun sendDirect(toUser: String, text: String, mediaUrl: String? = null): Long = call(
@@ -204,6 +252,14 @@ class Device private constructor(options: DeviceOptions, deviceName: String?, fi
 
     suspend fun block(user: String, blocked: Boolean = true) = perform("block", "user" to user, "blocked" to blocked)
 
+    suspend fun setContact(user: String, rule: ContactRule) =
+        perform("setContact", "user" to user, "rule" to rule.name.lowercase())
+
+    /** The rule for all users who have none of their own. [ContactRule.UNSET] allows them. */
+    suspend fun setStrangers(rule: ContactRule) = perform("setStrangers", "rule" to rule.name.lowercase())
+
+    suspend fun contacts(): Contacts = call("contacts").decode()
+
     /** The user becomes its owner. An existing conversation gains the missing members. */
     suspend fun createConversation(
         conversation: String,
@@ -235,6 +291,25 @@ class Device private constructor(options: DeviceOptions, deviceName: String?, fi
         "avatar" to avatar,
         "fields" to fields,
     )
+
+    suspend fun settings(conversation: String): GroupSettings =
+        call("settings", "conversation" to conversation).decode()
+
+    /** Null leaves a setting as it is. [updateConversation] sets the retention. */
+    suspend fun updateSettings(
+        conversation: String,
+        maySend: Who? = null,
+        mayAdd: Who? = null,
+        history: History? = null,
+    ) = perform(
+        "updateConversation",
+        "conversation" to conversation,
+        "maySend" to maySend?.name?.lowercase(),
+        "mayAdd" to mayAdd?.name?.lowercase(),
+        "history" to history?.let { if (it == History.ALL) "all" else "sinceJoining" },
+    )
+
+    suspend fun leave(conversation: String) = perform("leave", "conversation" to conversation)
 
     suspend fun members(conversation: String): List<Member> =
         call("members", "conversation" to conversation).field("members")
@@ -362,6 +437,12 @@ class Device private constructor(options: DeviceOptions, deviceName: String?, fi
         driver.watch(encode("kind" to kind, "limit" to limit, *arguments)).map {
             it.decode<T>()
         }
+
+    private fun watch(kind: String, window: Window, vararg arguments: Argument): Flow<Page<Message>> = channelFlow {
+        window.place.collectLatest { (limit, number, id) ->
+            watch<Page<Message>>(kind, limit, "around" to number, "aroundId" to id, *arguments).collect(channel::send)
+        }
+    }.conflate()
 
     private suspend fun handleNext(allowPlain: Boolean, handle: suspend (Message) -> Unit): Message {
         check(receiving.tryLock()) { "another caller is already receiving this device's messages" }

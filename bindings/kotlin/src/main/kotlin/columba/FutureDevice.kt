@@ -7,6 +7,7 @@ import kotlinx.coroutines.SupervisorJob
 import kotlinx.coroutines.flow.Flow
 import kotlinx.coroutines.future.future
 import kotlinx.coroutines.runBlocking
+import kotlinx.serialization.json.JsonElement
 import java.util.concurrent.CompletableFuture
 import java.util.function.Consumer
 
@@ -39,6 +40,17 @@ class FutureDevice(val device: Device) : AutoCloseable by device {
     fun search(text: String, conversation: String?, limit: Int, listener: Consumer<Page<Message>>) =
         listen(device.search(text, conversation, limit), listener)
 
+    fun messages(conversation: String, window: Window, listener: Consumer<Page<Message>>) =
+        listen(device.messages(conversation, window), listener)
+
+    fun thread(number: Long, window: Window, listener: Consumer<Page<Message>>) =
+        listen(device.thread(number, window), listener)
+
+    fun search(text: String, conversation: String?, window: Window, listener: Consumer<Page<Message>>) =
+        listen(device.search(text, conversation, window), listener)
+
+    fun pinned(conversation: String, listener: Consumer<Page<Message>>) = listen(device.pinned(conversation), listener)
+
     fun status() = start { device.status() }
 
     fun connect() = start { device.connect() }
@@ -58,6 +70,29 @@ class FutureDevice(val device: Device) : AutoCloseable by device {
     @JvmOverloads
     fun sendDirect(toUser: String, text: String, mediaUrl: String? = null) =
         start { device.sendDirect(toUser, text, mediaUrl) }
+
+    @JvmOverloads
+    fun sendData(
+        to: String,
+        type: Int,
+        data: JsonElement,
+        mediaUrl: String? = null,
+        replyTo: Long? = null,
+        ttlSeconds: Int? = null,
+    ) = start { device.sendData(to, type, data, mediaUrl, replyTo, ttlSeconds) }
+
+    @JvmOverloads
+    fun allowPlain(conversation: String, allowed: Boolean = true) = start { device.allowPlain(conversation, allowed) }
+
+    fun pin(conversation: String, id: String) = start { device.pin(conversation, id) }
+
+    fun unpin(conversation: String, id: String) = start { device.unpin(conversation, id) }
+
+    fun setContact(user: String, rule: ContactRule) = start { device.setContact(user, rule) }
+
+    fun setStrangers(rule: ContactRule) = start { device.setStrangers(rule) }
+
+    fun contacts() = start { device.contacts() }
 
     fun directName(user: String) = start { device.directName(user) }
 
@@ -95,6 +130,14 @@ class FutureDevice(val device: Device) : AutoCloseable by device {
         avatar: String? = null,
         fields: Map<String, String>? = null,
     ) = start { device.updateConversation(conversation, title, retentionSeconds, avatar, fields) }
+
+    fun settings(conversation: String) = start { device.settings(conversation) }
+
+    @JvmOverloads
+    fun updateSettings(conversation: String, maySend: Who? = null, mayAdd: Who? = null, history: History? = null) =
+        start { device.updateSettings(conversation, maySend, mayAdd, history) }
+
+    fun leave(conversation: String) = start { device.leave(conversation) }
 
     fun members(conversation: String) = start { device.members(conversation) }
 

@@ -2,6 +2,9 @@ package columba
 
 import kotlinx.serialization.SerialName
 import kotlinx.serialization.Serializable
+import kotlinx.serialization.json.JsonElement
+
+internal const val APPLICATION_TYPE_MIN = 8
 
 /** [code] is a name from Columba's error reference, such as `NOT_A_MEMBER`. */
 @Serializable
@@ -103,7 +106,14 @@ data class Message(
     val mediaUrl: String? = null,
     val attachment: Attachment? = null,
     val reactions: List<Reaction>,
-)
+    /** 1 text, 2 image, 3 file, 4 audio, 5 video, 6 system, or one of the application's from 8 to 255. */
+    val type: Int = 1,
+    val pinned: Boolean = false,
+) {
+    /** [text], parsed, if the type is the application's and the text is JSON. Any member can send any value. */
+    val data: JsonElement?
+        get() = if (type < APPLICATION_TYPE_MIN) null else runCatching { json.parseToJsonElement(text) }.getOrNull()
+}
 
 /** As the sender states it: do not use [name] as a path. */
 @Serializable
@@ -142,7 +152,46 @@ data class Conversation(
 
 /** Newest first. A page of [Device.messages] has its [conversation]. */
 @Serializable
-data class Page<T>(val items: List<T>, val hasMore: Boolean, val conversation: Conversation? = null)
+data class Page<T>(
+    val items: List<T>,
+    /** Whether there may be older rows. */
+    val hasMore: Boolean,
+    val conversation: Conversation? = null,
+    val hasNewer: Boolean = false,
+    /** Whether rows that the device lacks are being fetched. */
+    val loading: Boolean = false,
+)
+
+/** [ADMINS] includes owners. */
+enum class Who { ALL, ADMINS }
+
+/** Which unencrypted messages a user who is added later can read. */
+@Serializable
+enum class History {
+    ALL,
+
+    @SerialName("sinceJoining")
+    SINCE_JOINING,
+}
+
+/** A retention of 0 keeps messages. A [channel] is a large conversation, which has no typing events. */
+@Serializable
+data class GroupSettings(
+    val maySend: Who,
+    val mayAdd: Who,
+    val history: History,
+    val retentionSeconds: Long,
+    val channel: Boolean,
+)
+
+/** With [ASKS], the other user's conversations arrive as message requests. [UNSET] leaves it to the rule for strangers. */
+enum class ContactRule { UNSET, ALLOWED, ASKS, BLOCKED }
+
+@Serializable
+data class Contact(val user: String, val rule: ContactRule)
+
+@Serializable
+data class Contacts(val contacts: List<Contact>, val strangers: ContactRule)
 
 /** The user's own settings for a conversation. Those that are null stay as they are. */
 class InboxChange(
