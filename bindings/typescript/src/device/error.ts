@@ -35,6 +35,7 @@ export function storageError(error: unknown): DeviceError {
   if (kindOf(error) === "SecurityError") {
     return new DeviceError("NOT_SUPPORTED", "the browser denies this page storage: allow site data, or leave private browsing");
   }
+  if (kindOf(error) === "NotSupportedError") return new DeviceError("NOT_SUPPORTED", "the browser has no synchronous file access: use another");
   return new DeviceError("IO", `cannot use the device's storage: ${String(error)}`);
 }
 

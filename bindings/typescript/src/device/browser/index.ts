@@ -15,6 +15,9 @@ import { AT_ONCE, ownInTurn } from "./owner.js";
 
 export * from "../exports.js";
 
+// Firefox answers only once the user has.
+const PROMPT_PATIENCE_MS = 3000;
+
 function checkSupport(): void {
   if (!globalThis.navigator?.locks || !navigator.storage?.getDirectory) {
     throw new DeviceError("NOT_SUPPORTED", "a device needs a current browser, and a page on https:// or localhost");
@@ -57,6 +60,15 @@ export async function openDevice(options: DeviceOptions): Promise<Device> {
   // Not awaited: Firefox asks the user, who may never answer.
   navigator.storage.persist?.().catch(() => {});
   return startDevice(options, settings, run);
+}
+
+/**
+ * Asks the browser to keep this site's storage, and returns whether it will. If not, it may evict the device: when
+ * space runs out, and in Safari after seven days without a visit. Always true in Node.js.
+ */
+export async function isPersistent(): Promise<boolean> {
+  const asking = globalThis.navigator?.storage?.persist?.().catch(() => false) ?? false;
+  return Promise.race([asking, new Promise<boolean>((resolve) => setTimeout(resolve, PROMPT_PATIENCE_MS, false))]);
 }
 
 /** Deletes a device's keys and messages. Browsers close it in every tab; in Node.js it must be closed. */

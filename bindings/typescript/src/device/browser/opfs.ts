@@ -17,6 +17,8 @@ interface Handle {
 // A worker's files stay locked for a moment after its tab has gone.
 const BUSY_ATTEMPTS = 600;
 const BUSY_WAIT_MS = 50;
+// WebKit reports a locked file by the second name.
+const BUSY = ["NoModificationAllowedError", "InvalidStateError"];
 
 class PrivateFile implements File {
   size: number;
@@ -56,7 +58,7 @@ async function whenFree<T>(operation: () => Promise<T>): Promise<T> {
     try {
       return await operation();
     } catch (error) {
-      if (kindOf(error) !== "NoModificationAllowedError") throw error;
+      if (!BUSY.includes(kindOf(error))) throw error;
     }
     await new Promise((resolve) => setTimeout(resolve, BUSY_WAIT_MS));
   }
@@ -64,7 +66,11 @@ async function whenFree<T>(operation: () => Promise<T>): Promise<T> {
 }
 
 async function parentOf({ folder }: Location, create: boolean): Promise<FileSystemDirectoryHandle> {
-  return (await navigator.storage.getDirectory()).getDirectoryHandle(encodeURIComponent(folder), { create });
+  const root = await navigator.storage.getDirectory().catch((error: unknown) => {
+    // WebKit's private windows deny storage by this name, and other browsers by SecurityError.
+    throw kindOf(error) === "UnknownError" ? new DOMException(String(error), "SecurityError") : error;
+  });
+  return root.getDirectoryHandle(encodeURIComponent(folder), { create });
 }
 
 export async function openFolder(where: Location): Promise<FileSystemDirectoryHandle> {
@@ -74,6 +80,16 @@ export async function openFolder(where: Location): Promise<FileSystemDirectoryHa
 export async function openFile(folder: FileSystemDirectoryHandle, name: string): Promise<File> {
   const file = (await folder.getFileHandle(name, { create: true })) as unknown as { createSyncAccessHandle(): Promise<Handle> };
   return new PrivateFile(await whenFree(() => file.createSyncAccessHandle()));
+}
+
+/** Works in a service worker, and while a tab has the file open. It creates nothing. */
+export async function readFile(where: Location, name: string): Promise<Uint8Array> {
+  try {
+    const folder = await (await parentOf(where, false)).getDirectoryHandle(where.subfolder);
+    return new Uint8Array(await (await (await folder.getFileHandle(name)).getFile()).arrayBuffer());
+  } catch (error) {
+    throw kindOf(error) === "NotFoundError" ? new DeviceError("NOT_FOUND", "this browser does not have the device") : error;
+  }
 }
 
 export async function removeFolder(where: Location): Promise<void> {

@@ -2,8 +2,9 @@
 
 import { Hub } from "../engine/hub.js";
 import { Storage } from "../engine/storage.js";
-import { DeviceError, problemOf, storageCleared, storageError } from "../error.js";
+import { type DeviceError, problemOf, storageCleared, storageError } from "../error.js";
 import type { Request, Settings } from "../protocol.js";
+import { compile, hostOf } from "./host.js";
 import { createKey, loadKey, openKeyDatabase } from "./key.js";
 import { type LobbyMessage, type ToWorker, type WorkerEnded, hold, nameOf, newId, whenGone } from "./lobby.js";
 import { LogFile } from "./log.js";
@@ -23,17 +24,6 @@ function end(reason?: DeviceError): void {
   close();
 }
 
-async function compile(url: string): Promise<WebAssembly.Module> {
-  try {
-    const response = await fetch(url);
-    if (!response.ok) throw new Error(`HTTP ${response.status}`);
-    const canStream = response.headers.get("Content-Type") === "application/wasm";
-    return await (canStream ? WebAssembly.compileStreaming(response) : WebAssembly.compile(await response.arrayBuffer()));
-  } catch (error) {
-    throw new DeviceError("NOT_FOUND", `cannot load ${url}: ${String(error)}`);
-  }
-}
-
 /** Returns the files' key. */
 async function openStorage(settings: Settings): Promise<Uint8Array> {
   // A page that was open while Chromium cleared its storage shares no locks with later workers and tabs.
@@ -44,15 +34,6 @@ async function openStorage(settings: Settings): Promise<Uint8Array> {
     storage.open((name) => openFile(folder, name).then((file) => (name.endsWith("-wal") ? new LogFile(file) : file))),
   ]);
   return (storage.isNew ? createKey(database) : loadKey(database)).finally(() => database.close());
-}
-
-/** setTimeout would add 4 ms to each task. */
-function scheduler(): (task: () => void) => void {
-  const { port1, port2 } = new MessageChannel();
-  return (task) => {
-    port1.onmessage = task;
-    port2.postMessage(null);
-  };
 }
 
 function serveLine(hub: Hub, line: string): void {
@@ -81,14 +62,7 @@ async function start(settings: Settings, moduleUrl: string): Promise<void> {
   const id = newId();
   const [module, storeKey] = await Promise.all([compile(moduleUrl), openStorage(settings), hold(id)]);
   hub = new Hub(settings);
-  await hub.open({
-    module,
-    storage,
-    storeKey,
-    connect: (url) => new WebSocket(url),
-    fillRandom: (bytes) => crypto.getRandomValues(bytes),
-    schedule: scheduler(),
-  });
+  await hub.open(hostOf({ module, storage, storeKey }));
   serveLobby(hub, nameOf(settings), id);
 }
 

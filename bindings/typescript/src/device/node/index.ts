@@ -29,6 +29,10 @@ export async function openDevice(options: DeviceOptions): Promise<Device> {
   return startDevice(options, await settingsOf(options, names), run);
 }
 
+export function isPersistent(): Promise<boolean> {
+  return Promise.resolve(true);
+}
+
 export async function eraseDevice(name: DeviceName): Promise<void> {
   const { folder, subfolder } = locationOf(name);
   const path = resolve(folder, subfolder);
