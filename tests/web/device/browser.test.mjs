@@ -1,10 +1,12 @@
 // browser.test.mjs chromium|firefox: the device in tabs, against the cluster of tests/cluster/web/js_device.
-/* global ada, connect, world, to */
+/* global ada, connect, readPush, world, to */
 import assert from "node:assert/strict";
 import { mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { test } from "node:test";
+import { fileURLToPath } from "node:url";
+import { buildSync } from "esbuild";
 import { launch, openTab } from "./browser.mjs";
 import { becomes, equal, fails, texts } from "./checks.mjs";
 import { scenarios } from "./scenarios.mjs";
@@ -173,6 +175,54 @@ inTabs("the files are encrypted, and useless without their key", {}, async ({ ne
   await world.erase("ada");
   equal(await texts(await world.open("ada"), to), []);
 }));
+
+inTabs("a push is read with a copy of the keys, which changes nothing", {}, async ({ newTab }) => (await newTab()).evaluate(async () => {
+  const [closed, ben] = await world.pair({ folder: "ada" });
+  await world.online("cat");
+  await closed.close();
+  const { user, device } = world.name("ada");
+  const options = { url: world.url, token: () => world.token("ada"), folder: "ada", timeoutMs: 90_000 };
+  const pushOf = async (text) => {
+    await ben.send({ to, text });
+    await ben.flush();
+    const { items: [{ id }] } = await ben.list({ kind: "messages", conversation: to });
+    return { user, device, conversation_name: to, message: id, sender: ben.user };
+  };
+  const read = async (push) => {
+    const { message: { text, encrypted }, senderName, groupTitle } = await readPush(push, options);
+    return [text, encrypted, senderName, groupTitle];
+  };
+  const contentOf = async (entry) => entry.kind === "file"
+    ? `${entry.name} ${await (await entry.getFile()).text()}` : (await Array.fromAsync(entry.values(), contentOf)).sort().join();
+  const files = async () => contentOf(await (await navigator.storage.getDirectory()).getDirectoryHandle("ada"));
+  const before = await files();
+
+  // Ada's keys know neither the group nor, later, its second epoch.
+  await ben.setProfile({ name: "Ben" });
+  const first = await pushOf("first");
+  await ben.addMembers({ conversation: to, members: [world.name("cat").user] });
+  const second = await pushOf("second");
+  equal(await Promise.all([second, first, first].map(read)), ["second", "first", "first"].map((text) => [text, true, "Ben", to]));
+  equal(await files() === before, true);
+  const { receipts } = await ben.receipts({ conversation: to, id: second.message });
+  equal(receipts.find((receipt) => receipt.user === user).status, "sent");
+  await fails(readPush({ ...first, device: "unknown" }, options), "NOT_FOUND");
+  await fails(readPush(first, { ...options, token: () => new Promise(() => {}), timeoutMs: 100 }), "TIMEOUT");
+
+  // The open device has used up the keys, so the text comes from its store.
+  const ada = await world.online("ada", { folder: "ada" });
+  await becomes(() => texts(ada, to), ["first", "second"]);
+  equal((await read(await pushOf("third")))[0], "third");
+  equal((await read(first))[0], "first");
+  await ada.send({ to, text: "fourth" });
+  await becomes(() => texts(ben, to), ["first", "second", "third", "fourth"]);
+}));
+
+inTabs("the hooks work in React", {}, async ({ files, newTab }) => {
+  const entryPoints = [fileURLToPath(new URL("hooks.mjs", import.meta.url))];
+  files.set("/hooks.js", ["text/javascript", buildSync({ entryPoints, bundle: true, format: "esm", write: false }).outputFiles[0].contents]);
+  await (await newTab()).evaluate(async () => (await import("/hooks.js")).useHooks(world, to));
+});
 
 inTabs("a file that was not deployed is named", {}, async ({ files, newTab }) => {
   const tab = await newTab();
