@@ -1,30 +1,60 @@
 import { mkdirSync, readFileSync } from "node:fs";
 import { parseArgs } from "node:util";
 
-const USAGE = "usage: node server.js --gateway URL [--gateway URL]... --jwt-key FILE --accounts FOLDER [--port 8080]";
+const USAGE = `usage: node server.js --gateway URL [--gateway URL]... [--relay URL] [--port 8080] USERS
+USERS is  --jwt-key FILE --accounts FOLDER
+      or  --oidc-issuer URL --oidc-client ID [--oidc-secret FILE] [--oidc-user-claim sub]`;
+const OPTIONS = ["relay", "port", "jwt-key", "accounts", "oidc-issuer", "oidc-client", "oidc-secret", "oidc-user-claim"] as const;
 const SECRET_MIN_BYTES = 32;
+
+type Options = Partial<Record<(typeof OPTIONS)[number], string>> & { gateway?: string[] };
+
+export interface Accounts {
+  folder: string;
+  secret: Buffer;
+}
+
+export interface Provider {
+  issuer: string;
+  clientId: string;
+  clientSecret?: string;
+  userClaim: string;
+}
 
 export interface Settings {
   gateways: string[];
-  secret: Buffer;
-  accounts: string;
+  users: Accounts | Provider;
+  relay?: string;
   port: number;
 }
 
+const isWebUrl = (url: string) => /^https?:\/\/./.test(url);
+const readSecret = (file: string) => readFileSync(file, "latin1").replace(/[\r\n]+$/, "");
+
+function usersOf(options: Options): Accounts | Provider {
+  const { "jwt-key": keyFile, accounts: folder, "oidc-issuer": issuer, "oidc-client": clientId, "oidc-secret": secretFile } = options;
+  if (issuer && clientId && !keyFile && !folder) {
+    if (!isWebUrl(issuer)) throw new Error(`--oidc-issuer must be an http or https URL, not ${issuer}`);
+    return { issuer, clientId, clientSecret: secretFile && readSecret(secretFile), userClaim: options["oidc-user-claim"] ?? "sub" };
+  }
+  if (!keyFile || !folder || issuer || clientId) throw new Error("give either --jwt-key and --accounts, or --oidc-issuer and --oidc-client");
+  const secret = Buffer.from(readSecret(keyFile), "latin1");
+  if (secret.length < SECRET_MIN_BYTES) throw new Error(`${keyFile} has fewer than ${SECRET_MIN_BYTES} bytes`);
+  mkdirSync(folder, { recursive: true, mode: 0o700 });
+  return { folder, secret };
+}
+
 function parse(): Settings {
-  const text = { type: "string" } as const;
-  const { gateway, "jwt-key": keyFile, accounts, port = "8080" } = parseArgs({
-    options: { gateway: { ...text, multiple: true }, "jwt-key": text, accounts: text, port: text },
-  }).values;
-  if (!gateway || !keyFile || !accounts) throw new Error("--gateway, --jwt-key and --accounts are required");
+  const texts = Object.fromEntries(OPTIONS.map((name) => [name, { type: "string" } as const]));
+  const options: Options = parseArgs({ options: { ...texts, gateway: { type: "string", multiple: true } } }).values;
+  const { gateway, relay, port = "8080" } = options;
+  if (!gateway) throw new Error("--gateway is required");
   if (!/^\d+$/.test(port) || Number(port) > 65535) throw new Error(`--port must be 0 to 65535, not ${port}`);
-  if (!gateway.every((url) => url === "/" || /^https?:\/\//.test(url))) {
+  if (!gateway.every((url) => url === "/" || isWebUrl(url))) {
     throw new Error("--gateway must be an http or https URL, or / behind a proxy that also serves the page");
   }
-  const secret = Buffer.from(readFileSync(keyFile, "latin1").replace(/[\r\n]+$/, ""), "latin1");
-  if (secret.length < SECRET_MIN_BYTES) throw new Error(`${keyFile} has fewer than ${SECRET_MIN_BYTES} bytes`);
-  mkdirSync(accounts, { recursive: true, mode: 0o700 });
-  return { gateways: gateway.map((url) => (url === "/" ? url : new URL(url).href)), secret, accounts, port: Number(port) };
+  if (relay !== undefined && !isWebUrl(relay)) throw new Error(`--relay must be an http or https URL, not ${relay}`);
+  return { gateways: gateway.map((url) => (url === "/" ? url : new URL(url).href)), users: usersOf(options), relay, port: Number(port) };
 }
 
 export function exitWith(error: Error): never {

@@ -1,34 +1,30 @@
-// A message's photo or file. It is decrypted into memory only, so it needs the network.
+// A message's photo or file. The device keeps recent ones, which then open offline.
 
 import type { Attachment, DeviceError } from "@columba/client/device";
 import type { JSX } from "preact";
 import { useEffect, useState } from "preact/hooks";
-import type { App } from "./app.js";
+import { useApp } from "./app.js";
+import { explain } from "./errors.js";
+import { PHOTO_TYPE } from "./summary.js";
 import { Icon } from "./widgets.js";
 
-// Not SVG, which can hold scripts.
-const PHOTO_TYPE = /^image\/(png|jpeg|gif|webp|avif)$/;
 const AUTOMATIC_MAX_BYTES = 8 << 20;
 const ATTEMPTS = 3;
 
-interface Props extends Attachment {
-  app: App;
-  mediaUrl: string;
-}
-
-export function AttachmentView({ app, mediaUrl, name, type, bytes }: Props): JSX.Element {
+export function AttachmentView({ mediaUrl, name, type, bytes }: Attachment & { mediaUrl: string }): JSX.Element {
+  const app = useApp();
   const [isPhoto, setIsPhoto] = useState(PHOTO_TYPE.test(type));
   const [requests, setRequests] = useState(isPhoto && bytes <= AUTOMATIC_MAX_BYTES ? 1 : 0);
   const [url, setUrl] = useState("");
   const [error, setError] = useState("");
 
   useEffect(() => {
-    if (url || requests === 0 || !app.online) return;
+    if (url || requests === 0) return;
     let wanted = true;
     setError("");
     app.device.download({ mediaUrl }).then(
       (blob) => wanted && setUrl(URL.createObjectURL(blob)),
-      (reason: DeviceError) => wanted && (reason.retryable && requests < ATTEMPTS ? setRequests(requests + 1) : setError(reason.message)),
+      (reason: DeviceError) => wanted && (reason.retryable && requests < ATTEMPTS ? setRequests(requests + 1) : setError(explain(reason))),
     );
     return () => void (wanted = false);
   }, [requests, app.online]);
@@ -38,9 +34,10 @@ export function AttachmentView({ app, mediaUrl, name, type, bytes }: Props): JSX
     return <a class="photo" href={url} target="_blank"><img src={url} alt={name} onError={() => setIsPhoto(false)} /></a>;
   }
   const label = (state: string) => (
-    <><Icon name="attach" label="File" /><span><strong>{name}</strong><small>{Math.ceil(bytes / 1000)} kB · {state}</small></span></>
+    <><Icon name="attach" label="File" /><span><strong dir="auto">{name}</strong><small>{Math.ceil(bytes / 1000)} kB · {state}</small></span></>
   );
   if (url) return <a class="file" href={url} download={name}>{label("Save")}</a>;
   const state = error || (requests > 0 ? "Loading…" : "Download");
-  return <button class="file" onClick={() => setRequests(requests + 1)}>{label(app.online ? state : "Needs a connection")}</button>;
+  // A photo takes its place before it has loaded, so that the messages around it do not move.
+  return <button class={isPhoto ? "file photo" : "file"} onClick={() => setRequests(requests + 1)}>{label(app.online || requests === 0 ? state : "Needs a connection")}</button>;
 }

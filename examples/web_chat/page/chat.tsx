@@ -1,80 +1,121 @@
+// The open conversation, and its thread.
+
+import type { Conversation, Message, Role } from "@columba/client/device";
+import { useConversation, useList } from "@columba/client/react";
 import type { JSX } from "preact";
 import { useEffect, useState } from "preact/hooks";
-import type { ChatProps, Target } from "./bubble.js";
-import { Composer } from "./composer.js";
+import { useApp } from "./app.js";
+import { DetailsDialog } from "./details.js";
+import { Pane } from "./pane.js";
 import { ChatAvatar, ChatTitle, ShortNames, Typing } from "./people.js";
+import { type Route, navigate } from "./route.js";
 import { SafetyDialog } from "./safety.js";
-import { Thread } from "./thread.js";
-import { Timeline } from "./timeline.js";
 import { Icon, IconButton } from "./widgets.js";
+
+export interface ChatProps {
+  entry: Conversation;
+  members: { user: string; role: Role }[];
+  /** The user's conversations, to forward to. */
+  chats: Conversation[];
+  route: Route;
+}
 
 // More than the header has room for.
 const NAMED_MEMBERS_MAX = 30;
 
+export const closeChat = (): void => navigate({ chat: undefined, thread: undefined, dialog: undefined });
+
 /** The device does not store member lists, so each membership event and each reconnection reads the list again. */
-function useMembers({ app, conversation }: ChatProps): string[] {
-  const [users, setUsers] = useState<string[]>([]);
+function useMembers(conversation: string, messages: Message[], membershipEvents: number): ChatProps["members"] {
+  const { device, online } = useApp();
+  const [members, setMembers] = useState<ChatProps["members"]>([]);
   // A direct conversation exists only once its first message has left.
-  const exists = conversation.messages.page.items.some(({ state }) => state !== "queued" && state !== "sending");
+  const exists = messages.some(({ state }) => state !== "queued" && state !== "sending");
   useEffect(() => {
-    if (!app.online) return;
+    if (!online) return;
     let wanted = true;
-    app.device.members({ conversation: conversation.name })
-      .then(({ members }) => wanted && setUsers(members.map(({ user }) => user).sort()), console.warn);
+    device.members({ conversation })
+      .then(({ members }) => wanted && setMembers(members.sort((a, b) => (a.user < b.user ? -1 : 1))), console.warn);
     return () => void (wanted = false);
-  }, [app.online, exists, conversation.membershipEvents]);
-  return users;
+  }, [online, exists, membershipEvents]);
+  return members;
 }
 
-function Header(props: ChatProps): JSX.Element {
-  const { app, conversation } = props;
-  const { title = "", typing, direct, addedBy } = conversation.entry ?? {};
-  const members = useMembers(props);
-  const [verifying, setVerifying] = useState(false);
+function Header({ entry: { title, direct, typing, addedBy }, members }: ChatProps): JSX.Element {
+  const named = members.slice(0, NAMED_MEMBERS_MAX).map(({ user }) => user);
   return (
     <header>
-      <IconButton id="back" name="back" label="Back" onClick={() => app.open(undefined)} />
-      <ChatAvatar app={app} title={title} direct={direct} />
-      <div>
-        <ChatTitle app={app} title={title} direct={direct} />
-        <small>
-          {typing ? <Typing app={app} typing={typing} /> : <>
-            {addedBy && <>Added by <bdi>{addedBy}</bdi> · </>}
-            <span id="members"><ShortNames app={app} users={members.slice(0, NAMED_MEMBERS_MAX)} /></span>
-          </>}
-        </small>
-      </div>
-      <button id="safety" class="badge" disabled={!app.online} onClick={() => setVerifying(true)}>
+      <IconButton id="back" name="back" label="Back" onClick={closeChat} />
+      <button id="details" class="row grow" title="Details and settings" onClick={() => navigate({ dialog: "details" })}>
+        <ChatAvatar title={title} direct={direct} />
+        <span>
+          <ChatTitle title={title} direct={direct} />
+          <small>
+            {typing ? <Typing typing={typing} /> : !direct && <>
+              {addedBy && <>Added by <bdi>{addedBy}</bdi>{named.length > 0 && " · "}</>}
+              <span id="members"><ShortNames users={named} /></span>
+            </>}
+          </small>
+        </span>
+      </button>
+      <button id="safety" class="badge" disabled={!useApp().online} onClick={() => navigate({ dialog: "safety" })}>
         <Icon name="lock" label="Safety numbers" /><span>End-to-end encrypted</span>
       </button>
-      {verifying && <SafetyDialog app={app} members={members} close={() => setVerifying(false)} />}
     </header>
   );
 }
 
-function MessageRequest({ app, conversation }: ChatProps): JSX.Element {
-  const accept = () => app.run(app.device.updateInbox({ conversation: conversation.name, accepted: true, archived: false }));
+/** The sender of a direct message is not told that it was declined. */
+function MessageRequest({ entry: { name: conversation, direct } }: ChatProps): JSX.Element {
+  const { device, run } = useApp();
+  const accept = () => run(device.updateInbox({ conversation, accepted: true, archived: false }));
+  const decline = () => run((direct ? device.updateInbox({ conversation, archived: true }) : device.leave({ conversation })).then(closeChat));
   return (
     <footer>
-      <div>This is a message request.</div>
-      <button id="decline" onClick={() => app.run(conversation.decline())}>Decline</button>
+      <div class="grow">This is a message request.</div>
+      <button id="decline" onClick={decline}>Decline</button>
       <button id="accept" class="primary" onClick={accept}>Accept</button>
     </footer>
   );
 }
 
-export function Chat(props: ChatProps): JSX.Element {
-  const { entry, thread } = props.conversation;
-  const [target, setTarget] = useState<Target | undefined>(undefined);
+/** A message and its replies, beside the conversation or, on a narrow screen, in its place. */
+function Thread({ number, ...props }: ChatProps & { number: number }): JSX.Element {
+  const { device } = useApp();
+  const replies = useList(device, { kind: "thread", number });
+  const around = useConversation(device, props.entry.name, { around: number, limit: 1 });
+  const parent = around.items.find((message) => message.number === number);
+  return (
+    <section id="thread" aria-label="Thread">
+      <header>
+        <h1>Thread</h1>
+        <IconButton name="close" label="Close the thread" onClick={() => navigate({ thread: undefined })} />
+      </header>
+      {parent ? <Pane {...props} list={replies} parent={parent} /> : !around.loading && <p class="empty">That message no longer exists.</p>}
+    </section>
+  );
+}
+
+export function Chat({ name, route, chats, membershipEvents }: Pick<ChatProps, "route" | "chats"> & { name: string; membershipEvents: number }): JSX.Element {
+  const { device, profiles } = useApp();
+  // A conversation opens at the search hit, or where the user stopped reading.
+  const [around] = useState(() => route.found ?? chats.find((chat) => chat.name === name && chat.unread > 0)?.readUpTo);
+  const list = useConversation(device, name, { around });
+  const members = useMembers(name, list.items, membershipEvents);
+  useEffect(() => profiles.refresh(), []);
+  if (!list.conversation) {
+    return <main>{list.error && <p class="empty">This conversation cannot be opened. <button onClick={closeChat}>Back</button></p>}</main>;
+  }
+  const props = { entry: list.conversation, members, chats, route };
   return (
     <>
       <main>
         <Header {...props} />
-        <Timeline {...props} setTarget={setTarget} />
-        {entry?.request && <MessageRequest {...props} />}
-        {entry?.left ? <footer>You are no longer a member.</footer> : <Composer {...props} target={target} setTarget={setTarget} />}
+        <Pane {...props} list={list}>{props.entry.request && !props.entry.left && <MessageRequest {...props} />}</Pane>
       </main>
-      {thread && <Thread key={thread.parent.number} {...props} thread={thread} />}
+      {route.thread && <Thread key={route.thread} {...props} number={route.thread} />}
+      {route.dialog === "details" && <DetailsDialog {...props} />}
+      {route.dialog === "safety" && <SafetyDialog members={members.map(({ user }) => user)} />}
     </>
   );
 }

@@ -1,24 +1,63 @@
 // Both sides of linking a device, and the history backup that gives it earlier messages.
 
-import { DeviceError } from "@columba/client/device";
+import { type Device, DeviceError, type Person, type Status, isPersistent } from "@columba/client/device";
 import type { JSX } from "preact";
 import { useEffect, useState } from "preact/hooks";
-import type { App } from "./app.js";
+import { useApp } from "./app.js";
+import { UserError, explain } from "./errors.js";
 import { Dialog, type Fields, Form } from "./forms.js";
-import { showLoginForm } from "./login.js";
+import { switchTo } from "./login.js";
 import { Icon, dayOf } from "./widgets.js";
 
+export const EVICTION_WARNING = "This browser may delete your keys and messages when it runs out of space; " +
+  "Safari does after a week without a visit. Install the chat, or keep a backup.";
+
 const LINK_CODE = /^(.+?)\s+((?:\d\s*){30})$/;
+const LINK_POLL_MS = 1500;
+const HISTORY_ATTEMPTS = 40;
 // There is no backup, it was deleted, or a removed device may know its key.
 const NEEDS_NEW_BACKUP = ["NOT_FOUND", "WRONG_KEY", "NOT_ALLOWED"];
+const WRONG_CODE = "That code is wrong. Check the name and the digits.";
+const WRONG_RECOVERY_KEY = "That recovery key does not fit any backup of yours.";
+
+const pause = () => new Promise((resolve) => setTimeout(resolve, LINK_POLL_MS));
+
+/** Browsers grant persistence later too, for example once notifications are allowed. So ask again when `cause` changes. */
+export function useIsPersistent(cause?: unknown): boolean {
+  const [persistent, setPersistent] = useState(true);
+  useEffect(() => void isPersistent().then(setPersistent), [cause]);
+  return persistent;
+}
+
+/** A user's first device links itself. A later one waits for another, which may then share the history. */
+async function awaitLinking(device: Device, onPerson: (me: Person) => void): Promise<void> {
+  let attempts = 1;
+  let me: Person | undefined;
+  for (;;) {
+    await device.connect();
+    me = await device.person().catch(() => undefined);
+    if (me) onPerson(me);
+    if (me?.linked) break;
+    attempts = HISTORY_ATTEMPTS;
+    await pause();
+  }
+  while (attempts-- > 0 && !(await device.status()).archive.exists && me.devices.length > 1) await device.joinArchive().catch(pause);
+}
+
+/** The device's own user; undefined until the cluster has been reached. If the device stops, its status says why. */
+export function useLinking(device: Device | undefined): Person | undefined {
+  const [me, setMe] = useState<Person>();
+  useEffect(() => void (device && awaitLinking(device, setMe).catch(console.warn)), [device]);
+  return me;
+}
 
 /** Brings the backup up to date, or replaces it, and returns its recovery key. */
-async function backUp({ device, status }: App): Promise<string> {
+async function backUp(device: Device): Promise<string> {
   try {
     await device.syncArchive();
   } catch (error) {
     if (!(error instanceof DeviceError && NEEDS_NEW_BACKUP.includes(error.code))) throw error;
-    const old = status?.archive.exists && error.code === "NOT_ALLOWED" && (await device.archiveKey());
+    const old = (await device.status()).archive.exists && error.code === "NOT_ALLOWED" && (await device.archiveKey());
     await device.createArchive();
     await device.syncArchive();
     if (old) await device.deleteArchive(old);
@@ -26,82 +65,81 @@ async function backUp({ device, status }: App): Promise<string> {
   return (await device.archiveKey()).recoveryKey;
 }
 
-export function LinkScreen({ app }: { app: App }): JSX.Element {
+export function LinkScreen({ digits }: { digits: string }): JSX.Element {
+  const { device, signOut } = useApp();
   const startOver = async ({ key = "" }: Fields) => {
     if (!confirm("Sign out all your other devices? Your contacts will be notified.")) return;
-    if (key.trim()) await app.device.joinArchive({ recoveryKey: key.trim() });
-    await app.device.resetDevices();
-    await app.loadDevices();
+    if (key.trim()) await device.joinArchive({ recoveryKey: key.trim() });
+    await device.resetDevices();
   };
   return (
-    <div class="panel">
+    <main class="panel">
       <h1>Link this browser</h1>
       <p class="hint">On a device where you are signed in, open Devices and enter this code.</p>
-      <code id="link-code">{app.login.device}{"\n"}{app.me?.digits}</code>
-      <Form submit={startOver}>
+      <code id="link-code"><span>{device.name}</span>{"\n"}<span>{digits}</span></code>
+      <Form submit={startOver} errors={{ INVALID: WRONG_RECOVERY_KEY, WRONG_KEY: WRONG_RECOVERY_KEY, NOT_FOUND: WRONG_RECOVERY_KEY }}>
         <h2>No other device?</h2>
         <label>Recovery key <input name="key" autocomplete="off" placeholder="Optional: restores your history" /></label>
         <button id="start-over" class="primary">Use only this browser</button>
-        <button type="button" onClick={() => app.run(app.signOut())}>Sign out</button>
+        <button type="button" onClick={signOut}>Sign out</button>
       </Form>
-    </div>
+    </main>
   );
 }
 
-function DeviceRow({ app, name, sinceMs }: { app: App; name: string; sinceMs: number }): JSX.Element {
-  const isThis = name === app.login.device;
-  const remove = async () => {
-    if (!confirm(`Remove ${name}? It will not receive new messages.`)) return;
-    await app.device.unlink({ device: name });
-    await app.loadDevices();
-  };
+function DeviceRow({ name, sinceMs, onRemoved }: { name: string; sinceMs: number; onRemoved: () => Promise<void> }): JSX.Element {
+  const { device } = useApp();
+  const isThis = name === device.name;
+  const remove = async () => confirm(`Remove ${name}? It will not receive new messages.`) && device.unlink({ device: name }).then(onRemoved);
   return (
     <Form submit={remove}>
       <div class="row device">
         <Icon name="devices" label="Device" />
-        <span><strong>{name}</strong><small>{isThis ? "This browser" : `Linked ${dayOf(sinceMs, "today")}`}</small></span>
+        <span class="grow"><strong>{name}</strong><small>{isThis ? "This browser" : `Linked ${dayOf(sinceMs, "today")}`}</small></span>
         {!isThis && <button>Remove</button>}
       </div>
     </Form>
   );
 }
 
-export function DevicesDialog({ app, close }: { app: App; close: () => void }): JSX.Element {
+export function DevicesDialog({ archive }: { archive?: Status["archive"] }): JSX.Element {
+  const { device, online, signOut } = useApp();
+  const [devices, setDevices] = useState<Person["devices"]>([]);
   const [recoveryKey, setRecoveryKey] = useState("");
-  const { exists, error } = app.status?.archive ?? {};
-  const stopped = exists && error && !error.retryable;
-  useEffect(() => {
-    if (app.online) app.run(app.loadDevices());
-  }, [app.online]);
+  const persistent = useIsPersistent();
+  const stopped = archive?.exists && !archive.error?.retryable && archive.error;
+  const load = async () => setDevices((await device.person()).devices);
+  useEffect(() => void (online && load().catch(console.warn)), [online]);
   const link = async ({ code = "", history }: Fields) => {
-    const [, device, digits] = LINK_CODE.exec(code.trim()) ?? [];
-    if (!device || !digits) throw new Error("Enter the whole code: the device's name and 30 digits.");
-    await app.device.link({ device, digits });
-    await app.loadDevices();
+    const [, name, digits] = LINK_CODE.exec(code.trim()) ?? [];
+    if (!name || !digits) throw new UserError("Enter the whole code: the device's name and 30 digits.");
+    await device.link({ device: name, digits });
+    await load();
     if (!history) return;
-    setRecoveryKey(await backUp(app));
-    await app.device.shareArchive({ device });
+    setRecoveryKey(await backUp(device));
+    await device.shareArchive({ device: name });
   };
   return (
-    <Dialog title="Devices" close={close}>
-      {app.me?.devices.map((device) => <DeviceRow key={device.name} app={app} {...device} />)}
-      <Form submit={link}>
+    <Dialog title="Devices">
+      {devices.map((each) => <DeviceRow key={each.name} {...each} onRemoved={load} />)}
+      <Form submit={link} errors={{ WRONG_KEY: WRONG_CODE, NOT_FOUND: WRONG_CODE, INVALID: WRONG_CODE }}>
         <h2>Link a device</h2>
-        <label>Sign in there, and enter its code <input name="code" autocomplete="off" required /></label>
+        <label>Sign in there, and enter its code <input name="code" autocomplete="off" autocapitalize="off" required /></label>
         <label class="row"><input name="history" type="checkbox" defaultChecked /> Back up my history and share it</label>
-        <button class="primary" disabled={!app.online}>Link</button>
+        <button class="primary" disabled={!online}>Link</button>
       </Form>
-      <Form submit={() => backUp(app).then(setRecoveryKey)}>
+      <Form submit={() => backUp(device).then(setRecoveryKey)}>
         <h2>Encrypted backup</h2>
+        {!persistent && <p class="hint">{EVICTION_WARNING}</p>}
         <p class="hint">The recovery key restores your history if you lose all devices. Keep it secret.</p>
-        {stopped && <p class="error">The backup has stopped: {error.message}</p>}
+        {stopped && <p class="error">The backup has stopped. {NEEDS_NEW_BACKUP.includes(stopped.code) ? "Make a new one." : explain(stopped)}</p>}
         {recoveryKey && !stopped
           ? <code id="recovery-key">{recoveryKey}</code>
-          : <button id="back-up" disabled={!app.online}>Back up and show the key</button>}
+          : <button id="back-up" disabled={!online}>Back up and show the key</button>}
       </Form>
       <div class="row ends">
-        <button id="switch" onClick={showLoginForm}>Use another account</button>
-        <button id="sign-out" onClick={() => app.run(app.signOut())}>Sign out</button>
+        <button id="switch" onClick={() => switchTo()}>Use another account</button>
+        <button id="sign-out" class="danger" onClick={signOut}>Sign out</button>
       </div>
     </Dialog>
   );

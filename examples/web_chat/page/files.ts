@@ -4,6 +4,8 @@ export const FILE_TYPES = new Map([
   ["/main.js", "text/javascript"],
   ["/chat.css", "text/css"],
   ["/logo.svg", "image/svg+xml"],
+  ["/icon.png", "image/png"],
+  ["/manifest.json", "application/manifest+json"],
   ["/service-worker.js", "text/javascript"],
   ["/columba-worker.js", "text/javascript"],
   ["/columba.wasm", "application/wasm"],

@@ -1,76 +1,70 @@
 import type { ComponentChildren, JSX } from "preact";
 import { useLayoutEffect, useRef, useState } from "preact/hooks";
-import type { App } from "./app.js";
-import { logIn } from "./login.js";
+import { type Explanations, explain } from "./errors.js";
+import { navigate } from "./route.js";
 import { IconButton } from "./widgets.js";
 
 export type Fields = Record<string, string>;
 
-/** Is disabled while it submits, and keeps its input if that fails. */
-export function Form(props: { submit: (fields: Fields) => Promise<unknown>; children: ComponentChildren }): JSX.Element {
+interface FormProps {
+  /** The fields include the name and value of the button that was pressed. */
+  submit: (fields: Fields) => Promise<unknown>;
+  errors?: Explanations;
+  children: ComponentChildren;
+}
+
+/** Submits once at a time, and keeps its input if that fails. It stays enabled, or it would lose the focus. */
+export function Form({ submit, errors, children }: FormProps): JSX.Element {
   const [status, setStatus] = useState({ busy: false, error: "" });
   const onSubmit = (event: SubmitEvent) => {
     event.preventDefault();
+    if (status.busy) return;
     const form = event.target as HTMLFormElement;
-    const fields = Object.fromEntries(new FormData(form, event.submitter)) as Fields;
     setStatus({ busy: true, error: "" });
-    props.submit(fields).then(() => {
+    submit(Object.fromEntries(new FormData(form, event.submitter)) as Fields).then(() => {
       form.reset();
       setStatus({ busy: false, error: "" });
-    }, (error: Error) => setStatus({ busy: false, error: error.message }));
+    }, (error) => setStatus({ busy: false, error: explain(error, errors) }));
   };
   return (
-    <form onSubmit={onSubmit}>
-      <fieldset disabled={status.busy}>
-        {props.children}
-        {status.error && <p class="error" role="alert">{status.error}</p>}
-      </fieldset>
+    <form class="stack" aria-busy={status.busy} onSubmit={onSubmit}>
+      {children}
+      {status.error && <p class="error" role="alert">{status.error}</p>}
     </form>
   );
 }
 
-export function LoginForm(): JSX.Element {
-  return (
-    <div class="panel login">
-      <Form submit={logIn}>
-        <img src="logo.svg" alt="" width="48" height="48" />
-        <h1>Sign in to Columba chat</h1>
-        <label>Name <input name="user" autocomplete="username" required autofocus /></label>
-        <label>Password <input name="password" type="password" autocomplete="current-password" required /></label>
-        <button class="primary">Sign in</button>
-        <button name="create">Create account</button>
-      </Form>
-    </div>
-  );
+interface SwitchProps {
+  name: string;
+  label: string;
+  isOn: boolean;
+  change: (isOn: boolean) => Promise<unknown>;
 }
 
-export function Dialog({ title, close, children }: { title: string; close: () => void; children: ComponentChildren }): JSX.Element {
-  const dialog = useRef<HTMLDialogElement>(null);
-  useLayoutEffect(() => dialog.current?.showModal(), []);
+/** Shows what is stored, and so moves only once the change has succeeded. */
+export function Switch({ name, label, isOn, change }: SwitchProps): JSX.Element {
+  return <Form submit={() => change(!isOn)}><button class="row switch" name={name} role="switch" aria-checked={isOn}>{label}</button></Form>;
+}
+
+export function closeDialog(): void {
+  navigate({ dialog: undefined });
+}
+
+export function Dialog({ title, children }: { title: string; children: ComponentChildren }): JSX.Element {
+  const ref = useRef<HTMLDialogElement>(null);
+  useLayoutEffect(() => {
+    const dialog = ref.current!;
+    dialog.showModal();
+    return () => dialog.close(); // which gives the focus back
+  }, []);
+  const closeIfOutside = ({ target }: Event) => target === ref.current && closeDialog();
   return (
-    <dialog class="panel" ref={dialog} aria-label={title} onClose={close}>
-      <h1>{title}</h1>
-      {children}
-      <IconButton id="close" name="close" label="Close" onClick={close} />
+    <dialog ref={ref} aria-label={title} onClose={() => ref.current && closeDialog()} onClick={closeIfOutside}>
+      <div class="panel">
+        <h1><bdi>{title}</bdi></h1>
+        {children}
+        <IconButton id="close" name="close" label="Close" onClick={closeDialog} />
+      </div>
     </dialog>
-  );
-}
-
-export function NewChatDialog({ app, close }: { app: App; close: () => void }): JSX.Element {
-  const submit = async ({ members = "", title = "", text = "" }: Fields) => {
-    const users = members.normalize("NFC").split(",").map((name) => name.trim().replace(/^@/, "")).filter(Boolean);
-    const conversation = await app.startConversation([...new Set(users)], title.trim(), text);
-    close();
-    app.open(conversation);
-  };
-  return (
-    <Dialog title="New chat" close={close}>
-      <Form submit={submit}>
-        <label>To <input name="members" placeholder="@names, separated by commas" required /></label>
-        <label>Group name <input name="title" placeholder="Optional, and not encrypted" /></label>
-        <label>Message <input name="text" autocomplete="off" required /></label>
-        <button class="primary">Send</button>
-      </Form>
-    </Dialog>
   );
 }

@@ -1,71 +1,152 @@
+// Opens the signed-in user's device, and shows the screen that fits its state.
+
+import type { Conversation, Device, Notice, Problem, Status } from "@columba/client/device";
+import { useConnection, useInbox } from "@columba/client/react";
 import { type JSX, render } from "preact";
-import { App } from "./app.js";
+import { useEffect, useMemo, useReducer, useState } from "preact/hooks";
+import { type App, AppContext, useApp } from "./app.js";
 import { Chat } from "./chat.js";
-import { LinkScreen } from "./devices.js";
-import { LoginForm } from "./forms.js";
+import { DevicesDialog, LinkScreen, useLinking } from "./devices.js";
+import { explain } from "./errors.js";
 import { Inbox } from "./inbox.js";
-import { currentLogin, showLoginForm } from "./login.js";
+import { SHORTCUTS, onShortcut } from "./keyboard.js";
+import { LoginScreen, currentLogin, migrateLogins, returnFromProvider, signOut, switchTo } from "./login.js";
+import { NewChatDialog } from "./new-chat.js";
+import { useNotifications } from "./notify.js";
+import { useProfiles } from "./profiles.js";
+import { openChat, useRoute } from "./route.js";
+import { type Login, SessionExpired, changeLogin, fetchToken } from "./session.js";
+import { SettingsDialog } from "./settings.js";
 
-function Problem({ app }: { app: App }): JSX.Element | null {
-  if (app.error) {
-    return <p class="notice" role="alert">{app.error} <button onClick={() => app.update({ error: "" })}>Dismiss</button></p>;
-  }
-  if (app.signingOut) return null;
-  if (app.stopped) {
-    return (
-      <p class="notice" role="alert">
-        This device has stopped: {app.stopped}
-        <button onClick={() => location.reload()}>Reload</button>
-        <button onClick={() => app.run(app.signOut())}>Sign out</button>
-      </p>
-    );
-  }
-  if (app.sessionExpired) {
-    return <p class="notice" role="alert">Your session has expired. <button onClick={showLoginForm}>Sign in</button></p>;
-  }
-  if (app.status?.state !== "offline" || !app.status.error) return null;
-  return <p class="notice" role="status" title={app.status.error.message}>Offline. Your messages will be sent later.</p>;
-}
+const NOTICES_MAX = 20;
 
-function SecurityNotice({ app }: { app: App }): JSX.Element | null {
-  const [notice, ...notices] = app.notices;
-  if (!notice) return null;
+/** How the latest request for a token ended. */
+type TokenState = "fetched" | "expired" | "unreachable";
+
+function Welcome(): JSX.Element {
   return (
-    <p class={notice.problem ? "security error" : "security"} role="alert">
-      <bdi>{notice.user}</bdi>: {notice.text} <button onClick={() => app.update({ notices })}>OK</button>
-    </p>
+    <main>
+      <div class="empty">
+        <p>Select a conversation, or start a new one.</p>
+        <dl class="shortcuts">{SHORTCUTS.map(([keys, action]) => <><dt><kbd>{keys}</kbd></dt><dd>{action}</dd></>)}</dl>
+      </div>
+    </main>
   );
 }
 
-function Screen({ app }: { app: App }): JSX.Element | null {
-  if (app.signingOut) return <p class="empty">Signing out…</p>;
-  if (!app.inbox) return app.stopped ? null : <p class="empty">Opening…</p>;
-  if (app.me && !app.me.linked) return <LinkScreen app={app} />;
+function Messenger({ status, membershipEvents }: { status?: Status; membershipEvents: number }): JSX.Element {
+  const route = useRoute();
+  const inbox = useInbox(useApp().device);
+  const notifications = useNotifications(inbox);
+  const chats: Conversation[] = inbox.items.filter(({ left }) => !left);
   return (
-    <div class={app.current ? "app open" : "app"}>
-      <Inbox app={app} />
-      {app.current
-        ? <Chat key={app.current.name} app={app} conversation={app.current} />
-        : <main><p class="empty">Select a conversation, or start a new one.</p></main>}
+    <div class={route.chat ? "app open" : "app"}>
+      <Inbox route={route} inbox={inbox} notifications={notifications} hasBackup={status?.archive.exists} />
+      {route.chat && (inbox.items.length > 0 || !inbox.loading)
+        ? <Chat key={`${route.found} ${route.chat}`} name={route.chat} route={route} chats={chats} membershipEvents={membershipEvents} />
+        : <Welcome />}
+      {route.dialog === "new" && <NewChatDialog chats={chats} />}
+      {route.dialog === "settings" && <SettingsDialog notifications={notifications} />}
+      {route.dialog === "devices" && <DevicesDialog archive={status?.archive} />}
     </div>
   );
 }
 
-function draw(app: App): void {
-  const unread = app.inbox?.reduce((sum, entry) => sum + entry.unread, 0);
-  document.title = `${unread ? `(${unread}) ` : ""}Columba chat`;
-  render(<><Problem app={app} /><SecurityNotice app={app} /><Screen app={app} /></>, document.body);
+function ConnectionNotice(props: { status?: Status; failure?: Problem; token?: TokenState; signOut: () => void }): JSX.Element | null {
+  const { state, error } = props.status ?? {};
+  const stopped = props.failure ?? (state === "stopped" || error?.code === "STORAGE_LOST" ? error : undefined);
+  if (stopped) {
+    return (
+      <p class="notice" role="alert" title={stopped.message}>
+        {explain(stopped, { NOT_FOUND: "A part of the chat could not be loaded." })}
+        <button onClick={() => location.reload()}>Reload</button>
+        <button onClick={props.signOut}>Sign out</button>
+      </p>
+    );
+  }
+  // UNTRUSTED is also the state of a device whose backend is merely down.
+  if (props.token === "expired" || (props.token === "fetched" && state === "offline" && error?.code === "UNTRUSTED")) {
+    return <p class="notice" role="alert">Your session has expired. <button onClick={() => switchTo()}>Sign in</button></p>;
+  }
+  if (state !== "offline" || !error) return null;
+  return <p class="notice" role="status" title={error.message}>Offline. Your messages will be sent later.</p>;
 }
 
-// Without a service worker the chat still works, but does not open offline.
+function useApplication(user: string, device: Device | undefined, online: boolean, run: App["run"], signOut: () => void): App | undefined {
+  const profiles = useProfiles(user, online ? device : undefined);
+  // Every component draws again when this changes, so it leaves out what changes with each message.
+  return useMemo(() => device && { device, online, profiles, run, signOut }, [device, online, profiles]);
+}
+
+function SignedIn({ login }: { login: Login }): JSX.Element {
+  const { user } = login;
+  const [error, setError] = useState("");
+  const [notices, setNotices] = useState<Notice[]>([]);
+  const [tokenState, setTokenState] = useState<TokenState>();
+  const [isLeaving, setIsLeaving] = useState(false);
+  const [membershipEvents, countMembershipEvent] = useReducer<number, unknown>((count) => count + 1, 0);
+  const { device, status, error: failure } = useConnection({
+    user,
+    device: login.device,
+    url: login.gateways,
+    token: () => {
+      const token = fetchToken(user);
+      token.then(() => setTokenState("fetched"), (reason) => setTokenState(reason instanceof SessionExpired ? "expired" : "unreachable"));
+      return token;
+    },
+    onNotice: (notice) => setNotices((earlier) => [...earlier, notice].slice(-NOTICES_MAX)),
+    onMembers: countMembershipEvent,
+  });
+  const me = useLinking(device);
+  const run = (work: Promise<unknown>) => void work.catch((reason) => setError(explain(reason)));
+  const leave = async () => {
+    const queued = (await device?.status().catch(() => undefined))?.queued;
+    if (!confirm(`Sign out? This erases your keys and messages from this browser${queued ? `, including ${queued} unsent` : ""}.`)) return;
+    setIsLeaving(true);
+    await signOut(user, device);
+  };
+  const app = useApplication(user, device, status?.state === "live" && Boolean(me?.linked), run, () => run(leave()));
+  useEffect(() => device && run(changeLogin(user, { device: device.name })), [device]);
+
+  const [notice, ...laterNotices] = notices;
+  return (
+    <AppContext.Provider value={app}>
+      {error && <p class="notice" role="alert">{error} <button onClick={() => setError("")}>Dismiss</button></p>}
+      {!isLeaving && <ConnectionNotice status={status} failure={failure} token={tokenState} signOut={() => run(leave())} />}
+      {notice && (
+        <p class={notice.problem ? "security error" : "security"} role="alert">
+          <bdi>{notice.user}</bdi>: {notice.text} <button onClick={() => setNotices(laterNotices)}>OK</button>
+        </p>
+      )}
+      {isLeaving ? <p class="empty">Signing out…</p>
+        : !app ? !failure && <p class="empty">Opening…</p>
+        : me && !me.linked ? <LinkScreen digits={me.digits} />
+        : <Messenger status={status} membershipEvents={membershipEvents} />}
+    </AppContext.Provider>
+  );
+}
+
+/** A click on a notification brings `#user=…&chat=…`: in the address of a new window, or as a message to an open one. */
+function follow(link: string, isStarting: boolean): void {
+  const { user, chat } = Object.fromEntries(new URLSearchParams(link.slice(1)));
+  if (!user || !chat) return;
+  const isOtherUser = user !== sessionStorage.getItem("user");
+  history.replaceState(history.state, "", location.pathname);
+  sessionStorage.setItem("user", user);
+  openChat(chat);
+  if (isOtherUser && !isStarting) location.reload();
+}
+
+async function start(): Promise<void> {
+  await migrateLogins();
+  await returnFromProvider();
+  follow(location.hash, true);
+  const login = await currentLogin();
+  render(login ? <SignedIn login={login} /> : <LoginScreen />, document.body);
+}
+
+// Without a service worker the chat still works, but neither opens offline nor notifies.
 navigator.serviceWorker?.register("service-worker.js").catch(console.warn);
-
-const login = currentLogin();
-if (login) {
-  const app: App = new App(login, () => draw(app));
-  document.addEventListener("visibilitychange", () => app.current?.markRead());
-  draw(app);
-  void app.start();
-} else {
-  render(<LoginForm />, document.body);
-}
+navigator.serviceWorker?.addEventListener("message", ({ data }: MessageEvent<string>) => follow(data, false));
+addEventListener("keydown", onShortcut);
+start().catch((problem: unknown) => render(<LoginScreen problem={problem} />, document.body));

@@ -2,43 +2,43 @@
 
 import type { Conversation } from "@columba/client/device";
 import { Fragment, type JSX } from "preact";
-import type { App } from "./app.js";
+import { useApp } from "./app.js";
 import { Avatar } from "./widgets.js";
 
-interface UserProps {
-  app: App;
-  user: string;
-}
-
-type TitleProps = { app: App } & Partial<Pick<Conversation, "title" | "direct">>;
+type TitleProps = Partial<Pick<Conversation, "title" | "direct">>;
 
 /** Anybody can choose any display name, so the user id follows it, and a long name cannot push the id out of view. */
-export function UserName({ app, user }: UserProps): JSX.Element {
-  const name = app.profiles.nameOf(user);
+export function UserName({ user }: { user: string }): JSX.Element {
+  const name = useApp().profiles.of(user).name || user;
   return <span class="name" title={`@${user}`}><bdi>{name}</bdi>{name !== user && <> <bdi class="id">@{user}</bdi></>}</span>;
 }
 
 /** For summaries, which have no room for ids. */
-export function ShortNames({ app, users }: { app: App; users: string[] }): JSX.Element {
+export function ShortNames({ users }: { users: string[] }): JSX.Element {
+  const { profiles } = useApp();
   const names = users.map((user, index) => (
-    <Fragment key={user}>{index > 0 && ", "}<bdi title={`@${user}`}>{app.profiles.nameOf(user)}</bdi></Fragment>
+    <Fragment key={user}>{index > 0 && ", "}<bdi title={`@${user}`}>{profiles.of(user).name || user}</bdi></Fragment>
   ));
   return <>{names}</>;
 }
 
-export function UserAvatar({ app, user }: UserProps): JSX.Element {
-  return <Avatar id={user} {...app.profiles.of(user)} />;
+export function UserAvatar({ user }: { user: string }): JSX.Element {
+  return <Avatar id={user} {...useApp().profiles.of(user)} />;
 }
 
-export function ChatTitle({ app, title = "", direct }: TitleProps): JSX.Element {
-  return <strong>{direct ? <UserName app={app} user={title} /> : title}</strong>;
+export function UserLabel({ user, note }: { user: string; note?: string }): JSX.Element {
+  return <><UserAvatar user={user} /><span class="grow"><strong><UserName user={user} /></strong>{note && <small>{note}</small>}</span></>;
 }
 
-export function ChatAvatar({ app, title = "", direct }: TitleProps): JSX.Element {
-  return direct ? <UserAvatar app={app} user={title} /> : <Avatar id={title} group />;
+export function ChatTitle({ title = "", direct }: TitleProps): JSX.Element {
+  return <strong>{direct ? <UserName user={title} /> : <span class="name"><bdi>{title}</bdi></span>}</strong>;
 }
 
-export function Typing({ app, typing }: { app: App; typing: string }): JSX.Element {
+export function ChatAvatar({ title = "", direct }: TitleProps): JSX.Element {
+  return direct ? <UserAvatar user={title} /> : <Avatar id={title} group />;
+}
+
+export function Typing({ typing }: { typing: string }): JSX.Element {
   const users = typing.split(", ");
-  return <span class="typing"><ShortNames app={app} users={users} /> {users.length > 1 ? "are" : "is"} typing…</span>;
+  return <span class="typing"><ShortNames users={users} /> {users.length > 1 ? "are" : "is"} typing…</span>;
 }

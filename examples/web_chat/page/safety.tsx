@@ -3,19 +3,23 @@
 import type { Person } from "@columba/client/device";
 import type { JSX } from "preact";
 import { useEffect, useState } from "preact/hooks";
-import type { App } from "./app.js";
+import { useApp } from "./app.js";
+import { explain } from "./errors.js";
 import { Dialog, Form } from "./forms.js";
-import { UserAvatar, UserName } from "./people.js";
+import { UserLabel } from "./people.js";
 
-function SafetyNumber({ app, user }: { app: App; user: string }): JSX.Element {
+const CHANGED = { WRONG_KEY: "The number has just changed. Compare it again." };
+
+function SafetyNumber({ user }: { user: string }): JSX.Element {
+  const app = useApp();
   const [person, setPerson] = useState<Person | undefined>(undefined);
   const [error, setError] = useState("");
-  const load = () => app.device.person({ user }).then(setPerson, (reason: Error) => setError(reason.message));
-  useEffect(() => void load(), [app.notices]);
+  const load = () => app.device.person({ user }).then(setPerson, (reason) => setError(explain(reason)));
+  useEffect(() => void load(), []);
   if (!person) return <p class="hint">{error || "Loading…"}</p>;
   const { digits, verified, problem } = person;
   return (
-    <Form submit={() => app.device.verify({ user, digits }).finally(() => void load())}>
+    <Form submit={() => app.device.verify({ user, digits }).finally(() => void load())} errors={CHANGED}>
       {problem && <p class="error">{problem}</p>}
       {digits ? <code class="digits">{digits}</code> : <p class="hint">Has no device yet, and cannot read this chat.</p>}
       {digits && (verified ? <p class="badge">Verified</p> : <button class="primary">The numbers match</button>)}
@@ -23,18 +27,17 @@ function SafetyNumber({ app, user }: { app: App; user: string }): JSX.Element {
   );
 }
 
-export function SafetyDialog({ app, members, close }: { app: App; members: string[]; close: () => void }): JSX.Element {
-  const others = members.filter((user) => user !== app.login.user);
+export function SafetyDialog({ members }: { members: string[] }): JSX.Element {
+  const { device } = useApp();
+  const others = members.filter((user) => user !== device.user);
   const [chosen = others[0], choose] = useState<string | undefined>(undefined);
   return (
-    <Dialog title="Safety numbers" close={close}>
+    <Dialog title="Safety numbers">
       <p class="hint">Compare the number in person or on a call. If you both see the same, nobody is posing as either of you.</p>
       {others.map((user) => (
-        <div key={user}>
-          <button class="row" aria-expanded={user === chosen} onClick={() => choose(user)}>
-            <UserAvatar app={app} user={user} /><strong><UserName app={app} user={user} /></strong>
-          </button>
-          {user === chosen && <SafetyNumber app={app} user={user} />}
+        <div key={user} class="stack">
+          <button class="row" aria-expanded={user === chosen} onClick={() => choose(user)}><UserLabel user={user} /></button>
+          {user === chosen && <SafetyNumber user={user} />}
         </div>
       ))}
     </Dialog>

@@ -1,6 +1,8 @@
 // An avatar is a small picture in a data URL. It comes with the profile, shows offline, and leaves no
 // file behind when it is replaced or its user is erased.
 
+import { UserError } from "./errors.js";
+
 const AVATAR_MAX_BYTES = 2048;
 const SIDES = [96, 80, 64, 48, 32, 24];
 // Safari cannot write WebP.
@@ -15,7 +17,7 @@ export function isThumbnail(url: string): boolean {
 /** The middle square of a picture, as large as fits into a profile. */
 export async function thumbnailOf(file: File): Promise<string> {
   const picture = await createImageBitmap(file).catch(() => {
-    throw new Error(`${file.name} is not a picture. Choose a PNG, JPEG or WebP file.`);
+    throw new UserError(`${file.name} is not a picture. Choose a PNG, JPEG or WebP file.`);
   });
   const crop = Math.min(picture.width, picture.height);
   for (const side of SIDES) {
@@ -28,5 +30,5 @@ export async function thumbnailOf(file: File): Promise<string> {
     const url = TYPES.map((type) => canvas.toDataURL(type, QUALITY)).find(({ length }) => length <= AVATAR_MAX_BYTES);
     if (url) return url;
   }
-  throw new Error(`${file.name} has too much detail. Choose another picture.`);
+  throw new UserError(`${file.name} has too much detail. Choose another picture.`);
 }

@@ -3,6 +3,10 @@ import { isThumbnail } from "./thumbnail.js";
 
 const ICONS = {
   back: "M15 5l-7 7 7 7",
+  down: "M5 9l7 7 7-7",
+  more: "M5 12a1 1 0 1 0 .01 0M12 12a1 1 0 1 0 .01 0M19 12a1 1 0 1 0 .01 0",
+  muted: "M4 9h4l5-4v14l-5-4H4zM17 9l5 6M22 9l-5 6",
+  pinned: "M9 4h6v7l3 4H6l3-4zM12 15v6",
   plus: "M12 5v14M5 12h14",
   send: "M12 19V5M6 11l6-6 6 6",
   close: "M6 6l12 12M18 6L6 18",
@@ -26,21 +30,22 @@ interface ButtonProps {
   label: string;
   id?: string;
   disabled?: boolean;
+  tabIndex?: number;
   onClick: () => void;
 }
 
 export function IconButton({ name, label, ...button }: ButtonProps): JSX.Element {
-  return <button type="button" class="round" {...button}><Icon name={name} label={label} /></button>;
+  return <button type="button" class={`round ${name}`} {...button}><Icon name={name} label={label} /></button>;
 }
 
-export function colourOf(name: string): string {
+export function hueOf(name: string): { "--hue": string } {
   const hash = [...name].reduce((sum, letter) => (sum * 37 + letter.charCodeAt(0)) % 257, 0);
-  return `oklch(62% 0.15 ${150 + hash})`; // no yellows, which turn muddy at this lightness
+  return { "--hue": String(150 + hash) }; // no yellows, which turn muddy when dark
 }
 
 /** Anybody can give a group a person's name, so a group never looks like a person. */
 export function Avatar({ id, name, avatar = "", group }: { id: string; name?: string; avatar?: string; group?: boolean }): JSX.Element {
-  const style = { background: colourOf(id) };
+  const style = hueOf(id);
   if (group) return <span class="avatar square" style={style}><Icon name="group" /></span>;
   if (isThumbnail(avatar)) return <img class="avatar" style={style} src={avatar} alt="" />;
   return <span class="avatar" style={style} aria-hidden>{[...(name || id)][0]}</span>;

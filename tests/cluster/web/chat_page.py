@@ -47,13 +47,19 @@ class ChatPage(Window):
 
     def start_chat(self, members, title, text):
         self.click("#new-chat")
-        self.type("dialog [name=members]", f"{members}\t{title}\t{text}\n")
+        self.type("dialog [name=members]", members)
+        self.type("dialog [name=title]", f"{title}\t{text}\n")
         self.mentions(STORED, text)
 
     def say(self, text):
         """Returns when the device has the message on disk."""
         self.type("textarea", text + Keys.ENTER)
         self.mentions(".bubble.own .text", text)
+
+    def act(self, action):
+        """Chooses from the menu of the last message."""
+        self.click(f"{LAST} .more")
+        self.click("dialog button", action)
 
     def send_file(self, path, caption):
         self.driver.find_element("css selector", "[type=file]").send_keys(str(path))

@@ -85,8 +85,8 @@ def gateway(name, *wrapper):
                    "--jwt-key", os.environ["COLUMBA_JWT_KEY"])
 
 
-def backend(*gateways):
-    return Program("backend", "node", ROOT / "examples/web_chat/dist/server.js", "--port", "0",
+def backend(*gateways, chat=ROOT / "examples/web_chat"):
+    return Program("backend", "node", chat / "dist/server.js", "--port", "0",
                    "--jwt-key", os.environ["COLUMBA_JWT_KEY"], "--accounts", "accounts",
                    *(f"--gateway={url}" for url in gateways))
 

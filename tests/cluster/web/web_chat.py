@@ -24,10 +24,10 @@ def counts_typing_and_ticks(alice, bob, text, earlier_unread):
     alice.type("textarea", f"{text}\n")
     bob.shows(".unread", [str(earlier_unread + 1)])
     alice.mentions(STORED, text)
-    assert alice.texts(f"{LAST} .icon") in (["sent"], ["delivered"])
+    assert alice.texts(f"{LAST} time .icon") in (["sent"], ["delivered"])
     bob.click(".entry")
     bob.shows(".unread", [])
-    alice.shows(f"{LAST} .icon", ["read"])
+    alice.shows(f"{LAST} time .icon", ["read"])
 
     def sees_typing():
         bob.type("textarea", " ")
@@ -75,22 +75,23 @@ def everything_is_there_once(windows, sent):
 
 
 def change_messages(alice, bob):
-    def act(window, action):
-        window.click(f"{LAST} .text")
-        window.click(f"{LAST} .actions button", action)
-
+    # The chat accepts only the names of users who have a device.
+    Path("carol.jwt").write_text(cluster("token", "carol"))
+    run("env", "-u", "COLUMBA_IDENTITY", "-u", "COLUMBA_CONTACT", "no_proxy=*",
+        f"XDG_DATA_HOME={Path.cwd()}", "columba", "--gateway", os.environ["COLUMBA_GATEWAY"],
+        "--jwt-file", "carol.jwt", "sync", "carol", "--secure")
     alice.start_chat(f"{BOB}, carol", "<i>Trip</i>", "Friday")
     bob.click(".entry", "<i>Trip</i>")
-    act(alice, "Edit")
+    alice.act("Edit")
     alice.type("textarea", "?\n")
     bob.shows(STORED, ["Friday?"])
-    act(bob, "👍")
+    bob.act("👍")
     alice.shows(".reactions button", ["👍 1"])
-    act(bob, "Reply")
+    bob.act("Reply")
     bob.type("textarea", "Yes\n")
     for window in (alice, bob):
-        window.shows(".bubble blockquote small", ["Friday?"])
-    act(bob, "Delete")
+        window.shows(".bubble .quote small", ["Friday?"])
+    bob.act("Delete for everyone")
     bob.driver.switch_to.alert.accept()
     alice.shows(STORED, ["Friday?", "This message was deleted"])
 
@@ -118,7 +119,7 @@ def links_files_and_search(alice, bob):
 def forgeries_stand_out(bob):
     run("columba", "conversation", "create", "alice", "--by", "mallory", "mallory", BOB)
     run("columba", "send", "--from", "mallory", "--to", "alice", "It is me")
-    bob.click(".entry:has(.icon.group)", "mallory: It is me")
+    bob.click(".entry:has(.icon.group)", "It is me")
     bob.mentions("main header", "Added by mallory")
     bob.shows(".plain", ["Not encrypted"])
     bob.click(".entry", "Trip")
@@ -157,7 +158,7 @@ def link_and_remove_a_device(alice, bob, laptop):
 
     old_key = alice.read("#recovery-key")
     alice.confirm(".device button", "Remove")
-    laptop.mentions(".notice", "This device has stopped")
+    laptop.mentions(".notice", "This device was removed")
     alice.shows(".device small", ["This browser"])
     alice.click("#close")
     alice.click("#devices")
@@ -187,8 +188,8 @@ def sign_out_and_recover(alice, bob, recovery_key):
 
 def talk_in_a_thread(alice: ChatPage, bob: ChatPage) -> None:
     alice.say("Who drives?")
-    bob.click(f"{LAST} .text", "Who drives?")
-    bob.click(f"{LAST} .actions button", "Reply")
+    bob.mentions(f"{LAST} .text", "Who drives?")
+    bob.act("Reply")
     bob.say("I do")
     bob.say("Not a reply")
     for window in (alice, bob):
@@ -197,11 +198,11 @@ def talk_in_a_thread(alice: ChatPage, bob: ChatPage) -> None:
     alice.type("#thread textarea", "Thanks\n")
     for window in (alice, bob):
         window.shows(f"#thread {STORED}", ["Who drives?", "I do", "Thanks"])
-        window.shows(".replies span, .divider", ["2 replies"] * 2)
-    alice.click(f"#thread {LAST} .text")
-    alice.confirm(f"#thread {LAST} .actions button", "Delete")
+        window.shows(".replies span, #thread .divider", ["2 replies"] * 2)
+    alice.click(f"#thread {LAST} .more")
+    alice.confirm("dialog button", "Delete for everyone")
     for window in (alice, bob):
-        window.shows(".replies span, .divider", ["1 reply"] * 2)
+        window.shows(".replies span, #thread .divider", ["1 reply"] * 2)
         window.click("#thread header button")
         window.shows("#thread", [])
 
@@ -218,7 +219,7 @@ def members_follow_events(alice: ChatPage) -> None:
 def edit_a_profile(alice: ChatPage, bob: ChatPage, links: list[Relay]) -> None:
     def bob_sees_it() -> None:
         bob.click(".entry", "Trip")
-        for place in (".entry", ".sender", "blockquote"):
+        for place in (".entry", ".sender", ".quote"):
             bob.mentions(f"{place} .name", f"{MARKUP} @alice")
         bob.shows_avatar(".bubble")
 
@@ -229,6 +230,7 @@ def edit_a_profile(alice: ChatPage, bob: ChatPage, links: list[Relay]) -> None:
     alice.shows_avatar("dialog")
     alice.type("dialog [name=name]", f"{MARKUP}\n")
     alice.shows_avatar("#profile")
+    bob.click("#back")
     bob_sees_it()
     name, user_id = (bob.driver.find_element("css selector", f".entry {part}").rect
                      for part in (".name", ".id"))
@@ -286,6 +288,8 @@ def main(gateway):
 
         print("- the same on what is left, and after a reload")
         alice.shows(".icon.sent, .icon.delivered", [])
+        bob.click("#back")
+        bob.shows("textarea", [])
         bob.driver.refresh()
         counts_typing_and_ticks(alice, bob, "after", 0)
         everything_is_there_once((alice, bob), [*sent, "after"])

@@ -1,0 +1,57 @@
+// Signing in at an OpenID provider, by the authorization code flow with PKCE. The session is the
+// provider's refresh token, and the gateway gets the provider's ID token. This server stores nothing.
+
+import { type Client, Issuer, errors, generators } from "openid-client";
+import { HttpError, type Logins, sessionExpired } from "./logins.js";
+import type { Provider } from "./settings.js";
+
+const isRejection = (error: unknown) => error instanceof errors.OPError && ["invalid_grant", "access_denied"].includes(error.error ?? "");
+
+export function providerLogins({ issuer, clientId, clientSecret, userClaim }: Provider): Logins {
+  // Not at the start, so that the page is served while the provider is down.
+  let known: Client | undefined;
+  const client = async () => (known ??= new (await Issuer.discover(issuer)).Client({
+    client_id: clientId,
+    client_secret: clientSecret,
+    token_endpoint_auth_method: clientSecret ? "client_secret_basic" : "none",
+  }));
+  return {
+    async authorize(origin) {
+      const checks = { state: generators.state(), verifier: generators.codeVerifier() };
+      const url = (await client()).authorizationUrl({
+        redirect_uri: `${origin}/`,
+        scope: "openid profile offline_access",
+        prompt: "consent", // OpenID Connect requires it for a refresh token
+        // The gateway admits a new device only on a sign-in that is newer than the user's last removal of a device.
+        max_age: 0,
+        state: checks.state,
+        code_challenge: generators.codeChallenge(checks.verifier),
+        code_challenge_method: "S256",
+      });
+      return { url, checks };
+    },
+
+    async logIn(form, origin) {
+      const response = Object.fromEntries(new URLSearchParams(form.get("response") ?? ""));
+      const checks = { response_type: "code", state: form.get("state") ?? "", code_verifier: form.get("verifier") ?? "" };
+      const tokens = await (await client()).callback(`${origin}/`, response, checks).catch((error: unknown) => {
+        if (!(error instanceof errors.OPError || error instanceof errors.RPError)) throw error;
+        console.error(`a sign-in failed: ${error.message}`);
+        throw new HttpError(401, "Signing in did not work. Try again.");
+      });
+      const user = tokens.claims()[userClaim];
+      if (typeof user !== "string") throw new Error(`the provider's ID token has no claim ${userClaim}: check --oidc-user-claim`);
+      if (!tokens.refresh_token) throw new Error("the provider gave no refresh token: allow this client the scope offline_access");
+      return { user, session: tokens.refresh_token };
+    },
+
+    async issueToken(session) {
+      if (!session) throw sessionExpired();
+      const tokens = await (await client()).refresh(session).catch((error: unknown) => {
+        throw isRejection(error) ? sessionExpired() : error;
+      });
+      if (!tokens.id_token) throw new Error("the provider gave no ID token for a refresh token");
+      return { token: tokens.id_token, session: tokens.refresh_token };
+    },
+  };
+}

@@ -1,0 +1,84 @@
+// What the user can do with one message.
+
+import type { Conversation, Message } from "@columba/client/device";
+import type { JSX } from "preact";
+import { useState } from "preact/hooks";
+import { useApp } from "./app.js";
+import { Quote } from "./bubble.js";
+import type { Target } from "./composer.js";
+import { Dialog, Form, closeDialog } from "./forms.js";
+import { moveFocus } from "./keyboard.js";
+import { ChatAvatar, ChatTitle } from "./people.js";
+import { navigate, openChat } from "./route.js";
+import { placeholderOf } from "./summary.js";
+
+const QUICK_REACTIONS = ["👍", "❤️", "😂", "😮", "😢", "🙏"];
+const REACTION_MAX_CHARACTERS = 16;
+
+interface Props {
+  message: Message;
+  chats: Conversation[];
+  inThread: boolean;
+  setTarget: (target: Target) => void;
+}
+
+/** The copy is the user's own message. Its file is not uploaded again. */
+function Forward({ message: { text, mediaUrl }, chats }: Props): JSX.Element {
+  const { device } = useApp();
+  return (
+    <Form submit={({ to = "" }) => device.send({ to, text, mediaUrl }).then(() => openChat(to))}>
+      {chats.map(({ name, title, direct }) => (
+        <button key={name} class="row" name="to" value={name}><ChatAvatar title={title} direct={direct} /><ChatTitle title={title} direct={direct} /></button>
+      ))}
+    </Form>
+  );
+}
+
+/** A user has one reaction to a message. Choosing it again removes it. */
+function React({ message: { number, reactions } }: Props): JSX.Element {
+  const { device } = useApp();
+  const own = reactions.find(({ own }) => own)?.text;
+  const react = (text = "") => device.react({ number, reaction: text === own ? undefined : text }).then(closeDialog);
+  return (
+    <>
+      <Form submit={({ quick }) => react(quick)}>
+        <div class="quick">
+          {[...new Set([...QUICK_REACTIONS, ...(own ? [own] : [])])].map((text) => (
+            <button key={text} name="quick" value={text} aria-pressed={text === own}>{text}</button>
+          ))}
+        </div>
+      </Form>
+      <Form submit={({ reaction }) => react(reaction?.trim())}>
+        <input name="reaction" aria-label="Another reaction" placeholder="React with any emoji" autocomplete="off" enterkeyhint="send"
+          maxLength={REACTION_MAX_CHARACTERS} required />
+      </Form>
+    </>
+  );
+}
+
+export function MessageDialog(props: Props): JSX.Element {
+  const { message, inThread, setTarget } = props;
+  const { number, own, text } = message;
+  const { device, run } = useApp();
+  const [isForwarding, setIsForwarding] = useState(false);
+  const action = (label: string, act: () => unknown) => (
+    <button onClick={() => run(Promise.resolve(act()).finally(closeDialog))}>{label}</button>
+  );
+  if (isForwarding) return <Dialog key="forward" title="Forward to"><Forward {...props} /></Dialog>;
+  const hasContent = !placeholderOf(message);
+  return (
+    <Dialog title="Message">
+      <Quote message={message} />
+      {hasContent && <React {...props} />}
+      <div class="menu" onKeyDown={(event) => moveFocus(event, "button")}>
+        {hasContent && !inThread && action("Reply", () => setTarget({ action: "Reply", message }))}
+        {!inThread && action("Open the thread", () => navigate({ thread: number, dialog: undefined }))}
+        {hasContent && <button onClick={() => setIsForwarding(true)}>Forward</button>}
+        {hasContent && text && action("Copy the text", () => navigator.clipboard.writeText(text))}
+        {hasContent && own && text && action("Edit", () => setTarget({ action: "Edit", message }))}
+        {action("Delete for me", () => confirm("Delete this message from your devices?") && device.delete({ number, forMe: true }))}
+        {hasContent && own && action("Delete for everyone", () => confirm("Delete this message for everyone?") && device.delete({ number }))}
+      </div>
+    </Dialog>
+  );
+}

@@ -1,0 +1,61 @@
+import type { Conversation, Device } from "@columba/client/device";
+import type { JSX } from "preact";
+import { useApp } from "./app.js";
+import { UserError } from "./errors.js";
+import { Dialog, type Fields, Form } from "./forms.js";
+import { openChat } from "./route.js";
+
+const TITLE_MAX_CHARACTERS = 64;
+
+const partnersOf = (chats: Conversation[]) => chats.filter(({ direct }) => direct).map(({ title }) => title);
+
+/** The nodes accept any name as a member's. A name without a device is most likely mistyped. */
+export async function readUsers(device: Device, input: string, chats: Conversation[]): Promise<string[]> {
+  const names = input.normalize("NFC").split(",").map((name) => name.trim().replace(/^@/, ""));
+  const users = [...new Set(names)].filter((name) => name && name !== device.user);
+  const exists = async (user: string) => partnersOf(chats).includes(user) || (await device.person({ user })).devices.length > 0;
+  if (users.length === 0) throw new UserError("Enter the name of another user.");
+  for (const user of users) {
+    if (await exists(user)) continue;
+    const guess = user.toLowerCase();
+    throw new UserError(`Nobody has signed in as “${user}”. ${await exists(guess) ? `Did you mean “${guess}”?` : "Check the spelling."}`);
+  }
+  return users;
+}
+
+export function UsersInput({ label, chats }: { label: string; chats: Conversation[] }): JSX.Element {
+  return (
+    <label>
+      {label}
+      <input name="members" list="partners" dir="auto" placeholder="@names, separated by commas" autocapitalize="off" required />
+      <datalist id="partners">{partnersOf(chats).map((user) => <option key={user} value={user} />)}</datalist>
+    </label>
+  );
+}
+
+/** One other user without a title makes a direct conversation; anything else makes a group. */
+async function startChat(device: Device, members: string[], title: string, text: string): Promise<string> {
+  if (members[0] && members.length === 1 && !title) return (await device.send({ toUser: members[0], text })).conversation;
+  const conversation = crypto.randomUUID();
+  title ||= [...[device.user, ...members].join(", ")].slice(0, TITLE_MAX_CHARACTERS).join("");
+  await device.createConversation({ conversation, members, title });
+  await device.send({ to: conversation, text });
+  return conversation;
+}
+
+export function NewChatDialog({ chats }: { chats: Conversation[] }): JSX.Element {
+  const { device } = useApp();
+  const submit = async ({ members = "", title = "", text = "" }: Fields) => {
+    openChat(await startChat(device, await readUsers(device, members, chats), title.trim(), text));
+  };
+  return (
+    <Dialog title="New chat">
+      <Form submit={submit}>
+        <UsersInput label="To" chats={chats} />
+        <label>Group name <input name="title" dir="auto" autocomplete="off" placeholder="Optional, and not encrypted" /></label>
+        <label>Message <input name="text" dir="auto" autocomplete="off" required /></label>
+        <button class="primary">Send</button>
+      </Form>
+    </Dialog>
+  );
+}

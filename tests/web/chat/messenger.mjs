@@ -1,0 +1,253 @@
+// The web chat as a messenger, with axe-core on every screen. Run by tests/cluster/web/web_messenger.
+import assert from "node:assert/strict";
+import { launch } from "../device/browser.mjs";
+import { becomes, texts } from "../device/checks.mjs";
+import { gateway } from "../device/site.mjs";
+import { deliver, friend, startBackend } from "./servers.mjs";
+import { DESKTOP, PHOTO, STORED, Tab, runSteps } from "./tab.mjs";
+
+const DIRECT = "direct:ann,ben";
+const LAST = ".bubble:last-child";
+const ARABIC = "مرحبا بالعالم!";
+const WINDOW_ROWS = 200;
+const LONG = 260;
+
+const site = await startBackend("--port", "0", "--gateway", gateway, "--jwt-key", process.env.COLUMBA_JWT_KEY, "--accounts", "accounts");
+const [browser, ben, cat] = await Promise.all([launch("chromium"), friend("ben"), friend("cat")]);
+const tab = await Tab.open(browser, site, DESKTOP);
+const { page } = tab;
+let group;
+
+const newestAt = async (device, conversation) => (await device.list({ kind: "messages", conversation })).items[0];
+const entryAt = async (device, conversation) => (await device.list({ kind: "messages", conversation })).conversation;
+const draft = () => page.$eval("textarea", ({ value }) => value).catch(() => undefined);
+const back = () => page.evaluate(() => history.back());
+
+async function toggle(name, isOn) {
+  await tab.click(`[name=${name}][aria-checked=${!isOn}]`);
+  await tab.mentions(`[name=${name}][aria-checked=${isOn}]`, "");
+}
+
+/** The messages on the screen, each with its distance from the top. */
+const inView = () => page.$eval(".scroller", (box) => [...box.querySelectorAll(".bubble")]
+  .map((row) => ({ text: row.querySelector(".text").textContent, top: row.offsetTop - box.scrollTop }))
+  .filter(({ top }) => top >= 0 && top < box.clientHeight));
+
+/** Scrolls to the list's edge until the text is there. Each time, more is loaded and the rows in view stay put. */
+async function scrollUntil(text, edge) {
+  for (;;) {
+    const [before, anchor] = await page.$eval(".scroller", (box, edge) => {
+      box.scrollTop = edge === "top" ? 0 : box.scrollHeight;
+      const rows = [...box.querySelectorAll(".bubble")].map((row) => ({ text: row.querySelector(".text").textContent, top: row.offsetTop - box.scrollTop }));
+      return [rows.map(({ text }) => text), rows.filter(({ top }) => top >= 0)[3]];
+    }, edge);
+    assert.ok(before.length <= WINDOW_ROWS, `${before.length} rows are drawn`);
+    if (before.includes(text)) return;
+    const end = edge === "top" ? 0 : -1;
+    await becomes(async () => (await tab.texts(STORED)).at(end) !== before.at(end), true);
+    const { top } = (await inView()).find((row) => row.text === anchor.text);
+    assert.ok(Math.abs(top - anchor.top) <= 2, `${anchor.text} has moved from ${anchor.top} to ${top}`);
+  }
+}
+
+await runSteps(browser, {
+  async "a mistyped name is caught"() {
+    await tab.type("[name=user]", "ann");
+    await tab.audit("login");
+    await tab.type("[name=password]", "password");
+    await tab.click(".login button", "Create account");
+    await tab.shows("#state", ["Online"]);
+    await tab.click("#new-chat");
+    await tab.type("[name=members]", "Ben");
+    await tab.type("[name=title]", "Trip");
+    await tab.type("[name=text]", "Hello\n");
+    await tab.shows("dialog .error", ["Nobody has signed in as “Ben”. Did you mean “ben”?"]);
+    await tab.audit("new-chat");
+    await page.locator("[name=members]").fill("ben");
+    await tab.press("Enter");
+    await tab.shows(STORED, ["Hello"]);
+    await becomes(async () => (group = (await ben.list({ kind: "inbox" })).items[0]?.name) !== undefined, true);
+    await tab.mentions("#eviction-tip", "may delete your keys");
+  },
+
+  async "a group is renamed and managed"() {
+    await tab.click("#details");
+    await page.locator("[name=title]").fill("Lake trip");
+    await tab.press("Enter");
+    await becomes(async () => (await entryAt(ben, group)).title, "Lake trip");
+    await tab.type("[name=members]", "cat\n");
+    await tab.click("[data-user=cat] button", "Make admin");
+    await tab.shows(".member small", ["Owner", "Admin"]);
+    await toggle("mayAdd", true);
+    await assert.rejects(ben.addMembers({ conversation: group, members: ["dan"] }), { code: "NOT_ALLOWED" });
+    await tab.audit("group");
+    await tab.click("[data-user=cat] button", "Remove");
+    await tab.shows(".member strong", ["ann", "ben"]);
+    await back();
+    await tab.shows("dialog, #details strong", ["Lake trip"]);
+  },
+
+  async "a mention, any reaction and a thread, by keyboard"() {
+    await tab.type("textarea", "Hi @b");
+    await tab.shows(".suggestions strong", ["ben"]);
+    await tab.audit("mention");
+    await tab.press("Tab");
+    await page.keyboard.type("coming?\n");
+    await becomes(async () => (await newestAt(ben, group)).text, "Hi @ben coming?");
+    assert.ok((await newestAt(ben, group)).mentionsMe);
+    const { mediaUrl } = await ben.upload({ file: new Blob([PHOTO], { type: "image/png" }), name: "lake.png" });
+    await deliver(ben, { to: group, text: "Look, @ann", mediaUrl, mentions: ["ann"] });
+    await tab.shows(".mentioned .mention", ["@ann"]);
+    await tab.press("ArrowUp");
+    await tab.press("Enter");
+    await tab.mentions("dialog", "Forward");
+    await tab.audit("message");
+    await tab.type("[name=reaction]", "🦆\n");
+    await becomes(async () => (await newestAt(ben, group)).reactions.map(({ text }) => text), ["🦆"]);
+    await tab.hasFocus(LAST);
+    await tab.press("Enter");
+    await tab.click("dialog button", "Open the thread");
+    await tab.hasFocus("#thread textarea");
+    await page.keyboard.type("Lovely\n");
+    await tab.shows(`#thread ${STORED}`, ["Look, @ann", "Lovely"]);
+    await tab.audit("thread");
+    await tab.press("Escape");
+    await tab.shows("#thread, #details strong", ["Lake trip"]);
+  },
+
+  async "right-to-left text starts at the right"() {
+    await deliver(ben, { toUser: "ann", text: `${ARABIC}\nand a much longer line in English` });
+    await tab.shows(".unread", ["1"]);
+    await tab.press("Alt", "ArrowUp");
+    await tab.mentions(STORED, ARABIC);
+    const [first, mark, right] = await page.$eval(".text", (text, length) => [0, length - 1].map((at) => {
+      const range = new Range();
+      range.setStart(text.firstChild, at);
+      range.setEnd(text.firstChild, at + 1);
+      return range.getBoundingClientRect().right;
+    }).concat(text.parentElement.getBoundingClientRect().right), ARABIC.length);
+    assert.ok(mark < first && Math.abs(first - right) < 2, `the line runs from ${first} to ${mark}, and the bubble ends at ${right}`);
+    await tab.audit("direct");
+  },
+
+  async "a photo is forwarded"() {
+    await tab.press("Control", "k");
+    await tab.press("ArrowDown");
+    await tab.press("ArrowDown");
+    await tab.press("Enter");
+    await tab.showsPhoto();
+    await tab.click(".bubble:has(.photo) .more");
+    await tab.click("dialog button", "Forward");
+    await tab.mentions("dialog h1", "Forward to");
+    await tab.audit("forward");
+    await tab.click(`dialog [value="${DIRECT}"]`);
+    await becomes(async () => (await newestAt(ben, DIRECT)).text, "Look, @ann");
+    assert.deepEqual(Buffer.from(await (await ben.download(await newestAt(ben, DIRECT))).arrayBuffer()), PHOTO);
+  },
+
+  async "a draft and the open conversation survive a reload, and Back stays in the chat"() {
+    await tab.type("textarea", "Half a thought");
+    await tab.click("#back");
+    await tab.mentions(".entry", "Draft: Half a thought");
+    await tab.click(".entry", "Half a thought");
+    await page.reload();
+    await becomes(draft, "Half a thought");
+    await back();
+    await tab.shows("textarea, aside h1", ["Chats"]);
+  },
+
+  async "mute, archive and block"() {
+    await tab.click(".entry", "Half a thought");
+    await tab.click("#details");
+    for (const name of ["mute", "archive", "block"]) await toggle(name, true);
+    await tab.audit("person");
+    await tab.click("#close");
+    await tab.click("#back");
+    await tab.shows(".entry strong", ["Lake trip"]);
+    await tab.click("#archive");
+    await tab.shows(".entry strong, .entry .muted", ["ben", "muted"]);
+    await tab.audit("archive");
+    await back();
+    await becomes(async () => {
+      await tab.click("#profile");
+      await tab.mentions("dialog h2", "Notifications");
+      const isListed = await page.waitForSelector(".blocked", { timeout: 2000 }).then(Boolean, () => false);
+      if (!isListed) await tab.click("#close");
+      return isListed;
+    }, true);
+    await tab.audit("settings");
+    await tab.click(".blocked button", "Unblock");
+    await tab.shows(".blocked", []);
+    await tab.click("#close");
+  },
+
+  async "a conversation opens at its first unread message, and only what was seen counts as read"() {
+    for (let i = 0; i < LONG; i++) await ben.send({ to: group, text: `line ${i}` });
+    await tab.shows(".unread", [String(LONG)]);
+    await tab.audit("inbox");
+    await tab.click(".entry", "Lake trip");
+    await tab.shows(".new + .bubble .text", ["line 0"]);
+    const seen = (await inView()).filter(({ text }) => text.startsWith("line"));
+    assert.equal(seen[0].text, "line 0");
+    await tab.shows(".unread", [String(LONG - seen.length)]);
+    await tab.audit("unread");
+  },
+
+  async "scrolling loads both ways and keeps its place"() {
+    await scrollUntil(`line ${LONG - 1}`, "bottom");
+    await tab.shows(".unread", []);
+    await scrollUntil("Hello", "top");
+    await deliver(ben, { to: group, text: "meanwhile" });
+    await tab.shows(".unread", ["1"]);
+    assert.equal((await inView())[0].text, "Hello");
+    await tab.type("textarea", "Back at the end\n");
+    await becomes(async () => (await inView()).at(-1).text, "Back at the end");
+    await deliver(ben, { to: group, text: "and following" });
+    await becomes(async () => (await inView()).at(-1).text, "and following");
+  },
+
+  async "a search hit is shown in its place"() {
+    await tab.type("[type=search]", "Lovely");
+    await tab.click(".results .entry");
+    await tab.shows(".found .text", ["Lovely"]);
+    assert.ok((await inView()).some(({ text }) => text === "Lovely"));
+    await tab.audit("search");
+    await tab.click(".messages > .down");
+    await becomes(async () => (await inView()).at(-1).text, "and following");
+    await page.locator("[type=search]").fill(" ");
+  },
+
+  async "an error speaks to the user, and a group can be left"() {
+    await cat.createConversation({ conversation: "news", title: "News", members: ["ann"] });
+    await cat.updateConversation({ conversation: "news", maySend: "admins" });
+    await deliver(cat, { to: "news", text: "Read only" });
+    await tab.click(".entry", "News");
+    await tab.type("textarea", "May I?\n");
+    await tab.mentions(".bubble .error", "Not sent. You cannot write here");
+    await page.emulateMediaFeatures([{ name: "prefers-color-scheme", value: "dark" }]);
+    await tab.audit("dark");
+    await page.emulateMediaFeatures([]);
+    await tab.click("#safety");
+    await tab.mentions(".digits", " ");
+    await tab.audit("safety");
+    await tab.press("Escape");
+    await tab.click("#details");
+    await tab.click("#leave");
+    await tab.shows(".entry strong", ["Lake trip"]);
+    assert.deepEqual((await cat.members({ conversation: "news" })).members.map(({ user }) => user), ["cat"]);
+    assert.deepEqual(await texts(cat, "news"), ["Read only"]);
+  },
+
+  async "the screens for a second device"() {
+    await tab.click("#devices");
+    await tab.click("#back-up");
+    await tab.mentions("#recovery-key", "");
+    await tab.audit("devices");
+    await tab.shows("#eviction-tip", []);
+    const second = await Tab.open(await browser.createBrowserContext(), site, DESKTOP);
+    await second.type("[name=user]", "ann");
+    await second.type("[name=password]", "password\n");
+    await second.mentions("#link-code", "browser-");
+    await second.audit("link");
+  },
+});

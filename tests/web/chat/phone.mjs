@@ -1,0 +1,160 @@
+// phone.mjs PORT RELAY MOCK: a message reaches a phone whose chat is closed. Run by tests/cluster/web/web_phone.
+/* global registration, clients, NotificationEvent */
+import assert from "node:assert/strict";
+import { writeFileSync } from "node:fs";
+import { launch } from "../device/browser.mjs";
+import { becomes, texts } from "../device/checks.mjs";
+import { startProvider } from "./provider.mjs";
+import { deliver, friend, start, startBackend } from "./servers.mjs";
+import { PHONE, PHOTO, STORED, Tab, runSteps } from "./tab.mjs";
+
+const [port, relay, mock] = process.argv.slice(2);
+const site = `http://127.0.0.1:${port}`;
+const files = process.env.COLUMBA_CLUSTER_DIR;
+const DIRECT = "direct:hal,ida";
+
+writeFileSync("client.secret", "the client's secret\n");
+const { issuer, expireLogins } = await startProvider({ client_id: "chat", client_secret: "the client's secret", redirect_uris: [`${site}/`] });
+const gateway = await start("columba-gateway", "serve", "--listen", "127.0.0.1:0", "--contact", process.env.COLUMBA_CONTACT,
+  "--identity", `${files}/gateway.identity`, "--issuer", `${files}/gateway.issuer`,
+  "--jwks-url", `${issuer}/jwks`, "--jwt-issuer", issuer, "--jwt-audience", "chat", "--jwt-user-claim", "preferred_username");
+await startBackend("--port", port, "--gateway", gateway, "--relay", relay,
+  "--oidc-issuer", issuer, "--oidc-client", "chat", "--oidc-secret", "client.secret", "--oidc-user-claim", "preferred_username");
+const [browser, hal] = await Promise.all([launch("chromium"), friend("hal")]);
+const [blank] = await browser.pages();
+const devTools = await blank.createCDPSession();
+let tab, subscription, registrationId, worker;
+let delivered = 0;
+devTools.on("ServiceWorker.workerRegistrationUpdated", ({ registrations }) => (registrationId = registrations[0]?.registrationId ?? registrationId));
+
+/** Chromium would subscribe at Google. No page can read the badge back either. */
+async function mockPlatform(page) {
+  await page.exposeFunction("subscribeAtMock", async (applicationServerKey) => {
+    subscription ??= await (await fetch(`${mock}/subscribe`, { method: "POST", body: JSON.stringify({ applicationServerKey }) })).json();
+    return subscription;
+  });
+  await page.evaluateOnNewDocument(() => {
+    PushManager.prototype.subscribe = ({ applicationServerKey }) => globalThis.subscribeAtMock(applicationServerKey);
+    navigator.setAppBadge = async (count) => void (globalThis.badge = count);
+  });
+}
+
+const openTab = async (url = site) => void (tab = await Tab.open(browser, url, PHONE, mockPlatform));
+
+async function signIn() {
+  await tab.click(".login button", "Sign in");
+  await tab.type("[name=login]", "ida@example.com");
+  await tab.type("[name=password]", "password\n");
+  await tab.click("button", "Continue");
+  await tab.shows("#state", ["Online"]);
+}
+
+/** Hands the service worker what the mock has received for the message. */
+async function push({ id }) {
+  const received = async () => (await (await fetch(subscription.endpoint)).json()).slice(delivered);
+  await becomes(async () => (await received()).some((payload) => JSON.parse(payload).message === id), true);
+  for (const data of await received()) {
+    assert.doesNotMatch(data, /heron|Lunch/);
+    await devTools.send("ServiceWorker.deliverPushMessage", { origin: site, registrationId, data });
+    delivered++;
+  }
+}
+
+const notifications = () => worker.evaluate(async () => (await registration.getNotifications())
+  .map(({ title, body }) => `${title} | ${body}`.replace(/[\u2068\u2069]/g, "")).sort());
+
+/** Returns the address that the service worker opens, if any. Only a real click may open or focus a window. */
+const clickNotification = (chat) => worker.evaluate(async (chat) => {
+  let opened, work;
+  clients.openWindow = async (url) => void (opened = new URL(url, location).href);
+  globalThis.WindowClient.prototype.focus = async () => {};
+  const notification = (await registration.getNotifications()).find(({ data }) => data.chat === chat);
+  dispatchEvent(Object.assign(new NotificationEvent("notificationclick", { notification }), { waitUntil: (promise) => (work = promise) }));
+  await work;
+  return opened;
+}, chat);
+
+await runSteps(browser, {
+  async "Ida signs in at the provider, and turns notifications on"() {
+    await openTab();
+    await tab.mentions(".login button", "Sign in");
+    await tab.audit("provider");
+    await signIn();
+    assert.equal(tab.page.url(), `${site}/`);
+    const { installabilityErrors } = await (await tab.page.createCDPSession()).send("Page.getInstallabilityErrors");
+    assert.deepEqual(installabilityErrors, []);
+    await tab.audit("empty");
+    await browser.defaultBrowserContext().overridePermissions(site, ["notifications"]);
+    await tab.click("#notifications-tip button", "Turn on");
+    await becomes(() => subscription !== undefined, true);
+    await hal.setProfile({ name: "Hal Berg" });
+    await tab.click("#profile");
+    await tab.mentions("#notifications", "also while the chat is closed");
+  },
+
+  async "with every tab closed, the notification shows a photo's caption and a text"() {
+    await tab.page.close();
+    worker = await (await browser.waitForTarget((target) => target.type() === "service_worker")).worker();
+    await worker.evaluate(() => void (navigator.setAppBadge = async (count) => void (globalThis.badge = count)));
+    await devTools.send("ServiceWorker.enable");
+    const { mediaUrl } = await hal.upload({ file: new Blob([PHOTO], { type: "image/png" }), name: "heron.png" });
+    await push(await deliver(hal, { toUser: "ida", text: "A heron", mediaUrl }));
+    await push(await deliver(hal, { toUser: "ida", text: "Lunch at noon?" }));
+    await becomes(notifications, ["Hal Berg @hal | 📷 A heron\nLunch at noon?"]);
+    assert.equal(await worker.evaluate(() => globalThis.badge), 2);
+  },
+
+  async "a click opens the conversation, which has both"() {
+    await openTab(await clickNotification(DIRECT));
+    await tab.shows(STORED, ["A heron", "Lunch at noon?"]);
+    await tab.showsPhoto();
+    await tab.shows(".new, .plain, .security", ["New messages"]);
+    await tab.audit("notified");
+    await becomes(() => tab.page.evaluate(() => globalThis.badge), 0);
+    await tab.type("textarea", "Yes");
+    await tab.click("#send");
+    await becomes(() => texts(hal, DIRECT), ["A heron", "Lunch at noon?", "Yes"]);
+    await tab.page.evaluate(() => history.back());
+    await tab.shows("aside h1, textarea", ["Chats"]);
+  },
+
+  async "a hidden tab notifies by itself, and a click brings it to the group"() {
+    await blank.bringToFront();
+    await becomes(() => tab.page.evaluate(() => document.hidden), true);
+    await hal.createConversation({ conversation: "hike", title: "Hike", members: ["ida"] });
+    await deliver(hal, { to: "hike", text: "Boots?" });
+    await becomes(notifications, ["Hike | Hal Berg: Boots?"]);
+    assert.equal(await clickNotification("hike"), undefined);
+    await tab.page.bringToFront();
+    await tab.shows(STORED, ["Boots?"]);
+    await becomes(() => tab.page.evaluate(() => globalThis.badge), 0);
+  },
+
+  async "after the login has expired, the notification says who wrote"() {
+    await tab.page.close();
+    await expireLogins();
+    delivered = (await (await fetch(subscription.endpoint)).json()).length;
+    await push(await deliver(hal, { toUser: "ida", text: "Lunch is ready" }));
+    await becomes(notifications, ["Columba chat | New message from hal"]);
+    assert.equal(await worker.evaluate(() => globalThis.badge), 1);
+  },
+
+  async "Ida signs in again, and finds everything, with the message that she wrote meanwhile"() {
+    await openTab();
+    await tab.mentions(".notice", "Your session has expired");
+    await tab.click(".entry", "@hal");
+    await tab.type("textarea", "Coming");
+    await tab.click("#send");
+    await tab.shows(".outgoing .text", ["Coming"]);
+    await tab.audit("expired");
+    await tab.click(".notice button", "Sign in");
+    await signIn();
+    await tab.click(".entry", "@hal");
+    const all = ["A heron", "Lunch at noon?", "Yes", "Lunch is ready", "Coming"];
+    await tab.shows(STORED, all);
+    await tab.showsPhoto();
+    await becomes(() => texts(hal, DIRECT), all);
+    await becomes(notifications, []);
+    assert.equal((await hal.person({ user: "ida" })).devices.length, 1);
+  },
+});
