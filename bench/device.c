@@ -3,6 +3,7 @@
  *
  *   encrypted   sends COUNT messages to the conversation "secret"
  *   plain       sends COUNT messages to "plain-0", "plain-1" …
+ *   long        the same, to the conversation "long", for bench/scrolling
  *   read        catches up, prints the milliseconds, and checks that COUNT messages are readable
  */
 #include <columba_gateway.h>
@@ -47,8 +48,10 @@ static struct columba_secure *keys_open(struct columba_client *client, const cha
     return secure;
 }
 
+/* `to` NULL: to each plain conversation in turn. */
 static struct columba_future *message_send(struct columba_client *client,
-                                           struct columba_secure *secure, size_t number)
+                                           struct columba_secure *secure, const char *to,
+                                           size_t number)
 {
     char plain[32];
     char text[128];
@@ -56,7 +59,7 @@ static struct columba_future *message_send(struct columba_client *client,
     snprintf(text, sizeof(text), "Shall we meet at the garden gate at noon? I have ticket %zu.",
              number);
     const struct columba_message_send send = {.from = columba_client_user(client),
-                                              .to = secure != NULL ? "secret" : plain,
+                                              .to = to != NULL ? to : plain,
                                               .body = text,
                                               .body_bytes = strlen(text)};
     return secure != NULL ? columba_secure_send(secure, &send, NULL)
@@ -64,7 +67,7 @@ static struct columba_future *message_send(struct columba_client *client,
 }
 
 static void messages_send(struct columba_client *client, struct columba_secure *secure,
-                          size_t count)
+                          const char *to, size_t count)
 {
     struct columba_future *futures[IN_FLIGHT] = {NULL};
     const size_t window = secure != NULL ? 1 : IN_FLIGHT; /* a device encrypts one at a time */
@@ -75,7 +78,7 @@ static void messages_send(struct columba_client *client, struct columba_secure *
             require(is_sent, columba_future_error(*slot)->text);
             columba_future_destroy(*slot);
         }
-        *slot = i < count ? message_send(client, secure, i) : NULL;
+        *slot = i < count ? message_send(client, secure, to, i) : NULL;
     }
 }
 
@@ -128,10 +131,12 @@ int main(int argc, char **argv)
     require(client != NULL, error.text);
     if (strcmp(mode, "read") == 0) {
         catch_up(client, path, count);
-    } else {
-        struct columba_secure *secure = strcmp(mode, "plain") == 0 ? NULL : keys_open(client, path);
-        messages_send(client, secure, count);
+    } else if (strcmp(mode, "encrypted") == 0) {
+        struct columba_secure *secure = keys_open(client, path);
+        messages_send(client, secure, "secret", count);
         columba_secure_close(secure);
+    } else {
+        messages_send(client, NULL, strcmp(mode, "long") == 0 ? "long" : NULL, count);
     }
     columba_client_destroy(client);
     columba_options_destroy(options);
