@@ -52,15 +52,16 @@ bool curl_trust_only(const struct curl *curl, CURL *easy, const char *ca_file)
            curl->easy_setopt(easy, CURLOPT_CAINFO, ca_file) == CURLE_OK;
 }
 
-/* libcurl caches a bundle only if no folder is set too, and Debian's build sets both. */
-bool curl_trust_system(const struct curl *curl, CURL *easy)
+const char *curl_omit_ca_folder(const struct curl *curl, CURL *easy)
 {
     char *bundle = NULL;
-    if (curl->easy_getinfo(easy, CURLINFO_CAINFO, &bundle) != CURLE_OK || bundle == NULL) {
-        return true;
+    char *folder = NULL;
+    (void)curl->easy_getinfo(easy, CURLINFO_CAINFO, &bundle);
+    (void)curl->easy_getinfo(easy, CURLINFO_CAPATH, &folder);
+    if (bundle == NULL || folder == NULL) {
+        return NULL;
     }
-    const CURLcode result = curl->easy_setopt(easy, CURLOPT_CAPATH, NULL);
-    return result == CURLE_OK || result == CURLE_NOT_BUILT_IN;
+    return curl->easy_setopt(easy, CURLOPT_CAPATH, NULL) == CURLE_OK ? folder : NULL;
 }
 
 void curl_socket_watch(struct poller *sockets, curl_socket_t fd, int what)

@@ -35,6 +35,7 @@ struct http_pool {
     struct list running;
     unsigned running_count;
     unsigned http_count;
+    bool needs_ca_folder; /* the system's bundle alone has failed to verify a server */
 };
 
 struct http {
@@ -45,6 +46,7 @@ struct http {
     struct s3_headers signature;
     char url[HTTP_URL_MAX_BYTES + NAME_ROOM_BYTES];
     size_t name_at;
+    const char *omitted_ca_folder;
     void *user;
 
     /* The request under way: */
@@ -141,10 +143,28 @@ static void failure_describe(const struct http *http, CURLcode result,
     }
 }
 
+/* A private authority may be only in the system's folder. The handshake has failed, so the server
+ * has not seen the request. */
+static void request_repeat_with_ca_folder(struct http *http)
+{
+    struct http_pool *pool = http->pool;
+    COLUMBA_ASSERT(http->omitted_ca_folder != NULL);
+    request_withdraw(http);
+    pool->needs_ca_folder = true;
+    http->is_prepared =
+        pool->curl.easy_setopt(http->easy, CURLOPT_CAPATH, http->omitted_ca_folder) == CURLE_OK;
+    http->omitted_ca_folder = NULL;
+    list_append(&pool->waiting, &http->link);
+}
+
 static void request_end(struct http *http, CURLcode result)
 {
     struct columba_error_info error = {.code = COLUMBA_ERROR_OK};
     curl_off_t said = 0;
+    if (result == CURLE_PEER_FAILED_VERIFICATION && http->omitted_ca_folder != NULL) {
+        request_repeat_with_ca_folder(http);
+        return;
+    }
     if (result != CURLE_OK) {
         failure_describe(http, result, &error);
     } else if (http->s3_response != NULL) {
@@ -320,14 +340,16 @@ static bool easy_make(struct http *http, const struct columba_endpoint *server)
              server->authorization != NULL ? server->authorization : "");
     headers_link(http);
     http->easy = curl->easy_init();
+    if (http->easy != NULL && server->ca_file == NULL && !http->pool->needs_ca_folder) {
+        http->omitted_ca_folder = curl_omit_ca_folder(curl, http->easy);
+    }
     return http->easy != NULL && SET(NOSIGNAL, 1L) && SET(FOLLOWLOCATION, 0L) &&
            SET(HTTPHEADER, http->headers) && SET(WRITEFUNCTION, body_take) &&
            SET(WRITEDATA, http) &&
            SET(QUICK_EXIT, 1L) /* who gives up does not wait for a name server */ &&
            SET(CONNECTTIMEOUT_MS, timeout_ms) && SET(LOW_SPEED_LIMIT, SLOWEST_BYTES_PER_S) &&
            SET(LOW_SPEED_TIME, (timeout_ms + 999) / 1000) &&
-           (server->ca_file != NULL ? curl_trust_only(curl, http->easy, server->ca_file)
-                                    : curl_trust_system(curl, http->easy));
+           (server->ca_file == NULL || curl_trust_only(curl, http->easy, server->ca_file));
 }
 
 struct http *http_create(struct columba_client *client, const struct columba_endpoint *server,

@@ -81,12 +81,9 @@ static void dispatch_until_readable(int fd)
 }
 
 /* The server has the whole request, and has said nothing yet. */
-static int asked(enum http_method method)
+static int accepted(enum http_method method)
 {
     size_t size = 0;
-    is_told = false;
-    memcpy(body, "uploaded", sizeof(body));
-    http_ask(http, method, "piece.0", body, sizeof(body), tell);
     dispatch_until_readable(listening->listener);
     const int fd = accept(listening->listener, NULL, NULL);
     do {
@@ -101,6 +98,14 @@ static int asked(enum http_method method)
         columba_dispatch(client, 0);
     }
     return fd;
+}
+
+static int asked(enum http_method method)
+{
+    is_told = false;
+    memcpy(body, "uploaded", sizeof(body));
+    http_ask(http, method, "piece.0", body, sizeof(body), tell);
+    return accepted(method);
 }
 
 /* Status 0: it closes the connection without a word. */
@@ -477,7 +482,8 @@ static CURLcode option_set(CURL *easy, CURLoption option, ...)
     guards |= (option == CURLOPT_NOSIGNAL && value == 1 ? 1u : 0) |
               (option == CURLOPT_QUICK_EXIT && value == 1 ? 2u : 0) |
               (option == CURLOPT_LOW_SPEED_LIMIT && value == 1000 ? 4u : 0) |
-              (option == CURLOPT_CAPATH && value == 0 ? 8u : 0);
+              (option == CURLOPT_CAPATH && value == 0 ? 8u : 0) |
+              (option == CURLOPT_CAPATH && value != 0 ? 16U : 0);
     return refused_option > 0 && --refused_option == 0 ? CURLE_UNKNOWN_OPTION
                                                        : real_set(easy, option, value);
 }
@@ -550,8 +556,38 @@ static void nothing_is_asked_unless_libcurl_has_taken_every_option(void **state)
     }
     refused_option = 0;
     assert_int_equal(guards, 15);
+    server_end();
+}
+
+static void the_systems_ca_folder_is_tried_once_the_bundle_has_failed(void **state)
+{
+    (void)state;
+    guards = 0;
+    server_begin();
+    assert_int_equal(guards & 24, 8);
     made_up = CURLE_PEER_FAILED_VERIFICATION;
-    assert_int_equal(answered(HTTP_GET, 200, ""), COLUMBA_ERROR_UNTRUSTED);
+    close(asked(HTTP_GET));
+    const int again = accepted(HTTP_GET);
+    assert_int_equal(guards & 24, 24);
+    made_up = CURLE_OK;
+    dprintf(again, "HTTP/1.1 200 So\r\nConnection: close\r\nContent-Length: 2\r\n\r\nok");
+    close(again);
+    while (!is_told) {
+        columba_dispatch(client, -1);
+    }
+    assert_true(told.code == COLUMBA_ERROR_OK && told_bytes == 2);
+
+    /* Later requests begin with the folder, unless they name their own authority. */
+    const char *const ca_files[] = {NULL, "ours"};
+    made_up = CURLE_PEER_FAILED_VERIFICATION;
+    for (size_t i = 0; i < 2; i++) {
+        http_destroy(http);
+        guards = 0;
+        http = http_create(client, &(struct columba_endpoint){.url = url, .ca_file = ca_files[i]},
+                           &told, &told);
+        assert_int_equal(answered(HTTP_GET, 200, ""), COLUMBA_ERROR_UNTRUSTED);
+        assert_int_equal(guards & 24, ca_files[i] == NULL ? 0 : 8);
+    }
     made_up = CURLE_OK;
     server_end();
 }
@@ -575,6 +611,7 @@ int main(void)
         cmocka_unit_test(
             either_libcurl_serves_if_it_is_whole_and_no_authorization_is_left_in_memory),
         cmocka_unit_test(nothing_is_asked_unless_libcurl_has_taken_every_option),
+        cmocka_unit_test(the_systems_ca_folder_is_tried_once_the_bundle_has_failed),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
