@@ -130,18 +130,21 @@ static void post(struct push_call *call, CURL *curl, struct curl_slist *headers)
 
 static void post_run(uv_work_t *work)
 {
-    struct push_call *call = &((struct node *)work->data)->pusher.call;
-    CURL *curl = curl_easy_init();
+    struct pusher *pusher = &((struct node *)work->data)->pusher;
+    struct push_call *call = &pusher->call;
+    if (pusher->curl == NULL) {
+        pusher->curl = curl_easy_init();
+    }
     struct curl_slist *headers =
         curl_slist_append(NULL, call->is_json ? "Content-Type: application/json"
                                               : "Content-Type: application/x-ndjson");
-    if (curl == NULL || headers == NULL || !headers_sign(headers, call)) {
+    if (pusher->curl == NULL || headers == NULL || !headers_sign(headers, call)) {
         snprintf(call->problem, sizeof call->problem, "out of memory");
     } else {
-        post(call, curl, headers);
+        post(call, pusher->curl, headers);
+        curl_easy_reset(pusher->curl); /* forgets the call's pointers, and keeps the connection */
     }
     curl_slist_free_all(headers);
-    curl_easy_cleanup(curl);
 }
 
 static void post_done(uv_work_t *work, int status)

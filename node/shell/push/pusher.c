@@ -507,6 +507,7 @@ void pusher_clear(struct node *node)
 {
     struct pusher *pusher = &node->pusher;
     free(pusher->call.body);
+    curl_easy_cleanup(pusher->curl);
     if (!pusher->is_open) {
         return;
     }

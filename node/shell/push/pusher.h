@@ -98,6 +98,7 @@ struct pusher {
     uv_timer_t patience;
     /* push_url */
     uv_work_t work;
+    void *curl; /* a CURL, which keeps the connection between calls; NULL before the first */
 };
 
 void pusher_open(struct node *node);

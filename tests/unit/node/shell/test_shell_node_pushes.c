@@ -132,11 +132,14 @@ static void end_add(char message)
 /* Replaces the status of a request that has the token "bad". */
 static int bad_status;
 
-/* Answers the next request, which stays in `request`. Returns how many lines it had. */
-static unsigned serve(int status)
+static bool is_readable(int fd)
 {
-    UNTIL(poll(&(struct pollfd){.fd = service, .events = POLLIN}, 1, 0) > 0);
-    const int asker = accept(service, NULL, NULL);
+    return poll(&(struct pollfd){.fd = fd, .events = POLLIN}, 1, 0) > 0;
+}
+
+/* Answers the next request, which stays in `request`. Returns how many lines it had. */
+static unsigned serve_on(int asker, int status)
+{
     const char *body = NULL;
     size_t used = 0;
     while (body == NULL ||
@@ -149,11 +152,19 @@ static unsigned serve(int status)
     status = strstr(body, "\"bad\"") != NULL ? bad_status : status;
     dprintf(asker, "HTTP/1.1 %d So\r\n%sContent-Length: %zu\r\n\r\n%s", status,
             status == 429 ? "Retry-After: 30\r\n" : "", strlen(response), response);
-    close(asker);
     unsigned lines = 0;
     for (body += 4; (body = strchr(body, '\n')) != NULL; body++) {
         lines++;
     }
+    return lines;
+}
+
+static unsigned serve(int status)
+{
+    UNTIL(is_readable(service));
+    const int asker = accept(service, NULL, NULL);
+    const unsigned lines = serve_on(asker, status);
+    close(asker);
     return lines;
 }
 
@@ -427,6 +438,25 @@ static void only_positions_in_an_accepted_batch_are_unregistered(void **state)
     assert_int_equal(node->counters.push_tokens_unregistered, 2);
 }
 
+static void batches_share_a_connection_until_the_service_closes_it(void **state)
+{
+    (void)state;
+    service_begin();
+    lines_add('a', 1);
+    UNTIL(is_readable(service));
+    const int asker = accept(service, NULL, NULL);
+    assert_int_equal(serve_on(asker, 200), 1);
+    lines_add('a', 2);
+    UNTIL(is_readable(asker));
+    assert_int_equal(serve_on(asker, 200), 2);
+    close(asker);
+    lines_add('a', 3);
+    end_add('a');
+    assert_int_equal(serve(200), 3);
+    UNTIL(strcmp(ends, "a+") == 0);
+    assert_int_equal(node->counters.pushes_failed, 0);
+}
+
 static void the_json_format_is_one_object(void **state)
 {
     (void)state;
@@ -667,6 +697,7 @@ int test_shell_node_pushes(void)
         PUSH_TEST(a_line_that_crashes_the_service_is_retried_alone_for_an_hour),
         PUSH_TEST(retry_after_is_obeyed),
         PUSH_TEST(only_positions_in_an_accepted_batch_are_unregistered),
+        PUSH_TEST(batches_share_a_connection_until_the_service_closes_it),
         PUSH_TEST(the_json_format_is_one_object),
         PUSH_TEST(signed_lines_that_fail_verification_together_are_sent_alone_and_not_dropped),
         PUSH_TEST(only_http_is_spoken),
