@@ -16,12 +16,13 @@ set_source_files_properties(${generated} PROPERTIES COMPILE_OPTIONS -w)
 # What parses untrusted bytes is a library, so that it can be fuzzed.
 columba_library(columba_gateway_input
     FOLDERS codec
-    SOURCES http/gzip.c login/jws.c login/login.c provider/jwks.c ${generated}
+    SOURCES http/form.c http/gzip.c login/jws.c login/login.c provider/jwks.c ${generated}
     LIBS columba_proto PkgConfig::PROTOBUFC PkgConfig::JANSSON PkgConfig::SODIUM PkgConfig::GNUTLS
          PkgConfig::ZLIB)
 target_include_directories(columba_gateway_input
     PUBLIC ${PROJECT_SOURCE_DIR}/client/include ${PROJECT_BINARY_DIR}/include)
 columba_fuzz_target(gateway_codec LIBS columba_gateway_input)
+columba_fuzz_target(gateway_form LIBS columba_gateway_input)
 columba_fuzz_target(gateway_login LIBS columba_gateway_input)
 columba_library(columba_tunnel_input SOURCES ${PROJECT_SOURCE_DIR}/client/tunnel/websocket_frames.c
     LIBS columba_proto ${WSLAY_LIBRARY})

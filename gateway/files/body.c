@@ -2,16 +2,16 @@
 
 #include <inttypes.h>
 #include <microhttpd.h>
+#include <stdio.h>
 #include <stdlib.h>
 #include <strings.h>
 
 #include "base/assert.h"
+#include "gateway/http/form.h"
 
 #define FORM_TYPE "multipart/form-data"
 /* For a form's boundaries, headers and other fields. */
 #define FORM_EXTRA_MAX_BYTES 65536U
-/* Bounds one header line of a part. */
-#define FORM_PARSER_BYTES 8192U
 /* A chunk, and the part that completes it. */
 #define BUFFER_MIN_BYTES ((size_t)128 * 1024)
 /* Any more could overflow, and fewer exceed every limit. */
@@ -102,12 +102,15 @@ static bool type_set(struct upload_body *body, const char *type)
 }
 
 /* Some clients send the file's whole path. */
-static bool description_read(struct upload_body *body, const char *path, const char *type,
-                             const char *encoding)
+static bool description_read(struct upload_body *body, const struct form_part *part)
 {
-    const char *name = path != NULL ? path : "";
+    const char *name = part->filename != NULL ? part->filename : "";
+    const char *encoding = part->encoding;
     while (strpbrk(name, "/\\") != NULL) {
         name = strpbrk(name, "/\\") + 1;
+    }
+    if (body->is_described) {
+        return form_fail(body, "the form has several files; upload each with a request of its own");
     }
     if (encoding != NULL && strcasecmp(encoding, "binary") != 0 &&
         strcasecmp(encoding, "8bit") != 0 && strcasecmp(encoding, "7bit") != 0) {
@@ -117,55 +120,51 @@ static bool description_read(struct upload_body *body, const char *path, const c
         snprintf(body->name, sizeof(body->name), "%s", name) >= (int)sizeof(body->name)) {
         return form_fail(body, "the file's name is too long");
     }
-    return type_set(body, type);
+    return type_set(body, part->type);
 }
 
-/* A browser sends an empty file name for an input without a file. libmicrohttpd reports no names
- * that lack quotes, as .NET's do. */
-static bool is_file(const char *field, const char *path)
+/* A browser sends an empty file name for an input without a file. */
+static bool is_file(const struct form_part *part)
 {
-    return path != NULL ? *path != '\0' : field == NULL || strcmp(field, "file") == 0;
+    if (part->filename != NULL) {
+        return *part->filename != '\0';
+    }
+    return part->field != NULL && strcmp(part->field, "file") == 0;
 }
 
-static enum MHD_Result on_field(void *context, enum MHD_ValueKind kind, const char *field,
-                                const char *path, const char *type, const char *encoding,
-                                const char *data, uint64_t offset, size_t size)
+/* False: see the body's status. */
+static bool form_step(struct upload_body *body, struct slice *input)
 {
-    struct upload_body *body = context;
-    (void)kind;
-    if (!is_file(field, path)) {
-        return MHD_YES;
+    struct slice content;
+    switch (form_next(body->form, input, &content)) {
+    case FORM_PART:
+        body->is_in_file = is_file(&body->form->part);
+        return !body->is_in_file || description_read(body, &body->form->part);
+    case FORM_CONTENT:
+        return !body->is_in_file || content_add(body, content);
+    case FORM_MALFORMED:
+        return form_fail(body, "the form is malformed");
+    default:
+        return true;
     }
-    if (offset != body->received_bytes) {
-        form_fail(body, "the form has several files; upload each with a request of its own");
-        return MHD_NO;
-    }
-    if (!body->is_described && !description_read(body, path, type, encoding)) {
-        return MHD_NO;
-    }
-    return content_add(body, slice_of(data, size)) ? MHD_YES : MHD_NO;
 }
 
-static void form_add(struct upload_body *body, struct slice part)
+static void form_add(struct upload_body *body, struct slice input)
 {
-    body->form_bytes += part.size;
-    const bool is_parsed =
-        MHD_post_process(body->form, (const char *)part.data, part.size) == MHD_YES;
-    if (body->status->code != STATUS_OK) {
-        return;
+    body->form_bytes += input.size;
+    while (input.size > 0) {
+        if (!form_step(body, &input)) {
+            return;
+        }
     }
-    if (!is_parsed) {
-        form_fail(body, "the form is malformed");
-    } else if (body->form_bytes - body->received_bytes > FORM_EXTRA_MAX_BYTES) {
+    if (body->form_bytes - body->received_bytes > FORM_EXTRA_MAX_BYTES) {
         form_fail(body, "the form has more than 64 KiB outside its file, or another boundary");
     }
 }
 
 static bool form_end(struct upload_body *body)
 {
-    const bool is_complete = MHD_destroy_post_processor(body->form) == MHD_YES;
-    body->form = NULL;
-    if (!is_complete) {
+    if (body->form->stage != FORM_ENDED) {
         return form_fail(body, "the form ends before its last boundary");
     }
     return body->is_described || form_fail(body, "the form has no part with a filename");
@@ -240,21 +239,17 @@ bool upload_body_init(struct upload_body *body, struct http_request *request, co
     if (!is_form) {
         return type_set(body, type);
     }
-    /* libmicrohttpd would take a lone quote for a pair of them. */
-    const char *boundary = strstr(type, "boundary=");
-    if (boundary != NULL && strcmp(boundary, "boundary=\"") != 0) {
-        body->form =
-            MHD_create_post_processor(http_connection(request), FORM_PARSER_BYTES, on_field, body);
+    body->form = malloc(sizeof(*body->form));
+    if (body->form == NULL) {
+        return status_no_memory(status);
     }
-    return body->form != NULL ||
+    return form_init(body->form, type) ||
            form_fail(body, "Content-Type has no boundary; let the HTTP library set this header");
 }
 
 void upload_body_clear(struct upload_body *body)
 {
-    if (body->form != NULL) {
-        (void)MHD_destroy_post_processor(body->form);
-    }
+    free(body->form);
     free(body->type);
     free(body->buffer);
     *body = (struct upload_body){0};

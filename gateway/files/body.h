@@ -16,8 +16,9 @@
 #define BODY_UNSIZED_MAX_BYTES COLUMBA_ATTACHMENT_MAX_BYTES
 
 struct upload_body {
-    struct status *status; /* gets the first error */
-    struct MHD_PostProcessor *form;
+    struct status *status;                            /* gets the first error */
+    struct form *form;                                /* NULL: the body is the file */
+    bool is_in_file;                                  /* the form's current part */
     char name[COLUMBA_ATTACHMENT_NAME_MAX_BYTES + 1]; /* "": none */
     char *type;
     bool is_described; /* name and type are final */

@@ -470,11 +470,6 @@ bool http_query(const struct http_request *request, const char *name, char *out,
     return http_unescape(slice_of_text(text != NULL ? text : ""), out, size);
 }
 
-struct MHD_Connection *http_connection(struct http_request *request)
-{
-    return container_of(request, struct connection, request)->handle;
-}
-
 /* A client gets more time for each block, so that a trickle cannot hold the connection. */
 void http_stream_receive(struct http_request *request)
 {

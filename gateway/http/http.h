@@ -103,8 +103,6 @@ bool http_query(const struct http_request *request, const char *name, char *out,
 bool http_unescape(struct slice text, char *out, size_t size);
 void http_header_add(struct http_response *response, const char *name, const char *value);
 void http_respond(struct http_request *request, const struct http_response *response);
-/* For libmicrohttpd's parser of forms. */
-struct MHD_Connection *http_connection(struct http_request *request);
 /* Asks for the next part of the request's body. */
 void http_stream_receive(struct http_request *request);
 /* Gives a streamed response its next buffer. */

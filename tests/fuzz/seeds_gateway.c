@@ -67,6 +67,13 @@ void seeds_of_the_gateway(void)
          slice_of_text("{\"keys\":[{\"kty\":\"RSA\",\"n\":\"AQAB\",\"e\":\"AQAB\"},"
                        "{\"kty\":\"EC\",\"crv\":\"P-256\",\"x\":\"AQ\",\"y\":\"AQ\"},"
                        "{\"kty\":\"OKP\",\"crv\":\"Ed25519\",\"x\":\"AQ\",\"kid\":\"a\"}]}"));
+    seed("gateway_form", slice_of_text("multipart/form-data; Boundary=\"a b\"; charset=UTF-8"));
+    seed(
+        "gateway_form",
+        slice_of_text(
+            "--bb\r\nContent-Disposition: form-data; name=caption\r\n\r\na\r\n--b bowl\r\n"
+            "--bb\r\nContent-Disposition: form-data; name=\"f\"; filename=\"c:\\5\\\".png\"\r\n"
+            "Content-Type: image/png\r\nContent-Transfer-Encoding: binary\r\n\r\nx\r\n--bb--\r\n"));
     static const char login[] = "\x82\x87\0\0\0\0\0\5\1j\0k\0\x89\x80mask";
     static const char reply[] = "\2\2\0\13\x80\13\1\0\0\0\1\0\1k\0t\0";
     seed("tunnel", slice_of(login, sizeof(login) - 1));

@@ -59,12 +59,19 @@ class Uploads(test_files.FileCase):
         response = json.loads(run(*curl, "-F", f"photo=@{photo};type=image/jpeg"))
         file = self.assert_file(response["mediaUrl"], photo.read_bytes())
         self.assert_has(file, name=photo.name, type="image/jpeg")
-        quoted = {"Content-Type": 'multipart/form-data; boundary="heron"'}
+        for kind in 'boundary="heron"', "boundary=heron; charset=UTF-8", "a=b;Boundary=heron":
+            body = b"A preamble\r\n" + part(b"x") + END + b"\r\nAn epilogue"
+            headers = {"Content-Type": f"multipart/form-data; {kind}"}
+            self.assert_stored(self.request(self.ann, body, headers), b"x")
+        caption = part(b"a bowl", "name=caption")
         for disposition, query, name in [
             ('name="f"; filename="C:\\Users\\ann\\b.png"', {}, "b.png"),
             ("name=file; filename=b.png", {"name": "c.png"}, "c.png"),
+            ("name=f; filename=b.png; filename*=utf-8''b.png", {}, "b.png"),
+            ('name="f";filename="5\\" a;b.png"', {}, '5" a;b.png'),
         ]:
-            response = self.request(self.ann, part(b"x", disposition) + END, quoted, **query)
+            body = caption + part(b"x", disposition) + END
+            response = self.request(self.ann, body, FORM, **query)
             self.assertEqual(self.assert_stored(response, b"x")["name"], name)
 
     def test_a_wrong_form_is_rejected_with_its_cause_and_uses_no_quota(self) -> None:
@@ -74,6 +81,10 @@ class Uploads(test_files.FileCase):
         for body, query, words in [
             (part(data) + part(b"x") + END, {}, "several files"),
             (part(data) + part(b"x") + END, {"bytes": len(data)}, "several files"),
+            (part(b"", 'name="f"; filename="empty.txt"') + part(data) + END, {}, "several files"),
+            (part(b"x", "name=caption") + END, {}, "no part with a filename"),
+            (part(b"x\r\n--herons\r\n\r\n") + END, {}, "malformed"),
+            (part(b"x", "name=" + "n" * 9000) + END, {}, "malformed"),
             (part(data)[:-9], {}, "last boundary"),
             (part(b"x", 'name="caption"') + END, {}, "no part with a filename"),
             (part(data, 'name="caption"') + END, {}, "64 KiB"),
