@@ -193,7 +193,9 @@ static enum columba_error option_read(struct file *file, const struct entry *ent
     const struct option *option = &options[index];
     char allowed[OPTION_TEXT_BYTES];
     option_allowed(option, allowed);
-    if (config->lines[index] != 0) {
+    /* `columbactl init` writes this key, and scripts for earlier releases append it too. */
+    const bool last_wins = index == CONFIG_backup_journal_ms;
+    if (config->lines[index] != 0 && !last_wins) {
         return config_fail(file->load, entry->line, "%s: given twice, first in line %u",
                            option->key, config->lines[index]);
     }
