@@ -50,12 +50,15 @@ def test_a_file_lives_as_long_as_its_message(cluster: Cluster, tmp_path: Path) -
     ann.upload(PHOTO, room, quota=300_000)
 
 
-def test_a_file_in_a_bucket(cluster: Cluster, request: pytest.FixtureRequest) -> None:
-    objects, signatures = {}, []
+def test_a_file_in_a_bucket(
+    cluster: Cluster, request: pytest.FixtureRequest, tmp_path: Path
+) -> None:
+    objects, signatures, tokens = {}, [], []
 
     class Storage(BaseHTTPRequestHandler):
         def serve(self) -> None:
             signatures.append(self.headers["Authorization"])
+            tokens.append(self.headers["x-amz-security-token"])
             if self.command == "PUT":
                 objects[self.path] = self.rfile.read(int(self.headers["Content-Length"]))
             elif self.command == "DELETE":
@@ -76,8 +79,16 @@ def test_a_file_in_a_bucket(cluster: Cluster, request: pytest.FixtureRequest) ->
     photo = share(gus, gus.upload(PHOTO, room, bucket=bucket), room)
     assert b"".join(gus.download(photo, bucket=bucket)) == PHOTO
     assert objects and all("Credential=key/" in each and "/north/" in each for each in signatures)
+    temporary = columba.Bucket(bucket.url, "key", "hush", session_token="brief")
+    assert b"".join(gus.download(photo, bucket=temporary)) == PHOTO
+    assert tokens[-1] == "brief" and "brief" not in repr(temporary)
+    credentials = tmp_path / "credentials"
+    credentials.write_text("[default]\naws_access_key_id = filed\naws_secret_access_key = s\n")
     gus.delete(room, photo.id)
-    gus.sweep_files(bucket=bucket)
+    with pytest.raises(columba.Error, match="CA file"):
+        gus.sweep_files(bucket=columba.Bucket(bucket.url, "key", "hush", ca_file="two\nlines"))
+    gus.sweep_files(bucket=columba.Bucket(bucket.url, credentials_file=credentials))
+    assert "Credential=filed/" in signatures[-1]
     assert not objects
 
 

@@ -30,12 +30,20 @@ Source = FilePath | bytes | IO[bytes]
 
 @dataclass(frozen=True)
 class Bucket:
-    """An S3 bucket for files. `url` is https://HOST/BUCKET[/PREFIX]."""
+    """An S3 bucket for files. `url` is https://HOST/BUCKET[/PREFIX].
+
+    Give a key, with its `session_token` if it is temporary, or else a `credentials_file` in the
+    format of AWS's tools, which is read for each request. With a `ca_file`, only the certificate
+    authorities in that PEM file are trusted.
+    """
 
     url: str
-    key_id: str
-    secret: str = field(repr=False)
+    key_id: str | None = None
+    secret: str | None = field(default=None, repr=False)
     region: str | None = None
+    session_token: str | None = field(default=None, repr=False)
+    credentials_file: str | Path | None = None
+    ca_file: str | Path | None = None
 
 
 def c_bucket(bucket: Bucket | None) -> CData:
