@@ -363,7 +363,8 @@ static size_t batch_size(const struct chat_message *messages, size_t count, size
            !messages[taken].is_stored &&
            (taken == 0 || bytes + message_bytes(&messages[taken]) <= BATCH_BYTES)) {
         bytes += message_bytes(&messages[taken]);
-        *out_files += import_file_is_due(&messages[taken]);
+        *out_files +=
+            import_file_is_due(&messages[taken]) || import_file_is_stored(&messages[taken]);
         taken++;
     }
     return taken;

@@ -10,6 +10,7 @@
 
 #include "base/assert.h"
 #include "base/list.h"
+#include "proto/file_rows.h"
 #include "tools/import/chat_names.h"
 
 /* Each has one chunk in flight, so several are needed to keep the nodes' disks busy. */
@@ -38,6 +39,13 @@ void import_files_init(struct import_files *files, struct tool *tool, struct cha
 bool import_file_is_due(const struct chat_message *message)
 {
     return message->file != 0 && !message->is_present && !message->is_uploaded;
+}
+
+bool import_file_is_stored(const struct chat_message *message)
+{
+    struct file_address file;
+    return message->media_url != NULL &&
+           file_address_read(slice_of_text(message->media_url), &file);
 }
 
 static void failure_report(struct import_files *files, const char *path, const char *reason)
@@ -180,13 +188,24 @@ bool import_files_upload(struct import_files *files, const struct chat_conversat
     return !files->has_failed;
 }
 
+/* A URL contains its file's key, so the error names the message. */
+static void tie_fail(struct import_files *files, const struct chat_message *message,
+                     const char *reason)
+{
+    char id[COLUMBA_ID_TEXT_BYTES];
+    if (!files->has_failed) {
+        columba_id_to_text(&message->id, id);
+        tool_say(files->tool, "cannot record that message %s uses its file: %s", id, reason);
+    }
+    files->has_failed = true;
+}
+
 static void tie_landed(struct flight *flight, struct columba_future *future, void *job)
 {
     const struct chat_message *message = job;
     struct import_files *files = container_of(flight, struct import_files, flight);
     if (columba_future_code(future) != COLUMBA_ERROR_OK) {
-        failure_report(files, export_files_get(files->log->files, message->file)->path,
-                       columba_future_error(future)->text);
+        tie_fail(files, message, columba_future_error(future)->text);
     }
 }
 
@@ -195,7 +214,7 @@ void import_files_tie(struct import_files *files, const struct chat_conversation
 {
     for (size_t i = 0; i < count; i++) {
         const struct chat_message *message = &messages[i];
-        if (!message->is_uploaded || message->file == 0) {
+        if (!import_file_is_stored(message)) {
             continue;
         }
         const struct columba_sweep tie = {.bucket = tool_bucket(files->tool),
@@ -205,8 +224,7 @@ void import_files_tie(struct import_files *files, const struct chat_conversation
                                           .message = message->id};
         if (!flight_submit(&files->flight, columba_files_sweep(files->tool->client, &tie, NULL), 0,
                            tie_landed, (void *)message)) {
-            failure_report(files, export_files_get(files->log->files, message->file)->path,
-                           "out of memory");
+            tie_fail(files, message, "out of memory");
         }
         flight_wait_for_room(&files->flight);
     }

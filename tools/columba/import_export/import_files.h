@@ -24,6 +24,8 @@ struct import_files {
 void import_files_init(struct import_files *files, struct tool *tool, struct chat_log *log);
 /* Whether the message has a file that is still to be uploaded. */
 bool import_file_is_due(const struct chat_message *message);
+/* Whether its media URL names a file of Columba's, which this import need not have uploaded. */
+bool import_file_is_stored(const struct chat_message *message);
 /* Uploads the due files of these messages, and sets their media URLs. False: failed (reported). */
 bool import_files_upload(struct import_files *files, const struct chat_conversation *conversation,
                          struct chat_message *messages, size_t count);
