@@ -171,6 +171,18 @@ struct file_row file_reference_row(const struct file_id *key,
     return row;
 }
 
+struct id file_reference_author(const struct file_id *key, bool is_on_nodes, const struct id *user)
+{
+    return is_on_nodes ? *user : key->owner;
+}
+
+bool file_reference_counts(const struct file_id *key, bool is_on_nodes,
+                           const struct file_reference *reference)
+{
+    const struct id author = file_reference_author(key, is_on_nodes, &reference->author);
+    return id_equal(&author, &reference->author);
+}
+
 bool file_reference_decode(struct slice row, struct file_reference *out_reference)
 {
     struct reader reader = reader_of(row);

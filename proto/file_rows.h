@@ -83,6 +83,12 @@ struct file_row file_reference_row(const struct file_id *key,
                                    const struct file_reference *reference);
 struct file_row file_check_row(const struct file_id *key, uint64_t due_ms, const struct id *author);
 
+/* The author of a reference that `user` makes. For a file in a bucket it is always the owner, so
+ * that only the owner or a service can write it: no other reference opens or keeps such a file. */
+struct id file_reference_author(const struct file_id *key, bool is_on_nodes, const struct id *user);
+bool file_reference_counts(const struct file_id *key, bool is_on_nodes,
+                           const struct file_reference *reference);
+
 /* False, in both: the row's key is malformed. */
 bool file_reference_decode(struct slice row, struct file_reference *out_reference);
 bool file_check_decode(struct slice row, struct file_id *out_key, struct id *out_author);

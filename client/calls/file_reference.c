@@ -1,6 +1,7 @@
 #include "client/calls/file_reference.h"
 
 #include "base/assert.h"
+#include "client/calls/referrer.h"
 #include "proto/change.h"
 #include "proto/content.h"
 #include "proto/file_rows.h"
@@ -16,16 +17,25 @@ struct referring {
     struct client_request request;
     part_done step;
     void *state;
+    struct delegation delegation;
 
     struct file_address file;
     struct file_reference reference;
     uint64_t stamp;
     bool is_plain_message; /* a sweep can find it without a reference */
+    bool is_foreign;       /* the user does not own the file */
+    bool is_denied;
     bool is_written;
     bool is_missing;
     struct file_row row; /* of the request in flight, like the next two */
     uint8_t name[FILE_PARTITION_NAME_BYTES];
     uint8_t columns[COLUMNS_BYTES];
+
+    /* The search for a reference through which the user can read the file. */
+    struct referrer source;
+    uint8_t from[WIDE_KEY_MAX_BYTES + 1];
+    size_t from_bytes;
+    bool has_more;
 };
 
 /* ---- requests ---- */
@@ -40,10 +50,20 @@ static struct id row_choose(struct referring *referring, struct file_row row,
     return partition;
 }
 
+/* Only a service may read references, or write one under the owner's name. */
+static void step_set(struct columba_future *future, part_done step)
+{
+    const struct referring *referring = future->state;
+    future->step = step;
+    if (referring->is_foreign) {
+        future->delegation = (struct delegation){.user = {{0}}};
+    }
+}
+
 static void row_submit(struct columba_future *future, const struct id *partition,
                        const struct message *message, part_done step)
 {
-    future->step = step;
+    step_set(future, step);
     future->first.request = (struct client_request){.node = CLIENT_NODE_ANY, .message = *message};
     call_route(&future->first, PARTITION_WIDE, partition);
     call_submit(future, &future->first);
@@ -94,6 +114,7 @@ static void call_resume(struct part *part, const struct message *answer)
     const struct referring *referring = future->state;
     future->step = referring->step;
     future->state = referring->state;
+    future->delegation = referring->delegation;
     future->step(part, answer);
 }
 
@@ -121,7 +142,7 @@ static void on_answered(struct part *part, const struct message *answer)
 
 /* ---- before it ---- */
 
-/* An edit may only be keeping a file that has gone, so it is never refused for that. */
+/* An edit may only be keeping its message's URL, so it is never refused because of the file. */
 static bool is_edit(const struct referring *referring)
 {
     return referring->request.message.type == MESSAGE_CHANGE;
@@ -136,6 +157,7 @@ static void request_submit(struct columba_future *future)
         return;
     }
     future->step = on_answered;
+    future->delegation = referring->delegation;
     future->first.request = referring->request;
     call_submit(future, &future->first);
 }
@@ -190,6 +212,14 @@ static void on_file_read(struct part *part, const struct message *answer)
         file_read(future, slice_of(NULL, 0), on_old_file_read);
     } else if (!is_in_ledger) {
         reference_withdraw(future, is_closing);
+    } else if (referring->is_denied && is_edit(referring)) {
+        request_submit(future);
+    } else if (referring->is_denied) {
+        future_refuse(future, ERR_FORBIDDEN, "%s",
+                      id_is_zero(&referring->delegation.user)
+                          ? "a device cannot forward another user's file from a bucket: use HTTP"
+                          : "only its uploader, or a member of a conversation that has the file, "
+                            "may use it: upload it again");
     } else if (!referring->is_written && !referring->is_plain_message) {
         future_refuse(future, ERR_NOT_SUPPORTED,
                       "the node did not let this user refer to the file: act as that user, and "
@@ -200,13 +230,115 @@ static void on_file_read(struct part *part, const struct message *answer)
     }
 }
 
+static void file_probe(struct columba_future *future)
+{
+    file_read(future, slice_of_text("\7closing\5nonce"), on_file_read);
+}
+
 static void on_reference_written(struct part *part, const struct message *answer)
 {
     struct referring *referring = part->future->state;
     (void)answer;
     if (part->request.error.code == ERR_FORBIDDEN || call_part_ok(part)) {
         referring->is_written = part->request.error.code == COLUMBA_OK;
-        file_read(part->future, slice_of_text("\7closing\5nonce"), on_file_read);
+        referring->is_denied =
+            !referring->is_written && referring->is_foreign && !referring->file.is_on_nodes;
+        file_probe(part->future);
+    }
+}
+
+/* ---- whether the user can read another's file ---- */
+
+static void on_source_found(struct part *part, const struct message *answer);
+
+static void source_find(struct columba_future *future)
+{
+    struct referring *referring = future->state;
+    COLUMBA_ASSERT(referring->is_foreign && !referring->is_written);
+    if (!referring->has_more) {
+        referring->is_denied = true;
+        file_probe(future); /* a file that has gone is reported as such */
+        return;
+    }
+    struct message message = {.type = MESSAGE_WIDE_READ};
+    struct message_wide_read *read = &message.wide_read;
+    read->partition = row_choose(
+        referring, file_reference_row(&referring->file.key, &referring->reference), &read->name);
+    read->from = slice_of(referring->from, referring->from_bytes);
+    read->limit = 1;
+    read->consistency = future->consistency;
+    row_submit(future, &read->partition, &message, on_source_found);
+}
+
+static void on_source_read(struct part *part, const struct message *answer)
+{
+    struct referring *referring = part->future->state;
+    if (!referrer_take(&referring->source, part, answer)) {
+        return;
+    }
+    if (referring->source.state == REFERRER_HOLDS) {
+        reference_write(part->future, "pending", false, on_reference_written);
+    } else {
+        source_find(part->future);
+    }
+}
+
+static void source_read(struct columba_future *future)
+{
+    const struct referring *referring = future->state;
+    step_set(future, on_source_read);
+    referrer_submit(future, &referring->source);
+}
+
+static void on_membership_read(struct part *part, const struct message *answer)
+{
+    const enum columba_error code = part->request.error.code;
+    (void)answer;
+    if (code == ERR_NOT_A_MEMBER || code == ERR_UNKNOWN_CONVERSATION) {
+        source_find(part->future);
+    } else if (call_part_ok(part)) {
+        source_read(part->future);
+    }
+}
+
+/* The history alone would also admit a former member. */
+static void membership_read(struct columba_future *future)
+{
+    const struct referrer *source = &((const struct referring *)future->state)->source;
+    const struct message message = {.type = MESSAGE_MEMBERS_READ,
+                                    .members_read = {.conversation = source->reference.subject,
+                                                     .limit = 1,
+                                                     .consistency = future->consistency,
+                                                     .reader = source->reader,
+                                                     .without_receipts = true}};
+    step_set(future, on_membership_read);
+    future->first.request = (struct client_request){.node = CLIENT_NODE_ANY, .message = message};
+    call_route(&future->first, PARTITION_CONVERSATION, &source->reference.subject);
+    call_submit(future, &future->first);
+}
+
+static void on_source_found(struct part *part, const struct message *answer)
+{
+    struct referring *referring = part->future->state;
+    struct file_reference *reference = &referring->source.reference;
+    if (!call_part_ok(part)) {
+        return;
+    }
+    const struct message_wide_page *page = &answer->wide_page;
+    referring->has_more =
+        page->more && page->next.size > 0 && page->next.size < sizeof(referring->from);
+    if (referring->has_more) {
+        memcpy(referring->from, page->next.data, page->next.size);
+        referring->from[page->next.size] = 0;
+        referring->from_bytes = page->next.size + 1;
+    }
+    if (page->row_count == 0 || !file_reference_decode(page->rows[0].key, reference) ||
+        !file_reference_counts(&referring->file.key, referring->file.is_on_nodes, reference)) {
+        source_find(part->future);
+    } else if (reference->kind == REFERRER_PROFILE) {
+        source_read(part->future);
+    } else {
+        membership_read(part->future);
     }
 }
 
@@ -214,7 +346,11 @@ static void on_timed(struct columba_future *future)
 {
     struct referring *referring = future->state;
     referring->stamp = client_clock(future->client->core);
-    reference_write(future, "pending", false, on_reference_written);
+    if (referring->is_foreign && !id_is_zero(&referring->delegation.user)) {
+        source_find(future);
+    } else {
+        reference_write(future, "pending", false, on_reference_written);
+    }
 }
 
 /* ---- what a request refers to ---- */
@@ -283,11 +419,17 @@ bool file_reference_begin(struct columba_future *future)
     if (referring == NULL) {
         return true;
     }
-    mention.reference.author = id_of_name(ID_USER, mention.author);
+    const struct id author = id_of_name(ID_USER, mention.author);
+    const struct id user = id_is_zero(&future->delegation.user) ? author : future->delegation.user;
+    mention.reference.author = file_reference_author(&file.key, file.is_on_nodes, &author);
     *referring =
         (struct referring){.request = *request,
                            .step = future->step,
                            .state = future->state,
+                           .delegation = future->delegation,
+                           .is_foreign = !id_equal(&user, &file.key.owner),
+                           .source = {.file = file.key, .reader = user},
+                           .has_more = true,
                            .file = file,
                            .reference = mention.reference,
                            .is_plain_message = mention.reference.kind == REFERRER_MESSAGE &&

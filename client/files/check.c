@@ -144,7 +144,9 @@ static void on_referrer(struct file_job *job)
     } else if (check->stage == LOOK_REFERENCES && check->lacking >= LACKING_KEPT) {
         reference_prune(check);
     } else {
-        check->was_used |= is_settled;
+        /* Another user must not be able to end the time that an upload has for its first use. */
+        check->was_used |=
+            is_settled && id_equal(&check->referrer.reference.author, &check->referrer.file.owner);
         check->lacking += check->stage == LOOK_REFERENCES;
         look_continue(job);
     }
@@ -165,7 +167,9 @@ static void on_reference(struct file_job *job)
     const struct columba_row_page *page = row_cursor_advance(job, &check->references);
     const struct columba_row *row = page->row_count > 0 ? &page->rows[0] : NULL;
     if (row == NULL ||
-        !file_reference_decode(slice_of(row->row, row->row_bytes), &check->referrer.reference)) {
+        !file_reference_decode(slice_of(row->row, row->row_bytes), &check->referrer.reference) ||
+        !file_reference_counts(&check->referrer.file, !piece_is_object(&check->work.entry.file),
+                               &check->referrer.reference)) {
         look_continue(job);
         return;
     }

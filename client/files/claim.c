@@ -67,7 +67,8 @@ static void usage_judge(struct file_job *job)
     } else {
         future_refuse(job->future, ERR_TOO_LARGE,
                       "the file needs %" PRIu64 " bytes, and the user has used %" PRIu64
-                      " of a quota of %" PRIu64 ": list the user's files, and delete some",
+                      " of a quota of %" PRIu64
+                      ": free some with ListFiles and DeleteFile, or `columba files`",
                       needed_bytes, claim->others_bytes, claim->quota_bytes);
     }
 }

@@ -57,12 +57,19 @@ static void file_delete(struct file_job *job)
     pieces_remove(work, attachment_chunks(work->entry.file.about.bytes), item_done);
 }
 
+/* A resumed upload or an import may have brought the same id back since. */
+static bool is_deleted(const struct sweep *sweep)
+{
+    return sweep->item.deletes &&
+           sweep->check.work.entry.began_ms <= bytes_get_u64_be(sweep->item.row.key);
+}
+
 static void entry_check(struct file_job *job)
 {
     struct sweep *sweep = sweep_of(job);
     if (!pieces_are_removable(&sweep->check.work)) {
         item_next(job); /* a sweep with the bucket finds its check */
-    } else if (sweep->item.deletes) {
+    } else if (is_deleted(sweep)) {
         file_delete(job);
     } else {
         file_check_begin(&sweep->check, item_done);
@@ -223,10 +230,8 @@ static void file_begin(struct sweep *sweep, const struct columba_sweep *scope,
     struct file_job *job = &sweep->check.work.job;
     struct file_address file;
     struct columba_attachment about;
-    struct file_reference reference = {.author = *user,
-                                       .kind = REFERRER_PROFILE,
-                                       .subject = *user,
-                                       .message = id_in(&scope->message)};
+    struct file_reference reference = {
+        .kind = REFERRER_PROFILE, .subject = *user, .message = id_in(&scope->message)};
     if (scope->conversation != NULL || !scope->is_avatar) {
         reference.kind = scope->is_avatar ? REFERRER_CONVERSATION : REFERRER_MESSAGE;
         if (!call_conversation(job->future, scope->conversation, &reference.subject)) {
@@ -245,6 +250,7 @@ static void file_begin(struct sweep *sweep, const struct columba_sweep *scope,
     } else if (!has_message && !scope->is_avatar) {
         file_probe(&sweep->check.work, &file);
     } else {
+        reference.author = file_reference_author(&file.key, file.is_on_nodes, user);
         sweep->reference = reference;
         sweep->page[0].file = file.key;
         sweep->page_count = 1;

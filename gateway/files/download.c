@@ -167,13 +167,9 @@ static void on_moved(struct http_stream *stream)
     }
 }
 
-static bool transfer_open(struct exchange *exchange)
+static bool transfer_open(struct exchange *exchange, const char *url)
 {
     const struct gateway_config *config = exchange->gateway->config;
-    const char *url = message_file_find(exchange->future, &exchange->about, &exchange->status);
-    if (url == NULL) {
-        return false;
-    }
     struct columba_error_info error;
     exchange->transfer = columba_download_open(config->client, url, files_bucket(&config->storage),
                                                &exchange->options.call, &error);
@@ -183,12 +179,8 @@ static bool transfer_open(struct exchange *exchange)
     return exchange->transfer != NULL;
 }
 
-static void on_message(struct exchange *exchange)
+static void response_begin(struct exchange *exchange)
 {
-    if (exchange->status.code != STATUS_OK || !transfer_open(exchange)) {
-        exchange_fail(exchange);
-        return;
-    }
     range_read(exchange);
     if (is_cached(exchange)) {
         head_respond(exchange);
@@ -199,8 +191,46 @@ static void on_message(struct exchange *exchange)
     }
 }
 
+static void on_reference(struct exchange *exchange)
+{
+    if (exchange->status.code == STATUS_OK &&
+        columba_future_rows(exchange->future)->row_count == 0) {
+        status_fail(&exchange->status, STATUS_NOT_FOUND,
+                    "the file was removed, or its sender was not allowed to use it");
+    }
+    (exchange->status.code == STATUS_OK ? response_begin : exchange_fail)(exchange);
+}
+
+static void reference_read(struct exchange *exchange, const struct file_row *row)
+{
+    const struct columba_row_read read = {.table = row->table,
+                                          .partition = row->partition,
+                                          .partition_bytes = row->partition_bytes,
+                                          .row = row->key,
+                                          .row_bytes = row->key_bytes};
+    const struct columba_call service = {.timeout_ms = exchange->options.call.timeout_ms};
+    exchange_await(exchange, columba_row_get(exchange->gateway->config->client, &read, &service),
+                   on_reference);
+}
+
+static void on_message(struct exchange *exchange)
+{
+    const char *url = exchange->status.code == STATUS_OK
+                          ? message_file_find(exchange->future, &exchange->about, &exchange->status)
+                          : NULL;
+    struct file_row row;
+    if (url == NULL || !transfer_open(exchange, url)) {
+        exchange_fail(exchange);
+    } else if (message_file_needs_reference(exchange->future, &exchange->holder, url, &row)) {
+        reference_read(exchange, &row);
+    } else {
+        response_begin(exchange);
+    }
+}
+
 static void message_read(struct exchange *exchange, const struct file_holder *holder)
 {
+    exchange->holder = *holder;
     struct columba_call_as options = exchange->options;
     if (exchange->claims.is_admin) {
         options.as_user = NULL;

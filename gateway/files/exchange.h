@@ -8,6 +8,7 @@
 #include <columba_secure.h>
 
 #include "gateway/files/body.h"
+#include "gateway/files/message_file.h"
 #include "gateway/gateway.h"
 
 struct upload {
@@ -37,8 +38,8 @@ struct exchange {
     uint64_t end;
     bool is_partial;                 /* of a download */
     struct columba_attachment about; /* of a download */
+    struct file_holder holder;       /* of a download */
     struct upload upload;
-    uint8_t *chunk;
 };
 
 /* NULL: it has responded. */

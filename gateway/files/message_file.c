@@ -55,3 +55,27 @@ const char *message_file_find(const struct columba_future *future,
                              : "there is no uploaded avatar");
     return NULL;
 }
+
+bool message_file_needs_reference(const struct columba_future *future,
+                                  const struct file_holder *holder, const char *url,
+                                  struct file_row *out_row)
+{
+    const struct columba_history_page *page = columba_future_history(future);
+    const char *user = page != NULL ? page->messages[0].from : holder->is_user ? holder->name : "";
+    const struct id author = id_of_name(ID_USER, slice_of_text(user));
+    struct file_address file;
+    if (!file_address_read(slice_of_text(url), &file) || id_equal(&author, &file.key.owner)) {
+        return false;
+    }
+    struct file_reference reference = {
+        .author = file_reference_author(&file.key, file.is_on_nodes, &author),
+        .kind = page != NULL      ? REFERRER_MESSAGE
+                : holder->is_user ? REFERRER_PROFILE
+                                  : REFERRER_CONVERSATION,
+        .subject =
+            holder->is_user ? author : id_of_name(ID_CONVERSATION, slice_of_text(holder->name))};
+    memcpy(reference.message.bytes, holder->message.bytes, ID_BYTES);
+    *out_row = file_reference_row(&file.key, &reference);
+    /* On the nodes, the row's key has whoever set the avatar, which a conversation does not say. */
+    return reference.kind != REFERRER_CONVERSATION || !file.is_on_nodes;
+}

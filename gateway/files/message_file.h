@@ -5,6 +5,7 @@
 #include <columba_secure.h>
 
 #include "gateway/codec/status.h"
+#include "proto/file_rows.h"
 
 /* What has a file. */
 struct file_holder {
@@ -20,5 +21,11 @@ struct columba_future *message_file_read(struct columba_client *client,
 /* The file's URL, from such a read that has succeeded. NULL: see `status`. */
 const char *message_file_find(const struct columba_future *future,
                               struct columba_attachment *out_about, struct status *status);
+/* After message_file_find has returned `url`. Anybody can put a URL into a message, so another
+ * user's file opens only if the library has recorded that use. True: the row `out_row` must exist.
+ */
+bool message_file_needs_reference(const struct columba_future *future,
+                                  const struct file_holder *holder, const char *url,
+                                  struct file_row *out_row);
 
 #endif

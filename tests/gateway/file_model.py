@@ -12,8 +12,8 @@ from dataclasses import dataclass
 
 from support import User, eventually, fetch, unique
 from test_backend import CLUSTER_SCRIPT, OPERATOR, paged, run, server
-from test_file_rule import ISSUER, Device, bucket_start, encoded, file_with
-from test_files import CHUNK, FileCase, place_of
+from test_file_rule import ISSUER, Device, bucket_start, file_with
+from test_files import CHUNK, FileCase, encoded, place_of
 
 SEED, STEPS = int(os.environ.get("FILES_SEED", "1")), int(os.environ.get("FILES_STEPS", "70"))
 UNSENT_S = 12
@@ -92,7 +92,7 @@ class Model(FileCase):
             response = user.ask(
                 "Send", url=self.gateways[1].url, conversation=room, mediaUrl=media_url
             )
-            self.assertIn(response.status, (200, 404), response.body)
+            self.assertIn(response.status, (200, 403, 404), response.body)
             message = json.loads(response.body).get("messageId")
         if message:
             self.messages.append(Message(user, room, message, is_encrypted, media_url))

@@ -1,14 +1,11 @@
 """A file exists exactly while something refers to it, or its upload is recent."""
 
-import base64
-import hashlib
 import json
 import os
 import subprocess
 import sys
 import threading
 import unittest.mock
-import uuid
 from pathlib import Path
 
 from support import (
@@ -24,7 +21,7 @@ from support import (
     unique,
 )
 from test_backend import run, server
-from test_files import CHUNK, MIB, FileCase, place_of, stored
+from test_files import CHUNK, MIB, FileCase, encoded, place_of, rows_of, stored
 
 sys.path.append(str(ROOT / "tests/cluster/operations"))
 from s3_amazon import Bucket
@@ -129,6 +126,60 @@ class References(RuleCase):
             "upload it again",
         )
 
+    def test_only_somebody_who_has_the_file_now_can_use_its_url(self) -> None:
+        for options in (), ("--file-bucket", bucket_start(self)[1]):
+            self.setUp()
+            self.serve(*options)
+            eve, media_url = User(unique("eve")), self.upload(b"heron")
+            message = self.send(media_url)
+            copy = self.ben.call("Send", url=self.url, toUser=unique("cid"), mediaUrl=media_url)
+            self.assertEqual(self.request(self.ben, **copy).body, b"heron")
+            self.ben.call("Delete", url=self.url, **copy)
+            self.ann.call("RemoveMembers", conversation=self.room, members=[self.ben.name])
+            for user in eve, self.ben:
+                for method, fields in [
+                    ("Send", {"toUser": unique("friend"), "mediaUrl": media_url}),
+                    ("UpdateProfile", {"avatar": media_url}),
+                    ("CreateConversation", {"conversation": unique("own"), "avatar": media_url}),
+                ]:
+                    refused = user.ask(method, url=self.url, **fields)
+                    self.assert_error(refused, 403, "permission_denied", "uploader")
+            self.ann.call("Delete", url=self.url, conversation=self.room, messageId=message)
+            self.assertEqual(self.listed(self.ann), [])
+
+    def test_a_device_neither_opens_nor_keeps_another_users_file_in_a_bucket(self) -> None:
+        self.serve("--file-bucket", bucket_start(self)[1], *ISSUER)
+        media_url, eve = self.upload(b"heron"), User(unique("eve"))
+        message = self.send(media_url)
+        room = eve.call("Send", toUser=unique("friend"), text="x")["conversation"]
+        send = "send", "--from", eve.name, "--to", room, "x", "--media-url"
+        device = Device(eve, self.url)
+        self.assertIn("bucket", device.attempt(*send, media_url, keys=False).stderr)
+        device.do(*send, media_url.replace(":endpoint/", ":nodes/"), keys=False)
+        self.ann.call("Delete", url=self.url, conversation=self.room, messageId=message)
+        self.assertEqual(self.listed(self.ann), [])
+
+    def test_another_users_deleted_message_leaves_a_new_upload_its_time(self) -> None:
+        self.serve(*ISSUER)
+        media_url, eve = self.upload(b"heron"), User(unique("eve"))
+        room = eve.call("Send", toUser=unique("friend"), text="x")["conversation"]
+        send = "send", "--from", eve.name, "--to", room, "x", "--media-url", media_url
+        message = Device(eve, self.url).do(*send, keys=False)
+        eve.call("Delete", conversation=room, messageId=message)
+        self.assertEqual(self.get(self.send(media_url)).body, b"heron")
+
+    def test_an_imported_message_keeps_the_file_that_it_names(self) -> None:
+        media_url, room = self.upload(b"heron"), unique("imported")
+        message = self.send(media_url)
+        line = {"conversation": room, "sender": self.ben.name, "ts_ms": 1717236041000, "text": "x"}
+        log = CLUSTER.parent / (room + ".jsonl")
+        log.write_text(json.dumps(line | {"media_url": media_url}) + "\n")
+        run("columba", "import", log)
+        self.ann.call("Delete", conversation=self.room, messageId=message)
+        [imported] = self.ben.call("GetHistory", conversation=room)["messages"]
+        response = self.request(self.ben, conversation=room, messageId=imported["id"])
+        self.assertEqual(response.body, b"heron")
+
     def test_avatars_and_messages_with_old_ids_keep_their_files(self) -> None:
         self.serve("--file-sweep", "1", "--file-unsent", "4")
         face = self.upload(b"face", conversation="")
@@ -231,24 +282,6 @@ class References(RuleCase):
         self.assertEqual(stored(hidden), 0)
 
 
-def encoded(data: bytes) -> str:
-    return base64.b64encode(data).decode()
-
-
-def rows_of(user: User, file: bytes) -> tuple[dict, dict]:
-    """An upload's row in the ledger, and the partition of its references."""
-    key = uuid.UUID(user.call("GetIdentity")["userId"]).bytes + file
-    references = hashlib.blake2b(key, digest_size=16).digest()[:15]
-    return (
-        {
-            "table": "mls ledger",
-            "partitionData": encoded(bytes([key[0] % 64])),
-            "rowData": encoded(key),
-        },
-        {"table": "mls references", "partitionData": encoded(references)},
-    )
-
-
 class Quota(RuleCase):
     def test_both_kinds_count_and_their_owner_can_free_them(self) -> None:
         self.serve("--file-quota", "1", *ISSUER)
@@ -302,6 +335,22 @@ class Quota(RuleCase):
 
 
 class Export(RuleCase):
+    def test_a_deleted_file_that_an_import_brings_back_stays(self) -> None:
+        space, export = unique("files").replace("-", ""), CLUSTER.parent / unique("export")
+        run("columbactl", "keyspace", "create", space)
+        self.serve("--keyspace", space)
+        self.ann.call(
+            "CreateConversation", url=self.url, conversation=self.room, members=[self.ben.name]
+        )
+        media_url = self.upload(b"heron")
+        message = self.send(media_url)
+        run("columba", "--keyspace", space, "export", "--all", "-o", export)
+        self.ann.call("DeleteFile", url=self.url, mediaUrl=media_url)
+        run("columba", "--keyspace", space, "import", export)
+        self.assertEqual(self.get(message).body, b"heron")
+        run("columba", "--keyspace", space, "files", "sweep")
+        self.assertEqual(self.get(message).body, b"heron")
+
     def test_every_file_moves_to_another_keyspace_and_goes_there_with_its_message(self) -> None:
         bucket, address = bucket_start(self)
         space, export = unique("files").replace("-", ""), CLUSTER.parent / unique("export")
@@ -314,7 +363,9 @@ class Export(RuleCase):
         data = RANDOM.randbytes(2 * CHUNK + 1)
         self.ann.call("UpdateProfile", url=self.url, avatar=self.upload(b"face"))
         self.serve("--keyspace", space + "a", "--file-bucket", address + "a", *ISSUER)
-        message = self.send(self.upload(data))
+        media_url = self.upload(data)
+        message = self.send(media_url)
+        copy = self.ben.call("Send", url=self.url, conversation=self.room, mediaUrl=media_url)
         _, attachment = self.attach(*self.devices(), data)
 
         for suffix, folder, exported, imported in [
@@ -331,6 +382,8 @@ class Export(RuleCase):
             self.assertEqual(self.avatar_of(self.ann), b"face")
             self.assertEqual(Device(self.ben, self.url).read(attachment), data)
             self.ann.call("Delete", url=self.url, conversation=self.room, messageId=message)
+            self.assertEqual(self.get(copy["messageId"]).body, data)
+            self.ben.call("Delete", url=self.url, **copy)
             self.assertEqual([key for key in bucket.objects if f"/{folder}/" in f"/{key}"], [])
             run("columbactl", *target, "erase", "user", self.ann.name, "--messages", "--yes")
             self.assertEqual(self.listed(self.ann), [])

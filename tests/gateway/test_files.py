@@ -71,6 +71,34 @@ def stored(media_url: str) -> int:
     return len(rows) + (objects(User(owner), file) if BUCKET else 0)
 
 
+def rows_of(user: User, file: bytes) -> tuple[dict, dict]:
+    """An upload's row in the ledger, and the partition of its references."""
+    key = uuid.UUID(user.call("GetIdentity")["userId"]).bytes + file
+    references = hashlib.blake2b(key, digest_size=16).digest()[:15]
+    return (
+        {
+            "table": "mls ledger",
+            "partitionData": encoded(bytes([key[0] % 64])),
+            "rowData": encoded(key),
+        },
+        {"table": "mls references", "partitionData": encoded(references)},
+    )
+
+
+def encoded(data: bytes) -> str:
+    return base64.b64encode(data).decode()
+
+
+def send_unchecked(user: User, media_url: str) -> dict:
+    """Leaves what a gateway of 0.3.0 does: a message with the URL, and no reference to it."""
+    owner, file, _ = place_of(media_url)
+    room = user.call("Send", toUser=unique("friend"), text="x")["conversation"]
+    sender = "--from", user.name, "--to", room
+    message = run("columba", "send", *sender, "--media-url", media_url, "x")
+    server.call("DeleteRows", **rows_of(User(owner), file)[1])
+    return {"conversation": room, "messageId": message.strip()}
+
+
 class FileCase(Case):
     url, tls = URL, None
 
@@ -329,10 +357,19 @@ class Serving(FileCase):
         self.ann.call("Delete", **target)
         self.assertEqual(fetch(path).status, 404)
 
+    def test_another_users_url_neither_opens_nor_removes_the_file(self) -> None:
+        media_url, eve, friend = self.upload(b"secret"), User(unique("eve")), unique("friend")
+        self.assertEqual(eve.ask("Send", toUser=friend, mediaUrl=media_url).status, 403)
+        target = send_unchecked(eve, media_url)
+        self.assertEqual(self.request(eve, **target).status, 404)
+        eve.call("Delete", **target)
+        self.assertEqual(self.get(self.send(media_url)).body, b"secret")
+
     def test_deleting_a_forwarded_copy_leaves_the_file_to_its_sender(self) -> None:
-        media_url, eve = self.upload(b"heron"), User(unique("eve"))
+        media_url = self.upload(b"heron")
         message = self.send(media_url)
-        eve.call("Delete", **eve.call("Send", toUser=unique("friend"), mediaUrl=media_url))
+        copy = self.ben.call("Send", toUser=unique("friend"), mediaUrl=media_url)
+        self.ben.call("Delete", **copy)
         self.assertEqual(self.get(message).body, b"heron")
 
     def test_bad_uploads_are_rejected_before_their_body(self) -> None:

@@ -1,4 +1,4 @@
-#include "client/files/referrer.h"
+#include "client/calls/referrer.h"
 
 #include "base/assert.h"
 #include "proto/content.h"
@@ -49,19 +49,17 @@ static void messages_take(struct referrer *referrer, const struct message_histor
     }
 }
 
-static void on_answer(struct part *part, const struct message *answer)
+bool referrer_take(struct referrer *referrer, struct part *part, const struct message *answer)
 {
-    struct referrer *referrer = part->future->state;
     referrer->state = REFERRER_LACKS;
     referrer->expires_ms = 0;
     const bool has_no_profiles = referrer->reference.kind == REFERRER_PROFILE &&
                                  part->request.error.code == ERR_NOT_SUPPORTED;
     if (part->request.error.code == ERR_UNKNOWN_CONVERSATION || has_no_profiles) {
-        future_done(part->future);
-        return;
+        return true;
     }
     if (!call_part_ok(part)) {
-        return;
+        return false;
     }
     if (referrer->reference.kind == REFERRER_MESSAGE) {
         messages_take(referrer, &answer->history);
@@ -70,7 +68,7 @@ static void on_answer(struct part *part, const struct message *answer)
                          &referrer->file)) {
         referrer->state = REFERRER_HOLDS;
     }
-    future_done(part->future);
+    return true;
 }
 
 static struct message request_of(const struct referrer *referrer, uint32_t consistency)
@@ -87,8 +85,10 @@ static struct message request_of(const struct referrer *referrer, uint32_t consi
             .conversation_get = {.conversation = reference->subject, .consistency = consistency}};
     }
     COLUMBA_ASSERT(reference->kind == REFERRER_MESSAGE);
-    struct message_history_read read = {
-        .conversation = reference->subject, .oldest_first = true, .consistency = consistency};
+    struct message_history_read read = {.conversation = reference->subject,
+                                        .reader = referrer->reader,
+                                        .oldest_first = true,
+                                        .consistency = consistency};
     if (id_is_zero(&reference->message)) {
         read.after = referrer->after;
         read.sender = referrer->file.owner;
@@ -100,18 +100,30 @@ static struct message request_of(const struct referrer *referrer, uint32_t consi
     return (struct message){.type = MESSAGE_HISTORY_READ, .history_read = read};
 }
 
+void referrer_submit(struct columba_future *future, const struct referrer *referrer)
+{
+    const bool is_user = referrer->reference.kind == REFERRER_PROFILE;
+    future->first.request = (struct client_request){
+        .node = CLIENT_NODE_ANY, .message = request_of(referrer, future->consistency)};
+    call_route(&future->first, is_user ? PARTITION_USER : PARTITION_CONVERSATION,
+               &referrer->reference.subject);
+    call_submit(future, &future->first);
+}
+
+static void on_answer(struct part *part, const struct message *answer)
+{
+    if (referrer_take(part->future->state, part, answer)) {
+        future_done(part->future);
+    }
+}
+
 struct columba_future *referrer_read(struct columba_client *client, struct referrer *referrer,
                                      const struct columba_call *call)
 {
     struct columba_future *future = call_begin(client, call, on_answer);
     if (call_is_begun(future)) {
-        const bool is_user = referrer->reference.kind == REFERRER_PROFILE;
         future->state = referrer;
-        future->first.request = (struct client_request){
-            .node = CLIENT_NODE_ANY, .message = request_of(referrer, future->consistency)};
-        call_route(&future->first, is_user ? PARTITION_USER : PARTITION_CONVERSATION,
-                   &referrer->reference.subject);
-        call_submit(future, &future->first);
+        referrer_submit(future, referrer);
     }
     return call_end(future);
 }
