@@ -102,8 +102,7 @@ struct columba_sweep {
 };
 
 /* Removes the files that nothing refers to, unless their upload is recent. It continues after a
- * file that fails, and reports the first. Without `url` it has no overall time limit. Destroy its
- * future before the client. */
+ * file that fails, and reports the first. Without `url` it has no overall time limit. */
 COLUMBA_API struct columba_future *columba_files_sweep(struct columba_client *client,
                                                        const struct columba_sweep *sweep,
                                                        const struct columba_call *call);

@@ -190,6 +190,18 @@ struct columba_client *columba_client_create(const struct columba_options *optio
     return client;
 }
 
+/* A call with several steps holds requests and connections, which need the client to end. */
+static void futures_leave(struct columba_client *client)
+{
+    list_for_each(link, &client->futures)
+    {
+        struct columba_future *future = container_of(link, struct columba_future, link);
+        if (!future->is_done && future->left != NULL) {
+            future->left(future);
+        }
+    }
+}
+
 /* The futures whose callback has not run come into `due`. */
 static void futures_release(struct columba_client *client, struct list *due)
 {
@@ -254,6 +266,9 @@ void library_release(struct columba_client *client)
     }
     struct list due;
     bool is_own = client->owner == NULL || library_is_own(client);
+    if (is_own) {
+        futures_leave(client);
+    }
     list_for_each_safe(alarm, &client->alarms)
     {
         list_remove(alarm);

@@ -2,6 +2,7 @@
 #include <fcntl.h>
 #include <sys/wait.h>
 
+#include "client/files/job.h"
 #include "columba_uv.h"
 #include "tests/unit/client/support/library_world.h"
 
@@ -139,6 +140,23 @@ static void futures_may_go_at_any_time(void **state)
         assert_int_equal(columba_future_wait(outliving[i]), COLUMBA_ERROR_CANCELLED);
         columba_future_destroy(outliving[i]);
     }
+    fake_stop(node);
+}
+
+static void a_sweep_that_outlives_its_client_keeps_no_secret(void **state)
+{
+    (void)state;
+    begin(FAKE_WELL, NULL);
+    const struct columba_bucket bucket = {
+        .url = "http://127.0.0.1/b", .key_id = "k", .secret = "s"};
+    struct columba_future *sweep =
+        columba_files_sweep(client, &(struct columba_sweep){.bucket = &bucket}, NULL);
+    const struct file_job *job = sweep->state;
+    assert_string_equal(job->bucket.credentials.secret, "s");
+    columba_client_destroy(client);
+    assert_int_equal(columba_future_wait(sweep), COLUMBA_ERROR_CANCELLED);
+    assert_null(job->bucket.credentials.secret);
+    columba_future_destroy(sweep);
     fake_stop(node);
 }
 
@@ -493,6 +511,7 @@ int main(void)
         cmocka_unit_test(who_sends_too_much_is_told_how_long_to_wait),
         cmocka_unit_test(node_events_tell_who_comes_and_goes),
         cmocka_unit_test(futures_may_go_at_any_time),
+        cmocka_unit_test(a_sweep_that_outlives_its_client_keeps_no_secret),
         cmocka_unit_test(what_is_abandoned_takes_no_room_from_later_calls),
         cmocka_unit_test(a_callback_may_ask_for_the_next_thing),
         cmocka_unit_test(it_runs_on_a_libuv_loop),
