@@ -20,8 +20,7 @@ async function logIn(fields: Fields): Promise<void> {
   const isNewAccount = "create" in fields;
   if (device && isNewAccount) await eraseDevice({ user: login.user, device });
   await set(login.user, { ...login, device: isNewAccount ? undefined : device });
-  localStorage.setItem("user", login.user);
-  switchTo(login.user);
+  for (const storage of [localStorage, sessionStorage]) storage.setItem("user", login.user);
 }
 
 async function visitProvider(): Promise<void> {
@@ -30,7 +29,10 @@ async function visitProvider(): Promise<void> {
   location.replace(url);
 }
 
-/** The provider sends the user back with a code, which the backend exchanges for a session. */
+/**
+ * The provider sends the user back with a code, which the backend exchanges for a session. No reload follows: it could
+ * cut off the first request for a token, and with it the session that replaces this one.
+ */
 export async function returnFromProvider(): Promise<void> {
   const [response, checks] = [location.search, sessionStorage.getItem("checks")];
   if (!response || !checks) return;
@@ -99,7 +101,7 @@ export function LoginScreen({ problem }: { problem?: unknown }): JSX.Element {
       {error !== undefined && <p class="error" role="alert">{explain(error)}</p>}
       {settings?.hasProvider && <Form submit={visitProvider}><button class="primary">Sign in</button></Form>}
       {settings?.hasProvider === false && (
-        <Form submit={logIn}>
+        <Form submit={(fields) => logIn(fields).then(() => location.reload())}>
           <label>Name <input name="user" dir="auto" autocomplete="username" autocapitalize="off" required autofocus /></label>
           <label>Password <input name="password" type="password" autocomplete="current-password" required /></label>
           <button class="primary">Sign in</button>

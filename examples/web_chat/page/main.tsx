@@ -55,7 +55,7 @@ function Messenger({ status, membershipEvents }: { status?: Status; membershipEv
 function ConnectionNotice(props: { status?: Status; failure?: Problem; token?: TokenState; signOut: () => void }): JSX.Element | null {
   const { state, error } = props.status ?? {};
   const stopped = props.failure ?? (state === "stopped" || error?.code === "STORAGE_LOST" ? error : undefined);
-  if (stopped) {
+  if (stopped && !(stopped instanceof SessionExpired)) {
     return (
       <p class="notice" role="alert" title={stopped.message}>
         {explain(stopped, { NOT_FOUND: "A part of the chat could not be loaded." })}

@@ -19,6 +19,8 @@ export interface News {
   preview?: Preview;
 }
 
+// Held to show or list notifications. Listing them while one is being shown can make Chromium forget that one.
+export const LOCK = "notifications";
 const LINES_MAX = 5;
 const LINE_MAX_CHARACTERS = 300;
 
@@ -38,7 +40,7 @@ function describe({ sender, preview }: News): { title?: string; text: string } {
 export async function showNews(registration: ServiceWorkerRegistration, news: News): Promise<void> {
   const { user, chat, id } = news;
   const tag = JSON.stringify([user, chat]);
-  await navigator.locks.request("notifications", async () => {
+  await navigator.locks.request(LOCK, async () => {
     const [old] = await registration.getNotifications({ tag });
     const earlier = (old?.data as Shown | undefined)?.lines ?? [];
     const known = earlier.find((line) => line.id === id); // a push can come twice

@@ -5,7 +5,7 @@ import { subscribeToPush } from "@columba/client/push";
 import type { List } from "@columba/client/react";
 import { useEffect, useRef, useState } from "preact/hooks";
 import { type App, useApp } from "./app.js";
-import { type Shown, showNews } from "./notification.js";
+import { LOCK, type Shown, showNews } from "./notification.js";
 import { post } from "./session.js";
 
 export interface Notifications {
@@ -44,7 +44,8 @@ async function announce({ device, profiles }: App, entry: Conversation, announce
 }
 
 async function closeThoseRead({ device }: App, inbox: Conversation[]): Promise<void> {
-  for (const notification of await (await navigator.serviceWorker.ready).getNotifications()) {
+  const registration = await navigator.serviceWorker.ready;
+  for (const notification of await navigator.locks.request(LOCK, () => registration.getNotifications())) {
     const { user, chat, lines } = notification.data as Shown;
     const readUpTo = inbox.find(({ name }) => name === chat)?.readUpTo ?? "";
     if (user === device.user && lines.every(({ id }) => id <= readUpTo)) notification.close();

@@ -1,5 +1,7 @@
 // The web chat as a messenger, with axe-core on every screen. Run by tests/cluster/web/web_messenger.
 import assert from "node:assert/strict";
+import { readFileSync } from "node:fs";
+import { SignJWT } from "jose";
 import { launch } from "../device/browser.mjs";
 import { becomes, texts } from "../device/checks.mjs";
 import { gateway } from "../device/site.mjs";
@@ -236,6 +238,21 @@ await runSteps(browser, {
     await tab.shows(".entry strong", ["Lake trip"]);
     assert.deepEqual((await cat.members({ conversation: "news" })).members.map(({ user }) => user), ["cat"]);
     assert.deepEqual(await texts(cat, "news"), ["Read only"]);
+  },
+
+  async "a login that 0.3.0 stored keeps its device"() {
+    const old = await Tab.open(await browser.createBrowserContext(), site, DESKTOP);
+    const session = await new SignJWT({ sub: "eve", did: "web-0123abcd", aud: "web-chat" }).setProtectedHeader({ alg: "HS256" })
+      .setIssuedAt().setExpirationTime("1h").sign(Buffer.from(readFileSync(process.env.COLUMBA_JWT_KEY, "utf8").trim()));
+    await old.mentions(".login button", "Sign in");
+    await old.page.evaluate((login) => {
+      localStorage.setItem("login:eve", JSON.stringify(login));
+      sessionStorage.setItem("user", "eve");
+    }, { user: "eve", device: "web-0123abcd", gateways: [gateway], session });
+    await old.page.reload();
+    await old.click("#devices");
+    await old.shows(".device strong", ["web-0123abcd"]);
+    await old.page.close();
   },
 
   async "the screens for a second device"() {

@@ -60,7 +60,8 @@ async function push({ id }) {
   }
 }
 
-const notifications = () => worker.evaluate(async () => (await registration.getNotifications())
+// Under the chat's own lock: see notification.ts.
+const notifications = () => worker.evaluate(async () => (await navigator.locks.request("notifications", () => registration.getNotifications()))
   .map(({ title, body }) => `${title} | ${body}`.replace(/[\u2068\u2069]/g, "")).sort());
 
 /** Returns the address that the service worker opens, if any. Only a real click may open or focus a window. */
@@ -143,6 +144,7 @@ await runSteps(browser, {
     await openTab();
     await tab.mentions(".notice", "Your session has expired");
     await tab.click(".entry", "@hal");
+    await tab.showsPhoto();
     await tab.type("textarea", "Coming");
     await tab.click("#send");
     await tab.shows(".outgoing .text", ["Coming"]);
