@@ -7,6 +7,7 @@ import type { JSX } from "preact";
 import { useEffect, useState } from "preact/hooks";
 import { explain } from "./errors.js";
 import { type Fields, Form } from "./forms.js";
+import { closeNotifications } from "./notification.js";
 import { eraseProfiles } from "./profiles.js";
 import { type Login, loginOf, post } from "./session.js";
 
@@ -85,7 +86,7 @@ export async function signOut(user: string, device?: Device): Promise<void> {
 async function silence(user: string): Promise<void> {
   const registration = await navigator.serviceWorker?.getRegistration();
   if (!registration?.pushManager) return;
-  for (const shown of await registration.getNotifications()) if ((shown.data as { user: string }).user === user) shown.close();
+  await closeNotifications(registration, (shown) => shown.user === user);
   await navigator.clearAppBadge?.();
   if (!(await values()).some(Boolean)) await (await registration.pushManager.getSubscription())?.unsubscribe();
 }

@@ -19,8 +19,9 @@ export interface News {
   preview?: Preview;
 }
 
-// Held to show or list notifications. Listing them while one is being shown can make Chromium forget that one.
-export const LOCK = "notifications";
+// Held to show, list or close notifications. Listing them while one is being shown can make Chromium forget that one,
+// and closing one that was listed earlier closes its replacement.
+const LOCK = "notifications";
 const LINES_MAX = 5;
 const LINE_MAX_CHARACTERS = 300;
 
@@ -35,6 +36,12 @@ function describe({ sender, preview }: News): { title?: string; text: string } {
   if (groupTitle) return { title: groupTitle, text: `${isolated(senderName || message.sender)}: ${text}` };
   // Anybody can choose any display name.
   return { title: senderName ? `${isolated(senderName)} @${message.sender}` : message.sender, text };
+}
+
+export async function closeNotifications(registration: ServiceWorkerRegistration, isDone: (shown: Shown) => boolean): Promise<void> {
+  await navigator.locks.request(LOCK, async () => {
+    for (const notification of await registration.getNotifications()) if (isDone(notification.data as Shown)) notification.close();
+  });
 }
 
 export async function showNews(registration: ServiceWorkerRegistration, news: News): Promise<void> {

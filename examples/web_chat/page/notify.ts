@@ -5,12 +5,12 @@ import { subscribeToPush } from "@columba/client/push";
 import type { List } from "@columba/client/react";
 import { useEffect, useRef, useState } from "preact/hooks";
 import { type App, useApp } from "./app.js";
-import { LOCK, type Shown, showNews } from "./notification.js";
+import { closeNotifications, showNews } from "./notification.js";
 import { post } from "./session.js";
 
 export interface Notifications {
-  /** "tabOnly": they are allowed, but pushes cannot reach this browser. */
-  state: NotificationPermission | "unsupported" | "tabOnly";
+  /** "granted" becomes "pushed" once the nodes have the subscription, or "tabOnly" if pushes cannot reach this browser. */
+  state: NotificationPermission | "unsupported" | "pushed" | "tabOnly";
   allow: () => void;
 }
 
@@ -21,10 +21,10 @@ function badgeOf(entry: Conversation): number {
   return isMuted(entry) ? Math.min(entry.unread, Number(entry.newest?.mentionsMe ?? false)) : entry.unread;
 }
 
-async function subscribe({ device }: App): Promise<boolean> {
+async function subscribe({ device }: App): Promise<"pushed" | "tabOnly"> {
   const { key } = await post<{ key?: string }>("push-key");
   if (key) await subscribeToPush(device, await navigator.serviceWorker.ready, key);
-  return Boolean(key);
+  return key ? "pushed" : "tabOnly";
 }
 
 /** For each conversation: its newest unread message, and the names with which a notification has shown it. */
@@ -44,12 +44,10 @@ async function announce({ device, profiles }: App, entry: Conversation, announce
 }
 
 async function closeThoseRead({ device }: App, inbox: Conversation[]): Promise<void> {
-  const registration = await navigator.serviceWorker.ready;
-  for (const notification of await navigator.locks.request(LOCK, () => registration.getNotifications())) {
-    const { user, chat, lines } = notification.data as Shown;
+  await closeNotifications(await navigator.serviceWorker.ready, ({ user, chat, lines }) => {
     const readUpTo = inbox.find(({ name }) => name === chat)?.readUpTo ?? "";
-    if (user === device.user && lines.every(({ id }) => id <= readUpTo)) notification.close();
-  }
+    return user === device.user && lines.every(({ id }) => id <= readUpTo);
+  });
 }
 
 export function useNotifications({ items, loading }: List<Conversation>): Notifications {
@@ -57,12 +55,12 @@ export function useNotifications({ items, loading }: List<Conversation>): Notifi
   // On an iPhone, only an application on the home screen has them.
   const isSupported = "Notification" in window && "serviceWorker" in navigator;
   const [permission, setPermission] = useState<Notifications["state"]>(isSupported ? Notification.permission : "unsupported");
-  const [isPushed, setIsPushed] = useState(true);
+  const [reach, setReach] = useState<Notifications["state"]>("granted");
   const announced = useRef<Announced>();
   const badge = items.reduce((sum, entry) => sum + badgeOf(entry), 0);
 
   useEffect(() => {
-    if (permission === "granted" && app.online) subscribe(app).then(setIsPushed, () => setIsPushed(false));
+    if (permission === "granted" && app.online) subscribe(app).then(setReach, () => setReach("tabOnly"));
   }, [permission, app.online]);
 
   useEffect(() => {
@@ -81,7 +79,7 @@ export function useNotifications({ items, loading }: List<Conversation>): Notifi
   }, [items, loading, app.profiles]);
 
   return {
-    state: permission === "granted" && !isPushed ? "tabOnly" : permission,
+    state: permission === "granted" ? reach : permission,
     allow: () => app.run(Notification.requestPermission().then(setPermission)),
   };
 }

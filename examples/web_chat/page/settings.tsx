@@ -14,7 +14,8 @@ import { Avatar } from "./widgets.js";
 const NAME_MAX = 64;
 const NOTIFICATIONS: Record<Notifications["state"], string> = {
   default: "They are off.",
-  granted: "They are on, also while the chat is closed.",
+  granted: "They are being set up, which needs a connection.",
+  pushed: "They are on, also while the chat is closed.",
   tabOnly: "They are on, but arrive only while the chat is open in a tab.",
   denied: "They are blocked. Allow them in the browser's settings for this site.",
   unsupported: "This browser has none. On an iPhone, choose Share and Add to Home Screen, and open the chat from there.",

@@ -23,16 +23,36 @@ await startBackend("--port", port, "--gateway", gateway, "--relay", relay,
 const [browser, hal] = await Promise.all([launch("chromium"), friend("hal")]);
 const [blank] = await browser.pages();
 const devTools = await blank.createCDPSession();
-let tab, subscription, registrationId, worker;
-let delivered = 0;
+let tab, subscription, registrationId, worker, finishSubscribing;
+const subscribing = new Promise((resolve) => (finishSubscribing = resolve));
 devTools.on("ServiceWorker.workerRegistrationUpdated", ({ registrations }) => (registrationId = registrations[0]?.registrationId ?? registrationId));
+
+/** Chromium loses notifications only now and then if the page ignores the lock in notification.ts, so that is an error here. */
+function requireLock() {
+  let holders = 0;
+  const request = navigator.locks?.request.bind(navigator.locks);
+  if (!request) return;
+  navigator.locks.request = (name, ...rest) => (name !== "notifications" ? request(name, ...rest) : request(name, () => {
+    holders++;
+    return Promise.resolve(rest[0]()).finally(() => holders--);
+  }));
+  for (const [{ prototype }, name] of [[Notification, "close"], [ServiceWorkerRegistration, "getNotifications"]]) {
+    const method = prototype[name];
+    prototype[name] = function (...args) {
+      if (holders === 0) reportError(new Error(`${name} without the lock`));
+      return method.apply(this, args);
+    };
+  }
+}
 
 /** Chromium would subscribe at Google. No page can read the badge back either. */
 async function mockPlatform(page) {
   await page.exposeFunction("subscribeAtMock", async (applicationServerKey) => {
     subscription ??= await (await fetch(`${mock}/subscribe`, { method: "POST", body: JSON.stringify({ applicationServerKey }) })).json();
+    await subscribing;
     return subscription;
   });
+  await page.evaluateOnNewDocument(requireLock);
   await page.evaluateOnNewDocument(() => {
     PushManager.prototype.subscribe = ({ applicationServerKey }) => globalThis.subscribeAtMock(applicationServerKey);
     navigator.setAppBadge = async (count) => void (globalThis.badge = count);
@@ -49,15 +69,19 @@ async function signIn() {
   await tab.shows("#state", ["Online"]);
 }
 
-/** Hands the service worker what the mock has received for the message. */
+/** Hands the service worker what the mock has received for the message. A slow tab can cause late pushes of others. */
 async function push({ id }) {
-  const received = async () => (await (await fetch(subscription.endpoint)).json()).slice(delivered);
-  await becomes(async () => (await received()).some((payload) => JSON.parse(payload).message === id), true);
+  const received = async () => (await (await fetch(subscription.endpoint)).json()).filter((payload) => JSON.parse(payload).message === id);
+  await becomes(async () => (await received()).length > 0, true);
   for (const data of await received()) {
     assert.doesNotMatch(data, /heron|Lunch/);
     await devTools.send("ServiceWorker.deliverPushMessage", { origin: site, registrationId, data });
-    delivered++;
   }
+}
+
+/** The nodes count a message in the badge until its read marker has left the tab. */
+function isReadAtNodes({ conversation, id }) {
+  return becomes(async () => (await hal.receipts({ conversation, id })).receipts.find(({ user }) => user === "ida")?.status, "read");
 }
 
 // Under the chat's own lock: see notification.ts.
@@ -69,7 +93,7 @@ const clickNotification = (chat) => worker.evaluate(async (chat) => {
   let opened, work;
   clients.openWindow = async (url) => void (opened = new URL(url, location).href);
   globalThis.WindowClient.prototype.focus = async () => {};
-  const notification = (await registration.getNotifications()).find(({ data }) => data.chat === chat);
+  const notification = (await navigator.locks.request("notifications", () => registration.getNotifications())).find(({ data }) => data.chat === chat);
   dispatchEvent(Object.assign(new NotificationEvent("notificationclick", { notification }), { waitUntil: (promise) => (work = promise) }));
   await work;
   return opened;
@@ -90,6 +114,8 @@ await runSteps(browser, {
     await becomes(() => subscription !== undefined, true);
     await hal.setProfile({ name: "Hal Berg" });
     await tab.click("#profile");
+    await tab.shows("#notifications", ["They are being set up, which needs a connection."]);
+    finishSubscribing();
     await tab.mentions("#notifications", "also while the chat is closed");
   },
 
@@ -112,6 +138,7 @@ await runSteps(browser, {
     await tab.shows(".new, .plain, .security", ["New messages"]);
     await tab.audit("notified");
     await becomes(() => tab.page.evaluate(() => globalThis.badge), 0);
+    await isReadAtNodes((await hal.list({ kind: "messages", conversation: DIRECT })).items[0]);
     await tab.type("textarea", "Yes");
     await tab.click("#send");
     await becomes(() => texts(hal, DIRECT), ["A heron", "Lunch at noon?", "Yes"]);
@@ -123,18 +150,19 @@ await runSteps(browser, {
     await blank.bringToFront();
     await becomes(() => tab.page.evaluate(() => document.hidden), true);
     await hal.createConversation({ conversation: "hike", title: "Hike", members: ["ida"] });
-    await deliver(hal, { to: "hike", text: "Boots?" });
+    const boots = await deliver(hal, { to: "hike", text: "Boots?" });
     await becomes(notifications, ["Hike | Hal Berg: Boots?"]);
     assert.equal(await clickNotification("hike"), undefined);
     await tab.page.bringToFront();
     await tab.shows(STORED, ["Boots?"]);
     await becomes(() => tab.page.evaluate(() => globalThis.badge), 0);
+    await becomes(notifications, []);
+    await isReadAtNodes(boots);
   },
 
   async "after the login has expired, the notification says who wrote"() {
     await tab.page.close();
     await expireLogins();
-    delivered = (await (await fetch(subscription.endpoint)).json()).length;
     await push(await deliver(hal, { toUser: "ida", text: "Lunch is ready" }));
     await becomes(notifications, ["Columba chat | New message from hal"]);
     assert.equal(await worker.evaluate(() => globalThis.badge), 1);
