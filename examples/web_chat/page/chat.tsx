@@ -22,6 +22,8 @@ export interface ChatProps {
 
 // More than the header has room for.
 const NAMED_MEMBERS_MAX = 30;
+// How far back a conversation that was never read can open.
+const COUNTED_MAX = 1000;
 
 export const closeChat = (): void => navigate({ chat: undefined, thread: undefined, dialog: undefined });
 
@@ -39,6 +41,30 @@ function useMembers(conversation: string, messages: Message[], membershipEvents:
     return () => void (wanted = false);
   }, [online, exists, membershipEvents]);
   return members;
+}
+
+interface Start {
+  around?: number | string;
+  readUpTo?: string;
+}
+
+/**
+ * A conversation opens at the search hit, or where the user stopped reading. If it was never read, the unread count
+ * says where that is, because a group's messages from before the user joined are not new.
+ */
+function useStart(entry?: Conversation, found?: number): Start | undefined {
+  const { device } = useApp();
+  const { name: conversation = "", unread = 0, readUpTo } = entry ?? {};
+  const [start, setStart] = useState<Start | undefined>(() => {
+    if (found || unread === 0) return { around: found };
+    return readUpTo ? { around: readUpTo } : undefined;
+  });
+  useEffect(() => {
+    if (start) return;
+    device.list({ kind: "messages", conversation, limit: Math.min(unread, COUNTED_MAX) + 1 })
+      .then(({ items }) => setStart({ around: items.at(-1)?.id, readUpTo: items[unread]?.id }), () => setStart({}));
+  }, []);
+  return start;
 }
 
 function Header({ entry: { title, direct, typing, addedBy }, members }: ChatProps): JSX.Element {
@@ -98,9 +124,8 @@ function Thread({ number, ...props }: ChatProps & { number: number }): JSX.Eleme
 
 export function Chat({ name, route, chats, membershipEvents }: Pick<ChatProps, "route" | "chats"> & { name: string; membershipEvents: number }): JSX.Element {
   const { device, profiles } = useApp();
-  // A conversation opens at the search hit, or where the user stopped reading.
-  const [around] = useState(() => route.found ?? chats.find((chat) => chat.name === name && chat.unread > 0)?.readUpTo);
-  const list = useConversation(device, name, { around });
+  const start = useStart(chats.find((chat) => chat.name === name), route.found);
+  const list = useConversation(device, start && name, { around: start?.around });
   const members = useMembers(name, list.items, membershipEvents);
   useEffect(() => profiles.refresh(), []);
   if (!list.conversation) {
@@ -111,7 +136,7 @@ export function Chat({ name, route, chats, membershipEvents }: Pick<ChatProps, "
     <>
       <main>
         <Header {...props} />
-        <Pane {...props} list={list}>{props.entry.request && !props.entry.left && <MessageRequest {...props} />}</Pane>
+        <Pane {...props} list={list} readUpTo={start?.readUpTo}>{props.entry.request && !props.entry.left && <MessageRequest {...props} />}</Pane>
       </main>
       {route.thread && <Thread key={route.thread} {...props} number={route.thread} />}
       {route.dialog === "details" && <DetailsDialog {...props} />}

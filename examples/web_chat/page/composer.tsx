@@ -51,6 +51,8 @@ export function Composer({ entry, members, parent, target, setTarget, onSend }: 
   useLayoutEffect(() => show(edited?.text ?? draft.text), [edited]);
   // Not before the dialog that chose the target has closed.
   useEffect(() => void ((target || !isTouch()) && field.current!.focus()), [target]);
+  // The focus has nowhere to go when its thread closes or its message is deleted.
+  useEffect(() => void (document.activeElement === document.body && !isTouch() && field.current?.focus()));
 
   /** What the device does not accept returns to the composer. */
   const send = async (text: string) => {

@@ -18,8 +18,10 @@ export function Form({ submit, errors, children }: FormProps): JSX.Element {
   const [status, setStatus] = useState({ busy: false, error: "" });
   const onSubmit = (event: SubmitEvent) => {
     event.preventDefault();
-    if (status.busy) return;
     const form = event.target as HTMLFormElement;
+    // For the browser, spaces alone fill a required field.
+    for (const field of form.querySelectorAll<HTMLInputElement>("[required]:not([type=password])")) if (!field.value.trim()) field.value = "";
+    if (status.busy || !form.reportValidity()) return;
     setStatus({ busy: true, error: "" });
     submit(Object.fromEntries(new FormData(form, event.submitter)) as Fields).then(() => {
       form.reset();
@@ -57,9 +59,12 @@ export function Dialog({ title, children }: { title: string; children: Component
     dialog.showModal();
     return () => dialog.close(); // which gives the focus back
   }, []);
-  const closeIfOutside = ({ target }: Event) => target === ref.current && closeDialog();
+  // A selection of text that ends outside is a click there too.
+  const pressed = useRef<EventTarget | null>(null);
+  const closeIfOutside = ({ target }: Event) => target === ref.current && target === pressed.current && closeDialog();
   return (
-    <dialog ref={ref} aria-label={title} onClose={() => ref.current && closeDialog()} onClick={closeIfOutside}>
+    <dialog ref={ref} aria-label={title} onClose={() => ref.current && closeDialog()}
+      onPointerDown={({ target }) => (pressed.current = target)} onClick={closeIfOutside}>
       <div class="panel">
         <h1><bdi>{title}</bdi></h1>
         {children}

@@ -29,7 +29,8 @@ export function moveFocus(event: KeyboardEvent, selector: string): void {
 export function onShortcut(event: KeyboardEvent): void {
   if (event.defaultPrevented || event.isComposing || document.querySelector("dialog")) return;
   if (event.key === "Escape") {
-    closeTopLayer();
+    // There it empties the field.
+    if (!document.activeElement?.matches("[type=search]:not(:placeholder-shown)")) closeTopLayer();
   } else if (event.key === "k" && (event.ctrlKey || event.metaKey)) {
     event.preventDefault();
     document.querySelector<HTMLElement>("[type=search]")?.focus();

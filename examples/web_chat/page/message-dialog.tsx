@@ -69,15 +69,17 @@ export function MessageDialog(props: Props): JSX.Element {
   return (
     <Dialog title="Message">
       <Quote message={message} />
-      {hasContent && <React {...props} />}
-      <div class="menu" onKeyDown={(event) => moveFocus(event, "button")}>
-        {hasContent && !inThread && action("Reply", () => setTarget({ action: "Reply", message }))}
-        {!inThread && action("Open the thread", () => navigate({ thread: number, dialog: undefined }))}
-        {hasContent && <button onClick={() => setIsForwarding(true)}>Forward</button>}
-        {hasContent && text && action("Copy the text", () => navigator.clipboard.writeText(text))}
-        {hasContent && own && text && action("Edit", () => setTarget({ action: "Edit", message }))}
-        {action("Delete for me", () => confirm("Delete this message from your devices?") && device.delete({ number, forMe: true }))}
-        {hasContent && own && action("Delete for everyone", () => confirm("Delete this message for everyone?") && device.delete({ number }))}
+      <div class="stack" onKeyDown={(event) => moveFocus(event, ".menu button")}>
+        {hasContent && <React {...props} />}
+        <div class="menu">
+          {hasContent && !inThread && action("Reply", () => setTarget({ action: "Reply", message }))}
+          {!inThread && action("Open the thread", () => navigate({ thread: number, dialog: undefined }))}
+          {hasContent && <button onClick={() => setIsForwarding(true)}>Forward</button>}
+          {hasContent && text && action("Copy the text", () => navigator.clipboard.writeText(text))}
+          {hasContent && own && text && action("Edit", () => setTarget({ action: "Edit", message }))}
+          {action("Delete for me", () => confirm("Delete this message from your devices?") && device.delete({ number, forMe: true }))}
+          {hasContent && own && action("Delete for everyone", () => confirm("Delete this message for everyone?") && device.delete({ number }))}
+        </div>
       </div>
     </Dialog>
   );

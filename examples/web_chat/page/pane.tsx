@@ -16,6 +16,8 @@ import { IconButton, dayOf } from "./widgets.js";
 interface Props extends ChatProps {
   list: List<Message>;
   parent?: Message;
+  /** Stands in for the read marker of a conversation that has none. */
+  readUpTo?: string;
   /** Shown above the composer. */
   children?: ComponentChildren;
 }
@@ -25,8 +27,8 @@ const TO_UNREAD: Jump = { selector: ".new" };
 const dateOf = (message?: Message) => message && new Date(message.createdAtMs).toDateString();
 
 /** The first message that was unread when the conversation was opened, even if the device receives it only afterwards. */
-function useFirstUnread({ entry, list, parent }: Props, oldestFirst: Message[]): Message | undefined {
-  const [opened] = useState({ readUpTo: entry.readUpTo ?? "", atMs: Date.now() });
+function useFirstUnread({ entry, list, parent, readUpTo = "" }: Props, oldestFirst: Message[]): Message | undefined {
+  const [opened] = useState({ readUpTo: entry.readUpTo ?? readUpTo, atMs: Date.now() });
   const index = oldestFirst.findIndex(({ own, id = "" }) => !own && id > opened.readUpTo);
   const first = oldestFirst[index];
   const mayHaveOlder = list.hasMore && !oldestFirst.slice(0, index).some(({ id }) => id && id <= opened.readUpTo);

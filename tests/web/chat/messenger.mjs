@@ -13,6 +13,8 @@ const LAST = ".bubble:last-child";
 const ARABIC = "مرحبا بالعالم!";
 const WINDOW_ROWS = 200;
 const LONG = 260;
+// More than a list shows at first.
+const BACKLOG = 55;
 
 const site = await startBackend("--port", "0", "--gateway", gateway, "--jwt-key", process.env.COLUMBA_JWT_KEY, "--accounts", "accounts");
 const [browser, ben, cat] = await Promise.all([launch("chromium"), friend("ben"), friend("cat")]);
@@ -74,6 +76,14 @@ await runSteps(browser, {
 
   async "a group is renamed and managed"() {
     await tab.click("#details");
+    await page.locator("[name=title]").fill("  ");
+    await tab.press("Enter");
+    await tab.mentions("[name=title]:invalid", "");
+    // Selecting text often ends outside the dialog.
+    await page.hover("[name=title]");
+    await page.mouse.down();
+    await page.mouse.move(1, 1);
+    await page.mouse.up();
     await page.locator("[name=title]").fill("Lake trip");
     await tab.press("Enter");
     await becomes(async () => (await entryAt(ben, group)).title, "Lake trip");
@@ -108,13 +118,15 @@ await runSteps(browser, {
     await becomes(async () => (await newestAt(ben, group)).reactions.map(({ text }) => text), ["🦆"]);
     await tab.hasFocus(LAST);
     await tab.press("Enter");
-    await tab.click("dialog button", "Open the thread");
+    await tab.mentions("dialog", "Open the thread");
+    for (const key of ["ArrowDown", "ArrowDown", "Enter"]) await tab.press(key);
     await tab.hasFocus("#thread textarea");
     await page.keyboard.type("Lovely\n");
     await tab.shows(`#thread ${STORED}`, ["Look, @ann", "Lovely"]);
     await tab.audit("thread");
     await tab.press("Escape");
     await tab.shows("#thread, #details strong", ["Lake trip"]);
+    await tab.hasFocus("textarea");
   },
 
   async "right-to-left text starts at the right"() {
@@ -216,7 +228,9 @@ await runSteps(browser, {
     await tab.audit("search");
     await tab.click(".messages > .down");
     await becomes(async () => (await inView()).at(-1).text, "and following");
-    await page.locator("[type=search]").fill(" ");
+    await tab.press("Control", "k");
+    await tab.press("Escape");
+    await tab.shows(".results, #details strong", ["Lake trip"]);
   },
 
   async "an error speaks to the user, and a group can be left"() {
@@ -238,6 +252,20 @@ await runSteps(browser, {
     await tab.shows(".entry strong", ["Lake trip"]);
     assert.deepEqual((await cat.members({ conversation: "news" })).members.map(({ user }) => user), ["cat"]);
     assert.deepEqual(await texts(cat, "news"), ["Read only"]);
+  },
+
+  async "a group that was never read opens at the first message since the user joined"() {
+    await cat.createConversation({ conversation: "club", title: "Club", members: ["ben"] });
+    await deliver(cat, { to: "club", text: "Before Ann" });
+    await cat.addMembers({ conversation: "club", members: ["ann"] });
+    await tab.mentions(".entry", "Club");
+    for (let i = 0; i < BACKLOG; i++) await cat.send({ to: "club", text: `line ${i}` });
+    await tab.shows(".unread", [String(BACKLOG)]);
+    await tab.mentions(".entry", `line ${BACKLOG - 1}`);
+    await tab.click(".entry", "Club");
+    await tab.shows(".new + .bubble .text", ["line 0"]);
+    const seen = (await inView()).filter(({ text }) => text.startsWith("line"));
+    await tab.shows(".unread", [String(BACKLOG - seen.length)]);
   },
 
   async "a login that 0.3.0 stored keeps its device"() {
