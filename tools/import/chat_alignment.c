@@ -63,9 +63,9 @@ static void presence_note(const struct chat_stamp *stamp, struct chat_message *m
         return;
     }
     message->is_present = true;
-    message->is_stored = (message->may_be_uploaded || message->may_lack_mentions) &&
-                         stored->has_text && !stored->has_other_key &&
-                         stored->text_hash == XXH3_64bits(message->text, message->text_bytes);
+    message->is_stored |= (message->may_be_uploaded || message->may_lack_mentions) &&
+                          stored->has_text && !stored->has_other_key &&
+                          stored->text_hash == XXH3_64bits(message->text, message->text_bytes);
 }
 
 /* All that is stored at its time is known. */
