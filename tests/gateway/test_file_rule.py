@@ -21,7 +21,7 @@ from support import (
     unique,
 )
 from test_backend import run, server
-from test_files import CHUNK, MIB, FileCase, encoded, place_of, rows_of, stored
+from test_files import CHUNK, MIB, FileCase, encoded, place_of, rows_of, send_unchecked, stored
 
 sys.path.append(str(ROOT / "tests/cluster/operations"))
 from s3_amazon import Bucket
@@ -158,6 +158,17 @@ class References(RuleCase):
         device.do(*send, media_url.replace(":endpoint/", ":nodes/"), keys=False)
         self.ann.call("Delete", url=self.url, conversation=self.room, messageId=message)
         self.assertEqual(self.listed(self.ann), [])
+
+    def test_an_export_has_a_file_of_a_bucket_only_for_those_who_may_read_it(self) -> None:
+        bucket = "--file-bucket", bucket_start(self)[1]
+        self.serve(*bucket)
+        media_url, eve = self.upload(b"heron"), User(unique("eve"))
+        send_unchecked(eve, media_url)
+        self.send(media_url)
+        self.ben.call("Send", url=self.url, toUser=unique("cid"), mediaUrl=media_url)
+        for user, may_read in (self.ann, True), (self.ben, True), (eve, False):
+            export = run("columba", "export", "--user", user.name, *bucket)
+            self.assertEqual(encoded(b"heron") in export, may_read, user.name)
 
     def test_another_users_deleted_message_leaves_a_new_upload_its_time(self) -> None:
         self.serve(*ISSUER)

@@ -84,18 +84,23 @@ void file_export_note_record(struct file_export *files, const struct columba_rec
 
 /* ---- writing ---- */
 
+static struct columba_future *row_get(struct tool *tool, const struct file_row *row)
+{
+    const struct columba_row_read read = {.table = row->table,
+                                          .partition = row->partition,
+                                          .partition_bytes = row->partition_bytes,
+                                          .row = row->key,
+                                          .row_bytes = row->key_bytes};
+    return columba_row_get(tool->client, &read, NULL);
+}
+
 struct columba_future *file_piece_get(struct tool *tool, const struct file_address *file,
                                       uint64_t offset)
 {
     const uint32_t chunk = (uint32_t)(offset / COLUMBA_FILE_CHUNK_BYTES);
     const struct file_row row = file_chunk_row(
         file->owner, &file->key.file, file->is_on_nodes ? chunk : chunk - chunk % OBJECT_CHUNKS);
-    const struct columba_row_read read = {.table = row.table,
-                                          .partition = row.partition,
-                                          .partition_bytes = row.partition_bytes,
-                                          .row = row.key,
-                                          .row_bytes = row.key_bytes};
-    return columba_row_get(tool->client, &read, NULL);
+    return row_get(tool, &row);
 }
 
 static struct columba_error_info error_take(struct columba_future *future)
@@ -181,6 +186,43 @@ static struct columba_error_info end_check(struct tool *tool, const struct file_
     return error;
 }
 
+/* An export reads the bucket with the operator's rights, and an old client can send any URL. So,
+ * as at the gateway, only a reference shows that somebody else may have the owner's file. */
+static struct columba_error_info reference_check(struct tool *tool, const struct file_address *file,
+                                                 const json_t *line)
+{
+    const char *conversation = json_string_value(json_object_get(line, "conversation"));
+    const char *message = json_string_value(json_object_get(line, "id"));
+    const char *sender = json_string_value(json_object_get(line, "sender"));
+    const struct id user = id_of_name(ID_USER, slice_of_text(sender != NULL ? sender : ""));
+    struct file_reference reference = {.author = file_reference_author(&file->key, false, &user),
+                                       .kind = REFERRER_PROFILE,
+                                       .subject = user};
+    COLUMBA_ASSERT(!file->is_on_nodes);
+    if (conversation != NULL) {
+        reference.kind = message != NULL ? REFERRER_MESSAGE : REFERRER_CONVERSATION;
+        reference.subject = id_of_name(ID_CONVERSATION, slice_of_text(conversation));
+    }
+    /* A conversation does not say who set its avatar. */
+    if (reference.kind != REFERRER_CONVERSATION && id_equal(&user, &file->key.owner)) {
+        return (struct columba_error_info){.code = COLUMBA_ERROR_OK};
+    }
+    if (message != NULL) {
+        const bool is_id = id_from_text(message, &reference.message);
+        COLUMBA_ASSERT(is_id);
+    }
+    const struct file_row row = file_reference_row(&file->key, &reference);
+    struct columba_future *future = row_get(tool, &row);
+    struct columba_error_info error = error_take(future);
+    const struct columba_row_page *page = columba_future_rows(future);
+    if (page != NULL && page->row_count == 0) {
+        error = (struct columba_error_info){.code = COLUMBA_ERROR_NOT_FOUND,
+                                            .text = "it was removed, or is another user's"};
+    }
+    columba_future_destroy(future);
+    return error;
+}
+
 /* Users write URLs, so one that leads to no file must not stop an export. */
 static bool is_no_file(enum columba_error_code code)
 {
@@ -199,9 +241,12 @@ static bool file_write(struct file_export *files, struct tool *tool, json_t *lin
     const bool stays = !file.is_on_nodes && (is_sealed || tool_bucket(tool) == NULL);
     struct columba_error_info error = {.code = COLUMBA_ERROR_OK};
     struct columba_transfer *download = NULL;
-    if (is_sealed || stays) {
+    if (!file.is_on_nodes && !is_sealed) {
+        error = reference_check(tool, &file, line);
+    }
+    if (error.code == COLUMBA_ERROR_OK && (is_sealed || stays)) {
         error = end_check(tool, &file);
-    } else {
+    } else if (error.code == COLUMBA_ERROR_OK) {
         download = columba_download_open(tool->client, url, tool_bucket(tool), NULL, &error);
     }
     if (error.code == COLUMBA_ERROR_OK && stays) {
