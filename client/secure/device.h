@@ -371,6 +371,7 @@ struct device {
         struct alert_page *pages; /* of conversations that have none yet */
         struct columba_inbox_cursor cursor;
         uint64_t epoch;
+        struct slice displaced; /* enter.c: the ids of one that our commit would overwrite */
     } alert;
 
     /* members.c: */

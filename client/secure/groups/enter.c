@@ -1,5 +1,6 @@
 #include <sodium.h>
 
+#include "base/assert.h"
 #include "client/secure/device.h"
 #include "client/secure/file.h"
 #include "client/secure/groups/unvouched.h"
@@ -131,6 +132,52 @@ static void invited_or_not(struct device *device)
     }
 }
 
+static void info_told(struct device *device, const struct answer *answer);
+static void alert_carry(struct device *device, const struct columba_cas_value *before);
+
+/* A commit there means that our epoch has ended too, which our own offer finds out. */
+static void carry_told(struct device *device, const struct answer *answer)
+{
+    if (answer->value->was_changed || !change_is_vacant(answer->value)) {
+        device->alert.displaced = slice_of(NULL, 0);
+        change_read(device, device->places[device->place], info_told);
+    } else if (++device->races > RACES_MAX) {
+        task_fail(device, ERR_OVERLOADED,
+                  "too many concurrent changes to the conversation's members: try again");
+    } else {
+        alert_carry(device, answer->value);
+    }
+}
+
+/* An external commit cannot remove the device that an alert is about. So the alert is copied to the
+ * epoch that the commit begins, and beforehand, as this device may stop at any time.
+ * `before`: what that epoch's register has, as far as we know. */
+static void alert_carry(struct device *device, const struct columba_cas_value *before)
+{
+    const struct slice ids = device->alert.displaced;
+    COLUMBA_ASSERT(ids.size > 0 && ids.size % ID_BYTES == 0);
+    const char *name = group_register(device, change_epoch(device->places[device->place]) + 2);
+    uint8_t *alert = name == NULL ? NULL : task_allocate(device, ALERT_MAX_BYTES);
+    if (alert == NULL) {
+        return;
+    }
+    struct columba_cas_value merged = *before;
+    for (size_t end = ids.size; end > 0; end -= ID_BYTES) {
+        uint8_t longer[ALERT_MAX_BYTES];
+        struct id user;
+        memcpy(user.bytes, ids.data + end - ID_BYTES, ID_BYTES);
+        merged.value_bytes = alert_make(&merged, &user, longer);
+        merged.value = memcpy(alert, longer, merged.value_bytes);
+    }
+    device_ask(device,
+               &(struct ask){.type = ASK_REGISTER_CHANGE,
+                             .of.cas = {.name = name,
+                                        .revision = before->revision,
+                                        .value = alert,
+                                        .value_bytes = merged.value_bytes}},
+               carry_told);
+}
+
 /* As a new member. MLS_ERR_NOT_A_MEMBER: the group would not accept that. */
 static enum mls_error draft_join(struct device *device, struct slice info,
                                  struct mls_buffer *out_commit)
@@ -183,6 +230,12 @@ static void info_read(struct device *device, struct slice info)
         group_find(device, invited_or_not);
         return;
     }
+    if (device->alert.displaced.size > 0) {
+        mls_commit_bundle_clear(&bundle);
+        draft_drop(device);
+        alert_carry(device, &(struct columba_cas_value){.revision = 0});
+        return;
+    }
     if (task_is_well(device, mls_group_info(device->draft->mls, true, &bundle.group_info),
                      "rejoining the group")) {
         device->newcomer_count = 0;
@@ -206,6 +259,15 @@ static void successor_told(struct device *device, const struct answer *answer)
         device->doubted = answer->value->revision;
         changes_look(device);
         return;
+    }
+    const struct slice ids = alert_users(answer->value);
+    device->alert.displaced = slice_of(NULL, 0);
+    if (ids.size > 0) {
+        uint8_t *copy = task_allocate(device, ids.size);
+        if (copy == NULL) {
+            return;
+        }
+        device->alert.displaced = slice_of(memcpy(copy, ids.data, ids.size), ids.size);
     }
     device->revision = answer->value->revision;
     change_read(device, device->places[device->place], info_told);

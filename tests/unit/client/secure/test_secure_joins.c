@@ -170,6 +170,52 @@ static void an_intruder_cannot_vouch_for_an_unlinked_device(void **state)
     device_close(laptop);
 }
 
+/* The joiner's phone sleeps as soon as its commit is stored. `is_crowded`: the next epoch has
+ * another user's alert already. */
+static void join_over_an_alert(bool is_crowded)
+{
+    struct device *laptop = linked(bob, "laptop");
+    assert_string_equal(hear(bob, say(ann, "before")), "before");
+    assert_int_equal(sents[sent_count - 1].reader_count, 3);
+    const uint64_t epoch = mls_group_epoch(ann->group->mls);
+    assert_string_equal(person_do(bob, people_unlink, "laptop", NULL).said, "");
+    assert_string_equal(change(bob, alerts_write, ""), "");
+    uint8_t alert[ALERT_MAX_BYTES];
+    const struct id other = id_of_name(ID_USER, slice_of_text("ann"));
+    if (is_crowded) {
+        const size_t size = alert_make(&(struct columba_cas_value){.revision = 0}, &other, alert);
+        register_set(epoch_register(epoch + 1), alert, size);
+    }
+
+    member_set("carl", true);
+    struct doing doing = say_begin(carl, "hello");
+    doing.task.join = JOIN_ALLOWED;
+    doing_begin(carl, &doing, message_send);
+    while (memcmp(epoch_register(epoch)->value, ALERT, strlen(ALERT)) == 0) {
+        assert_true(world_step(carl));
+    }
+    const struct entry *next = epoch_register(epoch + 1);
+    assert_true(!is_crowded || memmem(next->value, next->size, other.bytes, ID_BYTES) != NULL);
+    const size_t secret = say(ann, "secret");
+    assert_int_equal(sents[secret].reader_count, 3); /* Carl in place of the laptop */
+    doing_end(carl, &doing);
+    assert_string_equal(doing.said, "");
+    assert_string_equal(hear(carl, secret), "secret");
+    device_close(laptop);
+}
+
+static void an_alert_outlasts_a_join(void **state)
+{
+    (void)state;
+    join_over_an_alert(false);
+}
+
+static void an_alert_that_is_carried_over_keeps_the_next_ones_users(void **state)
+{
+    (void)state;
+    join_over_an_alert(true);
+}
+
 static void the_sender_hears_once_of_a_member_who_cannot_read(void **state)
 {
     (void)state;
@@ -191,6 +237,8 @@ int test_secure_joins(void)
         TEST(nothing_is_encrypted_for_a_joiner_who_is_no_member),
         TEST(an_unlinked_device_that_joins_again_neither_writes_nor_reads),
         TEST(an_intruder_cannot_vouch_for_an_unlinked_device),
+        TEST(an_alert_outlasts_a_join),
+        TEST(an_alert_that_is_carried_over_keeps_the_next_ones_users),
         TEST(the_sender_hears_once_of_a_member_who_cannot_read),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
