@@ -2,7 +2,15 @@
 
 #include "base/assert.h"
 #include "node/shell/node.h"
+#include "ring/document.h"
 #include "ring/placement.h"
+#include "ring/token.h"
+
+const struct replica_set *ring_document_replicas(const struct topology *topology)
+{
+    static const struct id document = DOCUMENT_REGISTER;
+    return placement_replicas(topology, token_of_partition(PARTITION_REGISTER, &document));
+}
 
 bool ring_member_is_down(const struct node *node, const struct member_view *views, uint16_t index)
 {

@@ -25,12 +25,6 @@ void ring_views(const struct node *node, struct member_view *out_views)
     out_views[node->self] = keeper_view(&node->ring.keeper);
 }
 
-const struct replica_set *ring_document_replicas(const struct topology *topology)
-{
-    static const struct id document = DOCUMENT_REGISTER;
-    return placement_replicas(topology, token_of_partition(PARTITION_REGISTER, &document));
-}
-
 /* What to do about a node that does not come back. */
 static const char *away_advice(const struct node *node, const struct member_view *views,
                                const struct topology_node *away)
