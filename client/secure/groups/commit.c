@@ -23,17 +23,41 @@ static void commit_stage(struct device *device);
 
 /* ---- offering ---- */
 
+static void epoch_claim(struct device *device);
+
+/* A draft's keys are only in memory, and would end with the task. If its commit had won, the device
+ * would have to rejoin, and could not read what was sent until then. So an unknown outcome that the
+ * library does not retry is settled here: the repeated change wins, or meets the first one. */
+static void draft_claim_told(struct device *device, const struct answer *answer)
+{
+    const struct columba_error_info *error = answer->error;
+    if (error->code == COLUMBA_ERROR_OK) {
+        struct columba_cas_value value = *answer->value;
+        value.was_changed |= slice_equal(slice_of(value.value, value.value_bytes), device->commit);
+        device->offered(device, &(struct answer){.error = error, .value = &value});
+    } else if (error->outcome_unknown && !error->retryable && device->races < RACES_MAX) {
+        device->races++;
+        epoch_claim(device);
+    } else if (error->code == COLUMBA_ERROR_NOT_A_MEMBER && device_task(device)->shut_out != NULL) {
+        device_task(device)->shut_out(device);
+    } else {
+        task_over(device, error);
+    }
+}
+
 static void epoch_claim(struct device *device)
 {
+    const bool is_draft = device->draft != NULL;
     const char *name = group_register(device, device->ending);
     if (name != NULL) {
         device_ask(device,
                    &(struct ask){.type = ASK_REGISTER_CHANGE,
+                                 .may_fail = is_draft,
                                  .of.cas = {.name = name,
                                             .revision = device->revision,
                                             .value = device->commit.data,
                                             .value_bytes = device->commit.size}},
-                   device->offered);
+                   is_draft ? draft_claim_told : device->offered);
     }
 }
 

@@ -706,6 +706,23 @@ static void who_is_stranded_by_the_commit_that_wins_is_told_to_try_again(void **
     the_two_go_on();
 }
 
+static void a_founder_keeps_its_group_if_the_outcome_of_its_commit_was_unknown(void **state)
+{
+    (void)state;
+    const struct columba_error_info unknown = {.code = COLUMBA_ERROR_CORRUPT,
+                                               .outcome_unknown = true};
+    struct doing doing = say_begin(ann, "first");
+    doing_begin(ann, &doing, message_send);
+    while (ann->ask.type != ASK_REGISTER_CHANGE || ann->draft == NULL) {
+        assert_true(world_step(ann));
+    }
+    assert_true(world_do(ann).value.was_changed);
+    world_answer(ann, &(struct answer){.error = &unknown});
+    doing_end(ann, &doing);
+    assert_int_equal(doing.code, COLUMBA_ERROR_OK);
+    assert_int_equal(mls_group_epoch(mls_of(ann)), 1);
+}
+
 int test_secure_commits(void)
 {
     const struct CMUnitTest tests[] = {
@@ -739,6 +756,7 @@ int test_secure_commits(void)
         TEST(an_alert_names_up_to_sixteen_users_the_newest_first_and_each_once),
         TEST(each_user_of_an_alert_is_looked_at_and_no_other),
         TEST(who_is_stranded_by_the_commit_that_wins_is_told_to_try_again),
+        TEST(a_founder_keeps_its_group_if_the_outcome_of_its_commit_was_unknown),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
