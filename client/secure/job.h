@@ -43,6 +43,7 @@ struct columba_secure {
     struct list jobs;
     struct list transfers;  /* of files */
     struct database *cache; /* the store's, while that is open: attachments/cache.h */
+    uint64_t cache_opened;  /* its cache_last_use when it was opened */
 };
 
 /* A task with all that it needs, whatever becomes of its future. */

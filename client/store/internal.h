@@ -80,8 +80,9 @@ struct sender {
     bool is_busy;
     bool is_plain; /* `sending` is a message or a change that is not sealed for devices */
     struct id conversation;
-    uint64_t number; /* of the message */
-    uint32_t moves;  /* how often that one was given a new id because it was late */
+    uint64_t number;     /* of the message */
+    uint64_t reuploaded; /* the message whose file is being uploaded again; 0: none */
+    uint32_t moves;      /* how often that one was given a new id because it was late */
     struct change {
         uint64_t number; /* 0: it is no change that is sent */
         uint64_t post;   /* the message's number */

@@ -9,20 +9,31 @@
 /* Anybody can give their file the id of another's, so the owner's id is part of its key. */
 #define OF_FILE(id) of_bytes(slice_of(&(id), sizeof(id)))
 
-/* A queued message is stored as it was written, so its row has the file's id in its URL. */
-static bool oldest_evict(struct database *store, const struct file_id *kept)
+/* A message is stored as it was written, so its row has the file's id in its URL. */
+#define ROW_HAS_FILE "instr(row, CAST(lower(hex(substr(file.id, 17))) AS BLOB))"
+
+static bool oldest_evict(struct database *store, const struct file_id *kept, uint64_t opened)
 {
-    return database_do(
-               store,
-               "DELETE FROM file WHERE id = (SELECT id FROM file WHERE id != ?1 AND"
-               " (conversation IS NULL OR NOT EXISTS (SELECT 1 FROM (SELECT row FROM message"
-               " WHERE state IN (1, 2) UNION ALL SELECT row FROM message WHERE state = 6)"
-               " WHERE instr(row, CAST(lower(hex(substr(file.id, 17))) AS BLOB))))"
-               " ORDER BY used LIMIT 1)",
-               VALUES(OF_FILE(*kept))) > 0;
+    return database_do(store,
+                       "DELETE FROM file WHERE id = (SELECT id FROM file WHERE id != ?1 AND"
+                       " (conversation IS NULL OR used <= ?2) AND"
+                       " NOT EXISTS (SELECT 1 FROM (SELECT row FROM message"
+                       " WHERE state IN (1, 2) UNION ALL SELECT row FROM message WHERE state = 6)"
+                       " WHERE " ROW_HAS_FILE ") ORDER BY used LIMIT 1)",
+                       VALUES(OF_FILE(*kept), of_number(opened))) > 0;
 }
 
-bool cache_use(struct database *store, const struct attachment *file)
+uint64_t cache_last_use(struct database *store)
+{
+    if (store == NULL) {
+        return 0;
+    }
+    database_begin(store, DATABASE_READ);
+    const uint64_t used = database_number(store, "SELECT ifnull(max(used), 0) FROM file");
+    return database_end(store) == COLUMBA_OK ? used : 0;
+}
+
+bool cache_use(struct database *store, const struct attachment *file, uint64_t opened)
 {
     if (store == NULL || file->about.place != COLUMBA_ATTACHMENT_NODES) {
         return false;
@@ -35,7 +46,7 @@ bool cache_use(struct database *store, const struct attachment *file)
                 " ON CONFLICT (id) DO UPDATE SET used = excluded.used, bytes = max(bytes, ?2)",
                 VALUES(OF_FILE(id), of_number(ledger_charge(file->about.bytes))));
     while (database_number(store, "SELECT sum(bytes) FROM file") > CACHE_MAX_BYTES) {
-        if (!oldest_evict(store, &id)) {
+        if (!oldest_evict(store, &id, opened)) {
             database_fail(store, ERR_OVERLOADED, "queued files fill the store's cache");
         }
     }
@@ -117,13 +128,31 @@ bool cache_is_deferred(struct database *store, const struct attachment *file,
     return database_end(store) == COLUMBA_OK && is_deferred;
 }
 
-bool cache_mark_uploaded(struct database *store, const struct attachment *file)
+bool cache_mark_uploaded(struct database *store, const struct attachment *file, uint32_t lifetime_s)
 {
     if (store == NULL) {
         return false;
     }
     const struct file_id id = file_id_of(file);
     database_begin(store, DATABASE_WRITE);
-    database_do(store, "UPDATE file SET conversation = NULL WHERE id = ?1", VALUES(OF_FILE(id)));
+    database_do(store, "UPDATE file SET conversation = NULL, lifetime_s = ?2 WHERE id = ?1",
+                VALUES(OF_FILE(id), of_number(lifetime_s)));
     return database_end(store) == COLUMBA_OK;
+}
+
+bool cache_defer_again(struct database *store, const struct attachment *file,
+                       const struct id *conversation)
+{
+    if (store == NULL) {
+        return false;
+    }
+    const struct file_id id = file_id_of(file);
+    database_begin(store, DATABASE_WRITE);
+    const int changed = database_do(
+        store,
+        "UPDATE file SET conversation = (SELECT name FROM conversation WHERE id = ?2)"
+        " WHERE id = ?1 AND (SELECT count(*) FROM chunk WHERE file = ?1) = ?3 AND NOT EXISTS"
+        " (SELECT 1 FROM message WHERE state NOT IN (1, 2, 6) AND " ROW_HAS_FILE ")",
+        VALUES(OF_FILE(id), of_id(conversation), of_number(attachment_chunks(file->about.bytes))));
+    return database_end(store) == COLUMBA_OK && changed > 0;
 }

@@ -11,9 +11,12 @@
 #include "client/files/ledger.h"
 #include "client/store/database/database.h"
 
-/* Makes space for the file, and marks it as the last to be evicted. False: it does not fit beside
- * the files of queued messages, or the store fails. */
-bool cache_use(struct database *store, const struct attachment *file);
+/* Rises with every cache_use. */
+uint64_t cache_last_use(struct database *store);
+/* Makes space for the file, and marks it as the last to be evicted. The files of unsent messages
+ * stay. So do deferred uploads that were used after `opened`, a cache_last_use: their messages may
+ * yet be written. False: it does not fit beside these, or the store fails. */
+bool cache_use(struct database *store, const struct attachment *file, uint64_t opened);
 /* A failure only leaves the chunk out. */
 void cache_put(struct database *store, const struct attachment *file, uint32_t chunk,
                struct slice sealed);
@@ -33,6 +36,11 @@ bool cache_defer(struct database *store, const struct attachment *file,
 bool cache_is_deferred(struct database *store, const struct attachment *file,
                        struct deferred_upload *out_upload);
 /* False: the store fails. */
-bool cache_mark_uploaded(struct database *store, const struct attachment *file);
+bool cache_mark_uploaded(struct database *store, const struct attachment *file,
+                         uint32_t lifetime_s);
+/* For a file that the nodes no longer have. False: chunks are missing, the store fails, or a sent
+ * message has the file, so that it was meant to go. */
+bool cache_defer_again(struct database *store, const struct attachment *file,
+                       const struct id *conversation);
 
 #endif

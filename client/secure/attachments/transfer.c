@@ -328,7 +328,10 @@ static bool is_answered(struct columba_future *asked, struct transfer *transfer)
 static bool is_online(struct columba_future *asked, struct transfer *transfer,
                       void (*offline)(struct transfer *))
 {
-    if (!transfer->may_defer || (!asked->error.retryable && !asked->error.outcome_unknown)) {
+    const struct columba_error_info *error = &asked->error;
+    const bool may_pass =
+        error->retryable || error->outcome_unknown || error->code == COLUMBA_ERROR_UNTRUSTED;
+    if (!transfer->may_defer || !may_pass) {
         return is_answered(asked, transfer);
     }
     transfer->asking = NULL;
@@ -435,9 +438,12 @@ static void attach_end(struct transfer *transfer)
     struct database *cache = transfer->secure->cache;
     struct deferred_upload later = {.lifetime_s = transfer->own_lifetime_s};
     memcpy(later.conversation, transfer->entry.conversation, sizeof(later.conversation));
+    const bool is_recorded =
+        !is_deferring(transfer) &&
+        cache_mark_uploaded(cache_of(transfer), &transfer->attachment, later.lifetime_s);
     if (is_deferring(transfer) && !cache_defer(cache, &transfer->attachment, &later)) {
         transfer_fail(transfer, &transfer->offline);
-    } else if (transfer->is_from_cache && !cache_mark_uploaded(cache, &transfer->attachment)) {
+    } else if (transfer->is_from_cache && !is_recorded) {
         future_refuse(transfer->future, ERR_IO, "the store cannot record the upload");
     } else if (transfer->directory == NULL ||
                part_keep(transfer, transfer->sealed, transfer->stored)) {
@@ -604,7 +610,8 @@ static void attach_hashed(struct transfer *transfer)
         return;
     }
     stream_begin(transfer);
-    (void)cache_use(cache_of(transfer), &transfer->attachment); /* else cache_defer finds out */
+    /* If it does not fit, cache_defer finds out. */
+    (void)cache_use(cache_of(transfer), &transfer->attachment, transfer->secure->cache_opened);
     if (transfer->directory != NULL) {
         directory_open(transfer);
     } else if (is_deferring(transfer)) {
@@ -745,6 +752,7 @@ void transfers_cache_in(struct columba_secure *secure, struct database *store)
 {
     if (secure != NULL) {
         secure->cache = store;
+        secure->cache_opened = cache_last_use(store);
     }
 }
 
@@ -990,7 +998,7 @@ struct columba_future *transfer_save(struct columba_secure *secure,
         if (transfer != NULL) {
             transfer->attachment = attachment;
             transfer->memory = memory;
-            (void)cache_use(cache_of(transfer), &attachment);
+            (void)cache_use(cache_of(transfer), &attachment, secure->cache_opened);
             if (memory.data != NULL) {
                 memory_save_begin(transfer, &save);
             } else if (save_begin(transfer, &save)) {

@@ -3,15 +3,31 @@
 #include <stdio.h>
 
 #include "client/files/attachment.h"
+#include "client/secure/attachments/cache.h"
 #include "client/store/row.h"
 #include "proto/file_rows.h"
+
+/* Inside a transaction. Returns the number of the message that `found` has; 0: none. */
+static uint64_t url_take(struct sender *sender, sqlite3_stmt *found,
+                         char out_url[COLUMBA_MEDIA_URL_MAX_BYTES + 1])
+{
+    struct columba_store *store = sender->store;
+    struct message_history_row row;
+    struct post post;
+    if (!post_take(&store->database, found, &sender->arena, &post) ||
+        !post_row(store, &post, &sender->arena, &row)) {
+        return 0;
+    }
+    const struct slice given = file_url_of_content(row.content);
+    snprintf(out_url, COLUMBA_MEDIA_URL_MAX_BYTES + 1, "%.*s", (int)given.size,
+             given.size > 0 ? (const char *)given.data : "");
+    return post.number;
+}
 
 struct columba_future *queued_file_upload(struct sender *sender)
 {
     struct columba_store *store = sender->store;
     char url[COLUMBA_MEDIA_URL_MAX_BYTES + 1] = "";
-    struct message_history_row row;
-    struct post post;
     if (store->secure == NULL) {
         return NULL;
     }
@@ -22,13 +38,10 @@ struct columba_future *queued_file_upload(struct sender *sender)
         "SELECT" POST_COLUMNS "FROM message WHERE conversation = ?1 AND state IN (1, 2)"
         " AND EXISTS (SELECT 1 FROM file WHERE file.conversation NOT NULL) ORDER BY number LIMIT 1",
         VALUES(of_id(&sender->conversation)));
-    if (post_take(&store->database, next, &sender->arena, &post) &&
-        post_row(store, &post, &sender->arena, &row)) {
-        const struct slice given = file_url_of_content(row.content);
-        snprintf(url, sizeof(url), "%.*s", (int)given.size,
-                 given.size > 0 ? (const char *)given.data : "");
-        sender->moves = sender->number == post.number ? sender->moves : 0;
-        sender->number = post.number;
+    const uint64_t number = url_take(sender, next, url);
+    if (number != 0) {
+        sender->moves = sender->number == number ? sender->moves : 0;
+        sender->number = number;
     }
     const bool is_read = database_end(&store->database) == COLUMBA_OK;
     struct columba_future *upload = is_read ? transfer_attach_deferred(store->secure, url) : NULL;
@@ -36,10 +49,37 @@ struct columba_future *queued_file_upload(struct sender *sender)
     return upload;
 }
 
+bool queued_file_restore(struct sender *sender)
+{
+    struct columba_store *store = sender->store;
+    char url[COLUMBA_MEDIA_URL_MAX_BYTES + 1] = "";
+    struct attachment file;
+    if (store->secure == NULL || sender->reuploaded == sender->number) {
+        return false;
+    }
+    arena_reset(&sender->arena);
+    database_begin(&store->database, DATABASE_READ);
+    sqlite3_stmt *refused =
+        database_ask(&store->database,
+                     "SELECT" POST_COLUMNS "FROM message WHERE number = ?1 AND state IN (1, 2)",
+                     VALUES(of_number(sender->number)));
+    (void)url_take(sender, refused, url);
+    const bool is_own =
+        database_end(&store->database) == COLUMBA_OK && attachment_read(url, &file) == NULL &&
+        file.about.place == COLUMBA_ATTACHMENT_NODES && strcmp(file.owner, store->user) == 0;
+    const bool is_deferred =
+        is_own && cache_defer_again(&store->database, &file, &sender->conversation);
+    sender->reuploaded = is_deferred ? sender->number : 0;
+    sodium_memzero(url, sizeof(url));
+    sodium_memzero(&file, sizeof(file));
+    return is_deferred;
+}
+
 bool queued_file_fail(struct sender *sender, const struct columba_error_info *error)
 {
     struct columba_store *store = sender->store;
     struct post post;
+    sender->reuploaded = 0;
     database_begin(&store->database, DATABASE_WRITE);
     if (post_of_number(store, sender->number, &post) &&
         (post.state == COLUMBA_MESSAGE_QUEUED || post.state == COLUMBA_MESSAGE_SENDING)) {

@@ -353,6 +353,12 @@ static void sending_answered(struct columba_future *future, void *user)
     if (is_gone) {
         return;
     }
+    if (error.code == COLUMBA_ERROR_NOT_FOUND && sender->change.number == 0 &&
+        queued_file_restore(sender)) {
+        sender_go(sender);
+        return;
+    }
+    sender->reuploaded = 0;
     enum columba_message_state state = state_after(&error);
     const bool moves = error.code == COLUMBA_ERROR_TOO_LATE && may_move(sender, &offered);
     /* Lost in a power failure, it is sent again as the same message; but a new id must last. */

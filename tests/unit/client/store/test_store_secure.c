@@ -637,6 +637,103 @@ static void an_unsigned_clearing_of_encrypted_messages_is_rejected(void **state)
     ENDS(columba_conversation_clear(bob.client, "bob", "garden", &secret, NULL), NOT_ALLOWED);
 }
 
+/* ---- files in the queue ---- */
+
+#define FILE_BYTES 150000
+/* A file's id and a number: no other rows have such keys. */
+#define CHUNK_KEY_BYTES (ID_BYTES + 4u)
+
+static char file_url[COLUMBA_MEDIA_URL_MAX_BYTES + 1];
+
+static enum columba_error_code alice_attaches(char first, off_t bytes)
+{
+    char path[96];
+    snprintf(path, sizeof(path), "%s/photo", folder);
+    FILE *file = fopen(path, "w");
+    assert_non_null(file);
+    fputc(first, file);
+    assert_int_equal(fclose(file), 0);
+    assert_int_equal(truncate(path, bytes), 0);
+    const struct columba_secure_upload upload = {
+        .size = sizeof(upload), .path = path, .conversation = "garden"};
+    struct columba_future *future = columba_secure_attach(alice.secure, &upload, NULL);
+    if (columba_future_wait(future) == COLUMBA_ERROR_OK) {
+        snprintf(file_url, sizeof(file_url), "%s", columba_future_secure_file(future)->url);
+    }
+    return finish(future);
+}
+
+/* Returns how many of her messages have failed. */
+static uint32_t alice_sends_the_file(void)
+{
+    uint64_t number = 0;
+    struct columba_store_status status = {.queued = 1};
+    const struct columba_message_send send = {
+        .to = "garden", .body = "photo", .body_bytes = 5, .media_url = file_url};
+    assert_int_equal(columba_store_send(alice.store, &send, &number), COLUMBA_ERROR_OK);
+    for (unsigned turn = 0; status.queued > 0; turn++) {
+        assert_true(turn < 10000);
+        columba_dispatch(alice.client, 100);
+        columba_store_status_get(alice.store, &status);
+    }
+    return status.failed;
+}
+
+static void bob_saves_the_file(void)
+{
+    char path[96];
+    snprintf(path, sizeof(path), "%s/saved", folder);
+    const struct columba_secure_download download = {.url = file_url, .path = path};
+    ENDS(columba_secure_save(bob.secure, &download, NULL), OK);
+}
+
+static void chunks_sweep(void)
+{
+    pthread_mutex_lock(&node->lock);
+    for (size_t i = 0; i < group_value_count; i++) {
+        if (group_values[i].key_bytes == CHUNK_KEY_BYTES) {
+            group_set(&group_values[i], slice_of(NULL, 0));
+        }
+    }
+    pthread_mutex_unlock(&node->lock);
+}
+
+static void a_swept_file_is_uploaded_again_unless_it_was_sent_before(void **state)
+{
+    (void)state;
+    assert_int_equal(alice_attaches('a', FILE_BYTES), COLUMBA_ERROR_OK);
+    chunks_sweep();
+    assert_int_equal(alice_sends_the_file(), 0);
+    bob_saves_the_file();
+    chunks_sweep();
+    assert_int_equal(alice_sends_the_file(), 1);
+}
+
+static void a_file_that_waits_for_its_message_is_not_evicted(void **state)
+{
+    (void)state;
+    fake_refuse(node, (struct message_status){.error = ERR_UNTRUSTED});
+    for (char name = 'a'; name < 'i'; name++) {
+        assert_int_equal(alice_attaches(name, COLUMBA_ATTACHMENT_MAX_BYTES), COLUMBA_ERROR_OK);
+    }
+    assert_int_equal(alice_attaches('i', FILE_BYTES), COLUMBA_ERROR_UNTRUSTED);
+    columba_list_destroy(alice.garden);
+    columba_store_close(alice.store);
+    store_open(&alice); /* those that were never sent count as abandoned now */
+    assert_int_equal(alice_attaches('i', FILE_BYTES), COLUMBA_ERROR_OK);
+    node->fault = FAKE_WELL;
+}
+
+static void a_file_waits_in_the_store_while_the_login_is_refused(void **state)
+{
+    (void)state;
+    fake_refuse(node, (struct message_status){.error = ERR_UNTRUSTED});
+    assert_int_equal(alice_attaches('a', FILE_BYTES), COLUMBA_ERROR_OK);
+    node->fault = FAKE_WELL;
+    assert_int_equal(alice_sends_the_file(), 0);
+    bob_saves_the_file();
+}
+
 int main(int argc, char **argv)
 {
     if (argc == 4) {
@@ -661,6 +758,9 @@ int main(int argc, char **argv)
         cmocka_unit_test_setup_teardown(a_plain_conversation_is_left_so_until_somebody_encrypts,
                                         begin_leaving_plain, end_both),
         TEST(an_unsigned_clearing_of_encrypted_messages_is_rejected),
+        TEST(a_swept_file_is_uploaded_again_unless_it_was_sent_before),
+        TEST(a_file_that_waits_for_its_message_is_not_evicted),
+        TEST(a_file_waits_in_the_store_while_the_login_is_refused),
         TEST(what_no_device_has_signed_changes_nothing),
         TEST(a_store_of_encrypted_texts_sends_nothing_in_the_clear),
         TEST(a_recovery_key_brings_the_history_as_it_is_now),
