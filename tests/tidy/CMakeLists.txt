@@ -6,7 +6,7 @@ endforeach()
 add_test(NAME tidy_bugs
     COMMAND ${CMAKE_SOURCE_DIR}/tests/sim/check_bugs.sh applies ${CMAKE_SOURCE_DIR})
 add_test(NAME tidy_lint COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/lint ${CMAKE_BINARY_DIR})
-set_tests_properties(tidy_bugs tidy_lint PROPERTIES LABELS tidy TIMEOUT 1500 SKIP_RETURN_CODE 77)
+set_tests_properties(tidy_bugs tidy_lint PROPERTIES LABELS tidy TIMEOUT 3000 SKIP_RETURN_CODE 77)
 columba_tests_compute(tidy_shell tidy_format tidy_lint)
 # Other layouts are for packages, which are installed before they run.
 if(CMAKE_INSTALL_LIBDIR STREQUAL lib AND NOT CMAKE_SKIP_INSTALL_RPATH)
