@@ -125,14 +125,16 @@ static void a_message_in_flight_moves_behind_a_clearing(void **state)
                                .move_after_ms = 2 * SECOND_MS}));
     solo_wait(20);
     const struct id bye = send_text(CLUB, "ben", "bye");
-    assert_asked(MESSAGE(CONVERSATION_CLEAR, .conversation_clear = {user_of("ben"), CLUB, bye}),
-                 COLUMBA_OK);
+    assert_asked(
+        MESSAGE(CONVERSATION_CLEAR, .conversation_clear = {user_of("ben"), CLUB, .up_to = bye}),
+        COLUMBA_OK);
     assert_asked(MESSAGE(SEND, .send = {CLUB, stored, .content = text_of("ann", "hello"),
                                         .move_after_ms = 2 * SECOND_MS}),
                  COLUMBA_OK);
     const struct message_status early = ask(send)->status;
     assert_int_equal(early.error, ERR_RATE_LIMITED);
-    assert_int_equal(ask(MESSAGE(HISTORY_READ, .history_read = {CLUB}))->history.row_count, 2);
+    assert_int_equal(
+        ask(MESSAGE(HISTORY_READ, .history_read = {.conversation = CLUB}))->history.row_count, 2);
     solo_wait(early.retry_after_ms);
     const struct message_status late = ask(send)->status;
     assert_int_equal(late.error, ERR_TOO_LATE);
