@@ -235,7 +235,9 @@ class KeySets(Case):
             with self.subTest(name):
                 section = manual.split(f"### {name}\n")[1]
                 words = section.split("GATEWAY_OPTIONS=")[1].split("```")[0].split()
-                url = self.gateway(*(word for word in words if word != "\\"), server.options[0]).url
+                at = words.index("--jwks-url")
+                words[at : at + 2] = [server.options[0]]
+                url = self.gateway(*(word for word in words if word != "\\")).url
                 self.check_shape(url, key, shape)
 
     def check_shape(self, url: str, key: Key, shape: Shape) -> None:
