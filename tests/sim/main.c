@@ -33,7 +33,7 @@ struct arguments {
     char *format;
     char *with;
     char *without;
-    uint32_t extras;
+    uint64_t extras;
     int shrink;
     char *kept;
     struct fault_list *faults; /* with one of these two */
@@ -68,7 +68,7 @@ static const struct {
 };
 
 /* Sets or clears what the list names. */
-static bool extras_parse(const char *names, bool is_set, uint32_t *extras_set)
+static bool extras_parse(const char *names, bool is_set, uint64_t *extras_set)
 {
     while (names != NULL && *names != '\0') {
         size_t size = strcspn(names, ",");
@@ -81,7 +81,7 @@ static bool extras_parse(const char *names, bool is_set, uint32_t *extras_set)
             fprintf(stderr, "columba-sim: there is no fault named %.*s\n", (int)size, names);
             return false;
         }
-        *extras_set = is_set ? *extras_set | 1u << i : *extras_set & ~(1u << i);
+        *extras_set = is_set ? *extras_set | UINT64_C(1) << i : *extras_set & ~(UINT64_C(1) << i);
         names += size + (names[size] == ',');
     }
     return true;
@@ -90,7 +90,7 @@ static bool extras_parse(const char *names, bool is_set, uint32_t *extras_set)
 static bool extras_choose(struct arguments *arguments)
 {
     for (uint32_t i = 0; i < EXTRA_COUNT; i++) {
-        arguments->extras |= extras[i].is_default ? 1u << i : 0;
+        arguments->extras |= extras[i].is_default ? UINT64_C(1) << i : 0;
     }
     return extras_parse(arguments->with, true, &arguments->extras) &&
            extras_parse(arguments->without, false, &arguments->extras);

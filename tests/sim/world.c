@@ -578,7 +578,7 @@ static void run_absence(struct world *world)
     struct host *away = world->hosts[random_under(random, world->plan.node_count)];
     world->plan.climate = CLIMATE_FOUL; /* calls may fail */
     world->plan.buggify = world->plan.lies = world->plan.reads_fail = 0;
-    world->options.extras &= ~(1u << EXTRA_TWO_BODIES);
+    world->options.extras &= ~(UINT64_C(1) << EXTRA_TWO_BODIES);
     world->lost_host = away->index;
     host_crash(away, true);
     actors_act(world, ABSENCE_US);

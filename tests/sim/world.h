@@ -95,11 +95,12 @@ enum world_extra {
 #undef X
         EXTRA_COUNT
 };
+_Static_assert(EXTRA_COUNT <= 64, "each extra has a bit");
 
 struct world_options {
     uint64_t seed;
     uint32_t nodes;            /* 0: the seed decides */
-    uint32_t extras;           /* bitmap over enum world_extra */
+    uint64_t extras;           /* bitmap over enum world_extra */
     double minutes;            /* of faults and load; 0: the default */
     FILE *lines;               /* readable trace; NULL: none */
     struct fault_list *faults; /* NULL: all strike, and none is written down */
@@ -242,7 +243,7 @@ void world_plan_draw(struct world *world);
 
 static inline bool world_has(const struct world *world, enum world_extra extra)
 {
-    return (world->options.extras & 1u << extra) != 0;
+    return (world->options.extras & UINT64_C(1) << extra) != 0;
 }
 
 /* May two bodies be stored under one id, by different replicas? Once a replica is gone for good,
