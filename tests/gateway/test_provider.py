@@ -10,6 +10,7 @@ import ssl
 import subprocess
 import threading
 import time
+import unittest
 import urllib.request
 from urllib.error import HTTPError
 from urllib.parse import parse_qs, urlencode, urlsplit
@@ -62,6 +63,7 @@ def final_status(bearer: str, url: str) -> int:
     return eventually(lambda: (code := status(bearer, url)) != 503 and code)
 
 
+@unittest.skipUnless(shutil.which("npm"), "it needs npm: run cluster-scripts/test --all-clients")
 class RealProvider(Case):
     def setUp(self) -> None:
         self.issuer = "http://127.0.0.1:0"
