@@ -61,6 +61,7 @@
     X(POSITION_EXPIRED,     48, 0, "the change stream no longer reaches back to this position")        \
     X(TOO_LATE,             49, 0, "newer messages arrived first, so this one was not stored")        \
     X(SUSPENDED,            50, 0, "the user is suspended; a backend can lift the suspension")     \
+    X(REJECTED,             51, 0, "the application's backend rejected the message")               \
     X(NO_MEMORY,            60, 1, "out of memory")                                                   \
     X(WRONG_KEY,            61, 0, "the key does not decrypt this message, or the message was altered") \
     X(IO,                   62, 0, "an input or output operation failed")                             \

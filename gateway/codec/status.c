@@ -52,6 +52,7 @@ static enum status_code code_of(const struct columba_error_info *error)
     case COLUMBA_ERROR_NOT_ALLOWED:
     case COLUMBA_ERROR_FORBIDDEN:
     case COLUMBA_ERROR_SUSPENDED:
+    case COLUMBA_ERROR_REJECTED:
         return STATUS_PERMISSION_DENIED;
     case COLUMBA_ERROR_MESSAGE_DELETED:
     case COLUMBA_ERROR_MESSAGE_EXPIRED:

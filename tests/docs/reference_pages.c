@@ -199,6 +199,7 @@ static bool configuration_print(FILE *out)
 #define ADVICE_UNTRUSTED "Check that both identities are from this cluster, current and unrevoked."
 #define ADVICE_UNKNOWN_KEYSPACE "Check the name with `columbactl keyspace list`."
 #define ADVICE_OLDER_COPY "Restore the current directory, or empty it and start with `--rebuild`."
+#define ADVICE_REJECTED "Show the error's text, which is the backend's reason."
 #define ADVICE_SUSPENDED "Keep the device's data, and try again later."
 #define ADVICE_TOO_LATE "Send it with a new id."
 #define ADVICE_POSITION_EXPIRED "Take a new position, then reload from `columba export --all`."
