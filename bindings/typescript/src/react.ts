@@ -4,7 +4,7 @@ import { useEffect, useMemo, useRef, useState } from "react";
 import { openDevice } from "./device/browser/index.js";
 import type { Device } from "./device/device.js";
 import type { DeviceError } from "./device/error.js";
-import type { Conversation, DeviceOptions, Message, Page, PageOf, Query, Status, Watch } from "./device/types.js";
+import type { Conversation, DeviceOptions, ListWindow, Message, Page, PageOf, Query, Status } from "./device/types.js";
 
 export interface Connection {
   /** Undefined until the device is open. Opening needs no network. */
@@ -15,7 +15,7 @@ export interface Connection {
 }
 
 /** A list's latest page, and the functions that move its window, which never change. */
-export interface List<Item> extends Page<Item>, Pick<Watch, "older" | "newer" | "moveTo"> {
+export interface List<Item> extends Page<Item>, Pick<ListWindow, "older" | "newer" | "moveTo"> {
   error?: DeviceError;
 }
 
@@ -67,7 +67,7 @@ export function useConnection(options: DeviceOptions | undefined): Connection {
 export function useList<Q extends Query>(device: Device | undefined, query: Q | undefined): List<PageOf<Q>["items"][number]> {
   const key = JSON.stringify(query);
   const source = useMemo(() => ({ device, query }), [device, key]);
-  const watch = useRef<Watch>(undefined);
+  const watch = useRef<ListWindow>(undefined);
   const [state, setState] = useState<{ source: object; page: PageOf<Q>; error?: DeviceError }>();
   useEffect(() => {
     if (!device || !query) return;

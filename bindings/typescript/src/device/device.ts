@@ -6,7 +6,7 @@ import { parseData, parsePage, watchList } from "./lists.js";
 import { METHODS, type Methods } from "./methods.js";
 import type { DeviceEvent, Settings } from "./protocol.js";
 import { checkToken } from "./settings.js";
-import type { Attachment, CallOptions, DeviceOptions, Endpoint, Message, Page, PageOf, Query, Status, Watch } from "./types.js";
+import type { Attachment, CallOptions, DeviceOptions, Endpoint, ListWindow, Message, Page, PageOf, Query, Status } from "./types.js";
 
 export interface Upload extends Endpoint {
   file: Blob;
@@ -26,7 +26,7 @@ export interface Device extends Methods {
   readonly user: string;
   readonly name: string;
   /** Like `list`, but fetches missing history and reports every change. Without `onError`, errors are logged. */
-  watch<Q extends Query>(query: Q, onPage: (page: PageOf<Q>) => void, onError?: (error: DeviceError) => void): Watch;
+  watch<Q extends Query>(query: Q, onPage: (page: PageOf<Q>) => void, onError?: (error: DeviceError) => void): ListWindow;
   /**
    * Other users' new messages, oldest first, until the signal aborts or the device is closed. A message comes again
    * unless the loop has asked for the next. Skips unreadable messages and, without `allowPlain`, unencrypted ones.

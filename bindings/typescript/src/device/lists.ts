@@ -3,7 +3,7 @@
 import { type Calls, notify } from "./calls.js";
 import { DeviceError, problemOf } from "./error.js";
 import { APPLICATION_TYPE_MIN, placeOf } from "./input.js";
-import type { Conversation, Message, Page, PageOf, Problem, Query, Watch } from "./types.js";
+import type { Conversation, ListWindow, Message, Page, PageOf, Problem, Query } from "./types.js";
 
 const LIST_ROWS_MAX = 10_000;
 const LIMIT_DEFAULT = 50;
@@ -18,7 +18,7 @@ export function parseData<T extends Row>(row: T): T {
   const known: Row = row;
   const message = "sender" in known ? known : known.newest;
   try {
-    if (message && message.type >= APPLICATION_TYPE_MIN) message.data = JSON.parse(message.text);
+    if (message?.type && message.type >= APPLICATION_TYPE_MIN) message.data = JSON.parse(message.text);
   } catch {
     // Such a type may carry any text.
   }
@@ -55,7 +55,7 @@ function rowCount(name: string, count: number): number {
 
 export function watchList<Q extends Query>(
   calls: Calls, query: Q, onPage: (page: PageOf<Q>) => void, onError: (problem: Problem) => void,
-): Watch {
+): ListWindow {
   const parse = pageParser();
   const maxRows = Math.max(rowCount("maxRows", query?.maxRows ?? MAX_ROWS_DEFAULT), WINDOW_ROWS_MIN);
   let page: Page<Row> | undefined;

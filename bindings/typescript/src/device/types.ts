@@ -100,7 +100,7 @@ export interface Message {
   sender: string;
   own: boolean;
   /** 1 text, 2 image, 3 file, 4 audio, 5 video, 6 system, or one of the application's from 8 to 255. */
-  type: number;
+  type?: number;
   text: string;
   /** `text`, parsed, if the type is the application's and the text is JSON. Any member can send any value: check it. */
   data?: unknown;
@@ -119,7 +119,7 @@ export interface Message {
   encrypted: boolean;
   edited: boolean;
   deleted: boolean;
-  pinned: boolean;
+  pinned?: boolean;
   /** Older messages may be missing between this one and the next in the list. */
   gapBefore: boolean;
   mentionsMe: boolean;
@@ -176,9 +176,9 @@ export interface Page<Item> {
   items: Item[];
   /** Whether there may be older rows. */
   hasMore: boolean;
-  hasNewer: boolean;
+  hasNewer?: boolean;
   /** Whether a watch is fetching rows that the device lacks. */
-  loading: boolean;
+  loading?: boolean;
   /** Set in a list of one conversation's messages. */
   conversation?: Conversation;
 }
@@ -188,13 +188,17 @@ export type PageOf<Q extends Query> = Page<Q["kind"] extends "inbox" | "requests
 export interface Watch {
   /** Shows more or fewer rows, up to 10,000. */
   setLimit(limit: number): void;
+  close(): void;
+}
+
+/** What `watch` returns: a window that moves over the list. */
+export interface ListWindow extends Watch {
   /** Shows older messages, and beyond `maxRows` drops newer ones. It does nothing while the page is `loading`. */
   older(): void;
   /** The reverse. At the newest message, the watch follows new messages again. */
   newer(): void;
   /** Shows the first number of rows `around` this message, or without one, the newest. */
   moveTo(message?: number | string): void;
-  close(): void;
 }
 
 export type NewMessage = ({ to: string; toUser?: never } | { toUser: string; to?: never }) & {
