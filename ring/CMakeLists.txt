@@ -1,9 +1,10 @@
 columba_library(columba_ring
-    SOURCES absence.c allocation_cluster.c allocation_join.c keyspaces.c ring_change.c consistency.c
-        document.c factors.c join.c keyspaces.c moving.c placement.c problem.c ring.c
+    SOURCES absence.c allocation_cluster.c allocation_join.c bootstrap.c ring_change.c consistency.c
+        document.c factors.c join.c keyspaces.c moving.c placement.c predecessor.c problem.c ring.c
         ring_difference.c steps.c token.c topology.c topology_check.c upgrade.c
     LIBS columba_base PkgConfig::XXHASH)
 
+columba_unit_test(bootstrap LIBS columba_ring)
 columba_unit_test(token LIBS columba_ring)
 columba_unit_test(upgrade LIBS columba_ring)
 foreach(noun ring_bounds ring_change ring_factors ring_gather keyspaces consistency placement

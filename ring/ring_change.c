@@ -6,6 +6,7 @@
 #include "ring/document.h"
 #include "ring/factors.h"
 #include "ring/keyspaces.h"
+#include "ring/predecessor.h"
 #include "ring/problem.h"
 
 struct making {
@@ -171,17 +172,38 @@ static enum columba_error tokens_choose(struct making *making,
     return allocation_join(making->memory, &request, &place, tokens);
 }
 
-static enum columba_error name_check(struct making *making,
+/* Makes a node that has left the predecessor of its name, in place of any earlier one. Its version
+ * becomes the successor's first, so that it is also the last to be forgotten. */
+static enum columba_error name_release(struct making *making, struct topology_node_spec *left)
+{
+    COLUMBA_ASSERT(left->state == MEMBER_LEFT);
+    char *name = arena_allocate(making->arena, ID_TEXT_BYTES);
+    if (name == NULL) {
+        return ERR_NO_MEMORY;
+    }
+    left->host_id = predecessor_id(&left->host_id);
+    id_to_text(&left->host_id, name);
+    left->name = slice_of_text(name);
+    left->since = making->spec.version;
+    for (uint32_t i = 0; i < making->spec.node_count; i++) {
+        if (&making->nodes[i] != left && id_equal(&making->nodes[i].host_id, &left->host_id)) {
+            making->nodes[i] = making->nodes[--making->spec.node_count];
+            break;
+        }
+    }
+    return COLUMBA_OK;
+}
+
+static enum columba_error name_claim(struct making *making,
                                      const struct topology_node_spec *joining)
 {
     for (uint32_t i = 0; i < making->spec.node_count; i++) {
-        const struct topology_node_spec *node = &making->nodes[i];
+        struct topology_node_spec *node = &making->nodes[i];
         if (id_equal(&node->host_id, &joining->host_id) || slice_equal(node->name, joining->name)) {
-            return refuse(making, "node", node->name,
-                          node->state == MEMBER_LEFT
-                              ? "was part of the cluster before: names cannot be reused, give "
-                                "another node_name"
-                              : "is part of the cluster already: give another node_name");
+            return node->state == MEMBER_LEFT
+                       ? name_release(making, node)
+                       : refuse(making, "node", node->name,
+                                "is part of the cluster already: give another node_name");
         }
     }
     return COLUMBA_OK;
@@ -203,7 +225,7 @@ static enum columba_error address_check(struct making *making,
 static enum columba_error join(struct making *making)
 {
     const struct topology_node_spec *joining = making->change->node;
-    enum columba_error error = name_check(making, joining); /* in vain, whenever its turn comes */
+    enum columba_error error = name_claim(making, joining); /* in vain, whenever its turn comes */
     if (error == COLUMBA_OK) {
         error = begin_check(making);
     }
@@ -423,7 +445,7 @@ static enum columba_error replace_check(struct making *making,
                           : "is not part of the cluster");
     }
     if (error == COLUMBA_OK) {
-        error = name_check(making, coming);
+        error = name_claim(making, coming);
     }
     if (error == COLUMBA_OK && making->spec.node_count == NODES_MAX) {
         return refuse(making, "node", coming->name,

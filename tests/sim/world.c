@@ -488,6 +488,7 @@ static void run_rebuild(struct world *world)
         host_disk_restore(host);
     } else {
         host_disk_replace(host, true);
+        host->disk->is_blank = world_has(world, EXTRA_BOOTSTRAP);
     }
     host_start(host);
     run_weather(world, world->plan.faults_us / 2);
@@ -758,6 +759,10 @@ void world_run(const struct world_options *options, struct world_result *out_res
     COLUMBA_ASSERT(world != NULL);
     world_create(world, options);
     for (uint16_t i = 0; i < world->plan.node_count; i++) {
+        world->hosts[i]->disk->is_blank =
+            world_has(world, EXTRA_BOOTSTRAP) && !world_is_lost(world, i);
+    }
+    for (uint16_t i = 0; i < world->plan.node_count; i++) {
         if (!world_is_lost(world, i)) {
             host_start(world->hosts[i]);
         }
@@ -784,6 +789,9 @@ void world_run(const struct world_options *options, struct world_result *out_res
         }
         rings_leave(world);
         run_weather(world, world->plan.faults_us);
+        if (world_has(world, EXTRA_BOOTSTRAP) && rings_rejoin(world)) {
+            run_weather(world, world->plan.faults_us);
+        }
     } else if (world->plan.has_rebuild) {
         run_rebuild(world);
     } else if (world->plan.loses_host) {

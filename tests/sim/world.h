@@ -87,7 +87,8 @@ struct upgrades;
     X(REACTIONS, "reactions", false)        /* reactions outgrow their message's row */            \
     X(COMMUNITY, "community", false)        /* profiles, threads, bans and suspension */           \
     X(FILES, "files", false)                /* files are sent, forwarded and swept */              \
-    X(SEVERAL, "several", false)            /* with ring: several at once in each seed */
+    X(BOOTSTRAP, "bootstrap", false) /* empty hosts decide alone; with ring, a name is reused */   \
+    X(SEVERAL, "several", false)     /* with ring: several at once in each seed */
 
 enum world_extra {
 #define X(name, text, is_default) EXTRA_##name,

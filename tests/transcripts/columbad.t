@@ -228,6 +228,7 @@ on what each option may be.
   user: ""  # 0 to 256 bytes
   sandbox: on  # on, off
   join: ""  # 0 to 1024 bytes
+  bootstrap: manual  # manual, auto, join
   replace: ""  # 0 to 64 bytes
   data_directory: /var/lib/columba  # 1 to 1024 bytes
   data_key_file: ""  # 0 to 1024 bytes

@@ -135,8 +135,9 @@ static bool is_at(const struct topology_node *known, const struct topology_node_
 static void ring_tell(const struct call *call)
 {
     const struct node *node = call->node;
-    answer_json(call->node, call->request,
-                ring_record_tell(node->topology->version, node->ring.record.document));
+    json_t *ring = ring_record_tell(node->topology->version, node->ring.record.document);
+    json_object_set_new(ring, "was_member", json_true());
+    answer_json(call->node, call->request, ring);
 }
 
 static void join(const struct call *call, const struct topology_node_spec *joining)
@@ -217,6 +218,18 @@ static void replace(const struct call *call, const struct topology_node_spec *jo
     }
 }
 
+/* join NAME: an empty member asks whether it may start as a founder (ring/bootstrap.h). */
+static void standing_report(const struct call *call)
+{
+    struct node *node = call->node;
+    const uint16_t index = topology_node_by_name(node->topology, call->arguments[1]);
+    const bool is_awaited =
+        index != TOPOLOGY_NODE_NONE && index != node->self &&
+        directory_awaits(&node->directory, &node->topology->nodes[index].host_id,
+                         node->topology->version);
+    answer_json(node, call->request, json_pack("{s:b}", "awaited", (int)is_awaited));
+}
+
 /* join NAME HOST PORT DATACENTER RACK TOKENS [GONE [--accept-data-loss]]: in the place of one that
  * is gone for good, or in its own, if it has lost its data. */
 static void join_run(const struct call *call)
@@ -224,6 +237,10 @@ static void join_run(const struct call *call)
     const uint32_t count = call_given_count(call);
     const bool accepts_loss = count == 9 && call_says(call, 8, "--accept-data-loss");
     uint32_t port, token_count;
+    if (count == 2) {
+        standing_report(call);
+        return;
+    }
     if ((count != 7 && count != 8 && !accepts_loss) || !call_number(call, 3, &port) ||
         !call_number(call, 6, &token_count)) {
         answer_usage(call);

@@ -156,19 +156,14 @@ static bool listeners_can_open(const struct config *config, char *out_text)
 static bool contacts_are_addresses(const struct config *config, char *out_text)
 {
     char record[PATH_MAX];
-    char list[CONFIG_PROBLEM_BYTES];
+    struct address address;
     path_print(record, "%s/node.json", config->data_directory);
-    snprintf(list, sizeof list, "%s", access(record, F_OK) == 0 ? "" : config->join);
-    for (char *rest = list; rest != NULL;) {
-        const char *contact = strsep(&rest, ", ");
-        struct address address;
-        if (*contact != '\0' && !address_parse_host(contact, &address)) {
-            snprintf(out_text, CONFIG_PROBLEM_BYTES,
-                     "join: \"%.64s\" is not an address and port, like 127.0.0.1:7411", contact);
-            return false;
-        }
+    const char *rest = access(record, F_OK) == 0 ? "" : config->join;
+    enum columba_error error = COLUMBA_OK;
+    while (error == COLUMBA_OK) {
+        error = config_contact_next(&rest, &address, out_text);
     }
-    return true;
+    return error == ERR_NOT_FOUND;
 }
 
 /* ---- the ring ---- */

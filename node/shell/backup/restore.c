@@ -588,7 +588,7 @@ static enum columba_error directory_begin(struct restore *restore)
 {
     const struct config *config = restore->options->config;
     /* With data it would not join, but be a cluster of its own. */
-    if (*config->join != '\0' && !config->has_nodes) {
+    if (config->self >= config->founder_count) {
         return restore_fail(
             restore, ERR_CONFIGURATION, "%s",
             restore->options->rebuilds

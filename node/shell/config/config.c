@@ -103,14 +103,19 @@ static struct address listen_default(const struct address *advertised)
     return advertised->is_name && !address_is_loopback(advertised) ? any : *advertised;
 }
 
-/* Without a list the cluster is this node alone. */
+/* Adds this node to the list, which may be empty. */
 static enum columba_error nodes_default(struct config_load *load)
 {
     struct config *config = load->config;
-    struct config_node *node = arena_allocate_zero(&config->arena, sizeof *node);
-    if (node == NULL) {
+    struct config_node *nodes =
+        arena_allocate_zero(&config->arena, (config->node_count + 1u) * sizeof *nodes);
+    if (nodes == NULL) {
         return ERR_NO_MEMORY;
     }
+    for (uint32_t i = 0; i < config->node_count; i++) {
+        nodes[i] = config->nodes[i];
+    }
+    struct config_node *node = &nodes[config->node_count];
     node->name = config->node_name;
     node->datacenter = *config->datacenter == '\0' ? DATACENTER_DEFAULT : config->datacenter;
     node->rack = *config->rack == '\0' ? RACK_DEFAULT : config->rack;
@@ -121,8 +126,8 @@ static enum columba_error nodes_default(struct config_load *load)
     } else {
         node->address = config->listen_address;
     }
-    config->nodes = node;
-    config->node_count = 1;
+    config->nodes = nodes;
+    config->self = config->node_count++;
     return COLUMBA_OK;
 }
 
@@ -134,6 +139,14 @@ static enum columba_error self_find(struct config_load *load)
             config->self = i;
             return COLUMBA_OK;
         }
+    }
+    if (config->bootstrap != BOOTSTRAP_MANUAL) {
+        return *config->advertise != '\0' || *config->listen != '\0'
+                   ? nodes_default(load)
+                   : config_fail(load, config->lines[CONFIG_node_name],
+                                 "node_name: %s is not among the nodes in line %u, so it needs "
+                                 "`advertise` or `listen`",
+                                 config->node_name, load->nodes_line);
     }
     return config_fail(load, config->lines[CONFIG_node_name],
                        "node_name: %s is not among the nodes in line %u; add it there",
@@ -163,6 +176,7 @@ static enum columba_error nodes_resolve(struct config_load *load)
     if (error == COLUMBA_OK && !config->has_nodes) {
         error = nodes_default(load);
     }
+    config->founder_count = config->has_nodes || *config->join == '\0' ? config->node_count : 0;
     if (error == COLUMBA_OK) {
         error = self_find(load);
     }
@@ -436,6 +450,25 @@ enum columba_error config_parse(struct config *out_config, const char *name, str
                        out_config);
 }
 
+enum columba_error config_contact_next(const char **rest, struct address *out_address,
+                                       char *out_text)
+{
+    char contact[CONFIG_JOIN_BYTES];
+    const char *begin = *rest + strspn(*rest, ", ");
+    const size_t size = strcspn(begin, ", ");
+    if (size == 0) {
+        return ERR_NOT_FOUND;
+    }
+    *rest = begin + size;
+    snprintf(contact, sizeof contact, "%.*s", (int)size, begin);
+    if (address_parse_host(contact, out_address)) {
+        return COLUMBA_OK;
+    }
+    snprintf(out_text, CONFIG_PROBLEM_BYTES,
+             "join: \"%.64s\" is not an address and port, like 127.0.0.1:7411", contact);
+    return ERR_CONFIGURATION;
+}
+
 static enum columba_error file_read(const char *path, uint8_t *buffer, size_t *out_size)
 {
     FILE *file = fopen(path, "rb");
@@ -503,7 +536,7 @@ static void nodes_print(const struct config *config, FILE *out)
         return;
     }
     fprintf(out, "nodes:\n");
-    for (uint32_t i = 0; i < config->node_count; i++) {
+    for (uint32_t i = 0; i < config->founder_count; i++) {
         char address[ADDRESS_TEXT_BYTES];
         address_format(&config->nodes[i].address, address);
         fprintf(out, "  - {address: \"%s\"", address);

@@ -29,10 +29,12 @@
 #include "node/shell/config/config_table.h"
 
 #define CONFIG_PROBLEM_BYTES 2048u
+#define CONFIG_JOIN_BYTES 1025u
 /* A thousand nodes with long names; more is not a configuration. */
 #define CONFIG_FILE_MAX_BYTES (1u * MIB)
 
 enum { ENGINE_ROCKSDB = 0, ENGINE_MEMORY = 1 };
+enum { BOOTSTRAP_MANUAL = 0, BOOTSTRAP_AUTO = 1, BOOTSTRAP_JOIN_ONLY = 2 };
 enum { SANDBOX_ON = 0, SANDBOX_OFF = 1 };
 enum { COMMIT_SYNC_BATCH = 0, COMMIT_SYNC_PERIODIC = 1 };
 
@@ -69,7 +71,8 @@ struct config {
 #undef X
     struct config_node *nodes; /* never empty: without a list, this node alone */
     uint32_t node_count;
-    uint32_t self;                 /* this node's place among them */
+    uint32_t founder_count; /* the first so many form the first ring; only this node can follow */
+    uint32_t self;          /* this node's place among them */
     struct config_factor *factors; /* one for each data centre of the nodes */
     uint32_t factor_count;
     struct address listen_address;
@@ -95,6 +98,11 @@ enum columba_error config_load(struct config *out_config, const char *path,
 enum columba_error config_parse(struct config *out_config, const char *name, struct slice yaml,
                                 struct config_problem *out_problem);
 void config_clear(struct config *config);
+
+/* Reads the next address of a list in the form of `join`, and advances *rest. ERR_NOT_FOUND at the
+ * end. ERR_CONFIGURATION: out_text (CONFIG_PROBLEM_BYTES) says why. */
+enum columba_error config_contact_next(const char **rest, struct address *out_address,
+                                       char *out_text);
 
 /* Every option with its text, its range and its value in effect: YAML that loads as the same. */
 void config_print(const struct config *config, FILE *out);

@@ -26,7 +26,7 @@
     X(TEXT, cluster_name, "cluster_name", "columba", 1, NODE_NAME_MAX_BYTES, "",                    \
       "Name of the cluster. Nodes and clients that name another cluster are rejected.")             \
     X(TEXT, node_name, "node_name", NULL, 1, NODE_NAME_MAX_BYTES, "",                               \
-      "Name of this node, recorded in its data directory. It must appear in `nodes` if that list is given.") \
+      "Name of this node, recorded in its data directory. It must appear in `nodes` if that list is given, unless `bootstrap` is `auto` or `join`.") \
     X(TEXT, listen, "listen", "", 0, 259, "",                                                       \
       "Address and port to listen on, TCP and UDP. If it is empty, the node uses `advertise`, or else its address in `nodes`, or else 127.0.0.1:7411. If that address is a host name, the node listens on its port on all IPv4 interfaces.") \
     X(TEXT, advertise, "advertise", "", 0, 259, "",                                                 \
@@ -47,6 +47,8 @@
       "Prevent the node from starting programs (except push_command) and from opening files outside its own directories.") \
     X(TEXT, join, "join", "", 0, 1024, "",                                                          \
       "Comma-separated addresses of nodes of a running cluster. The node joins that cluster at its first start, with an empty data directory.") \
+    X(CHOICE, bootstrap, "bootstrap", "manual", 0, 0, "manual|auto|join",                           \
+      "What a node with an empty data directory does. With `auto`, it asks the nodes in `nodes` and `join`, and then founds the cluster, joins it or rebuilds its data, whichever is safe. The value `join` does the same, but never founds. With `manual`, the node joins if the key `join` is set, and rebuilds only with --rebuild.") \
     X(TEXT, replace, "replace", "", 0, NODE_NAME_MAX_BYTES, "",                                     \
       "With `join`: the name of a permanently lost node whose tokens this node takes over.")        \
     X(TEXT, data_directory, "data_directory", NULL, 1, 1024, "",                                    \

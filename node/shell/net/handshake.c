@@ -111,7 +111,7 @@ static bool hello_directory_check(struct connection *connection, uint64_t asked_
     const struct data_identity told = {.id = hello->directory_id,
                                        .accepts_loss = hello->accepts_loss};
     const char *why;
-    enum columba_error error = admission_check(node, index, &told, &why);
+    enum columba_error error = admission_check(node, index, &told, hello->topology_version, &why);
     if (error == COLUMBA_OK) {
         error = admission_check_progress(node, index, hello->progress,
                                          node->progress.peers[index].heard, &why);

@@ -298,7 +298,8 @@ static void welcome_handle(struct peer *peer, const struct message *message)
         peer_lost(peer, "this node is no longer in its ring");
         return;
     }
-    if (admission_check(node, peer->index, &told, &why) != COLUMBA_OK ||
+    if (admission_check(node, peer->index, &told, message->welcome.topology_version, &why) !=
+            COLUMBA_OK ||
         admission_check_progress(node, peer->index, message->welcome.progress,
                                  node->progress.peers[peer->index].heard_before,
                                  &why) != COLUMBA_OK) {

@@ -238,8 +238,8 @@ static enum columba_error agreed_fill(struct cluster *cluster, const struct conf
     if (cluster->self == TOPOLOGY_NODE_NONE) {
         snprintf(out_text, CONFIG_PROBLEM_BYTES,
                  topology_has_left(topology, &self)
-                     ? "node %s has left the cluster. To add it again, give it a new node_name and "
-                       "an empty data_directory, and set `join`"
+                     ? "node %s has left the cluster. To add it again, empty its data_directory, "
+                       "and set `join` or `bootstrap: auto`"
                      : "node %s is not part of the cluster",
                  config->node_name);
         return ERR_CONFIGURATION;

@@ -4,6 +4,7 @@
 
 #include "base/assert.h"
 #include "node/shell/node.h"
+#include "ring/predecessor.h"
 
 /* One that the others had taken before: it has what it acknowledged, or some of it. */
 static const char taken_advice[] =
@@ -21,6 +22,8 @@ static const char late_advice[] =
 
 /* Sent with ERR_WIPED, and recognised by the rejected node. */
 static const char unrestored_reason[] = "it was not restored from the same backup as this node";
+static const char predecessor_reason[] =
+    "its data directory is that of an earlier node of this name, which has left the cluster";
 
 static void old_tell(const struct node *node, const char *who, char *out_text)
 {
@@ -49,6 +52,14 @@ static void wiped_tell(const struct node *node, char *out_text)
     char address[ADDRESS_TEXT_BYTES];
     if (node->progress.is_old) {
         old_tell(node, (const char *)peer->name.data, out_text);
+        return;
+    }
+    if (directory->is_superseded) {
+        snprintf(
+            out_text, CONFIG_PROBLEM_BYTES,
+            "%s rejects this node: data directory %s is that of an earlier node %s, which has left "
+            "the cluster. Another node has joined under that name since. Keep this one stopped",
+            (const char *)peer->name.data, directory->path, node->config->node_name);
         return;
     }
     if (directory->is_unrestored) {
@@ -143,6 +154,8 @@ void admission_answered(struct node *node, uint16_t peer, const struct message_s
         date_correct(node);
     } else if (status->error == ERR_WIPED) {
         node->directory.is_unrestored = slice_equal(status->text, slice_of_text(unrestored_reason));
+        node->directory.is_superseded =
+            slice_equal(status->text, slice_of_text(predecessor_reason));
         admission_refused(node, peer);
     } else if (status->error == ERR_OLDER_COPY) {
         node->progress.is_old = node->progress.is_unsaved = true;
@@ -184,7 +197,8 @@ static enum columba_error verdict_error(enum identity_verdict verdict, const cha
 }
 
 enum columba_error admission_check(struct node *node, uint16_t index,
-                                   const struct data_identity *told, const char **out_why)
+                                   const struct data_identity *told, uint64_t ring_version,
+                                   const char **out_why)
 {
     const struct topology_node *peer = &node->topology->nodes[index];
     const char *name = (const char *)peer->name.data;
@@ -193,8 +207,9 @@ enum columba_error admission_check(struct node *node, uint16_t index,
                                              .is_connected = connection->state == PEER_READY &&
                                                              connection->is_alive};
     enum identity_verdict verdict;
-    if (directory_misses_restore(&node->directory, &peer->host_id, told)) {
-        *out_why = unrestored_reason;
+    const bool is_predecessor = predecessor_matches(node->topology, &peer->host_id, ring_version);
+    if (is_predecessor || directory_misses_restore(&node->directory, &peer->host_id, told)) {
+        *out_why = is_predecessor ? predecessor_reason : unrestored_reason;
         node->counters.peers_wiped++;
         refusal_warn(node, name, *out_why);
         return ERR_WIPED;

@@ -40,7 +40,8 @@ enum columba_error admission_ask(struct node *node, char *out_text);
  * ERR_WIPED, ERR_CLOCK_AHEAD, ERR_IN_USE, ERR_IO: out_why says why not, and the log has been told.
  */
 enum columba_error admission_check(struct node *node, uint16_t index,
-                                   const struct data_identity *told, const char **out_why);
+                                   const struct data_identity *told, uint64_t ring_version,
+                                   const char **out_why);
 /* After that: whether it has come as far as was heard of it (progress.h). Else ERR_OLDER_COPY. */
 enum columba_error admission_check_progress(struct node *node, uint16_t index, uint64_t told,
                                             uint64_t heard, const char **out_why);

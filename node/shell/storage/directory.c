@@ -22,6 +22,7 @@
 #include "node/shell/storage/store_mark.h"
 #include "node/shell/os/tree.h"
 #include "node/store/files/data_format.h"
+#include "ring/bootstrap.h"
 
 #define WIPED_ADVICE                                                                               \
     "If the data is permanently lost, move the directory aside. Then start the node once with "    \
@@ -701,6 +702,17 @@ static bool peer_is_known(const struct directory *directory, const struct id *ho
     char host_text[ID_TEXT_BYTES];
     id_to_text(host, host_text);
     return id_read(json_object_get(directory->record, "known"), host_text, out_known);
+}
+
+bool directory_awaits(const struct directory *directory, const struct id *host, uint64_t version)
+{
+    struct id known;
+    const struct bootstrap_witness witness = {
+        .version = version,
+        .has_met = peer_is_known(directory, host, &known),
+        .is_original = !directory->identity.accepts_loss &&
+                       json_object_get(directory->record, "restored") == NULL};
+    return bootstrap_is_awaited(&witness);
 }
 
 enum columba_error directory_meet(struct directory *directory, const struct id *host,

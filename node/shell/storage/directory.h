@@ -56,6 +56,7 @@ struct directory {
     bool is_admitted;   /* the other nodes have been asked about it */
     bool is_rebuilding; /* it lacks what the node had acknowledged (core_config.is_rebuilding) */
     bool is_unrestored; /* a restored node has rejected it for that reason */
+    bool is_superseded; /* it was rejected as a predecessor's (ring/predecessor.h) */
     bool is_volatile;   /* nothing of its store outlives the process (engine: memory) */
     json_t *record;     /* node.json */
     int lock;           /* file descriptor; -1: none */
@@ -107,6 +108,8 @@ enum columba_error directory_ring_set(struct directory *directory, const struct 
 /* Durably, in node.json and in the store. ERR_IO, ERR_NO_MEMORY. */
 enum columba_error directory_formats_set(struct directory *directory, const struct formats *formats,
                                          char *out_text);
+/* Whether that member of this ring version is a founder that has never appeared. */
+bool directory_awaits(const struct directory *directory, const struct id *host, uint64_t version);
 /* What another node says of itself. FIRST and REPLACED: it is remembered now. ERR_IO: it could not
  * be. */
 enum columba_error directory_meet(struct directory *directory, const struct id *host,

@@ -6,6 +6,9 @@
  * With `replace` it takes the place of one that is gone for good; and one that has lost its data
  * and is to be rebuilt takes its own. Either lacks what its place had.
  *
+ * With `bootstrap: auto`, a discovery of the other nodes chooses among these and founding
+ * (discovery.h).
+ *
  * Blocks: there is no node yet.
  */
 #ifndef COLUMBA_NODE_SHELL_RING_JOIN_H

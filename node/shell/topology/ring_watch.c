@@ -8,6 +8,7 @@
 #include "node/shell/topology/ring_absence.h"
 #include "ring/document.h"
 #include "ring/placement.h"
+#include "ring/predecessor.h"
 #include "ring/ring_difference.h"
 #include "ring/token.h"
 
@@ -132,6 +133,8 @@ static bool newer_keep(struct node *node, struct slice document, const struct ke
     const uint64_t version = news->topology->version;
     if (!slice_equal(news->topology->cluster_name, node->topology->cluster_name) ||
         version <= node->topology->version || version <= ring->keeper.newer ||
+        predecessor_matches(news->topology, &node->topology->nodes[node->self].host_id,
+                            node->topology->version) ||
         ring_record_make(document, &record) != COLUMBA_OK) {
         return false;
     }
@@ -377,7 +380,9 @@ json_t *ring_report(const struct node *node)
         json_array_append_new(nodes, member_report(node, i, &views[i]));
     }
     for (uint16_t i = 0; i < topology->left_count; i++) {
-        json_array_append_new(left, report_text(topology->left[i].name));
+        if (!predecessor_is_entry(&topology->left[i])) {
+            json_array_append_new(left, report_text(topology->left[i].name));
+        }
     }
     bool awaits = ring_awaits(node, views, text, sizeof text);
     if (!awaits && ring_is_proposing(&node->proposal)) {

@@ -4,6 +4,7 @@
 
 #include "base/assert.h"
 #include "ring/document.h"
+#include "ring/predecessor.h"
 #include "tests/sim/host/host.h"
 #include "tests/sim/model/model.h"
 #include "tests/sim/faults/ring_wishes.h"
@@ -22,6 +23,8 @@
 #define UNDER_WAY_US 12000000u
 /* In some for so long that ranges move on without one that leaves. */
 #define FALLEN_MAX_US (2u * KEEPER_GONE_MS * (uint64_t)MICROSECONDS_PER_MS)
+/* Shorter than the wait for admission, so that no client reaches the predecessor. */
+#define PREDECESSOR_US 2500000u
 /* Then nobody answers any more. */
 #define ASKED_MAX_US (10u * (uint64_t)MICROSECONDS_PER_SECOND)
 
@@ -173,6 +176,11 @@ const struct topology *rings_begin(struct host *host, struct core_config *config
     }
     const struct version *version = &host->world->rings->versions[host->disk->ring];
     COLUMBA_ASSERT(version->topology != NULL);
+    for (uint16_t i = 0; i < host->world->plan.node_count; i++) {
+        if (topology_has_left(version->topology, &host->world->topology->nodes[i].host_id)) {
+            host->disk->known[i] = (struct id){{0}};
+        }
+    }
     config->handles = version->handles;
     host->ring = (struct host_ring){.topology = version->topology, .must_read = true};
     return version->topology;
@@ -200,12 +208,26 @@ static void views_make(struct host *host, struct member_view *out_views)
     out_views[host->ring.keeper.self] = keeper_view(&host->ring.keeper);
 }
 
+static bool is_predecessor(const struct topology *topology, const struct host *host,
+                           uint64_t version)
+{
+    return predecessor_matches(topology, &host->world->topology->nodes[host->index].host_id,
+                               version);
+}
+
+static bool is_counted(const struct host *host, uint16_t node, uint64_t version)
+{
+    return rings_knows(host, node) &&
+           !is_predecessor(host->ring.topology, host->world->hosts[node], version);
+}
+
 static void learn(struct host *host, uint64_t version, bool is_first)
 {
     struct member_view views[HOSTS_MAX];
     const struct rings *rings = host->world->rings;
     struct host_ring *ring = &host->ring;
-    if (version <= ring->topology->version || version <= ring->keeper.newer) {
+    if (version <= ring->topology->version || version <= ring->keeper.newer ||
+        is_predecessor(rings->versions[version].topology, host, ring->topology->version)) {
         return;
     }
     const struct keeper_news news = {.topology = rings->versions[version].topology,
@@ -219,7 +241,7 @@ bool rings_greeted(struct host *host, uint16_t node, uint64_t version)
     if (host->world->rings == NULL) {
         return true;
     }
-    if (rings_knows(host, node)) {
+    if (is_counted(host, node, version)) {
         keeper_heard(&host->ring.keeper, version);
         return true;
     }
@@ -233,7 +255,7 @@ bool rings_welcomed(struct host *host, uint16_t node, uint64_t version)
     }
     learn(host, version, false);
     const struct keeper *keeper = &host->ring.keeper;
-    return rings_knows(host, node) && (!keeper->is_out || version < keeper->newer);
+    return is_counted(host, node, version) && (!keeper->is_out || version < keeper->newer);
 }
 
 /* ---- the register ---- */
@@ -462,6 +484,41 @@ static void newcomer_start(struct world *world, uint16_t index)
     host_start(host);
 }
 
+static void successor_start(void *context, uint64_t argument)
+{
+    struct host *host = context;
+    struct world *world = host->world;
+    (void)argument;
+    for (uint16_t i = 0; i < world->plan.node_count; i++) {
+        if (!world_is_lost(world, i) &&
+            id_equal(&world->hosts[i]->disk->known[host->index], &host->disk->identity.id)) {
+            findings_add(&world->findings, "host %u counts the disk that host %u left with", i,
+                         host->index);
+        }
+    }
+    if (host->state != HOST_DOWN) {
+        host_crash(host, true);
+    }
+    host_disk_replace(host, false);
+    host->disk->identity.accepts_loss = false;
+    newcomer_start(world, host->index);
+}
+
+/* It has the ring from before it left, as a node has that was removed while it was down. */
+static void predecessor_start(struct host *host)
+{
+    const struct rings *rings = host->world->rings;
+    const struct id *id = &host->world->topology->nodes[host->index].host_id;
+    struct host_disk *disk = host->disk;
+    while (topology_has_left(rings->versions[disk->ring].topology, id)) {
+        disk->ring--;
+    }
+    disk->refuses = disk->settled = disk->ring;
+    disk->is_admitted = false;
+    host_start(host);
+    schedule_after(&host->world->schedule, PREDECESSOR_US, successor_start, host, 0);
+}
+
 /* Whoever is there knows the newest version, and refuses older ones; but for a replacement all have
  * to have done the rest, too. */
 static bool may_change(struct host *host)
@@ -586,7 +643,9 @@ static void operator_acts(void *context, uint64_t argument)
     if (is_reached(world)) {
         const bool is_new = brings_one(rings), are_several = rings->goal == GOAL_SEVERAL;
         rings->goal = GOAL_NONE;
-        if (is_new) {
+        if (is_new && world->hosts[rings->host]->life > 0) {
+            predecessor_start(world->hosts[rings->host]);
+        } else if (is_new) {
             newcomer_start(world, rings->host);
         } else if (are_several) {
             schedule_after(&world->schedule, several_begun(world), operator_acts, world, 0);
@@ -637,6 +696,20 @@ void rings_leave(struct world *world)
     rings->host = (uint16_t)random_under(&rings->random, world->plan.node_count);
     schedule_after(&world->schedule, random_under(&rings->random, 30000000u), operator_acts, world,
                    0);
+}
+
+bool rings_rejoin(struct world *world)
+{
+    struct rings *rings = world->rings;
+    const struct topology *topology = rings->versions[rings->newest].topology;
+    if (topology->left_count == 0 || !rings_are_at_rest(world)) {
+        return false;
+    }
+    rings->goal = GOAL_JOIN;
+    rings->host = index_of(world, &topology->left[0].host_id);
+    schedule_after(&world->schedule, random_under(&rings->random, 30000000u), operator_acts, world,
+                   0);
+    return true;
 }
 
 /* What only it knew is gone with it: of a message that was never acknowledged, that it is to be

@@ -41,6 +41,9 @@ void rings_destroy(struct rings *rings);
 /* Whoever is not there joins; … one leaves, or several. It is over when they are at rest. */
 void rings_join(struct world *world);
 void rings_leave(struct world *world);
+/* A new node joins under the name of one that has left, whose disk turns up first. False: none has
+ * left. */
+bool rings_rejoin(struct world *world);
 /* One dies for good, and the host that is not there takes its place. */
 void rings_replace(struct world *world);
 /* In some runs there are to be more replicas, or fewer, or one host is to have more, or less. */

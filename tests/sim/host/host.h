@@ -105,6 +105,7 @@ struct host_disk {
     struct data_identity identity;
     bool is_admitted; /* the others have been asked about it */
     bool is_rebuilding;
+    bool is_blank;             /* its host has yet to choose how to start */
     bool is_damaged;           /* its store does not open */
     struct engine_batch **log; /* the commits since its tables were written, while it is doomed */
     uint32_t log_count;
@@ -244,6 +245,8 @@ void host_log_tear(struct host *host);
 void host_log_clear(struct host_disk *disk);
 
 /* host_directory.c */
+/* False: the host waits, and starts later. */
+bool host_bootstrap(struct host *host);
 void host_directory_make(const struct host *host, struct host_disk *disk, bool accepts_loss);
 void host_directory_start(struct host *host);
 /* What another host says of its directory. False: it is not to be counted as a replica. */

@@ -63,6 +63,9 @@ uint64_t host_awake_us(const struct host *host)
 void host_start(struct host *host)
 {
     COLUMBA_ASSERT(host->state == HOST_DOWN);
+    if (host->disk->is_blank && !host_bootstrap(host)) {
+        return;
+    }
     if (host->disk->is_damaged) {
         host_disk_salvage(host);
     }

@@ -11,6 +11,7 @@
 #include <cmocka.h>
 
 #include "base/random.h"
+#include "ring/predecessor.h"
 #include "ring/ring_change.h"
 #include "ring/ring_difference.h"
 #include "ring/document.h"
@@ -243,9 +244,22 @@ static void after_the_next_change_nothing_is_left_of_the_one_before(void **state
     }
     assert_int_equal(four->left_count, 1);
     assert_true(topology_has_left(four, &node.host_id));
-    refused(four, &joins,
-            "node \"new\" was part of the cluster before: names cannot be reused, give another "
-            "node_name");
+    /* However often the name is used again, one entry bars all its earlier nodes. */
+    for (unsigned use = 0; use < 3; use++) {
+        struct topology *again = next(four, &joins);
+        assert_int_equal(again->left_count, 1);
+        assert_true(predecessor_is_entry(again->left));
+        assert_false(topology_has_left(again, &node.host_id));
+        assert_true(predecessor_matches(again, &node.host_id, one->version));
+        assert_true(predecessor_matches(again, &node.host_id, four->version));
+        assert_false(predecessor_matches(again, &node.host_id, again->version));
+        assert_false(predecessor_matches(again, &before->nodes[0].host_id, one->version));
+        struct topology *aborted = next(again, &take_back);
+        topology_destroy(four);
+        four = next(aborted, &finish);
+        topology_destroy(aborted);
+        topology_destroy(again);
+    }
     topology_destroy(before);
     topology_destroy(one);
     topology_destroy(two);

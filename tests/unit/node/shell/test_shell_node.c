@@ -263,13 +263,13 @@ static void another_nodes_new_directory_is_told_whether_it_is_taken_or_not(void 
     struct node *node = start(0);
     const uint16_t other = node->self == 0;
     struct data_identity told = {.id = shell_directory_id("node1", 0)};
-    assert_int_equal(admission_check(node, other, &told, &why), COLUMBA_OK);
+    assert_int_equal(admission_check(node, other, &told, 1, &why), COLUMBA_OK);
     told.id = shell_directory_id("node1", 1);
-    assert_int_equal(admission_check(node, other, &told, &why), ERR_WIPED);
+    assert_int_equal(admission_check(node, other, &told, 1, &why), ERR_WIPED);
     assert_int_equal(logged("peer_wiped: node1 is excluded from quorums: its data directory *"), 1);
     assert_int_equal(logged("peer_replaced*"), 0);
     told.accepts_loss = true;
-    assert_int_equal(admission_check(node, other, &told, &why), COLUMBA_OK);
+    assert_int_equal(admission_check(node, other, &told, 1, &why), COLUMBA_OK);
     assert_int_equal(logged("peer_replaced: node1 has replaced its lost data directory*"), 1);
     id_to_text(&told.id, id);
     assert_string_equal(shown_at(command("directories"), "directories/0/directory_id"), id);

@@ -311,7 +311,7 @@ static const char *verdict_on(uint64_t later_ms, bool accepts_loss)
 {
     const struct data_identity new = {shell_directory_id("node1", later_ms), accepts_loss};
     const char *why = "";
-    const enum columba_error error = admission_check(node, peer->index, &new, &why);
+    const enum columba_error error = admission_check(node, peer->index, &new, 1, &why);
     return printed("%s: %s", error_name(error), why);
 }
 

@@ -372,7 +372,7 @@ static void a_node_whose_clock_is_behind_judges_a_new_directory_by_the_others_ti
     const struct id host = shell_hello(ROLE_NODE, 3).hello.host_id;
     const struct data_identity told = {message_id_make(wall_clock_ms(), 7, &host), true};
     assert_int_equal(
-        admission_check(node, topology_node_by_host(node->topology, &host), &told, &why),
+        admission_check(node, topology_node_by_host(node->topology, &host), &told, 1, &why),
         COLUMBA_OK);
 }
 

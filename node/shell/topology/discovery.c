@@ -1,0 +1,182 @@
+#include "node/shell/topology/discovery.h"
+
+#include <string.h>
+#include <unistd.h>
+
+#include "base/assert.h"
+#include "node/shell/net/peer.h"
+#include "ring/topology.h"
+
+#define TIMEOUT_S 3u
+#define PAUSE_MS 500u
+/* Before a node founds a cluster, every running member of an existing one has tried to connect. */
+#define FOUNDING_ROUNDS_MIN (PEER_BACKOFF_MAX_MS / PAUSE_MS + 2u)
+#define ROUNDS_PER_LOG (60000u / PAUSE_MS)
+
+struct round {
+    struct talk *talk;
+    struct discovery discovery;
+    char awaited[CONFIG_PROBLEM_BYTES]; /* the first node that did not answer, and why */
+};
+
+static bool welcome_lists(const struct message_welcome *welcome, const char *name)
+{
+    for (uint32_t i = 0; i < welcome->node_count; i++) {
+        const struct message_node *node = &welcome->nodes[i];
+        if (node->state != MEMBER_LEFT && slice_equal(node->name, slice_of_text(name))) {
+            return true;
+        }
+    }
+    return false;
+}
+
+static enum bootstrap_standing member_ask(struct talk *talk)
+{
+    const struct slice arguments[] = {slice_of_text("join"),
+                                      slice_of_text(talk->config->node_name)};
+    json_t *json = NULL;
+    const enum columba_error error = talk_ask(talk, arguments, 2, &json);
+    const bool is_awaited = json_is_true(json_object_get(json, "awaited"));
+    json_decref(json);
+    /* A node of 0.3.0 rejects the request as invalid. Rebuilding is the safe assumption. */
+    if (error != COLUMBA_OK && error != ERR_INVALID) {
+        return STANDING_SILENT;
+    }
+    return is_awaited ? STANDING_AWAITED : STANDING_MEMBER;
+}
+
+/* An outdated DNS record can lead to another node, which cannot answer for this founder. */
+static bool is_other_node(const struct talk *talk, const char *founder)
+{
+    if (founder == NULL || !talk->is_sealed) {
+        return false;
+    }
+    const struct id expected = id_of_name(ID_HOST, slice_of_text(founder));
+    return !id_equal(&talk->channel.other.subject, &expected);
+}
+
+static void contact_add(struct discovery *discovery, const struct address *address)
+{
+    char text[ADDRESS_TEXT_BYTES];
+    address_format(address, text);
+    const size_t used = strlen(discovery->contacts);
+    const size_t size = strlen(text);
+    if (used + size + 1 < sizeof discovery->contacts) {
+        discovery->contacts[used] = ',';
+        memcpy(discovery->contacts + used + 1, text, size + 1);
+    }
+}
+
+/* Returns whether the node answered. */
+static bool address_ask(struct round *round, const struct address *address, const char *founder)
+{
+    struct talk *talk = round->talk;
+    enum bootstrap_standing standing = STANDING_SILENT;
+    uint64_t version = 0;
+    const enum columba_error error = talk_connect(talk, address);
+    if (is_other_node(talk, founder)) {
+        (void)talk_fail(talk, ERR_NO_NODE, "another node has that address");
+    } else if (error == ERR_UNAVAILABLE && strcmp(talk->text, VACANCY_ANSWER) == 0) {
+        standing = STANDING_EMPTY;
+    } else if (error == COLUMBA_OK && talk->answer.welcome.topology_version > 0) {
+        version = talk->answer.welcome.topology_version;
+        const bool is_member = welcome_lists(&talk->answer.welcome, talk->config->node_name);
+        standing = is_member ? member_ask(talk) : STANDING_OUTSIDER;
+        contact_add(&round->discovery, address);
+    }
+    talk_disconnect(talk);
+    if (standing != STANDING_SILENT) {
+        bootstrap_note(&round->discovery.answers, standing, version);
+    }
+    return standing != STANDING_SILENT;
+}
+
+static void silence_note(struct round *round, const struct address *host, const char *why)
+{
+    if (!round->discovery.answers.is_incomplete) {
+        char address[ADDRESS_TEXT_BYTES];
+        address_format(host, address);
+        snprintf(round->awaited, sizeof round->awaited, "%s to answer (%.900s)", address, why);
+    }
+    bootstrap_note(&round->discovery.answers, STANDING_SILENT, 0);
+}
+
+/* All addresses of a founder's name are one node. */
+static void founder_ask(struct round *round, const struct config_node *founder)
+{
+    struct address_list found;
+    const char *failure = address_resolve(&founder->address, &found);
+    for (unsigned i = 0; failure == NULL && i < found.count; i++) {
+        if (address_ask(round, &found.at[i], founder->name)) {
+            return;
+        }
+    }
+    silence_note(round, &founder->address, failure != NULL ? failure : round->talk->text);
+}
+
+/* A name in `join` may stand for several nodes. Its second address family repeats them. */
+static void contact_ask(struct round *round, const struct address *host)
+{
+    struct address_list found;
+    const char *failure = address_resolve(host, &found);
+    if (failure != NULL) {
+        silence_note(round, host, failure);
+        return;
+    }
+    for (unsigned i = 0; i < found.count && found.at[i].is_ipv6 == found.at[0].is_ipv6; i++) {
+        if (!address_ask(round, &found.at[i], NULL)) {
+            silence_note(round, &found.at[i], round->talk->text);
+        }
+    }
+}
+
+static enum columba_error round_run(struct round *round)
+{
+    const struct config *config = round->talk->config;
+    for (uint32_t i = 0; i < config->founder_count; i++) {
+        if (i != config->self) {
+            founder_ask(round, &config->nodes[i]);
+        }
+    }
+    struct address host;
+    const char *rest = config->join;
+    enum columba_error error;
+    while ((error = config_contact_next(&rest, &host, round->talk->text)) == COLUMBA_OK) {
+        contact_ask(round, &host);
+    }
+    return error == ERR_NOT_FOUND ? COLUMBA_OK : error;
+}
+
+enum columba_error discovery_run(const struct config *config, const struct vacancy *vacancy,
+                                 struct log *log, struct discovery *out_discovery, char *out_text)
+{
+    COLUMBA_ASSERT(config->bootstrap != BOOTSTRAP_MANUAL);
+    struct talk talk = {.config = config, .text = out_text, .timeout_s = TIMEOUT_S};
+    const bool is_founder =
+        config->bootstrap == BOOTSTRAP_AUTO && config->self < config->founder_count;
+    char logged[CONFIG_PROBLEM_BYTES] = "";
+    enum columba_error error = talk_open(&talk);
+    for (uint64_t count = 0; error == COLUMBA_OK; count++) {
+        struct round round = {.talk = &talk, .awaited = "the cluster to be founded"};
+        error = round_run(&round);
+        const bool is_missed = vacancy->is_missed;
+        const bool may_found = is_founder && count >= FOUNDING_ROUNDS_MIN && !is_missed;
+        round.discovery.action = bootstrap_decide(&round.discovery.answers, may_found);
+        if (error != COLUMBA_OK || round.discovery.action != BOOTSTRAP_WAIT) {
+            *out_discovery = round.discovery;
+            break;
+        }
+        if (is_missed && !round.discovery.answers.is_incomplete) {
+            snprintf(round.awaited, sizeof round.awaited,
+                     "its cluster, which exists on nodes that the configuration does not name: add "
+                     "their addresses to `join`");
+        }
+        if (strcmp(logged, round.awaited) != 0 || count % ROUNDS_PER_LOG == 0) {
+            log_info(log, "bootstrap", "this node has no data, and waits for %s", round.awaited);
+            memcpy(logged, round.awaited, sizeof logged);
+        }
+        usleep(PAUSE_MS * 1000u);
+    }
+    talk_close(&talk);
+    return error;
+}
