@@ -1,6 +1,9 @@
 #include "client/secure/groups/unvouched.h"
 
+#include <stdio.h>
+
 #include "base/assert.h"
+#include "client/secure/device_lists/known.h"
 
 bool unvouched_has(struct device *device, struct slice key)
 {
@@ -40,6 +43,50 @@ static bool leaf_holds(const struct mls_group *group, uint32_t leaf,
            slice_equal(present.identity, member->identity);
 }
 
+static bool group_has_user(const struct mls_group *group, struct slice user)
+{
+    struct mls_credential_view member;
+    for (uint32_t leaf = 0; mls_group_next_member(group, &leaf, &member); leaf++) {
+        if (slice_equal(credential_user(member.identity), user)) {
+            return true;
+        }
+    }
+    return false;
+}
+
+/* The users that a commit brings. One notice stands for all, so that a commit cannot flood. */
+struct entrants {
+    struct slice first;
+    bool has_others;
+};
+
+static void entrants_add(struct entrants *entrants, const struct mls_group *group,
+                         struct slice user)
+{
+    if (entrants->has_others || user.size == 0 || slice_equal(user, entrants->first) ||
+        group_has_user(group, user)) {
+        return;
+    }
+    if (entrants->first.size == 0) {
+        entrants->first = user;
+    } else {
+        entrants->has_others = true;
+    }
+}
+
+/* The nodes can hide a member and the event of its joining, but not the commit that it needs. */
+static void entrants_report(struct device *device, const struct entrants *entrants)
+{
+    char text[128];
+    if (entrants->first.size == 0) {
+        return;
+    }
+    snprintf(text, sizeof(text),
+             "has joined one of your encrypted conversations%s, admitted by the server",
+             entrants->has_others ? " with others" : "");
+    known_notice_add(device, entrants->first, text, false);
+}
+
 bool unvouched_mark_staged(struct device *device)
 {
     const struct mls_group *group = device->group->mls;
@@ -52,13 +99,16 @@ bool unvouched_mark_staged(struct device *device)
         return false;
     }
     bool has_marked = false;
+    struct entrants entrants = {.has_others = false};
     for (uint32_t leaf = 0;
          mls_group_next_staged_member(group, MLS_STAGED_RECEIVED, &leaf, &member); leaf++) {
         if (!leaf_holds(group, leaf, &member)) {
             member_mark(device, &member);
+            entrants_add(&entrants, group, credential_user(member.identity));
             has_marked = true;
         }
     }
+    entrants_report(device, &entrants);
     return has_marked;
 }
 

@@ -15,7 +15,8 @@
 #include "client/secure/device.h"
 
 /* Inside a transaction. Marks the keys that the staged commit of another device brings, if that
- * comes from outside or is unvouched itself. True: there were some. */
+ * comes from outside or is unvouched itself, and reports new users in a notice. True: there were
+ * some. */
 bool unvouched_mark_staged(struct device *device);
 /* Before this device takes `group` for its own: marks all others in it. After a welcome, only if
  * the conversation has marks, as an unvouched device may have written it. */

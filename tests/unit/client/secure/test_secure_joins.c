@@ -44,6 +44,20 @@ static struct mls_group *intrude(struct device *intruder, struct device *member)
     return group;
 }
 
+static void intruder_adds(struct mls_group *group, struct device *added)
+{
+    struct mls_key_package *package = NULL;
+    struct mls_commit_bundle bundle;
+    assert_int_equal(mls_key_package_create(added->identity, NULL, &package), MLS_OK);
+    const struct slice add = mls_key_package_message(package);
+    assert_int_equal(
+        mls_group_commit(group, &(struct mls_commit_options){.add = &add, .add_count = 1}, &bundle),
+        MLS_OK);
+    commit_publish(mls_group_epoch(group), &bundle.commit);
+    mls_commit_bundle_clear(&bundle);
+    mls_key_package_destroy(package);
+}
+
 static size_t intruder_says(struct mls_group *group, const char *user)
 {
     uint8_t text[512] = {TEXT_FORM, TEXT_MESSAGE};
@@ -124,6 +138,21 @@ static void nothing_is_encrypted_for_a_joiner_who_is_no_member(void **state)
     assert_string_equal(hear(bob, secret), "secret");
 }
 
+#define JOINED "SELECT count(*) FROM notices WHERE text LIKE 'has joined%' AND CAST(user AS TEXT) "
+
+static void every_member_hears_of_a_joiner_whom_the_nodes_do_not_list(void **state)
+{
+    (void)state;
+    assert_string_equal(hear(bob, say(ann, "before")), "before");
+    struct mls_group *group = intrude(carl, ann);
+    hear(bob, intruder_says(group, "carl"));
+    assert_int_equal(file_number(bob, JOINED "= 'carl'"), 1);
+    say(ann, "secret");
+    assert_int_equal(file_number(ann, JOINED "= 'carl'"), 1);
+    assert_int_equal(file_number(ann, JOINED "!= 'carl'"), 0);
+    mls_group_destroy(group);
+}
+
 /* Ann still has Bob's earlier device list, which she read less than a minute ago. */
 static struct device *laptop_stolen(void)
 {
@@ -150,22 +179,26 @@ static void an_unlinked_device_that_joins_again_neither_writes_nor_reads(void **
     device_close(laptop);
 }
 
+static void an_intruder_under_a_members_name_cannot_add_a_user_unseen(void **state)
+{
+    (void)state;
+    struct device *laptop = laptop_stolen();
+    struct mls_group *group = intrude(laptop, bob);
+    intruder_adds(group, carl);
+    say(ann, "secret");
+    assert_int_equal(file_number(ann, JOINED "= 'carl'"), 1);
+    assert_int_equal(file_number(ann, JOINED "!= 'carl'"), 0);
+    mls_group_destroy(group);
+    device_close(laptop);
+}
+
 static void an_intruder_cannot_vouch_for_an_unlinked_device(void **state)
 {
     (void)state;
     struct device *laptop = laptop_stolen();
     struct mls_group *group = intrude(carl, bob);
-    struct mls_key_package *package = NULL;
-    struct mls_commit_bundle bundle;
-    assert_int_equal(mls_key_package_create(laptop->identity, NULL, &package), MLS_OK);
-    const struct slice add = mls_key_package_message(package);
-    assert_int_equal(
-        mls_group_commit(group, &(struct mls_commit_options){.add = &add, .add_count = 1}, &bundle),
-        MLS_OK);
-    commit_publish(mls_group_epoch(group), &bundle.commit);
+    intruder_adds(group, laptop);
     assert_int_equal(sents[say(ann, "secret")].reader_count, 2);
-    mls_commit_bundle_clear(&bundle);
-    mls_key_package_destroy(package);
     mls_group_destroy(group);
     device_close(laptop);
 }
@@ -237,6 +270,8 @@ int test_secure_joins(void)
         TEST(nothing_is_encrypted_for_a_joiner_who_is_no_member),
         TEST(an_unlinked_device_that_joins_again_neither_writes_nor_reads),
         TEST(an_intruder_cannot_vouch_for_an_unlinked_device),
+        TEST(every_member_hears_of_a_joiner_whom_the_nodes_do_not_list),
+        TEST(an_intruder_under_a_members_name_cannot_add_a_user_unseen),
         TEST(an_alert_outlasts_a_join),
         TEST(an_alert_that_is_carried_over_keeps_the_next_ones_users),
         TEST(the_sender_hears_once_of_a_member_who_cannot_read),
