@@ -20,8 +20,10 @@ endfunction()
 
 # ---- SQLite ----
 
+# Browsers download the module, so it leaves out more of what the library never uses.
 set(sqlite_wasm SQLITE_OS_OTHER=1 SQLITE_THREADSAFE=0 SQLITE_TEMP_STORE=3 SQLITE_OMIT_LOCALTIME
-    LONGDOUBLE_TYPE=double)
+    LONGDOUBLE_TYPE=double SQLITE_OMIT_COMPILEOPTION_DIAGS SQLITE_OMIT_DATETIME_FUNCS
+    SQLITE_OMIT_INTEGRITY_CHECK SQLITE_OMIT_INTROSPECTION_PRAGMAS SQLITE_OMIT_SCHEMA_PRAGMAS)
 set(sqlite_macos HAVE_USLEEP SQLITE_ENABLE_LOCKING_STYLE=0 SQLITE_WITHOUT_ZONEMALLOC)
 configure_file(${SOURCES}/sqlite3/sqlite3.h ${made}/sqlite3.h COPYONLY)
 dependency(sqlite sqlite3 FILES sqlite3.c
