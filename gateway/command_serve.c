@@ -248,6 +248,10 @@ enum tool_exit serve_command(struct tool *tool, int argc, const char **argv)
          "claim that grants columba:admin and columba:backend (default scope); a dot leads into an "
          "object",
          "NAME"},
+        {"jwt-auth-time-claim", 0, POPT_ARG_STRING, &options.rules.auth_time_claim, 0,
+         "claim with the time of the sign-in, which a new device needs after an unlink (default "
+         "auth_time, or else iat)",
+         "NAME"},
         {"jwks-url", 0, POPT_ARG_STRING, &options.provider.url, 0,
          "accept tokens signed with an identity provider's keys; needs --jwt-issuer", "URL"},
         {"jwks-ca", 0, POPT_ARG_STRING, &options.provider.ca_file, 0,

@@ -15,6 +15,12 @@ static inline struct slice device_keys_suspension(void)
     return slice_of("", 1);
 }
 
+/* The key of the row with the set of devices that named themselves lately (call_login.c). */
+static inline struct slice device_keys_recent_names(void)
+{
+    return slice_of("\1", 1);
+}
+
 /* No table of an application has an empty name. `user` is in its keyspace. */
 static inline struct id device_keys_partition(const struct id *user)
 {

@@ -3,12 +3,14 @@
  * before the certificate is handed out. An unlink between these steps does no harm, because the
  * nodes check the device of a pinned key themselves.
  *
- * A JWT may name only the user. Two rules then stand in for its device claim:
+ * A JWT may name only the user. Three rules then stand in for its device claim:
  *
  * - A name belongs to the secret that first logged in with it. A linked device without a secret
  *   was named by a JWT, and only such a JWT can give it one.
  * - A device that is not linked yet needs a sign-in after the user's latest unlink. Otherwise an
  *   unlinked device could return under a new name, with the sign-in that it still has.
+ * - A user gets a limited number of new names a day. Each stays in the cluster, and the node's rate
+ *   limits do not see the gateway's writes.
  */
 #include <sodium.h>
 
@@ -24,6 +26,9 @@
 /* Each login replaces the pin, so it must outlast the certificates of every gateway. */
 #define PIN_TTL_MS ((COLUMBA_LOGIN_TTL_MAX_S + UINT64_C(3600)) * 1000)
 #define SECRET_HASH_BYTES 32U
+/* Far more than a person installs. A limit for life would let a thief lock the user out. */
+#define RECENT_NAMES_MAX 100U
+#define RECENT_NAMES_TTL_MS (UINT64_C(24) * 3600 * 1000)
 
 _Static_assert(DEVICE_KEYS_PIN_BYTES == NOISE_KEY_BYTES + 1, "a key and a zero");
 
@@ -36,6 +41,7 @@ struct acceptance {
     bool is_named_by_client;
     bool is_linked;
     bool has_unlisted; /* the user has more devices than the list holds */
+    bool is_name_counted;
     unsigned secret_count;
     uint8_t secrets[2][SECRET_HASH_BYTES]; /* the secret's hash, then the former one's */
     uint8_t row_end[ID_BYTES + 1];
@@ -127,6 +133,20 @@ static struct message row_write(struct columba_future *future, struct slice key,
                                            .consistency = keys_level(future)}};
 }
 
+static struct message row_read(struct columba_future *future, struct slice key)
+{
+    struct acceptance *state = future->state;
+    COLUMBA_ASSERT(key.size < sizeof(state->row_end));
+    memcpy(state->row_end, key.data, key.size);
+    state->row_end[key.size] = 0;
+    return (struct message){.type = MESSAGE_WIDE_READ,
+                            .wide_read = {.partition = keys_partition(future),
+                                          .from = key,
+                                          .to = slice_of(state->row_end, key.size + 1),
+                                          .limit = 1,
+                                          .consistency = keys_level(future)}};
+}
+
 static void name_proved(struct part *part, const struct message *answer)
 {
     struct columba_future *future = part->future;
@@ -156,11 +176,15 @@ static void name_refuse(struct columba_future *future)
                   "start again under a new name");
 }
 
+static struct reader columns_of(const struct message_wide_page *page)
+{
+    return reader_of(page->row_count > 0 ? page->rows[0].columns : slice_of("", 0));
+}
+
 /* The hash that a page's row has; empty: none. */
 static struct slice secret_stored(const struct message_wide_page *page)
 {
-    struct reader columns =
-        reader_of(page->row_count > 0 ? page->rows[0].columns : slice_of("", 0));
+    struct reader columns = columns_of(page);
     struct wide_column column;
     return wide_column_next(&columns, &column) ? column.value : slice_of("", 0);
 }
@@ -207,6 +231,54 @@ static void name_claim(struct columba_future *future)
     keys_request(future, change, name_claimed);
 }
 
+static void recent_names_checked(struct part *part, const struct message *answer);
+
+static void name_counted(struct part *part, const struct message *answer)
+{
+    struct columba_future *future = part->future;
+    (void)answer;
+    if (call_part_ok(part)) {
+        keys_request(future, row_read(future, device_keys_recent_names()), recent_names_checked);
+    }
+}
+
+static unsigned other_names_count(const struct message_wide_page *page, struct slice own)
+{
+    struct reader columns = columns_of(page);
+    struct wide_column column;
+    unsigned count = 0;
+    while (wide_column_next(&columns, &column)) {
+        count += !slice_equal(column.value, own);
+    }
+    return count;
+}
+
+/* Runs before the name is added to the set, so that a refusal stores nothing, and again after it,
+ * so that concurrent logins cannot exceed the limit. */
+static void recent_names_checked(struct part *part, const struct message *answer)
+{
+    struct columba_future *future = part->future;
+    struct acceptance *state = future->state;
+    const struct wide_column own = {.kind = WIDE_ELEMENT,
+                                    .expires_ms = RECENT_NAMES_TTL_MS,
+                                    .name = slice_of_text(DEVICE_KEYS_COLUMN),
+                                    .value = slice_of(state->device.bytes, ID_BYTES)};
+    if (!call_part_ok(part)) {
+        return;
+    }
+    if (other_names_count(&answer->wide_page, own.value) >= RECENT_NAMES_MAX) {
+        future_refuse(future, ERR_RATE_LIMITED,
+                      "the user has named %u new devices within 24 hours: keep a device's name and "
+                      "secret across logins, or try again tomorrow",
+                      RECENT_NAMES_MAX);
+    } else if (state->is_name_counted) {
+        name_claim(future);
+    } else {
+        state->is_name_counted = true;
+        keys_request(future, row_write(future, device_keys_recent_names(), &own), name_counted);
+    }
+}
+
 static void secret_checked(struct part *part, const struct message *answer)
 {
     struct columba_future *future = part->future;
@@ -224,22 +296,15 @@ static void secret_checked(struct part *part, const struct message *answer)
     } else if (state->has_unlisted) {
         future_refuse(future, ERR_INVALID, "the user has too many devices: unlink some");
     } else {
-        name_claim(future);
+        keys_request(future, row_read(future, device_keys_recent_names()), recent_names_checked);
     }
 }
 
 static void secret_check(struct columba_future *future)
 {
     struct acceptance *state = future->state;
-    COLUMBA_ASSERT(state->secret_count > 0 && state->row_end[ID_BYTES] == 0);
-    memcpy(state->row_end, state->device.bytes, ID_BYTES);
-    const struct message read = {.type = MESSAGE_WIDE_READ,
-                                 .wide_read = {.partition = keys_partition(future),
-                                               .from = slice_of(state->device.bytes, ID_BYTES),
-                                               .to = slice_of(state->row_end, ID_BYTES + 1),
-                                               .limit = 1,
-                                               .consistency = keys_level(future)}};
-    keys_request(future, read, secret_checked);
+    COLUMBA_ASSERT(state->secret_count > 0);
+    keys_request(future, row_read(future, slice_of(state->device.bytes, ID_BYTES)), secret_checked);
 }
 
 /* Keyed by the device, so that the rows do not show which devices share a secret. */

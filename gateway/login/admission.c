@@ -43,6 +43,7 @@ static bool admission_read(struct gateway *gateway, const struct http_request *r
     if (claims == NULL) {
         return false;
     }
+    login_warn(&gateway->login, &gateway->log);
     char name[COLUMBA_NAME_MAX_BYTES + 1];
     if (!http_unescape(slice_of_text(header_or_empty(request, ADMISSION_NAME_HEADER)), name,
                        sizeof(name))) {

@@ -131,27 +131,32 @@ static bool is_session_claim(const char *claim)
 }
 
 /* A refresh renews `iat`, so it is the last resort. Clerk's `fva` begins with the minutes since the
- * user gave the first factor. */
-static uint64_t signed_in_read(const json_t *payload)
+ * user gave the first factor. A token without the operator's own claim counts as ancient. */
+static uint64_t signed_in_read(struct login *login, const json_t *payload)
 {
-    const json_t *authenticated = json_object_get(payload, "auth_time");
-    const double age_min = json_number_value(json_array_get(json_object_get(payload, "fva"), 0));
+    const char *claim = login->rules.auth_time_claim;
+    const json_t *authenticated = claim_find(payload, claim != NULL ? claim : "auth_time");
+    const json_t *age_min = json_array_get(json_object_get(payload, "fva"), 0);
     double time_s = json_number_value(json_object_get(payload, "iat"));
-    if (authenticated != NULL) {
+    if (authenticated != NULL || claim != NULL) {
         time_s = json_number_value(authenticated);
-    } else if (age_min > 0) {
-        time_s -= 60 * age_min;
+    } else if (json_is_number(age_min) && json_number_value(age_min) >= 0) {
+        time_s -= 60 * json_number_value(age_min);
+    } else {
+        login->has_trusted_iat = true;
     }
     return time_s >= 1 && time_s <= EXPIRY_MAX_S ? (uint64_t)(time_s * 1000) : 1;
 }
 
-static bool names_read(const json_t *payload, struct login_rules rules, struct claims *claims,
+static bool names_read(struct login *login, const json_t *payload, struct claims *claims,
                        struct status *status)
 {
+    const struct login_rules rules = login->rules;
     const char *user = rules.user_claim != NULL ? rules.user_claim : "sub";
     const char *device = device_claim_of(rules);
     const bool has_device = json_object_get(payload, device) != NULL;
-    claims->signed_in_ms = has_device && !is_session_claim(device) ? 0 : signed_in_read(payload);
+    claims->signed_in_ms =
+        has_device && !is_session_claim(device) ? 0 : signed_in_read(login, payload);
     return name_read(payload, user, "user", claims->user, status) &&
            (!has_device || name_read(payload, device, "device", claims->device, status)) &&
            (strcmp(user, "email") != 0 || email_check(payload, status));
@@ -205,14 +210,13 @@ static json_t *payload_verify(const struct login *login, const char *text, const
     return NULL;
 }
 
-static bool token_verify(const struct login *login, const char *text, struct verified_token *token,
+static bool token_verify(struct login *login, const char *text, struct verified_token *token,
                          struct status *status)
 {
     json_t *payload = payload_verify(login, text, token->hash, status);
-    const bool is_valid =
-        payload != NULL && rules_check(payload, login->rules, status) &&
-        times_read(payload, token, status) &&
-        (!token->has_names || names_read(payload, login->rules, &token->claims, status));
+    const bool is_valid = payload != NULL && rules_check(payload, login->rules, status) &&
+                          times_read(payload, token, status) &&
+                          (!token->has_names || names_read(login, payload, &token->claims, status));
     const char *scope_claim = login->rules.scope_claim;
     const json_t *scopes = claim_find(payload, scope_claim != NULL ? scope_claim : "scope");
     token->is_backend = has_scope(scopes, LOGIN_BACKEND_SCOPE);
@@ -262,6 +266,16 @@ const struct claims *login_check(struct login *login, const char *authorization,
 {
     const struct verified_token *token = token_check(login, authorization, unix_ms, true, status);
     return token == NULL ? NULL : &token->claims;
+}
+
+void login_warn(struct login *login, struct log *log)
+{
+    if (login->has_trusted_iat && !login->has_warned) {
+        login->has_warned = true;
+        log_warning(log, "auth_time_missing",
+                    "a token names no device and has no auth_time, so an unlinked device can "
+                    "return with a refreshed token: add that claim, or set --jwt-auth-time-claim");
+    }
 }
 
 bool login_choose_device(const struct login *login, struct claims *claims, const char *name,

@@ -2,6 +2,7 @@
 #ifndef COLUMBA_GATEWAY_LOGIN_H
 #define COLUMBA_GATEWAY_LOGIN_H
 
+#include "base/log.h"
 #include "gateway/login/jws.h"
 
 #define AUDIENCE_DEFAULT "columba"
@@ -21,12 +22,13 @@ struct claims {
 
 /* A token must name one entry of each list. Lists end with NULL. */
 struct login_rules {
-    char **audiences;     /* NULL: the default */
-    char **issuers;       /* NULL: not checked */
-    char *user_claim;     /* NULL: sub */
-    char *device_claim;   /* NULL: did */
-    char *audience_claim; /* NULL: aud */
-    char *scope_claim;    /* NULL: scope */
+    char **audiences;      /* NULL: the default */
+    char **issuers;        /* NULL: not checked */
+    char *user_claim;      /* NULL: sub */
+    char *device_claim;    /* NULL: did */
+    char *audience_claim;  /* NULL: aud */
+    char *scope_claim;     /* NULL: scope */
+    char *auth_time_claim; /* NULL: auth_time, fva or iat */
 };
 
 struct login_provider {
@@ -40,6 +42,8 @@ struct login {
     struct login_rules rules;
     struct verified_token *cache;
     struct login_provider *provider; /* NULL: none */
+    bool has_trusted_iat;            /* a token had no better time of its sign-in */
+    bool has_warned;
 };
 
 /* Keys and lists must outlive the login. False: out of memory. */
@@ -51,6 +55,8 @@ void login_clear(struct login *login);
  * NULL: see `status`; after UNAVAILABLE the same token may yet be accepted. */
 const struct claims *login_check(struct login *login, const char *authorization, uint64_t unix_ms,
                                  struct status *status);
+/* Logs, once, that a token has been accepted with which an unlinked device could return. */
+void login_warn(struct login *login, struct log *log);
 /* Gives a copy of a token's claims its device: the one that the client names, or with "" the
  * token's. The cluster has yet to check the secret, which may be "" too. False: see `status`. */
 bool login_choose_device(const struct login *login, struct claims *claims, const char *name,

@@ -163,6 +163,7 @@ static bool claims_read(struct gateway *gateway, const struct tunnel_login *logi
         claims->signed_in_ms = 0;
         return true;
     }
+    login_warn(&gateway->login, &gateway->log);
     return login_choose_device(&gateway->login, claims, login->device, login->secret, status);
 }
 

@@ -104,6 +104,40 @@ class DevicesTest(Case):
         Installation(name, "new", auth_time=time.time()).link()
         User(name, did="chosen by the backend").call("GetInbox")
 
+    def test_a_refreshed_token_without_the_configured_claim_adds_no_device(self):
+        name, claim = unique("ann"), "https://chat.example.com/auth_time"
+        url = self.gateway("--issuer", ISSUER, "--jwt-auth-time-claim", claim).url
+        stolen, laptop = (Installation(name, each, url) for each in ("stolen", "pc"))
+        stolen.link()
+        laptop.link()
+        laptop.call("UnlinkDevice", device="stolen")
+        for refreshed in {}, {claim: time.time() - 600}, {claim: "now"}:
+            returning = Installation(name, "new", url, **refreshed)
+            self.assert_out(returning, "UNTRUSTED", "sign in again")
+        self.assertEqual(self.tunnel_login(laptop), OK)
+        Installation(name, "new", url, **{claim: time.time()}).link()
+
+    def test_the_operator_is_warned_once_of_tokens_without_a_time_of_sign_in(self):
+        log = CLUSTER.parent / unique("log")
+        with log.open("w") as file:
+            url = self.gateway(stderr=file).url
+        for claims, warnings in [({"auth_time": 5}, 0), ({"fva": [0, -1]}, 0), ({"did": "tv"}, 0),
+                                 ({}, 1), ({}, 1)]:
+            Installation(unique("ann"), "tv", url, **claims).call("GetIdentity")
+            self.assertEqual(log.read_text().count("auth_time_missing"), warnings, claims)
+
+    def test_a_user_gets_a_hundred_new_names_a_day(self):
+        name = unique("ann")
+        devices = [Installation(name, f"tab {number}") for number in range(108)]
+        with ThreadPoolExecutor(8) as pool:
+            list(pool.map(lambda each: each.call("GetIdentity"), devices[:99]))
+            codes = list(pool.map(lambda each: each.ask("GetIdentity").status, devices[99:]))
+        self.assertGreaterEqual(codes.count(429), 8, codes)
+        refused = Installation(name, "another").ask("GetIdentity")
+        self.assert_error(refused, 429, "resource_exhausted", "100 new devices")
+        self.assertEqual(self.tunnel_login(devices[0]), OK)
+        Installation(unique("ben"), "another").call("GetIdentity")
+
     def test_a_device_that_a_token_named_moves_over_only_with_that_token(self):
         name = unique("ann")
         User(name, did="phone").link()
