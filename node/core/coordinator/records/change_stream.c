@@ -83,7 +83,8 @@ static bool position_write(struct core *core, struct op *op, struct message_reco
 }
 
 /* The log whose next entry is the oldest; NULL: none has one. In this order the replicas' entries
- * for one write mostly fall into one page, and become one record. */
+ * for one write mostly fall into one page, and become one record. The page ends with a log that
+ * has more, because a replica that missed those writes would report later ones ahead of them. */
 static struct log_cursor *oldest_log(struct change_stream *stream)
 {
     struct log_cursor *oldest = NULL;
@@ -91,6 +92,10 @@ static struct log_cursor *oldest_log(struct change_stream *stream)
     for (uint16_t i = 0; i < stream->count; i++) {
         struct reader ahead = stream->logs[i].unlisted;
         struct change_entry entry;
+        if (stream->logs[i].has_response && stream->logs[i].response.more &&
+            reader_left(&ahead) == 0) {
+            return NULL;
+        }
         if (stream->logs[i].has_response && change_entry_next(&ahead, &entry) &&
             (oldest == NULL || entry.unix_ms < oldest_ms)) {
             oldest = &stream->logs[i];
