@@ -25,6 +25,7 @@
 #include "node/core/replica/relay.h"
 #include "node/core/replica/session/signal.h"
 #include "node/core/replica/write.h"
+#include "node/core/coordinator/messages/backend_check.h"
 #include "node/core/request/device_set.h"
 #include "node/core/request/table.h"
 #include "node/core/state.h"
@@ -227,6 +228,9 @@ void core_step(struct core *core, const struct event *event)
         break;
     case EVENT_UNREGISTERED:
         device_token_clear(core, event);
+        break;
+    case EVENT_CHECKED:
+        backend_check_finish(core, event);
         break;
     case EVENT_DISK:
         core->disk_is_full = event->disk.is_full;

@@ -120,6 +120,7 @@ struct core_config {
     bool is_unsettled;  /* core_settle is to come: others may work by an older topology yet */
     bool wakes_devices; /* there is a push service: EFFECT_PUSH is carried out */
     bool notes_acts;    /* EFFECT_NOTE is */
+    bool checks_sends;  /* EFFECT_CHECK is */
     uint64_t seed;      /* for jitter */
     /* A confirmation spares only that device its push, not the user's other devices. */
     bool pushes_each_device;

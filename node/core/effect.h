@@ -23,6 +23,7 @@ enum effect_type {
     EFFECT_READ,      /* scan; answered by EVENT_READ_DONE, in any order */
     EFFECT_PUSH,      /* wake a device; the last of a message is answered by EVENT_PUSHED */
     EFFECT_NOTE,      /* a change of members, for the audit log: before it is sent to anybody */
+    EFFECT_CHECK,     /* have the backend check a text; always answered by EVENT_CHECKED */
 };
 
 /* An act that was allowed and changes something. If it fails it is noted again, with the error. */
@@ -52,6 +53,16 @@ struct push_target {
     uint64_t registered; /* the write timestamp of the token */
 };
 
+/* A user's message or edit that waits for the backend's verdict. */
+struct check_subject {
+    uint64_t check_id;
+    struct id conversation;
+    struct id message;
+    struct slice conversation_name;
+    struct slice content; /* proto/content.h; valid */
+    bool is_edit;
+};
+
 struct effect {
     enum effect_type type;
     union {
@@ -75,6 +86,7 @@ struct effect {
         } read;
         struct push_target push;
         const struct act_note *note;
+        const struct check_subject *check;
     };
 };
 

@@ -35,6 +35,13 @@ enum event_type {
     EVENT_FOLD,    /* the node stops: some users' events go from memory into their logs */
     EVENT_TICK,    /* nothing but time; due at core_next_deadline_ms */
     EVENT_UNREGISTERED, /* the push service has rejected a device's token permanently */
+    EVENT_CHECKED,      /* the answer to an EFFECT_CHECK */
+};
+
+struct check_verdict {
+    uint64_t check_id;
+    enum columba_error error; /* COLUMBA_OK: the text may be written */
+    struct slice text;        /* for the sender; copied */
 };
 
 struct event {
@@ -88,6 +95,7 @@ struct event {
             struct id device;
             uint64_t registered; /* push_target.registered */
         } unregistered;
+        struct check_verdict checked;
         struct {
             bool is_full; /* the replica takes no more writes; it reads, folds and forgets */
             enum disk_reserve reserve; /* the exceptions, while it is full */

@@ -63,6 +63,7 @@ static void node_close(struct node *node)
     ring_proposal_close(node);
     disk_close(node);
     pusher_close(node);
+    checker_close(node);
     turn_close(node);
     uv_close((uv_handle_t *)&node->sweep, NULL);
     uv_close((uv_handle_t *)&node->stop, NULL);
@@ -123,6 +124,7 @@ static const struct turn_table turn_table = {
     .reply = core_replied,
     .send = peer_send,
     .push = pusher_add,
+    .check = checker_start,
     .note = audit_act,
     .begun = clock_watch_turn,
     .before_end = gossiper_turn,
@@ -192,6 +194,7 @@ static struct core_config config_for_core(struct node *node)
     }
     made.sessions_max = (uint32_t)config->sessions_max;
     made.compares_clocks = node->cluster.topology->node_count > 1;
+    made.checks_sends = *config->send_check_url != '\0';
     made.wakes_devices = *config->push_command != '\0' || *config->push_url != '\0';
     made.pushes_each_device = config->push_silences != 0;
     made.notes_acts = config->audit_members != 0;
@@ -609,7 +612,9 @@ static enum columba_error buffers_make(struct node *node)
 static uint64_t open_files_other(const struct node *node)
 {
     uint64_t of_node = 1 + INTAKE_CONNECTIONS_OF_NODE;
-    return node->config->engine_open_files_max + OPEN_FILES_OTHER +
+    uint64_t checks =
+        *node->config->send_check_url == '\0' ? 0 : node->config->send_check_calls_max;
+    return node->config->engine_open_files_max + OPEN_FILES_OTHER + checks +
            of_node * node->topology->node_count + INTAKE_ADMINISTRATION_CONNECTIONS +
            INTAKE_GREETINGS_SPARE;
 }

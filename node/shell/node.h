@@ -49,6 +49,7 @@
 #include "node/shell/net/peer.h"
 #include "node/shell/net/ready_watch.h"
 #include "node/shell/storage/progress.h"
+#include "node/shell/push/checker.h"
 #include "node/shell/push/pusher.h"
 #include "node/shell/storage/readers.h"
 #include "node/shell/maintenance/repair_watch.h"
@@ -137,6 +138,7 @@ struct node {
     struct ring_proposal proposal;
     struct hints_told hints_told;
     struct pusher pusher;
+    struct checker checker;
     struct runner *runner;     /* of push_command; NULL: there is none */
     struct list jobs;          /* under way (job.h) */
     struct verified *verified; /* the newest check of the store; NULL: none */

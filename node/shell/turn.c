@@ -120,6 +120,17 @@ static void effect_send(struct node *node, const struct effect *effect)
     }
 }
 
+static void effect_check(struct node *node, const struct check_subject *subject)
+{
+    struct turn_outcome outcome = {.type = OUTCOME_CHECKED};
+    if (node->turn.table->check(node, subject, &outcome.verdict)) {
+        return;
+    }
+    if (!outcome_push(&node->turn, outcome)) {
+        log_error(node->log, "send_check", "a send was abandoned: out of memory");
+    }
+}
+
 static void effect_run(struct node *node, const struct effect *effect)
 {
     switch (effect->type) {
@@ -140,6 +151,9 @@ static void effect_run(struct node *node, const struct effect *effect)
         return;
     case EFFECT_NOTE:
         node->turn.table->note(node, effect->note);
+        return;
+    case EFFECT_CHECK:
+        effect_check(node, effect->check);
         return;
     case EFFECT_PUSH:
         node->turn.table->push(node, &effect->push);
@@ -192,6 +206,9 @@ static void effects_drain(struct node *node)
         }
         if (outcome.type == OUTCOME_READ) {
             step_read(node, &outcome);
+        } else if (outcome.type == OUTCOME_CHECKED) {
+            core_step(node->core,
+                      &(struct event){.type = EVENT_CHECKED, .checked = outcome.verdict});
         } else {
             step_unsent(node, &outcome);
         }

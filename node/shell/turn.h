@@ -28,11 +28,12 @@ struct node;
 
 /* What came of an effect at once, and waits until the core has been left. */
 struct turn_outcome {
-    enum { OUTCOME_READ, OUTCOME_UNSENT } type;
+    enum { OUTCOME_READ, OUTCOME_UNSENT, OUTCOME_CHECKED } type;
     uint64_t id; /* of the read, or of the request to a node */
     uint16_t node;
     enum columba_error error;
     struct scan_result scan;
+    struct check_verdict verdict;
 };
 
 /* Those above: the turn calls them, and knows nothing of them. */
@@ -45,6 +46,9 @@ struct turn_table {
                                const struct message *message);
     void (*push)(struct node *node, const struct push_target *target);
     void (*note)(struct node *node, const struct act_note *note);
+    /* False: the verdict is there at once. */
+    bool (*check)(struct node *node, const struct check_subject *subject,
+                  struct check_verdict *out_verdict);
     /* Time has moved on. */
     void (*begun)(struct node *node);
     /* Does what is due, so that a busy loop cannot starve it. */

@@ -186,6 +186,7 @@ static void drain(struct rig *rig)
             table->batch_drop(rig->batch, effect.write.key);
             break;
         case EFFECT_PUSH:
+        case EFFECT_CHECK:
         case EFFECT_NOTE:
             break; /* no device is woken, and there is no audit log */
         case EFFECT_READ:

@@ -195,6 +195,7 @@ static void carry_out(struct stage *stage, uint16_t node, const struct effect *e
         player->removes++;
         table->batch_drop(player->batch, effect->write.key);
         break;
+    case EFFECT_CHECK:
     case EFFECT_NOTE:
         break; /* there is no audit log */
     case EFFECT_PUSH:

@@ -282,6 +282,11 @@ on what each option may be.
   push_secret: ""  # 0 to 128 bytes
   push_format: lines  # lines, json
   push_silences: user  # user, device
+  send_check_url: ""  # 0 to 4096 bytes
+  send_check_secret: ""  # 0 to 128 bytes
+  send_check_timeout: 1s  # 1ms to 2s
+  send_check_outage: reject  # reject, allow
+  send_check_calls: 128  # 1 to 4096
   limits:
     connections_max: 12000  # 8 to 1000000
     user_connections: 256  # 1 to 1000000
@@ -293,6 +298,7 @@ on what each option may be.
     member_sends_per_min: 0  # 0 to 1000000
     user_conversations_per_h: 0  # 0 to 1000000
     user_invitations_per_h: 0  # 0 to 1000000
+    user_reports_per_h: 30  # 0 to 1000000
     user_claims_per_h: 0  # 0 to 1000000
     identity_writes_per_s: 200  # 0 to 1000000
     identity_bytes_per_h: 2GiB  # 0B to 64GiB

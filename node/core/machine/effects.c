@@ -171,6 +171,15 @@ bool effects_note(struct effects *effects, const struct act_note *note)
     return effect != NULL;
 }
 
+bool effects_check(struct effects *effects, const struct check_subject *subject)
+{
+    struct effect *effect = effect_append(effects, EFFECT_CHECK);
+    if (effect != NULL) {
+        effect->check = subject;
+    }
+    return effect != NULL;
+}
+
 bool effects_read_row(struct effects *effects, uint64_t read_id, const struct row_key *key)
 {
     struct key_bytes begin = row_key_encode(key);

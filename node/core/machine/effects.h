@@ -42,6 +42,8 @@ bool effects_write(struct effects *effects, enum effect_type type, struct slice 
 bool effects_read(struct effects *effects, uint64_t read_id, const struct read_query *query);
 bool effects_push(struct effects *effects, const struct push_target *target);
 bool effects_note(struct effects *effects, const struct act_note *note);
+/* Not copied: it is in an operation's arena. */
+bool effects_check(struct effects *effects, const struct check_subject *subject);
 /* This one row. */
 bool effects_read_row(struct effects *effects, uint64_t read_id, const struct row_key *key);
 /* Takes back what was added since last_next was `before`, in this step. */

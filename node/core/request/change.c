@@ -31,6 +31,7 @@
 #include "node/core/coordinator/write.h"
 #include "node/core/machine/answer.h"
 #include "node/core/machine/clock.h"
+#include "node/core/coordinator/messages/backend_check.h"
 #include "node/core/request/begin.h"
 #include "node/core/request/fragment.h"
 #include "node/core/request/table.h"
@@ -67,6 +68,7 @@ struct change {
     bool is_end_to_end; /* the message is encrypted for devices */
     bool is_moderator;  /* the actor is an admin or an owner; looked up only where it matters */
     bool has_old_format;
+    bool needs_verdict;
     bool is_crowded;       /* it goes into a row of its own (crowd.h) */
     struct id affected[2]; /* whose message or pin it changes */
     struct blocks blocks;
@@ -411,6 +413,31 @@ static bool is_outlived(const struct core *core, const struct change *change)
            hlc_unix_ms(change->stored_stamp) >= made_ms;
 }
 
+static void verdict_apply(struct core *core, struct op *op)
+{
+    struct change *change = op->request;
+    change->needs_verdict = false;
+    (op->status.error == COLUMBA_OK ? change_write : op_finish)(core, op);
+}
+
+/* The retry of a stored edit is not checked, and the text that it brings is never written. */
+static void verdict_request(struct core *core, struct op *op)
+{
+    const struct change *change = op->request;
+    COLUMBA_ASSERT(change->kind == CHANGE_EDIT && op->status.error == COLUMBA_OK);
+    const struct check_subject subject = {.conversation = change->conversation,
+                                          .message = change->message,
+                                          .content = change->content,
+                                          .is_edit = true};
+    if (change->stamp == 0 || change->stamp > change->stored_stamp) {
+        backend_check_begin(core, op, &subject, verdict_apply);
+    } else if (change->stamp == change->stored_stamp) {
+        change_write(core, op);
+    } else {
+        op_finish(core, op); /* a later edit has replaced it */
+    }
+}
+
 static void record_was_read(struct core *core, struct op *op)
 {
     struct change *change = op->request;
@@ -437,7 +464,7 @@ static void record_was_read(struct core *core, struct op *op)
         pins_ask(core, op);
         return;
     }
-    change_write(core, op);
+    (change->needs_verdict ? verdict_request : change_write)(core, op);
 }
 
 /* Devices keep an encrypted message unless its deletion is signed. */
@@ -899,6 +926,7 @@ void request_change(struct core *core, const struct event *event)
                         .has_old_format = event->request.has_old_format,
                         .asked_ms = event->clock == 0 ? core->unix_ms : hlc_unix_ms(event->clock)};
     change->is_moderator = is_backends(change);
+    change->needs_verdict = change->kind == CHANGE_EDIT && backend_check_applies(core, event);
     if (!op_keep(op, request->actor, &change->actor_name) || !key_keep(op, request, change) ||
         !op_keep(op, request->content, &change->content)) {
         op_refuse(core, op, ERR_NO_MEMORY, NULL);

@@ -15,11 +15,12 @@
 #include "node/core/coordinator/members/fanout.h"
 #include "node/core/coordinator/levels.h"
 #include "node/core/coordinator/message_row.h"
-#include "node/core/coordinator/read/read.h"
+#include "node/core/coordinator/read/read_one.h"
 #include "node/core/coordinator/members/throttle.h"
 #include "node/core/coordinator/write.h"
 #include "node/core/machine/answer.h"
 #include "node/core/machine/clock.h"
+#include "node/core/coordinator/messages/backend_check.h"
 #include "node/core/request/begin.h"
 #include "node/core/request/fragment.h"
 #include "node/core/request/send_late.h"
@@ -36,6 +37,8 @@ struct send {
     uint32_t own_lifetime_s; /* what the content says, whatever the retention is */
     uint32_t move_after_ms;
     struct attempts attempts;
+    bool needs_verdict;
+    struct message_status verdict; /* while the message is looked for */
 };
 
 static void send_admitted(struct core *core, struct op *op);
@@ -85,9 +88,8 @@ static void stamp_was_read(struct core *core, struct op *op)
     fanout_begin(core, op, &send->order, NULL);
 }
 
-static void stamp_read(struct core *core, struct op *op)
+static void stored_read(struct core *core, struct op *op, op_next *done)
 {
-    COLUMBA_ASSERT(op->connection == 0); /* it may take a while */
     const struct fanout_order *order = &((const struct send *)op->request)->order;
     uint8_t key[1 + ID_BYTES] = {ID_BYTES};
     clustering_of_id(TABLE_MESSAGE, &order->message, key + 1);
@@ -96,8 +98,13 @@ static void stamp_read(struct core *core, struct op *op)
                                        .limit_rows = 1,
                                        .limit_bytes = ROW_MAX_BYTES};
     struct partition partition = partition_conversation(&core->cluster, &order->conversation);
-    read_start(core, op, &partition, &query, level_reads(core, &order->conversation),
-               stamp_was_read);
+    read_start(core, op, &partition, &query, level_reads(core, &order->conversation), done);
+}
+
+static void stamp_read(struct core *core, struct op *op)
+{
+    COLUMBA_ASSERT(op->connection == 0); /* it may take a while */
+    stored_read(core, op, stamp_was_read);
 }
 
 static void channel_tell(struct core *core, struct op *op)
@@ -172,12 +179,54 @@ static void send_write(struct core *core, struct op *op)
                 send_written);
 }
 
+/* A retry of a stored message ends as it would without the check, but no other text is written. */
+static void rejected_was_read(struct core *core, struct op *op)
+{
+    const struct send *send = op->request;
+    COLUMBA_ASSERT(send->verdict.error != COLUMBA_OK);
+    struct cell cell;
+    if (op->status.error != COLUMBA_OK ||
+        row_find(read_first_row(op), COLUMN_MESSAGE_DELETED, &cell)) {
+        op_finish(core, op);
+    } else if (read_first_row(op).size == 0) {
+        op->status = send->verdict;
+        op_finish(core, op);
+    } else if (row_find(read_first_row(op), COLUMN_MESSAGE_CONTENT, &cell) &&
+               slice_equal(cell.value, send->content)) {
+        send_write(core, op);
+    } else {
+        op->status = (struct message_status){.error = ERR_ID_CONFLICT};
+        send_written(core, op);
+    }
+}
+
+static void verdict_apply(struct core *core, struct op *op)
+{
+    struct send *send = op->request;
+    send->needs_verdict = false;
+    send->verdict = op->status;
+    if (op->status.error == COLUMBA_OK) {
+        send_write(core, op);
+    } else {
+        stored_read(core, op, rejected_was_read);
+    }
+}
+
+static void verdict_request(struct core *core, struct op *op)
+{
+    const struct send *send = op->request;
+    const struct check_subject subject = {.conversation = send->order.conversation,
+                                          .message = send->order.message,
+                                          .content = send->content};
+    backend_check_begin(core, op, &subject, verdict_apply);
+}
+
 static void send_throttle(struct core *core, struct op *op)
 {
     const struct send *send = op->request;
     if (!quota_has_limits(&core->quota) || send->attempts.again > 0 ||
         throttle_lets_send(core, op)) {
-        send_write(core, op);
+        (send->needs_verdict ? verdict_request : send_write)(core, op);
     }
 }
 
@@ -251,6 +300,7 @@ void request_send(struct core *core, const struct event *event)
                           .content = request->content,
                           .move_after_ms = request->move_after_ms,
                           .own_lifetime_s = content.lifetime_s};
+    send->needs_verdict = backend_check_applies(core, event);
     if (event->request.has_old_format && request->move_after_ms != 0) {
         send->move_after_ms = SEND_FOLLOWS_MOVES;
     }

@@ -15,7 +15,8 @@
 #include "node/shell/config/memory_plan.h"
 #include "node/shell/config/option.h"
 #include "node/shell/config/units.h"
-#include "node/shell/config/push_secret.h"
+#include "proto/webhook/secret.h"
+#include "proto/webhook/url.h"
 
 /* Nodes, names and texts of the largest file that is read, several times over. */
 #define CONFIG_ARENA_BYTES (16u * MIB)
@@ -397,21 +398,38 @@ static enum columba_error backup_s3_check(struct config_load *load)
 
 static enum columba_error push_secret_check(struct config_load *load)
 {
-    uint8_t key[PUSH_KEY_MAX_BYTES];
+    uint8_t key[WEBHOOK_KEY_MAX_BYTES];
     const char *secret = load->config->push_secret;
-    return *secret == '\0' || push_secret_decode(secret, key) > 0
+    return *secret == '\0' || webhook_secret_decode(secret, key) > 0
                ? COLUMBA_OK
                : config_fail(load, load->config->lines[CONFIG_push_secret],
-                             "push_secret: expected whsec_ and 24 to 64 bytes in base64; make one "
-                             "with `echo whsec_$(openssl rand -base64 32)`");
+                             "push_secret: expected " WEBHOOK_SECRET_FORM);
+}
+
+static enum columba_error send_check_validate(struct config_load *load)
+{
+    uint8_t key[WEBHOOK_KEY_MAX_BYTES];
+    const struct config *config = load->config;
+    if (*config->send_check_url == '\0') {
+        return COLUMBA_OK;
+    }
+    if (!webhook_url_is_valid(config->send_check_url)) {
+        return config_fail(load, config->lines[CONFIG_send_check_url],
+                           "send_check_url: expected an http:// or https:// URL");
+    }
+    return webhook_secret_decode(config->send_check_secret, key) > 0
+               ? COLUMBA_OK
+               : config_fail(load, config->lines[CONFIG_send_check_secret],
+                             "send_check_secret: expected " WEBHOOK_SECRET_FORM);
 }
 
 static enum columba_error config_resolve(struct config_load *load)
 {
     static enum columba_error (*const steps[])(struct config_load *) = {
-        defaults_set,      listen_parse,      nodes_resolve,        factors_resolve, listen_check,
-        http_listen_check, limits_check,      replace_check,        data_key_check,  audit_check,
-        backup_s3_check,   push_secret_check, config_legacy_accept,
+        defaults_set,        listen_parse,         nodes_resolve,   factors_resolve,
+        listen_check,        http_listen_check,    limits_check,    replace_check,
+        data_key_check,      audit_check,          backup_s3_check, push_secret_check,
+        send_check_validate, config_legacy_accept,
     };
     for (size_t i = 0; i < sizeof steps / sizeof *steps; i++) {
         enum columba_error error = steps[i](load);

@@ -154,6 +154,16 @@
       "Body of a request to push_url: JSON lines, or one JSON object with the array `notifications`. The Standard Webhooks libraries expect `json`.") \
     X(CHOICE, push_silences, "push_silences", "user", 0, 0, "user|device",                          \
       "Who gets no notification once a device has confirmed a message. With `device`, an open desktop does not silence the phone.") \
+    X(TEXT, send_check_url, "send_check_url", "", 0, 4096, "",                                      \
+      "URL at which the backend allows or rejects each message and edit of a user. Set it on every node. Empty: no check.") \
+    X(TEXT, send_check_secret, "send_check_secret", "", 0, 128, "",                                 \
+      "Signs requests to send_check_url, which requires it: `whsec_` and 24 to 64 random bytes in base64.") \
+    X(DURATION, send_check_timeout_ms, "send_check_timeout", "1s", 1, 2000, "",                     \
+      "Time for send_check_url to respond. Clients try another node after 2.5 s.")                  \
+    X(CHOICE, send_check_allows_outage, "send_check_outage", "reject", 0, 0, "reject|allow",        \
+      "What happens to a message if send_check_url fails or times out. With `reject`, the send fails with UNAVAILABLE and can be retried.") \
+    X(NUMBER, send_check_calls_max, "send_check_calls", "128", 1, 4096, "",                         \
+      "Maximum calls in flight, and connections, from this node to send_check_url. Further sends fail with OVERLOADED.") \
     X(NUMBER, connections_max, "limits.connections_max", "12000", 8, 1000000, "",                   \
       "Maximum client connections; more are rejected. Nodes and operators have separate slots.")    \
     X(NUMBER, user_connections_max, "limits.user_connections", "256", 1, 1000000, "",               \
@@ -174,6 +184,8 @@
       "Conversations that one user may create per hour; all may come in one burst. 0: no limit.")   \
     X(NUMBER, user_invitations_per_h, "limits.user_invitations_per_h", "0", 0, 1000000, "",         \
       "Members that one user may add per hour, including those of new conversations. 0: no limit.") \
+    X(NUMBER, user_reports_per_h, "limits.user_reports_per_h", "30", 0, 1000000, "",                \
+      "Reports per user per hour on this node. 0: no limit.")                                       \
     X(NUMBER, user_claims_per_h, "limits.user_claims_per_h", "0", 0, 1000000, "",                   \
       "Key package claims per user per hour. Adding a device to an encrypted conversation takes about two. 0: no limit.") \
     X(NUMBER, identity_writes_per_s, "limits.identity_writes_per_s", "0", 0, 1000000, "",           \

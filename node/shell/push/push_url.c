@@ -3,9 +3,8 @@
 #include <jansson.h>
 
 #include "base/assert.h"
-#include "base/wall_clock.h"
-#include "node/shell/config/push_secret.h"
 #include "node/shell/node.h"
+#include "proto/webhook/signature.h"
 
 /* Enough for every position of a batch, each on an indented line of its own. */
 #define RESPONSE_MAX_BYTES ((size_t)16 * PUSHER_BATCH_LINES)
@@ -61,42 +60,16 @@ static enum push_blame blame_of(const struct push_call *call, long status)
     return status == 500 ? PUSH_BLAME_UNKNOWN : PUSH_BLAME_SERVICE;
 }
 
-/* The list is not empty, so its head stays. */
-static bool header_add(struct curl_slist *headers, const char *start, const char *value)
-{
-    char line[128];
-    snprintf(line, sizeof line, "%s%s", start, value);
-    return curl_slist_append(headers, line) != NULL;
-}
-
-/* Standard Webhooks: HMAC-SHA-256 of "id.timestamp.body". The id is a hash of the body, so a
- * repeated request keeps it. False: no memory. */
+/* The id is a hash of the body, so a repeated request keeps it. False: no memory. */
 static bool headers_sign(struct curl_slist *headers, const struct push_call *call)
 {
     const char *secret = call->node->config->push_secret;
     if (*secret == '\0') {
         return true;
     }
-    uint8_t key[PUSH_KEY_MAX_BYTES];
-    const size_t key_bytes = push_secret_decode(secret, key);
-    COLUMBA_ASSERT(key_bytes > 0); /* the configuration was checked */
-    char id[ID_TEXT_BYTES], seconds[24], start[sizeof id + sizeof seconds + 1];
-    const struct id hash = id_of_bytes(slice_of(call->body, call->body_bytes));
-    id_to_text(&hash, id);
-    snprintf(seconds, sizeof seconds, "%llu", (unsigned long long)(wall_clock_ms() / 1000));
-    snprintf(start, sizeof start, "%s.%s.", id, seconds);
-
-    uint8_t mac[crypto_auth_hmacsha256_BYTES];
-    char signature[sodium_base64_ENCODED_LEN(sizeof mac, sodium_base64_VARIANT_ORIGINAL)];
-    crypto_auth_hmacsha256_state state;
-    crypto_auth_hmacsha256_init(&state, key, key_bytes);
-    crypto_auth_hmacsha256_update(&state, (const uint8_t *)start, strlen(start));
-    crypto_auth_hmacsha256_update(&state, (const uint8_t *)call->body, call->body_bytes);
-    crypto_auth_hmacsha256_final(&state, mac);
-    sodium_bin2base64(signature, sizeof signature, mac, sizeof mac, sodium_base64_VARIANT_ORIGINAL);
-    return header_add(headers, "webhook-id: ", id) &&
-           header_add(headers, "webhook-timestamp: ", seconds) &&
-           header_add(headers, "webhook-signature: v1,", signature);
+    const struct slice body = slice_of(call->body, call->body_bytes);
+    const struct id hash = id_of_bytes(body);
+    return webhook_sign(headers, secret, &hash, body);
 }
 
 static void post(struct push_call *call, CURL *curl, struct curl_slist *headers)

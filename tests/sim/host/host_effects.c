@@ -370,6 +370,7 @@ static void carry_out(struct host *host, const struct effect *effect)
     case EFFECT_READ:
         carry_read(host, effect);
         break;
+    case EFFECT_CHECK:
     case EFFECT_NOTE:
         break; /* there is no audit log */
     case EFFECT_PUSH:

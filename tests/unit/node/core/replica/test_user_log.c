@@ -108,6 +108,7 @@ static void keep_effects(void)
             keep_write(&effect);
             break;
         case EFFECT_PUSH:
+        case EFFECT_CHECK:
         case EFFECT_NOTE:
             break; /* no device is woken, and there is no audit log */
         case EFFECT_READ:

@@ -173,6 +173,7 @@ static void carry_out(const struct effect *effect)
             solo.on_push(&effect->push);
         }
         break;
+    case EFFECT_CHECK:
     case EFFECT_NOTE:
         break;
     }

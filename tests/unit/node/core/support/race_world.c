@@ -200,6 +200,7 @@ static void carry_out(struct race_world *world, uint16_t node, const struct effe
         table->batch_drop(player->batch, effect->write.key);
         break;
     case EFFECT_PUSH:
+    case EFFECT_CHECK:
     case EFFECT_NOTE:
         break; /* no device is woken, and there is no audit log */
     case EFFECT_READ:

@@ -1,0 +1,19 @@
+/* The JSON that a backend receives (docs/how-to/webhooks.md). NULL always means no memory. */
+#ifndef COLUMBA_PROTO_WEBHOOK_PAYLOAD_H
+#define COLUMBA_PROTO_WEBHOOK_PAYLOAD_H
+
+#include <jansson.h>
+
+#include "proto/content.h"
+
+/* Invalid bytes become U+FFFD, so that one such byte does not hide a text from a filter. */
+json_t *payload_text(struct slice bytes);
+json_t *payload_id(const struct id *id);
+json_t *payload_time(uint64_t unix_ms);
+/* Of an encrypted message, only who and where. */
+json_t *payload_message(struct slice conversation, const struct id *id,
+                        const struct content *content);
+/* Takes the reference to `data`, which may be NULL. The caller frees the text. */
+char *payload_encode(const char *type, uint64_t unix_ms, json_t *data);
+
+#endif
