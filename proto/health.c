@@ -141,6 +141,22 @@ static void commits_examine(const struct health *health, const json_t *info)
     }
 }
 
+static void strain_examine(const struct health *health, const json_t *info)
+{
+    const double pressure = number(info, "risk", "write_pressure");
+    const double load = number(info, "risk", "core_load");
+    if (pressure >= HEALTH_WRITE_PRESSURE) {
+        health_report(
+            health, HEALTH_compaction_backlog,
+            "slows writes because flushes or compactions are behind: write pressure is %.0f%%",
+            pressure * 100);
+    }
+    if (load >= HEALTH_CORE_LOAD) {
+        health_report(health, HEALTH_busy_core,
+                      "has a saturated core thread: it uses %.0f%% of a CPU", load * 100);
+    }
+}
+
 static void corruption_examine(const struct health *health, const json_t *info, double unix_s)
 {
     const double found_s = number(info, "shell", "corruption_time");
@@ -228,6 +244,7 @@ void health_info_examine(const struct health *health, const json_t *info, double
 {
     space_examine(health, info);
     commits_examine(health, info);
+    strain_examine(health, info);
     corruption_examine(health, info, unix_s);
     certificate_examine(health, info, unix_s);
     backlogs_examine(health, info);

@@ -6,6 +6,8 @@
 #include "base/assert.h"
 #include "base/wall_clock.h"
 #include "node/shell/node.h"
+#include "node/shell/storage/storage.h"
+#include "node/store/engine/write_pressure.h"
 
 /* ---- effects ---- */
 
@@ -244,7 +246,7 @@ void turn_begin(struct node *node)
     turn->table->begun(node);
 }
 
-static uint64_t thread_cpu_ns(void)
+uint64_t turn_cpu_ns(void)
 {
     struct timespec used;
     clock_gettime(CLOCK_THREAD_CPUTIME_ID, &used);
@@ -258,7 +260,7 @@ static void turn_rest(struct node *node)
     uint64_t now_ns = uv_hrtime();
     if (pace_is_due(&turn->pace, now_ns)) {
         pace_measure(&turn->pace, now_ns,
-                     thread_cpu_ns() + committer_cpu_us(&node->committer) * 1000u);
+                     turn_cpu_ns() + committer_cpu_us(&node->committer) * 1000u);
         node->counters.load_permille = turn->pace.load_permille;
     }
     uint64_t wait_ns = pace_wait_ns(&turn->pace, turn->rested_ns, now_ns, PACE_TURN_MAX_NS);
@@ -276,12 +278,12 @@ static void hand_fired(uv_timer_t *timer)
     turn_begin(timer->data);
 }
 
-/* True: the batch waits for more, and its timer is set. */
-static bool batch_waits(struct node *node)
+/* For how long the batch waits for more. */
+static uint64_t batch_wait_ns(struct node *node)
 {
     struct turn *turn = &node->turn;
-    if (node->mode != NODE_NORMAL || node->intake.batch_bytes >= PACE_BATCH_BYTES) {
-        return false;
+    if (node->intake.batch_bytes >= PACE_BATCH_BYTES) {
+        return 0;
     }
     uint64_t wait_ns =
         pace_wait_ns(&turn->pace, node->committer.handed_ns, turn->now_ns, PACE_COMMIT_MAX_NS);
@@ -289,6 +291,23 @@ static bool batch_waits(struct node *node)
     if (!core_awaits_commit(node->core) && unawaited_due_ns > turn->now_ns) {
         wait_ns = unawaited_due_ns - turn->now_ns;
     }
+    return wait_ns;
+}
+
+/* True: the batch waits, and its timer is set. Waiting here keeps the write pressure out of the
+ * commits' latency, by which a slow disk is recognised. */
+static bool batch_waits(struct node *node)
+{
+    struct turn *turn = &node->turn;
+    if (node->mode != NODE_NORMAL) {
+        return false;
+    }
+    const uint64_t admitted_ns =
+        node->committer.handed_ns +
+        write_pressure_delay_ns(storage_pressure(node->engine), node->committer.handed_bytes);
+    const uint64_t wait_ns = admitted_ns > turn->now_ns && admitted_ns > node->committer.handed_ns
+                                 ? admitted_ns - turn->now_ns
+                                 : batch_wait_ns(node);
     if (wait_ns != 0) {
         uv_update_time(&node->loop);
         uv_timer_start(&turn->hand, hand_fired, (wait_ns + 999999u) / 1000000u, 0);

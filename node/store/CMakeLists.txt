@@ -3,7 +3,7 @@ find_package(Threads REQUIRED)
 columba_library(columba_store
     FOLDERS row scan
     SOURCES engine/batch_memory.c engine/damage.c engine/engine_memory.c engine/id_bound.c
-            engine/change_log.c
+            engine/change_log.c engine/write_pressure.c
             engine/sorted_map.c files/data_identity.c files/file_header.c memtable/memtable.c
             memtable/prefix_tree.c
     LIBS columba_base)

@@ -116,6 +116,20 @@ groups:
           summary: "{{ $labels.node }} is behind with push notifications."
           runbook_url: file:///usr/share/doc/columba-node/runbook.md#push-backlog
 
+      - alert: ColumbaCompactionBacklog
+        expr: columba_write_pressure_ratio >= 0.4
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.node }} slows writes because compaction is behind."
+          runbook_url: file:///usr/share/doc/columba-node/runbook.md#compaction-backlog
+      - alert: ColumbaBusyCore
+        expr: columba_core_load_ratio >= 0.9
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.node }} has a saturated core thread."
+          runbook_url: file:///usr/share/doc/columba-node/runbook.md#busy-core-thread
       - alert: ColumbaMemoryLow
         expr: columba_memory_missing_bytes > 0
         for: 1m

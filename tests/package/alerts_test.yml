@@ -238,6 +238,32 @@ tests:
 
   - interval: 15s
     input_series:
+      - {series: 'columba_write_pressure_ratio{node="a"}', values: 0.95+0x70}
+      - {series: 'columba_write_pressure_ratio{node="b"}', values: 0.3+0x70}
+    alert_rule_test:
+      - alertname: ColumbaCompactionBacklog
+        eval_time: 6m
+        exp_alerts:
+          - exp_labels: {node: a, severity: warning}
+            exp_annotations:
+              summary: a slows writes because compaction is behind.
+              runbook_url: file:///usr/share/doc/columba-node/runbook.md#compaction-backlog
+
+  - interval: 15s
+    input_series:
+      - {series: 'columba_core_load_ratio{node="a"}', values: 0.95+0x70}
+      - {series: 'columba_core_load_ratio{node="b"}', values: 0.3+0x70}
+    alert_rule_test:
+      - alertname: ColumbaBusyCore
+        eval_time: 6m
+        exp_alerts:
+          - exp_labels: {node: a, severity: warning}
+            exp_annotations:
+              summary: a has a saturated core thread.
+              runbook_url: file:///usr/share/doc/columba-node/runbook.md#busy-core-thread
+
+  - interval: 15s
+    input_series:
       - {series: 'columba_memory_missing_bytes{node="a"}', values: 9+0x70}
       - {series: 'columba_memory_missing_bytes{node="b"}', values: 0+0x70}
     alert_rule_test:

@@ -128,7 +128,7 @@
     X(CHOICE, direct_reads, "direct_reads", "false", 0, 0, "false|true",                            \
       "Read data files without the kernel's page cache, if the file system has O_DIRECT. This saves CPU if the data in use is far larger than the machine's memory. Give the freed memory to history_cache_size.") \
     X(BYTES, background_bytes_per_s, "background_write_rate", "64MiB", 1 * MIB, 64 * CONFIG_GIB, "", \
-      "Maximum bytes per second written by flushes and compactions, so that they do not delay commits. A busy node with little backlog compacts at a quarter of it.") \
+      "Bytes per second written by flushes and compactions, so that they do not delay commits. A busy node with little backlog compacts at a quarter of this rate. A node that falls behind uses up to eight times as much.") \
     X(BYTES, disk_reserve_bytes, "disk_reserve", "0", 0, 1024 * CONFIG_GIB, "",                     \
       "Free space below which the node rejects writes but still serves reads. 0: 5% of the disk, at most 1 GiB. It is never less than four memtables, which the store needs to reopen.") \
     X(BYTES, fingerprint_bytes_per_s, "fingerprint_rate", "32MiB", 0, 64 * CONFIG_GIB, "",          \
@@ -138,7 +138,7 @@
     X(DURATION, repair_pause_ms, "repair_pause", "60s", 10, 86400000, "",                           \
       "Delay between a write and the anti-entropy repair of its range.")                            \
     X(NUMBER, background_threads, "background_threads", "2", 1, 64, "",                             \
-      "Threads for flushes and compactions.")                                                       \
+      "Compactions that run at once when there is a backlog. Otherwise one runs. Flushes have threads of their own.") \
     X(NUMBER, reader_threads, "reader_threads", "8", 1, 64, "",                                     \
       "Threads for reads that have to wait for the disk. Repair, streaming and cleanup have up to " \
       "four more, at a lower priority.")                                                            \

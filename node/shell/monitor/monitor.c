@@ -7,6 +7,7 @@
 #include "node/shell/monitor/overview.h"
 #include "node/shell/monitor/risk.h"
 #include "node/shell/monitor/slow_log.h"
+#include "node/shell/monitor/strain.h"
 #include "node/shell/monitor/survey.h"
 #include "node/shell/monitor/symptoms.h"
 #include "node/shell/monitor/top.h"
@@ -32,6 +33,7 @@ struct monitor {
     struct traffic traffic;
     struct slow_log slow;
     struct risk risk;
+    struct strain strain;
     struct symptoms symptoms;
     struct survey survey;
     uint64_t top_requests[INTAKE_ADMINISTRATION_REQUESTS]; /* ids; they wait for the survey */
@@ -101,12 +103,13 @@ static json_t *vitals_report(const struct node *node)
     const uint64_t needed = memory_plan_ceiling_bytes(node->config);
     const uint64_t allowed = node->config->container_bytes;
     const uint64_t missing = needed > allowed ? needed - allowed : 0;
-    return json_pack("{s:{s:b}, s:o, s:{s:f, s:f}, s:{s:I, s:I}}", "node", "disk_full",
+    return json_pack("{s:{s:b}, s:o, s:{s:f, s:f}, s:{s:I, s:I, s:f, s:f}}", "node", "disk_full",
                      node->disk.is_full, "engine", disk_report(node), "traffic",
                      "top_conversation_per_s", busiest.per_s, "top_conversation_share",
                      busiest.share, "risk", "push_backlog_ms",
                      (json_int_t)risk_push_backlog_ms(&monitor->risk, node), "memory_missing_bytes",
-                     (json_int_t)missing);
+                     (json_int_t)missing, "write_pressure", monitor->strain.write_pressure,
+                     "core_load", monitor->strain.core_load);
 }
 
 static void info_extend(struct node *node, json_t *info)
@@ -285,6 +288,7 @@ static void tick_fired(uv_timer_t *timer)
     top_tick(&monitor->top, node);
     traffic_tick(&monitor->traffic, node);
     risk_tick(&monitor->risk, node);
+    strain_tick(&monitor->strain, node);
     json_t *vitals = vitals_report(node);
     symptoms_log(&monitor->symptoms, node, vitals);
     json_decref(vitals);

@@ -9,8 +9,9 @@
 
 #define LOG_INTERVAL_MS 300000U
 
-static const char *const logged[SYMPTOMS_LOGGED] = {"slow_disk", "disk_low", "hot_conversation",
-                                                    "push_backlog", "memory_low"};
+static const char *const logged[SYMPTOMS_LOGGED] = {
+    "slow_disk",  "disk_low",           "hot_conversation", "push_backlog",
+    "memory_low", "compaction_backlog", "busy_core"};
 
 static json_t *findings_of(const struct node *node, const json_t *info)
 {

@@ -5,7 +5,7 @@
 #include <jansson.h>
 #include <stdint.h>
 
-#define SYMPTOMS_LOGGED 5U
+#define SYMPTOMS_LOGGED 7U
 
 struct node;
 

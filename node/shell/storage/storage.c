@@ -61,7 +61,18 @@ void storage_busy_set(struct engine *engine, bool is_busy)
 {
     engine_rocksdb_busy_set(engine, is_busy);
 }
+
+uint32_t storage_pressure(struct engine *engine)
+{
+    return engine_rocksdb_pressure(engine);
+}
 #else
+uint32_t storage_pressure(struct engine *engine)
+{
+    (void)engine;
+    return 0;
+}
+
 void storage_busy_set(struct engine *engine, bool is_busy)
 {
     (void)engine;

@@ -28,5 +28,7 @@ enum columba_error storage_check(const char *directory, const struct data_keys *
 void storage_retune(const struct config *config, struct engine *engine);
 /* A few times a second: whether compaction should yield to clients. */
 void storage_busy_set(struct engine *engine, bool is_busy);
+/* See node/store/engine/write_pressure.h. */
+uint32_t storage_pressure(struct engine *engine);
 
 #endif

@@ -23,6 +23,7 @@
 #include "node/store/rocksdb/compaction/daily_flush.h"
 #include "node/store/rocksdb/durable_mark.h"
 #include "node/store/engine/engine.h"
+#include "node/store/engine/write_pressure.h"
 #include "node/store/rocksdb/engine_rocksdb.h"
 #include "node/store/rocksdb/compaction/level0_merge.h"
 #include "node/store/memtable/prefix_tree.h"
@@ -41,6 +42,8 @@
 
 /* Of each space. Further rows of a batch are inserted without prefetching. */
 #define LOOKAHEAD_ROWS 16384u
+/* Measuring the write pressure takes RocksDB's mutex, so not every commit does. */
+#define PRESSURE_SAMPLES_PER_MEMTABLE 64u
 
 struct engine_batch {
     struct rocksdb_engine *owner;
@@ -61,6 +64,8 @@ struct rocksdb_engine {
     struct daily_flush daily_flush;
     struct level0_merge level0_merge;
     atomic_uint compactions_asked; /* under way */
+    atomic_uint pressure;
+    size_t unsampled_bytes; /* the committing thread's */
     bool dates_commits;
     atomic_bool is_full;
     struct durable_mark mark; /* the committing thread's */
@@ -196,6 +201,27 @@ static enum columba_error deep_rows_flatten(struct rocksdb_engine *rocksdb)
     return error;
 }
 
+static void pressure_sample(struct rocksdb_engine *rocksdb)
+{
+    const uint32_t rows =
+        compaction_pressure(rocksdb->database, rocksdb->families[SPACE_ROWS], rocksdb->setup.rows);
+    const uint32_t local = compaction_pressure(rocksdb->database, rocksdb->families[SPACE_LOCAL],
+                                               rocksdb->setup.local);
+    atomic_store(&rocksdb->pressure, MAX(rows, local));
+    write_rate_speed_up(rocksdb->setup.rate, write_pressure_speedup(MAX(rows, local)));
+}
+
+static void pressure_follow(struct rocksdb_engine *rocksdb, size_t commit_bytes)
+{
+    const size_t memtable_bytes = rocksdb_options_get_write_buffer_size(rocksdb->setup.rows);
+    rocksdb->unsampled_bytes += commit_bytes;
+    if (rocksdb->setup.rate != NULL &&
+        rocksdb->unsampled_bytes >= memtable_bytes / PRESSURE_SAMPLES_PER_MEMTABLE) {
+        rocksdb->unsampled_bytes = 0;
+        pressure_sample(rocksdb);
+    }
+}
+
 static enum columba_error rocksdb_commit(struct engine *engine, struct engine_batch *batch,
                                          bool sync)
 {
@@ -218,6 +244,7 @@ static enum columba_error rocksdb_commit(struct engine *engine, struct engine_ba
         }
         atomic_fetch_add(&rocksdb->commits, 1);
         atomic_fetch_add(&rocksdb->rows_written, rocksdb_batch_count(batch));
+        pressure_follow(rocksdb, rocksdb_batch_bytes(batch));
     }
     return error;
 }
@@ -525,6 +552,12 @@ void engine_rocksdb_busy_set(struct engine *engine, bool is_busy)
     }
     struct rocksdb_engine *rocksdb = rocksdb_engine_of(engine);
     write_rate_slow_down(rocksdb->setup.rate, is_busy ? slowdown_allowed(rocksdb) : 1);
+    pressure_sample(rocksdb); /* it falls without commits */
+}
+
+uint32_t engine_rocksdb_pressure(struct engine *engine)
+{
+    return engine->table == &rocksdb_table ? atomic_load(&rocksdb_engine_of(engine)->pressure) : 0;
 }
 
 static struct rocksdb_engine *rocksdb_engine_create(const struct engine_rocksdb_options *options)

@@ -8,5 +8,7 @@
 void engine_rocksdb_rate_set(struct engine *engine, uint64_t bytes_per_s);
 /* A few times a second: whether compaction should yield to clients (compaction_pace.h). */
 void engine_rocksdb_busy_set(struct engine *engine, bool is_busy);
+/* The latest sample (write_pressure.h); 0 for another engine. */
+uint32_t engine_rocksdb_pressure(struct engine *engine);
 
 #endif

@@ -38,8 +38,9 @@
 #define LEVEL_RATIO 5
 /* Less than four large flushes, which RocksDB would otherwise merge within level 0 for nothing. */
 #define COMPACTION_MAX_TABLES 8u
-/* Beyond the trigger, this many tables in level 0 slow commits, and twice as many stop them. */
-#define LEVEL0_BACKLOG_TABLES 16
+/* Beyond the trigger, this many tables in level 0 stop commits. RocksDB's own slowdown is off,
+ * because it can hold up one commit for seconds; write_pressure.h takes its place. */
+#define LEVEL0_BACKLOG_TABLES 32
 /* Tables are written out in steps, so that the last sync of a flush does not hold up the log's. */
 #define BYTES_PER_SYNC (1u * MIB)
 /* Tables are written in pieces this large: what the limit allows at once must not be a burst. */
@@ -143,7 +144,7 @@ static void levels_set(rocksdb_options_t *space, uint64_t memtable_bytes, uint32
     rocksdb_options_set_level_compaction_dynamic_level_bytes(space, 1);
     rocksdb_options_set_level0_file_num_compaction_trigger(space, trigger);
     rocksdb_options_set_level0_slowdown_writes_trigger(space, trigger + LEVEL0_BACKLOG_TABLES);
-    rocksdb_options_set_level0_stop_writes_trigger(space, trigger + 2 * LEVEL0_BACKLOG_TABLES);
+    rocksdb_options_set_level0_stop_writes_trigger(space, trigger + LEVEL0_BACKLOG_TABLES);
     rocksdb_options_set_max_bytes_for_level_base(space, level0_tables * memtable_bytes);
     rocksdb_options_set_max_bytes_for_level_multiplier(space, LEVEL_RATIO);
     rocksdb_options_set_target_file_size_base(space, table_bytes);
@@ -174,6 +175,10 @@ static void database_set(rocksdb_options_t *database, const struct engine_rocksd
     rocksdb_options_set_env(database, env);
     rocksdb_files_sum_tables(database);
     rocksdb_options_set_max_background_jobs(database, (int)options->background_threads);
+    /* The flush has a thread of its own. RocksDB runs one compaction until a backlog builds up. */
+    rocksdb_options_set_max_background_flushes(database,
+                                               (int)MAX(options->background_threads / 4, 1));
+    rocksdb_options_set_max_background_compactions(database, (int)options->background_threads);
     rocksdb_options_set_max_open_files(database, (int)options->open_files_max);
     rocksdb_options_set_max_total_wal_size(database, LOG_MEMTABLES_MAX * options->memtable_bytes);
     rocksdb_options_set_WAL_ttl_seconds(database, options->log_kept_s);

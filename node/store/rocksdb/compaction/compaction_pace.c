@@ -5,6 +5,7 @@
 #include <sys/param.h>
 
 #include "base/limits.h"
+#include "node/store/engine/write_pressure.h"
 
 #define SLOWDOWN_MAX 4
 #define EXTRA_TABLES_PER_STEP 3
@@ -15,6 +16,10 @@
  */
 #define DELAY_BATCHES 4u
 #define STOP_FACTOR 4u
+/* Write pressure begins a step after compaction has reached its full rate. */
+#define PRESSURE_EXTRA_TABLES (SLOWDOWN_MAX * EXTRA_TABLES_PER_STEP)
+/* A flush that keeps up has ended before the next memtable is full. */
+#define PRESSURE_MEMTABLES 1.5
 /* RocksDB has seven by default. */
 #define LEVELS_MAX 16u
 
@@ -73,6 +78,36 @@ struct compaction_backlog compaction_backlog_of(rocksdb_t *database,
     return (struct compaction_backlog){
         .extra_tables = tables - rocksdb_options_get_level0_file_num_compaction_trigger(options),
         .pending_batches = excess_bytes(&levels, batch_bytes, ratio_of(options)) / batch_bytes};
+}
+
+static double property_of(rocksdb_t *database, rocksdb_column_family_handle_t *family,
+                          const char *name)
+{
+    uint64_t value = 0;
+    (void)rocksdb_property_int_cf(database, family, name, &value);
+    return (double)value;
+}
+
+/* RocksDB stops writes for three reasons: memtables, tables in level 0, and pending bytes. */
+uint32_t compaction_pressure(rocksdb_t *database, rocksdb_column_family_handle_t *family,
+                             rocksdb_options_t *options)
+{
+    const double memtables = property_of(database, family, "rocksdb.num-immutable-mem-table") +
+                             property_of(database, family, "rocksdb.cur-size-active-mem-table") /
+                                 (double)rocksdb_options_get_write_buffer_size(options);
+    const uint32_t of_flushes = write_pressure_between(
+        memtables, PRESSURE_MEMTABLES, rocksdb_options_get_max_write_buffer_number(options));
+    /* Memtables count as the tables that they will become, so that the pressure rises smoothly. */
+    const uint32_t of_level0 = write_pressure_between(
+        (double)compaction_backlog_of(database, family, options).extra_tables + memtables,
+        PRESSURE_EXTRA_TABLES,
+        rocksdb_options_get_level0_stop_writes_trigger(options) -
+            rocksdb_options_get_level0_file_num_compaction_trigger(options));
+    const uint32_t of_levels = write_pressure_between(
+        property_of(database, family, "rocksdb.estimate-pending-compaction-bytes"),
+        (double)rocksdb_options_get_soft_pending_compaction_bytes_limit(options),
+        (double)rocksdb_options_get_hard_pending_compaction_bytes_limit(options));
+    return MAX(of_flushes, MAX(of_level0, of_levels));
 }
 
 uint64_t compaction_step_bytes(rocksdb_t *database, rocksdb_column_family_handle_t *family,

@@ -20,6 +20,7 @@ struct write_rate {
     uint64_t all_ns;    /* on the monotonic clock: up to when all pieces have used the rate, */
     uint64_t urgent_ns; /* and the urgent ones */
     uint64_t slowdown;  /* of the other pieces */
+    uint64_t speedup;   /* of all pieces */
 };
 
 void write_rate_init(struct write_rate *rate, uint64_t bytes_per_s);
@@ -28,6 +29,8 @@ void write_rate_clear(struct write_rate *rate);
 void write_rate_set(struct write_rate *rate, uint64_t bytes_per_s);
 /* On any thread. Pieces that are not urgent take this many times as long, at least once. */
 void write_rate_slow_down(struct write_rate *rate, uint64_t slowdown);
+/* On any thread. The rate is multiplied by this, which is at least 1. */
+void write_rate_speed_up(struct write_rate *rate, uint64_t speedup);
 uint64_t write_rate_get(const struct write_rate *rate);
 /* The largest piece that is no burst. */
 uint64_t write_rate_piece_bytes(const struct write_rate *rate);

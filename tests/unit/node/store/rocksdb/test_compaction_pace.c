@@ -1,6 +1,7 @@
 /* The backlog of a store with several levels, as RocksDB itself reports their sizes. */
 #include "engine_disk.h"
 
+#include "node/store/engine/write_pressure.h"
 #include "node/store/rocksdb/compaction/compaction_pace.h"
 #include "node/store/rocksdb/rocksdb_options.h"
 
@@ -107,9 +108,55 @@ static void a_merged_table_counts_as_the_memtables_that_it_would_fill(void **sta
     rocksdb_options_destroy(options);
 }
 
+static void the_pressure_rises_with_level_0_until_writes_would_stop(void **state)
+{
+    (void)state;
+    char *errptr = NULL;
+    rocksdb_options_t *options = options_create();
+    rocksdb_options_set_num_levels(options, 2);
+    rocksdb_options_set_level0_stop_writes_trigger(options, 1 + 32);
+    rocksdb_options_set_soft_pending_compaction_bytes_limit(options, 1000 * MIB);
+    rocksdb_options_set_hard_pending_compaction_bytes_limit(options, 2000 * MIB);
+    rocksdb_column_family_handle_t *family;
+    rocksdb_t *database =
+        rocksdb_open_column_families(options, directory, 1, rocksdb_family_names,
+                                     (const rocksdb_options_t *[]){options}, &family, &errptr);
+    assert_null(errptr);
+    level_add(database, options, 1);
+    for (unsigned extra = 0; extra <= 32; extra++) {
+        level_add(database, options, 1);
+        assert_int_equal(compaction_pressure(database, family, options),
+                         extra <= 12 ? 0 : (extra - 12) * 50);
+    }
+    rocksdb_column_family_handle_destroy(family);
+    rocksdb_close(database);
+    rocksdb_options_destroy(options);
+}
+
+/* Clients could fill the headroom in 80 s. */
+static void commits_go_on_through_a_compaction_of_ten_minutes(void **state)
+{
+    (void)state;
+    const uint64_t commit_bytes = 256 * KIB;
+    const uint64_t commit_ns = 5000000;
+    double backlog_bytes = 0;
+    assert_int_equal(write_pressure_delay_ns(0, commit_bytes), 0);
+    for (uint64_t now_ns = 0; now_ns < UINT64_C(600000000000);) {
+        const uint32_t pressure = write_pressure_between(backlog_bytes, 0, 4096.0 * MIB);
+        const uint64_t delay_ns = write_pressure_delay_ns(pressure, commit_bytes);
+        assert_in_range(pressure, 0, WRITE_PRESSURE_MAX - 1);
+        assert_in_range(delay_ns, 0, WRITE_PRESSURE_DELAY_MAX_NS);
+        now_ns += delay_ns > commit_ns ? delay_ns : commit_ns;
+        backlog_bytes += (double)commit_bytes;
+    }
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
+        cmocka_unit_test_setup_teardown(the_pressure_rises_with_level_0_until_writes_would_stop,
+                                        make_directory, remove_directory),
+        cmocka_unit_test(commits_go_on_through_a_compaction_of_ten_minutes),
         cmocka_unit_test_setup_teardown(a_deep_store_without_a_backlog_yields_to_clients,
                                         make_directory, remove_directory),
         cmocka_unit_test_setup_teardown(a_level_far_above_its_target_is_compacted_at_the_full_rate,

@@ -6,6 +6,7 @@
 #include <errno.h>
 
 #include "engine_disk.h"
+#include "node/store/engine/write_pressure.h"
 #include "node/store/rocksdb/compaction/compaction_pace.h"
 #include "node/store/rocksdb/compaction/write_rate.h"
 #include "tests/unit/support/wrap.h"
@@ -60,6 +61,20 @@ static void compaction_yields_until_it_falls_behind_and_a_flush_never_does(void 
         assert_int_equal(write_rate_due_ns(&rate, 0, PIECE_BYTES, false),
                          cases[i].piece_ms * NS_PER_MS);
         assert_int_equal(write_rate_due_ns(&rate, 0, PIECE_BYTES, true), NS_PER_MS);
+        write_rate_clear(&rate);
+    }
+}
+
+static void write_pressure_raises_the_rate(void **state)
+{
+    (void)state;
+    static const uint32_t speedups[][2] = {{0, 1}, {1, 2}, {300, 4}, {WRITE_PRESSURE_MAX, 8}};
+    for (size_t i = 0; i < sizeof speedups / sizeof *speedups; i++) {
+        struct write_rate rate;
+        write_rate_init(&rate, 1000 * PIECE_BYTES);
+        write_rate_speed_up(&rate, write_pressure_speedup(speedups[i][0]));
+        assert_int_equal(write_rate_due_ns(&rate, 0, PIECE_BYTES, false),
+                         NS_PER_MS / speedups[i][1]);
         write_rate_clear(&rate);
     }
 }
@@ -176,6 +191,7 @@ static void a_wait_of_minutes_lasts_until_its_time_and_goes_on_with_what_is_left
 int main(void)
 {
     const struct CMUnitTest tests[] = {
+        cmocka_unit_test(write_pressure_raises_the_rate),
         cmocka_unit_test(compaction_yields_until_it_falls_behind_and_a_flush_never_does),
         cmocka_unit_test(a_pause_is_not_made_up_for_by_a_burst),
         cmocka_unit_test(a_flush_has_the_whole_rate_and_a_compaction_makes_up_for_it),
