@@ -34,7 +34,8 @@ static enum bootstrap_action round_run(struct host *host)
 {
     const struct world *world = host->world;
     struct bootstrap_survey survey = {0};
-    const bool is_partitioned = random_chance(&host->random, PARTITIONED_PERMILLE);
+    const bool is_partitioned =
+        world->plan.climate == CLIMATE_FOUL && random_chance(&host->random, PARTITIONED_PERMILLE);
     for (uint16_t i = 0; i < world->plan.node_count; i++) {
         if (i == host->index || world_is_lost(world, i)) {
             continue;

@@ -49,6 +49,14 @@ void host_gossip_start(struct host *host)
     for (uint32_t i = 0; i < 2; i++) {
         seeds[i] = address_of((host->index + 1u + i) % host->world->plan.node_count);
     }
+    /* As in the daemon, some seed is in the host's ring. */
+    for (uint32_t i = 1; i < host->world->plan.node_count; i++) {
+        const uint16_t node = (uint16_t)((host->index + i) % host->world->plan.node_count);
+        if (rings_knows(host, node)) {
+            seeds[i > 1] = address_of(node);
+            break;
+        }
+    }
     struct id hosts[HOSTS_MAX];
     for (uint16_t i = 0; i < host->world->plan.node_count; i++) {
         hosts[i] = host->world->topology->nodes[i].host_id;
