@@ -36,6 +36,7 @@ nav:
       - how-to/files.md
       - how-to/devices.md
       - how-to/notifications.md
+      - how-to/webhooks.md
       - how-to/gateway.md
       - how-to/login.md
       - how-to/tunnel.md

@@ -30,11 +30,11 @@ columba_fuzz_target(tunnel LIBS columba_tunnel_input)
 columba_unit_test(tunnel_relay SOURCES tunnel/relay.c LIBS columba_tunnel_input PkgConfig::UV)
 
 columba_program(columba-gateway
-    FOLDERS . backend files methods tunnel
+    FOLDERS . backend files methods tunnel webhooks
     SOURCES http/http.c http/http_head.c http/tls.c login/admission.c login/keyring.c
             provider/download.c provider/provider.c
     LIBS columba_gateway_input columba_records columba_tool PkgConfig::CURL PkgConfig::MICROHTTPD
-         PkgConfig::UV columba_tunnel_input)
+         PkgConfig::UV columba_tunnel_input columba_webhook)
 
 install(FILES ${schemas}
     DESTINATION ${CMAKE_INSTALL_DATADIR}/columba-gateway/proto/columba/v1 COMPONENT program)
@@ -53,6 +53,11 @@ if(COLUMBA_TESTS AND COLUMBA_ROCKSDB)
     set_tests_properties(cluster_gateway_s3 PROPERTIES LABELS "cluster;once;twice" SKIP_RETURN_CODE 77)
     add_test(NAME cluster_gateway_files COMMAND ${PROJECT_SOURCE_DIR}/tests/gateway/model)
     set_tests_properties(cluster_gateway_files PROPERTIES LABELS "cluster;once;twice")
+    foreach(name send_check webhooks)
+        add_test(NAME cluster_${name} COMMAND ${PROJECT_SOURCE_DIR}/tests/hooks/run ${name})
+        set_tests_properties(cluster_${name} PROPERTIES LABELS "cluster;once;twice" COST 30
+            FIXTURES_REQUIRED relay ENVIRONMENT COLUMBA_BUILD_DIR=${PROJECT_BINARY_DIR})
+    endforeach()
     # More waiting devices than one connection to each node can carry.
     add_test(NAME cluster_gateway_listeners
         COMMAND ${PROJECT_SOURCE_DIR}/bench/gateway listen --listeners 2000)

@@ -10,6 +10,7 @@
 #include "gateway/files/options.h"
 #include "gateway/gateway.h"
 #include "gateway/tunnel/options.h"
+#include "gateway/webhooks/options.h"
 
 #define LISTEN_DEFAULT "127.0.0.1:7480"
 #define TIMEOUT_DEFAULT_MS 10000u
@@ -31,6 +32,7 @@ struct serve_options {
     char *shutdown_delay;
     struct tunnel_options tunnel;
     struct files_options storage;
+    struct webhook_options webhook;
 };
 
 /* What the configuration points to. */
@@ -201,6 +203,7 @@ static enum tool_exit serve(struct tool *tool, const struct serve_options *optio
     if (!origins_check(tool, options->origins) || !limits_read(tool, options, &config.http) ||
         !tunnel_options_read(tool, &options->tunnel, &config) ||
         !files_options_read(tool, &options->storage, &config.storage) ||
+        !webhook_options_read(tool, &options->webhook, &config.webhook) ||
         !provider_options_read(tool, &options->rules, options->refresh, &config.provider)) {
         return TOOL_USAGE;
     }
@@ -296,6 +299,15 @@ enum tool_exit serve_command(struct tool *tool, int argc, const char **argv)
         {"file-sweep", 0, POPT_ARG_STRING, &options.storage.sweep, 0,
          "pause between searches for files without a message (default 600; 0: never search)",
          "SECONDS"},
+        {"webhook-url", 0, POPT_ARG_STRING, &options.webhook.url, 0,
+         "post the keyspace's events to this URL; the nodes need change_retention", "URL"},
+        {"webhook-secret", 0, POPT_ARG_STRING, &options.webhook.secret_file, 0,
+         "file with the whsec_ secret that signs them", "FILE"},
+        {"webhook-event", 0, POPT_ARG_ARGV, &options.webhook.events, 0,
+         "post only this type, such as message.created, or this group, such as member; repeatable",
+         "TYPE"},
+        {"webhook-timeout", 0, POPT_ARG_STRING, &options.webhook.timeout, 0,
+         "time for that URL to respond (default 15000)", "MS"},
         POPT_TABLEEND,
     };
     struct resources resources = {0};

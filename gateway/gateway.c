@@ -76,7 +76,8 @@ static void on_tick(uv_timer_t *timer)
     user_listings_tick(&gateway->user_listings, uv_now(&gateway->loop));
     if (gateway->is_draining) {
         const bool is_late = uv_now(&gateway->loop) > gateway->drain_deadline_ms;
-        if (gateway->call_count == 0 && list_is_empty(&gateway->tunnels.all) &&
+        const bool has_handed_over = webhooks_drain(gateway->webhooks);
+        if (has_handed_over && gateway->call_count == 0 && list_is_empty(&gateway->tunnels.all) &&
             gateway->files.count == 0 && (gateway->http.request_count == 0 || is_late)) {
             uv_stop(&gateway->loop);
         }
@@ -138,7 +139,12 @@ static bool start_and_serve(struct gateway *gateway)
         columba_uv_start(&gateway->adapter, &gateway->loop, config->client) != 0) {
         return false;
     }
-    const bool has_started = http_start(&gateway->http, &gateway->loop);
+    if (config->webhook.url != NULL) {
+        gateway->webhooks =
+            webhooks_create(&config->webhook, config->client, &gateway->loop, &gateway->log);
+    }
+    const bool lacks_webhooks = config->webhook.url != NULL && gateway->webhooks == NULL;
+    const bool has_started = !lacks_webhooks && http_start(&gateway->http, &gateway->loop);
     if (has_started) {
         provider_start(&gateway->provider, &config->provider, &gateway->loop, &gateway->login,
                        &gateway->log);
@@ -146,6 +152,7 @@ static bool start_and_serve(struct gateway *gateway)
         provider_stop(&gateway->provider);
         http_stop(&gateway->http);
     }
+    webhooks_destroy(gateway->webhooks);
     columba_uv_stop(&gateway->adapter, NULL);
     return has_started;
 }

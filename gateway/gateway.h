@@ -14,6 +14,7 @@
 #include "gateway/provider/provider.h"
 #include "gateway/methods/sessions.h"
 #include "gateway/tunnel/tunnels.h"
+#include "gateway/webhooks/webhooks.h"
 
 #define CHAT_SERVICE columba__v1__chat_service__descriptor
 #define BACKEND_SERVICE columba__v1__backend_service__descriptor
@@ -24,6 +25,7 @@ struct gateway_config {
     struct http_config http;
     struct tunnel_config tunnel;
     struct files_config storage;
+    struct webhook_config webhook;
     const char *url;
     struct columba_options *options;
     struct columba_client *client;
@@ -52,6 +54,7 @@ struct gateway {
     struct tunnels tunnels;
     struct user_listings user_listings;
     struct files files;
+    struct webhooks *webhooks; /* NULL: there are none */
     struct {
         struct columba_id user;
         uint64_t until_ms;

@@ -85,6 +85,20 @@ static void files_print(FILE *out, const struct files *files)
                  "Sweeps that could not check or remove every file.");
 }
 
+static void webhooks_print(FILE *out, struct webhook_metrics webhooks)
+{
+    single_print(out, PREFIX "webhook_sender", "gauge", webhooks.is_sender,
+                 "1 if this gateway sends the webhooks.");
+    single_print(out, PREFIX "webhook_backlog_seconds", "gauge", webhooks.backlog_s,
+                 "How far the webhooks are behind.");
+    single_print(out, PREFIX "webhook_events_total", "counter", webhooks.delivered,
+                 "Events that the backend accepted.");
+    single_print(out, PREFIX "webhook_failures_total", "counter", webhooks.failures,
+                 "Failed attempts to read or deliver events.");
+    single_print(out, PREFIX "webhook_gaps_total", "counter", webhooks.gaps,
+                 "Times that undelivered events left the change stream.");
+}
+
 static const char *method_name(unsigned index)
 {
     return index < CHAT_SERVICE.n_methods
@@ -108,6 +122,7 @@ void metrics_print(const struct gateway *gateway, FILE *out)
                  "Sync calls that could not continue a session.");
     tunnels_print(out, &gateway->tunnels);
     files_print(out, &gateway->files);
+    webhooks_print(out, webhooks_metrics(gateway->webhooks));
     single_print(out, PREFIX "read_timeouts_total", "counter", gateway->http.timeouts,
                  "Requests that arrived too slowly.");
     single_print(out, PREFIX "reload_failures_total", "counter", gateway->failed_reloads,

@@ -30,6 +30,10 @@
 #define HEALTH_HOT_PER_S 50
 #define HEALTH_HOT_SHARE 0.5
 #define HEALTH_PUSH_BACKLOG_S 15
+/* Longer than a gateway's failover, or its longest pause between attempts. */
+#define HEALTH_WEBHOOK_BACKLOG_S 60
+/* The compare-and-set value in which gateways keep "caught_up_ms" (gateway/webhooks/lease.h). */
+#define HEALTH_WEBHOOK_VALUE "columba.webhooks"
 
 /* X(kind, severity, action). Scripts match on the kinds. Advice is about how the cluster is set
  * up, and leaves it healthy. */
@@ -53,6 +57,7 @@
     X(certificate_expiry, WARNING, "Run 'columbactl keys rotate node NAME' and install the new file.") \
     X(hint_backlog, WARNING, "See for which nodes, and whether delivery is paused: 'columbactl hints list'.") \
     X(push_backlog, WARNING, "Check the service behind push_url or push_command, and look for 'push' in the node's log.") \
+    X(webhook_backlog, WARNING, "Check that a gateway runs with --webhook-url, and look for 'webhook_failed' in its log.") \
     X(memory_low, WARNING, "Give the container more memory, or lower memory_limit and explicit sizes.") \
     X(hot_conversation, WARNING, "Its replicas carry this load alone. 'columbactl top' names it.") \
     X(repair_overdue, WARNING, "Run 'columbactl repair', and check repair_rate.") \

@@ -130,6 +130,15 @@ groups:
         annotations:
           summary: "{{ $labels.node }} has a saturated core thread."
           runbook_url: file:///usr/share/doc/columba-node/runbook.md#busy-core-thread
+
+      - alert: ColumbaSendCheckFailing
+        expr: rate(columba_send_checks_failed_total[1m]) > 0
+        for: 90s
+        labels: {severity: critical}
+        annotations:
+          summary: "{{ $labels.node }} cannot have messages checked by the backend."
+          runbook_url: file:///usr/share/doc/columba-node/runbook.md#send-check-failing
+
       - alert: ColumbaMemoryLow
         expr: columba_memory_missing_bytes > 0
         for: 1m
@@ -248,6 +257,22 @@ groups:
         annotations:
           summary: "The gateway {{ $labels.instance }} could not reload its keys."
           runbook_url: file:///usr/share/doc/columba-node/runbook.md#gateway-keys
+
+      - alert: ColumbaWebhookBacklog
+        expr: columba_gateway_webhook_backlog_seconds > 60
+        for: 1m
+        labels: {severity: warning}
+        annotations:
+          summary: "The webhooks of the gateway {{ $labels.instance }} are behind."
+          runbook_url: file:///usr/share/doc/columba-node/runbook.md#webhook-backlog
+
+      # Not increase(): a gap is often found at start, before the first scrape.
+      - alert: ColumbaWebhookGap
+        expr: columba_gateway_webhook_gaps_total > 0 unless columba_gateway_webhook_gaps_total == columba_gateway_webhook_gaps_total offset 1h
+        labels: {severity: warning}
+        annotations:
+          summary: "The gateway {{ $labels.instance }} has lost webhook events."
+          runbook_url: file:///usr/share/doc/columba-node/runbook.md#webhook-backlog
 
       - alert: ColumbaGatewaySweepFailing
         expr: increase(columba_gateway_file_sweep_failures_total[1h]) > 0

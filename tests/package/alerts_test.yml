@@ -264,6 +264,45 @@ tests:
 
   - interval: 15s
     input_series:
+      - {series: 'columba_send_checks_failed_total{node="a"}', values: 0+1x70}
+      - {series: 'columba_send_checks_failed_total{node="b"}', values: 3+0x70}
+    alert_rule_test:
+      - alertname: ColumbaSendCheckFailing
+        eval_time: 3m
+        exp_alerts:
+          - exp_labels: {node: a, severity: critical}
+            exp_annotations:
+              summary: a cannot have messages checked by the backend.
+              runbook_url: file:///usr/share/doc/columba-node/runbook.md#send-check-failing
+
+  - interval: 15s
+    input_series:
+      - {series: 'columba_gateway_webhook_backlog_seconds{instance="a"}', values: 61+0x70}
+      - {series: 'columba_gateway_webhook_backlog_seconds{instance="b"}', values: 60+0x70}
+    alert_rule_test:
+      - alertname: ColumbaWebhookBacklog
+        eval_time: 3m
+        exp_alerts:
+          - exp_labels: {instance: a, severity: warning}
+            exp_annotations:
+              summary: The webhooks of the gateway a are behind.
+              runbook_url: file:///usr/share/doc/columba-node/runbook.md#webhook-backlog
+
+  - interval: 15s
+    input_series:
+      - {series: 'columba_gateway_webhook_gaps_total{instance="a"}', values: 1+0x70}
+      - {series: 'columba_gateway_webhook_gaps_total{instance="b"}', values: 0+0x70}
+    alert_rule_test:
+      - alertname: ColumbaWebhookGap
+        eval_time: 3m
+        exp_alerts:
+          - exp_labels: {instance: a, severity: warning}
+            exp_annotations:
+              summary: The gateway a has lost webhook events.
+              runbook_url: file:///usr/share/doc/columba-node/runbook.md#webhook-backlog
+
+  - interval: 15s
+    input_series:
       - {series: 'columba_memory_missing_bytes{node="a"}', values: 9+0x70}
       - {series: 'columba_memory_missing_bytes{node="b"}', values: 0+0x70}
     alert_rule_test:

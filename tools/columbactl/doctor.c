@@ -8,6 +8,9 @@
 #include "tools/columbactl/columbactl_tables.h"
 #include "tools/columbactl/operations.h"
 
+/* Enough to try a second node. */
+#define WEBHOOK_READ_TIMEOUT_MS 3000U
+
 struct doctor {
     const struct survey *survey;
     struct health health;
@@ -116,6 +119,40 @@ static void keyspace_examine(struct doctor *doctor, const json_t *keyspace, cons
     }
 }
 
+/* An administrator's connection cannot read data. NULL: there is no other. */
+static struct columba_client *keyspace_connect(const struct tool *tool, const char *keyspace)
+{
+    struct tool reader = *tool;
+    enum tool_exit ignored;
+    reader.is_administrator = false;
+    reader.keyspace = (char *)keyspace;
+    return tool_connect(&reader, &ignored) ? reader.client : NULL;
+}
+
+/* The progress is read from the cluster, so that this works when no gateway runs. False: it cannot
+ * be read, for a reason that other findings give. */
+static bool webhooks_examine(struct doctor *doctor, const struct tool *tool, const char *keyspace)
+{
+    const struct columba_call call = {.timeout_ms = WEBHOOK_READ_TIMEOUT_MS};
+    struct columba_client *client = keyspace_connect(tool, keyspace);
+    if (client == NULL) {
+        return false;
+    }
+    struct columba_future *read = columba_cas_read(client, HEALTH_WEBHOOK_VALUE, &call);
+    const bool is_read = columba_future_wait(read) == COLUMBA_ERROR_OK;
+    const struct columba_cas_value *value = columba_future_cas(read);
+    json_t *progress = is_read ? json_loadb(value->value, value->value_bytes, 0, NULL) : NULL;
+    const double behind_s = (double)time(NULL) - number(progress, "caught_up_ms") / 1000;
+    if (progress != NULL && behind_s > HEALTH_WEBHOOK_BACKLOG_S) {
+        health_report(&doctor->health, HEALTH_webhook_backlog,
+                      "the webhooks of keyspace %s are %.0f s behind", keyspace, behind_s);
+    }
+    json_decref(progress);
+    columba_future_destroy(read);
+    columba_client_destroy(client);
+    return is_read;
+}
+
 /* One broken link, to this machine or between two nodes, does not make a range unavailable. */
 static bool is_usable(const struct survey *survey, const char *name, const json_t *node)
 {
@@ -208,6 +245,11 @@ enum tool_exit doctor_command(struct tool *tool, int argc, const char **argv)
         struct doctor doctor = {.survey = &survey, .health = {.findings = json_array()}};
         ring_examine(&doctor);
         nodes_examine(&doctor);
+        bool is_readable = true;
+        for (size_t i = 0; is_readable && i < json_array_size(survey.keyspaces); i++) {
+            const char *keyspace = show_text(json_array_get(survey.keyspaces, i), "name");
+            is_readable = webhooks_examine(&doctor, tool, keyspace);
+        }
         const bool is_healthy = health_is_good(doctor.health.findings);
         json_t *shown =
             json_pack("{s:b, s:o}", "healthy", is_healthy, "findings", doctor.health.findings);

@@ -93,6 +93,8 @@ static void the_alerts_have_the_same_thresholds(void **state)
     assert_non_null(file);
     assert_in_range(fread(alerts, 1, sizeof alerts - 1, file), 1, sizeof alerts - 2);
     assert_int_equal(fclose(file), 0);
+    assert_non_null(
+        strstr(alerts, "webhook_backlog_seconds > " TEXT(HEALTH_WEBHOOK_BACKLOG_S) "\n"));
     assert_non_null(strstr(
         alerts, "max by (job) (columba_uptime_seconds)) > " TEXT(HEALTH_BACKUP_HOURS) " * 3600"));
     for (const struct rule *rule = rules; rule < RULES_END; rule++) {

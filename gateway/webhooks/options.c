@@ -1,0 +1,70 @@
+#include "gateway/webhooks/options.h"
+
+#include <errno.h>
+
+#include "gateway/webhooks/events.h"
+#include "proto/webhook/secret.h"
+#include "proto/webhook/url.h"
+
+#define TIMEOUT_DEFAULT_MS 15000U
+#define TIMEOUT_MAX_MS 60000U
+#define TYPE_NAME(name, text, record) " " text
+
+static bool secret_read(struct tool *tool, const char *path, struct webhook_config *config)
+{
+    uint8_t key[WEBHOOK_KEY_MAX_BYTES];
+    FILE *file = fopen(path, "re");
+    if (file == NULL) {
+        tool_wrong(tool, "--webhook-secret: cannot read the file: %s", strerror(errno));
+        return false;
+    }
+    size_t size = fread(config->secret, 1, sizeof(config->secret) - 1, file);
+    (void)fclose(file);
+    while (size > 0 && strchr(" \r\n", config->secret[size - 1]) != NULL) {
+        size--;
+    }
+    config->secret[size] = '\0';
+    if (webhook_secret_decode(config->secret, key) == 0) {
+        tool_wrong(tool, "--webhook-secret: %s must contain " WEBHOOK_SECRET_FORM, path);
+        return false;
+    }
+    return true;
+}
+
+static bool types_read(struct tool *tool, char *const *names, struct webhook_config *config)
+{
+    config->types = names == NULL ? UINT32_MAX : 0;
+    for (; names != NULL && *names != NULL; names++) {
+        if (events_named(*names) == 0) {
+            tool_wrong(tool, "--webhook-event: '%s' is not one of:" WEBHOOK_TYPES(TYPE_NAME),
+                       *names);
+            return false;
+        }
+        config->types |= events_named(*names);
+    }
+    return true;
+}
+
+bool webhook_options_read(struct tool *tool, const struct webhook_options *options,
+                          struct webhook_config *config)
+{
+    *config = (struct webhook_config){.url = options->url, .timeout_ms = TIMEOUT_DEFAULT_MS};
+    if (options->url == NULL && options->secret_file == NULL && options->events == NULL &&
+        options->timeout == NULL) {
+        return true;
+    }
+    if (options->url == NULL || options->secret_file == NULL) {
+        tool_wrong(tool, "webhooks need both --webhook-url and --webhook-secret");
+        return false;
+    }
+    if (!webhook_url_is_valid(options->url)) {
+        tool_wrong(tool, "--webhook-url must be an http:// or https:// URL");
+        return false;
+    }
+    if (!secret_read(tool, options->secret_file, config) ||
+        !types_read(tool, options->events, config)) {
+        return false;
+    }
+    return options->timeout == NULL || tool_number(tool, "--webhook-timeout", options->timeout, 1,
+                                                   TIMEOUT_MAX_MS, &config->timeout_ms);
+}

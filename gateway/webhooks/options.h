@@ -1,0 +1,19 @@
+/* The --webhook options of `serve`. */
+#ifndef COLUMBA_GATEWAY_WEBHOOKS_OPTIONS_H
+#define COLUMBA_GATEWAY_WEBHOOKS_OPTIONS_H
+
+#include "gateway/webhooks/webhooks.h"
+#include "tools/common/tool.h"
+
+struct webhook_options {
+    char *url;
+    char *secret_file;
+    char **events;
+    char *timeout;
+};
+
+/* False: the usage error was printed. */
+bool webhook_options_read(struct tool *tool, const struct webhook_options *options,
+                          struct webhook_config *config);
+
+#endif

@@ -1,0 +1,217 @@
+"""Webhooks, while the endpoint, the gateways and the nodes fail."""
+
+import json
+import threading
+from concurrent.futures import ThreadPoolExecutor
+from datetime import UTC, datetime
+
+from endpoint import SECRET_FILE, Endpoint, cluster, reconfigure, run
+from support import CLUSTER, Case, eventually, metric, unique
+
+VALUE = "columba.webhooks"
+
+
+def stored():
+    return json.loads(run("columba", "--format", "json", "cas", VALUE).stdout)
+
+
+def store(*value):
+    run("columba", "cas", VALUE, *value, "--revision", str(stored()["revision"]))
+
+
+def progress_shift(field, by_ms):
+    progress = json.loads(stored()["text"])
+    store(json.dumps(progress | {field: progress["caught_up_ms"] + by_ms}))
+
+
+def doctor_finds_backlog():
+    return "webhook_backlog" in run("columbactl", "--format", "json", "doctor", check=False).stdout
+
+
+def retention_change(old, new):
+    cluster("stop", "1")
+    reconfigure("node1", f"change_retention: {old}", f"change_retention: {new}")
+    cluster("start", "1")
+
+
+class Webhooks(Case):
+    def setUp(self):
+        store("--remove")
+        self.accepted = []
+        self.endpoint = Endpoint()
+        self.endpoint.respond = self.accept
+        self.addCleanup(self.endpoint.close)
+
+    def accept(self, event):
+        self.accepted.append(event)
+        return 200, {}
+
+    def standby(self, *options):
+        return self.gateway("--webhook-url", self.endpoint.url, "--webhook-secret", SECRET_FILE,
+                            *options)
+
+    def sender(self, *options):
+        gateway = self.standby(*options)
+        eventually(lambda: metric("webhook_sender", gateway.url))
+        return gateway
+
+    def events(self, room):
+        """As a backend sees them that ignores repeated ids."""
+        first = {}
+        for event in list(self.accepted):
+            if event["data"].get("conversation") == room:
+                subject = event["data"].get("text", event["data"].get("user"))
+                first.setdefault(event["webhook_id"], (event["type"], subject))
+        return list(first.values())
+
+    def assert_events(self, room, expected):
+        eventually(lambda: expected[-1] in self.events(room))
+        self.assertEqual(self.events(room)[2:], expected)  # after the two founders
+
+    def test_each_type_arrives_once_while_nothing_fails(self):
+        self.sender()
+        ann, ben, room = self.group()
+        expected = []
+
+        def step(user, method, *events, **fields):
+            response = user.call(method, conversation=room, **fields)
+            expected.extend(events)
+            self.assert_events(room, expected)
+            return response
+
+        sent = step(ann, "Send", ("message.created", 'é "\n'), text='é "\n')["messageId"]
+        self.assert_has(self.accepted[-1]["data"], id=sent, sender=ann.name, is_encrypted=False)
+        step(ben, "React", messageId=sent, reaction="+")
+        step(ben, "MarkRead", messageId=sent)
+        step(ann, "Edit", ("message.edited", "two"), messageId=sent, text="two")
+        step(ann, "Edit", ("message.edited", "three"), messageId=sent, text="three")
+        step(ann, "Delete", ("message.deleted", None), messageId=sent)
+        step(ann, "AddMembers", ("member.added", "cy"), members=["cy"])
+        step(ann, "SetRole", ("member.role_changed", "cy"), members=["cy"], role="ROLE_ADMIN")
+        self.assert_has(self.accepted[-1]["data"], role="admin")
+        step(ann, "RemoveMembers", ("member.removed", "cy"), members=["cy"])
+        step(ann, "BanMembers", ("member.banned", "di"), members=["di"])
+        step(ann, "UnbanMembers", ("member.unbanned", ""), members=["di"])
+        ids = [event["webhook_id"] for event in self.accepted]
+        self.assertEqual(len(ids), len(set(ids)))
+
+    def test_only_the_chosen_types_arrive_and_no_old_ones(self):
+        ann, _, room = self.group()
+        old = ann.call("Send", conversation=room, text="old")["messageId"]
+        self.stop(self.sender())
+        progress_shift("floor_ms", 0)
+        self.accepted.clear()
+        self.sender("--webhook-event", "message", "--webhook-event", "member.removed")
+        ann.call("Edit", conversation=room, messageId=old, text="new")
+        ann.call("AddMembers", conversation=room, members=["cy"])
+        ann.call("RemoveMembers", conversation=room, members=["cy"])
+        eventually(lambda: ("member.removed", "cy") in self.events(room))
+        self.assertEqual(self.events(room), [("message.edited", "new"), ("member.removed", "cy")])
+
+    def chat(self, is_over, expected):
+        ann, ben, room = self.group()
+        events = expected.setdefault(room, [])
+        while not is_over.wait(0.1):
+            text, guest = unique("text"), unique("guest")
+            ann.call("Send", conversation=room, text=text)
+            reply = ben.call("Send", conversation=room, text=f"re {text}")["messageId"]
+            ann.call("AddMembers", conversation=room, members=[guest])
+            ben.call("Edit", conversation=room, messageId=reply, text=f"new {text}")
+            ann.call("RemoveMembers", conversation=room, members=[guest])
+            events += [("message.created", text), ("message.created", f"re {text}"),
+                       ("member.added", guest), ("message.edited", f"new {text}"),
+                       ("member.removed", guest)]
+
+    def grows(self, measure, by):
+        before = measure()
+        eventually(lambda: measure() >= before + by)
+
+    def test_every_event_arrives_in_order_through_failures(self):
+        first = self.sender("--webhook-timeout", "2000")
+        second = self.standby()
+        is_over, expected = threading.Event(), {}
+        with ThreadPoolExecutor(3) as pool:
+            chats = [pool.submit(self.chat, is_over, expected) for _ in range(3)]
+            try:
+                self.grows(lambda: len(self.accepted), 20)
+                for outage in self.endpoint.fail, self.endpoint.hang:
+                    self.endpoint.respond = outage
+                    self.grows(lambda: metric("webhook_failures_total", first.url), 1)
+                    self.grows(lambda: sum(map(len, list(expected.values()))), 20)
+                eventually(lambda: metric("webhook_backlog_seconds", second.url) >= 2)
+                cluster("kill", "2")
+                self.endpoint.respond = self.accept
+                self.grows(lambda: len(self.accepted), 20)
+                first.kill()
+                first.wait()
+                cluster("start", "2")
+                eventually(lambda: metric("webhook_events_total", second.url))
+            finally:
+                is_over.set()
+        for chat in chats:
+            chat.result()
+        for room, events in expected.items():
+            self.assert_events(room, events)
+
+    def test_a_replica_that_missed_a_message_does_not_report_the_next_one_first(self):
+        (ann, _, room), (host, _, crowd) = self.group(), self.group()
+        position = json.loads(run("columba", "changes").stdout)["position"]
+        for node in "node1", "node3":
+            run("columbactl", "hints", "pause", "--node", node)
+            self.addCleanup(run, "columbactl", "hints", "resume", "--node", node)
+        cluster("stop", "2")
+        guests = [unique("guest") for _ in range(300)]
+        for method in ["AddMembers", "RemoveMembers"] * 2:  # more than one read of a log
+            host.call(method, conversation=crowd, members=guests)
+        ann.call("Send", conversation=room, text="question")
+        cluster("start", "2")
+        eventually(lambda: run("columba", "--consistency", "ALL", "send", "--from", ann.name,
+                               "--to", room, "answer", check=False).returncode == 0)
+        lines = run("columba", "changes", "--from", position, "--types", "message").stdout
+        self.assertLess(lines.index("question"), lines.index("answer"))
+
+    def test_events_that_outlive_the_retention_are_a_finding_and_a_gap(self):
+        self.stop(self.sender())
+        self.assertFalse(doctor_finds_backlog())
+        ann, _, room = self.group()
+        lost_at = datetime.now(UTC)
+        ann.call("Send", conversation=room, text="lost")
+        progress_shift("caught_up_ms", -61000)
+        eventually(doctor_finds_backlog)
+        retention_change("1h", "1s")
+        position = json.loads(stored()["text"])["position"]
+        eventually(lambda: "POSITION_EXPIRED" in
+                   run("columba", "changes", "--from", position, check=False).stderr)
+        retention_change("1s", "1h")
+
+        self.endpoint.respond = self.endpoint.fail
+        gateway = self.sender()
+        failed = eventually(lambda: [e for e in self.endpoint.calls if e["type"] == "stream.gap"])
+        self.assertEqual(metric("webhook_gaps_total", gateway.url), 1)
+        self.stop(gateway)
+        self.endpoint.respond = self.accept
+        self.sender()
+        gap = eventually(lambda: [e for e in self.accepted if e["type"] == "stream.gap"])[0]
+        self.assertEqual(gap["webhook_id"], failed[0]["webhook_id"])
+        self.assertLess(datetime.fromisoformat(gap["data"]["from"]), lost_at)
+        self.assertLess(lost_at, datetime.fromisoformat(gap["data"]["until"]))
+        ann.call("Send", conversation=room, text="after")
+        eventually(lambda: ("message.created", "after") in self.events(room))
+        eventually(lambda: not doctor_finds_backlog())
+
+    def test_a_user_cannot_touch_the_progress(self):
+        run("columbactl", "keys", "user", "eve", "--in", CLUSTER / "keys")
+        done = run("columba", "--identity", CLUSTER / "keys/eve.user", "cas", VALUE, "{}",
+                   "--revision", str(stored()["revision"]), check=False)
+        self.assertIn("FORBIDDEN", done.stderr)
+
+    def test_wrong_options_are_rejected(self):
+        url, secret = ("--webhook-url", self.endpoint.url), ("--webhook-secret", SECRET_FILE)
+        for words, *options in (
+            ("need both", *url),
+            ("https://", "--webhook-url", "events", *secret),
+            ("must contain whsec_", *url, "--webhook-secret", __file__),
+            ("message.created", *url, *secret, "--webhook-event", "messag"),
+        ):
+            done = run("columba-gateway", "serve", "--listen", "127.0.0.1:0", *options, check=False)
+            self.assertIn(words, done.stderr)
