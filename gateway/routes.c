@@ -22,7 +22,7 @@ static const struct method *const chat_tables[] = {
     conversation_methods, user_methods, profile_methods,
     link_methods,         file_methods, NULL};
 static const struct method *const backend_tables[] = {row_methods, record_methods, account_methods,
-                                                      NULL};
+                                                      report_methods, NULL};
 
 static bool is_under(const struct http_request *request, const char *prefix)
 {

@@ -28,6 +28,7 @@
 #include "base/slice.h"
 
 #define CONTENT_FORMAT 1u
+#define CONTENT_TYPE_AT 2u /* its offset */
 #define CONTENT_TYPE_TEXT 1u
 /* Applications display it as their own word, so users cannot send it. */
 #define CONTENT_TYPE_SYSTEM 6u

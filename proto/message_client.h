@@ -48,6 +48,7 @@
     X(CONTACT_SET, 44, contact_set, ContactSet)       /* -> STATUS */                              \
     X(CONTACTS_READ, 45, contacts_read, ContactsRead) /* -> CONTACTS */                            \
     X(CONTACTS, 46, contacts, Contacts)                                                            \
+    X(REPORT, 63, report, Report)               /* -> STATUS */                                    \
     X(DEVICE_SET, 58, device_set, DeviceSet)    /* -> STATUS */                                    \
     X(WIDE_CHANGE, 59, wide_change, WideChange) /* -> WIDE_PAGE: the row */
 
@@ -448,6 +449,10 @@ struct message_history_row {
     struct slice totals; /* of all reactions (proto/tally.h); empty: `marks` has them all */
     uint32_t reply_count;
     bool reply_count_is_at_least;
+    bool is_moderated; /* deleted, and not by its sender */
+    /* Only in a device's store and archive. */
+    struct slice proof;      /* of `content`: client/secure/reports/proof.h */
+    struct slice edit_proof; /* of `edited` */
 };
 #define HISTORY_ROW_FIELDS(F)                                                                      \
     F(ID, message)                                                                                 \
@@ -460,7 +465,9 @@ struct message_history_row {
     F(BOOL, is_undecided)                                                                          \
     F(U32, lifetime_s)                                                                             \
     F(NAMED, pinned_by)                                                                            \
-    F(BYTES, totals) F(U32, reply_count) F(BOOL, reply_count_is_at_least)
+    F(BYTES, totals)                                                                               \
+    F(U32, reply_count)                                                                            \
+    F(BOOL, reply_count_is_at_least) F(BOOL, is_moderated) F(BYTES, proof) F(BYTES, edit_proof)
 
 /* Rows in the order asked for, perhaps none. `more`: the bound was not reached; go on from `next`,
  * the last id that was looked at. */
@@ -683,6 +690,25 @@ struct message_user_suspend {
     bool is_suspended;
 };
 #define USER_SUSPEND_FIELDS(F) F(BYTES, user) F(BOOL, is_suspended)
+
+/* proto/report.h */
+struct message_report {
+    struct id conversation;
+    struct slice name; /* of the conversation */
+    struct slice reporter;
+    struct slice user; /* empty: the message's sender */
+    struct id message; /* zero: the user is reported */
+    struct slice reason;
+    struct slice text;
+    struct slice evidence;
+    uint32_t consistency;
+};
+#define REPORT_FIELDS(F)                                                                           \
+    F(NAMED, conversation)                                                                         \
+    F(BYTES, name)                                                                                 \
+    F(BYTES, reporter)                                                                             \
+    F(BYTES, user)                                                                                 \
+    F(ID, message) F(BYTES, reason) F(BYTES, text) F(BYTES, evidence) F(U32, consistency)
 
 struct message_bans_read {
     struct id conversation;

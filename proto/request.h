@@ -47,6 +47,7 @@
     X(PROFILE_READ, profile_read, PROFILE, ANYBODY, NOBODY, READ)                                  \
     X(USER_SUSPEND, user_suspend, STATUS, SERVICE, NOBODY, WRITE)                                  \
     X(BANS_READ, bans_read, BANS, MEMBER, ID(reader), READ)                                        \
+    X(REPORT, report, STATUS, SENDER, NAME(reporter), WRITE)                                       \
     X(REGISTER_READ, register_read, REGISTER_STATE, SHARED, ID(id), READ)                          \
     X(REGISTER_CHANGE, register_change, REGISTER_STATE, SHARED, ID(id), WRITE)                     \
     X(WIDE_WRITE, wide_write, STATUS, SHARED, ID(partition), WRITE)                                \

@@ -1,5 +1,6 @@
 /* Methods for conversations and their members, which the nodes answer. */
 #include "client/bridge/internal.h"
+#include "client/include/columba_report.h"
 #include "client/include/columba_moderation.h"
 
 static const char *receipt_name(enum columba_receipt_status status)
@@ -87,6 +88,34 @@ static void message_unpin(struct bridge_call *call, const struct input *input)
 {
     (void)input;
     pin_change(call, false);
+}
+
+static void evidence_render(struct bridge_call *call, const struct input *input)
+{
+    (void)input;
+    output_text(&call->result, "evidence", columba_future_evidence(call->future));
+}
+
+static void evidence_take(struct bridge_call *call, const struct input *input)
+{
+    bridge_await(call, columba_store_evidence(call->bridge->store, input->number.u64),
+                 evidence_render);
+}
+
+static void report_file(struct bridge_call *call, const struct input *input)
+{
+    const struct columba_bridge *bridge = call->bridge;
+    const struct columba_report_new report = {.from = bridge->user,
+                                              .conversation = input->conversation.text,
+                                              .message = input->id.id,
+                                              .user = input->user.text,
+                                              .reason = input->reason.text,
+                                              .evidence = input->evidence.text};
+    struct columba_future *future = input->number.is_set
+                                        ? columba_store_report(bridge->store, input->number.u64,
+                                                               report.reason, report.evidence, NULL)
+                                        : columba_report(bridge->client, &report, NULL);
+    bridge_await(call, future, NULL);
 }
 
 static void conversation_create(struct bridge_call *call, const struct input *input)
@@ -275,5 +304,7 @@ const struct bridge_method bridge_conversations[] = {
     {"setRole", "conversation members role", role_set},
     {"typing", "conversation", typing_send},
     {"receipts", "conversation id", receipts_list},
+    {"evidence", "number", evidence_take},
+    {"report", "", report_file},
     {.name = NULL},
 };

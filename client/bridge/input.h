@@ -30,6 +30,7 @@ struct input_field {
 /* X(member, JSON key, type) */
 #define INPUT_FIELDS(X)                                                                            \
     X(accepted, "accepted", FLAG)                                                                  \
+    X(allow_moderation, "allowModeration", FLAG)                                                   \
     X(allow_plain, "allowPlain", FLAG)                                                             \
     X(allowed, "allowed", FLAG)                                                                    \
     X(archived, "archived", FLAG)                                                                  \
@@ -46,6 +47,7 @@ struct input_field {
     X(digits, "digits", TEXT)                                                                      \
     X(draft, "draft", TEXT)                                                                        \
     X(endpoint, "endpoint", TEXT)                                                                  \
+    X(evidence, "evidence", TEXT)                                                                  \
     X(fields, "fields", ATTRIBUTES)                                                                \
     X(folder, "folder", TEXT)                                                                      \
     X(for_me, "forMe", FLAG)                                                                       \
@@ -70,6 +72,7 @@ struct input_field {
     X(passphrase, "passphrase", TEXT)                                                              \
     X(pinned, "pinned", FLAG)                                                                      \
     X(reaction, "reaction", TEXT)                                                                  \
+    X(reason, "reason", TEXT)                                                                      \
     X(recovery_key, "recoveryKey", TEXT)                                                           \
     X(reply_to, "replyTo", U64)                                                                    \
     X(retention_seconds, "retentionSeconds", U32)                                                  \

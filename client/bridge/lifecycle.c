@@ -98,7 +98,8 @@ static bool files_open(struct bridge_call *call, const uint8_t *key)
                                             .user = bridge->user,
                                             .device = bridge->device,
                                             .store_key = key,
-                                            .passphrase = passphrase};
+                                            .passphrase = passphrase,
+                                            .allows_moderation = call->input.allow_moderation.flag};
     bridge->secure = columba_secure_open(bridge->client, &keys, &call->error);
     if (bridge->secure == NULL) {
         return false;

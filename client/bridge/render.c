@@ -179,6 +179,7 @@ void render_message(struct output *output, const struct columba_bridge *bridge,
     output_bool(output, "encrypted", message->is_encrypted);
     output_bool(output, "edited", message->edit_number > 0);
     output_bool(output, "deleted", message->is_deleted);
+    output_bool(output, "moderated", stored->is_moderated);
     output_bool(output, "pinned", !columba_id_is_zero(&message->pinned_by));
     output_bool(output, "gapBefore", stored->is_hole_before);
     output_bool(output, "mentionsMe", mentions_user(bridge, message->envelope));

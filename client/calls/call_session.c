@@ -128,6 +128,9 @@ static bool event_fill(struct columba_future *future, const struct session_item 
         out->message.envelope = &call_no_envelope;
         return true;
     }
+    if (out->type == COLUMBA_SESSION_DELETED && item->row != NULL && item->row->is_moderated) {
+        out->by = COLUMBA_MODERATOR;
+    }
     return call_message_fill(future, &event->conversation, item->row ? item->row : &undecided,
                              &out->message);
 }

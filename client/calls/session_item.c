@@ -6,7 +6,7 @@ bool session_row_keep(struct columba_future *future, const struct message_histor
                       struct message_history_row *out)
 {
     struct slice *const parts[] = {&out->content, &out->edited, &out->deleted_sender, &out->marks,
-                                   &out->totals};
+                                   &out->totals,  &out->proof,  &out->edit_proof};
     *out = *row;
     for (size_t i = 0; !future->is_done && i < sizeof(parts) / sizeof(parts[0]); i++) {
         parts[i]->data = call_copy(future, *parts[i]);

@@ -72,6 +72,9 @@ struct columba_secure_new {
     /* What the file is sealed with, as in columba_store_new; both NULL: it is not. */
     const uint8_t *store_key; /* COLUMBA_KEY_BYTES */
     const char *passphrase;
+    /* The device accepts unsigned deletions, so that a backend can remove encrypted messages
+     * (columba_message_remove). Whoever runs the nodes then can too. Needs `size`. */
+    bool allows_moderation;
 };
 
 /* Makes the file where there is none. Others can let the device into conversations as soon as its

@@ -287,7 +287,8 @@ struct columba_stored_message {
     /* As in a history. Of a message that has not left, the id is zero and the time is when it was
      * accepted, by this device's clock. */
     struct columba_message message;
-    uint64_t reserved[4]; /* for later versions */
+    bool is_moderated;    /* it was deleted by a backend or an admin, and not by its sender */
+    uint64_t reserved[3]; /* for later versions */
 };
 
 struct columba_stored_details {

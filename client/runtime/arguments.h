@@ -34,6 +34,8 @@
     X(columba_message_send, to_user)                                                               \
     X(columba_profile_change, hides_presence)                                                      \
     X(columba_records_read, limit)                                                                 \
+    X(columba_report_new, text)                                                                    \
+    X(columba_reports_read, limit)                                                                 \
     X(columba_row_condition, lacks_count)                                                          \
     X(columba_row_range, column_count)                                                             \
     X(columba_row_read, is_serial)                                                                 \

@@ -32,6 +32,7 @@
 #include "client/include/columba_gateway.h"
 #include "client/include/columba_moderation.h"
 #include "client/include/columba_profile.h"
+#include "client/include/columba_report.h"
 #include "client/include/columba_secure.h"
 #include "client/include/columba_store.h"
 #include "client/runtime/arguments.h"
@@ -118,6 +119,8 @@ enum result_kind {
     RESULT_BANS,
     RESULT_ERASE,
     RESULT_FILES,
+    RESULT_EVIDENCE,
+    RESULT_REPORTS,
 };
 
 struct columba_future {
@@ -155,6 +158,7 @@ struct columba_future {
     struct columba_id message;
     uint64_t stamp;       /* of a row that is written */
     uint32_t retention_s; /* of an encrypted message that is sent or opened: as it was sealed */
+    struct slice proof;   /* of one that is opened: secure/reports/proof.h */
     enum result_kind result_kind;
     union {
         struct columba_conversation conversation;
@@ -527,6 +531,8 @@ bool session_row_set(struct columba_future *future, const struct columba_session
 bool secure_is_of(const struct columba_secure *secure, const struct columba_client *client,
                   const char *user, const char *device);
 bool secure_is_sealed(const struct columba_secure *secure);
+/* False for NULL. */
+bool secure_allows_moderation(const struct columba_secure *secure);
 /* Adds a reference, which columba_secure_close drops. Accepts NULL. */
 void secure_retain(struct columba_secure *secure);
 /* Whether the device has written or read an encrypted message there. */

@@ -52,6 +52,7 @@ void device_release(struct device *device)
                               .user = device->user,
                               .name = device->name,
                               .speaks_as = device->speaks_as,
+                              .allows_moderation = device->allows_moderation,
                               .judge = device->judge};
     device_init(device);
     device->credential_size = credential_make(slice_of_text(device->user),

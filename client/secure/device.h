@@ -153,6 +153,7 @@ struct task {
     /* To send: a content (proto/content.h), or a reaction. To read: the sealed one, then the same,
      * until `done` returns. */
     struct slice body;
+    struct slice proof; /* of the text that was read, likewise: reports/proof.h */
     struct {
         bool type, medium, mentions;
     } keeps;                    /* what an edit leaves as its message has it */
@@ -382,6 +383,7 @@ struct device {
     task_step settled;
 
     /* deletion.c: */
+    bool allows_moderation;  /* a deletion for everyone needs no signature */
     bool tries_moderators;   /* the sender has not signed it */
     struct names moderators; /* whose signatures have not been looked for yet */
 

@@ -16,6 +16,7 @@
 #include "client/secure/file.h"
 #include "client/secure/groups/trail.h"
 #include "client/secure/messages/withheld.h"
+#include "client/secure/reports/proof.h"
 #include "client/store/database/migration.h"
 
 #define SUITE MLS_SUITE_X25519_CHACHA20POLY1305_SHA256_ED25519
@@ -93,7 +94,11 @@ static const char *const migrations[] = {
            " newest BLOB NOT NULL, PRIMARY KEY (conversation, sender)) WITHOUT ROWID",
     /* unvouched.c */
     [14] = "CREATE TABLE unvouched (conversation BLOB NOT NULL, key BLOB NOT NULL,"
-           " PRIMARY KEY (conversation, key)) WITHOUT ROWID",
+           " PRIMARY KEY (conversation, key)) WITHOUT ROWID;"
+           /* A proof goes with its body, of which it could confirm a guess. */
+           "ALTER TABLE texts ADD COLUMN proof BLOB;"
+           /* known.c: device lists that a reset has replaced. */
+           "CREATE TABLE replaced (name BLOB NOT NULL, roster BLOB NOT NULL)",
 };
 
 static const struct file_format format = {
@@ -182,7 +187,7 @@ static void texts_begin(struct device *device)
     database_do(&device->database, "DELETE FROM texts WHERE message < ?1", VALUES(of_id(&oldest)));
     database_do(
         &device->database,
-        "UPDATE texts SET state = 2, body = x'' WHERE state != 2"
+        "UPDATE texts SET state = 2, body = x'', proof = NULL WHERE state != 2"
         " AND EXISTS (SELECT 1 FROM texts AS sent WHERE sent.conversation = texts.conversation"
         " AND sent.message = texts.message AND sent.over_s BETWEEN 1 AND ?1 - 1)",
         VALUES(of_number(device->environment.now_s(NULL))));
@@ -312,21 +317,36 @@ static struct value seal_of(struct slice sealed, uint8_t *out)
 
 /* Another's is given to the application at once. */
 static void text_keep(struct device *device, const struct task *task, struct slice sealed,
-                      struct slice body, struct slice sender, uint32_t retention_s)
+                      struct slice body, struct slice sender, uint32_t retention_s,
+                      struct slice proof)
 {
     const struct message_history_row row = {
         .message = id_in(&task->message), .content = body, .lifetime_s = retention_s};
     uint8_t seal[SEAL_BYTES];
     database_do(&device->database,
                 "INSERT INTO texts (conversation, message, seal, body, sender, state, kind,"
-                " retention_s, over_s) VALUES (?1, ?2, ?3, ?4, ?5, length(?5) > 0, ?6, ?7, ?8)"
+                " retention_s, over_s, proof)"
+                " VALUES (?1, ?2, ?3, ?4, ?5, length(?5) > 0, ?6, ?7, ?8, ?9)"
                 " ON CONFLICT DO NOTHING",
                 VALUES(of_id(&device->conversation),
                        of_bytes(slice_of(task->message.bytes, ID_BYTES)), seal_of(sealed, seal),
                        of_bytes(body), of_bytes(sender), of_number(task->kind),
                        of_number(retention_s),
-                       of_number(task->kind == TEXT_MESSAGE ? call_expiry(&row) / 1000 : 0)));
+                       of_number(task->kind == TEXT_MESSAGE ? call_expiry(&row) / 1000 : 0),
+                       of_bytes(proof)));
     envelope_keep(device, task, body);
+}
+
+static struct slice proof_of(struct device *device, const struct mls_outcome *outcome)
+{
+    if (device->storing->kind == TEXT_REACTION) {
+        return slice_of(NULL, 0);
+    }
+    const struct slice proof = proof_make(outcome, &device->arena);
+    if (proof.size == 0) {
+        database_fail(&device->database, ERR_NO_MEMORY, "out of memory for a signature");
+    }
+    return proof;
 }
 
 /* A last resort stays. */
@@ -356,7 +376,8 @@ static bool records_attend(struct mls_storage *storage, const struct mls_outcome
     }
     if (outcome->call == MLS_CALL_ENCRYPT && task != NULL) {
         database_do(&device->database, "UPDATE owner SET uses = uses + 1", NO_VALUES);
-        text_keep(device, task, outcome->message, task->body, slice_of(NULL, 0), task->retention_s);
+        text_keep(device, task, outcome->message, task->body, slice_of(NULL, 0), task->retention_s,
+                  slice_of(NULL, 0));
     }
     struct label label;
     if (outcome->call == MLS_CALL_PROCESS && task != NULL && message_fits(task, outcome->event) &&
@@ -364,7 +385,8 @@ static bool records_attend(struct mls_storage *storage, const struct mls_outcome
         struct slice data = outcome->event->data;
         text_keep(device, task, task->body,
                   slice_of(data.data + TEXT_HEAD_BYTES, data.size - TEXT_HEAD_BYTES),
-                  outcome->event->credential.signature_key, label.retention_s);
+                  outcome->event->credential.signature_key, label.retention_s,
+                  proof_of(device, outcome));
         withheld_note_read(group, task, outcome->event->credential.signature_key, &label);
     }
     return device->database.error == COLUMBA_OK;
@@ -607,13 +629,14 @@ bool file_text(struct device *device, struct task *task)
     database_begin(database, DATABASE_WRITE);
     sqlite3_stmt *statement =
         database_ask(database,
-                     "SELECT body, sender, state, retention_s FROM texts WHERE"
+                     "SELECT body, sender, state, retention_s, proof FROM texts WHERE"
                      " conversation = ?1 AND message = ?2 AND seal = ?3"
                      " AND kind = ?4",
                      VALUES(conversation, message, sealed, of_number(task->kind)));
     if (database_row(database, statement)) {
         is_there = true;
         if (arena_copy(&device->arena, column_bytes(statement, 0), &task->body) != 0 ||
+            arena_copy(&device->arena, column_bytes(statement, 4), &task->proof) != 0 ||
             arena_copy(&device->arena, column_bytes(statement, 1), &device->sender) != 0) {
             database_fail(database, ERR_NO_MEMORY, "out of memory for a text");
         }
@@ -672,8 +695,8 @@ bool file_has_read(struct device *device, const struct task *task)
 enum columba_error file_texts_given(struct device *device)
 {
     database_begin(&device->database, DATABASE_WRITE);
-    database_do(&device->database, "UPDATE texts SET state = 2, body = x'' WHERE state = 1",
-                NO_VALUES);
+    database_do(&device->database,
+                "UPDATE texts SET state = 2, body = x'', proof = NULL WHERE state = 1", NO_VALUES);
     return database_end(&device->database);
 }
 
@@ -682,7 +705,8 @@ enum columba_error file_texts_forget(struct device *device, const struct task *t
     database_begin(&device->database, DATABASE_WRITE);
     database_do(
         &device->database,
-        "UPDATE texts SET state = 2, body = x'' WHERE conversation = ?1 AND message = ?2",
+        "UPDATE texts SET state = 2, body = x'', proof = NULL WHERE conversation = ?1 AND message "
+        "= ?2",
         VALUES(of_id(&device->conversation), of_bytes(slice_of(task->message.bytes, ID_BYTES))));
     return database_end(&device->database);
 }

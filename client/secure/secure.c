@@ -387,6 +387,8 @@ static void content_read(struct task *task, const struct columba_error_info *err
         if (copy != NULL) {
             const struct id message = id_in(&task->message);
             (void)withheld_settle(job->secure->device, &task->conversation_id, &message);
+            struct columba_future *future = job->future;
+            future->proof = slice_of(call_copy(future, task->proof), task->proof.size);
         }
     }
     job_end(job, error);
@@ -591,6 +593,7 @@ struct columba_secure *columba_secure_open(struct columba_client *client,
     }
     scrub_begin(&secure->scrub, client, &secure->device->database);
     device_speak_as(secure->device, client->identity);
+    secure->device->allows_moderation = open.allows_moderation;
     secure->opener.open = page_open;
     secure->opener.taken = page_taken;
     secure->opener.closed = page_confirmed;

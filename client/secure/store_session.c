@@ -27,6 +27,11 @@ bool secure_is_sealed(const struct columba_secure *secure)
     return secure->device->database.is_sealed;
 }
 
+bool secure_allows_moderation(const struct columba_secure *secure)
+{
+    return secure != NULL && secure->device->allows_moderation;
+}
+
 bool secure_has_group(const struct columba_secure *secure, const struct id *conversation)
 {
     return file_group_number(secure->device, conversation) != 0;

@@ -151,6 +151,17 @@ static bool marks_merge(struct slice older, struct slice newer, bool is_opened, 
     return true;
 }
 
+/* An archive entry that an earlier release wrote has the same texts without their proofs. */
+static void proofs_take(const struct message_history_row *from, struct message_history_row *merged)
+{
+    if (merged->proof.size == 0 && slice_equal(from->content, merged->content)) {
+        merged->proof = from->proof;
+    }
+    if (merged->edit_proof.size == 0 && slice_equal(from->edited, merged->edited)) {
+        merged->edit_proof = from->edit_proof;
+    }
+}
+
 bool row_merge_opened(const struct message_history_row *older,
                       const struct message_history_row *newer, bool is_opened, struct arena *arena,
                       struct message_history_row *out_row)
@@ -174,6 +185,11 @@ bool row_merge_opened(const struct message_history_row *older,
         bool is_edited = is_open(older->edited);
         merged.edited = is_edited ? older->edited : slice_of(NULL, 0);
         merged.edit_number = is_edited ? older->edit_number : 0;
+    }
+    merged.proof = merged.edit_proof = slice_of(NULL, 0);
+    proofs_take(older, &merged);
+    if (is_opened) {
+        proofs_take(newer, &merged);
     }
     *out_row = merged;
     return true;

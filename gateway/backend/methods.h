@@ -7,5 +7,6 @@
 extern const struct method row_methods[];
 extern const struct method record_methods[];
 extern const struct method account_methods[];
+extern const struct method report_methods[];
 
 #endif

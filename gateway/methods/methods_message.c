@@ -1,4 +1,6 @@
 /* Sending, changing and reading messages. */
+#include <columba_report.h>
+
 #include "gateway/files/message_file.h"
 #include "gateway/methods/methods.h"
 
@@ -211,6 +213,24 @@ static struct columba_future *pin_start(struct call *call, const void *input)
     return input_is_valid(call) ? columba_pin(call->client, &pin, &call->options.call) : NULL;
 }
 
+static struct columba_future *report_start(struct call *call, const void *input)
+{
+    const Columba__V1__ReportRequest *request = input;
+    struct columba_report_new report = {
+        .size = sizeof(report),
+        .from = call->claims.user,
+        .conversation = request->conversation,
+        .user = input_optional(request->user),
+        .reason = request->reason,
+        .evidence = request->evidence,
+        .text = request->text,
+    };
+    if (*request->message_id != '\0') {
+        report.message = input_id(call, "message_id", request->message_id);
+    }
+    return input_is_valid(call) ? columba_report(call->client, &report, &call->options.call) : NULL;
+}
+
 static struct columba_future *history_start(struct call *call, const void *input)
 {
     const Columba__V1__GetHistoryRequest *request = input;
@@ -251,6 +271,7 @@ const struct method message_methods[] = {
     {.name = "Delete", .start = delete_start, .done = delete_done},
     {.name = "React", .start = react_start},
     {.name = "Pin", .start = pin_start},
+    {.name = "Report", .start = report_start},
     {.name = "GetHistory", .start = history_start, .fill = history_fill},
     {.name = NULL},
 };

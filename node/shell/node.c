@@ -181,7 +181,8 @@ static struct core_config config_for_core(struct node *node)
                                [QUOTA_MEMBER] = {config->member_sends_per_min, 0},
                                [QUOTA_CREATED] = {config->user_conversations_per_h, 0},
                                [QUOTA_INVITED] = {config->user_invitations_per_h, 0},
-                               [QUOTA_CLAIMED] = {config->user_claims_per_h, 0}}};
+                               [QUOTA_CLAIMED] = {config->user_claims_per_h, 0},
+                               [QUOTA_REPORTED] = {config->user_reports_per_h, 0}}};
     made.hint_window_ms = config->hint_window_ms;
     made.hint_bytes_max = config->hint_bytes_max;
     made.hints_bytes_max = config->hints_bytes_max;

@@ -39,6 +39,8 @@ columba_cluster_test(full_export)
 columba_program(community-calls SOURCES operations/community.c LIBS columba_client)
 columba_cluster_test(community)
 columba_cluster_test(community_export)
+columba_program(report-calls SOURCES encryption/reports.c LIBS columba_client)
+columba_cluster_test(reports)
 columba_cluster_test(change_stream LABELS heavy)
 foreach(test script quickstart keyspaces changes cas rows secure retention complete channels members
     inbox receipts listen push import import_files programs bad_input availability administration

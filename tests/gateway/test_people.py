@@ -120,6 +120,7 @@ class Access(FileCase):
             ("UpdateInbox", here | {"pinned": True}, 403),
             ("GetHistory", here | {"repliesTo": message, "withReplyCounts": True}, 403),
             ("Send", here | {"text": "x"}, 403),
+            ("Report", target, 403),
             ("Edit", target | {"text": "x"}, 403),
             ("UpdateProfile", {"user": self.ann.name, "displayName": "x"}, 403),
             ("GetConversations", {"conversations": [self.room]}, 200),

@@ -6,7 +6,10 @@
  */
 #include <sodium.h>
 
+#include "base/assert.h"
+#include "base/list.h"
 #include "client/mls/group/group.h"
+#include "client/mls/group/signed.h"
 
 struct incoming {
     struct mls_group *group;
@@ -227,6 +230,15 @@ static void consume_step(struct incoming *in)
         mls_secret_tree_consume(in->epoch->secret_tree, &in->step);
         in->has_step = false;
     }
+}
+
+struct mls_signed mls_outcome_signed(const struct mls_outcome *outcome)
+{
+    COLUMBA_ASSERT(outcome->call == MLS_CALL_PROCESS);
+    const struct incoming *in = container_of(outcome->event, struct incoming, event);
+    return (struct mls_signed){.frame = in->message.frame.encoded,
+                               .context = in->epoch->context.encoded,
+                               .signature = in->message.signature};
 }
 
 static enum mls_error take_application(struct incoming *in)

@@ -104,6 +104,30 @@ bool known_had(struct device *device, struct slice user, struct slice key)
     return task_file_end(device) && had;
 }
 
+enum columba_error known_list_with(struct device *device, struct slice user, struct slice key,
+                                   struct arena *arena, struct slice *out_list)
+{
+    struct database *database = &device->database;
+    const struct roster_judge accepted = {.known_bytes = SIZE_MAX};
+    struct roster roster;
+    bool is_found = false;
+    database_begin(database, DATABASE_READ);
+    sqlite3_stmt *lists = database_ask(database,
+                                       "SELECT roster FROM users WHERE name = ?1"
+                                       " UNION ALL SELECT roster FROM replaced WHERE name = ?1",
+                                       VALUES(of_bytes(user)));
+    while (!is_found && database_row(database, lists)) {
+        if (roster_read(user, column_bytes(lists, 0), &accepted, &roster) == NULL) {
+            is_found = roster_had(user, &roster, &device->judge, key);
+        }
+    }
+    if (is_found && arena_copy(arena, roster.bytes, out_list) != 0) {
+        database_fail(database, ERR_NO_MEMORY, "out of memory for a user's devices");
+    }
+    database_enough(lists);
+    return database_end(database);
+}
+
 bool known_is_fresh(struct device *device, struct slice user)
 {
     struct known known;
@@ -267,6 +291,10 @@ enum columba_error known_grow(struct device *device, struct slice user, const st
     }
     if (known.size > 0 && has_changed && !is_own_act) {
         acts_tell(device, user, acts_since(known, roster), before->is_verified);
+    }
+    if (!roster_goes_on(known, roster)) { /* or a reset would disown the messages before it */
+        database_do(database, "INSERT INTO replaced (name, roster) VALUES (?1, ?2)",
+                    VALUES(of_bytes(user), of_bytes(known)));
     }
     if (!roster_goes_on(known, roster) && slice_equal(user, slice_of_text(device->user))) {
         database_do(database, "UPDATE groups SET roster_bytes = 0", NO_VALUES);

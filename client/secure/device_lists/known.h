@@ -16,6 +16,10 @@ bool known_has(struct device *device, const struct mls_credential_view *member);
 /* … or was once, unless it is unvouched in the task's conversation. Both are false too where the
  * task has failed. */
 bool known_had(struct device *device, struct slice user, struct slice key);
+/* A list of the user's, current or replaced, that has or had the key. `out_list` stays as it is if
+ * there is none. Needs no task. */
+enum columba_error known_list_with(struct device *device, struct slice user, struct slice key,
+                                   struct arena *arena, struct slice *out_list);
 bool known_is_fresh(struct device *device, struct slice user);
 /* Those of the users of whom a device is missing in device->group, or none is known. False: the
  * task has failed. */

@@ -81,6 +81,9 @@ static bool speaks_for(const struct certificate *certificate, struct slice user,
                        const struct roster_judge *judge)
 {
     struct id subject = certificate_subject(CERTIFICATE_USER, user);
+    if (judge->scope != 0 && certificate->scope != 0 && certificate->scope != judge->scope) {
+        return false;
+    }
     return (certificate->kind == CERTIFICATE_USER && id_equal(&certificate->subject, &subject)) ||
            (certificate->kind == judge->takes && judge->takes != CERTIFICATE_NONE);
 }
@@ -278,7 +281,8 @@ const char *roster_follow(struct slice user, struct slice known, struct slice sh
 bool roster_had(struct slice user, const struct roster *roster, const struct roster_judge *judge,
                 struct slice key)
 {
-    const struct roster_judge at_first_sight = {.cluster = judge->cluster, .takes = judge->takes};
+    const struct roster_judge at_first_sight = {
+        .cluster = judge->cluster, .takes = judge->takes, .scope = judge->scope};
     struct slice rest = roster->bytes;
     struct roster passed;
     struct roster_act act;

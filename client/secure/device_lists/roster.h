@@ -78,6 +78,7 @@ struct roster_judge {
     enum certificate_kind takes;
     bool is_confirmed;  /* people have compared it, and no voucher is needed */
     size_t known_bytes; /* at its beginning, that were found good before */
+    uint64_t scope;     /* a certificate that is limited to another keyspace is invalid; 0: any */
 };
 
 /* NULL, or what is wrong. No bytes are a good roster without devices. */

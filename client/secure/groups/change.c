@@ -119,7 +119,9 @@ bool sealed_is(struct slice sealed, enum mls_content content)
 bool group_is_of(const struct mls_group *group, const struct id *conversation)
 {
     struct slice id = mls_group_id(group);
-    return id.size > ID_BYTES && memcmp(id.data, conversation->bytes, ID_BYTES) == 0 &&
+    /* Every stored message has the id in its proof, so a founder must not inflate it. */
+    return id.size > ID_BYTES && id.size <= 4 * ID_BYTES &&
+           memcmp(id.data, conversation->bytes, ID_BYTES) == 0 &&
            mls_group_extensions(group).size == 0;
 }
 

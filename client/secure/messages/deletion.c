@@ -77,7 +77,8 @@ static void cleared_forget(struct device *device)
     const struct id up_to = id_in(&device_task(device)->message);
     database_begin(&device->database, DATABASE_WRITE);
     database_do(&device->database,
-                "UPDATE texts SET state = 2, body = x'' WHERE conversation = ?1 AND message <= ?2"
+                "UPDATE texts SET state = 2, body = x'', proof = NULL"
+                " WHERE conversation = ?1 AND message <= ?2"
                 " AND state != 1 AND body != x''",
                 VALUES(of_id(&device->conversation), of_id(&up_to)));
     (void)database_end(&device->database);
@@ -178,10 +179,25 @@ void chat_clear(struct device *device)
 
 /* ---- what the nodes say was deleted ---- */
 
+/* Whoever the nodes name: a sender who deleted without a signature would otherwise leave a text on
+ * the devices that no moderator can delete again. */
+static void removal_accept(struct device *device)
+{
+    const struct id message = id_in(&device_task(device)->message);
+    (void)withheld_settle(device, &device->conversation, &message); /* else it is missed */
+    if (envelope_forget(device)) {
+        task_finish(device);
+    }
+}
+
 /* What this device never had it can be told to forget. */
 static void deletion_unproven(struct device *device)
 {
     struct task *task = device_task(device);
+    if (device->allows_moderation && !is_hiding(device)) {
+        removal_accept(device);
+        return;
+    }
     /* An application without keys clears without a signature, which is no forgery. */
     if (!is_clearing(device) && file_has_read(device, task)) {
         refusal_count_message(device, REFUSED_FORGERY);

@@ -46,6 +46,7 @@ static struct message_history_row as_sent(const struct message_history_row *row)
     struct message_history_row sent = *row;
     sent.edited = sent.marks = sent.totals = slice_of(NULL, 0);
     sent.edit_number = 0;
+    sent.proof = sent.edit_proof = slice_of(NULL, 0);
     return sent;
 }
 
@@ -181,14 +182,28 @@ static bool system_type_drop(struct columba_future *page, struct slice *bytes)
     if (content_decode(*bytes, &content) != COLUMBA_OK || content.type != CONTENT_TYPE_SYSTEM) {
         return true;
     }
-    content.type = CONTENT_TYPE_TEXT;
-    return call_content_put(page, &content, bytes);
+    /* Encoding it again could change other bytes that its proof covers. */
+    uint8_t *copy = call_copy(page, *bytes);
+    if (copy != NULL) {
+        copy[CONTENT_TYPE_AT] = CONTENT_TYPE_TEXT;
+        bytes->data = copy;
+    }
+    return copy != NULL;
+}
+
+/* A moderator cannot remove what has expired on the nodes, so it must not outlive that here. */
+static uint32_t lifetime_of(const struct device *device, const struct message_history_row *row,
+                            const struct task *task)
+{
+    const bool is_shorter =
+        row->lifetime_s > 0 && (task->retention_s == 0 || row->lifetime_s < task->retention_s);
+    return device->allows_moderation && is_shorter ? row->lifetime_s : task->retention_s;
 }
 
 /* The event as if nodes had the text in the clear, and the row as it is to be kept. */
-static bool text_open(struct columba_future *page, struct columba_session_event *event,
-                      const struct message_history_row *row, struct slice content,
-                      const struct task *task)
+static bool text_open(const struct device *device, struct columba_future *page,
+                      struct columba_session_event *event, const struct message_history_row *row,
+                      struct slice content, const struct task *task)
 {
     struct message_history_row kept = as_sent(row), shown = kept;
     if (!system_type_drop(page, &content)) {
@@ -198,9 +213,11 @@ static bool text_open(struct columba_future *page, struct columba_session_event 
     if (task->kind == TEXT_EDIT) {
         shown.edited = kept.edited = content;
         shown.edit_number = kept.edit_number = row->edit_number;
+        kept.edit_proof = task->proof;
     } else {
         kept.content = content;
-        shown.lifetime_s = kept.lifetime_s = task->retention_s;
+        shown.lifetime_s = kept.lifetime_s = lifetime_of(device, row, task);
+        kept.proof = task->proof;
     }
     if (!event_fill(page, event, &shown)) {
         return false;
@@ -285,13 +302,17 @@ static bool hiding_open(struct columba_future *page, struct columba_session_even
 
 /* The signature is for who has deleted which message, and for nothing else in the nodes' row. */
 static bool deletion_open(const struct device *device, struct columba_future *page,
-                          struct columba_session_event *event)
+                          struct columba_session_event *event, const char *signer)
 {
-    const struct message_history_row signed_for = {.message = id_in(&event->message.id),
-                                                   .is_deleted = true,
-                                                   .deleted_sender =
-                                                       slice_of_text(event->message.from)};
+    const struct message_history_row signed_for = {
+        .message = id_in(&event->message.id),
+        .is_deleted = true,
+        .is_moderated = strcmp(signer, event->message.from) != 0,
+        .deleted_sender = slice_of_text(event->message.from)};
     event_vouch(device, event);
+    if (signed_for.is_moderated) {
+        event->by = COLUMBA_MODERATOR;
+    }
     return session_row_set(page, event, ROW_OPENED, &signed_for);
 }
 
@@ -306,7 +327,7 @@ bool event_open(const struct device *device, struct columba_future *page,
         return event_fail(page, event, task);
     }
     if (event->type == COLUMBA_SESSION_DELETED) {
-        return !task->is_proven || deletion_open(device, page, event);
+        return !task->is_proven || deletion_open(device, page, event, task->from);
     }
     const struct slice text = slice_of(call_copy(page, task->body), task->body.size);
     if (text.data == NULL || !session_row(page, event, &row) ||
@@ -314,7 +335,7 @@ bool event_open(const struct device *device, struct columba_future *page,
         return false;
     }
     bool is_open = task->kind == TEXT_REACTION ? reaction_open(page, event, &row, text)
-                                               : text_open(page, event, &row, text, task);
+                                               : text_open(device, page, event, &row, text, task);
     if (is_open) {
         event_vouch(device, event);
     }

@@ -114,6 +114,7 @@ bool post_open(struct columba_store *store, struct columba_future *page, const s
     row.message = id_to_open(store, post, &row);
     *out = (struct columba_stored_message){.number = post->number,
                                            .state = post->state,
+                                           .is_moderated = row.is_deleted && row.is_moderated,
                                            .failure = post->failure,
                                            .failure_text = call_copy(page, post->failure_text)};
     if (out->failure_text == NULL ||
@@ -407,6 +408,11 @@ bool post_put(struct columba_store *store, const struct id *conversation,
         }
         if (!is_sealed) {
             merged = row_merge_told(&older, row);
+        } else if (row->is_deleted && secure_allows_moderation(store->secure)) {
+            merged = (struct message_history_row){.message = row->message,
+                                                  .is_deleted = true,
+                                                  .is_moderated = row->is_moderated,
+                                                  .deleted_sender = row->deleted_sender};
         } else if ((!post.is_sealed && !row_distrust(&older, row, &store->scratch, &older)) ||
                    !row_merge_opened(&older, row, is_opened, &store->scratch, &merged)) {
             database_fail(&store->database, ERR_NO_MEMORY, error_text(ERR_NO_MEMORY));

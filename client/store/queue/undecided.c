@@ -50,6 +50,7 @@ static void text_opened(struct columba_future *future, void *user)
     bool is_opened = future->error.code == COLUMBA_ERROR_OK && undecided->text.size > 0;
     if (is_opened) {
         row->content = undecided->text;
+        row->proof = future->proof;
         row->lifetime_s = future->retention_s;
     }
     ask_end(undecided, future->error.code == COLUMBA_ERROR_OK &&

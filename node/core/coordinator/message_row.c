@@ -30,6 +30,19 @@ bool tombstone_is_of_erasure(const struct cell *deleted)
                                        slice_equal(deleted->value, slice_of_text(ERASED_SENDER)));
 }
 
+static bool stamp_is_moderated(uint64_t stamp)
+{
+    return (stamp & UINT16_MAX) == UINT16_MAX;
+}
+
+uint64_t tombstone_stamp(uint64_t stamp, bool is_moderated)
+{
+    if (is_moderated) {
+        return stamp | UINT16_MAX;
+    }
+    return stamp_is_moderated(stamp) ? stamp - 1 : stamp;
+}
+
 static bool is_expired_tombstone(const struct cell *cell, const struct id *message, uint64_t now_ms)
 {
     return cell->column == COLUMN_MESSAGE_DELETED && tombstone_is_of_erasure(cell) &&
@@ -53,6 +66,7 @@ static void cell_show(const struct cell *cell, struct message_history_row *row)
         break;
     case COLUMN_MESSAGE_DELETED:
         row->is_deleted = true;
+        row->is_moderated = stamp_is_moderated(cell->timestamp) && !tombstone_is_of_erasure(cell);
         row->deleted_sender = cell->value;
         break;
     case COLUMN_MESSAGE_KEPT:

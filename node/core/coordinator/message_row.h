@@ -36,4 +36,9 @@ bool message_row_show(const struct packed_row *packed, const struct message_view
  * below every real timestamp, and lets the tombstone expire when the message would have. */
 bool tombstone_is_of_erasure(const struct cell *deleted);
 
+/* A tombstone's value is the sender's name in every release, so its timestamp says whether somebody
+ * else deleted the message: then all bits of the counter are set. The millisecond stays, and a
+ * tombstone wins whatever its timestamp is. */
+uint64_t tombstone_stamp(uint64_t stamp, bool is_moderated);
+
 #endif

@@ -29,6 +29,7 @@ enum quota_of {
     QUOTA_CREATED,      /* an hour: conversations that a user makes */
     QUOTA_INVITED,      /* an hour: members that a user adds */
     QUOTA_CLAIMED,      /* an hour: attempts of a user to claim a key package */
+    QUOTA_REPORTED,     /* an hour: reports that a user files */
     QUOTA_KINDS
 };
 enum quota_measure { QUOTA_REQUESTS, QUOTA_BYTES, QUOTA_MEASURES };

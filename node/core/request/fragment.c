@@ -12,6 +12,7 @@
 #include "node/store/row/key.h"
 #include "node/store/row/message_end.h"
 #include "proto/content.h"
+#include "proto/change.h"
 
 /* Beside the content: row and cell headers, lengths, key. */
 #define ROW_ENVELOPE_BYTES 64u
@@ -76,11 +77,23 @@ struct slice fragment_message(struct core *core, const struct id *message, struc
     return writer_done(&packed);
 }
 
+/* A tombstone's value is the sender, and the record has who deletes. */
+static struct cell moderation_mark(struct cell cell, const struct cell *record)
+{
+    struct change_record change;
+    if (cell.column == COLUMN_MESSAGE_DELETED &&
+        change_record_decode(record->value, &change) == COLUMBA_OK) {
+        cell.timestamp = tombstone_stamp(cell.timestamp, !slice_equal(change.actor, cell.value));
+    }
+    return cell;
+}
+
 struct slice fragment_change(struct core *core, const struct id *message, const struct cell *cell,
                              const struct id *change, const struct cell *record)
 {
     COLUMBA_ASSERT(cell->timestamp == record->timestamp); /* a retry finds the one by the other */
-    struct slice row = cell_row(core, cell);
+    const struct cell marked = moderation_mark(*cell, record);
+    struct slice row = cell_row(core, &marked);
     struct slice record_row = cell_row(core, record);
     struct cell pin = {
         .column = COLUMN_PIN_PINNED, .timestamp = cell->timestamp, .value = cell->value};

@@ -7,6 +7,8 @@
 #include "proto/act.h"
 #include "proto/change.h"
 #include "proto/content.h"
+#include "proto/report.h"
+#include "proto/wide.h"
 #include "tests/sim/workload/actor.h"
 #include "tests/sim/workload/caller.h"
 
@@ -56,6 +58,9 @@ enum step {
     LISTEN_SUSPENDED,
     LIFT,
     LISTEN_AGAIN,
+    REPORT,
+    DELETE_REPORTED,
+    READ_REPORT,
     STEPS
 };
 
@@ -205,6 +210,14 @@ static struct message request_of(struct community *community, const struct messa
     case READ_CLEARED:
         return REQUEST(HISTORY_READ, history_read, group, round->ids[SEND_DELETED],
                        .reader = owner);
+    case REPORT:
+        return REQUEST(REPORT, report, group, name, name, guest.name,
+                       .message = round->ids[SEND_KEPT]);
+    case DELETE_REPORTED:
+        return REQUEST(CHANGE, change, group, round->ids[SEND_KEPT], step_id(community, name),
+                       CHANGE_DELETION, .actor = name, .flags = CHANGE_AS_MODERATOR);
+    case READ_REPORT:
+        return REQUEST(WIDE_READ, wide_read, .partition = report_partition(0));
     case SUSPEND:
     case LIFT:
         return REQUEST(USER_SUSPEND, user_suspend, name, round->step == SUSPEND);
@@ -262,6 +275,23 @@ static bool removal_check(struct community *community, const struct message_sync
     return community->round.tries > TRIES_MAX / 10;
 }
 
+static bool report_check(struct community *community, const struct message_wide_page *page)
+{
+    for (uint32_t i = 0; i < page->row_count; i++) {
+        struct reader columns = reader_of(page->rows[i].columns);
+        struct wide_column chunk;
+        struct stored_report report;
+        if (wide_column_next(&columns, &chunk) && report_decode(chunk.value, &report) &&
+            id_equal(&report.message, &community->round.ids[SEND_KEPT]) &&
+            report.content.size > 0) {
+            return true;
+        }
+    }
+    /* A wrong clock may expire the report. */
+    return demand(community, page->more || community->world->has_wild_clocks,
+                  "a report or its copy of the message is lost");
+}
+
 static bool success_check(struct community *community, const struct message *answer)
 {
     const struct slice name = slice_of_text(community->round.name);
@@ -278,6 +308,8 @@ static bool success_check(struct community *community, const struct message *ans
                       "the ban is not listed");
     case HEAR_REMOVAL:
         return removal_check(community, &answer->sync_events);
+    case READ_REPORT:
+        return report_check(community, &answer->wide_page);
     case GET_PROFILE:
         return demand(community, slice_equal(answer->profile.display_name, name),
                       "a profile is lost");

@@ -1,5 +1,5 @@
 /*
- * Profiles, conversation details, threads, clearing, bans and suspension under faults.
+ * Profiles, conversation details, threads, clearing, bans, suspension and reports under faults.
  *
  * Round after round, a new owner and one guest play the same script. Each step goes through any
  * host and is repeated until its outcome is certain. Reads must then show what was acknowledged.

@@ -39,6 +39,10 @@ static const struct message_member_row sample_member_rows[] = {
      .joined_at_ms = 1700000000000u},
     {.user = ID_OF(4), .name = TEXT("bob")},
 };
+static const struct message_history_row sample_device_row = {.message = ID_OF(5),
+                                                             .is_moderated = true,
+                                                             .proof = TEXT("proof"),
+                                                             .edit_proof = TEXT("another")};
 static const struct message_history_row sample_history_rows[] = {
     {.message = ID_OF(5), .content = TEXT("first content")},
     {.message = ID_OF(6),
@@ -394,6 +398,11 @@ static const struct message sample_messages[] = {
     {.type = MESSAGE_PROFILE_READ, .profile_read = {ID_OF(1), 4}},
     {.type = MESSAGE_PROFILE, .profile = {TEXT("Ann"), TEXT("a.png"), TEXT("fields"), true, true}},
     {.type = MESSAGE_USER_SUSPEND, .user_suspend = {TEXT("eve"), true}},
+    {.type = MESSAGE_HISTORY,
+     .history = {.rows = &sample_device_row, .row_count = 1, .more = true, .next = ID_OF(5)}},
+    {.type = MESSAGE_REPORT,
+     .report = {ID_OF(1), TEXT("club"), TEXT("ann"), TEXT("eve"), ID_OF(2), TEXT("spam"),
+                TEXT("text"), TEXT("evidence"), 4}},
     {.type = MESSAGE_BANS_READ, .bans_read = {ID_OF(1), ID_OF(2), ID_OF(3), 5, 4}},
     {.type = MESSAGE_BANS, .bans = {TEXT("names"), true, ID_OF(1)}},
     {.type = MESSAGE_CONTACT_SET,

@@ -27,6 +27,7 @@ from ._models import (
 from ._native import Error
 from ._profiles import Profile
 from ._records import Changes, Field, Record
+from ._reports import Report, ReportVersion
 from ._rows import Column, Outcome, Row, StoredColumn, Value
 
 __version__ = _native.to_str(_native.lib.columba_version())
@@ -34,6 +35,6 @@ __all__ = [
     "AsyncClient", "AsyncDevice", "Bucket", "Changes", "Client", "Column", "Conversation", "Device",
     "Error", "Event", "Field", "File", "InboxEntry", "Member", "Membership", "Message",
     "MessageType", "Notice", "Outcome", "Person", "Presence", "Profile", "Record", "Row", "Status",
-    "StoredFile",
+    "Report", "ReportVersion", "StoredFile",
     "StoredColumn", "StoredMessage", "Value", "View", "direct", "user_id",
 ]

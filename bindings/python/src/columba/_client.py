@@ -37,6 +37,7 @@ from ._native import (
 )
 from ._profiles import Profiles
 from ._records import Records
+from ._reports import Reports
 from ._rows import Rows
 
 PAGE_ROWS = 200
@@ -46,7 +47,7 @@ def copy_identity(future: CData) -> str:
     return to_str(lib.columba_future_identity(future))
 
 
-class BaseClient(Events, Files, Profiles, Rows, Records, Erasure):
+class BaseClient(Events, Files, Profiles, Rows, Records, Erasure, Reports):
     def __init__(
         self,
         user: str | None = None,

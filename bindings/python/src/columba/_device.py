@@ -42,6 +42,7 @@ from ._native import (
     to_str,
 )
 from ._profiles import Profiles
+from ._reports import Reporting
 
 
 def save_identity(client: Client, path: Path) -> None:
@@ -58,7 +59,7 @@ def row_limit(limit: int) -> int:
     return limit
 
 
-class BaseDevice(Encryption, Profiles):
+class BaseDevice(Encryption, Profiles, Reporting):
     user: str
 
     def __init__(
@@ -78,6 +79,7 @@ class BaseDevice(Encryption, Profiles):
         identity_file: FilePath | None = None,
         keyspace: str | None = None,
         timeout: float = 10,
+        allow_moderation: bool = False,
     ) -> None:
         """Opens or creates the device `name` of `user` in `folder`. This works offline.
 
@@ -86,7 +88,8 @@ class BaseDevice(Encryption, Profiles):
 
         If the folder has no identity yet, `token` is exchanged for one, which blocks and needs a
         node. `passphrase` encrypts the keys and messages in the folder. With `encrypted=False`
-        the nodes can read what the device sends. The other arguments are those of Client.
+        the nodes can read what the device sends. With `allow_moderation`, the server can remove
+        encrypted messages from the device. The other arguments are those of Client.
         """
         if token and gateway and jwt is None:
             raise Error("INVALID", "a gateway needs jwt=; token= is only for a sign-up token")
@@ -118,18 +121,20 @@ class BaseDevice(Encryption, Profiles):
             if name == "python" and gateway and jwt and not (named or identity_file) and is_new:
                 self.name = create_name(Path(folder))
             self._supply_jwts(jwt)
-            self._open_files(Path(folder), passphrase, encrypted)
+            self._open_files(Path(folder), passphrase, encrypted, allow_moderation)
         except BaseException:
             self._driver.resources.close()
             raise
         self._start()
 
-    def _open_files(self, folder: Path, passphrase: str | None, encrypted: bool) -> None:
+    def _open_files(self, folder: Path, passphrase: str | None, encrypted: bool,
+                    allow_moderation: bool) -> None:
         client, on_close = self._driver.client, self._driver.resources.callback
         owner = {"user": self.user, "device": self.name, "passphrase": passphrase}
         if encrypted:
             self._secure = open_handle(lib.columba_secure_open, client, struct(
-                "secure_new", path=folder / "store.keys", **owner))
+                "secure_new", path=folder / "store.keys", allows_moderation=allow_moderation,
+                **owner))
             on_close(lib.columba_secure_close, self._secure)
         self._store = open_handle(lib.columba_store_open, client, struct(
             "store_new", path=folder / "store", secure=self._secure, **owner))
@@ -251,6 +256,24 @@ class BaseDevice(Encryption, Profiles):
     async def react(self, number: int, reaction: str | None) -> None:
         """Queues the user's one reaction to a message. None removes it."""
         self._write(lib.columba_store_react, number, c_string(reaction))
+
+    @operation
+    async def evidence(self, message: StoredMessage) -> str:
+        """The message's text and signature for a later report(), whatever its sender does."""
+        return await self._driver.result(lib.columba_store_evidence(self._store, message.number),
+                                         lambda future: to_str(lib.columba_future_evidence(future)))
+
+    @operation
+    async def report(
+        self, message: StoredMessage, reason: str = "", *, evidence: str | None = None
+    ) -> None:
+        """Reveals this one message to the backend, with proof of its sender. It is not queued."""
+        if evidence is None:
+            await self._finish(lib.columba_store_report(self._store, message.number,
+                                                        c_string(reason), ffi.NULL, ffi.NULL))
+        else:
+            await self._report(message.conversation, message.id, user=message.sender, reason=reason,
+                               evidence=evidence)
 
     @operation
     async def retry(self, number: int) -> None:

@@ -96,6 +96,8 @@ class StoredMessage(Message):
     number: int
     state: Literal["received", "queued", "sending", "stored", "delivered", "read", "failed"]
     failure: Error | None
+    moderated: bool = field(default=False, kw_only=True)
+    """It was deleted by a backend or an admin, and not by its sender."""
 
 
 @dataclass(frozen=True)
@@ -241,6 +243,7 @@ def to_stored_message(c: CData, conversation: CData) -> StoredMessage:
         number=c.number,
         state=enum_name("message_state", c.state),
         failure=make_error(c.failure, c.failure_text) if c.failure else None,
+        moderated=c.is_moderated,
     )
 
 

@@ -17,6 +17,8 @@ static const char *const refusals[QUOTA_KINDS] = {
         "this user has added too many members in an hour (limits.user_invitations_per_h)",
     [QUOTA_CLAIMED] =
         "this user has claimed too many key packages in an hour (limits.user_claims_per_h)",
+    [QUOTA_REPORTED] =
+        "this user has filed too many reports in an hour (limits.user_reports_per_h)",
 };
 
 static bool costs_take(struct core *core, struct op *op, const struct quota_cost *costs,
@@ -64,5 +66,11 @@ bool throttle_lets_invite(struct core *core, struct op *op, const struct id *use
 bool throttle_lets_claim(struct core *core, struct op *op, const struct id *user)
 {
     const struct quota_cost cost = {QUOTA_CLAIMED, key_of(user, core->config.seed), 1};
+    return costs_take(core, op, &cost, 1);
+}
+
+bool throttle_lets_report(struct core *core, struct op *op, const struct id *user)
+{
+    const struct quota_cost cost = {QUOTA_REPORTED, key_of(user, core->config.seed), 1};
     return costs_take(core, op, &cost, 1);
 }

@@ -5,6 +5,7 @@
 #include "node/store/row/erased.h"
 #include "proto/change.h"
 #include "proto/content.h"
+#include "proto/report.h"
 
 /* The cells that a mutation has beyond those of its row. */
 #define ADDED_BYTES 64u
@@ -175,6 +176,25 @@ static bool row_is_covered(const struct erasures *erasures, const struct row_key
            scope_of_user(erasures, key, record.actor) != 0;
 }
 
+/* Also a resolved one, whose chunk an older replica or an import could bring back. */
+static bool is_report(const struct row_key *key, struct slice row, struct report_key *out_report)
+{
+    struct cell gone;
+    return key->table == TABLE_WIDE && !row_find(row, COLUMN_WIDE_GONE, &gone) &&
+           report_key_decode(&key->partition, slice_of(key->clustering, key->clustering_size),
+                             out_report);
+}
+
+static bool report_is_covered(const struct erasures *erasures, const struct row_key *key,
+                              struct slice row)
+{
+    struct report_key report;
+    return is_report(key, row, &report) &&
+           (scope_of(erasures, key, report.reporter.bytes) != 0 ||
+            scope_of(erasures, key, report.user.bytes) != 0 ||
+            scope_of(erasures, key, report.conversation.bytes) != 0);
+}
+
 static void message_candidates(struct slice row, erasure_visit *visit, void *context)
 {
     struct row_reader reader;
@@ -193,6 +213,13 @@ void erasure_candidates(const struct row_key *key, struct slice row, erasure_vis
 {
     struct cell cell;
     struct change_record record;
+    struct report_key report;
+    if (is_report(key, row, &report)) {
+        visit(context, report.reporter, ERASE_USER);
+        visit(context, report.user, ERASE_USER);
+        visit(context, report.conversation, ERASE_CONVERSATION);
+        return;
+    }
     const bool is_of_user = key->table >= TABLE_USER && key->table != TABLE_RECENT;
     visit(context, key->partition, is_of_user ? ERASE_USER : ERASE_CONVERSATION);
     if (key->table == TABLE_MESSAGE) {
@@ -227,6 +254,8 @@ struct slice erasure_mutation(const struct erasures *erasures, const struct row_
     } else if (key->table == TABLE_CONVERSATION &&
                scope_of(erasures, key, key->partition.bytes) != 0) {
         conversation_erase(&out, row, stamp);
+    } else if (report_is_covered(erasures, key, row)) {
+        row_writer_cell(&out, &(struct cell){.column = COLUMN_WIDE_GONE, .timestamp = stamp});
     }
     COLUMBA_ASSERT(!out.writer.failed);
     return out.cells > 0 ? row_writer_done(&out) : nothing;

@@ -24,8 +24,8 @@ int erasure_compare(const void *a, const void *b);
 /* The widest scope in which it is erased; 0: none. Users and conversations never share an id. */
 uint8_t erasure_scope_of(const struct erasures *erasures, const struct id *subject);
 
-/* A row has at most two candidates, and one more for each id that its bytes could hold. */
-#define ERASURE_CANDIDATES_MAX(rows, bytes) (2 * (size_t)(rows) + (bytes) / ID_BYTES)
+/* A row has at most three candidates, and one more for each id that its bytes could hold. */
+#define ERASURE_CANDIDATES_MAX(rows, bytes) (3 * (size_t)(rows) + (bytes) / ID_BYTES)
 typedef void erasure_visit(void *context, struct id subject, enum erasure_scope scope);
 /* Visits every erasure that could change the row, in its narrowest scope and any keyspace. */
 void erasure_candidates(const struct row_key *key, struct slice row, erasure_visit *visit,

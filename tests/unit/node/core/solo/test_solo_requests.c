@@ -111,6 +111,7 @@ static void samples_make(uint32_t level)
     LEVELED(PROFILE_SET, profile_set, name, name, .sets_display_name = true);
     LEVELED(PROFILE_READ, profile_read, ann);
     LEVELED(BANS_READ, bans_read, club);
+    LEVELED(REPORT, report, club, TEXT("club"), name, .user = TEXT("cy"));
     SAMPLE(USER_SUSPEND, user_suspend, TEXT("cy"), .is_suspended = true);
     SAMPLE(REGISTER_READ, register_read, .id = ROWS);
     SAMPLE(REGISTER_CHANGE, register_change, ROWS, device, .value = name);

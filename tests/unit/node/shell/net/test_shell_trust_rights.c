@@ -73,6 +73,9 @@ static struct message request_of_alice(enum message_type type, uint8_t *buffer)
     case MESSAGE_PROFILE_SET:
         request.profile_set.user = name;
         break;
+    case MESSAGE_REPORT:
+        request.report.reporter = name;
+        break;
     case MESSAGE_BANS_READ:
         request.bans_read.reader = alice;
         break;
