@@ -19,6 +19,7 @@ add_subdirectory(web)
 add_subdirectory(docs)
 add_subdirectory(compat)
 add_subdirectory(bench)
+add_subdirectory(containers)
 
 if(NOT COLUMBA_SANITIZE)
     add_test(NAME test_command COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/runner/self-test)

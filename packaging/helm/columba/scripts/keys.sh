@@ -1,0 +1,68 @@
+# Sourced after hook.sh. The Secret PREFIX-keys is the folder of `columbactl keys`, and no pod mounts
+# it. Each other Secret is a copy of the files that one kind of pod needs.
+# shellcheck shell=bash
+keys=/tmp/keys
+export COLUMBA_IDENTITY=$keys/ops.operator
+
+keys_load() {
+    local file content
+    mkdir $keys
+    api GET "secrets/$PREFIX-keys" | jq -r '.data // {} | to_entries[] | "\(.key) \(.value)"' |
+        while read -r file content; do
+            base64 -d <<<"$content" >"$keys/$file"
+        done
+}
+
+# secret_write SUFFIX [KEY=]FILE…
+secret_write() {
+    local entry content lines=
+    for entry in "${@:2}"; do
+        content=$(base64 -w0 "$keys/${entry#*=}")
+        lines+="{\"${entry%=*}\": \"$content\"}"
+    done
+    jq -s add <<<"$lines" | apply Secret "$1"
+}
+
+keys_save() {
+    local files=("$keys"/*)
+    secret_write keys "${files[@]##*/}"
+}
+
+# identity_issue KIND NAME: an empty file stands for a revoked identity.
+identity_issue() {
+    [[ ! -s $keys/$2.$1 ]] || return 0
+    rm -f "$keys/$2.$1"
+    columbactl keys "$1" "$2" --in $keys
+}
+
+node_identity_revoke() {
+    [[ -s $keys/$1.node ]] || return 0
+    columbactl keys revoke node "$1" --in $keys
+    # Kubernetes keeps a key that is merely left out, if another program has written it too.
+    : >"$keys/$1.node"
+    keys_save
+    rm "$keys/$1.node"
+}
+
+# keys_distribute NODE…: creates what is missing. The originals are saved before any copy.
+keys_distribute() {
+    local node
+    [[ -e $keys/cluster.key ]] || columbactl keys init --in $keys
+    [[ -e $keys/jwt.key ]] || head -c 32 /dev/urandom | base64 -w0 >$keys/jwt.key
+    : >>$keys/cluster.revoked
+    identity_issue operator ops
+    identity_issue backup backup
+    identity_issue service gateway
+    identity_issue issuer gateway
+    for node in "$@"; do
+        identity_issue node "$node"
+    done
+    keys_save
+    secret_write operator identity=ops.operator
+    secret_write backup identity=backup.backup
+    secret_write gateway identity=gateway.service issuer=gateway.issuer
+    secret_write jwt jwt.key
+    for node in "$@"; do
+        secret_write "$node" "identity=$node.node" revoked=cluster.revoked
+    done
+}

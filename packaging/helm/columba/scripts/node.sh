@@ -1,0 +1,37 @@
+#!/usr/bin/env bash
+# Completes CONFIG with the cluster's state (hook.sh), and runs the node. With the options of a
+# restore, it instead fills the empty volume of a node that is about to found a cluster.
+set -euo pipefail
+: "${CONFIG:?}"
+state=$(</etc/columba/state/state.json)
+data=$(jq -r .data_directory <<<"$CONFIG")
+is_formed=$(jq .formed <<<"$state")
+is_founder=$(jq --argjson config "$CONFIG" 'any(.founders[]; .name == $config.node_name)' <<<"$state")
+
+# config_write JQ_FILTER: with one key on each line, so that the Secret's keys can follow.
+config_write() {
+    jq -r --argjson state "$state" \
+        ".nodes = \$state.founders | $1"' | to_entries[] | "\(.key | tojson): \(.value | tojson)"' <<<"$CONFIG"
+    [[ ! -e /etc/columba/secret ]] || cat /etc/columba/secret/config.yaml
+} >/tmp/columbad.yaml
+
+if (($# > 0)); then
+    # Once the cluster has formed, the other nodes have newer data than the backup.
+    [[ $is_formed == false && $is_founder == true && ! -e $data ]] || exit 0
+    rm -rf "$data.partial"
+    config_write 'del(.join) | .data_directory += ".partial"'
+    columbad --config /tmp/columbad.yaml "$@"
+    mv "$data.partial" "$data"
+    exec sync "${data%/*}"
+fi
+
+if [[ $(columbad --version) != "columbad 0.3."* ]]; then
+    # A cluster that has lost all its volumes stays down, instead of coming back empty.
+    config_write ".bootstrap = if $is_formed then \"join\" else \"auto\" end"
+elif [[ $is_founder == true && ($is_formed == false || -e $data/node.json) ]]; then
+    # Release 0.3 has no `bootstrap`, and takes only one of `nodes` and `join`.
+    config_write 'del(.join)'
+else
+    config_write '.join = ([.nodes[:3][].address] | join(",")) | del(.nodes, .keyspace.replication_factor)'
+fi
+exec columbad --config /tmp/columbad.yaml

@@ -1,0 +1,56 @@
+{{/* The headless Service, which resolves to all nodes. */}}
+{{- define "columba.service" -}}
+{{ include "columba.name" . }}-nodes.{{ .Release.Namespace }}.svc.{{ .Values.clusterDomain }}:7411
+{{- end }}
+
+{{/* Takes (list $ NODE). */}}
+{{- define "columba.address" -}}
+{{ include "columba.name" (first .) }}-{{ last . }}-0.{{ include "columba.service" (first .) }}
+{{- end }}
+
+{{/* At most three, so that scaling beyond them restarts no client. */}}
+{{- define "columba.contacts" -}}
+{{- range $i := until (min 3 .Values.nodes.count | int) -}}
+{{ if $i }},{{ end }}{{ include "columba.address" (list $ (printf "node%d" (add1 $i))) }}
+{{- end }}
+{{- end }}
+
+{{/* A JSON array of all nodes, in the form of the configuration key `nodes`. */}}
+{{- define "columba.nodes" -}}
+{{- $nodes := list }}
+{{- $racks := .Values.nodes.zones | default (list "rack1") }}
+{{- range $i := until (int .Values.nodes.count) }}
+{{- $name := printf "node%d" (add1 $i) }}
+{{- $nodes = append $nodes (dict "name" $name "address" (include "columba.address" (list $ $name))
+      "datacenter" $.Values.datacenter "rack" (index $racks (mod $i (len $racks)))) }}
+{{- end }}
+{{- toJson $nodes }}
+{{- end }}
+
+{{/* The configuration that all nodes share, as JSON. scripts/node.sh completes it. */}}
+{{- define "columba.config" -}}
+{{- $config := dict "cluster_name" .Values.clusterName "datacenter" .Values.datacenter
+      "keyspace" (dict "replication_factor" .Values.replicationFactor)
+      "identity" "/etc/columba/keys/identity" "revoked" "/etc/columba/keys/revoked"
+      "data_directory" "/var/lib/columba/data" "listen" "0.0.0.0:7411" "http_listen" "0.0.0.0:7410"
+      "join" (include "columba.service" .) }}
+{{- if .Values.backup.destination }}
+{{- $config = merge $config (dict "backup_directory" .Values.backup.destination "backup_journal" .Values.backup.journal) }}
+{{- end }}
+{{- if or .Values.backup.destination .Values.restore.from }}
+{{- $_ := required "backups and restores need s3.credentialsSecret" .Values.s3.credentialsSecret }}
+{{- $config = merge $config (dict "backup_s3_region" .Values.s3.region "backup_s3_credentials" "/etc/columba/s3/credentials"
+      "backup_s3_endpoint" (required "backups and restores need s3.endpoint" .Values.s3.endpoint)) }}
+{{- end }}
+{{- $own := .Values.nodes.config | default dict }}
+{{- $reserved := concat (without (keys $config) "keyspace") (list "node_name" "advertise" "rack" "nodes" "bootstrap" "replace" "engine") }}
+{{- range $key, $_ := $own }}
+{{- if has $key $reserved }}
+{{- fail (printf "nodes.config.%s is managed by the chart: remove it, and see values.yaml" $key) }}
+{{- end }}
+{{- end }}
+{{- if or (pick ($own.keyspace | default dict) "replication" "replication_factor") (pick $own "keyspace.replication" "keyspace.replication_factor") }}
+{{- fail "nodes.config cannot set the replication: use replicationFactor" }}
+{{- end }}
+{{- toJson (mergeOverwrite (deepCopy $own) $config) }}
+{{- end }}

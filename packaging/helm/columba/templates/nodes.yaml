@@ -1,0 +1,134 @@
+{{- /*
+Each node has a StatefulSet of its own, because the pods of one StatefulSet can have neither their own Secrets nor their
+own zones. Kubernetes would restart all of them at once, so they update OnDelete, and scripts/finish.sh restarts them.
+*/}}
+{{- define "columba.nodeContainer" -}}
+{{- $ := first . }}
+{{- $node := last . }}
+{{- $config := merge (dict "node_name" $node.name "advertise" $node.address "rack" $node.rack) (include "columba.config" $ | fromJson) }}
+{{- include "columba.container" (list $ $.Values.nodes) }}
+command: [bash, /etc/columba/scripts/node.sh]
+env:
+  - {name: CONFIG, value: {{ include "columba.literal" (toJson $config) }}}
+volumeMounts:
+  - {name: data, mountPath: /var/lib/columba}
+  - {name: tmp, mountPath: /tmp}
+  - {name: keys, mountPath: /etc/columba/keys}
+  - {name: state, mountPath: /etc/columba/state}
+  - {name: scripts, mountPath: /etc/columba/scripts}
+  {{- if $.Values.s3.credentialsSecret }}
+  - {name: s3, mountPath: /etc/columba/s3}
+  {{- end }}
+  {{- if $.Values.nodes.configSecret }}
+  - {name: secret, mountPath: /etc/columba/secret}
+  {{- end }}
+  {{- range $.Values.nodes.extraVolumeMounts }}
+  - {{ toJson . }}
+  {{- end }}
+{{- end }}
+{{- $name := include "columba.name" . }}
+apiVersion: v1
+kind: Service
+{{ include "columba.metadata" (list . "nodes" "node") }}
+spec:
+  clusterIP: None
+  # Nodes must find each other to become ready.
+  publishNotReadyAddresses: true
+  selector:
+    {{- include "columba.labels" (list . "node") | nindent 4 }}
+  ports:
+    - {name: columba, port: 7411}
+    - {name: http, port: 7410}
+---
+apiVersion: policy/v1
+kind: PodDisruptionBudget
+{{ include "columba.metadata" (list . "nodes" "node") }}
+spec:
+  # maxUnavailable would overlook a StatefulSet whose only pod is missing.
+  minAvailable: {{ sub .Values.nodes.count 1 }}
+  selector:
+    matchLabels:
+      {{- include "columba.labels" (list . "node") | nindent 6 }}
+---
+apiVersion: v1
+kind: ConfigMap
+{{ include "columba.metadata" (list . "nodes" "node") }}
+data:
+  {{- (.Files.Glob "scripts/node.sh").AsConfig | nindent 2 }}
+{{- range $node := include "columba.nodes" . | fromJsonArray }}
+---
+apiVersion: apps/v1
+kind: StatefulSet
+{{ include "columba.metadata" (list $ $node.name "node") }}
+spec:
+  replicas: 1
+  serviceName: {{ $name }}-nodes
+  podManagementPolicy: Parallel
+  updateStrategy: {type: OnDelete}
+  selector:
+    matchLabels:
+      {{- include "columba.labels" (list $ "node") | nindent 6 }}
+      columba/node: {{ $node.name }}
+  template:
+    metadata:
+      labels:
+        {{- include "columba.labels" (list $ "node") | nindent 8 }}
+        columba/node: {{ $node.name }}
+      annotations: {{ toJson $.Values.nodes.podAnnotations }}
+    spec:
+      {{- include "columba.pod" (list $ $.Values.nodes) | nindent 6 }}
+      automountServiceAccountToken: false
+      terminationGracePeriodSeconds: 120
+      affinity:
+        {{- include "columba.antiAffinity" (list $ $.Values.nodes.antiAffinity "node") | nindent 8 }}
+        {{- if $.Values.nodes.zones }}
+        nodeAffinity:
+          requiredDuringSchedulingIgnoredDuringExecution:
+            nodeSelectorTerms:
+              - matchExpressions: [{key: {{ quote $.Values.nodes.zoneLabel }}, operator: In, values: [{{ quote $node.rack }}]}]
+        {{- end }}
+      {{- if $.Values.restore.from }}
+      initContainers:
+        - name: restore
+          {{- include "columba.nodeContainer" (list $ $node) | nindent 10 }}
+          args:
+            - {{ include "columba.literal" (print "--restore=" $.Values.restore.from) }}
+            {{- range $option, $value := pick $.Values.restore "label" "until" }}
+            {{- if $value }}
+            - {{ include "columba.literal" (printf "--%s=%s" $option $value) }}
+            {{- end }}
+            {{- end }}
+      {{- end }}
+      containers:
+        - name: node
+          {{- include "columba.nodeContainer" (list $ $node) | nindent 10 }}
+          ports:
+            - {name: columba, containerPort: 7411}
+            - {name: http, containerPort: 7410}
+          livenessProbe: {httpGet: {path: /livez, port: http}, periodSeconds: 10, timeoutSeconds: 5, failureThreshold: 6}
+          readinessProbe: {httpGet: {path: /readyz, port: http}, periodSeconds: 3, timeoutSeconds: 3}
+      volumes:
+        - {name: tmp, emptyDir: {medium: Memory}}
+        - {name: keys, secret: {secretName: {{ $name }}-{{ $node.name }}, defaultMode: 0440}}
+        - {name: state, configMap: {name: {{ $name }}-state}}
+        - {name: scripts, configMap: {name: {{ $name }}-nodes}}
+        {{- with $.Values.s3.credentialsSecret }}
+        - {name: s3, secret: {secretName: {{ quote . }}, defaultMode: 0440, items: [{key: credentials, path: credentials}]}}
+        {{- end }}
+        {{- with $.Values.nodes.configSecret }}
+        - {name: secret, secret: {secretName: {{ quote . }}, defaultMode: 0440, items: [{key: config.yaml, path: config.yaml}]}}
+        {{- end }}
+        {{- range $.Values.nodes.extraVolumes }}
+        - {{ toJson . }}
+        {{- end }}
+  volumeClaimTemplates:
+    - apiVersion: v1
+      kind: PersistentVolumeClaim
+      metadata: {name: data}
+      spec:
+        accessModes: [ReadWriteOnce]
+        resources: {requests: {storage: {{ $.Values.nodes.storage.size }}}}
+        {{- with $.Values.nodes.storage.className }}
+        storageClassName: {{ quote . }}
+        {{- end }}
+{{- end }}

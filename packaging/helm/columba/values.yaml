@@ -1,0 +1,139 @@
+# docs/how-to/kubernetes.md has the procedures. A value marked "fixed" cannot change once the cluster exists.
+
+image:
+  # Built from packaging/container/Dockerfile.
+  repository: columba
+  # Empty: the chart's release.
+  tag: ""
+  pullPolicy: IfNotPresent
+  # Names of Secrets.
+  pullSecrets: []
+
+# Fixed. A restored cluster needs the name of the cluster that was backed up.
+clusterName: columba
+# Fixed.
+datacenter: dc1
+# Fixed. To change a running cluster's factor, use `columbactl alter replication`.
+replicationFactor: 3
+# Kubernetes's DNS domain.
+clusterDomain: cluster.local
+
+nodes:
+  # Raising it joins nodes. Lowering it decommissions the last ones and deletes their volumes.
+  count: 3
+  # The nodes take these zones in turn, and each zone is a rack. A node's zone is fixed.
+  zones: []
+  zoneLabel: topology.kubernetes.io/zone
+  # Whether a machine of its own is `preferred` or `required` for each node.
+  antiAffinity: preferred
+  # Keeps the nodes on another release than the gateway and the jobs. Empty: image.tag.
+  imageTag: ""
+  storage:
+    size: 10Gi
+    # Empty: the default class.
+    className: ""
+  # Keys of docs/reference/configuration.md, except those that the chart sets.
+  config:
+    limits:
+      identity_writes_per_s: 200
+      identity_bytes_per_h: 2GiB
+  # A Secret whose key `config.yaml` has further top-level keys, such as push_secret.
+  configSecret: ""
+  # The pause between two nodes' restarts, in which clients learn the first one's new address.
+  # Make it longer than the TTL of Kubernetes's DNS.
+  restartPauseSeconds: 35
+  # A node plans with three quarters of its memory limit.
+  resources:
+    requests: {cpu: 100m, memory: 1Gi}
+    limits: {memory: 1Gi}
+  podAnnotations: {}
+  nodeSelector: {}
+  tolerations: []
+  extraVolumes: []
+  extraVolumeMounts: []
+
+gateway:
+  # 0: no gateway.
+  replicas: 1
+  # A Secret whose key `jwt.key` verifies tokens. Empty: a generated HS256 secret.
+  jwtSecret: ""
+  # Whether devices that encrypt end to end can open tunnels.
+  tunnels: true
+  # How long a stopping gateway keeps serving, while its Service and the Ingress withdraw it.
+  shutdownDelaySeconds: 10
+  # Options of `columba-gateway serve`, such as --cors-origin=https://chat.example.com.
+  extraArgs: []
+  extraEnv: []
+  resources:
+    requests: {cpu: 100m, memory: 128Mi}
+    limits: {memory: 1Gi}
+  podAnnotations: {}
+  nodeSelector: {}
+  tolerations: []
+  extraVolumes: []
+  extraVolumeMounts: []
+
+# The chart's jobs, and a pod for `kubectl exec … -- columbactl`.
+tools:
+  # Whether that pod runs. It holds the operator's identity.
+  enabled: true
+  # How long a job waits for one ring change, restore or restart.
+  waitSeconds: 21600
+  resources:
+    requests: {cpu: 10m, memory: 32Mi}
+    limits: {memory: 256Mi}
+  podAnnotations: {}
+  nodeSelector: {}
+  tolerations: []
+
+# The store for backups and restores.
+s3:
+  endpoint: ""
+  region: us-east-1
+  # A Secret whose key `credentials` is an AWS credentials file with one profile.
+  credentialsSecret: ""
+
+backup:
+  # s3://BUCKET/PREFIX. Empty: no backups.
+  destination: ""
+  schedule: "0 * * * *"
+  verifySchedule: "30 3 * * *"
+  keep: 48
+  # For point-in-time restores, this must be longer than the interval between backups.
+  journal: 4h
+
+# Applies only while a new cluster is created, so it can stay in your values.
+restore:
+  # s3://BUCKET/PREFIX
+  from: ""
+  # A backup's label, or else a time such as 2026-12-24T17:30:00Z. Without either, the newest backup.
+  label: ""
+  until: ""
+  # Allows backup.destination to be the same as `from`. Set it only if the old cluster is gone.
+  takeOver: false
+
+ingress:
+  # Empty: no Ingress.
+  host: ""
+  className: ""
+  tlsSecret: ""
+  # One path contains dots, which some controllers accept only as ImplementationSpecific.
+  pathType: Prefix
+  annotations: {}
+
+monitoring:
+  # These two need the Prometheus Operator. The alerts cover every cluster that a Prometheus scrapes.
+  podMonitor: false
+  alerts: false
+  # A ConfigMap with the label grafana_dashboard.
+  dashboard: false
+  labels: {}
+
+# For all pods. The programs run as any user.
+podSecurityContext:
+  runAsNonRoot: true
+  runAsUser: 999
+  runAsGroup: 999
+  fsGroup: 999
+  fsGroupChangePolicy: OnRootMismatch
+  seccompProfile: {type: RuntimeDefault}
