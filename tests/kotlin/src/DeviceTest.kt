@@ -41,6 +41,7 @@ import kotlinx.coroutines.withTimeout
 import kotlinx.serialization.json.Json
 import java.io.File
 import java.io.IOException
+import java.net.URI
 import java.util.concurrent.atomic.AtomicReference
 import kotlin.random.Random
 import kotlin.test.Test
@@ -73,6 +74,7 @@ class DeviceTest {
         options.device = name
         options.storeKey = Random(key).nextBytes(32)
         options.timeoutMs = 60_000
+        options.allowModeration = true
         return Device.open(options).also(opened::add)
     }
 
@@ -97,6 +99,39 @@ class DeviceTest {
         messages(conversation).mapNotNull {
             it.items.find(matches)
         }.first()
+
+    private fun backend(method: String, body: String): String {
+        val token = ProcessBuilder("columba-gateway", "token", "--backend", "server").start().inputStream
+        val url = URI("${System.getenv("COLUMBA_GATEWAY")}/columba.v1.BackendService/$method").toURL()
+        return url.openConnection().run {
+            doOutput = true
+            setRequestProperty("Authorization", "Bearer ${token.reader().readText().trim()}")
+            setRequestProperty("Content-Type", "application/json")
+            getOutputStream().write(body.toByteArray())
+            getInputStream().reader().readText()
+        }
+    }
+
+    @Test
+    fun aReportedMessageIsVerifiedAndRemoved() = scenario {
+        val troll = connect("troll")
+        val victim = connect("victim")
+        troll.sendDirect("victim", "pay me")
+        val message = victim.receive()
+        val room = message.conversation
+        victim.report(message, "first")
+        val evidence = victim.evidence(message)
+        backend("RemoveMessage", """{"conversation": "$room", "messageId": "${message.id}"}""")
+        victim.messages(room).first { page -> page.items.any { it.moderated && it.text == "" } }
+        victim.report(message, "second", evidence)
+        victim.reportUser(room, "troll", "third")
+        assertCode("NOT_A_MEMBER") { victim.reportUser("elsewhere", "troll") }
+        val facts = Regex("first|second|third|pay me|verified").findAll(backend("ListReports", "{}"))
+        assertEquals(
+            "first pay me verified verified second pay me verified verified third",
+            facts.joinToString(" ") { it.value },
+        )
+    }
 
     @Test
     fun aDeviceNamesItselfIfItsTokenNamesOnlyTheUser() = scenario {

@@ -58,6 +58,7 @@ class Device private constructor(options: DeviceOptions, deviceName: String?, fi
             "passphrase" to options.passphrase,
             "caFile" to options.caFile,
             "timeoutMs" to options.timeoutMs,
+            "allowModeration" to options.allowModeration,
         ),
         options.storeKey,
         ::onEvent,
@@ -222,6 +223,23 @@ class Device private constructor(options: DeviceOptions, deviceName: String?, fi
 
     /** Sets the user's one reaction to a message. Null removes it. */
     suspend fun react(number: Long, reaction: String?) = perform("react", "number" to number, "reaction" to reaction)
+
+    /** The message's text and signature for a later [report], whatever its sender does meanwhile. */
+    suspend fun evidence(message: Message): String = call("evidence", "number" to message.number).field("evidence")
+
+    /** Reveals this one message to the backend, with proof of its sender. It is not queued. */
+    suspend fun report(message: Message, reason: String = "", evidence: String? = null) = perform(
+        "report",
+        "conversation" to message.conversation,
+        "id" to message.id,
+        "user" to message.sender,
+        "reason" to reason,
+        "evidence" to (evidence ?: evidence(message)),
+    )
+
+    /** Reports a user to the backend, as a current or former member of the conversation. */
+    suspend fun reportUser(conversation: String, user: String, reason: String = "") =
+        perform("report", "conversation" to conversation, "user" to user, "reason" to reason)
 
     /** Queues a failed message or change again. */
     suspend fun retry(number: Long) = perform("retry", "number" to number)

@@ -27,4 +27,7 @@ class DeviceOptions(val folder: File, val url: String, val token: TokenSource) {
 
     /** For each request, with its retries. */
     var timeoutMs: Int? = null
+
+    /** Lets the server remove encrypted messages from this device, as moderators need to. */
+    var allowModeration: Boolean = false
 }

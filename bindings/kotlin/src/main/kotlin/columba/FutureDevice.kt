@@ -103,6 +103,16 @@ class FutureDevice(val device: Device) : AutoCloseable by device {
 
     fun react(number: Long, reaction: String?) = start { device.react(number, reaction) }
 
+    fun evidence(message: Message) = start { device.evidence(message) }
+
+    @JvmOverloads
+    fun report(message: Message, reason: String = "", evidence: String? = null) =
+        start { device.report(message, reason, evidence) }
+
+    @JvmOverloads
+    fun reportUser(conversation: String, user: String, reason: String = "") =
+        start { device.reportUser(conversation, user, reason) }
+
     fun retry(number: Long) = start { device.retry(number) }
 
     fun cancel(number: Long) = start { device.cancel(number) }

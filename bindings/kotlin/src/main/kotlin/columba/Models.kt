@@ -109,6 +109,8 @@ data class Message(
     /** 1 text, 2 image, 3 file, 4 audio, 5 video, 6 system, or one of the application's from 8 to 255. */
     val type: Int = 1,
     val pinned: Boolean = false,
+    /** It was deleted by a backend or an admin, and not by its sender. */
+    val moderated: Boolean = false,
 ) {
     /** [text], parsed, if the type is the application's and the text is JSON. Any member can send any value. */
     val data: JsonElement?
