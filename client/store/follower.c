@@ -102,7 +102,10 @@ static void message_keep(struct columba_store *store, const struct columba_futur
                    post_put(store, &conversation, &row, session_row_origin(future, event));
     if (is_news && event->type == COLUMBA_SESSION_DELETED &&
         !was_sent_by_user(store, event, &row)) {
-        conversation_uncount(&store->database, &conversation, &row.message);
+        /* The nodes' count may be newer than this event, and lack the message already. */
+        if (conversation_uncount(&store->database, &conversation, &row.message)) {
+            unread_doubt(store, event);
+        }
     }
     if (event->type == COLUMBA_SESSION_MESSAGE || event->type == COLUMBA_SESSION_EDITED) {
         typing_heard(store, &conversation, event->message.from, false);

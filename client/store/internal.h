@@ -537,8 +537,8 @@ void conversation_choose(struct database *database, const struct id *conversatio
                          const struct columba_inbox_choice *choice);
 /* The user has left it, or come back. */
 void conversation_leave(struct database *database, const struct id *conversation, bool has_left);
-/* One of the unread messages that the nodes counted has gone. */
-void conversation_uncount(struct database *database, const struct id *conversation,
+/* One of the unread messages that the nodes counted has gone. True: the count fell. */
+bool conversation_uncount(struct database *database, const struct id *conversation,
                           const struct id *message);
 /* Counts what is unread up to `last`, whose messages will not be here to be counted. */
 void conversation_count_to(struct database *database, const struct id *conversation,

@@ -149,13 +149,13 @@ void conversation_mark(struct database *database, const struct id *conversation,
                 VALUES(of_id(conversation), of_id(up_to)));
 }
 
-void conversation_uncount(struct database *database, const struct id *conversation,
+bool conversation_uncount(struct database *database, const struct id *conversation,
                           const struct id *message)
 {
-    database_do(database,
-                "UPDATE conversation SET unread = unread - 1 WHERE id = ?1 AND unread > 0"
-                " AND marker < ?2 AND last >= ?2",
-                VALUES(of_id(conversation), of_id(message)));
+    return database_do(database,
+                       "UPDATE conversation SET unread = unread - 1 WHERE id = ?1 AND unread > 0"
+                       " AND marker < ?2 AND last >= ?2",
+                       VALUES(of_id(conversation), of_id(message))) > 0;
 }
 
 void conversation_count_to(struct database *database, const struct id *conversation,

@@ -178,6 +178,7 @@ static void who_is_blocked_is_hidden_in_groups_whatever_happens_to_their_message
     SHOWS("hers< ");
     bob_changes(&later, CHANGE_REACTION, slice_of("\0x", 2));
     bob_changes(&gone, CHANGE_DELETION, slice_of(NULL, 0));
+    node->inbox[0].unread--;
     says("bob", "his");
     const struct id too = says("carol", "too"), undecided = says("bob", "his");
     const size_t bytes = row_at_node(&undecided)->size;

@@ -97,9 +97,23 @@ static void only_what_was_unread_counts_down_when_it_is_deleted(void **state)
 
     const struct id his = node->inbox[0].last; /* deleted by this user, as an admin */
     strcpy(row_at_node(&his)->deleted_sender, "bob");
+    world.held_type = MESSAGE_INBOX_READ; /* the count falls before the nodes confirm it */
     group_tell(HAPPENED_DELETION, &world.garden, &his, &his)->by = store->user_id;
     settle();
     assert_true(message_at(0)->message.is_deleted && garden()->unread == 1);
+}
+
+static void a_deletion_that_the_nodes_count_had_already_is_not_subtracted_again(void **state)
+{
+    (void)state;
+    const struct id gone = written("garden", text_by("bob", "gone"));
+    node->inbox[0].last = written("garden", text_by("bob", "his"));
+    node->inbox[0].unread = 2; /* of three: the inbox is ahead of the deletion's event */
+    device_opens();
+    bob_changes(&gone, CHANGE_DELETION, slice_of(NULL, 0));
+    settle();
+    assert_true(message_at(1)->message.is_deleted);
+    assert_int_equal(garden()->unread, 2);
 }
 
 static void neither_more_messages_nor_news_cut_a_pause_short(void **state)
@@ -245,6 +259,7 @@ int test_store_timed_meanwhile(void)
         TIMED_TEST(a_store_holds_one_message_at_a_time_however_many_come_leave_or_go),
         TIMED_TEST(a_change_that_waits_gives_way_to_a_hiding_and_is_not_shown_on_what_is_deleted),
         TIMED_TEST(only_what_was_unread_counts_down_when_it_is_deleted),
+        TIMED_TEST(a_deletion_that_the_nodes_count_had_already_is_not_subtracted_again),
         TIMED_TEST(neither_more_messages_nor_news_cut_a_pause_short),
         TIMED_TEST(one_question_of_a_kind_is_under_way_at_a_time),
         TIMED_TEST(what_changes_on_a_page_that_was_read_is_not_lost_to_the_next_one),

@@ -132,9 +132,12 @@ static void what_is_deleted_hidden_or_read_elsewhere_is_not_unread(void **state)
     bob_changes(&two, CHANGE_REACTION, slice_of("\0x", 2));
     settle();
     assert_int_equal(garden()->unread, 4);
+    assert_int_equal(asked(MESSAGE_INBOX_READ), 0);
     bob_changes(&two, CHANGE_DELETION, slice_of(NULL, 0));
+    node->inbox[0].unread--;
     settle();
     assert_int_equal(garden()->unread, 3);
+    assert_int_equal(asked(MESSAGE_INBOX_READ), 1);
     happens(HAPPENED_HIDING, "alice", &one);
     settle();
     assert_int_equal(garden()->unread, 2);
