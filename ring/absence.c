@@ -19,6 +19,16 @@ static uint16_t positions_of(const struct replica_set *replicas, const uint8_t *
     return positions;
 }
 
+static struct replica_set before_move(const struct replica_set *replicas)
+{
+    struct replica_set before = *replicas;
+    if (before.after != 0) {
+        before.count = before.settled;
+        before.after = 0;
+    }
+    return before;
+}
+
 /* Could these acknowledge a write that is asked for in the data centre? */
 static bool is_enough(const struct topology *topology, const struct replica_set *replicas,
                       enum consistency level, uint8_t datacenter, uint16_t positions)
@@ -58,11 +68,12 @@ static struct absence_losses variant_losses(const struct topology *topology, con
     struct absence_losses losses = {0};
     for (uint32_t i = 0; i < placement_range_count(topology); i++) {
         const struct ring_range range = placement_range(topology, i);
-        const uint16_t positions = positions_of(range.replicas, away);
+        const struct replica_set replicas = before_move(range.replicas);
+        const uint16_t positions = positions_of(&replicas, away);
         const double share = token_range_fraction(range.after, range.up_to);
-        if (positions != 0 && positions == all_of(range.replicas)) {
+        if (positions != 0 && positions == all_of(&replicas)) {
             losses.all += share;
-        } else if (may_be_alone(topology, range.replicas, positions)) {
+        } else if (may_be_alone(topology, &replicas, positions)) {
             losses.newest += share;
         }
     }
@@ -86,9 +97,7 @@ struct absence_losses absence_losses(const struct topology *topology, const uint
 static bool is_held_up(const struct topology *topology, const struct replica_set *replicas,
                        enum consistency level, uint16_t there)
 {
-    struct replica_set before = *replicas;
-    before.count = before.settled;
-    before.after = 0;
+    const struct replica_set before = before_move(replicas);
     for (uint8_t i = 0; i < topology->datacenter_count; i++) {
         if (is_enough(topology, &before, level, i, (uint16_t)(there & all_of(&before))) &&
             !is_enough(topology, replicas, level, i, there)) {

@@ -13,7 +13,7 @@ struct absence_losses {
     double newest; /* so many copies that they alone may have acknowledged something */
 };
 
-/* The ring is at rest. */
+/* Of a range that moves, only the old replicas count. */
 struct absence_losses absence_losses(const struct topology *topology, const uint8_t *away);
 
 /* Somewhere writes fail (those that name no level) that would not if the ring did not change. */

@@ -758,9 +758,11 @@ void world_run(const struct world_options *options, struct world_result *out_res
     struct world *world = malloc(sizeof *world);
     COLUMBA_ASSERT(world != NULL);
     world_create(world, options);
+    /* Other climates promise that every host is up from the first moment. */
     for (uint16_t i = 0; i < world->plan.node_count; i++) {
-        world->hosts[i]->disk->is_blank =
-            world_has(world, EXTRA_BOOTSTRAP) && !world_is_lost(world, i);
+        world->hosts[i]->disk->is_blank = world_has(world, EXTRA_BOOTSTRAP) &&
+                                          world->plan.climate == CLIMATE_FOUL &&
+                                          !world_is_lost(world, i);
     }
     for (uint16_t i = 0; i < world->plan.node_count; i++) {
         if (!world_is_lost(world, i)) {

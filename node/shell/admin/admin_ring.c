@@ -195,7 +195,8 @@ static void replace(const struct call *call, const struct topology_node_spec *jo
 {
     static const char gone_is_alive[] = "the node to be replaced is alive: let the new node join, "
                                         "then `columbactl decommission` the old one";
-    static const char is_alive[] = "a node with this name is alive: choose another node_name";
+    static const char is_alive[] = "a node with this name is alive, or has only just stopped; if "
+                                   "it runs, choose another node_name";
     struct ring_change change = {
         .kind = RING_REPLACE, .name = gone, .node = joining, .accepts_loss = accepts_loss};
     const struct topology *topology = call->node->topology;
@@ -218,16 +219,24 @@ static void replace(const struct call *call, const struct topology_node_spec *jo
     }
 }
 
-/* join NAME: an empty member asks whether it may start as a founder (ring/bootstrap.h). */
+/* join NAME: an empty member asks how it may start (ring/bootstrap.h). */
 static void standing_report(const struct call *call)
 {
     struct node *node = call->node;
     const uint16_t index = topology_node_by_name(node->topology, call->arguments[1]);
-    const bool is_awaited =
-        index != TOPOLOGY_NODE_NONE && index != node->self &&
-        directory_awaits(&node->directory, &node->topology->nodes[index].host_id,
-                         node->topology->version);
-    answer_json(node, call->request, json_pack("{s:b}", "awaited", (int)is_awaited));
+    enum bootstrap_standing standing = STANDING_OUTSIDER;
+    if (index != TOPOLOGY_NODE_NONE) {
+        struct bootstrap_witness witness =
+            directory_witness(&node->directory, node->topology, index);
+        witness.has_met |= index == node->self;
+        for (uint16_t i = 0; i < node->topology->node_count; i++) {
+            const bool is_up = i == node->self || (is_there(node, i) && peer_is_ready(node, i));
+            const bool lacks = !is_up || gossiper_is_rebuilding(node, i);
+            witness.lacking[i / 8] |= (uint8_t)((lacks ? 1u : 0u) << i % 8);
+        }
+        standing = bootstrap_standing_of(&witness);
+    }
+    answer_json(node, call->request, json_pack("{s:i}", "standing", (int)standing));
 }
 
 /* join NAME HOST PORT DATACENTER RACK TOKENS [GONE [--accept-data-loss]]: in the place of one that

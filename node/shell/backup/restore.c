@@ -592,10 +592,11 @@ static enum columba_error directory_begin(struct restore *restore)
         return restore_fail(
             restore, ERR_CONFIGURATION, "%s",
             restore->options->rebuilds
-                ? "this node joined its cluster with `join`, and a restore would start it as a "
+                ? "this node joined its cluster after the founding, and a restore would start it "
+                  "as a "
                   "cluster of its own: start it with --rebuild and without --restore"
-                : "nodes cannot join while a cluster is restored: replace `join` with the same "
-                  "`nodes` list on each");
+                : "nodes cannot join while a cluster is restored: list them all in the same "
+                  "`nodes` on each");
     }
     if (config->engine == ENGINE_MEMORY) {
         return restore_fail(restore, ERR_CONFIGURATION,

@@ -227,7 +227,7 @@ static enum columba_error factors_default(struct config_load *load)
     if (config->factors == NULL) {
         return ERR_NO_MEMORY;
     }
-    for (uint32_t i = 0; i < config->node_count; i++) {
+    for (uint32_t i = 0; i < (config->has_nodes ? config->founder_count : 1); i++) {
         if (factor_exists(config, config->nodes[i].datacenter)) {
             continue;
         }
@@ -358,7 +358,7 @@ static enum columba_error replace_check(struct config_load *load)
     if (*config->replace == '\0') {
         return COLUMBA_OK;
     }
-    if (*config->join == '\0') {
+    if (*config->join == '\0' && (config->bootstrap == BOOTSTRAP_MANUAL || !config->has_nodes)) {
         return config_fail(load, line, "replace: needs `join`, the addresses of running nodes");
     }
     return strcmp(config->replace, config->node_name) != 0
@@ -367,6 +367,15 @@ static enum columba_error replace_check(struct config_load *load)
                              "replace: %s is this node's own name. Start a node that lost its data "
                              "with --rebuild; give a replacement node a new name",
                              config->replace);
+}
+
+static enum columba_error bootstrap_check(struct config_load *load)
+{
+    const struct config *config = load->config;
+    return config->bootstrap != BOOTSTRAP_JOIN_ONLY || config->has_nodes || *config->join != '\0'
+               ? COLUMBA_OK
+               : config_fail(load, config->lines[CONFIG_bootstrap],
+                             "bootstrap: the value join needs nodes to ask; set `nodes` or `join`");
 }
 
 static enum columba_error data_key_check(struct config_load *load)
@@ -426,10 +435,10 @@ static enum columba_error send_check_validate(struct config_load *load)
 static enum columba_error config_resolve(struct config_load *load)
 {
     static enum columba_error (*const steps[])(struct config_load *) = {
-        defaults_set,        listen_parse,         nodes_resolve,   factors_resolve,
-        listen_check,        http_listen_check,    limits_check,    replace_check,
-        data_key_check,      audit_check,          backup_s3_check, push_secret_check,
-        send_check_validate, config_legacy_accept,
+        defaults_set,      listen_parse,        nodes_resolve,        factors_resolve,
+        listen_check,      http_listen_check,   limits_check,         replace_check,
+        bootstrap_check,   data_key_check,      audit_check,          backup_s3_check,
+        push_secret_check, send_check_validate, config_legacy_accept,
     };
     for (size_t i = 0; i < sizeof steps / sizeof *steps; i++) {
         enum columba_error error = steps[i](load);

@@ -9,8 +9,8 @@
 /* One that the others had taken before: it has what it acknowledged, or some of it. */
 static const char taken_advice[] =
     "Do not empty it. `columbactl --contact %s directories` shows which directory is on record. If "
-    "it was replaced on purpose, start the node with the replacement. Otherwise run `columbactl "
-    "forgetdirectory %s` on each node that rejects it";
+    "the node has run on that one, start it there again. To return to this one, start the node "
+    "once with --rebuild, after `columbactl forgetdirectory %s` on each node that rejects it";
 
 static const char lost_advice[] =
     "Restore the original directory. If that is permanently lost, empty this one and start the "

@@ -22,7 +22,6 @@
 #include "node/shell/storage/store_mark.h"
 #include "node/shell/os/tree.h"
 #include "node/store/files/data_format.h"
-#include "ring/bootstrap.h"
 
 #define WIPED_ADVICE                                                                               \
     "If the data is permanently lost, move the directory aside. Then start the node once with "    \
@@ -704,15 +703,16 @@ static bool peer_is_known(const struct directory *directory, const struct id *ho
     return id_read(json_object_get(directory->record, "known"), host_text, out_known);
 }
 
-bool directory_awaits(const struct directory *directory, const struct id *host, uint64_t version)
+struct bootstrap_witness directory_witness(const struct directory *directory,
+                                           const struct topology *topology, uint16_t member)
 {
     struct id known;
-    const struct bootstrap_witness witness = {
-        .version = version,
-        .has_met = peer_is_known(directory, host, &known),
+    return (struct bootstrap_witness){
+        .topology = topology,
+        .member = member,
+        .has_met = peer_is_known(directory, &topology->nodes[member].host_id, &known),
         .is_original = !directory->identity.accepts_loss &&
                        json_object_get(directory->record, "restored") == NULL};
-    return bootstrap_is_awaited(&witness);
 }
 
 enum columba_error directory_meet(struct directory *directory, const struct id *host,

@@ -35,6 +35,7 @@
 #include "node/shell/storage/ring_record.h"
 #include "node/store/files/data_identity.h"
 #include "node/store/engine/engine.h"
+#include "ring/bootstrap.h"
 #include "ring/upgrade.h"
 
 #define DIRECTORY_FORMAT 2u
@@ -108,8 +109,9 @@ enum columba_error directory_ring_set(struct directory *directory, const struct 
 /* Durably, in node.json and in the store. ERR_IO, ERR_NO_MEMORY. */
 enum columba_error directory_formats_set(struct directory *directory, const struct formats *formats,
                                          char *out_text);
-/* Whether that member of this ring version is a founder that has never appeared. */
-bool directory_awaits(const struct directory *directory, const struct id *host, uint64_t version);
+/* What the directory knows about that member. The caller fills in `lacking`. */
+struct bootstrap_witness directory_witness(const struct directory *directory,
+                                           const struct topology *topology, uint16_t member);
 /* What another node says of itself. FIRST and REPLACED: it is remembered now. ERR_IO: it could not
  * be. */
 enum columba_error directory_meet(struct directory *directory, const struct id *host,

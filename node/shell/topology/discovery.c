@@ -5,12 +5,13 @@
 
 #include "base/assert.h"
 #include "node/shell/net/peer.h"
-#include "ring/topology.h"
+#include "node/shell/ring/cluster.h"
 
 #define TIMEOUT_S 3u
 #define PAUSE_MS 500u
-/* Before a node founds a cluster, every running member of an existing one has tried to connect. */
-#define FOUNDING_ROUNDS_MIN (PEER_BACKOFF_MAX_MS / PAUSE_MS + 2u)
+/* A founding or a rebuild cannot be undone, so the answers must allow it this often in a row. By
+ * then every running member has tried to connect, and gossip has spread who is rebuilding. */
+#define CONFIRMING_ROUNDS (PEER_BACKOFF_MAX_MS / PAUSE_MS + 2u)
 #define ROUNDS_PER_LOG (60000u / PAUSE_MS)
 
 struct round {
@@ -30,19 +31,37 @@ static bool welcome_lists(const struct message_welcome *welcome, const char *nam
     return false;
 }
 
+/* A founder computes the first ring from its own list, and would store a wrong one. */
+static bool founders_differ(const struct config *config, const struct message_welcome *welcome)
+{
+    if (welcome->topology_version > CLUSTER_TOPOLOGY_VERSION || !config->has_nodes) {
+        return false;
+    }
+    bool differs = welcome->node_count != config->founder_count;
+    for (uint32_t i = 0; i < config->founder_count && !differs; i++) {
+        differs = !welcome_lists(welcome, config->nodes[i].name);
+    }
+    return differs;
+}
+
 static enum bootstrap_standing member_ask(struct talk *talk)
 {
+    if (founders_differ(talk->config, &talk->answer.welcome)) {
+        (void)talk_fail(talk, ERR_CONFIGURATION,
+                        "its cluster was founded with another list: restore the original `nodes`");
+        return STANDING_SILENT;
+    }
     const struct slice arguments[] = {slice_of_text("join"),
                                       slice_of_text(talk->config->node_name)};
     json_t *json = NULL;
     const enum columba_error error = talk_ask(talk, arguments, 2, &json);
-    const bool is_awaited = json_is_true(json_object_get(json, "awaited"));
+    const json_int_t standing = json_integer_value(json_object_get(json, "standing"));
     json_decref(json);
-    /* A node of 0.3.0 rejects the request as invalid. Rebuilding is the safe assumption. */
-    if (error != COLUMBA_OK && error != ERR_INVALID) {
-        return STANDING_SILENT;
+    if (error == ERR_INVALID) {
+        return STANDING_MEMBER; /* a node of 0.3.0 does not know the request */
     }
-    return is_awaited ? STANDING_AWAITED : STANDING_MEMBER;
+    const bool is_known = standing >= STANDING_AWAITED && standing <= STANDING_OUTSIDER;
+    return is_known ? (enum bootstrap_standing)standing : STANDING_SILENT;
 }
 
 /* An outdated DNS record can lead to another node, which cannot answer for this founder. */
@@ -147,33 +166,56 @@ static enum columba_error round_run(struct round *round)
     return error == ERR_NOT_FOUND ? COLUMBA_OK : error;
 }
 
+static const char *wait_reason(const struct round *round, bool is_missed)
+{
+    const struct bootstrap_survey *answers = &round->discovery.answers;
+    if (answers->is_needed) {
+        return "its data directory or the other replicas: it is a member, and the nodes that are "
+               "up may lack writes that it acknowledged. Mount its volume and restart it, or start "
+               "the other nodes. Only if both are permanently lost, start it once with --rebuild, "
+               "which gives up those writes";
+    }
+    if (answers->is_member) {
+        return "another node to confirm that a rebuild is safe. A node of 0.3.0 cannot do that";
+    }
+    if (answers->is_incomplete) {
+        return round->awaited;
+    }
+    return is_missed ? "its cluster, which exists on nodes that the configuration does not name: "
+                       "add their addresses to `join`"
+                     : "a node that belongs to a cluster";
+}
+
 enum columba_error discovery_run(const struct config *config, const struct vacancy *vacancy,
-                                 struct log *log, struct discovery *out_discovery, char *out_text)
+                                 bool is_forced, struct log *log, struct discovery *out_discovery,
+                                 char *out_text)
 {
     COLUMBA_ASSERT(config->bootstrap != BOOTSTRAP_MANUAL);
     struct talk talk = {.config = config, .text = out_text, .timeout_s = TIMEOUT_S};
     const bool is_founder =
         config->bootstrap == BOOTSTRAP_AUTO && config->self < config->founder_count;
     char logged[CONFIG_PROBLEM_BYTES] = "";
+    enum bootstrap_action previous = BOOTSTRAP_WAIT;
+    uint64_t confirmations = 0;
     enum columba_error error = talk_open(&talk);
     for (uint64_t count = 0; error == COLUMBA_OK; count++) {
-        struct round round = {.talk = &talk, .awaited = "the cluster to be founded"};
+        struct round round = {.talk = &talk};
         error = round_run(&round);
         const bool is_missed = vacancy->is_missed;
-        const bool may_found = is_founder && count >= FOUNDING_ROUNDS_MIN && !is_missed;
-        round.discovery.action = bootstrap_decide(&round.discovery.answers, may_found);
-        if (error != COLUMBA_OK || round.discovery.action != BOOTSTRAP_WAIT) {
+        const enum bootstrap_action action =
+            bootstrap_decide(&round.discovery.answers, is_founder && !is_missed, is_forced);
+        confirmations = action == previous && action != BOOTSTRAP_WAIT ? confirmations + 1 : 0;
+        previous = action;
+        if (error != COLUMBA_OK || action == BOOTSTRAP_JOIN || confirmations == CONFIRMING_ROUNDS) {
             *out_discovery = round.discovery;
+            out_discovery->action = action;
             break;
         }
-        if (is_missed && !round.discovery.answers.is_incomplete) {
-            snprintf(round.awaited, sizeof round.awaited,
-                     "its cluster, which exists on nodes that the configuration does not name: add "
-                     "their addresses to `join`");
-        }
-        if (strcmp(logged, round.awaited) != 0 || count % ROUNDS_PER_LOG == 0) {
-            log_info(log, "bootstrap", "this node has no data, and waits for %s", round.awaited);
-            memcpy(logged, round.awaited, sizeof logged);
+        const char *reason = wait_reason(&round, is_missed);
+        if (action == BOOTSTRAP_WAIT &&
+            (strcmp(logged, reason) != 0 || count % ROUNDS_PER_LOG == 0)) {
+            log_info(log, "bootstrap", "this node has no data, and waits for %s", reason);
+            snprintf(logged, sizeof logged, "%s", reason);
         }
         usleep(PAUSE_MS * 1000u);
     }

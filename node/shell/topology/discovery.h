@@ -18,6 +18,7 @@ struct discovery {
 
 /* On success, the action is not BOOTSTRAP_WAIT. out_text has CONFIG_PROBLEM_BYTES. */
 enum columba_error discovery_run(const struct config *config, const struct vacancy *vacancy,
-                                 struct log *log, struct discovery *out_discovery, char *out_text);
+                                 bool is_forced, struct log *log, struct discovery *out_discovery,
+                                 char *out_text);
 
 #endif

@@ -8,7 +8,6 @@
 #include "base/assert.h"
 #include "node/shell/ring/cluster.h"
 #include "node/shell/topology/discovery.h"
-#include "ring/absence.h"
 
 /* For one answer: a change of the ring takes two commits on a quorum. */
 #define ANSWER_S 15
@@ -210,30 +209,6 @@ enum columba_error ring_join_plan(const struct config *config, bool accepts_loss
 
 /* ---- bootstrap: auto ---- */
 
-/* A rebuild of ranges that have no other replica would finish at once, and serve them empty. */
-static enum columba_error copies_check(const struct config *config, struct slice document,
-                                       char *out_text)
-{
-    struct cluster cluster;
-    uint8_t lost[NODES_MAX / 8] = {0};
-    const enum columba_error error = cluster_init(&cluster, config, document, out_text);
-    if (error != COLUMBA_OK) {
-        return error;
-    }
-    lost[cluster.self / 8] = (uint8_t)(1u << cluster.self % 8);
-    const bool has_copies = absence_losses(cluster.topology, lost).all == 0;
-    cluster_clear(&cluster);
-    if (has_copies) {
-        return COLUMBA_OK;
-    }
-    snprintf(
-        out_text, CONFIG_PROBLEM_BYTES,
-        "data directory %s is empty, and node %s held the only copy of some data. Bring back "
-        "its directory or restore a backup. To give up that data, start it once with --rebuild",
-        config->data_directory, config->node_name);
-    return ERR_CONFIGURATION;
-}
-
 static enum columba_error discovery_follow(const struct config *config,
                                            const struct discovery *discovery, bool accepts_loss,
                                            struct log *log, struct ring_record *out_record,
@@ -280,16 +255,12 @@ static enum columba_error bootstrap(const struct config *config, bool rebuilds, 
     }
     /* Nothing is written yet. Without a handler, a container's first process ignores the signal. */
     const sighandler_t handler = signal(SIGTERM, wait_interrupted);
-    error = discovery_run(config, &vacancy, log, &discovery, out_text);
+    error = discovery_run(config, &vacancy, rebuilds || accepts_loss, log, &discovery, out_text);
     if (error == COLUMBA_OK) {
         error = discovery_follow(config, &discovery, accepts_loss, log, out_record, out_text);
     }
     signal(SIGTERM, handler);
     vacancy_close(&vacancy); /* not before a join, which may wait for a founder that asks */
-    if (error == COLUMBA_OK && discovery.action == BOOTSTRAP_REBUILD && !rebuilds &&
-        !accepts_loss) {
-        error = copies_check(config, out_record->document, out_text);
-    }
     return error;
 }
 

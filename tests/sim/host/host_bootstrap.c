@@ -10,32 +10,38 @@
 #define ROUND_US 500000u
 #define PARTITIONED_PERMILLE 700u
 
-static void answer_note(const struct host *host, const struct host *other,
-                        struct bootstrap_survey *survey)
+static enum bootstrap_standing standing_of(const struct host *host, const struct host *other)
 {
+    const struct world *world = host->world;
     const struct host_disk *disk = other->disk;
-    const struct bootstrap_witness witness = {.version = disk->ring,
-                                              .has_met = !id_is_zero(&disk->known[host->index]),
-                                              .is_original = !disk->identity.accepts_loss};
-    enum bootstrap_standing standing = STANDING_MEMBER;
     if (disk->is_blank) {
-        standing = STANDING_EMPTY;
-    } else if (other->state != HOST_UP || !other->is_listening) {
-        standing = STANDING_SILENT;
-    } else if (!rings_knows(other, host->index)) {
-        standing = STANDING_OUTSIDER;
-    } else if (bootstrap_is_awaited(&witness)) {
-        standing = STANDING_AWAITED;
+        return STANDING_EMPTY;
     }
-    bootstrap_note(survey, standing, disk->ring);
+    if (other->state != HOST_UP || !other->is_listening) {
+        return STANDING_SILENT;
+    }
+    const struct topology *topology = world->rings == NULL ? world->topology : rings_of(other);
+    struct bootstrap_witness witness = {
+        .topology = topology,
+        .member = topology_node_by_host(topology, &world->topology->nodes[host->index].host_id),
+        .has_met = !id_is_zero(&disk->known[host->index]),
+        .is_original = !disk->identity.accepts_loss};
+    for (uint16_t i = 0; i < topology->node_count; i++) {
+        const uint16_t node = topology_node_by_host(world->topology, &topology->nodes[i].host_id);
+        const bool is_up = node == other->index || other->is_peer_alive[node];
+        if (!is_up || world->hosts[node]->disk->is_rebuilding) {
+            witness.lacking[i / 8] |= (uint8_t)(1u << i % 8);
+        }
+    }
+    return witness.member == TOPOLOGY_NODE_NONE ? STANDING_OUTSIDER
+                                                : bootstrap_standing_of(&witness);
 }
 
 static enum bootstrap_action round_run(struct host *host)
 {
     const struct world *world = host->world;
     struct bootstrap_survey survey = {0};
-    const bool is_partitioned =
-        world->plan.climate == CLIMATE_FOUL && random_chance(&host->random, PARTITIONED_PERMILLE);
+    const bool is_partitioned = random_chance(&host->random, PARTITIONED_PERMILLE);
     for (uint16_t i = 0; i < world->plan.node_count; i++) {
         if (i == host->index || world_is_lost(world, i)) {
             continue;
@@ -43,10 +49,11 @@ static enum bootstrap_action round_run(struct host *host)
         if (is_partitioned && random_chance(&host->random, 950)) {
             bootstrap_note(&survey, STANDING_SILENT, 0);
         } else {
-            answer_note(host, world->hosts[i], &survey);
+            bootstrap_note(&survey, standing_of(host, world->hosts[i]),
+                           world->hosts[i]->disk->ring);
         }
     }
-    return bootstrap_decide(&survey, true);
+    return bootstrap_decide(&survey, true, false);
 }
 
 static void round_due(void *context, uint64_t argument)

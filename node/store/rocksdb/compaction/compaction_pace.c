@@ -105,7 +105,7 @@ uint32_t compaction_pressure(rocksdb_t *database, rocksdb_column_family_handle_t
             rocksdb_options_get_level0_file_num_compaction_trigger(options));
     const uint32_t of_levels = write_pressure_between(
         property_of(database, family, "rocksdb.estimate-pending-compaction-bytes"),
-        (double)rocksdb_options_get_soft_pending_compaction_bytes_limit(options),
+        (double)rocksdb_options_get_hard_pending_compaction_bytes_limit(options) / STOP_FACTOR,
         (double)rocksdb_options_get_hard_pending_compaction_bytes_limit(options));
     return MAX(of_flushes, MAX(of_level0, of_levels));
 }
@@ -134,9 +134,11 @@ void compaction_limits_set(rocksdb_options_t *options)
         rocksdb_options_get_max_bytes_for_level_base(options) * descents * (ratio_of(options) + 1);
     const uint64_t delay_bytes = DELAY_BATCHES * estimate_bytes;
     if (delay_bytes > rocksdb_options_get_soft_pending_compaction_bytes_limit(options)) {
-        rocksdb_options_set_soft_pending_compaction_bytes_limit(options, delay_bytes);
         rocksdb_options_set_hard_pending_compaction_bytes_limit(options, STOP_FACTOR * delay_bytes);
     }
+    /* The write pressure delays commits instead of RocksDB. */
+    rocksdb_options_set_soft_pending_compaction_bytes_limit(
+        options, rocksdb_options_get_hard_pending_compaction_bytes_limit(options));
 }
 
 uint64_t compaction_slowdown(struct compaction_backlog backlog)

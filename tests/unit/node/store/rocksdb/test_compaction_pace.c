@@ -69,6 +69,7 @@ static uint64_t slowdown_with(unsigned excess)
     rocksdb_property_int(database, "rocksdb.estimate-pending-compaction-bytes", &estimate);
     assert_in_range(estimate, 8 * BATCH_MIB * MIB,
                     rocksdb_options_get_soft_pending_compaction_bytes_limit(options));
+    assert_int_equal(compaction_pressure(database, family, options), 0);
 
     rocksdb_column_family_handle_destroy(family);
     rocksdb_close(database);
