@@ -2,6 +2,7 @@
 
 #include "base/assert.h"
 #include "base/hlc.h"
+#include "gateway/backend/reports.h"
 #include "proto/act.h"
 #include "proto/change.h"
 #include "proto/record.h"
@@ -181,6 +182,15 @@ static void member_events_add(const struct source *source)
     }
 }
 
+static void report_event_add(const struct source *source)
+{
+    uint64_t stamp = 0;
+    json_t *data = report_record_json(source->record, &stamp);
+    if (data != NULL) {
+        event_add(source, WEBHOOK_REPORT_CREATED, stamp, data);
+    }
+}
+
 void events_add_record(struct batch *batch, const struct event_filter *filter,
                        const struct columba_record *record)
 {
@@ -194,6 +204,8 @@ void events_add_record(struct batch *batch, const struct event_filter *filter,
         message_events_add(&source);
     } else if (record->type == COLUMBA_RECORD_MEMBER && has_id) {
         member_events_add(&source);
+    } else if (record->type == COLUMBA_RECORD_ROW) {
+        report_event_add(&source);
     }
 }
 

@@ -18,7 +18,8 @@
     X(MEMBER_ROLE_CHANGED, "member.role_changed", MEMBER)                                          \
     X(MEMBER_REMOVED, "member.removed", MEMBER)                                                    \
     X(MEMBER_BANNED, "member.banned", MEMBER)                                                      \
-    X(MEMBER_UNBANNED, "member.unbanned", MEMBER)
+    X(MEMBER_UNBANNED, "member.unbanned", MEMBER)                                                  \
+    X(REPORT_CREATED, "report.created", ROW)
 
 struct event_filter {
     uint32_t types;       /* of events_named */

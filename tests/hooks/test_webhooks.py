@@ -73,6 +73,9 @@ class Webhooks(Case):
         ann, ben, room = self.group()
         expected = []
 
+        def latest():
+            return [e["data"] for e in self.accepted if e["data"]["conversation"] == room][-1]
+
         def step(user, method, *events, **fields):
             response = user.call(method, conversation=room, **fields)
             expected.extend(events)
@@ -80,15 +83,17 @@ class Webhooks(Case):
             return response
 
         sent = step(ann, "Send", ("message.created", 'é "\n'), text='é "\n')["messageId"]
-        self.assert_has(self.accepted[-1]["data"], id=sent, sender=ann.name, is_encrypted=False)
+        self.assert_has(latest(), id=sent, sender=ann.name, is_encrypted=False)
         step(ben, "React", messageId=sent, reaction="+")
         step(ben, "MarkRead", messageId=sent)
         step(ann, "Edit", ("message.edited", "two"), messageId=sent, text="two")
         step(ann, "Edit", ("message.edited", "three"), messageId=sent, text="three")
+        step(ben, "Report", ("report.created", ann.name), messageId=sent, reason="rude")
+        self.assert_has(latest(), reporter=ben.name, message_id=sent)
         step(ann, "Delete", ("message.deleted", None), messageId=sent)
         step(ann, "AddMembers", ("member.added", "cy"), members=["cy"])
         step(ann, "SetRole", ("member.role_changed", "cy"), members=["cy"], role="ROLE_ADMIN")
-        self.assert_has(self.accepted[-1]["data"], role="admin")
+        self.assert_has(latest(), role="admin")
         step(ann, "RemoveMembers", ("member.removed", "cy"), members=["cy"])
         step(ann, "BanMembers", ("member.banned", "di"), members=["di"])
         step(ann, "UnbanMembers", ("member.unbanned", ""), members=["di"])

@@ -46,3 +46,9 @@ def test_the_queue_goes_on_past_a_rejected_message_and_edit(backend):
         assert [ben.receive(60).text for _ in range(3)] == ["one", "three", "four"]
         assert not [notice for notice in ben.notices() if notice.problem]
     assert all(data["is_encrypted"] and "text" not in data for data in backend.seen.values())
+
+
+def test_the_type_of_encrypted_messages_does_not_hide_a_readable_text(backend):
+    with Cluster() as cluster:
+        sent = cluster.client().as_user("ann").send("spam", to_user="ben", type=7)
+    assert backend.seen[str(sent)]["text"] == "spam"

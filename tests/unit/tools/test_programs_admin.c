@@ -48,6 +48,10 @@ static bool due_answer(struct fake_node *fake, const struct message *request,
             .type = MESSAGE_STATUS,
             .status = {.error = ERR_UNAVAILABLE, .text = slice_of_text(answer_due + 1)}};
     }
+    if (request->type == MESSAGE_REGISTER_READ) { /* doctor: there are no webhooks */
+        *answer = (struct message){.type = MESSAGE_REGISTER_STATE};
+        return true;
+    }
     return request->type == MESSAGE_ADMIN;
 }
 
