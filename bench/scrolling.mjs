@@ -2,7 +2,7 @@
 // conversation alike, and much sooner. The messages that are timed are encrypted.
 import { execFile } from "node:child_process";
 import { promisify } from "node:util";
-import { deliver, friend, startBackend } from "../tests/web/chat/servers.mjs";
+import { call, deliver, friend, startBackend } from "../tests/web/chat/servers.mjs";
 import { DESKTOP, Tab } from "../tests/web/chat/tab.mjs";
 import { launch } from "../tests/web/device/browser.mjs";
 import { gateway, sign } from "../tests/web/device/site.mjs";
@@ -42,13 +42,6 @@ async function fill() {
   }
 }
 
-async function call(user, method, body) {
-  const headers = { "Content-Type": "application/json", Authorization: `Bearer ${await sign(user, "http")}` };
-  const response = await fetch(`${gateway}/columba.v1.ChatService/${method}`, { method: "POST", headers, body: JSON.stringify(body) });
-  if (!response.ok) throw new Error(await response.text());
-  return response.json();
-}
-
 async function search(text) {
   await page.$eval("[type=search]", (field, value) => Object.assign(field, { value }).dispatchEvent(new Event("input", { bubbles: true })), text);
 }
@@ -74,6 +67,8 @@ async function jump() {
 
 /** The processor time of the page's thread for each send, from typing until the message is stored. */
 async function sendCostMs() {
+  await tab.click("#encrypt");
+  await tab.mentions("textarea", "");
   const session = await page.createCDPSession();
   await session.send("Performance.enable", { timeDomain: "threadTicks" });
   const usedMs = async () => 1000 * (await session.send("Performance.getMetrics")).metrics.find(({ name }) => name === "TaskDuration").value;

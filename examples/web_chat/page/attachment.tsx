@@ -11,6 +11,8 @@ import { Icon } from "./widgets.js";
 const AUTOMATIC_MAX_BYTES = 8 << 20;
 const ATTEMPTS = 3;
 
+const sizeOf = (bytes: number) => (bytes < 1e6 ? `${Math.ceil(bytes / 1e3)} kB` : `${(bytes / 1e6).toFixed(1)} MB`);
+
 export function AttachmentView({ mediaUrl, name, type, bytes }: Attachment & { mediaUrl: string }): JSX.Element {
   const app = useApp();
   const [isPhoto, setIsPhoto] = useState(PHOTO_TYPE.test(type));
@@ -34,7 +36,7 @@ export function AttachmentView({ mediaUrl, name, type, bytes }: Attachment & { m
     return <a class="photo" href={url} target="_blank"><img src={url} alt={name} onError={() => setIsPhoto(false)} /></a>;
   }
   const label = (state: string) => (
-    <><Icon name="attach" label="File" /><span><strong dir="auto">{name}</strong><small>{Math.ceil(bytes / 1000)} kB · {state}</small></span></>
+    <><Icon name="attach" label="File" /><span><strong dir="auto">{name}</strong><small>{sizeOf(bytes)} · {state}</small></span></>
   );
   if (url) return <a class="file" href={url} download={name}>{label("Save")}</a>;
   const state = error || (requests > 0 ? "Loading…" : "Download");

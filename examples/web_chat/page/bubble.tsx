@@ -15,6 +15,8 @@ const TICKS = {
   received: undefined, failed: undefined, queued: "sending", sending: "sending", stored: "sent", delivered: "delivered", read: "read",
 } as const;
 
+const NOT_SENT = { NOT_ALLOWED: "You cannot write here at the moment.", TOO_LARGE: "The message or the group is too large to encrypt." };
+
 interface Props {
   message: Message;
   /** The message that it replies to, if that is in the list. */
@@ -30,11 +32,11 @@ interface Props {
 /** Why a message or a change has failed, or is still queued although the device is online. */
 function Failure({ message: { number, state, change, failure } }: Props): JSX.Element | null {
   const { device, online, run } = useApp();
-  const reason = failure && explain(failure, { NOT_ALLOWED: "You cannot write here at the moment." });
+  const reason = failure && explain(failure, NOT_SENT);
   if (state !== "failed" && change !== "failed") return failure && online ? <p class="hint" title={failure.message}>{reason}</p> : null;
   return (
     <p class="error" role="alert" title={failure?.message}>
-      Not sent. {reason}
+      Not sent. <bdi>{reason}</bdi>
       <button onClick={() => run(device.retry({ number }))}>Retry</button>
       <button onClick={() => run(device.cancel({ number }))}>Discard</button>
     </p>

@@ -6,6 +6,7 @@ import type { JSX } from "preact";
 import { useEffect, useState } from "preact/hooks";
 import { useApp } from "./app.js";
 import { DetailsDialog } from "./details.js";
+import { Form } from "./forms.js";
 import { Pane } from "./pane.js";
 import { ChatAvatar, ChatTitle, ShortNames, Typing } from "./people.js";
 import { type Route, navigate } from "./route.js";
@@ -50,7 +51,7 @@ interface Start {
 
 /**
  * A conversation opens at the search hit, or where the user stopped reading. If it was never read, the unread count
- * says where that is, because a group's messages from before the user joined are not new.
+ * says where that is, because a group's messages from before the user joined are not new. Deleted ones do not count.
  */
 function useStart(entry?: Conversation, found?: number): Start | undefined {
   const { device } = useApp();
@@ -61,13 +62,18 @@ function useStart(entry?: Conversation, found?: number): Start | undefined {
   });
   useEffect(() => {
     if (start) return;
-    device.list({ kind: "messages", conversation, limit: Math.min(unread, COUNTED_MAX) + 1 })
-      .then(({ items }) => setStart({ around: items.at(-1)?.id, readUpTo: items[unread]?.id }), () => setStart({}));
+    device.list({ kind: "messages", conversation, limit: COUNTED_MAX }).then(({ items }) => {
+      const lastRead = items.filter(({ own, deleted }) => !own && !deleted)[unread];
+      setStart({ around: (lastRead ?? items.at(-1))?.id, readUpTo: lastRead?.id });
+    }, () => setStart({}));
   }, []);
   return start;
 }
 
-function Header({ entry: { title, direct, typing, addedBy }, members }: ChatProps): JSX.Element {
+function Header({ entry: { name: conversation, title, direct, typing, addedBy, encrypted }, members }: ChatProps): JSX.Element {
+  const { device, online, run } = useApp();
+  const encrypt = () => confirm("Encrypt what you write here? Some members may be unable to read it.") &&
+    run(device.allowPlain({ conversation, allowed: false }));
   const named = members.slice(0, NAMED_MEMBERS_MAX).map(({ user }) => user);
   return (
     <header>
@@ -84,9 +90,11 @@ function Header({ entry: { title, direct, typing, addedBy }, members }: ChatProp
           </small>
         </span>
       </button>
-      <button id="safety" class="badge" disabled={!useApp().online} onClick={() => navigate({ dialog: "safety" })}>
-        <Icon name="lock" label="Safety numbers" /><span>End-to-end encrypted</span>
-      </button>
+      {encrypted ? (
+        <button id="safety" class="badge" disabled={!online} onClick={() => navigate({ dialog: "safety" })}>
+          <Icon name="lock" label="Safety numbers" /><span>End-to-end encrypted</span>
+        </button>
+      ) : <button class="badge off" onClick={encrypt}>Not encrypted</button>}
     </header>
   );
 }
@@ -102,6 +110,26 @@ function MessageRequest({ entry: { name: conversation, direct } }: ChatProps): J
       <button id="decline" onClick={decline}>Decline</button>
       <button id="accept" class="primary" onClick={accept}>Accept</button>
     </footer>
+  );
+}
+
+/**
+ * Bots and large channels cannot read encrypted messages. The servers could feign either, so the user decides. The
+ * choice takes the composer's place, because the first encrypted message settles it permanently.
+ */
+function EncryptionChoice({ entry: { name: conversation, encrypted, newest }, messages }: ChatProps & { messages: Message[] }): JSX.Element | null {
+  const { device } = useApp();
+  const [insists, setInsists] = useState(false);
+  const allow = async () => confirm("The servers will be able to read what you write here.") && device.allowPlain({ conversation, allowed: true });
+  const isPlain = !newest?.encrypted && messages.some(({ deleted }) => !deleted) && messages.every((message) => !message.encrypted);
+  if (!encrypted || !isPlain || insists) return null;
+  return (
+    <div id="choice">
+      <Form submit={allow} errors={{ NOT_ALLOWED: "This conversation is already encrypted." }}>
+        <p>The messages here are not encrypted. If you encrypt yours, some members may be unable to read them.</p>
+        <div><button id="encrypt" type="button" onClick={() => setInsists(true)}>Encrypt</button><button id="plain">Write unencrypted</button></div>
+      </Form>
+    </div>
   );
 }
 
@@ -136,11 +164,14 @@ export function Chat({ name, route, chats, membershipEvents }: Pick<ChatProps, "
     <>
       <main>
         <Header {...props} />
-        <Pane {...props} list={list} readUpTo={start?.readUpTo}>{props.entry.request && !props.entry.left && <MessageRequest {...props} />}</Pane>
+        <Pane {...props} list={list} readUpTo={start?.readUpTo}>
+          {!props.entry.left && props.entry.request && <MessageRequest {...props} />}
+          {!props.entry.left && <EncryptionChoice {...props} messages={list.items} />}
+        </Pane>
       </main>
       {route.thread && <Thread key={route.thread} {...props} number={route.thread} />}
       {route.dialog === "details" && <DetailsDialog {...props} />}
-      {route.dialog === "safety" && <SafetyDialog members={members.map(({ user }) => user)} />}
+      {route.dialog === "safety" && <SafetyDialog members={members} />}
     </>
   );
 }

@@ -5,6 +5,7 @@ import { useApp } from "./app.js";
 import { Quote } from "./bubble.js";
 import type { ChatProps } from "./chat.js";
 import { useDraft } from "./draft.js";
+import { UserError, explain } from "./errors.js";
 import { isTouch } from "./keyboard.js";
 import { mentionsIn, useSuggestions } from "./mentions.js";
 import { Icon, IconButton } from "./widgets.js";
@@ -23,6 +24,7 @@ interface Props extends ChatProps {
 }
 
 const TYPING_REPEAT_MS = 5000;
+const TOO_LARGE = { TOO_LARGE: "That is too large. Shorten the text, or choose a file of up to 16 MB." };
 
 export function Composer({ entry, members, parent, target, setTarget, onSend }: Props): JSX.Element {
   const { device, online, run } = useApp();
@@ -69,7 +71,8 @@ export function Composer({ entry, members, parent, target, setTarget, onSend }: 
     } catch (error) {
       setDraft(`${text}\n${draft.text}`.trim());
       setFile((newer) => newer ?? file);
-      throw error;
+      if (target) setTarget(target);
+      throw new UserError(explain(error, TOO_LARGE));
     } finally {
       if (file) setUploads((count) => count - 1);
     }
@@ -114,12 +117,12 @@ export function Composer({ entry, members, parent, target, setTarget, onSend }: 
         <Quote heading={target.action} message={target.message} />
         <IconButton name="close" label="Cancel" onClick={() => setTarget(undefined)} />
       </>}
-      {file && <>
+      {file && !edited && <>
         <span class="quote"><strong>Attachment</strong><small dir="auto">{file.name}</small></span>
         <IconButton name="close" label="Remove the file" onClick={() => setFile(undefined)} />
       </>}
       <input ref={picker} type="file" hidden onChange={onPick} />
-      <IconButton name="attach" label="Attach a photo or file" onClick={() => picker.current!.click()} />
+      <IconButton name="attach" label="Attach a photo or file" disabled={Boolean(edited)} onClick={() => picker.current!.click()} />
       <textarea ref={field} rows={1} dir="auto" aria-label={prompt} placeholder={prompt} onKeyDown={onKeyDown} onInput={onInput} onPaste={onPaste} />
       {/* Without the focus, a phone would hide its keyboard. */}
       <button id={parent ? undefined : "send"} class="round primary" onMouseDown={(event) => event.preventDefault()}><Icon name="send" /></button>

@@ -8,7 +8,7 @@ import { type ChatProps, closeChat } from "./chat.js";
 import { Dialog, type Fields, Form, Switch } from "./forms.js";
 import { UsersInput, readUsers } from "./new-chat.js";
 import { isMuted } from "./notify.js";
-import { UserLabel } from "./people.js";
+import { MemberList, UserLabel } from "./people.js";
 import { useBlocked } from "./settings.js";
 
 const FOREVER_MS = Date.UTC(2200, 0);
@@ -80,7 +80,7 @@ function Group({ entry: { name: conversation, title }, members, chats }: ChatPro
         <Switch name="mayAdd" label="Only admins add members" isOn={settings.mayAdd === "admins"} change={restrict("mayAdd")} />
       </>}
       <h2>{members.length === 1 ? "1 member" : `${members.length} members`}</h2>
-      {members.map((member) => <Member key={member.user} conversation={conversation} mayManage={isAdmin} {...member} />)}
+      <MemberList members={members} row={(member) => <Member key={member.user} conversation={conversation} mayManage={isAdmin} {...member} />} />
       {(isAdmin || settings.mayAdd === "all") && (
         <Form submit={add} errors={{ NOT_ALLOWED: "That person cannot be added to this group." }}>
           <div class="row bottom"><UsersInput label="Add members" chats={chats} /><button>Add</button></div>

@@ -42,6 +42,8 @@ export class UserError extends Error {}
 /** `special` has what a code means in one place, such as WRONG_KEY for a mistyped number. */
 export function explain(error: unknown, special: Explanations = {}): string {
   if (error instanceof UserError) return error.message;
-  const { code, retryable } = Object(error) as Partial<Problem>;
+  const { code, message, retryable } = Object(error) as Partial<Problem>;
+  // The backend's check before sending words its reason for the user.
+  if (code === "REJECTED" && message) return message;
   return special[code ?? ""] ?? EXPLANATIONS[code ?? ""] ?? (retryable ? OFFLINE : `Something went wrong (${code ?? String(error)}).`);
 }

@@ -32,6 +32,7 @@ function Preview({ entry: { typing, draft, newest, direct }, found, isCurrent }:
   if (typing && !found) return <Typing typing={typing} />;
   if (draft?.trim() && !found && !isCurrent) return <><span class="typing">Draft: </span><bdi>{draft}</bdi></>;
   if (!message) return <>No messages yet</>;
+  if (message.state === "failed") return <><span class="error">Not sent: </span><bdi>{summaryOf(message)}</bdi></>;
   const sender = message.own ? "You" : !direct && <ShortNames users={[message.sender]} />;
   return <>{sender && <span>{sender}: </span>}<bdi>{summaryOf(message)}</bdi></>;
 }

@@ -60,6 +60,7 @@ export async function migrateLogins(): Promise<void> {
 
 /** Without a user, shows the form. */
 export function switchTo(user = ""): void {
+  sessionStorage.setItem("previous", sessionStorage.getItem("user") ?? "");
   sessionStorage.setItem("user", user);
   history.replaceState(null, "");
   location.reload();
@@ -94,6 +95,7 @@ async function silence(user: string): Promise<void> {
 export function LoginScreen({ problem }: { problem?: unknown }): JSX.Element {
   const [settings, setSettings] = useState<{ hasProvider: boolean }>();
   const [error, setError] = useState(problem);
+  const previous = sessionStorage.getItem("previous");
   useEffect(() => void post<typeof settings>("settings").then(setSettings, setError), []);
   return (
     <main class="panel login">
@@ -109,6 +111,7 @@ export function LoginScreen({ problem }: { problem?: unknown }): JSX.Element {
           <button name="create">Create account</button>
         </Form>
       )}
+      {previous && <button id="return" onClick={() => switchTo(previous)}>Back to <bdi>@{previous}</bdi></button>}
     </main>
   );
 }

@@ -18,6 +18,7 @@ const REACTION_MAX_CHARACTERS = 16;
 interface Props {
   message: Message;
   chats: Conversation[];
+  isMember: boolean;
   inThread: boolean;
   setTarget: (target: Target) => void;
 }
@@ -27,8 +28,11 @@ function Forward({ message: { text, mediaUrl }, chats }: Props): JSX.Element {
   const { device } = useApp();
   return (
     <Form submit={({ to = "" }) => device.send({ to, text, mediaUrl }).then(() => openChat(to))}>
-      {chats.map(({ name, title, direct }) => (
-        <button key={name} class="row" name="to" value={name}><ChatAvatar title={title} direct={direct} /><ChatTitle title={title} direct={direct} /></button>
+      {chats.map(({ name, title, direct, encrypted }) => (
+        <button key={name} class="row" name="to" value={name}>
+          <ChatAvatar title={title} direct={direct} />
+          <span><ChatTitle title={title} direct={direct} />{!encrypted && <small class="plain">Not encrypted</small>}</span>
+        </button>
       ))}
     </Form>
   );
@@ -57,7 +61,7 @@ function React({ message: { number, reactions } }: Props): JSX.Element {
 }
 
 export function MessageDialog(props: Props): JSX.Element {
-  const { message, inThread, setTarget } = props;
+  const { message, isMember, inThread, setTarget } = props;
   const { number, own, text } = message;
   const { device, run } = useApp();
   const [isForwarding, setIsForwarding] = useState(false);
@@ -66,19 +70,20 @@ export function MessageDialog(props: Props): JSX.Element {
   );
   if (isForwarding) return <Dialog key="forward" title="Forward to"><Forward {...props} /></Dialog>;
   const hasContent = !placeholderOf(message);
+  const mayChange = hasContent && isMember;
   return (
     <Dialog title="Message">
       <Quote message={message} />
       <div class="stack" onKeyDown={(event) => moveFocus(event, ".menu button")}>
-        {hasContent && <React {...props} />}
+        {mayChange && <React {...props} />}
         <div class="menu">
-          {hasContent && !inThread && action("Reply", () => setTarget({ action: "Reply", message }))}
+          {mayChange && !inThread && action("Reply", () => setTarget({ action: "Reply", message }))}
           {!inThread && action("Open the thread", () => navigate({ thread: number, dialog: undefined }))}
           {hasContent && <button onClick={() => setIsForwarding(true)}>Forward</button>}
           {hasContent && text && action("Copy the text", () => navigator.clipboard.writeText(text))}
-          {hasContent && own && text && action("Edit", () => setTarget({ action: "Edit", message }))}
+          {mayChange && own && text && action("Edit", () => setTarget({ action: "Edit", message }))}
           {action("Delete for me", () => confirm("Delete this message from your devices?") && device.delete({ number, forMe: true }))}
-          {hasContent && own && action("Delete for everyone", () => confirm("Delete this message for everyone?") && device.delete({ number }))}
+          {mayChange && own && action("Delete for everyone", () => confirm("Delete this message for everyone?") && device.delete({ number }))}
         </div>
       </div>
     </Dialog>

@@ -27,7 +27,7 @@ export function UsersInput({ label, chats }: { label: string; chats: Conversatio
   return (
     <label>
       {label}
-      <input name="members" list="partners" dir="auto" placeholder="@names, separated by commas" autocapitalize="off" required />
+      <input name="members" list="partners" dir="auto" placeholder="@name, @name" autocapitalize="off" required />
       <datalist id="partners">{partnersOf(chats).map((user) => <option key={user} value={user} />)}</datalist>
     </label>
   );

@@ -94,7 +94,7 @@ export function Pane(props: Props): JSX.Element {
       </Scroller>
       {children}
       {entry.left ? <footer>You are no longer a member.</footer> : <Composer {...props} target={target} setTarget={setTarget} onSend={jumpTo} />}
-      {chosen && <MessageDialog message={chosen} chats={props.chats} inThread={Boolean(parent)} setTarget={setTarget} />}
+      {chosen && <MessageDialog message={chosen} chats={props.chats} isMember={!entry.left} inThread={Boolean(parent)} setTarget={setTarget} />}
     </>
   );
 }

@@ -2,8 +2,11 @@
 
 import type { Conversation } from "@columba/client/device";
 import { Fragment, type JSX } from "preact";
+import { useState } from "preact/hooks";
 import { useApp } from "./app.js";
 import { Avatar } from "./widgets.js";
+
+const LISTED_MAX = 30;
 
 type TitleProps = Partial<Pick<Conversation, "title" | "direct">>;
 
@@ -28,6 +31,22 @@ export function UserAvatar({ user }: { user: string }): JSX.Element {
 
 export function UserLabel({ user, note }: { user: string; note?: string }): JSX.Element {
   return <><UserAvatar user={user} /><span class="grow"><strong><UserName user={user} /></strong>{note && <small>{note}</small>}</span></>;
+}
+
+/** A channel has thousands of members, so a long list shows its first rows and a search field. */
+export function MemberList<T extends { user: string }>({ members, row }: { members: T[]; row: (member: T) => JSX.Element }): JSX.Element {
+  const [search, setSearch] = useState("");
+  const found = members.filter(({ user }) => user.toLowerCase().includes(search));
+  return (
+    <>
+      {(members.length > LISTED_MAX || search) && (
+        <input name="member" dir="auto" aria-label="Find a member" placeholder="Find a member by @name" autocomplete="off"
+          onInput={(event) => setSearch(event.currentTarget.value.trim().replace(/^@/, "").toLowerCase())} />
+      )}
+      {found.slice(0, LISTED_MAX).map(row)}
+      {found.length > LISTED_MAX && <p class="hint">and {found.length - LISTED_MAX} more</p>}
+    </>
+  );
 }
 
 export function ChatTitle({ title = "", direct }: TitleProps): JSX.Element {

@@ -6,7 +6,7 @@ import { useEffect, useState } from "preact/hooks";
 import { useApp } from "./app.js";
 import { explain } from "./errors.js";
 import { Dialog, Form } from "./forms.js";
-import { UserLabel } from "./people.js";
+import { MemberList, UserLabel } from "./people.js";
 
 const CHANGED = { WRONG_KEY: "The number has just changed. Compare it again." };
 
@@ -27,19 +27,19 @@ function SafetyNumber({ user }: { user: string }): JSX.Element {
   );
 }
 
-export function SafetyDialog({ members }: { members: string[] }): JSX.Element {
+export function SafetyDialog({ members }: { members: { user: string }[] }): JSX.Element {
   const { device } = useApp();
-  const others = members.filter((user) => user !== device.user);
-  const [chosen = others[0], choose] = useState<string | undefined>(undefined);
+  const others = members.filter(({ user }) => user !== device.user);
+  const [chosen = others[0]?.user, choose] = useState<string | undefined>(undefined);
   return (
     <Dialog title="Safety numbers">
       <p class="hint">Compare the number in person or on a call. If you both see the same, nobody is posing as either of you.</p>
-      {others.map((user) => (
+      <MemberList members={others} row={({ user }) => (
         <div key={user} class="stack">
           <button class="row" aria-expanded={user === chosen} onClick={() => choose(user)}><UserLabel user={user} /></button>
           {user === chosen && <SafetyNumber user={user} />}
         </div>
-      ))}
+      )} />
     </Dialog>
   );
 }

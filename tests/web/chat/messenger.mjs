@@ -1,11 +1,11 @@
 // The web chat as a messenger, with axe-core on every screen. Run by tests/cluster/web/web_messenger.
 import assert from "node:assert/strict";
-import { readFileSync } from "node:fs";
+import { readFileSync, writeFileSync } from "node:fs";
 import { SignJWT } from "jose";
 import { launch } from "../device/browser.mjs";
 import { becomes, texts } from "../device/checks.mjs";
 import { gateway } from "../device/site.mjs";
-import { deliver, friend, startBackend } from "./servers.mjs";
+import { call, deliver, friend, startBackend } from "./servers.mjs";
 import { DESKTOP, PHOTO, STORED, Tab, runSteps } from "./tab.mjs";
 
 const DIRECT = "direct:ann,ben";
@@ -240,6 +240,7 @@ await runSteps(browser, {
     await tab.click(".entry", "News");
     await tab.type("textarea", "May I?\n");
     await tab.mentions(".bubble .error", "Not sent. You cannot write here");
+    await tab.mentions(".entry", "Not sent: May I?");
     await page.emulateMediaFeatures([{ name: "prefers-color-scheme", value: "dark" }]);
     await tab.audit("dark");
     await page.emulateMediaFeatures([]);
@@ -252,6 +253,14 @@ await runSteps(browser, {
     await tab.shows(".entry strong", ["Lake trip"]);
     assert.deepEqual((await cat.members({ conversation: "news" })).members.map(({ user }) => user), ["cat"]);
     assert.deepEqual(await texts(cat, "news"), ["Read only"]);
+    await tab.click("#archive");
+    await tab.click(".entry", "News");
+    await tab.mentions("footer", "no longer a member");
+    await tab.audit("left");
+    await tab.click(".bubble:not(.own) .more");
+    await tab.shows(".quick, .menu button", ["Open the thread", "Forward", "Copy the text", "Delete for me"]);
+    await tab.click("#close");
+    await tab.click("aside .back");
   },
 
   async "a group that was never read opens at the first message since the user joined"() {
@@ -259,13 +268,51 @@ await runSteps(browser, {
     await deliver(cat, { to: "club", text: "Before Ann" });
     await cat.addMembers({ conversation: "club", members: ["ann"] });
     await tab.mentions(".entry", "Club");
-    for (let i = 0; i < BACKLOG; i++) await cat.send({ to: "club", text: `line ${i}` });
+    await cat.send({ to: "club", text: "line 0" });
+    await cat.delete(await deliver(cat, { to: "club", text: "Never mind" }));
+    for (let i = 1; i < BACKLOG; i++) await cat.send({ to: "club", text: `line ${i}` });
     await tab.shows(".unread", [String(BACKLOG)]);
     await tab.mentions(".entry", `line ${BACKLOG - 1}`);
     await tab.click(".entry", "Club");
     await tab.shows(".new + .bubble .text", ["line 0"]);
     const seen = (await inView()).filter(({ text }) => text.startsWith("line"));
     await tab.shows(".unread", [String(BACKLOG - seen.length)]);
+  },
+
+  async "an open channel is written to in plain text, but only once the user has chosen that"() {
+    const crowd = Array.from({ length: 40 }, (_, i) => `user${i}`);
+    await call("ann", "SetContact", { user: "bot", rule: "CONTACT_RULE_ASKS" });
+    await call("bot", "CreateConversation", { conversation: "town", title: "Town", members: ["ann", ...crowd] });
+    await call("bot", "Send", { conversation: "town", text: "Welcome" });
+    await tab.click("#requests .entry", "Welcome");
+    await tab.mentions("#accept", "");
+    await tab.audit("request");
+    await tab.click("#accept");
+    await tab.shows("textarea, #accept, #choice button", ["Encrypt", "Write unencrypted"]);
+    await tab.click("#plain");
+    await tab.shows("header .badge, #plain", ["Not encrypted"]);
+    await tab.type("textarea", "Hello all\n");
+    await tab.shows(STORED, ["Welcome", "Hello all"]);
+    assert.deepEqual((await call("bot", "GetHistory", { conversation: "town" })).messages.map(({ text }) => text), ["Hello all", "Welcome"]);
+    await tab.click("#details");
+    await tab.mentions("dialog .hint", "and 12 more");
+    await tab.type("[name=member]", "@user9");
+    await tab.shows(".member strong", ["user9"]);
+    await tab.audit("channel");
+    await tab.click("#close");
+  },
+
+  async "a reply that is refused returns to the composer whole"() {
+    writeFileSync("film.bin", Buffer.alloc(17 << 20));
+    await tab.click(`${LAST} .more`);
+    await tab.click("dialog button", "Reply");
+    await (await page.$(".composer [type=file]")).uploadFile("film.bin");
+    await tab.shows("dialog, .composer .quote small", ["Hello all", "film.bin"]);
+    await tab.type("textarea", "Look\n");
+    await tab.mentions(".notice", "up to 16 MB");
+    await tab.shows(".composer .quote small", ["Hello all", "film.bin"]);
+    await tab.audit("refused");
+    await tab.click(".notice button");
   },
 
   async "a login that 0.3.0 stored keeps its device"() {
@@ -280,6 +327,11 @@ await runSteps(browser, {
     await old.page.reload();
     await old.click("#devices");
     await old.shows(".device strong", ["web-0123abcd"]);
+    await old.click("dialog button", "Use another account");
+    await old.mentions("[name=user]", "");
+    await old.audit("switch");
+    await old.click("#return");
+    await old.shows("#profile strong", ["eve"]);
     await old.page.close();
   },
 

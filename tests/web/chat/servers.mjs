@@ -28,6 +28,14 @@ export async function friend(user) {
   return device;
 }
 
+/** A call of the HTTP API, which does not encrypt. */
+export async function call(user, method, body) {
+  const headers = { "Content-Type": "application/json", Authorization: `Bearer ${await sign(user, "http")}` };
+  const response = await fetch(`${gateway}/columba.v1.ChatService/${method}`, { method: "POST", headers, body: JSON.stringify(body) });
+  if (!response.ok) throw new Error(await response.text());
+  return response.json();
+}
+
 /** Returns the message, once the nodes have it. */
 export async function deliver(device, message) {
   const { conversation, number } = await device.send(message);

@@ -67,16 +67,20 @@ export class Tab {
     return becomes(() => this.page.$$eval(".photo img", (images) => images.map(({ naturalWidth }) => naturalWidth)), [2]);
   }
 
-  /** With SCREENSHOTS, a folder, it also saves the screen at both widths. */
-  async audit(screen) {
+  async runAxe(screen) {
     if (await this.page.evaluate(() => !globalThis.axe)) await this.page.evaluate(axe.source);
     const { violations } = await this.page.evaluate(() => globalThis.axe.run({ resultTypes: ["violations"] }));
     const serious = violations.filter(({ impact }) => impact === "serious" || impact === "critical");
     for (const { id, nodes } of serious) faults.push(...nodes.map((node) => `${screen}: ${id}: ${node.html}: ${node.failureSummary}`));
-    if (!process.env.SCREENSHOTS) return;
+  }
+
+  /** With SCREENSHOTS, a folder, it checks the screen at both widths, and saves them. */
+  async audit(screen) {
+    if (!process.env.SCREENSHOTS) return this.runAxe(screen);
     const own = this.page.viewport();
     for (const { width } of [DESKTOP, PHONE]) {
       await this.page.setViewport({ ...own, width });
+      await this.runAxe(screen);
       await this.page.screenshot({ path: `${process.env.SCREENSHOTS}/${screen}-${width}.png` });
     }
     await this.page.setViewport(own);
