@@ -1,7 +1,7 @@
 // The methods that pass through unchanged to the bridge (docs/internals/bridge.md).
 
 import type {
-  CallOptions, ContactRule, Conversation, Details, GroupSettings, NewMessage, PageOf, Person, Profile, Query, Role, Status,
+  CallOptions, ContactRule, Conversation, Details, GroupSettings, NewMessage, NewReport, PageOf, Person, Profile, Query, Role, Status,
 } from "./types.js";
 
 type Call<Input, Output = unknown> = (input: Input, options?: CallOptions) => Promise<Output>;
@@ -17,6 +17,8 @@ export interface OfflineMethods {
   delete: Call<{ number: number; forMe?: boolean }>;
   /** Without `reaction`, removes the user's. */
   react: Call<{ number: number; reaction?: string }>;
+  /** Proof of a message's text, for `report`. It stays valid if the sender edits or deletes the message. */
+  evidence: Call<{ number: number }, { evidence: string }>;
   /** Queues a failed message or change again. */
   retry: Call<{ number: number }>;
   /** Discards a message or change that has failed or not left. */
@@ -73,6 +75,8 @@ export interface OnlineMethods {
   unban: Call<Members>;
   bans: Call<{ conversation: string }, { users: string[] }>;
   setRole: Call<Members & { role: Role }>;
+  /** Reports to the application's backend, which can then read that one message. */
+  report: Call<NewReport>;
   typing: Call<{ conversation: string }>;
   receipts: Call<{ conversation: string; id: string }, { receipts: { user: string; status: "sent" | "delivered" | "read" }[] }>;
   /** Changes what is given in the user's own profile. */
@@ -125,11 +129,12 @@ export const METHODS: Record<keyof Methods, Repeat> = {
   removeMembers: "once", setRole: "once", setPushToken: "once", verify: "once", link: "once", unlink: "once",
   resetDevices: "once", createArchive: "once", shareArchive: "once", joinArchive: "once", deleteArchive: "once",
   clear: "once", ban: "once", unban: "once", setProfile: "once", allowPlain: "once", leave: "once", pin: "once",
-  unpin: "once", setContact: "once", setStrangers: "once", deleteFile: "once",
+  unpin: "once", setContact: "once", setStrangers: "once", deleteFile: "once", report: "once",
 
   acknowledge: "repeatable", directName: "repeatable", list: "repeatable", status: "repeatable",
   archiveKey: "repeatable", suspend: "repeatable", resume: "repeatable", networkChanged: "repeatable",
   connect: "repeatable", flush: "repeatable", members: "repeatable", typing: "repeatable", receipts: "repeatable",
   presence: "repeatable", devices: "repeatable", person: "repeatable", compare: "repeatable", syncArchive: "repeatable",
   bans: "repeatable", profiles: "repeatable", settings: "repeatable", contacts: "repeatable", files: "repeatable",
+  evidence: "repeatable",
 };

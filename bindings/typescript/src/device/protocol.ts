@@ -11,6 +11,7 @@ export interface Settings {
   subfolder: string;
   passphrase?: string;
   timeoutMs?: number;
+  allowModeration?: boolean;
 }
 
 /** Ids rise in the order of sending. */

@@ -24,6 +24,8 @@ export interface DeviceOptions extends Partial<DeviceName> {
   passphrase?: string;
   /** The limit for a request to the cluster. */
   timeoutMs?: number;
+  /** Lets the servers remove encrypted messages from this device, as BackendService's RemoveMessage does. Give it in every tab. */
+  allowModeration?: boolean;
   /** Called at first, and after each change. The default logs errors. */
   onStatus?: (status: Status) => void;
   /** A user's devices changed, or the device rejected something. It is reported once, to the open tabs: show it to the user. */
@@ -113,12 +115,14 @@ export interface Message {
   state: MessageState;
   /** The state of the user's pending edit, deletion or reaction. */
   change?: MessageState;
-  /** Why it has failed, or has not left yet. */
+  /** Why it has failed, or has not left yet. With the code REJECTED, `message` is the backend's reason, for the user. */
   failure?: Problem;
   /** If false, the servers can read it and could have forged it. */
   encrypted: boolean;
   edited: boolean;
   deleted: boolean;
+  /** It was deleted by a moderator or a group's admin, and not by its sender. */
+  moderated?: boolean;
   pinned?: boolean;
   /** Older messages may be missing between this one and the next in the list. */
   gapBefore: boolean;
@@ -226,6 +230,13 @@ export interface Person {
   linked: boolean;
   problem?: string;
 }
+
+/** A message by its number, a message that may have left the device, or a user. `reason` has at most 1,024 bytes. */
+export type NewReport = { reason?: string } & (
+  | { number: number; evidence?: string }
+  | { conversation: string; user: string; id: string; evidence: string }
+  | { conversation: string; user: string }
+);
 
 export type Role = "member" | "admin" | "owner";
 
