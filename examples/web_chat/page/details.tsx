@@ -9,7 +9,7 @@ import { Dialog, type Fields, Form, Switch } from "./forms.js";
 import { UsersInput, readUsers } from "./new-chat.js";
 import { isMuted } from "./notify.js";
 import { MemberList, UserLabel } from "./people.js";
-import { useBlocked } from "./settings.js";
+import { BlockSwitch, ReportDialog } from "./report.js";
 
 const FOREVER_MS = Date.UTC(2200, 0);
 const ADMINS_ONLY = { NOT_ALLOWED: "Only the group's admins may do this." };
@@ -26,11 +26,6 @@ function OwnSettings({ entry }: ChatProps): JSX.Element {
       <Switch name="archive" label="Archive" isOn={entry.archived} change={(archived) => device.updateInbox({ conversation, archived })} />
     </>
   );
-}
-
-function Partner({ entry: { title: user } }: ChatProps): JSX.Element {
-  const [blocked, block] = useBlocked();
-  return <Switch name="block" label="Block this person" isOn={blocked.includes(user)} change={(isOn) => block(user, isOn)} />;
 }
 
 function Member({ conversation, user, role, mayManage }: { conversation: string; user: string; role: Role; mayManage: boolean }): JSX.Element {
@@ -94,11 +89,14 @@ function Group({ entry: { name: conversation, title }, members, chats }: ChatPro
 export function DetailsDialog(props: ChatProps): JSX.Element {
   const { name: conversation, title, direct, left } = props.entry;
   const { device } = useApp();
+  const [isReporting, setIsReporting] = useState(false);
+  if (isReporting) return <ReportDialog conversation={conversation} user={title} />;
   const clear = async () => confirm("Delete all messages of this chat from your devices?") && device.clear({ conversation }).then(closeChat);
   return (
     <Dialog title={direct ? `@${title}` : title}>
       {!left && <OwnSettings {...props} />}
-      {direct ? <Partner {...props} /> : !left && <Group {...props} />}
+      {direct ? <BlockSwitch user={title} /> : !left && <Group {...props} />}
+      {direct && <button id="report" class="danger" onClick={() => setIsReporting(true)}>Report this person</button>}
       <Form submit={clear}><button class="danger">Clear the history</button></Form>
     </Dialog>
   );

@@ -89,6 +89,7 @@ function SignedIn({ login }: { login: Login }): JSX.Element {
     user,
     device: login.device,
     url: login.gateways,
+    allowModeration: true,
     token: () => {
       const token = fetchToken(user);
       token.then(() => setTokenState("fetched"), (reason) => setTokenState(reason instanceof SessionExpired ? "expired" : "unreachable"));

@@ -9,6 +9,7 @@ import type { Target } from "./composer.js";
 import { Dialog, Form, closeDialog } from "./forms.js";
 import { moveFocus } from "./keyboard.js";
 import { ChatAvatar, ChatTitle } from "./people.js";
+import { ReportDialog } from "./report.js";
 import { navigate, openChat } from "./route.js";
 import { placeholderOf } from "./summary.js";
 
@@ -64,11 +65,12 @@ export function MessageDialog(props: Props): JSX.Element {
   const { message, isMember, inThread, setTarget } = props;
   const { number, own, text } = message;
   const { device, run } = useApp();
-  const [isForwarding, setIsForwarding] = useState(false);
+  const [step, setStep] = useState<"forward" | "report">();
   const action = (label: string, act: () => unknown) => (
     <button onClick={() => run(Promise.resolve(act()).finally(closeDialog))}>{label}</button>
   );
-  if (isForwarding) return <Dialog key="forward" title="Forward to"><Forward {...props} /></Dialog>;
+  if (step === "report") return <ReportDialog conversation={message.conversation} user={message.sender} message={message} />;
+  if (step === "forward") return <Dialog key="forward" title="Forward to"><Forward {...props} /></Dialog>;
   const hasContent = !placeholderOf(message);
   const mayChange = hasContent && isMember;
   return (
@@ -79,9 +81,10 @@ export function MessageDialog(props: Props): JSX.Element {
         <div class="menu">
           {mayChange && !inThread && action("Reply", () => setTarget({ action: "Reply", message }))}
           {!inThread && action("Open the thread", () => navigate({ thread: number, dialog: undefined }))}
-          {hasContent && <button onClick={() => setIsForwarding(true)}>Forward</button>}
+          {hasContent && <button onClick={() => setStep("forward")}>Forward</button>}
           {hasContent && text && action("Copy the text", () => navigator.clipboard.writeText(text))}
           {mayChange && own && text && action("Edit", () => setTarget({ action: "Edit", message }))}
+          {!own && message.sender && <button onClick={() => setStep("report")}>Report</button>}
           {action("Delete for me", () => confirm("Delete this message from your devices?") && device.delete({ number, forMe: true }))}
           {mayChange && own && action("Delete for everyone", () => confirm("Delete this message for everyone?") && device.delete({ number }))}
         </div>

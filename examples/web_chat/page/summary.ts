@@ -2,14 +2,14 @@
 
 import type { Message } from "@columba/client/device";
 
-type Content = Pick<Message, "deleted" | "problem" | "text" | "attachment">;
+type Content = Pick<Message, "deleted" | "moderated" | "problem" | "text" | "attachment">;
 
 // Not SVG, which can hold scripts.
 export const PHOTO_TYPE = /^image\/(png|jpeg|gif|webp|avif)$/;
 
 /** What stands in for a message that has no content to show. */
-export function placeholderOf({ deleted, problem }: Content): string | undefined {
-  if (deleted) return "This message was deleted";
+export function placeholderOf({ deleted, moderated, problem }: Content): string | undefined {
+  if (deleted) return moderated ? "Removed by a moderator" : "This message was deleted";
   return problem && (problem.code === "UNDECIDED" ? "Loading…" : "This device cannot read this message");
 }
 

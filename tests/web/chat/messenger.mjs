@@ -1,11 +1,12 @@
 // The web chat as a messenger, with axe-core on every screen. Run by tests/cluster/web/web_messenger.
 import assert from "node:assert/strict";
 import { readFileSync, writeFileSync } from "node:fs";
+import { createServer } from "node:http";
 import { SignJWT } from "jose";
 import { launch } from "../device/browser.mjs";
 import { becomes, texts } from "../device/checks.mjs";
 import { gateway } from "../device/site.mjs";
-import { call, deliver, friend, startBackend } from "./servers.mjs";
+import { call, deliver, friend, moderate, startBackend } from "./servers.mjs";
 import { DESKTOP, PHOTO, STORED, Tab, runSteps } from "./tab.mjs";
 
 const DIRECT = "direct:ann,ben";
@@ -15,6 +16,10 @@ const WINDOW_ROWS = 200;
 const LONG = 260;
 // More than a list shows at first.
 const BACKLOG = 55;
+
+// The backend's check before sending.
+let verdict = { allow: true };
+createServer((request, response) => request.resume().on("end", () => response.end(JSON.stringify(verdict)))).listen(process.argv[2], "127.0.0.1");
 
 const site = await startBackend("--port", "0", "--gateway", gateway, "--jwt-key", process.env.COLUMBA_JWT_KEY, "--accounts", "accounts");
 const [browser, ben, cat] = await Promise.all([launch("chromium"), friend("ben"), friend("cat")]);
@@ -258,7 +263,7 @@ await runSteps(browser, {
     await tab.mentions("footer", "no longer a member");
     await tab.audit("left");
     await tab.click(".bubble:not(.own) .more");
-    await tab.shows(".quick, .menu button", ["Open the thread", "Forward", "Copy the text", "Delete for me"]);
+    await tab.shows(".quick, .menu button", ["Open the thread", "Forward", "Copy the text", "Report", "Delete for me"]);
     await tab.click("#close");
     await tab.click("aside .back");
   },
@@ -313,6 +318,59 @@ await runSteps(browser, {
     await tab.shows(".composer .quote small", ["Hello all", "film.bin"]);
     await tab.audit("refused");
     await tab.click(".notice button");
+  },
+
+  async "a report proves what the user saw, although its sender edits it meanwhile"() {
+    const insult = await deliver(cat, { to: "club", text: "You <b>goose</b>" });
+    await tab.click(".entry", "goose");
+    await tab.click(".messages > .down");
+    await tab.mentions(LAST, "goose");
+    await tab.click(`${LAST} .more`);
+    await tab.click("dialog button", "Report");
+    await tab.type("[name=reason]", "Rude");
+    await tab.audit("report");
+    await cat.edit({ number: insult.number, text: "You swan" });
+    await tab.mentions(LAST, "swan");
+    await tab.press("Enter");
+    await tab.shows("dialog h1", ["Report sent"]);
+    await tab.audit("reported");
+    await tab.click("#close");
+    const [{ reporter, user, reason, messageId, versions }] = (await moderate("ListReports", {})).reports;
+    assert.deepEqual([reporter, user, reason, messageId], ["ann", "cat", "Rude", insult.id]);
+    assert.deepEqual(versions.filter(({ verified }) => verified).map(({ message }) => message.text), [insult.text]);
+  },
+
+  async "a moderator removes it, but only from a device that allows that"() {
+    await becomes(async () => (await newestAt(ben, "club")).text, "You swan");
+    await moderate("RemoveMessage", { conversation: "club", messageId: (await newestAt(ben, "club")).id });
+    await tab.shows(`${LAST} .text`, ["Removed by a moderator"]);
+    await deliver(cat, { to: "club", text: "Sorry" });
+    await becomes(async () => (await ben.list({ kind: "messages", conversation: "club", limit: 2 })).items.map(({ text }) => text), ["Sorry", "You swan"]);
+  },
+
+  async "a rejected message shows the backend's reason, and holds up no other"() {
+    verdict = { allow: false, reason: "Slow mode: <1 message> a minute." };
+    await tab.type("textarea", "Too soon\n");
+    await tab.mentions(".bubble .error", `Not sent. ${verdict.reason}`);
+    await tab.audit("moderated");
+    verdict = { allow: true };
+    await tab.type("textarea", "In time\n");
+    await becomes(async () => (await newestAt(ben, "club")).text, "In time");
+    await tab.click(".bubble button", "Retry");
+    await becomes(async () => (await texts(ben, "club")).includes("Too soon"), true);
+  },
+
+  async "a person is reported"() {
+    await deliver(cat, { toUser: "ann", text: "Psst" });
+    await tab.click(".entry", "Psst");
+    await tab.shows(STORED, ["Psst"]);
+    await tab.click("#details");
+    await tab.click("#report");
+    await tab.click("dialog button", "Send the report");
+    await tab.shows("dialog h1", ["Report sent"]);
+    await tab.click("#close");
+    const { user, conversation, versions = [] } = (await moderate("ListReports", {})).reports[1];
+    assert.deepEqual([user, conversation, versions], ["cat", "direct:ann,cat", []]);
   },
 
   async "a login that 0.3.0 stored keeps its device"() {

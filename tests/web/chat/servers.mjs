@@ -1,5 +1,5 @@
 // The programs that a test of the web chat starts, and a user who is not in the browser.
-import { spawn } from "node:child_process";
+import { execFileSync, spawn } from "node:child_process";
 import { once } from "node:events";
 import { createInterface } from "node:readline";
 import { fileURLToPath } from "node:url";
@@ -28,12 +28,18 @@ export async function friend(user) {
   return device;
 }
 
-/** A call of the HTTP API, which does not encrypt. */
-export async function call(user, method, body) {
-  const headers = { "Content-Type": "application/json", Authorization: `Bearer ${await sign(user, "http")}` };
-  const response = await fetch(`${gateway}/columba.v1.ChatService/${method}`, { method: "POST", headers, body: JSON.stringify(body) });
+async function post(token, method, body) {
+  const headers = { "Content-Type": "application/json", Authorization: `Bearer ${token}` };
+  const response = await fetch(`${gateway}/columba.v1.${method}`, { method: "POST", headers, body: JSON.stringify(body) });
   if (!response.ok) throw new Error(await response.text());
   return response.json();
+}
+
+/** A user's call of the HTTP API, which does not encrypt. */
+export const call = async (user, method, body) => post(await sign(user, "http"), `ChatService/${method}`, body);
+
+export function moderate(method, body) {
+  return post(execFileSync("columba-gateway", ["token", "--backend", "moderator"], { encoding: "utf8" }).trim(), `BackendService/${method}`, body);
 }
 
 /** Returns the message, once the nodes have it. */
