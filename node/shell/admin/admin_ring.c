@@ -236,7 +236,9 @@ static void standing_report(const struct call *call)
         }
         standing = bootstrap_standing_of(&witness);
     }
-    answer_json(node, call->request, json_pack("{s:i}", "standing", (int)standing));
+    answer_json(node, call->request,
+                json_pack("{s:i, s:O*}", "standing", (int)standing, "restored",
+                          json_object_get(node->directory.record, "restored")));
 }
 
 /* join NAME HOST PORT DATACENTER RACK TOKENS [GONE [--accept-data-loss]]: in the place of one that

@@ -155,10 +155,10 @@ static enum columba_error owner_check(struct backup *backup)
     enum columba_error error =
         own == NULL ? backup_fail(backup, ERR_NO_MEMORY, "out of memory") : COLUMBA_OK;
     if (rival != NULL) {
-        error = backup_fail(backup, ERR_WRONG_CLUSTER,
-                            "the destination holds another cluster's backups: restore them, or use "
-                            "a backup_directory other than %.300s",
-                            order->root);
+        error =
+            backup_fail(backup, ERR_WRONG_CLUSTER,
+                        "the destination holds another cluster's backups. If this cluster was "
+                        "restored from them, try again; otherwise use another backup_directory");
     }
     json_decref(own);
     json_decref(parts);

@@ -280,6 +280,8 @@ static enum columba_error record_set(struct directory *directory,
         done = done && json_object_set(record, "restored", json_object_get(was, "restored")) == 0 &&
                json_object_set_new(record, "unmet",
                                    known_keep(options, json_object_get(was, "unmet"))) == 0;
+    } else if (done && options->ring != NULL && options->ring->restored != NULL) {
+        done = json_object_set(record, "restored", options->ring->restored) == 0;
     }
     json_decref(added);
     directory->record = record;

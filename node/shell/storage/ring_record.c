@@ -20,6 +20,7 @@ enum columba_error ring_record_make(struct slice document, struct ring_record *o
 
 void ring_record_clear(struct ring_record *record)
 {
+    json_decref(record->restored);
     free((void *)(uintptr_t)record->document.data);
     *record = (struct ring_record){0};
 }

@@ -21,6 +21,8 @@ struct ring_record {
     uint64_t refuses;
     uint64_t settled;
     bool is_of_lost; /* made for a node whose place's data are gone; not kept */
+    /* For a new directory in a restored cluster: a peer's "restored" (lineage.h). Or NULL. */
+    json_t *restored;
 };
 
 /* Copies the document. ERR_NO_MEMORY. */

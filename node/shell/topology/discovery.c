@@ -44,9 +44,11 @@ static bool founders_differ(const struct config *config, const struct message_we
     return differs;
 }
 
-static enum bootstrap_standing member_ask(struct talk *talk)
+static enum bootstrap_standing standing_ask(struct round *round)
 {
-    if (founders_differ(talk->config, &talk->answer.welcome)) {
+    struct talk *talk = round->talk;
+    const bool is_member = welcome_lists(&talk->answer.welcome, talk->config->node_name);
+    if (is_member && founders_differ(talk->config, &talk->answer.welcome)) {
         (void)talk_fail(talk, ERR_CONFIGURATION,
                         "its cluster was founded with another list: restore the original `nodes`");
         return STANDING_SILENT;
@@ -56,9 +58,12 @@ static enum bootstrap_standing member_ask(struct talk *talk)
     json_t *json = NULL;
     const enum columba_error error = talk_ask(talk, arguments, 2, &json);
     const json_int_t standing = json_integer_value(json_object_get(json, "standing"));
+    if (round->discovery.restored == NULL) {
+        round->discovery.restored = json_incref(json_object_get(json, "restored"));
+    }
     json_decref(json);
-    if (error == ERR_INVALID) {
-        return STANDING_MEMBER; /* a node of 0.3.0 does not know the request */
+    if (error == ERR_INVALID) { /* a node of 0.3.0 does not know the request */
+        return is_member ? STANDING_MEMBER : STANDING_OUTSIDER;
     }
     const bool is_known = standing >= STANDING_AWAITED && standing <= STANDING_OUTSIDER;
     return is_known ? (enum bootstrap_standing)standing : STANDING_SILENT;
@@ -99,8 +104,7 @@ static bool address_ask(struct round *round, const struct address *address, cons
         standing = STANDING_EMPTY;
     } else if (error == COLUMBA_OK && talk->answer.welcome.topology_version > 0) {
         version = talk->answer.welcome.topology_version;
-        const bool is_member = welcome_lists(&talk->answer.welcome, talk->config->node_name);
-        standing = is_member ? member_ask(talk) : STANDING_OUTSIDER;
+        standing = standing_ask(round);
         contact_add(&round->discovery, address);
     }
     talk_disconnect(talk);
@@ -211,6 +215,7 @@ enum columba_error discovery_run(const struct config *config, const struct vacan
             out_discovery->action = action;
             break;
         }
+        json_decref(round.discovery.restored);
         const char *reason = wait_reason(&round, is_missed);
         if (action == BOOTSTRAP_WAIT &&
             (strcmp(logged, reason) != 0 || count % ROUNDS_PER_LOG == 0)) {

@@ -13,6 +13,7 @@
 struct discovery {
     struct bootstrap_survey answers;
     enum bootstrap_action action;
+    json_t *restored; /* as in struct ring_record; the caller releases it, even after an error */
     char contacts[CONFIG_JOIN_BYTES]; /* the nodes that have a ring, in the form of `join` */
 };
 

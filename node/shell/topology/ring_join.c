@@ -248,7 +248,7 @@ static enum columba_error bootstrap(const struct config *config, bool rebuilds, 
                                     struct log *log, struct ring_record *out_record, char *out_text)
 {
     struct vacancy vacancy;
-    struct discovery discovery;
+    struct discovery discovery = {.restored = NULL};
     enum columba_error error = vacancy_open(&vacancy, config, out_text);
     if (error != COLUMBA_OK) {
         return error;
@@ -259,6 +259,7 @@ static enum columba_error bootstrap(const struct config *config, bool rebuilds, 
     if (error == COLUMBA_OK) {
         error = discovery_follow(config, &discovery, accepts_loss, log, out_record, out_text);
     }
+    out_record->restored = discovery.restored;
     signal(SIGTERM, handler);
     vacancy_close(&vacancy); /* not before a join, which may wait for a founder that asks */
     return error;
