@@ -54,8 +54,9 @@ void play_typing(struct scene *scene)
 
 void play_limit(struct scene *scene)
 {
-    static const char *const kinds[] = {"user",    "connection", "conversation", "member",
-                                        "created", "invited",    "claimed",      NULL};
+    static const char *const kinds[] = {"user",    "connection", "conversation",
+                                        "member",  "created",    "invited",
+                                        "claimed", "reported",   NULL};
     uint32_t kind = place_of(kinds, word_at(scene, 1));
     COLUMBA_ASSERT(scene->stage == NULL && kind < QUOTA_KINDS);
     scene->limits.quotas.rate[kind][QUOTA_REQUESTS] = number_at(scene, 2);

@@ -216,6 +216,18 @@ static void play_hide(struct scene *scene)
     change_ask(scene, CHANGE_HIDING, slice_of(NULL, 0), 5);
 }
 
+static void play_report(struct scene *scene)
+{
+    const struct named_id *message = named(scene, word_at(scene, 4));
+    COLUMBA_ASSERT(message != NULL);
+    const struct message request = {.type = MESSAGE_REPORT,
+                                    .report = {.conversation = conversation(word_at(scene, 3)),
+                                               .name = slice_of_text(word_at(scene, 3)),
+                                               .reporter = slice_of_text(word_at(scene, 2)),
+                                               .message = message->id}};
+    stage_ask(stage_of(scene), node_at(scene, 1), &request);
+}
+
 static void play_pin(struct scene *scene)
 {
     change_ask(scene, CHANGE_PIN, slice_of(NULL, 0), 5);
@@ -614,6 +626,7 @@ static const struct {
     {"hint-max", play_hint_max},
     {"as", play_as},
     {"group", play_group},
+    {"report", play_report},
     {"contact", play_contact},
     {"contacts", play_contacts},
     {"typing", play_typing},

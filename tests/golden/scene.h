@@ -14,7 +14,8 @@
  *     group-max COUNT                first, if at all: more members make a channel
  *     followed-max COUNT             likewise: channels that a user is told of
  *     quota BYTES                    likewise: what one user may send in a second
- *     limit KIND COUNT               likewise: conversation, member, created, invited, claimed
+ *     limit KIND COUNT               likewise: conversation, member, created, invited, claimed,
+ *                                    reported
  *     pushes                         likewise: devices are woken
  *     compares                       likewise: replicas are compared in the background
  *     hurries                        likewise: the loss of a node brings take-overs forward
@@ -32,6 +33,7 @@
  *     in 0|1                         clients are in this keyspace from now on (stage.h)
  *     contact N USER unset|allow|ask|block OTHER     OTHER -: strangers
  *     contacts N USER [COUNT [AFTER]]           typing N USER CONVERSATION
+ *     report N USER CONVERSATION MESSAGE
  *     create N CONVERSATION MEMBER… [by USER]
  *     add N WHO CONVERSATION MEMBER…            WHO: a member, or - for an administrator
  *     remove N WHO CONVERSATION MEMBER…

@@ -46,6 +46,7 @@ static struct columba_client *client_open(const char *identity)
     struct columba_options *options = columba_options_create();
     CHECK(columba_options_set_timeout_ms(options, 60000) == 0);
     CHECK(columba_options_set_contacts(options, contacts) == 0);
+    CHECK(columba_options_set_keyspace(options, "shop") == 0);
     CHECK(identity == NULL || columba_options_set_identity_file(options, identity) == 0);
     struct columba_client *client = columba_client_create(options, NULL);
     columba_options_destroy(options);
@@ -230,6 +231,7 @@ int main(int count, char **arguments)
     EXPECT(FORBIDDEN, columba_report(eve->client, &report, NULL));
     EXPECT(OK, columba_report(ann->client, &report, NULL));
     the_backend_alone_resolves(eve->client);
+    EXPECT(OK, columba_report(ann->client, &report, NULL)); /* for the script to erase */
     no_alteration_verifies(&report, eve->device, ann->device, arguments[3]);
 
     columba_future_destroy(evidence);

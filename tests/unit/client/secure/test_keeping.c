@@ -201,6 +201,27 @@ static void the_nodes_shorten_the_life_of_no_text(void **state)
     assert_int_equal(heard->expires_at_ms, heard->created_at_ms + RETENTION_S * 1000);
 }
 
+static void row_lives_an_hour(struct message_history_row *row)
+{
+    row->lifetime_s = 3600;
+}
+
+/* A sender could otherwise put a text beyond the moderators' reach. */
+static void with_moderation_no_text_outlives_the_nodes_copy(void **state)
+{
+    (void)state;
+    person_close(&alice);
+    allows_moderation = true;
+    alice = person_of("alice");
+    allows_moderation = false;
+    store_open(&alice);
+    row_lie = row_lives_an_hour;
+    node->script = rows_lie;
+    bob_says("stork");
+    alice_comes_to_see("stork|");
+    assert_false(alice_finds_after(3601, "stork"));
+}
+
 static bool syncs_are_refused(struct fake_node *whose, const struct message *request,
                               struct message *answer)
 {
@@ -560,6 +581,7 @@ int main(void)
         TEST(a_text_that_was_opened_stays_under_its_id),
         TEST(a_message_that_is_withheld_is_told_of),
         TEST(the_nodes_shorten_the_life_of_no_text),
+        TEST(with_moderation_no_text_outlives_the_nodes_copy),
         TEST(texts_go_by_the_retention_that_their_senders_knew),
         TEST(a_deletion_that_nobody_has_signed_keeps_no_text_out),
         TEST(a_device_without_a_group_heeds_a_deletion),

@@ -522,11 +522,11 @@ static void a_group_is_of_the_conversation_that_its_id_goes_on_from(void **state
 {
     (void)state;
     const struct id garden = {{1}}, other = {{1, [15] = 2}};
-    for (size_t size = ID_BYTES; size <= ID_BYTES + 1; size++) {
+    for (size_t size = ID_BYTES; size <= 65; size++) {
         struct mls_group *group;
-        const struct mls_group_options options = {.group_id = slice_of((uint8_t[17]){1}, size)};
+        const struct mls_group_options options = {.group_id = slice_of((uint8_t[65]){1}, size)};
         assert_int_equal(mls_group_create(ann->identity, &options, &group), MLS_OK);
-        assert_int_equal(group_is_of(group, &garden), size > ID_BYTES);
+        assert_int_equal(group_is_of(group, &garden), size > ID_BYTES && size < 65);
         assert_false(group_is_of(group, &other));
         mls_group_destroy(group);
     }

@@ -27,6 +27,7 @@ struct person {
 
 static struct person alice, bob, laptop;
 static bool leaves_plain;
+static bool allows_moderation;
 
 static inline struct person device_of(const char *user, const char *device)
 {
@@ -36,8 +37,12 @@ static inline struct person device_of(const char *user, const char *device)
     snprintf(path, sizeof(path), "%s/%s-%s.keys", folder, user, device);
     person.secure =
         columba_secure_open(person.client,
-                            &(struct columba_secure_new){
-                                .path = path, .user = user, .device = device, .store_key = key_one},
+                            &(struct columba_secure_new){.size = sizeof(struct columba_secure_new),
+                                                         .path = path,
+                                                         .user = user,
+                                                         .device = device,
+                                                         .store_key = key_one,
+                                                         .allows_moderation = allows_moderation},
                             &error);
     assert_string_equal(error.text, "");
     assert_int_equal(finish(columba_secure_person(person.secure, NULL, NULL)), COLUMBA_ERROR_OK);
