@@ -46,6 +46,7 @@ nav:
       - how-to/python.md
       - how-to/kotlin.md
       - how-to/support-chat.md
+      - how-to/public-chat.md
       - how-to/backend.md
       - how-to/typescript.md
       - how-to/web-chat.md
