@@ -25,6 +25,8 @@ export interface ChatProps {
 const NAMED_MEMBERS_MAX = 30;
 // How far back a conversation that was never read can open.
 const COUNTED_MAX = 1000;
+// A backend's announcements are unencrypted in any conversation.
+const SYSTEM_TYPE = 6;
 
 export const closeChat = (): void => navigate({ chat: undefined, thread: undefined, dialog: undefined });
 
@@ -121,7 +123,8 @@ function EncryptionChoice({ entry: { name: conversation, encrypted, newest }, me
   const { device } = useApp();
   const [insists, setInsists] = useState(false);
   const allow = async () => confirm("The servers will be able to read what you write here.") && device.allowPlain({ conversation, allowed: true });
-  const isPlain = !newest?.encrypted && messages.some(({ deleted }) => !deleted) && messages.every((message) => !message.encrypted);
+  const isPlain = !newest?.encrypted && messages.some(({ deleted, type }) => !deleted && type !== SYSTEM_TYPE) &&
+    messages.every((message) => !message.encrypted);
   if (!encrypted || !isPlain || insists) return null;
   return (
     <div id="choice">

@@ -44,7 +44,7 @@ export function Composer({ entry, members, parent, target, setTarget, onSend }: 
     if (!area) return;
     if (area.value !== text) area.value = text;
     area.style.height = "";
-    if (text) area.style.height = `${area.scrollHeight}px`;
+    if (text && area.scrollHeight > 0) area.style.height = `${area.scrollHeight}px`;
   };
   const setDraft = (text: string) => {
     draft.save(text);

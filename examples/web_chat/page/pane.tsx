@@ -22,7 +22,7 @@ interface Props extends ChatProps {
   children?: ComponentChildren;
 }
 
-const TO_UNREAD: Jump = { selector: ".new" };
+const TO_UNREAD: Jump = { selector: ".new", isInitial: true };
 
 const dateOf = (message?: Message) => message && new Date(message.createdAtMs).toDateString();
 

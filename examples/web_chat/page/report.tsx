@@ -5,7 +5,7 @@ import type { JSX } from "preact";
 import { useState } from "preact/hooks";
 import { useApp } from "./app.js";
 import { Quote } from "./bubble.js";
-import { Dialog, type Fields, Form, Switch } from "./forms.js";
+import { Dialog, type Fields, Form, Switch, closeDialog } from "./forms.js";
 import { useBlocked } from "./settings.js";
 
 // Each takes up to three of the 1,024 bytes that a reason may have.
@@ -26,8 +26,13 @@ export function ReportDialog({ conversation, user, message }: { conversation: st
     await device.report(seen ? { number: seen.message.number, ...(await seen.proof), reason } : { conversation, user, reason });
     setIsSent(true);
   };
-  if (isSent) return <Dialog key="sent" title="Report sent"><p>Thank you. The moderators will look at it.</p><BlockSwitch user={user} /></Dialog>;
-  return (
+  return isSent ? (
+    <Dialog key="sent" title="Report sent">
+      <p>Thank you. The moderators will look at it.</p>
+      <BlockSwitch user={user} />
+      <button class="primary" autofocus onClick={closeDialog}>Done</button>
+    </Dialog>
+  ) : (
     <Dialog title={seen ? "Report this message" : `Report @${user}`}>
       {seen && <Quote message={seen.message} />}
       <Form submit={submit} errors={ERRORS}>

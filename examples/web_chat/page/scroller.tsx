@@ -9,6 +9,8 @@ import { moveFocus } from "./keyboard.js";
 /** Each object scrolls once: to the element as soon as it is drawn, or without a selector to the newest message. */
 export interface Jump {
   selector?: string;
+  /** It does not happen once the user has scrolled. */
+  isInitial?: boolean;
 }
 
 interface Props {
@@ -34,6 +36,7 @@ export class Scroller extends Component<Props, { isAway: boolean }> {
   /** Where this class left the view. Any other position is the user's doing. */
   private top = 0;
   private lastJump?: Jump;
+  private hasScrolled = false;
   private readonly sizes = new ResizeObserver(() => this.restorePlace());
   private readonly onShown = () => this.restorePlace();
 
@@ -55,7 +58,9 @@ export class Scroller extends Component<Props, { isAway: boolean }> {
 
   /** A scroll event comes a frame late. */
   override getSnapshotBeforeUpdate(): null {
-    if (this.box.scrollTop !== this.top) this.notePlace();
+    if (this.box.scrollTop === this.top) return null;
+    this.hasScrolled = true;
+    this.notePlace();
     return null;
   }
 
@@ -66,6 +71,7 @@ export class Scroller extends Component<Props, { isAway: boolean }> {
   private onScroll(): void {
     if (this.box.scrollTop === this.top) return;
     this.lastJump = this.props.jump ?? this.lastJump; // the user has chosen another place
+    this.hasScrolled = true;
     this.notePlace();
     this.report();
   }
@@ -86,7 +92,7 @@ export class Scroller extends Component<Props, { isAway: boolean }> {
 
   private restorePlace(): void {
     const { box, place, props: { jump, list } } = this;
-    const isJumping = jump !== undefined && jump !== this.lastJump;
+    const isJumping = jump !== undefined && jump !== this.lastJump && !(jump.isInitial && this.hasScrolled);
     const target = isJumping && jump.selector ? box.querySelector<HTMLElement>(jump.selector) : null;
     if (target) box.scrollTop = target.offsetTop - box.clientHeight / 3;
     else if (!place || (isJumping && !jump.selector)) box.scrollTop = box.scrollHeight;

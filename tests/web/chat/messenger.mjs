@@ -38,14 +38,14 @@ async function toggle(name, isOn) {
 }
 
 /** The messages on the screen, each with its distance from the top. */
-const inView = () => page.$eval(".scroller", (box) => [...box.querySelectorAll(".bubble")]
+const inView = (at = tab) => at.page.$eval(".scroller", (box) => [...box.querySelectorAll(".bubble")]
   .map((row) => ({ text: row.querySelector(".text").textContent, top: row.offsetTop - box.scrollTop }))
   .filter(({ top }) => top >= 0 && top < box.clientHeight));
 
 /** Scrolls to the list's edge until the text is there. Each time, more is loaded and the rows in view stay put. */
-async function scrollUntil(text, edge) {
+async function scrollUntil(text, edge, at = tab) {
   for (;;) {
-    const [before, anchor] = await page.$eval(".scroller", (box, edge) => {
+    const [before, anchor] = await at.page.$eval(".scroller", (box, edge) => {
       box.scrollTop = edge === "top" ? 0 : box.scrollHeight;
       const rows = [...box.querySelectorAll(".bubble")].map((row) => ({ text: row.querySelector(".text").textContent, top: row.offsetTop - box.scrollTop }));
       return [rows.map(({ text }) => text), rows.filter(({ top }) => top >= 0)[3]];
@@ -53,8 +53,8 @@ async function scrollUntil(text, edge) {
     assert.ok(before.length <= WINDOW_ROWS, `${before.length} rows are drawn`);
     if (before.includes(text)) return;
     const end = edge === "top" ? 0 : -1;
-    await becomes(async () => (await tab.texts(STORED)).at(end) !== before.at(end), true);
-    const { top } = (await inView()).find((row) => row.text === anchor.text);
+    await becomes(async () => (await at.texts(STORED)).at(end) !== before.at(end), true);
+    const { top } = (await inView(at)).find((row) => row.text === anchor.text);
     assert.ok(Math.abs(top - anchor.top) <= 2, `${anchor.text} has moved from ${anchor.top} to ${top}`);
   }
 }
@@ -293,7 +293,7 @@ await runSteps(browser, {
     await tab.mentions("#accept", "");
     await tab.audit("request");
     await tab.click("#accept");
-    await tab.shows("textarea, #accept, #choice button", ["Encrypt", "Write unencrypted"]);
+    await tab.shows("textarea, #safety, #accept, #choice button", ["Encrypt", "Write unencrypted"]);
     await tab.click("#plain");
     await tab.shows("header .badge, #plain", ["Not encrypted"]);
     await tab.type("textarea", "Hello all\n");
@@ -371,6 +371,18 @@ await runSteps(browser, {
     await tab.click("#close");
     const { user, conversation, versions = [] } = (await moderate("ListReports", {})).reports[1];
     assert.deepEqual([user, conversation, versions], ["cat", "direct:ann,cat", []]);
+  },
+
+  async "a new device keeps its place when scrolling up brings the first unread message"() {
+    for (let i = 0; i < 2 * BACKLOG; i++) await call("bot", "Send", { toUser: "fay", text: `line ${i}` });
+    const fay = await Tab.open(await browser.createBrowserContext(), site, DESKTOP);
+    await fay.type("[name=user]", "fay");
+    await fay.type("[name=password]", "password");
+    await fay.click(".login button", "Create account");
+    await fay.click(".entry", "line");
+    await fay.mentions(".bubble:nth-of-type(50)", "line");
+    await scrollUntil("line 0", "top", fay);
+    await fay.page.close();
   },
 
   async "a login that 0.3.0 stored keeps its device"() {
