@@ -71,6 +71,12 @@ def test_a_report_verifies_and_an_altered_one_does_not(room):
         room.ann.report(replace(message, sender=room.bob.user), evidence=evidence)
 
 
+def test_the_type_of_encrypted_messages_does_not_hide_a_readable_text(room):
+    sent = room.backend.as_user(room.eve.user).send("threat", to=room.name, type=7)
+    room.backend.as_user(room.ann.user).report(room.name, sent)
+    assert room.verdict() == [("threat", True)]
+
+
 def test_nothing_that_the_sender_does_afterwards_prevents_a_report(room, eventually):
     message = room.say("a" * 60000)
     room.eve.edit(room.number, "b" * 60000)

@@ -55,6 +55,10 @@ static bool version_add(struct columba_future *future, struct slice user,
         return false;
     }
     message->created_at_ms = message_id_unix_ms(&claim->message);
+    /* No version is a ciphertext, but a backend would hide one that its sender labelled so. */
+    if (message->type == COLUMBA_TYPE_SECURE) {
+        message->type = COLUMBA_TYPE_TEXT;
+    }
     verdict->count++;
     return true;
 }

@@ -11,6 +11,7 @@
 
 #include "base/assert.h"
 #include "base/name.h"
+#include "base/utf8.h"
 #include "node/core/coordinator/crowd/crowd.h"
 #include "node/core/coordinator/levels.h"
 #include "node/core/coordinator/members/reader.h"
@@ -114,11 +115,12 @@ static void report_write(struct core *core, struct op *op)
     write_start(core, op, &partition, &write, level_for_writing(core, op, &id), op_finish);
 }
 
+/* A sender can label readable text as end-to-end encrypted, and a plain client would show it. */
 static struct slice unless_encrypted(struct slice bytes)
 {
     struct content content;
-    const bool is_plain =
-        content_decode(bytes, &content) == COLUMBA_OK && content.type != END_TO_END_TYPE;
+    const bool is_plain = content_decode(bytes, &content) == COLUMBA_OK &&
+                          (content.type != END_TO_END_TYPE || utf8_is_valid(content.body));
     return is_plain ? bytes : slice_of(NULL, 0);
 }
 
