@@ -115,7 +115,7 @@ async def hook(request: web.Request) -> web.Response:
         print("a report is waiting:", data["id"], flush=True)
     elif data.get("is_encrypted") and data["conversation"] in OPEN_CHANNELS:
         return web.json_response({"allow": False, "reason": "open channels are not encrypted"})
-    elif word := BANNED_WORDS.search(data.get("text", "")):
+    elif word := BANNED_WORDS.search(data.get("text", "") + " " + data.get("media_url", "")):
         return web.json_response({"allow": False, "reason": f"'{word[0]}' is not allowed here"})
     return web.json_response({"allow": True})
 
