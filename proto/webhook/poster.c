@@ -172,6 +172,11 @@ static bool call_start(struct poster *poster, struct poster_call *call, const st
     curl_easy_setopt(call->curl, CURLOPT_NOSIGNAL, 1L);
     /* Otherwise a timeout blocks the loop until the thread of a hanging DNS lookup has ended. */
     curl_easy_setopt(call->curl, CURLOPT_QUICK_EXIT, 1L);
+    /* The curl command reads this variable, but libcurl does not. */
+    const char *ca_file = getenv("SSL_CERT_FILE");
+    if (ca_file != NULL && ca_file[0] != '\0') {
+        curl_easy_setopt(call->curl, CURLOPT_CAINFO, ca_file);
+    }
     if (curl_easy_setopt(call->curl, CURLOPT_COPYPOSTFIELDS, body) != CURLE_OK) {
         return false;
     }

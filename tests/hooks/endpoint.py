@@ -3,6 +3,7 @@
 import contextlib
 import json
 import os
+import ssl
 import subprocess
 import threading
 from http.server import BaseHTTPRequestHandler, ThreadingHTTPServer
@@ -63,9 +64,13 @@ class Handler(BaseHTTPRequestHandler):
 class Endpoint(ThreadingHTTPServer):
     request_queue_size = 128
 
-    def __init__(self, port=0):
+    def __init__(self, port=0, tls_files=None):
         super().__init__(("127.0.0.1", port), Handler)
-        self.url = f"http://127.0.0.1:{self.server_port}/events"
+        if tls_files:
+            context = ssl.SSLContext(ssl.PROTOCOL_TLS_SERVER)
+            context.load_cert_chain(*tls_files)
+            self.socket = context.wrap_socket(self.socket, server_side=True)
+        self.url = f"{'https' if tls_files else 'http'}://127.0.0.1:{self.server_port}/events"
         self.webhook = Webhook(Path(SECRET_FILE).read_text().strip())
         self.calls, self.forged = [], []
         self.respond = self.fail

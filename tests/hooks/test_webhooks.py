@@ -4,9 +4,10 @@ import json
 import threading
 from concurrent.futures import ThreadPoolExecutor
 from datetime import UTC, datetime
+from unittest.mock import patch
 
 from endpoint import SECRET_FILE, Endpoint, cluster, reconfigure, run
-from support import CLUSTER, Case, eventually, metric, unique
+from support import CLUSTER, Case, certificate_files, eventually, metric, unique
 
 VALUE = "columba.webhooks"
 
@@ -67,6 +68,22 @@ class Webhooks(Case):
     def assert_events(self, room, expected):
         eventually(lambda: expected[-1] in self.events(room))
         self.assertEqual(self.events(room)[2:], expected)  # after the two founders
+
+    def test_https_needs_a_trusted_certificate(self):
+        certificate, key = certificate_files()
+        self.endpoint = Endpoint(tls_files=(certificate, key))
+        self.endpoint.respond = self.accept
+        self.addCleanup(self.endpoint.close)
+        gateway = self.sender()
+        ann, _, room = self.group()
+        text = "\x01" * 65000  # the largest JSON, which takes many TLS records
+        ann.call("Send", conversation=room, text=text)
+        eventually(lambda: metric("webhook_failures_total", gateway.url))
+        self.stop(gateway)
+        self.assertEqual(self.accepted, [])
+        with patch.dict("os.environ", SSL_CERT_FILE=str(certificate)):
+            self.sender()
+        self.assert_events(room, [("message.created", text)])
 
     def test_each_type_arrives_once_while_nothing_fails(self):
         self.sender()
