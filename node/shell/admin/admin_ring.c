@@ -219,7 +219,7 @@ static void replace(const struct call *call, const struct topology_node_spec *jo
     }
 }
 
-/* join NAME: an empty member asks how it may start (ring/bootstrap.h). */
+/* join NAME --standing: an empty member asks how it may start (ring/bootstrap.h). */
 static void standing_report(const struct call *call)
 {
     struct node *node = call->node;
@@ -248,7 +248,7 @@ static void join_run(const struct call *call)
     const uint32_t count = call_given_count(call);
     const bool accepts_loss = count == 9 && call_says(call, 8, "--accept-data-loss");
     uint32_t port, token_count;
-    if (count == 2) {
+    if (count == 3 && call_says(call, 2, "--standing")) {
         standing_report(call);
         return;
     }

@@ -53,10 +53,10 @@ static enum bootstrap_standing standing_ask(struct round *round)
                         "its cluster was founded with another list: restore the original `nodes`");
         return STANDING_SILENT;
     }
-    const struct slice arguments[] = {slice_of_text("join"),
-                                      slice_of_text(talk->config->node_name)};
+    const struct slice arguments[] = {slice_of_text("join"), slice_of_text(talk->config->node_name),
+                                      slice_of_text("--standing")};
     json_t *json = NULL;
-    const enum columba_error error = talk_ask(talk, arguments, 2, &json);
+    const enum columba_error error = talk_ask(talk, arguments, 3, &json);
     const json_int_t standing = json_integer_value(json_object_get(json, "standing"));
     if (round->discovery.restored == NULL) {
         round->discovery.restored = json_incref(json_object_get(json, "restored"));

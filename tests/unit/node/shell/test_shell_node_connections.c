@@ -333,9 +333,9 @@ static void a_node_that_joins_may_ask_for_that_and_nothing_else(void **state)
     for (size_t i = 0; i < LENGTH_OF(others); i++) {
         assert_int_equal(shell_client_command(&client, others[i]).status.error, ERR_NOT_SUPPORTED);
     }
-    assert_int_equal(shell_client_command(&client, "topology join node5").type,
+    assert_int_equal(shell_client_command(&client, "topology join node5 --standing").type,
                      MESSAGE_ADMIN_REPLY);
-    assert_int_equal(shell_client_command(&client, "topology join node5 ::1").status.error,
+    assert_int_equal(shell_client_command(&client, "topology join node5").status.error,
                      ERR_INVALID);
 }
 
