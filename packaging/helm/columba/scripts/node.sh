@@ -34,4 +34,9 @@ elif [[ $is_founder == true && ($is_formed == false || -e $data/node.json) ]]; t
 else
     config_write '.join = ([.nodes[:3][].address] | join(",")) | del(.nodes, .keyspace.replication_factor)'
 fi
-exec columbad --config /tmp/columbad.yaml
+# A file and not a value, because consent to one loss must not carry over to the next.
+if [[ -e ${data%/*}/rebuild ]]; then
+    rm "${data%/*}/rebuild"
+    set -- --rebuild
+fi
+exec columbad --config /tmp/columbad.yaml "$@"
