@@ -1,7 +1,7 @@
 # docs/how-to/kubernetes.md has the procedures. A value marked "fixed" cannot change once the cluster exists.
 
 image:
-  # Built from packaging/container/Dockerfile.
+  # Built from packaging/container/Dockerfile. Without a tag.
   repository: columba
   # Empty: the chart's release.
   tag: ""
@@ -20,7 +20,8 @@ clusterDomain: cluster.local
 
 nodes:
   # Raising it joins nodes. Lowering it decommissions the last ones and deletes their volumes.
-  count: 3
+  # Unset means three, but never removes a node, so that forgotten values cannot shrink a cluster.
+  count: null
   # The nodes take these zones in turn, and each zone is a rack. A node's zone is fixed.
   zones: []
   zoneLabel: topology.kubernetes.io/zone

@@ -45,9 +45,10 @@ api() {
 }
 
 # apply Secret|ConfigMap SUFFIX: creates or updates the object, with standard input as its `data`.
+# It has no label app.kubernetes.io/instance, because Argo CD prunes such an object if no manifest has it.
 apply() {
     jq --arg kind "$1" --arg name "$PREFIX-$2" '{apiVersion: "v1", $kind, data: ., metadata: {$name,
-        labels: {"app.kubernetes.io/name": "columba", "app.kubernetes.io/instance": env.RELEASE}}}' |
+        labels: {"app.kubernetes.io/name": "columba", "columba/release": env.RELEASE}}}' |
         api PATCH "${1,,}s/$PREFIX-$2?fieldManager=columba&force=true" --data-binary @- \
             -H 'Content-Type: application/apply-patch+yaml' >/dev/null
 }

@@ -1,19 +1,22 @@
 #!/usr/bin/env bash
 # Completes CONFIG with the cluster's state (hook.sh), and runs the node. With the options of a
 # restore, it instead fills the empty volume of a node that is about to found a cluster.
+# shellcheck source-path=SCRIPTDIR
 set -euo pipefail
+source "${0%/*}/config.sh"
 : "${CONFIG:?}"
 state=$(</etc/columba/state/state.json)
 data=$(jq -r .data_directory <<<"$CONFIG")
 is_formed=$(jq .formed <<<"$state")
 is_founder=$(jq --argjson config "$CONFIG" 'any(.founders[]; .name == $config.node_name)' <<<"$state")
 
-# config_write JQ_FILTER: with one key on each line, so that the Secret's keys can follow.
+# config_write JQ_FILTER
 config_write() {
-    jq -r --argjson state "$state" \
-        ".nodes = \$state.founders | $1"' | to_entries[] | "\(.key | tojson): \(.value | tojson)"' <<<"$CONFIG"
-    [[ ! -e /etc/columba/secret ]] || cat /etc/columba/secret/config.yaml
-} >/tmp/columbad.yaml
+    local config secret=
+    config=$(jq --argjson state "$state" ".nodes = \$state.founders | $1" <<<"$CONFIG")
+    [[ ! -e /etc/columba/secret ]] || secret=$(</etc/columba/secret/config.yaml)
+    config_join "$config" "$secret" >/tmp/columbad.yaml
+}
 
 if (($# > 0)); then
     # Once the cluster has formed, the other nodes have newer data than the backup.

@@ -4,6 +4,7 @@
 # shellcheck source-path=SCRIPTDIR disable=SC2016
 source "${0%/*}/hook.sh"
 source "${0%/*}/keys.sh"
+source "${0%/*}/config.sh"
 
 # The most nodes that one ring change can hold.
 change_nodes_max=16
@@ -13,15 +14,26 @@ fixed='($wanted.config | {clusterName: .cluster_name, datacenter, replicationFac
     "nodes.config.num_tokens": (.num_tokens // 16),
     "nodes.config.keyspace.name": (.keyspace.name // .["keyspace.name"] // "chat")})'
 
-refuse() { die "Refused: $*"; }
+refuse() {
+    echo "Refused: $*" >&2
+    [[ $(query .formed) != false ]] || echo "The first install never completed. If the cluster holds no data yet," \
+        "run 'helm uninstall $RELEASE', delete the volume claims data-$PREFIX-node*, and install again." >&2
+    exit 1
+}
 
 values_check() {
-    local secret
-    query '$wanted.config + {node_name: "node1", nodes: $wanted.nodes} | del(.join)' >/tmp/nodes.config
-    columbad --config /tmp/nodes.config --print-config >/dev/null || refuse "the nodes' configuration is invalid."
+    local secret config added=
     for secret in $(query '$wanted.secrets[]'); do
         ! is_gone "secrets/$secret" || refuse "the values name the Secret $secret: create it first."
     done
+    secret=$(query '$wanted.configSecret // ""')
+    if [[ -n $secret ]]; then
+        added=$(api GET "secrets/$secret" | jq -er '.data["config.yaml"] | strings | @base64d') ||
+            refuse "the Secret $secret needs the key config.yaml."
+    fi
+    config=$(query '$wanted | .config + {nodes, bootstrap: "auto"} + (.nodes[0] | {node_name: .name, advertise: .address, rack})')
+    config_join "$config" "$added" >/tmp/nodes.config
+    columbad --config /tmp/nodes.config --print-config >/dev/null || refuse "the nodes' configuration is invalid."
 }
 
 cluster_create() {
@@ -32,11 +44,12 @@ cluster_create() {
 }
 
 change_check() {
-    local problems
+    local problems storage
     [[ -e $keys/cluster.key ]] ||
         refuse "the nodes' volumes exist, but the Secret $PREFIX-keys has no cluster.key: restore it."
     [[ $state != null ]] ||
         refuse "the nodes' volumes exist, but the ConfigMap $PREFIX-state is gone: restore it."
+    storage=$(jq -c '[.[].metadata.annotations["columba/storage"] | strings] | unique' <<<"$sets")
     problems=$(query "$fixed"' as $new
         | (.fixed | to_entries[] | select(.value != $new[.key])
             | "\(.key) cannot change from \(.value) to \($new[.key])."),
@@ -46,8 +59,13 @@ change_check() {
             | "the namespace and clusterDomain cannot change: node1 is at \(.nodes[0].address)."),
           (select($wanted.restore != .restore and ((.formed | not) or ($wanted.restore.from // "") != ""))
             | "restore applies only to a new cluster: install it in another namespace."),
+          (select(($wanted.hasCount | not) and (.nodes | length) > ($wanted.nodes | length))
+            | "the cluster has \(.nodes | length) nodes, but nodes.count is not set: pass your values with -f."),
+          (($storage - [$wanted.storage])[]
+            | "nodes.storage cannot change from \(.) to \($wanted.storage) in a StatefulSet: see \"Enlarge the volumes\" in the manual."),
           (select(.image and .image != $wanted.image and (.nodes | length) < ($wanted.nodes | length))
-            | "nodes cannot join during an upgrade: change the image and nodes.count one after the other.")')
+            | "nodes cannot join during an upgrade: change the image and nodes.count one after the other.")' \
+        --argjson storage "$storage")
     [[ -z $problems ]] || refuse "$problems"
 }
 
@@ -110,7 +128,8 @@ cluster_shrink() {
 values_check
 keys_load
 state_load
-claims=$(list persistentvolumeclaims node)
+# By name, as a StatefulSet finds them: a claim that was made from a snapshot has no labels.
+claims=$(api GET persistentvolumeclaims | jq '[.items[].metadata.name | select(test("^data-\(env.PREFIX)-node[0-9]+-0$"))]')
 sets=$(list statefulsets node)
 if [[ $claims == "[]" && $sets == "[]" ]]; then
     finish_stop

@@ -1,3 +1,12 @@
+{{- define "columba.count" -}}
+{{ .Values.nodes.count | default 3 }}
+{{- end }}
+
+{{/* What Kubernetes cannot change in an existing StatefulSet. */}}
+{{- define "columba.storage" -}}
+{{ .Values.nodes.storage.size }}{{ with .Values.nodes.storage.className }} of class {{ . }}{{ end }}
+{{- end }}
+
 {{/* The headless Service, which resolves to all nodes. */}}
 {{- define "columba.service" -}}
 {{ include "columba.name" . }}-nodes.{{ .Release.Namespace }}.svc.{{ .Values.clusterDomain }}:7411
@@ -10,7 +19,7 @@
 
 {{/* At most three, so that scaling beyond them restarts no client. */}}
 {{- define "columba.contacts" -}}
-{{- range $i := until (min 3 .Values.nodes.count | int) -}}
+{{- range $i := until (min 3 (include "columba.count" $ | int) | int) -}}
 {{ if $i }},{{ end }}{{ include "columba.address" (list $ (printf "node%d" (add1 $i))) }}
 {{- end }}
 {{- end }}
@@ -19,7 +28,7 @@
 {{- define "columba.nodes" -}}
 {{- $nodes := list }}
 {{- $racks := .Values.nodes.zones | default (list "rack1") }}
-{{- range $i := until (int .Values.nodes.count) }}
+{{- range $i := until (include "columba.count" $ | int) }}
 {{- $name := printf "node%d" (add1 $i) }}
 {{- $nodes = append $nodes (dict "name" $name "address" (include "columba.address" (list $ $name))
       "datacenter" $.Values.datacenter "rack" (index $racks (mod $i (len $racks)))) }}
@@ -42,7 +51,13 @@
 {{- $config = merge $config (dict "backup_s3_region" .Values.s3.region "backup_s3_credentials" "/etc/columba/s3/credentials"
       "backup_s3_endpoint" (required "backups and restores need s3.endpoint" .Values.s3.endpoint)) }}
 {{- end }}
-{{- $own := .Values.nodes.config | default dict }}
+{{- $own := .Values.nodes.config | default dict | deepCopy }}
+{{- /* A dotted key replaces the nested default of values.yaml. */}}
+{{- range $key := keys ($own.limits | default dict) }}
+{{- if hasKey $own (print "limits." $key) }}
+{{- $_ := unset $own.limits $key }}
+{{- end }}
+{{- end }}
 {{- $reserved := concat (without (keys $config) "keyspace") (list "node_name" "advertise" "rack" "nodes" "bootstrap" "replace" "engine") }}
 {{- range $key, $_ := $own }}
 {{- if has $key $reserved }}
@@ -52,5 +67,5 @@
 {{- if or (pick ($own.keyspace | default dict) "replication" "replication_factor") (pick $own "keyspace.replication" "keyspace.replication_factor") }}
 {{- fail "nodes.config cannot set the replication: use replicationFactor" }}
 {{- end }}
-{{- toJson (mergeOverwrite (deepCopy $own) $config) }}
+{{- toJson (mergeOverwrite $own $config) }}
 {{- end }}

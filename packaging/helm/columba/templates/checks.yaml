@@ -2,8 +2,8 @@
 {{- if not (regexMatch "^[a-z][a-z0-9-]{0,43}$" (include "columba.name" .)) }}
 {{- fail "the release's name must start with a letter, and have no dots and at most 36 characters" }}
 {{- end }}
-{{- if lt (int .Values.nodes.count) (int .Values.replicationFactor) }}
-{{- fail (printf "nodes.count is %v, but %v replicas (replicationFactor) need as many nodes" .Values.nodes.count .Values.replicationFactor) }}
+{{- if lt (include "columba.count" $ | int) (int .Values.replicationFactor) }}
+{{- fail (printf "nodes.count is %v, but %v replicas (replicationFactor) need as many nodes" (include "columba.count" $ | int) .Values.replicationFactor) }}
 {{- end }}
 {{- if and .Values.ingress.host (not .Values.gateway.replicas) }}
 {{- fail "ingress.host needs a gateway, but gateway.replicas is 0" }}

@@ -11,6 +11,7 @@ so that a job can complete after Helm has timed out, and its log can be read.
 {{- $name := include "columba.name" . }}
 {{- $wanted := dict "nodes" (include "columba.nodes" . | fromJsonArray) "config" (include "columba.config" . | fromJson)
       "image" (include "columba.image" (list . .Values.nodes)) "restore" (pick .Values.restore "from" "label" "until")
+      "hasCount" (not (empty .Values.nodes.count)) "storage" (include "columba.storage" .) "configSecret" .Values.nodes.configSecret
       "secrets" (compact (list .Values.s3.credentialsSecret .Values.nodes.configSecret .Values.gateway.jwtSecret)) }}
 apiVersion: v1
 kind: ServiceAccount
@@ -37,7 +38,7 @@ apiVersion: v1
 kind: ConfigMap
 {{ include "columba.hookMetadata" . }}
 data:
-  {{- (.Files.Glob "scripts/{hook,keys,prepare,finish}.sh").AsConfig | nindent 2 }}
+  {{- (.Files.Glob "scripts/{config,hook,keys,prepare,finish}.sh").AsConfig | nindent 2 }}
 {{- range $job, $when := dict "prepare" "pre" "finish" "post" }}
 ---
 apiVersion: batch/v1

@@ -45,7 +45,7 @@ kind: PodDisruptionBudget
 {{ include "columba.metadata" (list . "nodes" "node") }}
 spec:
   # maxUnavailable would overlook a StatefulSet whose only pod is missing.
-  minAvailable: {{ sub .Values.nodes.count 1 }}
+  minAvailable: {{ sub (include "columba.count" $ | int) 1 }}
   selector:
     matchLabels:
       {{- include "columba.labels" (list . "node") | nindent 6 }}
@@ -54,12 +54,14 @@ apiVersion: v1
 kind: ConfigMap
 {{ include "columba.metadata" (list . "nodes" "node") }}
 data:
-  {{- (.Files.Glob "scripts/node.sh").AsConfig | nindent 2 }}
+  {{- (.Files.Glob "scripts/{config,node}.sh").AsConfig | nindent 2 }}
 {{- range $node := include "columba.nodes" . | fromJsonArray }}
 ---
 apiVersion: apps/v1
 kind: StatefulSet
 {{ include "columba.metadata" (list $ $node.name "node") }}
+  annotations:
+    columba/storage: {{ include "columba.storage" $ | quote }}
 spec:
   replicas: 1
   serviceName: {{ $name }}-nodes
