@@ -79,7 +79,6 @@ void core_destroy(struct core *core)
     outbox_clear(&core->outbox, memory);
     user_log_clear(&core->user_log, memory);
     members_cache_clear(&core->members);
-    fingerprints_clear(&core->fingerprints, memory);
     version_cache_clear(&core->versions, memory);
     history_cache_clear(&core->history_cache);
     sessions_clear(&core->sessions, memory);

@@ -6,7 +6,6 @@
 struct warm_state {
     struct members_cache members;
     struct version_cache versions;
-    struct fingerprints fingerprints;
     struct history_cache pages;
     uint64_t newest_id_ms; /* of any message in the store */
 };
@@ -39,13 +38,10 @@ struct warm_state *warm_state_take(struct core *core)
         recent->newest_ms > recent->horizon_ms ? recent->newest_ms : recent->horizon_ms;
     history_cache_restart(&core->history_cache, core->batch.durable);
     version_cache_restart(&core->versions, core->batch.durable);
-    fingerprints_restart(core);
     members_move(&state->members, &core->members);
     pages_move(&state->pages, &core->history_cache);
     state->versions = core->versions;
     core->versions.slots = NULL;
-    state->fingerprints = core->fingerprints;
-    core->fingerprints.written = NULL;
     return state;
 }
 
@@ -62,9 +58,6 @@ void warm_state_give(struct warm_state *state, struct core *core)
     core->members.memory = core->history_cache.memory = core->memory;
     core->versions = state->versions;
     state->versions.slots = NULL;
-    COLUMBA_ASSERT(core->fingerprints.written == NULL);
-    core->fingerprints = state->fingerprints;
-    state->fingerprints.written = NULL;
     core->recent.horizon_ms = state->newest_id_ms;
 }
 
@@ -75,7 +68,6 @@ void warm_state_destroy(struct warm_state *state, struct memory *memory)
         members_cache_clear(&state->members);
         history_cache_clear(&state->pages);
         version_cache_clear(&state->versions, memory);
-        fingerprints_clear(&state->fingerprints, memory);
         memory_release(memory, state);
     }
 }

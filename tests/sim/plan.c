@@ -71,8 +71,6 @@ static void plan_core(struct world *world)
     config->dead_run_min = 2;
     static const uint32_t history_cache_bytes[] = {MIB, MIB, MIB, 4u * KIB, 0};
     config->history_cache_bytes = history_cache_bytes[world->options.seed % 5];
-    config->fingerprint_after_misses =
-        world->options.seed % 3 == 0 ? UINT32_MAX : world->options.seed % 4;
     config->forget_after_ms = 4 * CLOCK_WRONG_MS;
     config->conversations_cached_max = random_chance(&world->random, 300) ? 2 : 1024;
     /* Hosts start often, and each time all of it is cleared. */

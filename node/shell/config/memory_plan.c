@@ -12,7 +12,7 @@
 #define CONVERSATION_PARTS 6u
 #define CONVERSATIONS_FIXED 100000u
 /* Six members as a coordinator, and the versions of eight conversations as a replica. */
-#define CONVERSATION_BYTES 480u
+#define CONVERSATION_BYTES 420u
 
 static const struct share {
     enum config_option option;
