@@ -18,6 +18,7 @@
 #include "node/core/machine/clock.h"
 #include "node/core/machine/cluster.h"
 #include "node/core/machine/effects.h"
+#include "node/core/machine/last_writes.h"
 #include "node/core/machine/latch.h"
 #include "node/core/machine/mail.h"
 #include "node/core/machine/op.h"
@@ -80,6 +81,7 @@ struct core {
     struct mail mail;
     struct op_table ops;
     struct batch batch;
+    struct last_writes last_writes;
     struct cluster cluster;
     struct latches latches;
     struct quota quota;

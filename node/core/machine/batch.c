@@ -37,8 +37,9 @@ bool batch_write(struct core *core, enum effect_type type, struct slice key, str
     }
     bool written = effects_write(&core->effects, type, key, value);
     core->batch.has_writes = core->batch.has_writes || written;
-    if (type == EFFECT_MERGE || type == EFFECT_DROP) {
+    if (written && (type == EFFECT_MERGE || type == EFFECT_DROP)) {
         changes_note(&core->changes, key.data);
+        last_writes_note(&core->last_writes, key.data, core->batch.open);
     }
     return written;
 }

@@ -65,8 +65,8 @@ static void version_remember(struct core *core, const struct replica_read *read,
         return;
     }
     if (row.table == TABLE_CONVERSATION) {
-        version_cache_put(&core->versions, &read->query.partition, row_membership_version(row.row),
-                          read->durable);
+        version_cache_put(&core->versions, &core->last_writes, &read->query.partition,
+                          row_membership_version(row.row), read->durable);
     }
 }
 

@@ -30,14 +30,10 @@ void version_cache_clear(struct version_cache *cache, struct memory *memory)
 
 void version_cache_restart(struct version_cache *cache, uint64_t durable)
 {
-    bool is_committed = true;
-    for (unsigned i = 0; i < VERSION_CACHE_STRIPES; i++) {
-        is_committed = is_committed && cache->written[i] <= durable;
-        cache->written[i] = 0;
-    }
-    if (!is_committed) {
+    if (cache->raised_batch > durable) {
         memset(cache->slots, 0, cache->sets * VERSION_CACHE_WAYS * sizeof(*cache->slots));
     }
+    cache->raised_batch = 0;
 }
 
 static struct version_slot *set_of(const struct version_cache *cache, const struct id *id)
@@ -62,11 +58,6 @@ static void set_add(struct version_cache *cache)
         }
         *slot = before[i];
     }
-}
-
-static unsigned stripe_of(const struct id *id)
-{
-    return bytes_get_u32_be(id->bytes) % VERSION_CACHE_STRIPES;
 }
 
 void version_cache_expect(const struct version_cache *cache, const struct id *conversation)
@@ -95,10 +86,10 @@ uint64_t version_cache_get(struct version_cache *cache, const struct id *convers
     return slot == NULL ? 0 : slot->version;
 }
 
-void version_cache_put(struct version_cache *cache, const struct id *conversation, uint64_t version,
-                       uint64_t durable)
+void version_cache_put(struct version_cache *cache, const struct last_writes *writes,
+                       const struct id *conversation, uint64_t version, uint64_t durable)
 {
-    if (cache->written[stripe_of(conversation)] > durable) {
+    if (last_writes_get(writes, conversation, TABLE_CONVERSATION, TABLE_CONVERSATION) > durable) {
         return;
     }
     struct version_slot *slot = version_cache_find(cache, conversation);
@@ -119,7 +110,7 @@ void version_cache_put(struct version_cache *cache, const struct id *conversatio
 void version_cache_raise(struct version_cache *cache, const struct id *conversation,
                          uint64_t version, uint64_t batch)
 {
-    cache->written[stripe_of(conversation)] = batch;
+    cache->raised_batch = batch;
     struct version_slot *slot = version_cache_find(cache, conversation);
     if (slot != NULL && slot->version < version) {
         slot->version = version;

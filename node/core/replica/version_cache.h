@@ -9,10 +9,9 @@
 
 #include "base/id.h"
 #include "base/memory.h"
+#include "node/core/machine/last_writes.h"
 
 #define VERSION_CACHE_WAYS 4u
-/* Enough that most conversations share theirs with none whose members change just now. */
-#define VERSION_CACHE_STRIPES 256u
 
 struct version_slot {
     struct id conversation;
@@ -23,8 +22,7 @@ struct version_cache {
     struct version_slot *slots; /* each set: the one that was asked for last comes first */
     uint32_t sets;              /* in use; one more for each new entry */
     uint32_t sets_max;
-    /* The last batch with a version of a conversation of that stripe. */
-    uint64_t written[VERSION_CACHE_STRIPES];
+    uint64_t raised_batch; /* the last one with a version */
 };
 
 /* `slots`: at least VERSION_CACHE_WAYS. */
@@ -38,8 +36,8 @@ void version_cache_expect(const struct version_cache *cache, const struct id *co
 uint64_t version_cache_get(struct version_cache *cache, const struct id *conversation);
 /* Remembers a version that was read from the store, which had the batches up to `durable` when it
  * was asked; but not if a later one may bring a newer version. */
-void version_cache_put(struct version_cache *cache, const struct id *conversation, uint64_t version,
-                       uint64_t durable);
+void version_cache_put(struct version_cache *cache, const struct last_writes *writes,
+                       const struct id *conversation, uint64_t version, uint64_t durable);
 /* A version is written with `batch`: raises what is known, but does not claim to know what is
  * stored. */
 void version_cache_raise(struct version_cache *cache, const struct id *conversation,

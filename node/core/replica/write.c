@@ -158,9 +158,9 @@ static bool message_note(struct core *core, const struct message_write *write,
     tombstone_probe_note(&core->tombstone_probe,
                          &(struct probe_origin){write->partition, clustering}, is_deletion);
     if (is_deletion) {
-        dead_runs_delete(&core->dead_runs, &write->partition, &clustering, core->batch.open);
+        dead_runs_delete(&core->dead_runs, &write->partition, &clustering);
     } else {
-        dead_runs_write(&core->dead_runs, &write->partition, &clustering, core->batch.open);
+        dead_runs_write(&core->dead_runs, &write->partition, &clustering);
     }
     return true;
 }
@@ -407,7 +407,8 @@ static void version_read_done(struct core *core, struct op *op, const struct eve
     if (event->read_done.error == COLUMBA_OK && packed_reader_next(&reader, &row) &&
         row_find(row.row, COLUMN_CONVERSATION_MEMBERSHIP_VERSION, &cell) && cell.value.size == 8) {
         version = bytes_get_u64_be(cell.value.data);
-        version_cache_put(&core->versions, &read->conversation, version, read->durable);
+        version_cache_put(&core->versions, &core->last_writes, &read->conversation, version,
+                          read->durable);
     }
     if (read->is_before) {
         write_judge(core, op, version);

@@ -80,8 +80,8 @@ static void load_done(struct core *core, struct op *op, const struct event *even
     const bool is_read = event->read_done.error == COLUMBA_OK;
     op->request = load->request;
     op->read_done = load->read_done;
-    if (is_read && history_cache_may_load(&core->history_cache, load->span.begin, load->durable)) {
-        history_cache_load(&core->history_cache, load->span.begin, rows, load->rows);
+    if (is_read && history_cache_may_load(&core->last_writes, &load->span, load->durable)) {
+        history_cache_load(&core->history_cache, load->span.begin, rows, load->rows, load->durable);
     }
     if (is_read && rows_serve(core, op, rows, query)) {
         return;
@@ -181,7 +181,7 @@ __attribute__((noinline)) static bool page_read(struct core *core, struct op *op
         return conversation_row_read(core, op, *query);
     }
     if (is_worth_loading(page, query, rows) &&
-        history_cache_may_load(cache, span.begin, core->batch.durable)) {
+        history_cache_may_load(&core->last_writes, &span, core->batch.durable)) {
         return load_start(core, op, query, &span, rows);
     }
     return effects_read(&core->effects, op_reference(op), query);

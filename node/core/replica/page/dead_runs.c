@@ -76,11 +76,9 @@ static void run_cut(struct dead_runs_place *place, struct dead_run *run,
 
 /* Those that pass over no more than `passes`. */
 static void runs_cut(struct dead_runs *runs, const struct id *conversation,
-                     const struct id *clustering, uint64_t batch, uint8_t passes)
+                     const struct id *clustering, uint8_t passes)
 {
     struct dead_runs_place *place = dead_runs_place(runs, conversation);
-    COLUMBA_ASSERT(batch >= place->written);
-    place->written = batch;
     place->is_met = true;
     if (!id_equal(&place->conversation, conversation)) {
         return;
@@ -93,20 +91,15 @@ static void runs_cut(struct dead_runs *runs, const struct id *conversation,
 }
 
 void dead_runs_write(struct dead_runs *runs, const struct id *conversation,
-                     const struct id *clustering, uint64_t batch)
+                     const struct id *clustering)
 {
-    runs_cut(runs, conversation, clustering, batch, PASSES_DEAD);
+    runs_cut(runs, conversation, clustering, PASSES_DEAD);
 }
 
 void dead_runs_delete(struct dead_runs *runs, const struct id *conversation,
-                      const struct id *clustering, uint64_t batch)
+                      const struct id *clustering)
 {
-    runs_cut(runs, conversation, clustering, batch, PASSES_OVER);
-}
-
-uint64_t dead_runs_written(const struct dead_runs *runs, const struct id *conversation)
-{
-    return runs->places[place_number(conversation)].written;
+    runs_cut(runs, conversation, clustering, PASSES_OVER);
 }
 
 /* Nothing lies between them. */
@@ -137,7 +130,7 @@ void dead_runs_put(struct dead_runs *runs, const struct id *conversation,
     COLUMBA_ASSERT(run->passes <= PASSES_DEAD);
     struct dead_runs_place *place = dead_runs_place(runs, conversation);
     if (!id_equal(&place->conversation, conversation)) {
-        *place = (struct dead_runs_place){.conversation = *conversation, .written = place->written};
+        *place = (struct dead_runs_place){.conversation = *conversation};
     }
     place->is_met = true;
     place->is_changed = true;

@@ -6,7 +6,7 @@
  *
  * A run is true as long as no message is written into it, so a write cuts the runs that it meets. A
  * scan may have missed a write that was under way: a run that it found is only taken if nothing was
- * written to the conversation (or to one that shares its place here) since the last commit before
+ * written to the conversation (machine/last_writes.h) since the last commit before
  * the scan.
  *
  * What is over is so by a coordinator's clock. A run is of no use to whoever's clock is further
@@ -39,10 +39,9 @@ struct dead_run {
 
 struct dead_runs_place {
     struct id conversation;
-    uint64_t written; /* the last batch with a message of a conversation of this place */
-    bool is_met;      /* since the start: what was stored before it counts no more */
-    bool is_changed;  /* since it was stored */
-    uint8_t next;     /* to be pushed out */
+    bool is_met;     /* since the start: what was stored before it counts no more */
+    bool is_changed; /* since it was stored */
+    uint8_t next;    /* to be pushed out */
     struct dead_run runs[DEAD_RUN_WAYS]; /* last: every message meets what stands above */
 };
 
@@ -55,14 +54,12 @@ struct dead_runs {
 
 struct dead_runs_place *dead_runs_place(struct dead_runs *runs, const struct id *conversation);
 
-/* A message, or a change that is no deletion, goes into this batch. */
+/* A message, or a change that is no deletion, goes into the open batch. */
 void dead_runs_write(struct dead_runs *runs, const struct id *conversation,
-                     const struct id *clustering, uint64_t batch);
+                     const struct id *clustering);
 /* … or a deletion, which only those pages show that want deleted messages. */
 void dead_runs_delete(struct dead_runs *runs, const struct id *conversation,
-                      const struct id *clustering, uint64_t batch);
-/* The last batch that a scan has to have seen. */
-uint64_t dead_runs_written(const struct dead_runs *runs, const struct id *conversation);
+                      const struct id *clustering);
 /* Joined with those that it meets or follows. */
 void dead_runs_put(struct dead_runs *runs, const struct id *conversation,
                    const struct dead_run *run);

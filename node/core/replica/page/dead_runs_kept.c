@@ -46,7 +46,7 @@ static bool place_write(struct core *core, struct dead_runs_place *place)
 bool dead_runs_gather(struct core *core, const struct id *conversation)
 {
     struct dead_runs_place *place = dead_runs_place(&core->dead_runs, conversation);
-    COLUMBA_ASSERT(place->written == core->batch.open); /* dead_runs_write */
+    COLUMBA_ASSERT(place->is_met); /* dead_runs_write */
     bool is_stored = core->dead_runs.is_read && !place->is_changed;
     return is_stored || place_write(core, place);
 }

@@ -12,12 +12,9 @@
 #define ROOM_MIN_MESSAGES 8u
 /* More room for new messages would save copying, but the cache would hold fewer pages. */
 #define ROOM_DIVISOR 8u
-#define BATCH_BITS 48
-#define BATCH_MAX ((UINT64_C(1) << BATCH_BITS) - 1)
 
 struct page_bucket {
     struct cached_page *first;
-    uint64_t written : BATCH_BITS; /* the last batch with a row of its spans, cached or not */
     /* Has the bit of each page, and maybe of removed ones. Most rows belong to no page, and each
      * step along the chain would wait for memory. */
     uint16_t filter;
@@ -43,8 +40,6 @@ int history_cache_init(struct history_cache *cache, struct memory *memory, uint6
     return cache->buckets == NULL || cache->scratch == NULL ? -1 : 0;
 }
 
-/* A partition's spans have different buckets, so that its messages keep no other page from loading.
- */
 static struct page_bucket *bucket_of_id(const struct history_cache *cache, const uint8_t *id,
                                         uint8_t table)
 {
@@ -149,9 +144,6 @@ void history_cache_restart(struct history_cache *cache, uint64_t durable)
             page->written = 0;
         }
     }
-    for (uint64_t i = 0; i < cache->bucket_count; i++) {
-        cache->buckets[i].written = 0;
-    }
 }
 
 static struct newest_rows rows_trim(struct newest_rows rows, uint32_t row_limit)
@@ -203,14 +195,14 @@ static struct cached_page *page_create(struct history_cache *cache, struct newes
 }
 
 void history_cache_load(struct history_cache *cache, const uint8_t *prefix, struct newest_rows rows,
-                        uint32_t row_limit)
+                        uint32_t row_limit, uint64_t batch)
 {
     struct page_bucket *bucket = bucket_of(cache, prefix);
     struct cached_page *old = page_find(bucket, prefix);
     struct cached_page *page = page_create(cache, rows, row_limit);
     if (page != NULL) {
         memcpy(page->prefix, prefix, KEY_PREFIX_BYTES);
-        page->written = bucket->written;
+        page->written = batch;
         /* A write must not save a page from eviction. */
         list_insert_after(old != NULL ? &old->by_use : cache->by_use.previous, &page->by_use);
     }
@@ -290,7 +282,7 @@ static bool page_prepend(struct cached_page *page, const struct packed_row *row)
 }
 
 static void page_rebuild(struct history_cache *cache, struct cached_page *page,
-                         const struct split *split, struct packed_row row)
+                         const struct split *split, struct packed_row row, uint64_t batch)
 {
     const struct slice versions[] = {row.row, split->cached};
     struct writer writer = writer_of(cache->scratch, scratch_bytes());
@@ -307,7 +299,7 @@ static void page_rebuild(struct history_cache *cache, struct cached_page *page,
         return;
     }
     const struct newest_rows rows = {writer_done(&writer), page->rows.is_complete};
-    history_cache_load(cache, page->prefix, rows, page->row_limit);
+    history_cache_load(cache, page->prefix, rows, page->row_limit, batch);
 }
 
 void history_cache_write(struct history_cache *cache, struct slice key, struct slice row,
@@ -319,8 +311,6 @@ void history_cache_write(struct history_cache *cache, struct slice key, struct s
     }
     struct page_bucket *bucket = bucket_of(cache, span.begin);
     struct cached_page *page = page_find(bucket, span.begin);
-    COLUMBA_ASSERT(batch <= BATCH_MAX);
-    bucket->written = batch & BATCH_MAX;
     if (page == NULL) {
         return;
     }
@@ -342,7 +332,7 @@ void history_cache_write(struct history_cache *cache, struct slice key, struct s
     /* A slide leaves a page empty if its first row is too large. */
     if (split.newer.size == 0 || split.newer.size < page->rows.packed.size ||
         page->rows.is_complete) {
-        page_rebuild(cache, page, &split, packed);
+        page_rebuild(cache, page, &split, packed, batch);
     }
 }
 
@@ -358,8 +348,11 @@ const struct cached_page *history_cache_get(struct history_cache *cache, const u
     return page->written <= durable ? page : NULL;
 }
 
-bool history_cache_may_load(const struct history_cache *cache, const uint8_t *prefix,
+bool history_cache_may_load(const struct last_writes *writes, const struct page_span *span,
                             uint64_t durable)
 {
-    return bucket_of(cache, prefix)->written <= durable;
+    const struct id partition = row_key_partition(slice_of(span->begin, sizeof span->begin));
+    const uint8_t first = span->begin[KEY_PREFIX_BYTES - 1];
+    const uint8_t last = span->end[KEY_PREFIX_BYTES - 1] - 1;
+    return last_writes_get(writes, &partition, first, last) <= durable;
 }

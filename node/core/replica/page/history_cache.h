@@ -14,6 +14,7 @@
 #define COLUMBA_NODE_CORE_REPLICA_HISTORY_CACHE_H
 
 #include "base/list.h"
+#include "node/core/machine/last_writes.h"
 #include "node/store/row/key.h"
 #include "node/store/scan/page_scan.h"
 
@@ -64,10 +65,10 @@ void history_cache_write(struct history_cache *cache, struct slice key, struct s
 const struct cached_page *history_cache_get(struct history_cache *cache, const uint8_t *prefix,
                                             uint64_t durable);
 /* Whether a read of the store that began after the batch `durable` has missed no write. */
-bool history_cache_may_load(const struct history_cache *cache, const uint8_t *prefix,
+bool history_cache_may_load(const struct last_writes *writes, const struct page_span *span,
                             uint64_t durable);
-/* Copies the result of such a read, up to `row_limit` rows. */
+/* Copies the result of such a read, up to `row_limit` rows. It is the state after `batch`. */
 void history_cache_load(struct history_cache *cache, const uint8_t *prefix, struct newest_rows rows,
-                        uint32_t row_limit);
+                        uint32_t row_limit, uint64_t batch);
 
 #endif

@@ -37,8 +37,7 @@ struct living_page {
     /* Of the scan under way. */
     struct bound stop; /* where it ends … */
     bool ends_at_run;  /* … and not the page */
-    uint64_t written;  /* dead_runs_written */
-    bool is_settled;   /* all of that was durable */
+    uint64_t durable;  /* the newest durable batch when the scan began */
 };
 
 static struct slice bound_slice(const struct bound *bound)
@@ -132,9 +131,8 @@ static void run_note(struct core *core, const struct living_page *page, const st
                                  .last = is_ascending ? *to : *from,
                                  .unix_ms = page->query.unix_ms,
                                  .passes = (uint8_t)page->query.passes};
-    bool is_whole =
-        page->is_settled && page->written == dead_runs_written(&core->dead_runs, conversation);
-    if (is_whole) {
+    if (last_writes_get(&core->last_writes, conversation, TABLE_MESSAGE, TABLE_MESSAGE) <=
+        page->durable) {
         dead_runs_put(&core->dead_runs, conversation, &run);
     }
 }
@@ -256,8 +254,7 @@ static bool page_scan(struct core *core, struct op *op, const struct bound *begi
                               .passes = (uint8_t)query->passes,
                               .run_min = core->config.dead_run_min,
                               .unix_ms = query->unix_ms};
-    page->written = dead_runs_written(&core->dead_runs, &query->partition);
-    page->is_settled = page->written <= core->batch.durable;
+    page->durable = core->batch.durable;
     page->scans++;
     COLUMBA_ASSERT(page->scans <= LIVING_LOOKS_MAX / SCAN_LOOKS_MAX);
     op->read_done = page_scanned;

@@ -82,7 +82,7 @@ static void load(uint32_t conversation)
                                                .limit_rows = ROW_LIMIT,
                                                .limit_bytes = PAGE_MAX_BYTES});
     history_cache_load(&cache, begin.bytes, (struct newest_rows){found.packed, !found.more},
-                       ROW_LIMIT);
+                       ROW_LIMIT, 0);
 }
 
 static const struct cached_page *get(uint32_t conversation, uint64_t durable)
@@ -189,7 +189,8 @@ static void members_equal_the_store_from_an_empty_page_to_beyond_its_limit(void 
     struct random random = {1};
     unsigned hits = 0;
     open_with(MEBIBYTE);
-    history_cache_load(&cache, begin.bytes, (struct newest_rows){.is_complete = true}, ROW_LIMIT);
+    history_cache_load(&cache, begin.bytes, (struct newest_rows){.is_complete = true}, ROW_LIMIT,
+                       0);
     for (unsigned i = 0; i < 400; i++) {
         const struct key_bytes key = membership_key(random_below(&random, 2 * ROW_LIMIT));
         uint8_t listed[1 + KEY_MAX_BYTES] = {key.size};
@@ -213,14 +214,31 @@ static void members_equal_the_store_from_an_empty_page_to_beyond_its_limit(void 
     close_all();
 }
 
-static void a_page_is_neither_served_nor_loaded_until_its_writes_are_committed(void **state)
+static void a_page_is_not_loaded_until_the_writes_to_its_own_tables_are_committed(void **state)
+{
+    (void)state;
+    const uint8_t tables[] = {TABLE_CONVERSATION, TABLE_MEMBER, TABLE_MESSAGE};
+    const struct key_bytes begin = table_key(7, TABLE_CONVERSATION);
+    struct page_span members;
+    struct last_writes writes;
+    assert_true(page_span_of(key_slice(&begin), &members));
+    assert_int_equal(last_writes_init(&writes, memory_system(), 1), 0);
+    for (uint64_t batch = 1; batch <= sizeof tables; batch++) {
+        const struct key_bytes key = table_key(7, tables[batch - 1]);
+        last_writes_note(&writes, key.bytes, batch);
+        assert_int_equal(history_cache_may_load(&writes, &members, batch - 1),
+                         tables[batch - 1] == TABLE_MESSAGE);
+        assert_true(history_cache_may_load(&writes, &members, batch));
+    }
+    last_writes_clear(&writes, memory_system());
+}
+
+static void a_page_is_not_served_until_its_writes_are_committed(void **state)
 {
     (void)state;
     open_with(MEBIBYTE);
     const struct key_bytes key = key_of(0, 1);
     write_both(key, text_row(10), 1);
-    assert_false(history_cache_may_load(&cache, key.bytes, 0));
-    assert_true(history_cache_may_load(&cache, key.bytes, 1));
     load(0);
     for (uint32_t batch = 2; batch < 40; batch++) {
         write_both(key_of(0, batch), text_row(10), batch);
@@ -267,9 +285,10 @@ static void a_second_copy_of_an_expiring_message_removes_the_page(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
+        cmocka_unit_test(a_page_is_not_loaded_until_the_writes_to_its_own_tables_are_committed),
         cmocka_unit_test(a_hit_equals_the_store_after_any_writes_and_failed_allocations),
         cmocka_unit_test(members_equal_the_store_from_an_empty_page_to_beyond_its_limit),
-        cmocka_unit_test(a_page_is_neither_served_nor_loaded_until_its_writes_are_committed),
+        cmocka_unit_test(a_page_is_not_served_until_its_writes_are_committed),
         cmocka_unit_test(the_page_read_least_recently_is_evicted_even_if_it_is_written_to),
         cmocka_unit_test(a_second_copy_of_an_expiring_message_removes_the_page),
     };

@@ -51,9 +51,8 @@ static void runs_are_joined_where_they_meet_and_cut_where_a_message_comes(void *
             memset(is_dead + first, true, last + 1 - first);
         } else {
             const struct id written = place(first);
-            dead_runs_write(&solo.core->dead_runs, &club, &written, 0);
-            dead_runs_write(&solo.core->dead_runs, &other, (struct id[]){place(1 + step % PLACES)},
-                            0);
+            dead_runs_write(&solo.core->dead_runs, &club, &written);
+            dead_runs_write(&solo.core->dead_runs, &other, (struct id[]){place(1 + step % PLACES)});
             is_dead[first] = false;
         }
         const struct dead_run *ends[2] = {NULL, NULL};
@@ -465,12 +464,11 @@ static void runs_of_another_kind_clock_or_conversation_are_not_joined_and_a_mess
     const struct id third = place(3);
     other.bytes[ID_BYTES - 1]++;
     dead_runs_put(runs, &other, &(struct dead_run){place(8), place(9), 1, PASSES_DEAD});
-    dead_runs_write(runs, &club, &third, 7);
+    dead_runs_write(runs, &club, &third);
     run_put(4, 6, DAY_MS);
     run_put(1, 4, 1);
-    assert_int_equal(dead_runs_written(runs, &club), 7);
     dead_runs_put(runs, &club, &(struct dead_run){place(2), place(4), 1, PASSES_OVER});
-    dead_runs_write(runs, &club, &third, 8);
+    dead_runs_write(runs, &club, &third);
     for (unsigned at = 1; at <= 9; at++) {
         assert_int_equal(run_at(at, 1) != NULL, at <= 4 && at != 3);
     }
@@ -506,7 +504,7 @@ static void a_stored_run_does_not_come_back_over_a_message_that_is_on_its_way_to
     solo_wait(SECOND_MS);
     solo.holds_reads = true;
     solo_start();
-    dead_runs_write(&solo.core->dead_runs, &club, &second, solo.core->batch.open);
+    dead_runs_write(&solo.core->dead_runs, &club, &second);
     solo.holds_reads = false;
     solo_play();
     assert_null(run_at(2, 1));
