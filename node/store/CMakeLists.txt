@@ -18,7 +18,7 @@ if(COLUMBA_ROCKSDB)
     include(rocksdb/rocksdb.cmake)
     columba_library(columba_store_rocksdb
         FOLDERS rocksdb rocksdb/compaction
-        SOURCES rocksdb/compaction/rocksdb_upkeep.cc rocksdb/hooks/direct_table.cc
+        SOURCES rocksdb/compaction/rocksdb_upkeep.cc
             rocksdb/hooks/rocksdb_blocks.cc rocksdb/hooks/rocksdb_files.cc
             rocksdb/hooks/rocksdb_merge.c rocksdb/hooks/rocksdb_prefetch.cc
             rocksdb/hooks/rocksdb_waits.c
@@ -33,11 +33,10 @@ if(COLUMBA_ROCKSDB)
     if(CMAKE_CXX_COMPILER_ID MATCHES Clang)
         set_property(SOURCE rocksdb/hooks/rocksdb_files.cc rocksdb/hooks/rocksdb_memtable.cc
             rocksdb/hooks/rocksdb_blocks.cc rocksdb/hooks/rocksdb_prefetch.cc
-            rocksdb/compaction/rocksdb_upkeep.cc rocksdb/hooks/direct_table.cc
+            rocksdb/compaction/rocksdb_upkeep.cc
             PROPERTY COMPILE_OPTIONS -fno-sanitize=vptr,function)
     endif()
     set_property(SOURCE rocksdb/hooks/rocksdb_blocks.cc rocksdb/hooks/rocksdb_prefetch.cc
-        rocksdb/hooks/direct_table.cc
         APPEND # for clang-tidy, as below
         PROPERTY COMPILE_OPTIONS -std=gnu++${CMAKE_CXX_STANDARD})
     target_compile_definitions(columba_store_rocksdb INTERFACE COLUMBA_HAS_ROCKSDB)
@@ -84,7 +83,6 @@ if(COLUMBA_ROCKSDB)
         target_link_options(test_engine_files PRIVATE
             -Wl,--wrap=open,--wrap=fsync,--wrap=fdatasync,--wrap=pread,--wrap=aligned_alloc)
     endif()
-    columba_unit_test(engine_direct LIBS columba_store_rocksdb -Wl,--wrap=syscall LABELS threads)
     columba_unit_test(engine_grown LIBS columba_store_rocksdb)
     columba_unit_test(engine_space LIBS columba_store_rocksdb)
     columba_unit_test(engine_expiry LIBS columba_store_rocksdb LABELS threads)

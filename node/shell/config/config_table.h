@@ -126,7 +126,7 @@
     X(BYTES, history_cache_bytes, "history_cache_size", "auto", 0, 1024 * CONFIG_GIB, "",                 \
       "Size of the cache of recently read members, inboxes and newest messages. 0: disabled.")     \
     X(CHOICE, direct_reads, "direct_reads", "false", 0, 0, "false|true",                            \
-      "Read data files without the kernel's page cache, if the file system has O_DIRECT. This saves CPU if the data in use is far larger than the machine's memory. Give the freed memory to history_cache_size.") \
+      "Has no effect. It is accepted so that older configuration files load.") \
     X(BYTES, background_bytes_per_s, "background_write_rate", "64MiB", 1 * MIB, 64 * CONFIG_GIB, "", \
       "Bytes per second written by flushes and compactions, so that they do not delay commits. A busy node with little backlog compacts at a quarter of this rate. A node that falls behind uses up to eight times as much.") \
     X(BYTES, disk_reserve_bytes, "disk_reserve", "0", 0, 1024 * CONFIG_GIB, "",                     \

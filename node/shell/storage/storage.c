@@ -29,7 +29,6 @@ static enum columba_error rocksdb_open(const struct config *config, const char *
         .memtable_bytes = shape.memtable_bytes,
         .level0_tables = shape.level0_tables,
         .block_cache_bytes = config->block_cache_bytes,
-        .direct_reads = config->direct_reads != 0,
         .background_bytes_per_s = config->background_bytes_per_s,
         .background_threads = (uint32_t)config->background_threads,
         .disk_reserve_bytes = config->disk_reserve_bytes,

@@ -206,7 +206,6 @@ struct engine_rocksdb_options {
     /* A copy, written in key order. Flushes get the last level's compression, so that it takes no
      * more room than its source and its tables move down without a rewrite. */
     bool is_copy;
-    bool direct_reads; /* tables bypass the page cache */
 };
 
 /*

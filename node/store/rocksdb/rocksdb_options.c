@@ -45,8 +45,6 @@
 #define BYTES_PER_SYNC (1u * MIB)
 /* Tables are written in pieces this large: what the limit allows at once must not be a burst. */
 #define TABLE_WRITE_BYTES (128u * KIB)
-/* For each input of a compaction, when the kernel does not read ahead. */
-#define DIRECT_READAHEAD_BYTES (256u * KIB)
 #define INFO_LOG_BYTES (4u * MIB)
 #define INFO_LOG_FILES 2u
 /*
@@ -188,9 +186,6 @@ static void database_set(rocksdb_options_t *database, const struct engine_rocksd
      * writes before the log's next sync returns. */
     rocksdb_options_set_use_direct_io_for_flush_and_compaction(
         database, direct_writes_work(options->directory));
-    if (options->direct_reads) {
-        rocksdb_options_compaction_readahead_size(database, DIRECT_READAHEAD_BYTES);
-    }
     /* One thread commits, so there is nothing to pipeline and nobody to wait for. */
     rocksdb_options_set_enable_pipelined_write(database, 0);
     rocksdb_options_set_allow_concurrent_memtable_write(database, 0);
@@ -261,8 +256,7 @@ void rocksdb_setup_init(struct rocksdb_setup *setup, const struct engine_rocksdb
     rocksdb_waits_use();
     setup->cache = cache_create(options->block_cache_bytes, options->memtable_bytes);
     setup->keys = options->keys;
-    setup->env = rocksdb_files_env_create(options->keys,
-                                          options->direct_reads ? FILES_DIRECT : FILES_CACHED);
+    setup->env = rocksdb_files_env_create(options->keys, FILES_CACHED);
     setup->compaction = compaction_options_create(options);
     threads_start(setup->env, options);
     setup->rows = rocksdb_options_create();

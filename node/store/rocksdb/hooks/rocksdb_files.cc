@@ -411,7 +411,7 @@ rocksdb_env_t *rocksdb_files_env_create(const struct data_keys *keys, enum files
 {
     /* From version 8 on, RocksDB would read a corrupt record of a kept log again forever. */
     const bool decodes = keys != nullptr || reading == FILES_EXPECT_ROT || ROCKSDB_MAJOR > 7;
-    const auto plain = rocksdb_prefetch_files(reading == FILES_DIRECT);
+    const auto plain = rocksdb_prefetch_files();
     return rocksdb_env_wrap(
         NewCompositeEnv(decodes ? std::make_shared<Files>(plain, keys) : plain));
 }

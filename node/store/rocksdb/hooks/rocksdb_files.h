@@ -15,7 +15,7 @@
 
 #include "base/data_keys.h"
 
-enum files_reading { FILES_CACHED, FILES_DIRECT, FILES_EXPECT_ROT };
+enum files_reading { FILES_CACHED, FILES_EXPECT_ROT };
 
 /* The keys outlive it; NULL: new files are plain. With keys or FILES_EXPECT_ROT, logs are read with
  * care for rot (log_block_disarm). For rocksdb_env_destroy. */

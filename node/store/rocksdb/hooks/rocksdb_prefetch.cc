@@ -3,8 +3,6 @@
 #include <mutex>
 #include <vector>
 
-#include "node/store/rocksdb/hooks/direct_table.h"
-
 namespace
 {
 
@@ -41,11 +39,6 @@ class Table final : public FSRandomAccessFileWrapper
     {
     }
 
-    explicit Table(std::unique_ptr<DirectTable> file)
-        : FSRandomAccessFileWrapper(file.get()), direct_(std::move(file))
-    {
-    }
-
     IOStatus Read(uint64_t offset, size_t size, const IOOptions &options, Slice *result,
                   char *scratch, IODebugContext *debug) const override
     {
@@ -69,25 +62,19 @@ class Table final : public FSRandomAccessFileWrapper
   private:
     void Note(uint64_t offset, size_t size) const
     {
-        if (direct_ != nullptr) {
-            direct_->Expect(offset, size);
-            return;
-        }
         const std::lock_guard<std::mutex> lock(blocks_mutex);
         if (blocks.size() < BLOCKS_MAX) {
             blocks.push_back({file_, offset, size});
         }
     }
 
-    /* It has one of them. */
     std::shared_ptr<FSRandomAccessFile> file_;
-    std::unique_ptr<DirectTable> direct_;
 };
 
 class Files final : public FileSystemWrapper
 {
   public:
-    explicit Files(bool is_direct) : FileSystemWrapper(FileSystem::Default()), is_direct_(is_direct)
+    Files() : FileSystemWrapper(FileSystem::Default())
     {
     }
 
@@ -103,26 +90,19 @@ class Files final : public FileSystemWrapper
         if (mode != Mode::WAITING) {
             return miss();
         }
-        if (auto direct = is_direct_ ? DirectTable::Open(path) : nullptr) {
-            *file = std::make_unique<Table>(std::move(direct));
-            return IOStatus::OK();
-        }
         IOStatus status = target()->NewRandomAccessFile(path, options, file, debug);
         if (status.ok()) {
             *file = std::make_unique<Table>(std::move(*file));
         }
         return status;
     }
-
-  private:
-    bool is_direct_;
 };
 
 } // namespace
 
-std::shared_ptr<FileSystem> rocksdb_prefetch_files(bool is_direct)
+std::shared_ptr<FileSystem> rocksdb_prefetch_files()
 {
-    return std::make_shared<Files>(is_direct);
+    return std::make_shared<Files>();
 }
 
 void rocksdb_prefetch_collect(void)

@@ -11,8 +11,7 @@
 #ifdef __cplusplus
 #include <rocksdb/file_system.h>
 
-/* `is_direct`: with files/direct_table.h, if the file system allows it. */
-std::shared_ptr<rocksdb::FileSystem> rocksdb_prefetch_files(bool is_direct);
+std::shared_ptr<rocksdb::FileSystem> rocksdb_prefetch_files();
 
 extern "C" {
 #endif

@@ -25,7 +25,6 @@ static void a_store_is_opened_as_configured_and_one_that_is_filled_at_full_speed
         assert_int_equal(opened.is_copy, opened.background_bytes_per_s == 0);
         assert_int_equal(opened.block_cache_bytes, 6 * CONFIG_GIB);
         assert_int_equal(opened.background_bytes_per_s, fills ? 0 : 5 * CONFIG_GIB);
-        assert_true(opened.direct_reads);
         assert_int_equal(opened.background_threads, 7);
         assert_int_equal(opened.disk_reserve_bytes, 7 * CONFIG_GIB);
         assert_int_equal(opened.log_kept_s, fills ? 0 : 3);

@@ -19,7 +19,6 @@ static char *directory;
 static const struct data_keys *engine_keys; /* that it is opened with */
 static uint64_t engine_log_kept_s;
 static uint64_t engine_bytes_per_s;
-static bool engine_direct_reads;
 static size_t files_before; /* no test leaves more open */
 static char text[ENGINE_TEXT_MAX_BYTES];
 
@@ -48,7 +47,6 @@ static inline enum columba_error open_engine(struct engine **out_engine)
                                                    .keys = engine_keys,
                                                    .memtable_bytes = 1 * MIB,
                                                    .block_cache_bytes = 1 * MIB,
-                                                   .direct_reads = engine_direct_reads,
                                                    .log_kept_s = engine_log_kept_s,
                                                    .background_bytes_per_s = engine_bytes_per_s,
                                                    .background_threads = 1,

@@ -93,7 +93,6 @@ static void an_index_that_left_the_cache_is_not_taken_for_an_empty_table(void **
     const struct engine_rocksdb_options options = {.directory = directory,
                                                    .memtable_bytes = MIB,
                                                    .block_cache_bytes = 1,
-                                                   .direct_reads = engine_direct_reads,
                                                    .background_threads = 1,
                                                    .open_files_max = 512};
     const struct key_bytes key = arrival_key(TABLE_ROWS + 1);
@@ -243,7 +242,6 @@ static void reads_from_the_disk_have_level_0_merged_and_see_the_same_rows(void *
     const struct engine_rocksdb_options options = {.directory = directory,
                                                    .memtable_bytes = MIB,
                                                    .block_cache_bytes = 1,
-                                                   .direct_reads = engine_direct_reads,
                                                    .background_bytes_per_s = 1024 * MIB,
                                                    .level0_tables = 16,
                                                    .background_threads = 1,
@@ -381,7 +379,5 @@ int main(void)
         TEST(every_scan_yields_what_the_engine_in_memory_does),
         TEST(reads_from_the_disk_have_level_0_merged_and_see_the_same_rows),
     };
-    const int failed = cmocka_run_group_tests_name("cached", tests, NULL, NULL);
-    engine_direct_reads = true;
-    return failed + cmocka_run_group_tests_name("direct", tests, NULL, NULL);
+    return cmocka_run_group_tests(tests, NULL, NULL);
 }

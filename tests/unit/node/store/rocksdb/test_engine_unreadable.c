@@ -158,7 +158,5 @@ int main(void)
     int failed = test_engine_faults() + test_engine_edges();
     failed += cmocka_run_group_tests_name("plain", tests, NULL, NULL);
     engine_keys = &keys;
-    failed += cmocka_run_group_tests_name("encrypted", tests, NULL, NULL);
-    engine_direct_reads = true;
-    return failed + cmocka_run_group_tests_name("encrypted and direct", tests, NULL, NULL);
+    return failed + cmocka_run_group_tests_name("encrypted", tests, NULL, NULL);
 }
