@@ -112,6 +112,7 @@ static void event_request(struct core *core, const struct event *event)
     COLUMBA_ASSERT(event->request.connection != 0);
     COLUMBA_ASSERT(event->request.message != NULL);
     if (event->request.node == NODE_NONE) {
+        core->repair.requests++;
         if (!clock_refuses(core, event)) {
             request_from_client(core, event);
         }

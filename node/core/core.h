@@ -119,6 +119,9 @@ struct core_config {
     bool notes_acts;    /* EFFECT_NOTE is */
     bool checks_sends;  /* EFFECT_CHECK is */
     uint64_t seed;      /* for jitter */
+    /* Where the first rounds of repair and trimming begin. They take days on a large store, so with
+     * a fixed place, restarts would keep them from ever reaching the end of the ring. */
+    uint64_t rounds_first_token;
     /* A confirmation spares only that device its push, not the user's other devices. */
     bool pushes_each_device;
 };

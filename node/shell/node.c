@@ -198,6 +198,7 @@ static struct core_config config_for_core(struct node *node)
     made.wakes_devices = *config->push_command != '\0' || *config->push_url != '\0';
     made.pushes_each_device = config->push_silences != 0;
     made.notes_acts = config->audit_members != 0;
+    made.rounds_first_token = random_next(&node->random);
     made.seed = random_next(&node->random);
     return made;
 }

@@ -246,6 +246,12 @@ static void devices_read(struct core *core, struct op *op)
 
 static void round_end(struct core *core, struct op *op)
 {
+    if (core->trim.wraps) {
+        core->trim = (struct trim){
+            .begun_ms = core->trim.begun_ms, .is_running = true, .is_late = core->trim.is_late};
+        step_end(core, op);
+        return;
+    }
     trim_end(core, op, core->config.trim_round_ms);
     const uint64_t due_ms = core->trim.due_ms;
     core->trim = (struct trim){.due_ms = due_ms, .begun_ms = due_ms};
@@ -312,6 +318,8 @@ void trim_tick(struct core *core)
             core->now_ms + (config->trim_first_ms < config->trim_round_ms ? config->trim_first_ms
                                                                           : config->trim_round_ms);
         trim->begun_ms = trim->due_ms;
+        trim->token = config->rounds_first_token;
+        trim->wraps = trim->token != 0;
     }
     if (!trim->is_running && core->now_ms >= trim->due_ms && core->mode == NODE_SERVING) {
         trim_begin(core);

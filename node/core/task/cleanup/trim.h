@@ -31,6 +31,7 @@ struct trim {
     uint64_t begun_ms; /* when the round's first step was due */
     bool is_running;
     bool is_late;
+    bool wraps; /* it began within the ring, and goes on at the start without a pause */
 };
 
 void trim_tick(struct core *core);

@@ -1,5 +1,6 @@
 #include "node/core/task/repair/repair.h"
 
+#include <sys/param.h>
 #include <xxhash.h>
 
 #include "base/assert.h"
@@ -15,6 +16,9 @@
 #define SCRUB_MS (UINT64_C(7) * 24 * 3600 * 1000)
 /* So much slower while one of the two is busy. */
 #define BUSY_FACTOR 16u
+/* So many client requests a second halve the rate of a round that nobody waits for. */
+#define YIELD_REQUESTS_PER_S 100u
+#define LOAD_WINDOW_MS 1000u
 /* A round this old no longer yields. Purging waits for rounds, and on a node of terabytes that is
  * always busy, remnants would pile up faster than they are compared. */
 #define OVERDUE_S (UINT64_C(7) * 24 * 3600)
@@ -60,6 +64,7 @@ static void repair_begin(struct core *core)
     struct repair *repair = &core->repair;
     repair->from_ms = core->now_ms + (core->is_rebuilding ? core->config.write_timeout_ms : 0);
     repair_map_change(&repair->map, NULL, core->unix_ms);
+    repair->node = (uint16_t)(core->config.rounds_first_token % repair->map.peer_count);
     repair->take_ms = core->now_ms + core->config.repair_pause_ms;
     repair->due_ms = core->is_rebuilding ? repair->from_ms : repair->take_ms;
     repair->scrub_ms = core->now_ms + SCRUB_MS / CHANGES_PIECES;
@@ -221,6 +226,15 @@ static void comparison_begin(struct core *core)
     core->counters.comparisons++;
 }
 
+/* What the first pass with a node leaves out stays due, and the second begins with it. */
+static uint64_t pass_begin(struct core *core)
+{
+    struct repair_peer *peer = &core->repair.map.peers[core->repair.node];
+    const uint64_t piece = peer->was_visited ? 0 : piece_of(core->config.rounds_first_token);
+    peer->was_visited = true;
+    return piece << CHANGES_SHIFT;
+}
+
 /* False: nothing is to be compared now. */
 static bool comparison_next(struct core *core)
 {
@@ -232,7 +246,8 @@ static bool comparison_next(struct core *core)
             repair->stretch.last = UINT64_MAX;
             return false;
         }
-        if (repair_map_take(&repair->map, &core->cluster, repair->node, 0, &repair->stretch)) {
+        token = pass_begin(core);
+        if (repair_map_take(&repair->map, &core->cluster, repair->node, token, &repair->stretch)) {
             break;
         }
         token = 0;
@@ -263,12 +278,38 @@ static bool round_is_overdue(const struct core *core)
            core->unix_ms / 1000 > begun_s + OVERDUE_S;
 }
 
+static void load_measure(struct core *core)
+{
+    struct repair *repair = &core->repair;
+    COLUMBA_ASSERT(core->now_ms >= repair->counted_ms);
+    const uint64_t window_ms = core->now_ms - repair->counted_ms;
+    if (window_ms >= LOAD_WINDOW_MS) {
+        repair->requests_per_s = repair->requests * 1000 / window_ms;
+        repair->requests = 0;
+        repair->counted_ms = core->now_ms;
+    }
+}
+
+/* Clients that mostly read leave no backlog of commits, but need the same disk and CPU. */
+static uint64_t comparison_rate(const struct core *core)
+{
+    const struct repair *repair = &core->repair;
+    if (round_is_overdue(core)) {
+        return repair_rate(core, false);
+    }
+    const bool is_busy = repair->is_other_busy || compare_is_in_the_way(core);
+    const uint64_t rate = repair_rate(core, is_busy);
+    if (is_busy || is_awaited(core) || repair->order.task != 0) {
+        return rate;
+    }
+    return rate / MIN(1 + repair->requests_per_s / YIELD_REQUESTS_PER_S, BUSY_FACTOR);
+}
+
 /* By the bytes that were looked at. */
 static void pause_take(struct core *core, uint64_t bytes)
 {
     struct repair *repair = &core->repair;
-    const bool is_busy = repair->is_other_busy || compare_is_in_the_way(core);
-    uint64_t rate = repair_rate(core, is_busy && !round_is_overdue(core));
+    uint64_t rate = comparison_rate(core);
     rate = rate == 0 ? 1 : rate;
     repair->looked += bytes;
     uint64_t pause_ms = repair->looked * 1000 / rate;
@@ -533,6 +574,7 @@ static uint64_t step_due_ms(const struct core *core)
 void repair_tick(struct core *core)
 {
     struct repair *repair = &core->repair;
+    load_measure(core);
     /* When it is right again, too: an order may have begun rounds by the wrong one. */
     if (core->clock_is_wrong != repair->is_in_doubt) {
         repair_map_doubt(&repair->map);

@@ -22,7 +22,7 @@
  *
  * One question at a time, while the rows that earlier ones found are mended; and a pause by the
  * bytes that were looked at: so many a second, and a small part of it while writes wait for their
- * commit, on either side, unless the round is a week old.
+ * commit, on either side, or clients keep this node busy, unless the round is a week old.
  */
 #ifndef COLUMBA_NODE_CORE_TASK_REPAIR_H
 #define COLUMBA_NODE_CORE_TASK_REPAIR_H
@@ -65,6 +65,9 @@ struct repair {
     uint64_t taken_batch; /* those that were taken last are in this one, or before */
     uint64_t scrub_ms;    /* when the next piece is compared for its age */
     uint32_t scrubbed;
+    uint64_t requests; /* from clients, since `counted_ms` */
+    uint64_t counted_ms;
+    uint64_t requests_per_s; /* before that */
 };
 
 int repair_init(struct repair *repair, struct memory *memory, const struct cluster *cluster);

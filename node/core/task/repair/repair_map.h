@@ -36,6 +36,7 @@ struct repair_peer {
     struct changes broken;
     uint64_t tables;     /* for which the piece was taken that was taken last; 0: all */
     bool was_ordered;    /* … and why */
+    bool was_visited;    /* since this process began */
     bool was_rebuilding; /* since this process began: it had lost its data, too */
 };
 

@@ -774,9 +774,51 @@ static void whatever_allocation_fails_rows_have_come_or_are_left_to_comparisons(
     }
 }
 
+static void the_first_round_begins_within_the_ring_and_still_covers_all_of_it(void **state)
+{
+    (void)state;
+    ring_open(2);
+    solo.config.rounds_first_token = piece_first(3000) + 5;
+    solo_start();
+    solo_wait(solo.config.repair_pause_ms + 5 * SECOND_MS);
+    assert_int_equal(first_of(&peers.questions[0]), piece_first(3000));
+    for (uint64_t piece = 0; piece < CHANGES_PIECES; piece++) {
+        assert_int_equal(questions_about(piece_first(piece)), 1);
+    }
+}
+
+static void repair_yields_to_clients_unless_an_operator_waits_for_it(void **state)
+{
+    (void)state;
+    static const struct {
+        unsigned requests_per_s;
+        bool is_ordered;
+        uint64_t pause_ms;
+    } cases[] = {{50, false, 125}, {150, false, 250}, {350, false, 500}, {350, true, 125}};
+    for (size_t i = 0; i < COUNT_OF(cases); i++) {
+        ring_open(2);
+        solo.config.repair_pause_ms = 3 * SECOND_MS;
+        peers.claimed_bytes = RATE / 8;
+        solo_start();
+        for (unsigned tenth = 0; tenth < 50; tenth++) {
+            if (tenth == 25 && cases[i].is_ordered) {
+                all_order();
+            }
+            for (unsigned k = 0; k < cases[i].requests_per_s / 10; k++) {
+                solo_post(NODE_NONE, MESSAGE(INBOX_READ, .inbox_read = {.list = UINT8_MAX}));
+            }
+            solo_wait(SECOND_MS / 10);
+        }
+        assert_in_range(peers.questions[1].at_ms - peers.questions[0].at_ms, cases[i].pause_ms,
+                        cases[i].pause_ms + 3);
+    }
+}
+
 int test_solo_repair(void)
 {
     const struct CMUnitTest tests[] = {
+        TEST(repair_yields_to_clients_unless_an_operator_waits_for_it),
+        TEST(the_first_round_begins_within_the_ring_and_still_covers_all_of_it),
         TEST(each_comparison_has_a_key_of_its_own_and_says_what_is_over),
         TEST(questions_keep_to_the_rate_and_to_a_part_of_it_where_the_other_is_busy),
         TEST(a_round_that_is_a_week_old_no_longer_yields),

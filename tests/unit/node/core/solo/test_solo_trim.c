@@ -433,9 +433,28 @@ static void a_late_round_trims_nothing_without_a_quorum(void **state)
     assert_int_equal(solo_counters().log_rows_trimmed, 20);
 }
 
+static void the_first_round_begins_within_the_ring_and_still_reaches_everybody(void **state)
+{
+    (void)state;
+    const struct id users[] = {ANN, user_of("ben")};
+    const uint64_t tokens[] = {token_of_partition(PARTITION_USER, &users[0]),
+                               token_of_partition(PARTITION_USER, &users[1])};
+    const unsigned later = tokens[1] > tokens[0];
+    solo.config.rounds_first_token = tokens[later];
+    trimming_start();
+    user_row_put(users[1 - later], 1, solo.unix_ms);
+    user_row_put(users[later], 1, solo.unix_ms);
+    user_row_put(users[later], 2, solo.unix_ms);
+    solo_wait(ROUND_MS + 10);
+    assert_int_equal(solo_counters().log_rows_trimmed, 2);
+    solo_wait(SECOND_MS);
+    assert_int_equal(solo_counters().log_rows_trimmed, 3);
+}
+
 int test_solo_trim(void)
 {
     const struct CMUnitTest tests[] = {
+        TEST(the_first_round_begins_within_the_ring_and_still_reaches_everybody),
         TEST(each_round_goes_through_all_logs_however_long_they_are),
         TEST(a_row_goes_once_though_the_disk_is_slower_than_the_steps),
         TEST(rows_stay_while_a_linked_device_may_need_them),
