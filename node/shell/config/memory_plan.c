@@ -2,6 +2,7 @@
 
 #include <sys/param.h>
 
+#include "base/assert.h"
 #include "node/shell/config/option.h"
 
 /* Code, stacks, connections and the core's fixed tables, with the default limits. */
@@ -13,23 +14,33 @@
 #define CONVERSATIONS_FIXED 100000u
 /* Six members as a coordinator, and the versions of eight conversations as a replica. */
 #define CONVERSATION_BYTES 420u
+/* A queue needs room for the largest requests, and little more on a larger machine. Beyond this
+ * size, a queue's parts grow so many times more slowly. The history cache gets what that saves. */
+#define QUEUE_PART_BYTES (UINT64_C(4) * MIB)
+#define QUEUE_GROWTH_DIVISOR 6u
+#define HISTORY_SAVED_PARTS_MAX 26u
+/* The tail of the users' logs grows beyond what FIXED_BYTES holds at the history cache's expense.
+ */
+#define LOG_EVENTS_FIXED (1u << 19)
+#define LOG_EVENT_MEMORY_BYTES UINT64_C(128)
 
 static const struct share {
     enum config_option option;
+    bool is_queue;
     uint32_t parts;
     uint32_t copies;  /* that can exist at once; 0: it is part of another row */
     uint32_t max_mib; /* a longer queue only adds delay, a larger memtable a longer replay */
 } shares[] = {
-    {CONFIG_block_cache_bytes, 10, 1, 1024 * 1024},
-    {CONFIG_history_cache_bytes, 6, 1, 1024 * 1024},
-    {CONFIG_memtable_bytes, 4, 6, 256}, /* three for each of two column families */
-    {CONFIG_batch_max_bytes, 2, 4, 64}, /* two batches, in buffers that grow by doubling */
-    {CONFIG_operations_bytes_max, 16, 1, 192},
-    {CONFIG_request_bytes_max, 8, 0, 128},
-    {CONFIG_input_max_bytes, 4, 1, 256},
-    {CONFIG_output_max_bytes, 4, 1, 128},
-    {CONFIG_peers_output_max_bytes, 8, 1, 256},
-    {CONFIG_peer_output_max_bytes, 2, 0, 64}, /* a frozen node leaves room for the others */
+    {CONFIG_block_cache_bytes, false, 10, 1, 1024 * 1024},
+    {CONFIG_history_cache_bytes, false, 6, 1, 1024 * 1024},
+    {CONFIG_memtable_bytes, false, 4, 6, 256}, /* three for each of two column families */
+    {CONFIG_batch_max_bytes, true, 2, 4, 64},  /* two batches, in buffers that grow by doubling */
+    {CONFIG_operations_bytes_max, true, 16, 1, 192},
+    {CONFIG_request_bytes_max, true, 8, 0, 128},
+    {CONFIG_input_max_bytes, true, 4, 1, 256},
+    {CONFIG_output_max_bytes, true, 4, 1, 128},
+    {CONFIG_peers_output_max_bytes, true, 8, 1, 256},
+    {CONFIG_peer_output_max_bytes, true, 2, 0, 64}, /* a frozen node leaves room for the others */
 };
 #define SHARE_COUNT (sizeof shares / sizeof *shares)
 
@@ -45,20 +56,36 @@ void memory_plan_apply(struct config *config, uint64_t available_bytes)
 {
     auto_set(config, CONFIG_memory_limit_bytes, available_bytes);
     const uint64_t part = (config->memory_limit_bytes - FIXED_BYTES) / PARTS;
+    const uint64_t base = MIN(part, QUEUE_PART_BYTES);
+    const uint64_t queue_part = base + (part - base) / QUEUE_GROWTH_DIVISOR;
+    uint64_t saved = 0;
     for (const struct share *share = shares; share < shares + SHARE_COUNT; share++) {
-        auto_set(config, share->option, MIN(share->parts * part, share->max_mib * (uint64_t)MIB));
+        const uint64_t wanted = share->parts * (share->is_queue ? queue_part : part);
+        const uint64_t bytes = MIN(wanted, share->max_mib * (uint64_t)MIB);
+        auto_set(config, share->option, bytes);
+        saved += share->copies * (share->parts * part - bytes);
     }
+    const uint32_t events = MAX(memory_plan_log_events(config), LOG_EVENTS_FIXED);
+    const uint64_t tail_bytes = (events - LOG_EVENTS_FIXED) * LOG_EVENT_MEMORY_BYTES;
+    COLUMBA_ASSERT(saved >= tail_bytes);
+    saved -= tail_bytes;
+    const uint64_t history =
+        config->history_cache_bytes + MIN(saved, HISTORY_SAVED_PARTS_MAX * part);
+    auto_set(config, CONFIG_history_cache_bytes,
+             MIN(history, options[CONFIG_history_cache_bytes].max));
     if (config->is_auto[CONFIG_conversations_cached_max]) {
         const uint64_t count = CONVERSATIONS_FIXED + CONVERSATION_PARTS * part / CONVERSATION_BYTES;
         config->conversations_cached_max = MIN(count, options[CONFIG_conversations_cached_max].max);
     }
 }
 
-/* It takes up to 250 MiB, which the capped queues leave unused at this size. More events would
- * delay inbox reads after a start. */
+/* More events would delay inbox reads after a start. */
 uint32_t memory_plan_log_events(const struct config *config)
 {
-    return config->memory_limit_bytes >= UINT64_C(3072) * MIB ? 1u << 21 : 0;
+    if (config->memory_limit_bytes >= UINT64_C(2048) * MIB) {
+        return 4 * LOG_EVENTS_FIXED;
+    }
+    return config->memory_limit_bytes >= UINT64_C(1536) * MIB ? 2 * LOG_EVENTS_FIXED : 0;
 }
 
 uint64_t memory_plan_ceiling_bytes(const struct config *config)

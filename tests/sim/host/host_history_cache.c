@@ -54,7 +54,7 @@ static void page_check(const struct host *host, const struct cached_page *page)
 
 void host_history_cache_check(const struct host *host)
 {
-    const uint64_t durable = host->core->batch.durable;
+    const uint64_t durable = host->core->history_cache.earlier_batches + host->core->batch.durable;
     const struct list *pages = &host->core->history_cache.by_use;
     for (const struct list *at = pages->next; at != pages; at = at->next) {
         const struct cached_page *page = container_of(at, struct cached_page, by_use);

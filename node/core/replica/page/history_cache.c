@@ -133,17 +133,30 @@ void history_cache_clear(struct history_cache *cache)
     cache->scratch = NULL;
 }
 
-void history_cache_restart(struct history_cache *cache, uint64_t durable)
+/* 0: this core has not changed it. */
+static uint64_t page_batch(const struct history_cache *cache, const struct cached_page *page)
+{
+    return page->written > cache->earlier_batches ? page->written - cache->earlier_batches : 0;
+}
+
+static void uncommitted_remove(struct history_cache *cache, uint64_t durable)
 {
     list_for_each_safe(link, &cache->by_use)
     {
         struct cached_page *page = container_of(link, struct cached_page, by_use);
-        if (page->written > durable) {
+        if (page_batch(cache, page) > durable) {
             page_remove(cache, page);
-        } else {
-            page->written = 0;
         }
     }
+}
+
+void history_cache_restart(struct history_cache *cache, uint64_t durable)
+{
+    if (cache->last_batch > durable) {
+        uncommitted_remove(cache, durable);
+    }
+    cache->earlier_batches += durable;
+    cache->last_batch = 0;
 }
 
 static struct newest_rows rows_trim(struct newest_rows rows, uint32_t row_limit)
@@ -202,7 +215,7 @@ void history_cache_load(struct history_cache *cache, const uint8_t *prefix, stru
     struct cached_page *page = page_create(cache, rows, row_limit);
     if (page != NULL) {
         memcpy(page->prefix, prefix, KEY_PREFIX_BYTES);
-        page->written = batch;
+        page->written = cache->earlier_batches + batch;
         /* A write must not save a page from eviction. */
         list_insert_after(old != NULL ? &old->by_use : cache->by_use.previous, &page->by_use);
     }
@@ -314,13 +327,14 @@ void history_cache_write(struct history_cache *cache, struct slice key, struct s
     if (page == NULL) {
         return;
     }
+    cache->last_batch = batch;
     struct packed_row packed = {.table = row_key_table(key), .row = row};
     if (row.size == 0 || !row_key_clustering(key, &packed.clustering)) {
         page_remove(cache, page);
         return;
     }
     if (page_prepend(page, &packed)) {
-        page->written = batch;
+        page->written = cache->earlier_batches + batch;
         return;
     }
     const struct split split = page_split(page, &packed);
@@ -345,7 +359,7 @@ const struct cached_page *history_cache_get(struct history_cache *cache, const u
     }
     list_remove(&page->by_use);
     list_append(&cache->by_use, &page->by_use);
-    return page->written <= durable ? page : NULL;
+    return page_batch(cache, page) <= durable ? page : NULL;
 }
 
 bool history_cache_may_load(const struct last_writes *writes, const struct page_span *span,

@@ -40,8 +40,12 @@ struct history_cache {
     uint64_t seed;
     uint64_t bytes; /* of pages and buckets */
     uint64_t max_bytes;
-    struct list by_use; /* least recently read first */
-    uint8_t *scratch;   /* holds the result of any page's scan, until the next call */
+    /* Pages count the batches of earlier cores too, so that a restart need not visit millions of
+     * them. */
+    uint64_t earlier_batches;
+    uint64_t last_batch; /* of this core that may have changed a page */
+    struct list by_use;  /* least recently read first */
+    uint8_t *scratch;    /* holds the result of any page's scan, until the next call */
 };
 
 /* `max_bytes` of 0 disables it. Returns -1 without memory. */

@@ -282,9 +282,28 @@ static void a_second_copy_of_an_expiring_message_removes_the_page(void **state)
     close_all();
 }
 
+static void a_restart_keeps_the_committed_pages_and_counts_batches_anew(void **state)
+{
+    (void)state;
+    open_with(MEBIBYTE);
+    for (uint32_t conversation = 0; conversation < 2; conversation++) {
+        load(conversation);
+        write_both(key_of(conversation, 1), text_row(10), 7 + conversation);
+    }
+    history_cache_restart(&cache, 7);
+    assert_non_null(get(0, 0));
+    assert_null(get(1, UINT64_MAX));
+    write_both(key_of(0, 2), text_row(10), 1);
+    assert_null(get(0, 0));
+    assert_non_null(get(0, 1));
+    assert_non_null(get(0, UINT64_MAX));
+    close_all();
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
+        cmocka_unit_test(a_restart_keeps_the_committed_pages_and_counts_batches_anew),
         cmocka_unit_test(a_page_is_not_loaded_until_the_writes_to_its_own_tables_are_committed),
         cmocka_unit_test(a_hit_equals_the_store_after_any_writes_and_failed_allocations),
         cmocka_unit_test(members_equal_the_store_from_an_empty_page_to_beyond_its_limit),
