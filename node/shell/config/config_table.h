@@ -128,13 +128,13 @@
     X(CHOICE, direct_reads, "direct_reads", "false", 0, 0, "false|true",                            \
       "Has no effect. It is accepted so that older configuration files load.") \
     X(BYTES, background_bytes_per_s, "background_write_rate", "64MiB", 1 * MIB, 64 * CONFIG_GIB, "", \
-      "Bytes per second written by flushes and compactions, so that they do not delay commits. A busy node with little backlog compacts at a quarter of this rate. A node that falls behind uses up to eight times as much.") \
+      "Bytes per second written by flushes and compactions, so that they do not delay commits. A busy node with little backlog compacts at a quarter of this rate. While many reads wait for the disk, flushes and compactions get a third as much. A node that falls behind uses up to eight times as much.") \
     X(BYTES, disk_reserve_bytes, "disk_reserve", "0", 0, 1024 * CONFIG_GIB, "",                     \
       "Free space below which the node rejects writes but still serves reads. 0: 5% of the disk, at most 1 GiB. It is never less than four memtables, which the store needs to reopen.") \
     X(BYTES, fingerprint_bytes_per_s, "fingerprint_rate", "32MiB", 0, 64 * CONFIG_GIB, "",          \
       "Has no effect. It is accepted so that older configuration files load.") \
     X(BYTES, repair_bytes_per_s, "repair_rate", "16MiB", 0, 64 * CONFIG_GIB, "",                     \
-      "Bytes per second that anti-entropy repair reads. While writes are waiting, it reads at a sixteenth of this rate, unless its current round began over a week ago. 0: disabled, leaving only read repair.") \
+      "Bytes per second that anti-entropy repair reads. On a busy node it slows down to a sixteenth of this rate, unless its current round began over a week ago. 0: disabled, leaving only read repair.") \
     X(DURATION, repair_pause_ms, "repair_pause", "60s", 10, 86400000, "",                           \
       "Delay between a write and the anti-entropy repair of its range.")                            \
     X(NUMBER, background_threads, "background_threads", "2", 1, 64, "",                             \

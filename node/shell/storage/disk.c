@@ -113,7 +113,8 @@ static void look_fired(uv_timer_t *timer)
     turn_begin(node);
     room_look(node);
     damage_look(node);
-    storage_busy_set(node->engine, node->turn.pace.load_permille > PACE_FREE_PERMILLE);
+    storage_busy_set(node->engine, node->turn.pace.load_permille > PACE_FREE_PERMILLE,
+                     node->turn.pace.reads_per_s > PACE_FREE_READS_PER_S);
     node->engine->table->forget(node->engine, core_forget_ms(node->core));
 }
 

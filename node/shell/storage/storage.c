@@ -56,9 +56,9 @@ void storage_retune(const struct config *config, struct engine *engine)
     engine_rocksdb_rate_set(engine, config->background_bytes_per_s);
 }
 
-void storage_busy_set(struct engine *engine, bool is_busy)
+void storage_busy_set(struct engine *engine, bool is_busy, bool is_reading)
 {
-    engine_rocksdb_busy_set(engine, is_busy);
+    engine_rocksdb_busy_set(engine, is_busy, is_reading);
 }
 
 uint32_t storage_pressure(struct engine *engine)
@@ -72,10 +72,11 @@ uint32_t storage_pressure(struct engine *engine)
     return 0;
 }
 
-void storage_busy_set(struct engine *engine, bool is_busy)
+void storage_busy_set(struct engine *engine, bool is_busy, bool is_reading)
 {
     (void)engine;
     (void)is_busy;
+    (void)is_reading;
 }
 
 void storage_retune(const struct config *config, struct engine *engine)

@@ -27,7 +27,7 @@ enum columba_error storage_check(const char *directory, const struct data_keys *
 /* Applies a reloaded configuration. */
 void storage_retune(const struct config *config, struct engine *engine);
 /* A few times a second: whether compaction should yield to clients. */
-void storage_busy_set(struct engine *engine, bool is_busy);
+void storage_busy_set(struct engine *engine, bool is_busy, bool is_reading);
 /* See node/store/engine/write_pressure.h. */
 uint32_t storage_pressure(struct engine *engine);
 

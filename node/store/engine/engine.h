@@ -200,7 +200,7 @@ struct engine_rocksdb_options {
     uint64_t disk_reserve_bytes;
     /* Commits are dated, and logs stay so long after they were closed; 0: neither. */
     uint64_t log_kept_s;
-    uint32_t level0_tables; /* flushes that are compacted together; at least LEVEL0_TABLES_MIN */
+    uint32_t level0_tables; /* memtables' bytes in a batch; at least LEVEL0_TABLES_MIN */
     uint32_t background_threads;
     uint32_t open_files_max;
     /* A copy, written in key order. Flushes get the last level's compression, so that it takes no

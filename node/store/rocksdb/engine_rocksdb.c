@@ -545,13 +545,17 @@ void engine_rocksdb_rate_set(struct engine *engine, uint64_t bytes_per_s)
     }
 }
 
-void engine_rocksdb_busy_set(struct engine *engine, bool is_busy)
+#define READING_DIVISOR_MAX 3u
+
+void engine_rocksdb_busy_set(struct engine *engine, bool is_busy, bool is_reading)
 {
     if (engine->table != &rocksdb_table || rocksdb_engine_of(engine)->setup.rate == NULL) {
         return;
     }
     struct rocksdb_engine *rocksdb = rocksdb_engine_of(engine);
-    write_rate_slow_down(rocksdb->setup.rate, is_busy ? slowdown_allowed(rocksdb) : 1);
+    const uint64_t slowdown = is_busy || is_reading ? slowdown_allowed(rocksdb) : 1;
+    write_rate_slow_down(rocksdb->setup.rate, slowdown);
+    write_rate_divide(rocksdb->setup.rate, is_reading ? MIN(slowdown, READING_DIVISOR_MAX) : 1);
     pressure_sample(rocksdb); /* it falls without commits */
 }
 

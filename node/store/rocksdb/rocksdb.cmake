@@ -52,7 +52,7 @@ if(COLUMBA_ROCKSDB_STATIC AND uses_internals AND NOT COLUMBA_SANITIZE)
     endif()
     pkg_check_modules(ISAL REQUIRED IMPORTED_TARGET libisal)
     columba_library(columba_store_rocksdb_archive SOURCES rocksdb/hooks/rocksdb_crc.c
-        LIBS ${ROCKSDB_ARCHIVE} snappy z bz2 lz4 zstd stdc++ PkgConfig::ISAL)
+        LIBS ${ROCKSDB_ARCHIVE} snappy z bz2 lz4 zstd stdc++ m PkgConfig::ISAL)
     set(crc _ZN7rocksdb6crc32c6ExtendEjPKcm)
     target_compile_definitions(columba_store_rocksdb_archive PUBLIC ROCKSDB_CRC_SYMBOL="${crc}")
     target_link_options(columba_store_rocksdb_archive INTERFACE -Wl,--wrap=${crc},--undefined=__wrap_${crc})

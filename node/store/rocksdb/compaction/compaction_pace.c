@@ -73,10 +73,13 @@ struct compaction_backlog compaction_backlog_of(rocksdb_t *database,
     const struct levels levels = levels_of(database, family);
     const uint64_t batch_bytes = rocksdb_options_get_max_bytes_for_level_base(options);
     /* A merged table counts as the memtables that it would fill. */
-    const uint64_t memtables = levels.bytes[0] / rocksdb_options_get_write_buffer_size(options);
-    const int64_t tables = MAX(levels.tables[0], (int64_t)memtables);
+    const uint64_t memtable_bytes = rocksdb_options_get_write_buffer_size(options);
+    const int64_t by_bytes =
+        (int64_t)(levels.bytes[0] / memtable_bytes) - (int64_t)(batch_bytes / memtable_bytes);
+    const int64_t by_count =
+        levels.tables[0] - rocksdb_options_get_level0_file_num_compaction_trigger(options);
     return (struct compaction_backlog){
-        .extra_tables = tables - rocksdb_options_get_level0_file_num_compaction_trigger(options),
+        .extra_tables = MAX(by_bytes, by_count),
         .pending_batches = excess_bytes(&levels, batch_bytes, ratio_of(options)) / batch_bytes};
 }
 

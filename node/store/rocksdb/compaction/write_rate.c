@@ -15,6 +15,7 @@ void write_rate_init(struct write_rate *rate, uint64_t bytes_per_s)
     *rate = (struct write_rate){.mutex = PTHREAD_MUTEX_INITIALIZER,
                                 .bytes_per_s = bytes_per_s,
                                 .slowdown = 1,
+                                .divisor = 1,
                                 .speedup = 1};
 }
 
@@ -34,6 +35,12 @@ void write_rate_slow_down(struct write_rate *rate, uint64_t slowdown)
 {
     COLUMBA_ASSERT(slowdown >= 1);
     __atomic_store_n(&rate->slowdown, slowdown, __ATOMIC_RELAXED);
+}
+
+void write_rate_divide(struct write_rate *rate, uint64_t divisor)
+{
+    COLUMBA_ASSERT(divisor >= 1);
+    __atomic_store_n(&rate->divisor, divisor, __ATOMIC_RELAXED);
 }
 
 void write_rate_speed_up(struct write_rate *rate, uint64_t speedup)
@@ -62,8 +69,9 @@ static uint64_t used_after(uint64_t used_ns, uint64_t now_ns, uint64_t piece_ns)
 uint64_t write_rate_due_ns(struct write_rate *rate, uint64_t now_ns, uint64_t bytes, bool is_urgent)
 {
     bytes *= is_urgent ? 1 : __atomic_load_n(&rate->slowdown, __ATOMIC_RELAXED);
-    const uint64_t piece_ns =
-        bytes * NS_PER_S / write_rate_get(rate) / __atomic_load_n(&rate->speedup, __ATOMIC_RELAXED);
+    const uint64_t speedup = __atomic_load_n(&rate->speedup, __ATOMIC_RELAXED);
+    bytes *= speedup > 1 ? 1 : __atomic_load_n(&rate->divisor, __ATOMIC_RELAXED);
+    const uint64_t piece_ns = bytes * NS_PER_S / write_rate_get(rate) / speedup;
     pthread_mutex_lock(&rate->mutex);
     rate->all_ns = used_after(rate->all_ns, now_ns, piece_ns);
     if (is_urgent) {

@@ -20,7 +20,8 @@ struct write_rate {
     uint64_t all_ns;    /* on the monotonic clock: up to when all pieces have used the rate, */
     uint64_t urgent_ns; /* and the urgent ones */
     uint64_t slowdown;  /* of the other pieces */
-    uint64_t speedup;   /* of all pieces */
+    uint64_t divisor;
+    uint64_t speedup; /* of all pieces */
 };
 
 void write_rate_init(struct write_rate *rate, uint64_t bytes_per_s);
@@ -31,6 +32,8 @@ void write_rate_set(struct write_rate *rate, uint64_t bytes_per_s);
 void write_rate_slow_down(struct write_rate *rate, uint64_t slowdown);
 /* On any thread. The rate is multiplied by this, which is at least 1. */
 void write_rate_speed_up(struct write_rate *rate, uint64_t speedup);
+/* Slows urgent writes too, but only while there is no speed-up. */
+void write_rate_divide(struct write_rate *rate, uint64_t divisor);
 uint64_t write_rate_get(const struct write_rate *rate);
 /* The largest piece that is no burst. */
 uint64_t write_rate_piece_bytes(const struct write_rate *rate);
