@@ -6,8 +6,8 @@ if(COLUMBA_ROCKSDB)
     columba_library(columba_bench_floor SOURCES floor.c LIBS columba_store_rocksdb)
     columba_unit_test(bench_floor LIBS columba_bench_floor)
     columba_program(columba-bench
-        SOURCES backlog.c bare.c bench.c channel.c chat.c counter.c fleet.c idle.c load.c node_cpu.c
-                push.c reconnect.c report.c rows.c secure.c stalled.c workload.c
+        SOURCES backlog.c bare.c bench.c channel.c chat.c counter.c fleet.c idle.c ledger.c load.c
+                node_cpu.c push.c reconnect.c report.c rows.c secure.c stalled.c workload.c
         LIBS columba_tool columba_proto columba_trust columba_bench_floor columba_bench_mls m)
     set_property(TARGET columba-bench PROPERTY HAS_OWN_ROCKSDB ON) # its floor is the node's measure
 endif()

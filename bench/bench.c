@@ -14,6 +14,7 @@
 #include "bench/counter.h"
 #include "bench/floor.h"
 #include "bench/idle.h"
+#include "bench/ledger.h"
 #include "bench/mls.h"
 #include "bench/population.h"
 #include "bench/push.h"
@@ -80,6 +81,7 @@ struct options {
     char *prefix;
     char *directory;
     char *stop_file;
+    char *ledger;
 };
 
 static struct options defaults(void)
@@ -105,6 +107,7 @@ static void options_clear(struct options *options)
     free(options->prefix);
     free(options->directory);
     free(options->stop_file);
+    free(options->ledger);
 }
 
 static bool are_good(struct tool *tool, struct options *options)
@@ -144,6 +147,8 @@ static bool parse(struct tool *tool, int argc, const char **argv, struct options
          "chat, send, read: start at once, on the conversations of an earlier run", NULL},
         {"until", 0, POPT_ARG_STRING, &options->stop_file, 0,
          "stop measuring once this file exists", "FILE"},
+        {"ledger", 0, POPT_ARG_STRING, &options->ledger, 0,
+         "chat: append the acknowledged sends to this file; verify: read them from it", "FILE"},
         {"without-cpu", 0, POPT_ARG_NONE, &options->is_without_cpu, 0,
          "do not ask nodes for their CPU time, so that a node may be killed during the run", NULL},
         {"directory", 0, POPT_ARG_STRING, &options->directory, 0,
@@ -432,7 +437,7 @@ static enum tool_exit chat_with(struct tool *tool, const struct options *options
         options->live < options->conversations ? options->live : options->conversations;
     const bool is_good = workload_init(&workload) &&
                          (options->is_prepared || chat_prepare(&workload)) &&
-                         chat_measure(&workload, &load, (uint32_t)devices);
+                         chat_measure(&workload, &load, (uint32_t)devices, options->ledger);
     workload_clear(&workload);
     return is_good ? TOOL_DONE : TOOL_FAILED;
 }
@@ -444,6 +449,30 @@ static enum tool_exit run_chat(struct tool *tool, int argc, const char **argv)
     options.conversations = CHAT_CONVERSATIONS_DEFAULT;
     if (parse(tool, argc, argv, &options, &result)) {
         result = chat_with(tool, &options);
+    }
+    options_clear(&options);
+    return result;
+}
+
+static enum tool_exit verify_with(struct tool *tool, const struct options *options)
+{
+    enum tool_exit result;
+    if (options->ledger == NULL) {
+        return tool_wrong(tool, "verify needs --ledger FILE");
+    }
+    if (!connect_client(tool, options, &result)) {
+        return result;
+    }
+    const struct load_options load = load_options_of(options);
+    return ledger_verify(tool, options->ledger, &load) ? TOOL_DONE : TOOL_FAILED;
+}
+
+static enum tool_exit run_verify(struct tool *tool, int argc, const char **argv)
+{
+    struct options options = defaults();
+    enum tool_exit result;
+    if (parse(tool, argc, argv, &options, &result)) {
+        result = verify_with(tool, &options);
     }
     options_clear(&options);
     return result;
@@ -732,6 +761,15 @@ static const struct tool_command commands[] = {
         .text = "Writes the twelve rows of each send straight to RocksDB, without a cluster. The "
                 "result is a baseline for 'send'.",
         .examples = "columba-bench floor --seconds 1",
+    },
+    {
+        .name = "verify",
+        .run = run_verify,
+        .summary = "check that no acknowledged message is lost",
+        .usage = "--ledger FILE [--rate N] [OPTION...]",
+        .text = "Reads back each message that 'chat --ledger' recorded, and compares its body. A "
+                "message that has expired counts as lost.",
+        .examples = "columba-bench verify --ledger sends.txt",
     },
     TOOL_COMPLETION_ROW("columba-bench"),
     {.name = NULL},

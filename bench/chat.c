@@ -1,5 +1,6 @@
 #include "bench/chat.h"
 
+#include <errno.h>
 #include <inttypes.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -7,6 +8,7 @@
 
 #include "base/assert.h"
 #include "base/random.h"
+#include "bench/ledger.h"
 #include "bench/population.h"
 #include "bench/push.h"
 #include "bench/report.h"
@@ -51,8 +53,9 @@ static uint64_t history_ms(uint32_t index)
     return HISTORY_BEGIN_MS + UINT64_C(1000) * (index + 1);
 }
 
+/* `out_entry` may be NULL. */
 static struct columba_future *send_as(struct workload *workload, uint32_t conversation,
-                                      uint32_t member)
+                                      uint32_t member, struct ledger_entry *out_entry)
 {
     static uint8_t body[COLUMBA_BODY_MAX_BYTES];
     const struct name name = conversation_name(workload, conversation);
@@ -62,6 +65,9 @@ static struct columba_future *send_as(struct workload *workload, uint32_t conver
     memcpy(body, &sent_us, sizeof(sent_us)); /* push.c times the delivery from it */
     const struct columba_message_send send = {
         .from = sender.text, .to = name.text, .body = body, .body_bytes = workload->body_bytes};
+    if (out_entry != NULL) {
+        *out_entry = ledger_entry_of(&send);
+    }
     return columba_send(workload->client, &send, NULL);
 }
 
@@ -140,7 +146,7 @@ static struct columba_future *lane_call(struct lane *lane)
         return import_next(lane, history);
     }
     lane->has_conversation = false;
-    return send_as(workload, lane->conversation, 0);
+    return send_as(workload, lane->conversation, 0, NULL);
 }
 
 /* `finished` is NULL before the lane's first call. */
@@ -186,6 +192,8 @@ struct chat {
     struct load load;
     struct push push;
     uint64_t deliveries_due;
+    FILE *ledger;                /* NULL: none is kept */
+    struct ledger_entry sends[]; /* in flight, by slot */
 };
 
 static uint32_t listeners_in(const struct push *push, uint32_t conversation)
@@ -235,7 +243,8 @@ static struct columba_future *issue(struct load *load, void *context, uint64_t n
     *out_kind = choice < SENDS ? WORKLOAD_SEND : WORKLOAD_READ;
     if (choice < SENDS) {
         chat->deliveries_due += listeners_in(&chat->push, conversation);
-        return send_as(workload, conversation, member);
+        return send_as(workload, conversation, member,
+                       chat->ledger ? &chat->sends[load_slot(load)] : NULL);
     }
     if (choice < SENDS + NEWEST_PAGES) {
         return read_page(workload, conversation, member, NULL);
@@ -283,11 +292,40 @@ static bool run(struct chat *chat, struct tool *tool)
     return report.errors == 0;
 }
 
-bool chat_measure(struct workload *workload, const struct load_options *options, uint32_t devices)
+static void send_record(void *context, uint32_t slot, const struct columba_future *future)
+{
+    struct chat *chat = context;
+    COLUMBA_ASSERT(slot < chat->load.options.in_flight_max);
+    if (chat->load.ops[slot].kind == WORKLOAD_SEND) {
+        chat->sends[slot].message = columba_future_message(future);
+        ledger_append(chat->ledger, &chat->sends[slot]);
+    }
+}
+
+static bool run_with_ledger(struct chat *chat, struct tool *tool, const char *path)
+{
+    chat->ledger = fopen(path, "ae");
+    if (chat->ledger == NULL) {
+        tool_say(tool, "cannot write %s: %s", path, strerror(errno));
+        return false;
+    }
+    chat->load.succeeded = send_record;
+    const bool is_good = run(chat, tool);
+    chat->load.succeeded = NULL;
+    const bool has_failed = ferror(chat->ledger) != 0;
+    if (fclose(chat->ledger) != 0 || has_failed) {
+        tool_say(tool, "%s is incomplete: check the space on its disk", path);
+        return false;
+    }
+    return is_good;
+}
+
+bool chat_measure(struct workload *workload, const struct load_options *options, uint32_t devices,
+                  const char *ledger)
 {
     COLUMBA_ASSERT(workload->conversations >= POPULATION_LONG_ONE_IN);
     COLUMBA_ASSERT(devices <= workload->conversations);
-    struct chat *chat = calloc(1, sizeof(*chat));
+    struct chat *chat = calloc(1, sizeof(*chat) + options->in_flight_max * sizeof(*chat->sends));
     if (!chat) {
         tool_say(workload->tool, "out of memory");
         return false;
@@ -301,7 +339,8 @@ bool chat_measure(struct workload *workload, const struct load_options *options,
                                .context = chat,
                                .program = workload->tool->program,
                                .label = workload->tool->command};
-    const bool is_good = run(chat, workload->tool);
+    const bool is_good =
+        ledger ? run_with_ledger(chat, workload->tool, ledger) : run(chat, workload->tool);
     push_clear(&chat->push);
     load_clear(&chat->load);
     free(chat);

@@ -12,7 +12,9 @@
 
 /* Creates the conversations with their history. False: the error has been printed. */
 bool chat_prepare(struct workload *workload);
-/* Runs the load and prints the report. False: it could not run, or had errors. */
-bool chat_measure(struct workload *workload, const struct load_options *options, uint32_t devices);
+/* Runs the load and prints the report. False: it could not run, or had errors. Acknowledged sends
+ * are appended to the file `ledger`, unless that is NULL. */
+bool chat_measure(struct workload *workload, const struct load_options *options, uint32_t devices,
+                  const char *ledger);
 
 #endif

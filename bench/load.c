@@ -67,6 +67,9 @@ static void op_done(struct columba_future *future, void *user)
         }
         load->done += is_measured(load, now_us);
         load->total++;
+        if (load->succeeded) {
+            load->succeeded(load->context, (uint32_t)(op - load->ops), future);
+        }
     }
     columba_future_destroy(future);
     op->next_free = load->free_ops;

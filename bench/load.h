@@ -57,6 +57,8 @@ struct load {
     struct load_options options;
     load_issue issue;
     bool (*is_empty)(const struct columba_future *future); /* true is an error; may be NULL */
+    /* A call has succeeded. May be NULL. */
+    void (*succeeded)(void *context, uint32_t slot, const struct columba_future *future);
     void *context;
     const char *program; /* for messages */
     const char *label;   /* for the progress line */
@@ -83,6 +85,12 @@ bool load_run(struct load *load);
 void load_clear(struct load *load);
 /* Lets the client do what it has to, and the others. */
 void load_dispatch(struct load *load, int timeout_ms);
+
+/* Of the call that is being issued: below in_flight_max, and its own until it ends. */
+static inline uint32_t load_slot(const struct load *load)
+{
+    return (uint32_t)(load->free_ops - load->ops);
+}
 
 uint64_t load_now_us(void);
 

@@ -4,7 +4,7 @@ import math
 import time
 from collections.abc import Callable
 
-from .cluster import NODES, Cluster, Phase, Plan
+from .cluster import NODES, Cluster, Phase, Plan, cpu_us
 from .results import Note, is_timely
 from .stores import Evictor, large_files
 
@@ -15,7 +15,7 @@ RESOLUTION = 1.05
 PROBES_EXTRA_MAX = 4
 
 
-def search(passes: Callable[[int], bool], maximum: float, probes: int) -> None:
+def search(passes: Callable[[int], bool], peak: float, probes: int) -> None:
     """A staircase, up after a pass and down after a failure, and then bisection above its top.
 
     Bisection alone would take one stall of the machine for a ceiling.
@@ -29,7 +29,7 @@ def search(passes: Callable[[int], bool], maximum: float, probes: int) -> None:
         tried[whole] = passes(whole)
         return tried[whole]
 
-    rate, step, has_passed = FIRST_PROBE_SHARE * maximum, STEP, False
+    rate, step, has_passed = FIRST_PROBE_SHARE * peak, STEP, False
     while len(tried) < probes + (0 if any(tried.values()) else PROBES_EXTRA_MAX):
         was_rising, has_passed = has_passed, probe(rate)
         if has_passed:
@@ -47,6 +47,16 @@ def search(passes: Callable[[int], bool], maximum: float, probes: int) -> None:
         probe(math.sqrt(good * bad))
 
 
+def maximum(cluster: Cluster, plan: Plan, warmup_s: float) -> Phase:
+    """With the CPU time of the busiest server, which is the limit on separate machines."""
+    before = {pid: cpu_us([pid]) for pid in cluster.pids()}
+    phase = cluster.chat(plan, plan.sustain, warmup_s, 0)
+    used = [cpu_us([pid]) - earlier for pid, earlier in before.items()]
+    if any(used):
+        phase["busiest_cpu_us_per_op"] = phase["node_cpu_us_per_op"] * max(used) / sum(used)
+    return phase
+
+
 def measure(cluster: Cluster, plan: Plan, note: Note) -> None:
     probes: list[Phase] = []
     # Each load opens new connections, whose first requests are slow.
@@ -60,7 +70,7 @@ def measure(cluster: Cluster, plan: Plan, note: Note) -> None:
     stored = sum(large_files(cluster.folder).values())
     with Evictor(cluster.folder, plan.evict) as evictor:
         warmed = cluster.warm_up(plan)
-        peak = cluster.chat(plan, plan.sustain, warmup_s, 0)
+        peak = maximum(cluster, plan, warmup_s)
         note("sustained", peak)
         for rate in plan.rates:
             passes(rate)

@@ -26,6 +26,7 @@ class Plan:
     warmup: float
     jit_warmup: float
     sustain: float
+    steady: float
     seconds: float
     messages: int
     probes: int

@@ -1,4 +1,4 @@
-"""A build of Columba, and three nodes of it in a temporary folder."""
+"""A build of Columba, and nodes of it in a temporary folder."""
 
 import contextlib
 import json
@@ -15,21 +15,25 @@ from .command import ROOT, Failure, attempt, run, say
 
 SCRIPT = "cluster-scripts/columba-cluster"
 MAINTENANCE_MAX_S = 1200
-# The defaults rely on the page cache, which `chat` evicts. The other databases get all of --memory
-# for their caches. With these shares a node uses about as much in all as PostgreSQL's primary.
-MEMORY_SHARES = {"block_cache_size": 1 / 12, "history_cache_size": 7 / 12, "memtable_size": 1 / 10}
-# Its history cache holds only messages, so members and inboxes need the block cache.
-MEMORY_SHARES_0_2 = {
-    "block_cache_size": 5 / 12,
-    "history_cache_size": 1 / 8,
-    "memtable_size": 1 / 16,
+# The defaults of these releases rely on the page cache, which `chat` evicts, so they are tuned for
+# it. A number is a share of --memory. Later releases get nothing but their memory_limit.
+TUNED: dict[str, dict[str, float | str]] = {
+    "0.2": {
+        "block_cache_size": 5 / 12,  # its history cache holds no members or inboxes
+        "history_cache_size": 1 / 8,
+        "memtable_size": 1 / 16,
+        "background_write_rate": "5MiB",
+        "repair_rate": "2MiB",
+    },
+    "0.3": {
+        "block_cache_size": 1 / 12,
+        "history_cache_size": 7 / 12,
+        "memtable_size": 1 / 10,
+        "background_write_rate": "20MiB",
+        "repair_rate": "2MiB",
+        "direct_reads": "true",
+    },
 }
-# The default suits a node with cores to spare. A busy node compacts at a quarter of its rate, but
-# 0.2.0 at all of it, so both get the same.
-BACKGROUND_RATE = "20MiB"
-BACKGROUND_RATE_0_2 = "5MiB"
-# Compares the whole store of `chat` in ten minutes. The default is for stores of terabytes.
-REPAIR_RATE = "2MiB"
 UNTHROTTLED_RATE = "1GiB"
 
 
@@ -69,9 +73,9 @@ class Build:
         return {"COLUMBA_BUILD_DIR": str(self.folder), "LD_LIBRARY_PATH": str(self.folder / "lib")}
 
     @contextlib.contextmanager
-    def cluster(self) -> Iterator["Nodes"]:
+    def cluster(self, count: int = NODES) -> Iterator["Nodes"]:
         with stores.scratch() as folder:
-            nodes = Nodes(self, folder / "cluster")
+            nodes = Nodes(self, folder / "cluster", count)
             try:
                 yield nodes
             finally:
@@ -79,9 +83,11 @@ class Build:
                     nodes.control("destroy")
 
     @contextlib.contextmanager
-    def start(self) -> Iterator["Nodes"]:
-        with self.cluster() as nodes:
-            nodes.control("up", NODES)
+    def start(self, count: int = NODES, memory_limit: str = "") -> Iterator["Nodes"]:
+        with self.cluster(count) as nodes:
+            if memory_limit:
+                nodes.configure_new_nodes(memory_limit)
+            nodes.control("up", count)
             yield nodes
 
     def store(self, conversations: int, preparation: tuple[object, ...]) -> Path:
@@ -89,11 +95,7 @@ class Build:
 
         def make(store: Path) -> None:
             with self.preparer.start() as nodes:
-                nodes.bench(
-                    *preparation,
-                    *("--conversations", conversations, "--live", 0, "--timeout", 120_000),
-                    *("--warmup", 0, "--seconds", 0.01, "--rate", 1),
-                )
+                nodes.prepare(conversations, preparation)
                 nodes.materialise(MAINTENANCE_MAX_S)
                 nodes.on_each("compact")
                 nodes.control("down")
@@ -116,16 +118,7 @@ class Build:
             for file in nodes.folder.glob("node*/columbad.yaml"):
                 file.write_text(file.read_text().replace(origin, str(nodes.folder)))
             if memory_mib:
-                # It covers full queues too, and a node near it gives up its huge pages.
-                nodes.configure("memory_limit", f"{2 * memory_mib}MiB")
-                is_0_2 = nodes.call("columbad", "--version").startswith("columbad 0.2.")
-                rate = BACKGROUND_RATE_0_2 if is_0_2 else BACKGROUND_RATE
-                nodes.configure("background_write_rate", rate)
-                nodes.configure("repair_rate", REPAIR_RATE)
-                if "direct_reads" in nodes.call("columbad", "--print-config"):
-                    nodes.configure("direct_reads", "true")
-                for key, share in (MEMORY_SHARES_0_2 if is_0_2 else MEMORY_SHARES).items():
-                    nodes.configure(key, f"{round(memory_mib * share)}MiB")
+                nodes.budget(memory_mib)
             nodes.control("up")
             if self.preparer.digest != self.digest:
                 nodes.finalize()
@@ -150,12 +143,12 @@ def numbers_of(report: dict[str, Any], prefix: str = "") -> Phase:
 
 
 class Nodes:
-    def __init__(self, build: Build, folder: Path) -> None:
+    def __init__(self, build: Build, folder: Path, count: int) -> None:
         self.build = build
         self.folder = folder
         self.conversations = 0
         self.shape: tuple[object, ...] = ()
-        self.addresses = [f"127.0.0.{i + 1}:{first_port()}" for i in range(NODES)]
+        self.addresses = [f"127.0.0.{i + 1}:{first_port()}" for i in range(count)]
         self.env = (
             os.environ
             | build.environment()
@@ -189,6 +182,18 @@ class Nodes:
             if key in self.call("columbad", "--config", file, "--print-config"):
                 others = re.sub(rf"(?m)^{key}:.*", "", file.read_text())
                 file.write_text(f"{others}\n{key}: {value}\n")
+
+    def budget(self, memory_mib: int) -> None:
+        # The limit covers memtables and full queues too.
+        self.configure("memory_limit", f"{2 * memory_mib}MiB")
+        release = self.call("columbad", "--version").split()[1].rpartition(".")[0]
+        for key, value in TUNED.get(release, {}).items():
+            self.configure(key, value if isinstance(value, str) else f"{memory_mib * value:.0f}MiB")
+
+    def configure_new_nodes(self, memory_limit: str) -> None:
+        extra = self.folder.parent / "extra.yaml"
+        extra.write_text(f"memory_limit: {memory_limit}\n")
+        self.env["COLUMBA_CLUSTER_EXTRA"] = str(extra)
 
     def finalize(self) -> None:
         """Retries, because the nodes refuse until gossip has spread each other's release."""
@@ -234,6 +239,14 @@ class Nodes:
             say(result.stderr.strip())
         return phase
 
+    def prepare(self, conversations: int, preparation: tuple[object, ...]) -> None:
+        self.conversations = conversations
+        self.bench(
+            *preparation,
+            *("--conversations", conversations, "--live", 0, "--timeout", 120_000),
+            *("--warmup", 0, "--seconds", 0.01, "--rate", 1),
+        )
+
     def load(self, mode: str, seconds: float, *flags: object, warmup_s: float = 0) -> Phase:
         """Measures a command of columba-bench on the prepared conversations."""
         pids = self.pids()
@@ -272,11 +285,13 @@ class Nodes:
     def finish(self, plan: Plan) -> None:
         self.configure("background_write_rate", UNTHROTTLED_RATE)  # from the restart on
         self.materialise(plan.patience)
-        pending = "engine_compaction_pending_bytes"
-        wait_for("compaction", lambda: not self.total(pending), plan.patience)
+        self.wait_for_compaction(plan.patience)
+
+    def wait_for_compaction(self, seconds: float) -> None:
+        wait_for("compaction", lambda: not self.total("engine_compaction_pending_bytes"), seconds)
 
     def table_bytes(self) -> float:
         """Flushes, and returns the mean size of a node's table files."""
         self.on_each("flush")
         # The directory also holds the output of compactions that are under way.
-        return self.total("engine_bytes_on_disk") / NODES
+        return self.total("engine_bytes_on_disk") / len(self.addresses)

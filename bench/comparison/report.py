@@ -4,7 +4,7 @@ import statistics
 from collections.abc import Iterable, Iterator
 from typing import NamedTuple
 
-from . import operations
+from . import operations, steady
 from .markdown import figure, table
 from .results import Turn, by_contender, errors_note, of_scenario
 
@@ -22,11 +22,22 @@ CHAT = [
     Row("chat", "Requests/s with p99 under 100 ms", "timely"),
     Row("chat", "Maximum requests/s, counting deferred work", "finished"),
     Row("chat", "Maximum requests/s as clients see it", "sustained"),
-    Row("chat", "Node CPU per request, µs", "sustained", CPU),
+    Row("chat", "CPU per request on all servers, µs", "sustained", CPU),
+    Row("chat", "CPU per request on the busiest server, µs", "sustained", "busiest_cpu_us_per_op"),
     Row("chat", "Prepared data per node, MB", "finished", "stored_bytes", 1e6),
     Row("chat", "Tables compacted per node, MB", "finished", "compacted_bytes", 1e6),
 ]
 UNIFORM = [
+    Row("steady", "sends/s in the second half", "second_half"),
+    Row("steady", "slowest send, ms", "sustained", "max_us", 1000),
+    Row("steady", "p99 in the first window, ms", "window_1", "p99_us", 1000),
+    Row("steady", "p99 in the last window, ms", f"window_{steady.WINDOWS}", "p99_us", 1000),
+    Row("steady", "disk writes per send, bytes", "sustained", "device_bytes_per_op"),
+    Row("steady", "the same with deferred work", "finished", "device_bytes_per_op"),
+    Row("steady", "CPU per send with deferred work, µs", "finished", CPU),
+    Row("steady", "data at the end, GB", "finished", "stored_bytes", 1e9),
+    Row("steady", "peak memory, MiB", "memory", "peak_bytes", 2**20),
+    Row("steady", "start after `kill -9`, s", "restarted", "restart_s"),
     Row("wide", "sends/s", "sustained"),
     Row("wide", "node CPU per send, µs", "sustained", CPU),
     Row("grown", "sends/s", "sustained"),

@@ -12,7 +12,7 @@ from collections.abc import Iterator
 from pathlib import Path
 from typing import NamedTuple
 
-from . import chat, operations, results
+from . import chat, operations, results, steady
 from .cassandra import Cassandra
 from .cluster import Phase, Plan
 from .columba import Build
@@ -22,7 +22,7 @@ from .postgresql import PostgreSQL
 from .results import Note, Turn
 from .scenarios import SCENARIOS
 
-NAMES = ("chat", *SCENARIOS, "operations")
+NAMES = ("chat", "steady", *SCENARIOS, "operations")
 SHOWN = ("ops_per_s", "p99_us", "node_cpu_us_per_op", "errors", "finish_s", "restart_s")
 System = Build | Cassandra | PostgreSQL
 
@@ -47,6 +47,11 @@ def machine() -> str:
 def workload(name: str, plan: Plan) -> str:
     if scenario := SCENARIOS.get(name):
         return f"{scenario.conversations(plan):,} {scenario.text.format(plan=plan)}"
+    if name == "steady":
+        return (
+            f"{plan.conversations:,} conversations on one node with a `memory_limit` of "
+            f"{steady.MEMORY_LIMIT}, sends for {plan.steady:g} s in {steady.WINDOWS} windows"
+        )
     if name == "operations":
         return f"timed commands run for {plan.seconds:g} s"
     cache = f"evicted every {plan.evict} s" if plan.evict else "unlimited"
@@ -91,6 +96,10 @@ def play(system: System, plan: Plan, turn: Turn, note: Note) -> None:
         with system.start_prepared(scenario.conversations(plan), scenario.preparation) as nodes:
             turn.build = nodes.describe()
             scenario.measure(nodes, plan, note)
+    elif turn.scenario == "steady":
+        with system.start(1, steady.MEMORY_LIMIT) as node:
+            turn.build = node.describe()
+            steady.measure(node, plan, note)
     else:
         with system.start() as nodes:
             turn.build = nodes.describe()

@@ -1,0 +1,56 @@
+"""The scenario `steady`: one node takes sends at its maximum, for long enough to compact deeply."""
+
+import statistics
+import time
+
+from .cluster import Phase, Plan, counters, cpu_us, proc_sum
+from .columba import UNTHROTTLED_RATE, Nodes
+from .results import Note
+
+MEMORY_LIMIT = "2GiB"
+WINDOWS = 30
+
+
+def combined(windows: list[Phase]) -> Phase:
+    ops = [window["ops"] for window in windows]
+    return {
+        "ops": sum(ops),
+        "ops_per_s": sum(ops) / sum(window["seconds"] for window in windows),
+        "node_cpu_us_per_op": statistics.fmean(
+            (window["node_cpu_us_per_op"] for window in windows), ops
+        ),
+        "max_us": max(window["max_us"] for window in windows),
+        "errors": sum(window["errors"] for window in windows),
+    }
+
+
+def usage(node: Nodes) -> Phase:
+    """Since the process started."""
+    return {"node_cpu_us": cpu_us(node.pids()), "device_bytes": counters(node.pids())["device"]}
+
+
+def measure(node: Nodes, plan: Plan, note: Note) -> None:
+    node.prepare(plan.conversations, ("send",))
+    before = usage(node)
+    windows = []
+    for number in range(1, WINDOWS + 1):
+        windows.append(node.load("send", plan.steady / WINDOWS))
+        note(f"window_{number}", windows[-1])
+    used = {name: value - before[name] for name, value in usage(node).items()}
+    whole = combined(windows)
+    note("second_half", combined(windows[WINDOWS // 2 :]))
+    note("sustained", whole | {"device_bytes_per_op": used["device_bytes"] / whole["ops"]})
+    note("memory", {"peak_bytes": 1024 * proc_sum(node.pids(), "status", "VmHWM:")})
+    node.control("kill", 1)
+    node.configure("background_write_rate", UNTHROTTLED_RATE)
+    start = time.monotonic()
+    node.control("up")
+    note("restarted", {"restart_s": time.monotonic() - start})
+    node.wait_for_inboxes(plan.patience)
+    node.on_each("flush")
+    node.wait_for_compaction(plan.patience)
+    costs = {
+        f"{name}_per_op": (used[name] + deferred) / whole["ops"]
+        for name, deferred in usage(node).items()
+    }
+    note("finished", costs | {"stored_bytes": node.table_bytes()})
