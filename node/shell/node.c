@@ -11,6 +11,7 @@
 #include "base/assert.h"
 #include "base/id_buckets.h"
 #include "base/wall_clock.h"
+#include "node/core/machine/keyspace_tokens.h"
 #include "node/core/retune.h"
 #include "node/core/task/thread_backfill.h"
 #include "node/core/warm_state.h"
@@ -198,7 +199,7 @@ static struct core_config config_for_core(struct node *node)
     made.wakes_devices = *config->push_command != '\0' || *config->push_url != '\0';
     made.pushes_each_device = config->push_silences != 0;
     made.notes_acts = config->audit_members != 0;
-    made.rounds_first_token = random_next(&node->random);
+    made.rounds_first_token = token_draw(node->topology, random_next(&node->random));
     made.seed = random_next(&node->random);
     return made;
 }

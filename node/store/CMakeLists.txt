@@ -83,6 +83,7 @@ if(COLUMBA_ROCKSDB)
         target_link_options(test_engine_files PRIVATE
             -Wl,--wrap=open,--wrap=fsync,--wrap=fdatasync,--wrap=pread,--wrap=aligned_alloc)
     endif()
+    columba_unit_test(engine_prefetch LIBS columba_store_rocksdb LABELS threads)
     columba_unit_test(engine_grown LIBS columba_store_rocksdb)
     columba_unit_test(engine_space LIBS columba_store_rocksdb)
     columba_unit_test(engine_expiry LIBS columba_store_rocksdb LABELS threads)

@@ -267,7 +267,7 @@ on what each option may be.
   memory_limit: auto # 8GiB  # 256MiB to 4TiB
   memtable_size: auto # 256MiB  # 1MiB to 16GiB
   block_cache_size: auto # 874MiB  # 1MiB to 1TiB
-  history_cache_size: auto # 524MiB  # 0B to 1TiB
+  history_cache_size: auto # 2798MiB  # 0B to 1TiB
   direct_reads: false  # false, true
   background_write_rate: 64MiB  # 1MiB to 64GiB
   disk_reserve: 0B  # 0B to 1TiB
@@ -307,17 +307,17 @@ on what each option may be.
     request_bytes: auto # 128MiB  # 2MiB to 64GiB
     connection_output: 2MiB  # 64KiB to 1GiB
     connection_output_max: 32MiB  # 2MiB to 4GiB
-    peer_output_max: auto # 64MiB  # 2MiB to 4GiB
-    output_max: auto # 128MiB  # 4MiB to 64GiB
-    peers_output_max: auto # 256MiB  # 4MiB to 64GiB
-    input_max: auto # 256MiB  # 4MiB to 64GiB
-    batch_max: auto # 64MiB  # 2MiB to 4GiB
+    peer_output_max: auto # 35MiB  # 2MiB to 4GiB
+    output_max: auto # 71MiB  # 4MiB to 64GiB
+    peers_output_max: auto # 143MiB  # 4MiB to 64GiB
+    input_max: auto # 71MiB  # 4MiB to 64GiB
+    batch_max: auto # 35MiB  # 2MiB to 4GiB
     reads_queued: 4096  # 1 to 1000000
     operations: 16384  # 1 to 1000000
     operations_bytes: auto # 192MiB  # 32MiB to 64GiB
     sessions: 32768  # 1 to 10000000
     outbox_entries: 100000  # 16 to 10000000
-    conversations_cached: auto # 1246595  # 16 to 10000000
+    conversations_cached: auto # 1410394  # 16 to 10000000
     engine_open_files: 512  # 64 to 1000000
   http_listen: ""  # 0 to 260 bytes
   slow_request: 500ms  # 0ms to 10m

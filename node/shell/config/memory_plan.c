@@ -59,18 +59,22 @@ void memory_plan_apply(struct config *config, uint64_t available_bytes)
     const uint64_t base = MIN(part, QUEUE_PART_BYTES);
     const uint64_t queue_part = base + (part - base) / QUEUE_GROWTH_DIVISOR;
     uint64_t saved = 0;
+    uint64_t excess = 0; /* of explicit sizes over automatic ones */
     for (const struct share *share = shares; share < shares + SHARE_COUNT; share++) {
         const uint64_t wanted = share->parts * (share->is_queue ? queue_part : part);
         const uint64_t bytes = MIN(wanted, share->max_mib * (uint64_t)MIB);
         auto_set(config, share->option, bytes);
         saved += share->copies * (share->parts * part - bytes);
+        if (!config->is_auto[share->option]) {
+            const uint64_t given = option_number(&options[share->option], config);
+            excess += share->copies * (given - MIN(given, bytes));
+        }
     }
     const uint32_t events = MAX(memory_plan_log_events(config), LOG_EVENTS_FIXED);
     const uint64_t tail_bytes = (events - LOG_EVENTS_FIXED) * LOG_EVENT_MEMORY_BYTES;
     COLUMBA_ASSERT(saved >= tail_bytes);
-    saved -= tail_bytes;
-    const uint64_t history =
-        config->history_cache_bytes + MIN(saved, HISTORY_SAVED_PARTS_MAX * part);
+    saved = MIN(saved - tail_bytes, HISTORY_SAVED_PARTS_MAX * part);
+    const uint64_t history = config->history_cache_bytes + saved - MIN(saved, excess);
     auto_set(config, CONFIG_history_cache_bytes,
              MIN(history, options[CONFIG_history_cache_bytes].max));
     if (config->is_auto[CONFIG_conversations_cached_max]) {

@@ -1,6 +1,7 @@
 /*
  * Divides memory_limit among the block cache, the memtables and the queues, so that all of them can
- * be full at once. A size that the configuration gives is kept, and takes nothing from the others.
+ * be full at once. A size that the configuration gives is kept, and only the history cache shrinks
+ * for it, down to its own share.
  */
 #ifndef COLUMBA_NODE_SHELL_MEMORY_PLAN_H
 #define COLUMBA_NODE_SHELL_MEMORY_PLAN_H

@@ -27,7 +27,7 @@ struct cached_page {
     struct id newest; /* the first message's clustering, or zero: saves a write a cache miss */
     uint32_t capacity;
     struct newest_rows rows; /* at the end of `bytes`, so that a new message fits in front */
-    uint64_t written;        /* the last batch that changed it */
+    uint64_t written;        /* the last batch that changed it, plus earlier_batches */
     uint32_t row_limit;      /* older rows are dropped when `bytes` is full */
     struct list by_use;
     uint8_t bytes[];

@@ -18,6 +18,8 @@
 #define BUSY_FACTOR 16u
 /* So many client requests a second halve the rate of a round that nobody waits for. */
 #define YIELD_REQUESTS_PER_S 100u
+/* An older round no longer yields to them, or a healthy node would be reported a day behind. */
+#define YIELD_MAX_S (UINT64_C(6) * 3600)
 #define LOAD_WINDOW_MS 1000u
 /* A round this old no longer yields. Purging waits for rounds, and on a node of terabytes that is
  * always busy, remnants would pile up faster than they are compared. */
@@ -192,7 +194,7 @@ static bool waits_for_hints(const struct core *core, uint16_t node)
 static bool node_next(struct core *core)
 {
     struct repair *repair = &core->repair;
-    for (uint16_t i = 1; i <= repair->map.peer_count; i++) {
+    for (uint16_t i = repair->wraps ? 0 : 1; i <= repair->map.peer_count; i++) {
         uint16_t node = (uint16_t)((repair->node + i) % repair->map.peer_count);
         if (core->cluster.peers[node].state == PEER_UP && repair_map_due(&repair->map, node) > 0 &&
             !waits_for_hints(core, node)) {
@@ -226,12 +228,13 @@ static void comparison_begin(struct core *core)
     core->counters.comparisons++;
 }
 
-/* What the first pass with a node leaves out stays due, and the second begins with it. */
+/* What the first pass with a node leaves out stays due, and comes next. */
 static uint64_t pass_begin(struct core *core)
 {
     struct repair_peer *peer = &core->repair.map.peers[core->repair.node];
     const uint64_t piece = peer->was_visited ? 0 : piece_of(core->config.rounds_first_token);
     peer->was_visited = true;
+    core->repair.wraps = piece != 0;
     return piece << CHANGES_SHIFT;
 }
 
@@ -270,12 +273,11 @@ uint64_t repair_rate(const struct core *core, bool is_busy)
     return is_busy ? (rate + BUSY_FACTOR - 1) / BUSY_FACTOR : rate;
 }
 
-static bool round_is_overdue(const struct core *core)
+static bool round_is_older(const struct core *core, uint64_t age_s)
 {
     const struct repair *repair = &core->repair;
     const uint64_t begun_s = repair->map.rounds[piece_of(repair->stretch.first)].begun_s;
-    return repair->stretch.tables == 0 && begun_s != 0 &&
-           core->unix_ms / 1000 > begun_s + OVERDUE_S;
+    return repair->stretch.tables == 0 && begun_s != 0 && core->unix_ms / 1000 > begun_s + age_s;
 }
 
 static void load_measure(struct core *core)
@@ -294,12 +296,13 @@ static void load_measure(struct core *core)
 static uint64_t comparison_rate(const struct core *core)
 {
     const struct repair *repair = &core->repair;
-    if (round_is_overdue(core)) {
+    if (round_is_older(core, OVERDUE_S)) {
         return repair_rate(core, false);
     }
     const bool is_busy = repair->is_other_busy || compare_is_in_the_way(core);
     const uint64_t rate = repair_rate(core, is_busy);
-    if (is_busy || is_awaited(core) || repair->order.task != 0) {
+    if (is_busy || is_awaited(core) || repair->order.task != 0 ||
+        round_is_older(core, YIELD_MAX_S)) {
         return rate;
     }
     return rate / MIN(1 + repair->requests_per_s / YIELD_REQUESTS_PER_S, BUSY_FACTOR);

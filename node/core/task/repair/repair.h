@@ -22,7 +22,7 @@
  *
  * One question at a time, while the rows that earlier ones found are mended; and a pause by the
  * bytes that were looked at: so many a second, and a small part of it while writes wait for their
- * commit, on either side, or clients keep this node busy, unless the round is a week old.
+ * commit, on either side, unless the round is a week old.
  */
 #ifndef COLUMBA_NODE_CORE_TASK_REPAIR_H
 #define COLUMBA_NODE_CORE_TASK_REPAIR_H
@@ -52,6 +52,7 @@ struct repair {
     uint32_t fragments; /* of streamed rows, that wait for this node's store: no operations */
     uint32_t in_vain;   /* reads in a row that found no difference */
     uint16_t node;      /* with which one */
+    bool wraps;         /* the pass with it began within the ring */
     bool is_other_busy; /* it said so last */
     struct repair_stretch stretch;
     uint64_t hash_key;

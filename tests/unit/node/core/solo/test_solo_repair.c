@@ -4,6 +4,7 @@
  */
 #include "solo.h"
 
+#include "node/core/machine/keyspace_tokens.h"
 #include "node/core/replica/compare.h"
 #include "node/core/state.h"
 #include "node/core/task/streaming/givers.h"
@@ -777,30 +778,39 @@ static void whatever_allocation_fails_rows_have_come_or_are_left_to_comparisons(
 static void the_first_round_begins_within_the_ring_and_still_covers_all_of_it(void **state)
 {
     (void)state;
-    ring_open(2);
+    ring_open(3);
     solo.config.rounds_first_token = piece_first(3000) + 5;
     solo_start();
     solo_wait(solo.config.repair_pause_ms + 5 * SECOND_MS);
     assert_int_equal(first_of(&peers.questions[0]), piece_first(3000));
     for (uint64_t piece = 0; piece < CHANGES_PIECES; piece++) {
-        assert_int_equal(questions_about(piece_first(piece)), 1);
+        assert_int_equal(questions_about(piece_first(piece)), 2);
+    }
+    for (unsigned i = 0; i < peers.count; i++) {
+        assert_int_equal(peers.questions[i].to == peers.questions[0].to, i < peers.count / 2);
     }
 }
 
-static void repair_yields_to_clients_unless_an_operator_waits_for_it(void **state)
+static void repair_yields_to_clients_unless_it_is_ordered_or_late(void **state)
 {
     (void)state;
     static const struct {
         unsigned requests_per_s;
         bool is_ordered;
+        unsigned round_hours;
         uint64_t pause_ms;
-    } cases[] = {{50, false, 125}, {150, false, 250}, {350, false, 500}, {350, true, 125}};
+    } cases[] = {{50, false, 0, 125},
+                 {150, false, 0, 250},
+                 {350, false, 5, 500},
+                 {350, false, 7, 125},
+                 {350, true, 0, 125}};
     for (size_t i = 0; i < COUNT_OF(cases); i++) {
         ring_open(2);
         solo.config.repair_pause_ms = 3 * SECOND_MS;
         peers.claimed_bytes = RATE / 8;
         solo_start();
         for (unsigned tenth = 0; tenth < 50; tenth++) {
+            solo.unix_ms += tenth == 20 ? cases[i].round_hours * DAY_MS / 24 : 0;
             if (tenth == 25 && cases[i].is_ordered) {
                 all_order();
             }
@@ -814,10 +824,25 @@ static void repair_yields_to_clients_unless_an_operator_waits_for_it(void **stat
     }
 }
 
+static void rounds_begin_within_a_named_keyspace_as_often_as_within_the_default(void **state)
+{
+    (void)state;
+    const struct topology_keyspace keyspaces[] = {{.number = 0}, {.number = 5}};
+    const struct topology topology = {.keyspaces = keyspaces, .keyspace_count = 2};
+    const uint64_t middle = token_keyspace_first(5) / 2 + token_keyspace_last(5) / 2;
+    unsigned in_second_half = 0;
+    for (unsigned i = 0; i < 1000; i++) {
+        const uint64_t token = token_draw(&topology, i * UINT64_C(0x9e3779b97f4a7c15));
+        in_second_half += token > middle && token <= token_keyspace_last(5);
+    }
+    assert_in_range(in_second_half, 200, 300);
+}
+
 int test_solo_repair(void)
 {
     const struct CMUnitTest tests[] = {
-        TEST(repair_yields_to_clients_unless_an_operator_waits_for_it),
+        TEST(rounds_begin_within_a_named_keyspace_as_often_as_within_the_default),
+        TEST(repair_yields_to_clients_unless_it_is_ordered_or_late),
         TEST(the_first_round_begins_within_the_ring_and_still_covers_all_of_it),
         TEST(each_comparison_has_a_key_of_its_own_and_says_what_is_over),
         TEST(questions_keep_to_the_rate_and_to_a_part_of_it_where_the_other_is_busy),

@@ -112,9 +112,19 @@ static void the_lowest_cgroup_limit_counts(void **state)
     assert_int_equal(remove(root), 0);
 }
 
+static void the_history_cache_shrinks_for_a_large_explicit_size(void **state)
+{
+    (void)state;
+    struct config config = parsed("memory_limit: 8GiB\nblock_cache_size: 4GiB\n");
+    assert_int_equal(config.history_cache_bytes, 524 * MEBI);
+    assert_int_equal(memory_plan_ceiling_bytes(&config), 8192 * MEBI);
+    config_clear(&config);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
+        cmocka_unit_test(the_history_cache_shrinks_for_a_large_explicit_size),
         cmocka_unit_test(automatic_sizes_fit_every_limit),
         cmocka_unit_test(the_history_cache_gets_what_the_queues_do_not_need),
         cmocka_unit_test(explicit_sizes_are_kept_and_raise_the_ceiling),

@@ -65,6 +65,18 @@ static void compaction_yields_until_it_falls_behind_and_a_flush_never_does(void 
     }
 }
 
+static void flushes_yield_to_reads_until_there_is_write_pressure(void **state)
+{
+    (void)state;
+    struct write_rate rate;
+    write_rate_init(&rate, 1000);
+    write_rate_divide(&rate, 3);
+    assert_int_equal(write_rate_due_ns(&rate, 0, 100, true), 300000000);
+    write_rate_speed_up(&rate, 2);
+    assert_int_equal(write_rate_due_ns(&rate, 0, 100, true), 350000000);
+    write_rate_clear(&rate);
+}
+
 static void write_pressure_raises_the_rate(void **state)
 {
     (void)state;
@@ -191,6 +203,7 @@ static void a_wait_of_minutes_lasts_until_its_time_and_goes_on_with_what_is_left
 int main(void)
 {
     const struct CMUnitTest tests[] = {
+        cmocka_unit_test(flushes_yield_to_reads_until_there_is_write_pressure),
         cmocka_unit_test(write_pressure_raises_the_rate),
         cmocka_unit_test(compaction_yields_until_it_falls_behind_and_a_flush_never_does),
         cmocka_unit_test(a_pause_is_not_made_up_for_by_a_burst),
