@@ -12,6 +12,7 @@ COMPARISON = ROOT / "docs/reference/comparison.md"
 PERFORMANCE = ROOT / "docs/reference/performance.md"
 PICTURE = ROOT / "docs/pictures/comparison.svg"
 CONVERSATIONS = 1_000_000
+ROUNDS_MIN = 3
 
 
 def pages(turns: list[Turn]) -> dict[Path, str]:
@@ -39,6 +40,8 @@ def require_fair(turns: list[Turn]) -> None:
         own = of_scenario(turns, scenario)
         if len({len(group) for group in by_contender(own).values()}) > 1:
             raise Failure(f"--update needs equal rounds for all contenders in '{scenario}'")
+    if min(map(len, by_contender(chat).values())) < ROUNDS_MIN:
+        raise Failure(f"--update needs at least {ROUNDS_MIN} rounds of the chat scenario")
 
 
 def publish(turns: list[Turn]) -> None:

@@ -56,6 +56,18 @@ def line(points: list[tuple[float, float]], colour: str, more: str = "") -> str:
     return f'<polyline points="{path}" fill="none" stroke="{colour}" {more}/>'
 
 
+def svg(height: int, parts: list[str]) -> str:
+    return "\n".join(
+        [
+            f'<svg xmlns="http://www.w3.org/2000/svg" width="{WIDTH}" height="{height}" '
+            f'viewBox="0 0 {WIDTH} {height}" font-family="sans-serif" font-size="13">',
+            '<rect width="100%" height="100%" fill="white"/>',
+            *parts,
+            "</svg>\n",
+        ]
+    )
+
+
 def grid(x: Axis, y: Axis) -> Iterator[str]:
     for tick in x.ticks():
         yield line([(x.at(tick), TOP), (x.at(tick), BOTTOM)], "#ddd")
@@ -102,14 +114,5 @@ def plot(turns: list[Turn]) -> str:
         BOTTOM,
         TOP,
     )
-    return "\n".join(
-        [
-            f'<svg xmlns="http://www.w3.org/2000/svg" width="{WIDTH}" height="{HEIGHT}" '
-            f'viewBox="0 0 {WIDTH} {HEIGHT}" font-family="sans-serif" font-size="13">',
-            '<rect width="100%" height="100%" fill="white"/>',
-            *grid(x, y),
-            *legend(colours),
-            *(part for name in curves for part in curve(curves[name], x, y, colours[name])),
-            "</svg>\n",
-        ]
-    )
+    lines = (part for name in curves for part in curve(curves[name], x, y, colours[name]))
+    return svg(HEIGHT, [*grid(x, y), *legend(colours), *lines])

@@ -31,6 +31,7 @@ class Costs(NamedTuple):
     send_network_bytes: float
     page_network_bytes: float
     uncached_page_cpu_us: float
+    measured_store_bytes: float = LEVEL0_BYTES  # of one node; its rewrites are in the costs
 
 
 class Demand(NamedTuple):
@@ -74,7 +75,7 @@ def costs_of(turns: list[Turn]) -> Costs:
         return statistics.median(found)
 
     sends = "wide" if of_scenario(own, "wide") else "cached"
-    return Costs(
+    costs = Costs(
         send_cpu_us=median("sustained", "node_cpu_us_per_op", sends),
         page_cpu_us=median("pages_after", "node_cpu_us_per_op"),
         table_bytes=median("sustained", "table_bytes_per_message"),
@@ -82,6 +83,15 @@ def costs_of(turns: list[Turn]) -> Costs:
         send_network_bytes=median("sustained", "network_bytes_per_op", sends),
         page_network_bytes=median("fresh_pages", "network_bytes_per_op"),
         uncached_page_cpu_us=median("pages_uncached", "node_cpu_us_per_op"),
+    )
+    if not of_scenario(own, "steady"):
+        return costs
+    # One node lacks the traffic between replicas, and a short run the compaction.
+    cpu_us = NODES * median("finished", "node_cpu_us_per_op", "steady")
+    return costs._replace(
+        send_cpu_us=max(costs.send_cpu_us, cpu_us),
+        device_bytes=NODES * median("finished", "device_bytes_per_op", "steady"),
+        measured_store_bytes=max(LEVEL0_BYTES, median("finished", "stored_bytes", "steady")),
     )
 
 
@@ -96,7 +106,7 @@ def size_for(demand: Demand, costs: Costs) -> Size:
     stored = demand.messages_per_day * demand.retention_days * demand.replication * row_bytes
     for_disk = math.ceil(stored / DISK_USE / (demand.node_disk_tb * 1e12))
     node_bytes = stored / max(for_disk, demand.replication)
-    rewrites = max(0, round(math.log2(node_bytes / LEVEL0_BYTES)))
+    rewrites = max(0, round(math.log2(node_bytes / costs.measured_store_bytes)))
     rewritten = sends * demand.replication * row_bytes * rewrites
     hits = demand.cache_hit_rate
     page_us = hits * costs.page_cpu_us + (1 - hits) * costs.uncached_page_cpu_us
@@ -139,7 +149,7 @@ def estimate(demand: Demand, costs: Costs) -> str:
             f"Peak, at {demand.peak_factor:g} × the mean",
             f"{figure(size.sends_per_s)} sends/s and {figure(size.pages_per_s)} pages/s",
         ],
-        ["Rewrites of a message by compaction", f"{size.rewrites}"],
+        ["Rewrites of a message beyond the measured ones", f"{size.rewrites}"],
         ["Busy cores at the peak", figure(size.busy_cores)],
         ["Stored data", shared(size.stored_bytes, "B")],
         [f"Nodes for CPU, {CPU_USE:.0%} busy", f"{size.nodes_for_cpu:,}"],

@@ -1,0 +1,96 @@
+"""The verdict on a soak test, its table and its plot."""
+
+import statistics
+from collections.abc import Iterator
+from typing import NamedTuple
+
+from .markdown import figure, table
+from .plot import COLOURS, LEFT, WIDTH, Axis, line, svg, text
+from .soak import Record
+
+# Caches are still filling in a shorter run.
+TREND_MIN_S = 3600
+RIGHT, TOP, PANEL, GAP = WIDTH - 20, 50, 130, 40
+
+
+class Series(NamedTuple):
+    title: str
+    field: str
+    unit: float
+    growth_max: float  # from the third quarter of the run to the last
+
+    def values(self, record: Record) -> list[float]:
+        return [window[self.field] / self.unit for window in record.windows]
+
+    def quarters(self, record: Record) -> list[float]:
+        values = self.values(record)
+        size = len(values) // 4
+        return [statistics.median(values[i * size : (i + 1) * size]) for i in range(4)]
+
+
+SERIES = (
+    Series("p99 of requests, ms", "p99_us", 1000, 1.5),
+    Series("Memory of node 1, MiB", "memory_bytes", 2**20, 1.05),
+    Series("Open files of node 1", "open_files", 1, 1.2),
+)
+
+
+def total(record: Record, field: str) -> int:
+    return int(sum(window[field] for window in record.windows))
+
+
+def problems(record: Record) -> Iterator[str]:
+    if record.missing:
+        yield f"{record.missing:,} acknowledged messages were lost, altered or unreadable"
+    if not record.intact:
+        yield "no message was read back"
+    if errors := total(record, "errors"):
+        yield f"{errors:,} requests or deliveries failed"
+    for series in SERIES if record.seconds >= TREND_MIN_S else ():
+        *_, third, last = series.quarters(record)
+        if last > series.growth_max * third:
+            yield f"'{series.title}' still grew, from {figure(third)} to {figure(last)}"
+
+
+def report(record: Record) -> str:
+    medians = table(
+        ["Median", "First quarter", "Second", "Third", "Last"],
+        [[series.title, *map(figure, series.quarters(record))] for series in SERIES],
+    )
+    return (
+        f"{medians}\n\nThe load ran for {figure(record.seconds / 60)} minutes at "
+        f"{record.rate:,} requests/s. {total(record, 'ops'):,} requests succeeded and "
+        f"{total(record, 'errors'):,} failed.\nOf the acknowledged messages, {record.intact:,} "
+        f"were read back intact and {record.missing:,} were not.\n\n{record.setting}"
+    )
+
+
+def x_at(record: Record, seconds: float) -> float:
+    return round(LEFT + (RIGHT - LEFT) * min(1, seconds / record.windows[-1]["at_s"]), 1)
+
+
+def panel(record: Record, series: Series, top: int) -> Iterator[str]:
+    values = [max(1, value) for value in series.values(record)]
+    y = Axis(values, top + PANEL, top)
+    for _, began, ended in record.steps:
+        left, right = x_at(record, began), x_at(record, ended)
+        size = f'width="{max(2, right - left):.1f}" height="{PANEL}"'
+        yield f'<rect x="{left}" y="{top}" {size} fill="#f6e3c0"/>'
+    for tick in y.ticks() or [max(values)]:
+        yield line([(LEFT, y.at(tick)), (RIGHT, y.at(tick))], "#ddd")
+        yield text(LEFT - 8, y.at(tick) + 4, figure(tick), "end")
+    yield line([(LEFT, top), (LEFT, top + PANEL), (RIGHT, top + PANEL)], "#444")
+    yield text(LEFT, top - 8, series.title, "start", 'font-weight="bold"')
+    xs = [x_at(record, window["at_s"]) for window in record.windows]
+    yield line([*zip(xs, map(y.at, values), strict=True)], COLOURS[0], 'stroke-width="2"')
+
+
+def plot(record: Record) -> str:
+    bottom = TOP + len(SERIES) * (PANEL + GAP) - GAP
+    parts = [text(x_at(record, began), 18, name, "start") for name, began, _ in record.steps]
+    for i, series in enumerate(SERIES):
+        parts += panel(record, series, TOP + i * (PANEL + GAP))
+    for sixth in range(7):
+        seconds = record.seconds * sixth / 6
+        parts.append(text(x_at(record, seconds), bottom + 18, figure(seconds / 60)))
+    return svg(bottom + 50, [*parts, text((LEFT + RIGHT) / 2, bottom + 40, "Minutes")])
