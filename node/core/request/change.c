@@ -263,7 +263,7 @@ static struct slice crowded_pack(struct op *op, const struct cell *cell, const s
         return slice_of(NULL, 0);
     }
     struct writer packed = writer_of(bytes, size);
-    crowd_mark_pack(&packed, &key, cell, change->stored.size > 0);
+    crowd_mark_pack(&packed, &key, cell, change->stored.size > 0 ? change->stored_stamp : 0);
     crowd_row_pack(&packed, TABLE_CHANGE, slice_of(change->id.bytes, ID_BYTES), record, 1);
     return writer_done(&packed);
 }

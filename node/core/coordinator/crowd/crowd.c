@@ -102,11 +102,16 @@ void crowd_row_pack(struct writer *packed, enum table table, struct slice cluste
 }
 
 void crowd_mark_pack(struct writer *packed, const struct crowd_key *key, const struct cell *cell,
-                     bool replaces)
+                     uint64_t replaced_stamp)
 {
+    const bool replaces = replaced_stamp != 0;
+    /* A retry has the timestamp of its first attempt, and a later attempt may be in the MARK row.
+     */
+    const uint64_t removal_stamp =
+        cell->timestamp > replaced_stamp ? cell->timestamp : replaced_stamp;
     static const uint8_t nothing_counted[TOTALS_VERSION_BYTES];
     const struct cell of_message[] = {
-        {.column = cell->column, .subkey = cell->subkey, .timestamp = cell->timestamp},
+        {.column = cell->column, .subkey = cell->subkey, .timestamp = removal_stamp},
         {.column = COLUMN_MESSAGE_TOTALS,
          .value = slice_of(nothing_counted, sizeof(nothing_counted))},
     };

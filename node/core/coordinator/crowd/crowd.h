@@ -46,10 +46,11 @@ struct slice crowd_tally_of(const struct cell *totals);
 
 /* What one packed row of these needs, with at most one reaction or one tally. */
 #define CROWD_ROW_BYTES (TOTALS_MAX_BYTES + 128u)
-/* The MARK row for a cell of the message's row, and the message's flag. `replaces`: the message's
- * row has a reaction of the user's, which is removed. Two rows. */
+/* The MARK row for a cell of the message's row, and the message's flag. If the message's row has a
+ * reaction of the user's, it is removed, and `replaced_stamp` is that of the user's newest in
+ * either row; else 0. Two rows. */
 void crowd_mark_pack(struct writer *packed, const struct crowd_key *key, const struct cell *cell,
-                     bool replaces);
+                     uint64_t replaced_stamp);
 void crowd_row_pack(struct writer *packed, enum table table, struct slice clustering,
                     const struct cell *cells, size_t count);
 
