@@ -698,6 +698,7 @@ static void run_audit(struct world *world)
     struct audit *audit = audit_create(world, audit_endpoint(world), AUDIT_END);
     audit_run(world, audit);
     club_audit(world->club);
+    community_audit(world->community);
     for (uint16_t i = 0; i < WORLD_KEYSPACES; i++) {
         registers_audit(world->registers[i]);
         wide_audit(world->wide[i]);

@@ -404,6 +404,26 @@ static void step_run(void *context, uint64_t argument)
                 CALL_TIMEOUT_US, step_answered, community);
 }
 
+static void audit_answered(void *context, const struct message *answer)
+{
+    demand(context, answer != NULL && answer->type == MESSAGE_WIDE_PAGE,
+           "the reports cannot be read from all replicas");
+}
+
+void community_audit(struct community *community)
+{
+    if (community == NULL) {
+        return;
+    }
+    const struct message read = REQUEST(WIDE_READ, wide_read, .partition = report_partition(0),
+                                        .consistency = CONSISTENCY_ALL);
+    uint16_t host = 0;
+    while (world_is_lost(community->world, host)) {
+        host++;
+    }
+    caller_call(&community->backend, host, &read, CALL_TIMEOUT_US, audit_answered, community);
+}
+
 struct id community_identity(const struct community *community, uint32_t endpoint)
 {
     struct id user = {{0}};

@@ -15,6 +15,8 @@
 /* NULL without the extra. */
 struct community *community_create(struct world *world, uint32_t first_endpoint);
 void community_destroy(struct community *community);
+/* Reads the reports from all replicas, which must then be alike. */
+void community_audit(struct community *community);
 /* The user whose identity this endpoint has; zero: none. */
 struct id community_identity(const struct community *community, uint32_t endpoint);
 
