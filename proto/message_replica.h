@@ -127,7 +127,8 @@ enum {
     READ_BY_ACTIVITY = 8,
     /* To make all replicas that are alive alike: one that is being rebuilt answers, too. */
     READ_FROM_ALL = 16,
-    /* 32 and 64 are reserved: nodes of release 0.3.0 send them, and accept a digest in return. */
+    READ_FINGERPRINT_SUFFICES = 32,  /* with DIGEST: a replica that has one reads nothing */
+    READ_FINGERPRINTS_DIFFERED = 64, /* the replica forgets its own */
 };
 
 struct message_read {
@@ -148,7 +149,7 @@ struct message_read {
     uint32_t list;       /* BY_ACTIVITY: which rows (enum activity_list) */
     uint32_t passes;     /* of messages: what is passed over (enum scan_passes) … */
     uint64_t unix_ms; /* … and by when they are over; those that are not passed over are gone */
-    struct id fingerprint_key; /* ignored; nodes of release 0.3.0 send it */
+    struct id fingerprint_key; /* not zero: asks for the conversation's fingerprint too */
 };
 #define READ_FIELDS(F)                                                                             \
     F(U64, topology_version)                                                                       \
@@ -172,7 +173,7 @@ struct message_rows {
     uint32_t row_count;
     bool more;
     bool has_channels;    /* BY_ACTIVITY: the user follows some, or did */
-    uint64_t fingerprint; /* 0, which nodes of release 0.3.0 take for none */
+    uint64_t fingerprint; /* node/core/replica/fingerprints.h; 0: none */
 };
 #define ROWS_FIELDS(F)                                                                             \
     F(ERROR, error)                                                                                \

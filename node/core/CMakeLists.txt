@@ -20,6 +20,7 @@ columba_unit_test(act_clock LIBS columba_core)
 columba_race_test(act_turns)
 columba_unit_test(cluster_view LIBS columba_core
     SOURCES ${CMAKE_SOURCE_DIR}/tests/unit/support/ring_cluster.c)
+columba_race_test(fingerprints)
 columba_race_test(first_wins)
 columba_unit_test(fanout_scale LIBS columba_core
     SOURCES ${CMAKE_SOURCE_DIR}/tests/unit/support/ring_cluster.c)

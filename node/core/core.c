@@ -189,6 +189,7 @@ static void time_run(struct core *core)
     change_trim_tick(core);
     erase_tick(core);
     thread_backfill_tick(core);
+    fingerprints_tick(core);
 }
 
 void core_step(struct core *core, const struct event *event)
@@ -271,6 +272,9 @@ bool core_effect_next(struct core *core, struct effect *out_effect)
     if (out_effect->type == EFFECT_MERGE || out_effect->type == EFFECT_DROP) {
         history_cache_write(&core->history_cache, out_effect->write.key, out_effect->write.value,
                             core->batch.open);
+        if (core->fingerprints.has_key) {
+            fingerprints_write(core, out_effect->write.key, out_effect->write.value);
+        }
     }
     return true;
 }
@@ -306,6 +310,7 @@ uint64_t core_next_deadline_ms(const struct core *core)
     due_ms = earlier(due_ms, trim_next_due_ms(core));
     due_ms = earlier(due_ms, garbage_next_due_ms(core));
     due_ms = earlier(due_ms, thread_backfill_due_ms(core));
+    due_ms = earlier(due_ms, fingerprints_due_ms(core));
     due_ms = earlier(due_ms, erase_next_due_ms(core));
     due_ms = earlier(due_ms, hint_replay_next_due_ms(core));
     due_ms = core->logs_take.is_begun ? earlier(due_ms, logs_take_next_due_ms(core)) : due_ms;

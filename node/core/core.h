@@ -72,8 +72,11 @@ struct core_config {
     uint32_t log_events_grown_max; /* with many users, that limit doubles up to this */
     uint64_t history_cache_bytes;  /* 0: disabled */
     uint32_t conversations_cached_max;
-    uint32_t versions_cached; /* of conversations that a replica stores */
-    uint32_t sessions_max;    /* devices that listen on this node; more: OVERLOADED */
+    uint32_t versions_cached;          /* of conversations that a replica stores */
+    uint64_t fingerprint_bytes_per_s;  /* of scans; 0: fingerprints are not used */
+    uint64_t fingerprint_secret;       /* random; unlike `seed`, no client sees a trace of it */
+    uint32_t fingerprint_after_misses; /* of the history cache */
+    uint32_t sessions_max;             /* devices that listen on this node; more: OVERLOADED */
     uint32_t
         followed_max; /* channels that a session tells of, and an inbox: FOLLOWED_MAX or less */
     /* Users' logs keep what a device has not confirmed for so long. */
@@ -145,9 +148,9 @@ void core_config_defaults(struct core_config *out_config);
     X(refused, "requests rejected as invalid")                                                     \
     X(rate_limited, "requests rejected: rate limit exceeded")                                      \
     X(digest_mismatches, "reads whose replicas differed")                                          \
-    X(fingerprint_hits, "obsolete, and always 0")                                                  \
-    X(fingerprint_retries, "obsolete, and always 0")                                               \
-    X(fingerprint_scans, "obsolete, and always 0")                                                 \
+    X(fingerprint_hits, "reads that this replica answered with a fingerprint alone")               \
+    X(fingerprint_retries, "coordinated reads repeated because a fingerprint confirmed nothing")   \
+    X(fingerprint_scans, "conversations that this replica scanned for their fingerprints")         \
     X(read_repairs, "rows written by read repair")                                                 \
     X(comparisons, "key ranges compared with another replica by anti-entropy repair")              \
     X(comparison_differences, "rows found to differ by anti-entropy repair")                       \

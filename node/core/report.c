@@ -8,7 +8,8 @@ uint64_t core_in_flight(const struct core *core)
     /* Hints are there for the next process, too, and what differs between replicas. */
     const struct repair *repair = &core->repair;
     uint32_t repairing = repair->mending + (repair->is_running ? 1 : 0);
-    uint32_t replaying = core->hints.replays + core->hints.sent + repairing;
+    uint32_t replaying =
+        core->hints.replays + core->hints.sent + repairing + core->fingerprints.is_scanning;
     COLUMBA_ASSERT(core->ops.running >= replaying); /* each is an operation */
     return (uint64_t)core->ops.running - replaying + core->batch.waiters.count +
            (core_has_writes(core) ? 1 : 0);

@@ -59,6 +59,8 @@ bool core_retune(struct core *core, const struct core_config *config)
     running->hints_bytes_max = config->hints_bytes_max;
     running->hint_bytes_per_s = config->hint_bytes_per_s;
     running->repair_bytes_per_s = config->repair_bytes_per_s;
+    running->fingerprint_bytes_per_s = config->fingerprint_bytes_per_s;
+    core->fingerprints.scan_due_ms = 0; /* a tiny rate may have put it days ahead */
     timeout_set(core, DEADLINE_WRITE, config->write_timeout_ms);
     timeout_set(core, DEADLINE_READ, config->read_timeout_ms);
     speculation_set(core, config->speculative_read_ms);

@@ -25,6 +25,7 @@
 #include "node/core/machine/quota.h"
 #include "node/core/machine/tasks.h"
 #include "node/core/replica/collect.h"
+#include "node/core/replica/fingerprints.h"
 #include "node/core/replica/page/dead_runs.h"
 #include "node/core/replica/page/history_cache.h"
 #include "node/core/replica/page/tombstone_probe.h"
@@ -92,6 +93,7 @@ struct core {
     struct outbox outbox;
     struct user_log user_log;
     struct version_cache versions;
+    struct fingerprints fingerprints;
     struct dead_runs dead_runs;
     struct tombstone_probe tombstone_probe;
     struct history_cache history_cache;

@@ -6,6 +6,7 @@
 struct warm_state {
     struct members_cache members;
     struct version_cache versions;
+    struct fingerprints fingerprints;
     struct history_cache pages;
     uint64_t newest_id_ms; /* of any message in the store */
 };
@@ -38,10 +39,12 @@ struct warm_state *warm_state_take(struct core *core)
         recent->newest_ms > recent->horizon_ms ? recent->newest_ms : recent->horizon_ms;
     history_cache_restart(&core->history_cache, core->batch.durable);
     version_cache_restart(&core->versions, core->batch.durable);
+    fingerprints_restart(core);
     members_move(&state->members, &core->members);
     pages_move(&state->pages, &core->history_cache);
     state->versions = core->versions;
     core->versions.slots = NULL;
+    state->fingerprints = core->fingerprints;
     return state;
 }
 
@@ -58,6 +61,8 @@ void warm_state_give(struct warm_state *state, struct core *core)
     core->members.memory = core->history_cache.memory = core->memory;
     core->versions = state->versions;
     state->versions.slots = NULL;
+    COLUMBA_ASSERT(!core->fingerprints.has_key);
+    core->fingerprints = state->fingerprints;
     core->recent.horizon_ms = state->newest_id_ms;
 }
 

@@ -173,6 +173,7 @@ static struct core_config config_for_core(struct node *node)
     made.conversations_cached_max = (uint32_t)config->conversations_cached_max;
     /* A node is a replica of several times as many conversations as it coordinates. */
     made.versions_cached = MAX(made.versions_cached, 8 * made.conversations_cached_max);
+    made.fingerprint_bytes_per_s = config->fingerprint_bytes_per_s;
     made.takeover_delay_ms = (uint32_t)config->takeover_delay_ms;
     made.quotas =
         (struct quota_limits){{[QUOTA_USER] = {config->user_sends_per_s, config->user_bytes_per_s},
@@ -201,6 +202,7 @@ static struct core_config config_for_core(struct node *node)
     made.notes_acts = config->audit_members != 0;
     made.rounds_first_token = token_draw(node->topology, random_next(&node->random));
     made.seed = random_next(&node->random);
+    randombytes_buf(&made.fingerprint_secret, sizeof made.fingerprint_secret);
     return made;
 }
 

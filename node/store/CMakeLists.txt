@@ -52,6 +52,7 @@ columba_unit_test(row_growth LIBS columba_store)
 columba_unit_test(activity LIBS columba_store)
 columba_unit_test(union LIBS columba_store)
 columba_unit_test(memtable LIBS columba_store Threads::Threads LABELS threads)
+columba_unit_test(fingerprint_scan LIBS columba_store_locked)
 columba_unit_test(scan LIBS columba_store_locked
     SOURCES ${CMAKE_SOURCE_DIR}/tests/unit/node/store/scan/test_scan_edges.c)
 columba_unit_test(file_cipher LIBS columba_store_files)

@@ -85,7 +85,7 @@ static int counters_check(void)
     int result = 0;
     const struct core_counters *counted = stage_counted();
 #define X(name, text)                                                                              \
-    if (counted->name == 0 && !is_beyond_scenes(#name) && strstr(text, "always 0") == NULL) {      \
+    if (counted->name == 0 && !is_beyond_scenes(#name)) {                                          \
         fprintf(stderr, "no scene makes a node count %s: %s\n", #name, text);                      \
         result = 2;                                                                                \
     }

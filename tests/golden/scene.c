@@ -430,6 +430,12 @@ static void play_history_cache(struct scene *scene)
     scene->limits.history_cache_bytes = strtoull(word_at(scene, 1), NULL, 10);
 }
 
+static void play_fingerprints(struct scene *scene)
+{
+    COLUMBA_ASSERT(scene->stage == NULL);
+    scene->limits.uses_fingerprints = true;
+}
+
 static void play_hint_window(struct scene *scene)
 {
     COLUMBA_ASSERT(scene->stage == NULL);
@@ -614,6 +620,7 @@ static const struct {
     {"pushes", play_pushes},
     {"compares", play_compares},
     {"hurries", play_hurries},
+    {"fingerprints", play_fingerprints},
     {"history-cache", play_history_cache},
     {"hint-window", play_hint_window},
     {"hint-max", play_hint_max},

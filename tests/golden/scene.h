@@ -20,6 +20,7 @@
  *     compares                       likewise: replicas are compared in the background
  *     hurries                        likewise: the loss of a node brings take-overs forward
  *     hint-window MS                 likewise: what a node misses is kept for it no longer
+ *     fingerprints                   likewise: they are used from the first read
  *     history-cache BYTES            likewise: newest pages are cached
  *     hint-max BYTES                 … and no more of it
  *     cas N NAME [REVISION VALUE]    a register is read, or changed

@@ -293,6 +293,7 @@ static void core_begin(struct stage *stage, uint16_t node)
     if (stage->limits.log_events_max != 0) {
         config.log_events_max = stage->limits.log_events_max;
     }
+    config.fingerprint_after_misses = stage->limits.uses_fingerprints ? 0 : UINT32_MAX;
     config.history_cache_bytes = stage->limits.history_cache_bytes;
     if (stage->limits.hint_window_ms != 0) {
         config.hint_window_ms = stage->limits.hint_window_ms;

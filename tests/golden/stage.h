@@ -28,6 +28,7 @@ struct stage_limits {
     uint32_t log_events_max; /* core_config; 0: the core's own */
     bool wakes_devices;
     uint64_t history_cache_bytes;
+    bool uses_fingerprints;
     uint64_t hint_window_ms; /* core_config; 0: the core's own, as the next one */
     uint64_t hint_bytes_max;
     bool compares; /* replicas are compared in the background */

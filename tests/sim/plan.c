@@ -72,6 +72,8 @@ static void plan_core(struct world *world)
     static const uint32_t history_cache_bytes[] = {MIB, MIB, MIB, 4u * KIB, 0};
     config->history_cache_bytes = history_cache_bytes[world->options.seed % 5];
     config->rounds_first_token = world->options.seed * UINT64_C(0x9e3779b97f4a7c15);
+    config->fingerprint_after_misses =
+        world->options.seed % 3 == 0 ? UINT32_MAX : world->options.seed % 4;
     config->forget_after_ms = 4 * CLOCK_WRONG_MS;
     config->conversations_cached_max = random_chance(&world->random, 300) ? 2 : 1024;
     /* Hosts start often, and each time all of it is cleared. */

@@ -9,6 +9,7 @@
 #include "node/store/row/activity.h"
 #include "node/store/row/key.h"
 #include "node/store/row/row.h"
+#include "node/store/scan/fingerprint_scan.h"
 
 #define DIGEST_BYTES 16u
 
@@ -113,6 +114,10 @@ enum columba_error peer_rows_check(const struct message *message, const struct m
         return rows->error;
     }
     if ((query->flags & READ_DIGEST) != 0) {
+        if (fingerprint_is_sum(rows->fingerprint) && rows->digest.size == 0 &&
+            rows->packed.size == 0) {
+            return (query->flags & READ_FINGERPRINT_SUFFICES) != 0 ? COLUMBA_OK : ERR_BAD_ANSWER;
+        }
         return rows->digest.size == DIGEST_BYTES && rows->packed.size == 0 ? COLUMBA_OK
                                                                            : ERR_BAD_ANSWER;
     }

@@ -29,6 +29,9 @@ struct peer {
     bool is_heard;     /* of, dead or alive, since this node started */
     uint16_t position; /* in the topology in force; POSITION_NONE: it is not part of it */
     uint64_t read_ms;  /* how long it takes to answer a read: a moving average, of about eight */
+    /* Per mille of its pages that lacked a fingerprint which another replica had: a moving average.
+     */
+    uint32_t fingerprints_lacking;
     /* Fan-outs that are done, to be told to this peer at the end of the turn. */
     struct message_outbox_entry *done;
     uint32_t done_count;

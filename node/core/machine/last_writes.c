@@ -2,9 +2,9 @@
 
 #include <sys/param.h>
 
-/* One for each possible table. */
-#define STRIPES_MIN 256U
-/* About twenty times the rows that a busy node writes during a commit and a read. */
+/* Two for each possible table. */
+#define STRIPES_MIN 512U
+/* About ten times the rows that a busy node writes during a commit and a read. */
 #define STRIPES_MAX 65536U
 
 int last_writes_init(struct last_writes *writes, struct memory *memory, uint32_t conversations)

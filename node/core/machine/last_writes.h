@@ -23,20 +23,30 @@ struct last_writes {
 int last_writes_init(struct last_writes *writes, struct memory *memory, uint32_t conversations);
 void last_writes_clear(struct last_writes *writes, struct memory *memory);
 
-/* Ids are hashes already. A partition's tables never share a stripe. */
+/* Stands for a table: the writes that change a conversation's fingerprint. */
+#define LAST_WRITES_FINGERPRINT 0u
+
+/* Ids are hashes already. A partition's tables never share a stripe. Fingerprints have half of the
+ * stripes, because an answer that is too high costs their read a second round. */
 static inline uint32_t last_writes_stripe(const struct last_writes *writes,
                                           const uint8_t *partition, uint8_t table)
 {
-    return (bytes_get_u32_be(partition) + table) & writes->mask;
+    return (2 * (bytes_get_u32_be(partition) + table) + (table == LAST_WRITES_FINGERPRINT)) &
+           writes->mask;
+}
+
+static inline void last_writes_note_table(struct last_writes *writes, const uint8_t *partition,
+                                          uint8_t table, uint64_t batch)
+{
+    const uint32_t stripe = last_writes_stripe(writes, partition, table);
+    COLUMBA_ASSERT(batch >= writes->batches[stripe]);
+    writes->batches[stripe] = batch;
 }
 
 /* The row with this key is merged or dropped in `batch`. */
 static inline void last_writes_note(struct last_writes *writes, const uint8_t *key, uint64_t batch)
 {
-    const uint32_t stripe =
-        last_writes_stripe(writes, key + sizeof(uint64_t), key[KEY_PREFIX_BYTES - 1]);
-    COLUMBA_ASSERT(batch >= writes->batches[stripe]);
-    writes->batches[stripe] = batch;
+    last_writes_note_table(writes, key + sizeof(uint64_t), key[KEY_PREFIX_BYTES - 1], batch);
 }
 
 /* Of the tables from `first` to `last`. 0: none was written. */

@@ -12,6 +12,7 @@
 #include "node/core/state.h"
 #include "node/store/row/key.h"
 #include "node/store/row/row.h"
+#include "node/store/scan/fingerprint_scan.h"
 
 /* A read that this node serves. */
 struct replica_read {
@@ -48,6 +49,9 @@ static void read_reply(struct core *core, struct op *op, struct message_rows row
         memcpy(digest, canonical.digest, sizeof(canonical.digest));
         rows.digest = slice_of(digest, sizeof(canonical.digest));
         rows.packed = slice_of(NULL, 0);
+    }
+    if (!id_is_zero(&read->query.fingerprint_key)) {
+        rows.fingerprint = fingerprints_get(core, &read->query.partition, read->durable);
     }
     struct answer_to to = read->to;
     op_end(core, op);
@@ -249,12 +253,34 @@ static enum columba_error read_check(const struct core *core, const struct messa
     return !is_by_activity || inbox_page_is_askable(query) ? COLUMBA_OK : ERR_INVALID;
 }
 
+/* False: the rows must be read. */
+static bool fingerprint_reply(struct core *core, const struct message_read *query,
+                              const struct answer_to *to)
+{
+    if ((query->flags & READ_DIGEST) == 0 || (query->flags & READ_FINGERPRINT_SUFFICES) == 0) {
+        return false;
+    }
+    const uint64_t fingerprint = fingerprints_get(core, &query->partition, core->batch.durable);
+    if (!fingerprint_is_sum(fingerprint)) {
+        return false;
+    }
+    core->counters.fingerprint_hits++;
+    answer_rows(core, to, &(struct message_rows){.fingerprint = fingerprint});
+    return true;
+}
+
 void replica_read(struct core *core, const struct message_read *query, const struct answer_to *to)
 {
     core->counters.replica_reads++;
     struct partition partition =
         partition_of(&core->cluster, query->partition_kind, &query->partition);
     enum columba_error error = read_check(core, query, &partition);
+    if (error == COLUMBA_OK && !id_is_zero(&query->fingerprint_key)) {
+        fingerprints_asked(core, query, partition.token);
+        if (fingerprint_reply(core, query, to)) {
+            return;
+        }
+    }
     struct op *op = error == COLUMBA_OK ? op_begin(core) : NULL;
     struct replica_read *read = op == NULL ? NULL : op_allocate(op, sizeof(*read));
     if (read == NULL) {

@@ -65,8 +65,7 @@ void version_cache_expect(const struct version_cache *cache, const struct id *co
     prefetch(set_of(cache, conversation));
 }
 
-/* NULL: not there. What is found moves to the front, so it is valid until the next call. */
-static struct version_slot *version_cache_find(struct version_cache *cache, const struct id *id)
+struct version_slot *version_cache_find(struct version_cache *cache, const struct id *id)
 {
     struct version_slot *set = set_of(cache, id);
     for (unsigned i = 0; i < VERSION_CACHE_WAYS && set[i].version != 0; i++) {

@@ -15,7 +15,8 @@
 
 struct version_slot {
     struct id conversation;
-    uint64_t version; /* 0: free */
+    uint64_t version;     /* 0: free */
+    uint64_t fingerprint; /* fingerprints.h */
 };
 
 struct version_cache {
@@ -32,6 +33,8 @@ void version_cache_clear(struct version_cache *cache, struct memory *memory);
 void version_cache_restart(struct version_cache *cache, uint64_t durable);
 /* It is about to be asked for: its place is fetched meanwhile. */
 void version_cache_expect(const struct version_cache *cache, const struct id *conversation);
+/* NULL: not there. What is found moves to the front, so it is valid until the next call. */
+struct version_slot *version_cache_find(struct version_cache *cache, const struct id *id);
 /* 0: not known. */
 uint64_t version_cache_get(struct version_cache *cache, const struct id *conversation);
 /* Remembers a version that was read from the store, which had the batches up to `durable` when it

@@ -8,6 +8,7 @@
 #include "node/store/row/key.h"
 #include "node/store/row/message_end.h"
 #include "node/store/row/row.h"
+#include "node/store/scan/fingerprint_scan.h"
 #include "node/store/scan/key_scan.h"
 #include "node/store/scan/summary.h"
 
@@ -68,6 +69,7 @@ size_t scan_buffer_bytes(const struct read_query *query)
     if (query->lists_keys) {
         return key_scan_bytes(query);
     }
+    _Static_assert(sizeof(struct fingerprint_chunk) <= ROW_MAX_BYTES, "it fits any buffer");
     size_t most = query->limit_bytes > ROW_MAX_BYTES ? query->limit_bytes : ROW_MAX_BYTES;
     return most + ROOM_BYTES;
 }
@@ -365,6 +367,9 @@ struct scan_result scan_run(struct engine *engine, const struct read_query *quer
     }
     if (query->lists_keys) {
         return key_scan_run(engine, query, tier, buffer);
+    }
+    if (!id_is_zero(&query->fingerprint_key)) {
+        return fingerprint_scan_run(engine, query, tier, buffer);
     }
     struct scan_state state = {.query = query, .out = writer_of(buffer, scan_buffer_bytes(query))};
     enum columba_error error = query->keys.size > 0

@@ -52,7 +52,8 @@ struct read_query {
      * limits are of the rows that are looked at. With bounds `keys` are those of its parts;
      * without, it has parts of its own. */
     uint64_t summary_key;
-    uint64_t tables; /* with it: of these alone (table_bit); 0: of all */
+    uint64_t tables;           /* with it: of these alone (table_bit); 0: of all */
+    struct id fingerprint_key; /* not zero: the result is a chunk of fingerprint_scan.h */
 };
 
 #define SCAN_GARBAGE_MAX 256u

@@ -216,6 +216,7 @@ static void print_rows(FILE *out, const struct message_rows *rows)
         fprintf(out, " %u rows, %zu B%s", rows->row_count, rows->packed.size,
                 rows->more ? ", more" : "");
     }
+    fputs(rows->fingerprint != 0 ? ", fingerprint" : "", out);
 }
 
 static void print_fanout(FILE *out, const struct message_fanout *fanout)

@@ -106,6 +106,7 @@ static void member_check(struct core *core, struct op *op, enum consistency leve
     uint8_t end[ID_BYTES + 1] = {0};
     memcpy(end, admission->user.bytes, ID_BYTES);
     struct message_read query = {.table = TABLE_MEMBER,
+                                 .flags = READ_IGNORES_WATERMARKS,
                                  .begin = slice_of(admission->user.bytes, ID_BYTES),
                                  .end = slice_of(end, sizeof(end)),
                                  .limit_rows = 1,

@@ -288,6 +288,7 @@ static void page_ask(struct core *core, struct op *op, const struct packed_row *
     uint8_t begin[ID_BYTES + 1] = {0};
     struct message_read query = {.table = TABLE_CONVERSATION,
                                  .table_last = TABLE_MEMBER,
+                                 .flags = READ_IGNORES_WATERMARKS,
                                  .limit_rows = last == NULL ? FIRST_PAGE_ROWS : PAGE_MAX_ROWS,
                                  .limit_bytes = PAGE_MAX_BYTES};
     if (load->users_max == 0) {

@@ -129,6 +129,7 @@ void reader_times_load(struct core *core, struct op *op, const struct id *conver
     uint8_t key[1 + ID_BYTES] = {ID_BYTES};
     memcpy(key + 1, user->bytes, ID_BYTES);
     struct message_read query = {.table = TABLE_MEMBER,
+                                 .flags = READ_IGNORES_WATERMARKS,
                                  .keys = slice_of(key, sizeof(key)),
                                  .limit_rows = 1,
                                  .limit_bytes = ROW_MAX_BYTES};

@@ -11,6 +11,7 @@
 #include "node/core/machine/clock.h"
 #include "node/core/machine/peer_status.h"
 #include "node/core/state.h"
+#include "node/store/scan/fingerprint_scan.h"
 
 static const uint16_t moves[] = {[READ_ASKING] = SM_TO(READ_ASKING_IN_FULL) | SM_TO(READ_DONE),
                                  [READ_ASKING_IN_FULL] = SM_TO(READ_REPAIRING) | SM_TO(READ_DONE),
@@ -114,6 +115,9 @@ static void read_begin_asking(struct core *core, struct op *op, uint16_t alive)
     bool digest = false;
     for (unsigned i = 0; i < count; i++) {
         if ((chosen & bit_of(preference[i])) != 0) {
+            if (!digest && fingerprint_suffices(core, read, preference[i])) {
+                read->query.flags |= READ_FINGERPRINT_SUFFICES;
+            }
             read_ask(core, op, preference[i], digest);
             digest = (read->query.flags & READ_FROM_ALL) == 0; /* those differ, as is known */
         }
@@ -191,8 +195,10 @@ static void answer_take(struct coordinated_read *read, unsigned position,
                                    .is_digest = (read->digests & bit_of(position)) != 0,
                                    .more = rows->more,
                                    .row_count = rows->row_count,
-                                   .packed = rows->packed};
-    if (answer->is_digest) {
+                                   .packed = rows->packed,
+                                   .fingerprint = rows->fingerprint};
+    answer->skipped_read = answer->is_digest && rows->digest.size == 0;
+    if (answer->is_digest && !answer->skipped_read) {
         COLUMBA_ASSERT(rows->digest.size == sizeof(answer->digest)); /* peer_rows_check */
         memcpy(answer->digest, rows->digest.data, sizeof(answer->digest));
     }
@@ -201,17 +207,37 @@ static void answer_take(struct coordinated_read *read, unsigned position,
     read->has_channels = read->has_channels || rows->has_channels;
 }
 
-/* Second round: whole rows from everybody who answered with a digest. False: those who
+/* True: all replicas must be asked again, so that each forgets its fingerprint. A repeated write
+ * would otherwise keep their sums apart for ever. */
+static bool mismatch_note(struct core *core, struct coordinated_read *read)
+{
+    const uint64_t expected = answer_with_rows(read)->fingerprint;
+    bool is_unconfirmed = false;
+    for (unsigned i = 0; i < read->partition.replicas->count; i++) {
+        const struct read_answer *answer = &read->answers[i];
+        is_unconfirmed |=
+            answer->present && answer->skipped_read && answer->fingerprint != expected;
+    }
+    core->counters.fingerprint_retries += is_unconfirmed;
+    core->counters.digest_mismatches += !is_unconfirmed;
+    if (!is_unconfirmed || expected == FINGERPRINT_UNKNOWN) {
+        return false;
+    }
+    read->query.flags |= READ_FINGERPRINTS_DIFFERED;
+    return true;
+}
+
+/* Second round: whole rows from everybody who answered with a digest, or from all. False: those who
  * answered with whole rows are enough, and nobody needs to be waited for. */
 static bool read_in_full(struct core *core, struct op *op)
 {
     struct coordinated_read *read = op->read;
-    core->counters.digest_mismatches++;
+    const bool asks_all = mismatch_note(core, read);
     sm_move(&read->state, moves, READ_ASKING_IN_FULL);
     op_phase_next(op);
     uint16_t again = 0;
     for (unsigned i = 0; i < read->partition.replicas->count; i++) {
-        if (read->answers[i].present && read->answers[i].is_digest) {
+        if (read->answers[i].present && (read->answers[i].is_digest || asks_all)) {
             read->answers[i].present = false;
             again |= bit_of(i);
         }
@@ -387,6 +413,9 @@ static bool read_try_deliver(struct core *core, struct op *op)
     struct coordinated_read *read = op->read;
     COLUMBA_ASSERT(read->state != READ_REPAIRING); /* it would be taken for current */
     const struct read_answer *rows = answer_with_rows(read);
+    if (rows != NULL && !id_is_zero(&read->query.fingerprint_key)) {
+        fingerprint_lack_note(core, read, rows);
+    }
     if (rows == NULL || !answers_agree(read, rows)) {
         return false;
     }
@@ -586,11 +615,14 @@ static bool read_query_keep(struct core *core, struct op *op, const struct messa
 {
     struct coordinated_read *read = op->read;
     read->query = *query;
-    read->query.flags &= ~READ_SHOWS_UNDECIDED;
+    read->query.flags &= ~(READ_SHOWS_UNDECIDED | READ_IGNORES_WATERMARKS);
     read->query.topology_version = core->cluster.topology->version;
     read->query.partition_kind = read->partition.kind;
     read->query.partition = read->partition.id;
     read->query.digest_key = digest_key(core);
+    if (fingerprint_covers_query(query)) {
+        read->query.fingerprint_key = fingerprints_key_obtain(core);
+    }
     if (query->table == TABLE_MESSAGE && query->passes == 0) {
         read->query.unix_ms = clock_over_for_all_ms(core);
     }

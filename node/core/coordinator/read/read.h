@@ -27,16 +27,20 @@
  * stays is a row with an empty content (no stored row has one). Without it such a read is
  * UNAVAILABLE. */
 #define READ_SHOWS_UNDECIDED (UINT32_C(1) << 31)
+/* Not sent either: the members' watermarks may be those of one replica alone. */
+#define READ_IGNORES_WATERMARKS (UINT32_C(1) << 30)
 
 enum read_state { READ_ASKING, READ_ASKING_IN_FULL, READ_REPAIRING, READ_DONE };
 
 struct read_answer {
     bool present;
     bool is_digest;
+    bool skipped_read; /* in place of the digest it has only a fingerprint */
     bool more;
     uint32_t row_count;
     struct slice packed;
     uint8_t digest[16];
+    uint64_t fingerprint;
 };
 
 /* Bit i of a bitmap stands for the partition's i-th replica. */

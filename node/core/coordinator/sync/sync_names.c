@@ -49,6 +49,7 @@ void sync_names_read(struct core *core, struct op *op, const struct sync_item *i
         writer_sized(&keys, slice_of(item->act.users + i * ID_BYTES, ID_BYTES));
     }
     const struct message_read query = {.table = TABLE_MEMBER,
+                                       .flags = READ_IGNORES_WATERMARKS,
                                        .keys = writer_done(&keys),
                                        .limit_rows = named_count(&item->act),
                                        .limit_bytes = PAGE_MAX_BYTES};

@@ -450,26 +450,9 @@ static void logs_are_not_shown_before_they_are_read_back(void **state)
     }
 }
 
-static void an_older_node_that_asks_for_a_fingerprint_gets_a_digest(void **state)
-{
-    (void)state;
-    const struct message *answer =
-        peer_asks(MESSAGE(READ, .read = {.partition_kind = PARTITION_CONVERSATION,
-                                         .partition = conversation_of("club"),
-                                         .table = TABLE_MESSAGE,
-                                         .limit_rows = 1,
-                                         .limit_bytes = KIB,
-                                         .flags = READ_DIGEST | 32 | 64,
-                                         .fingerprint_key = user_of("key")}));
-    assert_int_equal(error_of(answer), COLUMBA_OK);
-    assert_int_equal(answer->rows.digest.size, 16);
-    assert_int_equal(answer->rows.fingerprint, 0);
-}
-
 int test_solo_replica(void)
 {
     const struct CMUnitTest tests[] = {
-        TEST(an_older_node_that_asks_for_a_fingerprint_gets_a_digest),
         TEST(a_ballot_is_promised_once_and_accepted_once),
         TEST(a_state_from_another_replica_is_a_promise),
         TEST(what_is_no_ballot_is_refused),
