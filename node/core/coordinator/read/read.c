@@ -27,6 +27,8 @@ static const uint16_t moves[] = {[READ_ASKING] = SM_TO(READ_ASKING_IN_FULL) | SM
 /* After so many times speculative_read_ms a silent replica is raced, however slow the others are.
  */
 #define RACE_PATIENCE 5u
+/* Cache hits lower the mean, so on a saturated node an ordinary disk read takes twice as long. */
+#define RACE_MEAN_FACTOR 4u
 
 static uint16_t bit_of(unsigned position)
 {
@@ -155,7 +157,7 @@ static bool race_is_early(const struct core *core, const struct coordinated_read
         return false;
     }
     const uint16_t node = partition_node(&core->cluster, &read->partition, (unsigned)another);
-    return waited_ms < 2 * core->cluster.peers[node].read_ms;
+    return waited_ms < RACE_MEAN_FACTOR * core->cluster.peers[node].read_ms;
 }
 
 static void read_stalls(struct core *core, struct op *op);

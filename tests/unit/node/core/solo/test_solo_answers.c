@@ -271,9 +271,9 @@ static void where_all_replicas_are_slow_a_silent_one_is_raced_later(void **state
     (void)state;
     static const struct {
         uint32_t timeout_ms, slowness_ms, reads, raced_after_ms;
-    } cases[] = {{2000, 20, 30, 50},
-                 {2000, 150, 1, 50},
-                 {2000, 70, 30, 150},
+    } cases[] = {{2000, 10, 30, 50},
+                 {2000, 75, 1, 50},
+                 {2000, 35, 30, 150},
                  {2000, 900, 30, 250},
                  {300, 200, 30, 150}};
     for (size_t i = 0; i < COUNT_OF(cases); i++) {
@@ -289,7 +289,7 @@ static void where_all_replicas_are_slow_a_silent_one_is_raced_later(void **state
         }
         assert_int_equal(error_of(answer_after(cases[i].raced_after_ms, "A.A", read)), COLUMBA_OK);
         assert_int_equal(error_of(answer_after(0, "AoA", read)), COLUMBA_OK);
-        for (unsigned k = 0; k < 30; k++) { /* they are quick again */
+        for (unsigned k = 0; k < 36; k++) { /* they are quick again */
             answer_after(0, "AAA", &of_all);
         }
         assert_int_equal(error_of(answer_after(50, "A.A", read)), COLUMBA_OK);
