@@ -172,7 +172,7 @@ static struct core_config config_for_core(struct node *node)
     made.outbox_entries_max = (uint32_t)config->outbox_entries_max;
     made.conversations_cached_max = (uint32_t)config->conversations_cached_max;
     /* A node is a replica of several times as many conversations as it coordinates. */
-    made.versions_cached = MAX(made.versions_cached, 8 * made.conversations_cached_max);
+    made.versions_cached = MAX(made.versions_cached, 3 * made.conversations_cached_max);
     made.fingerprint_bytes_per_s = config->fingerprint_bytes_per_s;
     made.takeover_delay_ms = (uint32_t)config->takeover_delay_ms;
     made.quotas =

@@ -16,12 +16,17 @@ static inline uint32_t linear_hash_parent(uint32_t bucket)
     return bucket & (uint32_t)INT32_MAX >> __builtin_clz(bucket);
 }
 
+static inline uint32_t linear_hash_reduce(uint32_t hash, uint32_t bucket_count)
+{
+    COLUMBA_ASSERT(bucket_count > 0);
+    const uint32_t bucket = hash & UINT32_MAX >> __builtin_clz(bucket_count);
+    return bucket < bucket_count ? bucket : linear_hash_parent(bucket);
+}
+
 /* Ids are hashes already. */
 static inline uint32_t linear_hash_bucket(const struct id *id, uint32_t bucket_count)
 {
-    COLUMBA_ASSERT(bucket_count > 0);
-    const uint32_t bucket = bytes_get_u32_be(id->bytes) & UINT32_MAX >> __builtin_clz(bucket_count);
-    return bucket < bucket_count ? bucket : linear_hash_parent(bucket);
+    return linear_hash_reduce(bytes_get_u32_be(id->bytes), bucket_count);
 }
 
 #endif

@@ -1,5 +1,7 @@
 #include "node/core/replica/version_cache.h"
 
+#include <sys/param.h>
+
 #include "base/assert.h"
 #include "base/bytes.h"
 #include "base/prefetch.h"
@@ -8,12 +10,13 @@
 #define SET_BYTES (VERSION_CACHE_WAYS * sizeof(struct version_slot))
 /* At first, this fraction of the sets is in use. */
 #define FIRST_SETS_DIVISOR 32u
+#define FIRST_SETS_MAX 4096u
 
 int version_cache_init(struct version_cache *cache, struct memory *memory, uint32_t slots)
 {
     COLUMBA_ASSERT(slots >= VERSION_CACHE_WAYS);
     *cache = (struct version_cache){.sets_max = slots / VERSION_CACHE_WAYS};
-    cache->sets = 1 + cache->sets_max / FIRST_SETS_DIVISOR;
+    cache->sets = MIN(1 + cache->sets_max / FIRST_SETS_DIVISOR, FIRST_SETS_MAX);
     cache->slots = memory_allocate(memory, cache->sets_max * SET_BYTES);
     if (cache->slots == NULL) {
         return -1;

@@ -12,12 +12,14 @@
 /* Membership caches take this many of the others, beyond what FIXED_BYTES holds. */
 #define CONVERSATION_PARTS 6u
 #define CONVERSATIONS_FIXED 100000u
-/* Six members as a coordinator, and the versions of eight conversations as a replica. */
-#define CONVERSATION_BYTES 420u
+/* Three members as a coordinator, and the versions of three conversations as a replica. */
+#define CONVERSATION_BYTES 272u
 /* A queue needs room for the largest requests, and little more on a larger machine. Beyond this
  * size, a queue's parts grow so many times more slowly. The history cache gets what that saves. */
 #define QUEUE_PART_BYTES (UINT64_C(4) * MIB)
 #define QUEUE_GROWTH_DIVISOR 6u
+/* … except for this fraction, which goes to the membership caches. */
+#define CONVERSATION_SAVED_DIVISOR 3u
 #define HISTORY_SAVED_PARTS_MAX 26u
 /* The tail of the users' logs grows beyond what FIXED_BYTES holds at the history cache's expense.
  */
@@ -52,6 +54,19 @@ static void auto_set(struct config *config, enum config_option index, uint64_t b
     }
 }
 
+/* Returns how much of `offered_bytes` the membership caches take. */
+static uint64_t conversations_size(struct config *config, uint64_t part, uint64_t offered_bytes)
+{
+    if (!config->is_auto[CONFIG_conversations_cached_max]) {
+        return 0;
+    }
+    const uint64_t most = options[CONFIG_conversations_cached_max].max;
+    const uint64_t own =
+        MIN(CONVERSATIONS_FIXED + CONVERSATION_PARTS * part / CONVERSATION_BYTES, most);
+    config->conversations_cached_max = MIN(own + offered_bytes / CONVERSATION_BYTES, most);
+    return (config->conversations_cached_max - own) * CONVERSATION_BYTES;
+}
+
 void memory_plan_apply(struct config *config, uint64_t available_bytes)
 {
     auto_set(config, CONFIG_memory_limit_bytes, available_bytes);
@@ -74,13 +89,11 @@ void memory_plan_apply(struct config *config, uint64_t available_bytes)
     const uint64_t tail_bytes = (events - LOG_EVENTS_FIXED) * LOG_EVENT_MEMORY_BYTES;
     COLUMBA_ASSERT(saved >= tail_bytes);
     saved = MIN(saved - tail_bytes, HISTORY_SAVED_PARTS_MAX * part);
-    const uint64_t history = config->history_cache_bytes + saved - MIN(saved, excess);
+    saved -= MIN(saved, excess);
+    const uint64_t members = conversations_size(config, part, saved / CONVERSATION_SAVED_DIVISOR);
+    const uint64_t history = config->history_cache_bytes + saved - members;
     auto_set(config, CONFIG_history_cache_bytes,
              MIN(history, options[CONFIG_history_cache_bytes].max));
-    if (config->is_auto[CONFIG_conversations_cached_max]) {
-        const uint64_t count = CONVERSATIONS_FIXED + CONVERSATION_PARTS * part / CONVERSATION_BYTES;
-        config->conversations_cached_max = MIN(count, options[CONFIG_conversations_cached_max].max);
-    }
 }
 
 /* More events would delay inbox reads after a start. */

@@ -6,7 +6,7 @@
 
 /* Even a small cache holds 16 MiB of member ids: a million members of warm groups. */
 #define MEMBERS_HELD_MIN (1u << 20)
-#define MEMBERS_PER_ENTRY UINT64_C(6)
+#define MEMBERS_PER_ENTRY UINT64_C(3)
 
 static struct list *bucket_of(const struct members_cache *cache, const struct id *id)
 {

@@ -80,7 +80,10 @@ static void load_done(struct core *core, struct op *op, const struct event *even
     const bool is_read = event->read_done.error == COLUMBA_OK;
     op->request = load->request;
     op->read_done = load->read_done;
-    if (is_read && history_cache_may_load(&core->last_writes, &load->span, load->durable)) {
+    /* The store's filters tell that a span is empty, as most of contacts and erasure marks are. */
+    const bool is_useless = rows.packed.size == 0 && !is_of_messages(&load->span);
+    if (is_read && !is_useless &&
+        history_cache_may_load(&core->last_writes, &load->span, load->durable)) {
         history_cache_load(&core->history_cache, load->span.begin, rows, load->rows, load->durable);
     }
     if (is_read && rows_serve(core, op, rows, query)) {
@@ -146,6 +149,10 @@ static bool is_worth_loading(const struct cached_page *page, const struct read_q
 {
     _Static_assert(LOAD_OLDER_ROWS > CACHED_READ_MAX_ROWS, "no other load is as long");
     if (rows == 0 || (page != NULL && page->row_limit >= rows)) {
+        return false;
+    }
+    /* The coordinator caches all members in a third of the space, and rarely asks again. */
+    if (query->keys.size == 0 && row_key_table(query->begin) == TABLE_CONVERSATION) {
         return false;
     }
     if (rows < LOAD_OLDER_ROWS) {

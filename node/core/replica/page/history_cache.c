@@ -1,8 +1,11 @@
 #include "node/core/replica/page/history_cache.h"
 
+#include <sys/param.h>
+
 #include "base/assert.h"
 #include "base/hash.h"
 #include "base/prefetch.h"
+#include "node/core/machine/linear_hash.h"
 #include "node/store/row/message_end.h"
 #include "node/store/row/row.h"
 
@@ -33,18 +36,23 @@ int history_cache_init(struct history_cache *cache, struct memory *memory, uint6
     if (max_bytes == 0) {
         return 0;
     }
-    cache->bucket_count = 1 + max_bytes / BYTES_PER_BUCKET;
-    cache->bytes = cache->bucket_count * sizeof *cache->buckets;
-    cache->buckets = memory_allocate_zero(memory, cache->bytes);
+    cache->buckets_max = (uint32_t)MIN(1 + max_bytes / BYTES_PER_BUCKET, INT32_MAX);
+    cache->bytes = cache->buckets_max * sizeof *cache->buckets;
+    cache->buckets = memory_allocate(memory, cache->bytes);
     cache->scratch = memory_allocate(memory, scratch_bytes());
-    return cache->buckets == NULL || cache->scratch == NULL ? -1 : 0;
+    if (cache->buckets == NULL || cache->scratch == NULL) {
+        return -1;
+    }
+    cache->buckets[0] = (struct page_bucket){0};
+    cache->bucket_count = 1;
+    return 0;
 }
 
 static struct page_bucket *bucket_of_id(const struct history_cache *cache, const uint8_t *id,
                                         uint8_t table)
 {
     const uint64_t hash = XXH3_64bits_withSeed(id, ID_BYTES, cache->seed) + table;
-    return &cache->buckets[hash % cache->bucket_count];
+    return &cache->buckets[linear_hash_reduce((uint32_t)hash, cache->bucket_count)];
 }
 
 static const uint8_t *prefix_id(const uint8_t *prefix)
@@ -60,6 +68,28 @@ static struct page_bucket *bucket_of(const struct history_cache *cache, const ui
 static uint16_t filter_bit(const uint8_t *id)
 {
     return (uint16_t)(1u << (id[0] % 16u));
+}
+
+static void page_link(struct page_bucket *bucket, struct cached_page *page)
+{
+    page->next = bucket->first;
+    bucket->first = page;
+    bucket->filter |= filter_bit(prefix_id(page->prefix));
+}
+
+static void bucket_add(struct history_cache *cache)
+{
+    COLUMBA_ASSERT(cache->bucket_count < cache->buckets_max);
+    struct page_bucket *parent = &cache->buckets[linear_hash_parent(cache->bucket_count)];
+    struct cached_page *moving = parent->first;
+    *parent = (struct page_bucket){0};
+    cache->buckets[cache->bucket_count] = (struct page_bucket){0};
+    cache->bucket_count++;
+    while (moving != NULL) {
+        struct cached_page *page = moving;
+        moving = page->next;
+        page_link(bucket_of(cache, page->prefix), page);
+    }
 }
 
 void history_cache_prefetch_rows(const struct cached_page *page)
@@ -224,9 +254,10 @@ void history_cache_load(struct history_cache *cache, const uint8_t *prefix, stru
         page_remove(cache, old);
     }
     if (page != NULL) {
-        page->next = bucket->first;
-        bucket->first = page;
-        bucket->filter |= filter_bit(prefix_id(page->prefix));
+        page_link(bucket, page);
+        if (old == NULL && cache->bucket_count < cache->buckets_max) {
+            bucket_add(cache);
+        }
         cache->bytes += sizeof *page + page->capacity;
         pages_evict(cache, cache->max_bytes);
     }

@@ -36,7 +36,8 @@ struct cached_page {
 struct history_cache {
     struct memory *memory;
     struct page_bucket *buckets; /* NULL: the cache is disabled */
-    uint64_t bucket_count;
+    uint32_t bucket_count;       /* in use; one more for each new page */
+    uint32_t buckets_max;
     uint64_t seed;
     uint64_t bytes; /* of pages and buckets */
     uint64_t max_bytes;

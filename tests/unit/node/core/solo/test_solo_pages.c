@@ -1,5 +1,6 @@
 /* Pages of histories, inboxes, members and contacts: what is on them, and where the next begins. */
 #include "solo.h"
+#include "node/core/state.h"
 
 #include "proto/act.h"
 #include "proto/change.h"
@@ -448,9 +449,30 @@ static void a_short_inbox_comes_from_the_cache_and_a_long_one_by_its_newest(void
     }
 }
 
+static void sends_and_absent_contact_rules_take_no_room_from_pages(void **state)
+{
+    (void)state;
+    solo.config.history_cache_bytes = MIB;
+    solo_start();
+    const struct id club = conversation_make("club", "ann", "ben", NULL);
+    const struct history_cache *cache = &solo.core->history_cache;
+    send_text(club, "ann", "hello");
+    assert_peer_asked(MESSAGE(READ, .read = {.partition_kind = PARTITION_USER,
+                                             .partition = user_of("ann"),
+                                             .table = TABLE_CONTACT,
+                                             .limit_rows = 1,
+                                             .limit_bytes = PAGE_MAX_BYTES}),
+                      COLUMBA_OK);
+    assert_true(list_is_empty(&cache->by_use));
+    assert_int_equal(cache->bucket_count, 1);
+    assert_page(HISTORY(.conversation = club), 1, false);
+    assert_int_equal(cache->bucket_count, 2);
+}
+
 int test_solo_pages(void)
 {
     const struct CMUnitTest tests[] = {
+        TEST(sends_and_absent_contact_rules_take_no_room_from_pages),
         TEST(a_short_inbox_comes_from_the_cache_and_a_long_one_by_its_newest),
         TEST(scrolling_back_extends_the_cached_page_once),
         TEST(the_change_stream_continues_in_a_log_that_was_read_in_part),

@@ -37,15 +37,16 @@ static void automatic_sizes_fit_every_limit(void **state)
     config_clear(&config);
 }
 
-static void the_history_cache_gets_what_the_queues_do_not_need(void **state)
+static void the_caches_get_what_the_queues_do_not_need(void **state)
 {
     (void)state;
-    const uint64_t cases[][3] = {{512, 24, 64}, {1536, 397, 93}, {2048, 488, 108}};
+    const uint64_t cases[][4] = {{512, 24, 64, 1}, {1536, 294, 93, 8}, {2048, 367, 108, 10}};
     struct config config = parsed("");
     for (size_t i = 0; i < sizeof cases / sizeof *cases; i++) {
         memory_plan_apply(&config, cases[i][0] * MEBI);
         assert_int_equal(config.history_cache_bytes / MEBI, cases[i][1]);
         assert_int_equal(config.operations_bytes_max / MEBI, cases[i][2]);
+        assert_int_equal(config.conversations_cached_max / 100000, cases[i][3]);
     }
     config_clear(&config);
 }
@@ -126,7 +127,7 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(the_history_cache_shrinks_for_a_large_explicit_size),
         cmocka_unit_test(automatic_sizes_fit_every_limit),
-        cmocka_unit_test(the_history_cache_gets_what_the_queues_do_not_need),
+        cmocka_unit_test(the_caches_get_what_the_queues_do_not_need),
         cmocka_unit_test(explicit_sizes_are_kept_and_raise_the_ceiling),
         cmocka_unit_test(the_lowest_cgroup_limit_counts),
     };
