@@ -18,6 +18,7 @@
 #define BUSY_FACTOR 16u
 /* So many client requests a second halve the rate of a round that nobody waits for. */
 #define YIELD_REQUESTS_PER_S 100u
+#define YIELD_FACTOR_MAX 64u
 /* An older round no longer yields to them, or a healthy node would be reported a day behind. */
 #define YIELD_MAX_S (UINT64_C(6) * 3600)
 #define LOAD_WINDOW_MS 1000u
@@ -301,11 +302,12 @@ static uint64_t comparison_rate(const struct core *core)
     }
     const bool is_busy = repair->is_other_busy || compare_is_in_the_way(core);
     const uint64_t rate = repair_rate(core, is_busy);
-    if (is_busy || is_awaited(core) || repair->order.task != 0 ||
-        round_is_older(core, YIELD_MAX_S)) {
+    if (is_awaited(core) || repair->order.task != 0 || round_is_older(core, YIELD_MAX_S)) {
         return rate;
     }
-    return rate / MIN(1 + repair->requests_per_s / YIELD_REQUESTS_PER_S, BUSY_FACTOR);
+    const uint64_t factor =
+        MIN(1 + repair->requests_per_s / YIELD_REQUESTS_PER_S, YIELD_FACTOR_MAX);
+    return MIN(rate, repair_rate(core, false) / factor);
 }
 
 /* By the bytes that were looked at. */

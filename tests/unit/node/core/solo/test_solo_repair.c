@@ -799,17 +799,14 @@ static void repair_yields_to_clients_unless_it_is_ordered_or_late(void **state)
         bool is_ordered;
         unsigned round_hours;
         uint64_t pause_ms;
-    } cases[] = {{50, false, 0, 125},
-                 {150, false, 0, 250},
-                 {350, false, 5, 500},
-                 {350, false, 7, 125},
-                 {350, true, 0, 125}};
+    } cases[] = {{50, false, 0, 125},    {150, false, 0, 250}, {350, false, 5, 500},
+                 {2050, false, 0, 2625}, {350, false, 7, 125}, {350, true, 0, 125}};
     for (size_t i = 0; i < COUNT_OF(cases); i++) {
         ring_open(2);
         solo.config.repair_pause_ms = 3 * SECOND_MS;
         peers.claimed_bytes = RATE / 8;
         solo_start();
-        for (unsigned tenth = 0; tenth < 50; tenth++) {
+        for (unsigned tenth = 0; tenth < 60; tenth++) {
             solo.unix_ms += tenth == 20 ? cases[i].round_hours * DAY_MS / 24 : 0;
             if (tenth == 25 && cases[i].is_ordered) {
                 all_order();
