@@ -129,6 +129,8 @@ enum {
     READ_FROM_ALL = 16,
     READ_FINGERPRINT_SUFFICES = 32,  /* with DIGEST: a replica that has one reads nothing */
     READ_FINGERPRINTS_DIFFERED = 64, /* the replica forgets its own */
+    /* The coordinator keeps the result, so a replica need not load it into its own cache. */
+    READ_CACHED_BY_COORDINATOR = 128,
 };
 
 struct message_read {

@@ -44,6 +44,9 @@
 struct core;
 struct tasks;
 
+/* Three members as a coordinator, and the versions of three conversations as a replica. */
+#define CACHED_CONVERSATION_BYTES UINT64_C(272)
+
 struct core_config {
     uint16_t self; /* this node's handle */
     /* By position in the topology, until core_create returns; NULL: the positions are the handles.
@@ -72,11 +75,12 @@ struct core_config {
     uint32_t log_events_grown_max; /* with many users, that limit doubles up to this */
     uint64_t history_cache_bytes;  /* 0: disabled */
     uint32_t conversations_cached_max;
-    uint32_t versions_cached;          /* of conversations that a replica stores */
-    uint64_t fingerprint_bytes_per_s;  /* of scans; 0: fingerprints are not used */
-    uint64_t fingerprint_secret;       /* random; unlike `seed`, no client sees a trace of it */
-    uint32_t fingerprint_after_misses; /* of the history cache */
-    uint32_t sessions_max;             /* devices that listen on this node; more: OVERLOADED */
+    uint32_t conversations_borrowed_max; /* the last so many take the history cache's memory */
+    uint32_t versions_cached;            /* of conversations that a replica stores */
+    uint64_t fingerprint_bytes_per_s;    /* of scans; 0: fingerprints are not used */
+    uint64_t fingerprint_secret;         /* random; unlike `seed`, no client sees a trace of it */
+    uint32_t fingerprint_after_misses;   /* of the history cache */
+    uint32_t sessions_max;               /* devices that listen on this node; more: OVERLOADED */
     uint32_t
         followed_max; /* channels that a session tells of, and an inbox: FOLLOWED_MAX or less */
     /* Users' logs keep what a device has not confirmed for so long. */

@@ -171,6 +171,7 @@ static struct core_config config_for_core(struct node *node)
     made.operations_bytes_max = config->operations_bytes_max;
     made.outbox_entries_max = (uint32_t)config->outbox_entries_max;
     made.conversations_cached_max = (uint32_t)config->conversations_cached_max;
+    made.conversations_borrowed_max = memory_plan_conversations_borrowed(config);
     /* A node is a replica of several times as many conversations as it coordinates. */
     made.versions_cached = MAX(made.versions_cached, 3 * made.conversations_cached_max);
     made.fingerprint_bytes_per_s = config->fingerprint_bytes_per_s;

@@ -266,8 +266,8 @@ on what each option may be.
   drain_timeout: 10s  # 0ms to 1h
   memory_limit: auto # 8GiB  # 256MiB to 4TiB
   memtable_size: auto # 256MiB  # 1MiB to 16GiB
-  block_cache_size: auto # 874MiB  # 1MiB to 1TiB
-  history_cache_size: auto # 2040MiB  # 0B to 1TiB
+  block_cache_size: auto # 612MiB  # 1MiB to 1TiB
+  history_cache_size: auto # 3061MiB  # 0B to 1TiB
   direct_reads: false  # false, true
   background_write_rate: 64MiB  # 1MiB to 64GiB
   disk_reserve: 0B  # 0B to 1TiB
@@ -317,7 +317,7 @@ on what each option may be.
     operations_bytes: auto # 192MiB  # 32MiB to 64GiB
     sessions: 32768  # 1 to 10000000
     outbox_entries: 100000  # 16 to 10000000
-    conversations_cached: auto # 5046096  # 16 to 10000000
+    conversations_cached: auto # 5073905  # 16 to 10000000
     engine_open_files: 512  # 64 to 1000000
   http_listen: ""  # 0 to 260 bytes
   slow_request: 500ms  # 0ms to 10m

@@ -174,6 +174,7 @@ static void read_scan(struct core *core, struct op *op)
                               .end = key_slice(&end),
                               .keys = read_keys(core, read),
                               .backwards = (query->flags & READ_BACKWARDS) != 0,
+                              .loads_no_page = (query->flags & READ_CACHED_BY_COORDINATOR) != 0,
                               .unix_ms = query->unix_ms,
                               .limit_rows = query->limit_rows,
                               .limit_bytes = query->limit_bytes};

@@ -134,7 +134,7 @@
     X(BYTES, fingerprint_bytes_per_s, "fingerprint_rate", "32MiB", 0, 64 * CONFIG_GIB, "",          \
       "Bytes per second that a node reads to compute fingerprints of conversations. With them, a quorum read needs the disk of only one replica. The nodes begin to use fingerprints when one of them has counted 1024 misses of its history cache. Each node then scans its store, up to 16 GiB, and does so again after each restart. Without a history cache there are no misses, so fingerprints are not used. 0: disabled.") \
     X(BYTES, repair_bytes_per_s, "repair_rate", "16MiB", 0, 64 * CONFIG_GIB, "",                     \
-      "Bytes per second that anti-entropy repair reads. It slows down to a sixteenth of this rate for client requests in the first six hours of a round, and for a backlog of commits in the first week. 0: disabled, leaving only read repair.") \
+      "Bytes per second that anti-entropy repair reads. It slows down to as little as a 64th of this rate for client requests in the first six hours of a round, and to a sixteenth for a backlog of commits in the first week. 0: disabled, leaving only read repair.") \
     X(DURATION, repair_pause_ms, "repair_pause", "60s", 10, 86400000, "",                           \
       "Delay between a write and the anti-entropy repair of its range.")                            \
     X(NUMBER, background_threads, "background_threads", "2", 1, 64, "",                             \
@@ -223,7 +223,7 @@
     X(NUMBER, outbox_entries_max, "limits.outbox_entries", "100000", 16, 10000000, "",              \
       "Maximum messages acknowledged but not yet fanned out; more fail with OVERLOADED.")           \
     X(NUMBER, conversations_cached_max, "limits.conversations_cached", "auto", 16, 10000000, "",    \
-      "Number of conversations whose membership is cached in memory. The node also keeps the fingerprints of three times as many conversations. Both together take about 270 bytes for each unit of this number. auto: 100000, plus as many as fit in 5% to 16% of memory_limit.")                              \
+      "Number of conversations whose membership is cached in memory. The node also keeps the fingerprints of three times as many conversations. Both together take about 270 bytes for each unit of this number. auto: 100000, plus as many as fit in 6% of memory_limit. When those are in use, it borrows up to a quarter of an automatic history_cache_size.")                              \
     X(NUMBER, engine_open_files_max, "limits.engine_open_files", "512", 64, 1000000, "",            \
       "Maximum files the storage engine keeps open; an SSTable holds up to 64 MiB. Reading a closed file first reloads its index.") \
     X(TEXT, http_listen, "http_listen", "", 0, 260, "",                                             \

@@ -3,6 +3,7 @@
 #include <sys/param.h>
 
 #include "base/assert.h"
+#include "node/core/core.h"
 #include "node/shell/config/option.h"
 
 /* Code, stacks, connections and the core's fixed tables, with the default limits. */
@@ -12,14 +13,12 @@
 /* Membership caches take this many of the others, beyond what FIXED_BYTES holds. */
 #define CONVERSATION_PARTS 6u
 #define CONVERSATIONS_FIXED 100000u
-/* Three members as a coordinator, and the versions of three conversations as a replica. */
-#define CONVERSATION_BYTES 272u
+/* They may borrow this fraction of an automatic history cache. */
+#define BORROWED_DIVISOR 4u
 /* A queue needs room for the largest requests, and little more on a larger machine. Beyond this
  * size, a queue's parts grow so many times more slowly. The history cache gets what that saves. */
 #define QUEUE_PART_BYTES (UINT64_C(4) * MIB)
 #define QUEUE_GROWTH_DIVISOR 6u
-/* … except for this fraction, which goes to the membership caches. */
-#define CONVERSATION_SAVED_DIVISOR 3u
 #define HISTORY_SAVED_PARTS_MAX 26u
 /* The tail of the users' logs grows beyond what FIXED_BYTES holds at the history cache's expense.
  */
@@ -33,8 +32,8 @@ static const struct share {
     uint32_t copies;  /* that can exist at once; 0: it is part of another row */
     uint32_t max_mib; /* a longer queue only adds delay, a larger memtable a longer replay */
 } shares[] = {
-    {CONFIG_block_cache_bytes, false, 10, 1, 1024 * 1024},
-    {CONFIG_history_cache_bytes, false, 6, 1, 1024 * 1024},
+    {CONFIG_block_cache_bytes, false, 7, 1, 1024 * 1024},
+    {CONFIG_history_cache_bytes, false, 9, 1, 1024 * 1024},
     {CONFIG_memtable_bytes, false, 4, 6, 256}, /* three for each of two column families */
     {CONFIG_batch_max_bytes, true, 2, 4, 64},  /* two batches, in buffers that grow by doubling */
     {CONFIG_operations_bytes_max, true, 16, 1, 192},
@@ -54,23 +53,31 @@ static void auto_set(struct config *config, enum config_option index, uint64_t b
     }
 }
 
-/* Returns how much of `offered_bytes` the membership caches take. */
-static uint64_t conversations_size(struct config *config, uint64_t part, uint64_t offered_bytes)
+static uint64_t part_bytes(const struct config *config)
+{
+    COLUMBA_ASSERT(config->memory_limit_bytes > FIXED_BYTES);
+    return (config->memory_limit_bytes - FIXED_BYTES) / PARTS;
+}
+
+static uint64_t conversations_own(const struct config *config)
+{
+    return CONVERSATIONS_FIXED +
+           CONVERSATION_PARTS * part_bytes(config) / CACHED_CONVERSATION_BYTES;
+}
+
+uint32_t memory_plan_conversations_borrowed(const struct config *config)
 {
     if (!config->is_auto[CONFIG_conversations_cached_max]) {
         return 0;
     }
-    const uint64_t most = options[CONFIG_conversations_cached_max].max;
-    const uint64_t own =
-        MIN(CONVERSATIONS_FIXED + CONVERSATION_PARTS * part / CONVERSATION_BYTES, most);
-    config->conversations_cached_max = MIN(own + offered_bytes / CONVERSATION_BYTES, most);
-    return (config->conversations_cached_max - own) * CONVERSATION_BYTES;
+    const uint64_t all = config->conversations_cached_max;
+    return (uint32_t)(all - MIN(all, conversations_own(config)));
 }
 
 void memory_plan_apply(struct config *config, uint64_t available_bytes)
 {
     auto_set(config, CONFIG_memory_limit_bytes, available_bytes);
-    const uint64_t part = (config->memory_limit_bytes - FIXED_BYTES) / PARTS;
+    const uint64_t part = part_bytes(config);
     const uint64_t base = MIN(part, QUEUE_PART_BYTES);
     const uint64_t queue_part = base + (part - base) / QUEUE_GROWTH_DIVISOR;
     uint64_t saved = 0;
@@ -89,11 +96,15 @@ void memory_plan_apply(struct config *config, uint64_t available_bytes)
     const uint64_t tail_bytes = (events - LOG_EVENTS_FIXED) * LOG_EVENT_MEMORY_BYTES;
     COLUMBA_ASSERT(saved >= tail_bytes);
     saved = MIN(saved - tail_bytes, HISTORY_SAVED_PARTS_MAX * part);
-    saved -= MIN(saved, excess);
-    const uint64_t members = conversations_size(config, part, saved / CONVERSATION_SAVED_DIVISOR);
-    const uint64_t history = config->history_cache_bytes + saved - members;
+    const uint64_t history = config->history_cache_bytes + saved - MIN(saved, excess);
     auto_set(config, CONFIG_history_cache_bytes,
              MIN(history, options[CONFIG_history_cache_bytes].max));
+    if (config->is_auto[CONFIG_conversations_cached_max]) {
+        const uint64_t borrowable =
+            config->is_auto[CONFIG_history_cache_bytes] ? history / BORROWED_DIVISOR : 0;
+        const uint64_t count = conversations_own(config) + borrowable / CACHED_CONVERSATION_BYTES;
+        config->conversations_cached_max = MIN(count, options[CONFIG_conversations_cached_max].max);
+    }
 }
 
 /* More events would delay inbox reads after a start. */

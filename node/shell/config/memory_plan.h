@@ -12,6 +12,8 @@
 void memory_plan_apply(struct config *config, uint64_t available_bytes);
 /* memory_limit, or more if explicit sizes do not fit in it. */
 uint64_t memory_plan_ceiling_bytes(const struct config *config);
+/* How many of limits.conversations_cached take their memory from the history cache. */
+uint32_t memory_plan_conversations_borrowed(const struct config *config);
 /* Up to how many pending events the tail of the users' logs may grow. 0: it may not. */
 uint32_t memory_plan_log_events(const struct config *config);
 

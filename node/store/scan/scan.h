@@ -31,6 +31,7 @@ struct read_query {
     struct slice keys;
     bool backwards;
     bool is_cached_by_caller;
+    bool loads_no_page; /* into the history cache, on a miss */
     bool is_background; /* no client waits for it */
     bool has_bounds;    /* with `summary_key` */
     uint32_t limit_rows;

@@ -5,6 +5,7 @@
 #include "base/assert.h"
 #include "base/bytes.h"
 #include "node/core/coordinator/levels.h"
+#include "node/core/coordinator/members/admission.h"
 #include "node/core/coordinator/members/member_row.h"
 #include "node/core/coordinator/message_row.h"
 #include "node/core/coordinator/read/read_page.h"
@@ -227,6 +228,16 @@ uint32_t members_retention(const struct core *core, const struct id *conversatio
     return lifetime_shorter(own_s, cluster_keyspace(&core->cluster, conversation)->retention_s);
 }
 
+/* Members take a third of the space here that they would take as pages. */
+static void memory_borrow(struct core *core)
+{
+    const uint32_t borrowing = core->config.conversations_borrowed_max;
+    const uint32_t unused = core->members.capacity - core->members.count;
+    if (unused < borrowing) {
+        history_cache_lend(&core->history_cache, (borrowing - unused) * CACHED_CONVERSATION_BYTES);
+    }
+}
+
 static void load_finish(struct core *core, struct op *op)
 {
     struct members_load *load = op->load;
@@ -255,6 +266,7 @@ static void load_finish(struct core *core, struct op *op)
             members->retention_s = load->retention_s;
             members->channel_since = load->channel_since;
         }
+        memory_borrow(core);
     }
     load->next(core, op);
 }
@@ -291,6 +303,10 @@ static void page_ask(struct core *core, struct op *op, const struct packed_row *
                                  .flags = READ_IGNORES_WATERMARKS,
                                  .limit_rows = last == NULL ? FIRST_PAGE_ROWS : PAGE_MAX_ROWS,
                                  .limit_bytes = PAGE_MAX_BYTES};
+    /* Each page that a user reads checks that member's row again. A send checks only the cache. */
+    if (op->admission == NULL || op->admission->wants != ADMIT_READING) {
+        query.flags |= READ_CACHED_BY_COORDINATOR;
+    }
     if (load->users_max == 0) {
         query.table_last = 0;
         query.limit_rows = 1;

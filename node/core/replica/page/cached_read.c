@@ -148,11 +148,7 @@ static bool is_worth_loading(const struct cached_page *page, const struct read_q
                              uint32_t rows)
 {
     _Static_assert(LOAD_OLDER_ROWS > CACHED_READ_MAX_ROWS, "no other load is as long");
-    if (rows == 0 || (page != NULL && page->row_limit >= rows)) {
-        return false;
-    }
-    /* The coordinator caches all members in a third of the space, and rarely asks again. */
-    if (query->keys.size == 0 && row_key_table(query->begin) == TABLE_CONVERSATION) {
+    if (rows == 0 || query->loads_no_page || (page != NULL && page->row_limit >= rows)) {
         return false;
     }
     if (rows < LOAD_OLDER_ROWS) {

@@ -154,6 +154,12 @@ static void pages_evict(struct history_cache *cache, uint64_t max_bytes)
     }
 }
 
+void history_cache_lend(struct history_cache *cache, uint64_t bytes)
+{
+    cache->lent_bytes = MIN(bytes, cache->max_bytes);
+    pages_evict(cache, cache->max_bytes - cache->lent_bytes);
+}
+
 void history_cache_clear(struct history_cache *cache)
 {
     pages_evict(cache, 0);
@@ -259,7 +265,7 @@ void history_cache_load(struct history_cache *cache, const uint8_t *prefix, stru
             bucket_add(cache);
         }
         cache->bytes += sizeof *page + page->capacity;
-        pages_evict(cache, cache->max_bytes);
+        pages_evict(cache, cache->max_bytes - cache->lent_bytes);
     }
 }
 

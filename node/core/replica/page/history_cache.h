@@ -41,6 +41,7 @@ struct history_cache {
     uint64_t seed;
     uint64_t bytes; /* of pages and buckets */
     uint64_t max_bytes;
+    uint64_t lent_bytes;
     /* Pages count the batches of earlier cores too, so that a restart need not visit millions of
      * them. */
     uint64_t earlier_batches;
@@ -53,6 +54,8 @@ struct history_cache {
 int history_cache_init(struct history_cache *cache, struct memory *memory, uint64_t max_bytes,
                        uint64_t seed);
 void history_cache_clear(struct history_cache *cache);
+/* From now on another cache uses this much of max_bytes. */
+void history_cache_lend(struct history_cache *cache, uint64_t bytes);
 /* Batch numbers start again, and those after `durable` may never be committed. */
 void history_cache_restart(struct history_cache *cache, uint64_t durable);
 

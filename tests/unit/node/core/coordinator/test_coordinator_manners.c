@@ -110,7 +110,9 @@ void manners_check(uint16_t node, const struct effect *send)
         assert_id_is_new(node, send);
     }
     if (message->type == MESSAGE_READ) {
-        assert_in_range(message->read.flags, 0, 2 * READ_FROM_ALL - 1); /* a peer knows no others */
+        const uint32_t hint = message->read.table <= TABLE_MEMBER ? READ_CACHED_BY_COORDINATOR : 0;
+        assert_in_range(message->read.flags & ~hint, 0,
+                        2 * READ_FROM_ALL - 1); /* a peer knows no others */
         assert_in_order(message->read.keys, (message->read.flags & READ_BACKWARDS) != 0);
     } else if (message->type == MESSAGE_FANOUT) {
         fanout_check(&message->fanout);

@@ -469,9 +469,28 @@ static void sends_and_absent_contact_rules_take_no_room_from_pages(void **state)
     assert_int_equal(cache->bucket_count, 2);
 }
 
+static void members_borrow_the_memory_of_pages_only_when_they_need_it(void **state)
+{
+    (void)state;
+    solo.config.history_cache_bytes = MIB;
+    solo.config.conversations_cached_max = 3;
+    solo.config.conversations_borrowed_max = 2;
+    solo_start();
+    struct history_cache *cache = &solo.core->history_cache;
+    const struct id club = conversation_make("club", "ann", NULL);
+    assert_page(HISTORY(.conversation = club, .reader = user_of("ann")), 0, false);
+    assert_int_equal(cache->bucket_count, 3); /* a reader's members are a page too */
+    assert_int_equal(cache->lent_bytes, 0);
+    cache->max_bytes = cache->bytes;
+    send_text(conversation_make("choir", "ann", NULL), "ann", "hello");
+    assert_int_equal(cache->lent_bytes, CACHED_CONVERSATION_BYTES);
+    assert_true(cache->bytes + cache->lent_bytes <= cache->max_bytes);
+}
+
 int test_solo_pages(void)
 {
     const struct CMUnitTest tests[] = {
+        TEST(members_borrow_the_memory_of_pages_only_when_they_need_it),
         TEST(sends_and_absent_contact_rules_take_no_room_from_pages),
         TEST(a_short_inbox_comes_from_the_cache_and_a_long_one_by_its_newest),
         TEST(scrolling_back_extends_the_cached_page_once),

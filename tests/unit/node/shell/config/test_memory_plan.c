@@ -40,13 +40,15 @@ static void automatic_sizes_fit_every_limit(void **state)
 static void the_caches_get_what_the_queues_do_not_need(void **state)
 {
     (void)state;
-    const uint64_t cases[][4] = {{512, 24, 64, 1}, {1536, 294, 93, 8}, {2048, 367, 108, 10}};
+    const uint64_t cases[][4] = {{512, 36, 64, 2}, {1536, 443, 93, 8}, {2048, 550, 108, 11}};
     struct config config = parsed("");
     for (size_t i = 0; i < sizeof cases / sizeof *cases; i++) {
         memory_plan_apply(&config, cases[i][0] * MEBI);
         assert_int_equal(config.history_cache_bytes / MEBI, cases[i][1]);
         assert_int_equal(config.operations_bytes_max / MEBI, cases[i][2]);
         assert_int_equal(config.conversations_cached_max / 100000, cases[i][3]);
+        assert_int_equal(memory_plan_conversations_borrowed(&config) * 272 / MEBI,
+                         (cases[i][1] - 1) / 4);
     }
     config_clear(&config);
 }
@@ -117,7 +119,7 @@ static void the_history_cache_shrinks_for_a_large_explicit_size(void **state)
 {
     (void)state;
     struct config config = parsed("memory_limit: 8GiB\nblock_cache_size: 4GiB\n");
-    assert_int_equal(config.history_cache_bytes, 524 * MEBI);
+    assert_int_equal(config.history_cache_bytes, 787 * MEBI);
     assert_int_equal(memory_plan_ceiling_bytes(&config), 8192 * MEBI);
     config_clear(&config);
 }
