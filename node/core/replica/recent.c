@@ -166,7 +166,8 @@ static void generation_turn(struct recent *recent)
 void recent_put(struct recent *recent, const struct recent_message *message)
 {
     const struct recent_slot *known = message_find(recent, message);
-    if (known != NULL && known->body == message->body) {
+    /* A remnant must not erase this replica's vote, which the store may not show yet. */
+    if (known != NULL && (known->body == message->body || message->body == RECENT_BODY_GONE)) {
         return;
     }
     struct recent_slot *slot = slot_find(recent, recent->current, message);

@@ -93,7 +93,8 @@ bool recent_includes(const struct recent *recent, const struct id *conversation,
                      const struct id *message);
 /* Room for so many more? Not while too many wait to be durable. */
 bool recent_has_room(const struct recent *recent, uint32_t messages);
-/* There must be room. Takes the place of another body. The message goes into the open batch. */
+/* There must be room. Takes the place of another body, unless its own is gone. The message goes
+ * into the open batch. */
 void recent_put(struct recent *recent, const struct recent_message *message);
 
 /* The stored bound is to lie above this time, too. */

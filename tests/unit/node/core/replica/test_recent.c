@@ -248,6 +248,17 @@ static void bodies_are_hashed_under_the_key_of_the_process(void **state)
     assert_int_not_equal(message_at(START_MS, 1, "a body").body, first);
 }
 
+static void a_remnant_does_not_erase_the_body_that_was_taken(void **state)
+{
+    (void)state;
+    struct recent_message message = message_at(START_MS, 1, "fence");
+    recent_put(&recent, &message);
+    message.body = RECENT_BODY_GONE;
+    recent_put(&recent, &message);
+    assert_int_equal(judge(START_MS, 1, "text"), RECENT_OTHER);
+    assert_int_equal(judge(START_MS, 1, "fence"), RECENT_SAME);
+}
+
 #define TEST(name) cmocka_unit_test_setup_teardown(name, make_recent, clear_recent)
 
 static void the_bound_lies_above_the_newest_of_a_batch_whatever_came_last(void **state)
@@ -267,6 +278,7 @@ static void the_bound_lies_above_the_newest_of_a_batch_whatever_came_last(void *
 int main(void)
 {
     const struct CMUnitTest tests[] = {
+        TEST(a_remnant_does_not_erase_the_body_that_was_taken),
         TEST(what_lies_before_the_horizon_is_not_known),
         TEST(the_same_and_another_are_told_apart),
         TEST(a_message_is_one_of_its_conversation),
