@@ -120,7 +120,9 @@ static void reference_prune(struct file_check *check)
     const uint64_t oldest = hlc_of_unix_ms(now_of(check) - STAMP_AGE_MAX_MS);
     struct columba_row_write write = row_write_of(&row, NULL, 0);
     write.stamp = check->stamp > oldest ? check->stamp : oldest;
-    file_job_await(job, columba_row_delete(job->client, &write, &job->service), look_continue);
+    /* If the nodes find the stamp too old, the reference only costs later checks a read. */
+    file_job_try(job, columba_row_delete(job->client, &write, &job->service), COLUMBA_ERROR_INVALID,
+                 look_continue);
 }
 
 static void referrer_ask(struct file_check *check);
