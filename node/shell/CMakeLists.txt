@@ -40,11 +40,15 @@ set_property(TARGET columbad PROPERTY HAS_OWN_ROCKSDB ON)
 if(COLUMBA_JEMALLOC AND NOT COLUMBA_SANITIZE)
     find_library(JEMALLOC_ARCHIVE libjemalloc_pic.a)
     if(JEMALLOC_ARCHIVE)
-        target_sources(columbad PRIVATE allocator.c)
+        add_library(columba_allocator INTERFACE)
+        target_sources(columba_allocator INTERFACE ${CMAKE_CURRENT_SOURCE_DIR}/allocator.c)
         # Whole, or `operator new` would come from libstdc++.
-        target_link_libraries(columbad PRIVATE
+        target_link_libraries(columba_allocator INTERFACE
             "$<LINK_LIBRARY:WHOLE_ARCHIVE,${JEMALLOC_ARCHIVE}>" stdc++ m)
-        target_link_options(columbad PRIVATE -Wl,--wrap=clock_gettime,--wrap=pthread_cond_init)
+        target_link_options(columba_allocator INTERFACE
+            -Wl,--wrap=clock_gettime,--wrap=pthread_cond_init)
+        target_link_libraries(columbad PRIVATE columba_allocator)
+        columba_unit_test(allocator LIBS columba_allocator)
     else()
         message(WARNING "libjemalloc_pic.a not found, so the node will be slower: "
             "install libjemalloc-dev, or set COLUMBA_JEMALLOC=OFF")

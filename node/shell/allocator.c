@@ -9,10 +9,22 @@
 #include <time.h>
 #include <unistd.h>
 
+/* jemalloc's default. With any positive time, it returns an oversize block at once. */
+#define OVERSIZE_DECAY_MS 10000
+
 /* Caches are entered at random, so huge pages save page walks. One arena wastes few of them, and
  * lets any thread reuse what another has freed. Returning free pages would split most of the
  * huge ones, so only memory_watch.c does that. MALLOC_CONF overrides these. */
 const char *malloc_conf = "thp:always,narenas:1,dirty_decay_ms:-1";
+
+/* Blocks of 8 MiB and more get an arena of their own, which is created on first use. They are
+ * tables that double, so nothing would reuse a freed one. A decay time lets that arena return them.
+ * If this fails, they stay until memory_watch.c trims. */
+__attribute__((constructor)) static void oversize_decay_enable(void)
+{
+    ssize_t decay_ms = OVERSIZE_DECAY_MS;
+    (void)mallctl("arenas.dirty_decay_ms", NULL, NULL, &decay_ms, sizeof decay_ms);
+}
 
 /* Takes the place of glibc's, for memory_watch.c. */
 int malloc_trim(size_t pad)

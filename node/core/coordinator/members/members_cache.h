@@ -26,14 +26,17 @@ struct members {
     bool only_admins_send;
     bool has_blocked;
     bool is_pair;           /* proto/pair.h */
-    uint64_t channel_since; /* … by this act, so that they follow it; 0: by their number alone */
     uint32_t retention_s;   /* the conversation's own, without its keyspace's; 0: for ever */
+    uint64_t channel_since; /* … by this act, so that they follow it; 0: by their number alone */
     uint32_t count;
     uint32_t senders_seen; /* of a channel, ever; the latest stand in `users` */
     struct list by_use;
     struct list in_bucket;
     struct id users[]; /* ascending */
 };
+
+_Static_assert(sizeof(struct members) + 2 * sizeof(struct id) <= 128,
+               "most conversations have two members, and the allocator's next size is 160 bytes");
 
 struct members_cache {
     struct memory *memory;
