@@ -1,7 +1,7 @@
 /*
  * Which files of a store hold rows or their keys, and are encrypted where there are data keys:
  * tables, logs (also those that are kept, in archive/) and manifests. The others tell of the store
- * alone: CURRENT, IDENTITY, OPTIONS-n, LOG (the options again), LOCK, FORMAT and DURABLE.
+ * alone: CURRENT, IDENTITY, OPTIONS-n, LOG (the options again), LOCK, FORMAT, KEYS and DURABLE.
  *
  * Read by C++ too (rocksdb_files.cc).
  */
@@ -28,6 +28,13 @@ bool store_files_each_live(const char *directory, store_file_visit *visit, void 
  * ERR_WRONG_KEY, ERR_NEWER_FORMAT, ERR_IO: out_text (ENGINE_TEXT_MAX_BYTES) says what to do.
  */
 enum columba_error store_files_check(const char *directory, const struct data_keys *keys,
+                                     char *out_text);
+/*
+ * The same before a store is opened for writing, but it reads the headers of tables only if the
+ * keys have changed since the last time: a large store has tens of thousands. Any opening under
+ * another key leaves a manifest under that key, and manifests and logs are always checked.
+ */
+enum columba_error store_files_admit(const char *directory, const struct data_keys *keys,
                                      char *out_text);
 
 /* Deletes the obsolete files that RocksDB has not finished deleting. */

@@ -653,7 +653,7 @@ enum columba_error engine_rocksdb_open(const struct engine_rocksdb_options *opti
 {
     enum columba_error error = data_format_check(options->directory, out_text);
     if (error == COLUMBA_OK) {
-        error = store_files_check(options->directory, options->keys, out_text);
+        error = store_files_admit(options->directory, options->keys, out_text);
     }
     if (error != COLUMBA_OK) {
         return error;

@@ -65,6 +65,9 @@ _Static_assert(ROCKSDB_PREFIX_BYTES == MEMTABLE_PREFIX_BYTES, "what is read toge
 #define NO_PREALLOCATION_OPTION "allow_fallocate=false"
 /* Else one table with a wide range pulls a whole level into a compaction, whatever its size. */
 #define BOUNDED_STEPS_OPTION "ignore_max_compaction_bytes_for_input=false"
+/* Under keys, a table's size costs a read of its header. A missing table still stops the start, and
+ * a truncated one is corruption once it is read. */
+#define UNCHECKED_SIZES_OPTION "skip_checking_sst_file_sizes_on_db_open=true"
 
 /* The rows space is the family every database has. */
 const char *const rocksdb_family_names[SPACES] = {"default", "local"};
@@ -283,6 +286,9 @@ void rocksdb_setup_init(struct rocksdb_setup *setup, const struct engine_rocksdb
     if (options->background_bytes_per_s > 0) {
         setup->rate = rocksdb_upkeep_limit(setup->rows, options->background_bytes_per_s);
         rocksdb_upkeep_watch(setup->rows, options->background_bytes_per_s);
+    }
+    if (options->background_bytes_per_s > 0 && options->keys != NULL) {
+        setup->rows = named_option_add(setup->rows, UNCHECKED_SIZES_OPTION);
     }
     setup->rows = named_option_add(setup->rows, LOGS_KNOWN_OPTION);
     setup->rows = named_option_add(setup->rows, NO_PREALLOCATION_OPTION);

@@ -203,6 +203,47 @@ static void without_its_key_a_store_is_refused_and_left_alone(void **state)
     assert_int_equal(files_look(), before);
 }
 
+/* A table that only reading its header can tell from the others. */
+static void foreign_table_make(void)
+{
+    static const struct data_keys foreign = {1, {{.id = {0xcc}, .secret = {3}}}};
+    uint8_t bytes[FILE_HEADER_BYTES + 1] = {0};
+    struct file_cipher cipher;
+    char path[4096];
+    file_cipher_begin(&cipher, &foreign, bytes);
+    snprintf(path, sizeof path, "%s/999999.sst", directory);
+    FILE *file = fopen(path, "w");
+    assert_true(fwrite(bytes, sizeof bytes, 1, file) == 1 && fclose(file) == 0);
+}
+
+static void tables_are_checked_only_when_the_keys_have_changed(void **state)
+{
+    (void)state;
+    const struct data_keys *const steps[] = {NULL, &old_key, &both_keys};
+    store_make(NULL);
+    for (unsigned i = 0; i < 2; i++) {
+        assert_int_equal(store_files_admit(directory, steps[i], text), COLUMBA_OK);
+        foreign_table_make();
+        /* Twice, because a check that fails must not count as passed. */
+        assert_int_equal(store_files_admit(directory, steps[i + 1], text), ERR_WRONG_KEY);
+        assert_int_equal(store_files_admit(directory, steps[i + 1], text), ERR_WRONG_KEY);
+        assert_int_equal(store_files_check(directory, steps[i], text), ERR_WRONG_KEY);
+        must_have(opened_with(steps[i]), 2 * ROWS);
+    }
+}
+
+/* As an earlier release left it, or a restore. */
+static void an_encrypted_store_without_its_key_ids_still_needs_every_key(void **state)
+{
+    (void)state;
+    store_make(&old_key);
+    must_have(opened_with(&both_keys), 2 * ROWS); /* now only a table needs the old one */
+    assert_int_equal(unlink(path_of("KEYS")), 0);
+    assert_int_equal(store_files_admit(directory, NULL, text), ERR_WRONG_KEY);
+    assert_int_equal(store_files_admit(directory, &new_key, text), ERR_WRONG_KEY);
+    must_have(opened_with(&both_keys), 2 * ROWS);
+}
+
 /* Taken for damage it would be salvaged, and what the newer version wrote be lost. */
 static void a_file_of_a_newer_version_has_the_store_refused_and_left_alone(void **state)
 {
@@ -475,6 +516,8 @@ int main(void)
         TEST(tables_that_cannot_be_linked_are_copied_as_they_are),
         TEST(a_plain_store_comes_under_a_key_and_then_under_the_next),
         TEST(without_its_key_a_store_is_refused_and_left_alone),
+        TEST(tables_are_checked_only_when_the_keys_have_changed),
+        TEST(an_encrypted_store_without_its_key_ids_still_needs_every_key),
         TEST(a_file_of_a_newer_version_has_the_store_refused_and_left_alone),
         TEST(a_log_that_breaks_off_is_noticed_before_it_is_let_go_of),
         TEST(a_table_that_is_checked_in_several_pieces_is_whole),
