@@ -9,6 +9,8 @@ from .results import Note
 
 MEMORY_LIMIT = "2GiB"
 WINDOWS = 30
+# A start replays what was not flushed at the kill, which is anything from nothing to four memtables.
+KILLS = 5
 
 
 def combined(windows: list[Phase]) -> Phase:
@@ -29,6 +31,13 @@ def usage(node: Nodes) -> Phase:
     return {"node_cpu_us": cpu_us(node.pids()), "device_bytes": counters(node.pids())["device"]}
 
 
+def kill_and_start(node: Nodes) -> float:
+    node.control("kill", 1)
+    start = time.monotonic()
+    node.control("up")
+    return time.monotonic() - start
+
+
 def measure(node: Nodes, plan: Plan, note: Note) -> None:
     node.prepare(plan.conversations, ("send",))
     before = usage(node)
@@ -41,11 +50,11 @@ def measure(node: Nodes, plan: Plan, note: Note) -> None:
     note("second_half", combined(windows[WINDOWS // 2 :]))
     note("sustained", whole | {"device_bytes_per_op": used["device_bytes"] / whole["ops"]})
     note("memory", {"peak_bytes": 1024 * proc_sum(node.pids(), "status", "VmHWM:")})
-    node.control("kill", 1)
-    node.configure("background_write_rate", UNTHROTTLED_RATE)
-    start = time.monotonic()
-    node.control("up")
-    note("restarted", {"restart_s": time.monotonic() - start})
+    configuration = node.folder / "node1/columbad.yaml"
+    defaults = configuration.read_text()
+    node.configure("background_write_rate", UNTHROTTLED_RATE)  # from the restart on
+    starts = [kill_and_start(node)]
+    note("first_restart", {"restart_s": starts[0]})
     node.wait_for_inboxes(plan.patience)
     node.on_each("flush")
     node.wait_for_compaction(plan.patience)
@@ -54,3 +63,9 @@ def measure(node: Nodes, plan: Plan, note: Note) -> None:
         for name, deferred in usage(node).items()
     }
     note("finished", costs | {"stored_bytes": node.table_bytes()})
+    configuration.write_text(defaults)
+    kill_and_start(node)
+    for number in range(1, KILLS):
+        note(f"before_kill_{number + 1}", node.load("send", number * plan.steady / WINDOWS / 10))
+        starts.append(kill_and_start(node))
+    note("restarted", {"restart_s": statistics.median(starts), "slowest_restart_s": max(starts)})
