@@ -18,8 +18,9 @@
 const char *malloc_conf = "thp:always,narenas:1,dirty_decay_ms:-1";
 
 /* Blocks of 8 MiB and more get an arena of their own, which is created on first use. They are
- * tables that double, so nothing would reuse a freed one. A decay time lets that arena return them.
- * If this fails, they stay until memory_watch.c trims. */
+ * arrays that double, so nothing would reuse a freed one. This gives every arena but the first a
+ * decay time, whatever MALLOC_CONF says. If it fails, the blocks stay until memory_watch.c trims.
+ */
 __attribute__((constructor)) static void oversize_decay_enable(void)
 {
     ssize_t decay_ms = OVERSIZE_DECAY_MS;

@@ -25,7 +25,7 @@ static bool stays_resident(size_t bytes)
     return (page & 1U) != 0;
 }
 
-static void a_table_that_was_outgrown_is_returned(void **state)
+static void an_array_that_was_outgrown_is_returned(void **state)
 {
     (void)state;
     assert_false(stays_resident((size_t)32 * MIB));
@@ -40,7 +40,7 @@ static void a_smaller_block_keeps_its_huge_page(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(a_table_that_was_outgrown_is_returned),
+        cmocka_unit_test(an_array_that_was_outgrown_is_returned),
         cmocka_unit_test(a_smaller_block_keeps_its_huge_page),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
