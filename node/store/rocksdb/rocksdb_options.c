@@ -206,8 +206,9 @@ static void database_set(rocksdb_options_t *database, const struct engine_rocksd
     rocksdb_options_set_keep_log_file_num(database, INFO_LOG_FILES);
 }
 
-/* BottommostLevelCompaction::kForceOptimized: no table stays, or is only moved. */
-#define EVERY_TABLE_ANEW 3
+/* BottommostLevelCompaction::kForce: no table stays, or is only moved. kForceOptimized would skip
+ * the tables just written, but it ends the whole compaction at a step that has only such tables. */
+#define EVERY_TABLE_ANEW 2
 
 /* It is how tables come under the newest key. */
 static rocksdb_compactoptions_t *compaction_options_create(

@@ -182,6 +182,33 @@ static void a_plain_store_comes_under_a_key_and_then_under_the_next(void **state
     }
 }
 
+/* One step of a compaction takes eight tables, which are 8 MiB here. */
+#define LARGE_STORE_ROWS (80u * ROWS)
+
+static void large_store_fill(struct engine *engine, unsigned rows)
+{
+    for (unsigned from = 0; from < rows; from += ROWS) {
+        put_rows(engine, from);
+    }
+    assert_int_equal(engine->table->compact(engine, NULL), COLUMBA_OK);
+    must_have(engine, LARGE_STORE_ROWS);
+}
+
+static void a_compaction_rewrites_the_tables_behind_those_that_it_has_merged(void **state)
+{
+    (void)state;
+    large_store_fill(opened_with(&old_key), LARGE_STORE_ROWS);
+    struct engine *engine = opened_with(&both_keys);
+    /* One small table that overlaps more than a step of the last level. */
+    struct engine_batch *batch = engine->table->batch_create(engine);
+    engine->table->batch_put(batch, slice_of_text(WORD "000000"), slice_of(WORD, sizeof WORD));
+    engine->table->batch_put(batch, slice_of_text(WORD "012000"), slice_of(WORD, sizeof WORD));
+    assert_int_equal(engine->table->commit(engine, batch, true), COLUMBA_OK);
+    engine->table->batch_destroy(batch);
+    large_store_fill(engine, 0);
+    assert_int_equal(store_files_check(directory, &new_key, text), COLUMBA_OK);
+}
+
 static void without_its_key_a_store_is_refused_and_left_alone(void **state)
 {
     (void)state;
@@ -515,6 +542,7 @@ int main(void)
         TEST(no_file_of_a_store_or_its_snapshot_tells_of_a_row),
         TEST(tables_that_cannot_be_linked_are_copied_as_they_are),
         TEST(a_plain_store_comes_under_a_key_and_then_under_the_next),
+        TEST(a_compaction_rewrites_the_tables_behind_those_that_it_has_merged),
         TEST(without_its_key_a_store_is_refused_and_left_alone),
         TEST(tables_are_checked_only_when_the_keys_have_changed),
         TEST(an_encrypted_store_without_its_key_ids_still_needs_every_key),
