@@ -640,6 +640,9 @@ static enum columba_error checked_open(struct rocksdb_engine *rocksdb, const cha
         return error;
     }
     error = rocksdb_replay_check(rocksdb->database, directory, rocksdb->mark.sequence, out_text);
+    if (error == COLUMBA_OK && rocksdb->setup.keys != NULL) {
+        error = rocksdb_sizes_check(rocksdb->database, directory, out_text);
+    }
     if (error != COLUMBA_OK) {
         database_close(rocksdb);
     }

@@ -65,8 +65,7 @@ _Static_assert(ROCKSDB_PREFIX_BYTES == MEMTABLE_PREFIX_BYTES, "what is read toge
 #define NO_PREALLOCATION_OPTION "allow_fallocate=false"
 /* Else one table with a wide range pulls a whole level into a compaction, whatever its size. */
 #define BOUNDED_STEPS_OPTION "ignore_max_compaction_bytes_for_input=false"
-/* Under keys, a table's size costs a read of its header. A missing table still stops the start, and
- * a truncated one is corruption once it is read. */
+/* Under keys, RocksDB would read each table's header for its size. rocksdb_sizes_check does not. */
 #define UNCHECKED_SIZES_OPTION "skip_checking_sst_file_sizes_on_db_open=true"
 
 /* The rows space is the family every database has. */

@@ -5,12 +5,15 @@
 #include <limits.h>
 #include <stdio.h>
 #include <stdlib.h>
+#include <string.h>
+#include <sys/stat.h>
 #include <unistd.h>
 #include <xxhash.h>
 
 #include "base/limits.h"
 #include "node/store/files/file_cipher.h"
 #include "node/store/rocksdb/hooks/rocksdb_files.h"
+#include "node/store/rocksdb/rocksdb_status.h"
 #include "node/store/files/store_files.h"
 
 /* Read at once, and between two words to the watch. */
@@ -114,4 +117,34 @@ enum columba_error rocksdb_sums_check(rocksdb_t *database, const struct rocksdb_
     free(summing.piece);
     XXH3_freeState(summing.sum);
     return summing.error;
+}
+
+/* Which of the two sizes is right only the header tells, and that would be a read of the disk. */
+static bool size_is_possible(const char *path, uint64_t content_bytes)
+{
+    struct stat file;
+    if (stat(path, &file) != 0) {
+        return true; /* a compaction has removed it */
+    }
+    const uint64_t bytes = (uint64_t)file.st_size;
+    return bytes == content_bytes || bytes == content_bytes + FILE_HEADER_BYTES;
+}
+
+enum columba_error rocksdb_sizes_check(rocksdb_t *database, const char *directory, char *out_text)
+{
+    const rocksdb_livefiles_t *tables = rocksdb_livefiles(database);
+    enum columba_error error = COLUMBA_OK;
+    for (int i = 0; i < rocksdb_livefiles_count(tables) && error == COLUMBA_OK; i++) {
+        char path[PATH_MAX];
+        (void)snprintf(path, sizeof path, "%s%s", directory, rocksdb_livefiles_name(tables, i));
+        if (!size_is_possible(path, rocksdb_livefiles_size(tables, i))) {
+            char said[ENGINE_TEXT_MAX_BYTES];
+            (void)snprintf(said, sizeof said, "table %.100s has the wrong size",
+                           strrchr(path, '/') + 1);
+            error = ERR_CORRUPT;
+            rocksdb_open_failure_tell(error, directory, said, out_text);
+        }
+    }
+    rocksdb_livefiles_destroy(tables);
+    return error;
 }

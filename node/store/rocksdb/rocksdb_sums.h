@@ -14,5 +14,8 @@
 enum columba_error rocksdb_sums_check(rocksdb_t *database, const struct rocksdb_setup *setup,
                                       const char *directory,
                                       const struct engine_files_watch *watch);
+/* Compares the tables' sizes with the manifest without opening them, which RocksDB cannot do under
+ * data keys. ERR_CORRUPT: out_text (ENGINE_TEXT_MAX_BYTES) says what to do. */
+enum columba_error rocksdb_sizes_check(rocksdb_t *database, const char *directory, char *out_text);
 
 #endif

@@ -209,6 +209,24 @@ static void a_compaction_rewrites_the_tables_behind_those_that_it_has_merged(voi
     assert_int_equal(store_files_check(directory, &new_key, text), COLUMBA_OK);
 }
 
+/* A longer one, because RocksDB notices a shorter one among the few tables that it opens. */
+static void a_table_of_the_wrong_size_stops_the_start(void **state)
+{
+    (void)state;
+    struct engine *engine;
+    struct stat table;
+    engine_bytes_per_s = UINT64_C(1) << 30;
+    store_make(&old_key);
+    char *path = strdup(path_of("*.sst"));
+    assert_int_equal(stat(path, &table), 0);
+    assert_int_equal(truncate(path, table.st_size + 1), 0);
+    assert_int_equal(open_engine(&engine), ERR_CORRUPT);
+    assert_non_null(strstr(text, ".sst has the wrong size"));
+    assert_int_equal(truncate(path, table.st_size), 0);
+    must_have(opened(), 2 * ROWS);
+    free(path);
+}
+
 static void without_its_key_a_store_is_refused_and_left_alone(void **state)
 {
     (void)state;
@@ -543,6 +561,7 @@ int main(void)
         TEST(tables_that_cannot_be_linked_are_copied_as_they_are),
         TEST(a_plain_store_comes_under_a_key_and_then_under_the_next),
         TEST(a_compaction_rewrites_the_tables_behind_those_that_it_has_merged),
+        TEST(a_table_of_the_wrong_size_stops_the_start),
         TEST(without_its_key_a_store_is_refused_and_left_alone),
         TEST(tables_are_checked_only_when_the_keys_have_changed),
         TEST(an_encrypted_store_without_its_key_ids_still_needs_every_key),
