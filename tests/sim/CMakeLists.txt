@@ -34,8 +34,8 @@ else()
         $<TARGET_FILE:columba-sim> ${CMAKE_CURRENT_SOURCE_DIR}/seeds.txt)
     add_test(NAME sim_secure_determinism
         COMMAND columba-sim --seed 49 --with secure --check-determinism)
-    set_tests_properties(sim_determinism sim_secure_determinism sim_seeds PROPERTIES LABELS sim
-        TIMEOUT 300)
+    set_tests_properties(sim_determinism sim_secure_determinism PROPERTIES LABELS sim TIMEOUT 300)
+    set_tests_properties(sim_seeds PROPERTIES LABELS sim) # its list grows with every bug
 endif()
 # columba_sim_test(NAME FIRST SEEDS SLOWED_SEEDS [OPTION…])
 function(columba_sim_test name first seeds slowed_seeds)
