@@ -9,7 +9,7 @@ from .results import Note
 
 MEMORY_LIMIT = "2GiB"
 WINDOWS = 30
-# A start replays what was not flushed at the kill, which is anything from nothing to four memtables.
+# A start replays what the kill left unflushed, which is anything up to four memtables.
 KILLS = 5
 
 
