@@ -9,7 +9,10 @@ from pathlib import Path
 from .cluster import Phase
 from .command import ROOT, Failure
 
-PUBLISHED = ROOT / "docs/reference/comparison.json"
+PUBLISHED = {
+    "chat": ROOT / "docs/reference/comparison.json",
+    "steady": ROOT / "docs/reference/steady.json",
+}
 P99_MAX_US = 100_000
 
 # Records a phase under a name.

@@ -3,7 +3,7 @@
 import statistics
 import time
 
-from .cluster import Phase, Plan, counters, cpu_us, proc_sum
+from .cluster import Phase, Plan, counters, cpu_us, proc_sum, wait_for
 from .columba import UNTHROTTLED_RATE, Nodes
 from .results import Note
 
@@ -38,6 +38,18 @@ def kill_and_start(node: Nodes) -> float:
     return time.monotonic() - start
 
 
+def wait_for_recovered_events(node: Nodes, seconds: float) -> None:
+    """Their count need not reach 0: deliveries that the kill interrupted add new pending events."""
+    counts: list[float] = []
+
+    def is_settled() -> bool:
+        time.sleep(1)
+        counts.append(node.total("counters_log_unfolded"))
+        return counts[-3:] == [counts[-1]] * 3
+
+    wait_for("the inboxes", is_settled, seconds)
+
+
 def measure(node: Nodes, plan: Plan, note: Note) -> None:
     node.prepare(plan.conversations, ("send",))
     before = usage(node)
@@ -55,7 +67,7 @@ def measure(node: Nodes, plan: Plan, note: Note) -> None:
     node.configure("background_write_rate", UNTHROTTLED_RATE)  # from the restart on
     starts = [kill_and_start(node)]
     note("first_restart", {"restart_s": starts[0]})
-    node.wait_for_inboxes(plan.patience)
+    wait_for_recovered_events(node, plan.patience)
     node.on_each("flush")
     node.wait_for_compaction(plan.patience)
     costs = {
