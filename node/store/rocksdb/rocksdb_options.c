@@ -136,17 +136,18 @@ static void space_set(rocksdb_options_t *space, const struct engine_rocksdb_opti
 }
 
 /* See "Compaction" in docs/internals/design/storage.md. */
-static void levels_set(rocksdb_options_t *space, uint64_t memtable_bytes, uint32_t level0_tables,
-                       uint32_t trigger_tables)
+static void levels_set(rocksdb_options_t *space, uint64_t memtable_bytes, uint32_t level0_tables)
 {
     const uint64_t table_bytes = MIN(memtable_bytes, TABLE_FILE_MAX_BYTES);
-    const int trigger = (int)trigger_tables;
+    const uint64_t batch_bytes = MAX(level0_tables, LEVEL0_TABLES_MIN) * memtable_bytes;
+    /* A flush of small rows is half as large as its memtable, so twice as many fill a batch. */
+    const int trigger = (int)MAX(2 * level0_tables, LEVEL0_TABLES_MIN);
     rocksdb_options_set_compaction_style(space, rocksdb_level_compaction);
     rocksdb_options_set_level_compaction_dynamic_level_bytes(space, 1);
     rocksdb_options_set_level0_file_num_compaction_trigger(space, trigger);
     rocksdb_options_set_level0_slowdown_writes_trigger(space, trigger + LEVEL0_BACKLOG_TABLES);
     rocksdb_options_set_level0_stop_writes_trigger(space, trigger + LEVEL0_BACKLOG_TABLES);
-    rocksdb_options_set_max_bytes_for_level_base(space, level0_tables * memtable_bytes);
+    rocksdb_options_set_max_bytes_for_level_base(space, batch_bytes);
     rocksdb_options_set_max_bytes_for_level_multiplier(space, LEVEL_RATIO);
     rocksdb_options_set_target_file_size_base(space, table_bytes);
     rocksdb_options_set_max_compaction_bytes(space, COMPACTION_MAX_TABLES * table_bytes);
@@ -271,12 +272,9 @@ void rocksdb_setup_init(struct rocksdb_setup *setup, const struct engine_rocksdb
     rocksdb_memtable_use(setup->rows, &setup->lookahead[SPACE_ROWS]);
     rocksdb_memtable_use(setup->local, &setup->lookahead[SPACE_LOCAL]);
 #endif
-    /* A flush of small rows is half as large as its memtable, so twice as many fill a batch. */
-    levels_set(setup->rows, options->memtable_bytes, MAX(options->level0_tables, LEVEL0_TABLES_MIN),
-               MAX(2 * options->level0_tables, LEVEL0_TABLES_MIN));
+    levels_set(setup->rows, options->memtable_bytes, options->level0_tables);
     /* It holds queues, whose tombstones slow every scan until they are compacted. */
-    const uint32_t local_tables = MAX(options->level0_tables / 2, LEVEL0_TABLES_MIN);
-    levels_set(setup->local, options->memtable_bytes, local_tables, local_tables);
+    levels_set(setup->local, options->memtable_bytes, options->level0_tables / 2);
     rocksdb_options_set_merge_operator(setup->rows, rocksdb_merge_create(&setup->forget_ms));
     setup->filter = rocksdb_filter_create(&setup->forget_ms);
     rocksdb_options_set_compaction_filter(setup->rows, setup->filter);
