@@ -163,6 +163,7 @@ Environment:
   COLUMBA_CLUSTER_PORT   port of all nodes (default 7411); one per cluster.
                          With another port, consoles use free ports, not 7410
   COLUMBA_CLUSTER_EXTRA  file appended to the configuration of each new node
+  COLUMBA_CLUSTER_WAIT   seconds to wait for a change of the ring (default 600)
   COLUMBA_BUILD_DIR      build folder, if the programs are not next to this
                          script (default: build/ in the source tree)
 
