@@ -38,7 +38,7 @@ UNIFORM = [
     Row("steady", "data at the end, GB", "finished", "stored_bytes", 1e9),
     Row("steady", "peak memory, MiB", "memory", "peak_bytes", 2**20),
     Row("steady", "start after `kill -9` at the end, s", "first_restart", "restart_s"),
-    Row("steady", f"the median of {steady.KILLS} such starts, s", "restarted", "restart_s"),
+    Row("steady", f"median start after {steady.KILLS} kills, s", "restarted", "restart_s"),
     Row("steady", "the slowest of those starts, s", "restarted", "slowest_restart_s"),
     Row("wide", "sends/s", "sustained"),
     Row("wide", "node CPU per send, µs", "sustained", CPU),
