@@ -8,11 +8,16 @@ import os
 import signal
 import subprocess
 import sys
+import threading
+import time
 from collections.abc import Callable, Mapping
 from pathlib import Path
 
 ROOT = Path(__file__).resolve().parents[2]
 INTERRUPTS = (signal.SIGINT, signal.SIGTERM, signal.SIGHUP)
+POLL_S = 0.5
+# Only the main thread gets a signal. The others watch this, or the clean-up would wait for them.
+interrupted = threading.Event()
 
 
 class Failure(Exception):
@@ -21,6 +26,16 @@ class Failure(Exception):
 
 def say(text: str) -> None:
     print(f"{Path(sys.argv[0]).name}: {text}", file=sys.stderr, flush=True)
+
+
+def output_of(child: subprocess.Popen[str], name: str, timeout_s: float) -> tuple[str, str]:
+    deadline = time.monotonic() + timeout_s
+    while time.monotonic() < deadline:
+        if interrupted.is_set() and threading.current_thread() is not threading.main_thread():
+            raise KeyboardInterrupt
+        with contextlib.suppress(subprocess.TimeoutExpired):
+            return child.communicate(timeout=POLL_S)
+    raise Failure(f"`{name}` had not finished after {timeout_s:g} s")
 
 
 def attempt(
@@ -38,10 +53,8 @@ def attempt(
         start_new_session=True,
     ) as child:
         try:
-            output, errors = child.communicate(timeout=timeout_s)
-        except subprocess.TimeoutExpired as error:
             name = " ".join([Path(words[0]).name, *words[1:2]])
-            raise Failure(f"`{name}` had not finished after {timeout_s:g} s") from error
+            output, errors = output_of(child, name, timeout_s or math.inf)
         finally:
             if child.poll() is None:
                 # A script gets the chance to destroy its cluster.
@@ -97,6 +110,7 @@ def interrupt(*_: object) -> None:
     # A second Ctrl-C must not cut the clean-up short.
     for each in INTERRUPTS:
         signal.signal(each, signal.SIG_IGN)
+    interrupted.set()
     raise KeyboardInterrupt
 
 

@@ -20,8 +20,10 @@ STEPS = {1: "kill 2", 2: "backup", 3: "join", 6: "kill 3", 7: "backup", 9: "kill
 # A message is read back one slot after its send, long before it expires.
 RETENTION_SLOTS = 3
 RETENTION_MIN_S = 300
+# Of the chat workload's requests. Each send is read back, and those reads are part of the load.
+SEND_SHARE = 0.4
 WINDOW_MAX_S = 60
-STEP_MAX_S = 3600
+JOIN_MAX_S = 3600
 
 
 @dataclasses.dataclass
@@ -83,7 +85,7 @@ class Soak:
         if name == "backup":
             self.nodes.call("columbactl", "backup", "--keep", 1)
         elif name == "join":
-            self.nodes.control("add", timeout_s=STEP_MAX_S)
+            self.nodes.control("add")
         else:
             self.nodes.control(*name.split())
             time.sleep(self.window_s / 2)
@@ -106,12 +108,13 @@ class Soak:
     def prepare(self) -> None:
         retention_s = max(RETENTION_MIN_S, self.record.seconds * RETENTION_SLOTS / SLOTS)
         self.nodes.configure_new_nodes(f"{2 * MEMORY_MIB}MiB")
+        self.nodes.env["COLUMBA_CLUSTER_WAIT"] = str(JOIN_MAX_S)
         self.nodes.call(
             "columbactl", "keyspace", "alter", "chat", "--retention", f"{retention_s:.0f}s"
         )
         if not self.record.rate:
             self.chat()  # fills the caches
-            self.record.rate = math.ceil(self.chat()["ops_per_s"] / 2)
+            self.record.rate = math.ceil(self.chat()["ops_per_s"] / 2 / (1 + SEND_SHARE))
 
     def run(self, save: Callable[[], None]) -> None:
         self.prepare()

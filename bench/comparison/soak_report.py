@@ -10,6 +10,8 @@ from .soak import Record
 
 # Caches are still filling in a shorter run.
 TREND_MIN_S = 3600
+# The generator skips the requests that it has not started by the end of a window.
+SERVED_SHARE_MIN = 0.95
 RIGHT, TOP, PANEL, GAP = WIDTH - 20, 50, 130, 40
 
 
@@ -39,6 +41,10 @@ def total(record: Record, field: str) -> int:
     return int(sum(window[field] for window in record.windows))
 
 
+def served_share(record: Record) -> float:
+    return total(record, "ops") / (record.rate * record.seconds)
+
+
 def problems(record: Record) -> Iterator[str]:
     if record.missing:
         yield f"{record.missing:,} acknowledged messages were lost, altered or unreadable"
@@ -46,7 +52,11 @@ def problems(record: Record) -> Iterator[str]:
         yield "no message was read back"
     if errors := total(record, "errors"):
         yield f"{errors:,} requests or deliveries failed"
-    for series in SERIES if record.seconds >= TREND_MIN_S else ():
+    if record.seconds < TREND_MIN_S:
+        return
+    if served_share(record) < SERVED_SHARE_MIN:
+        yield f"the cluster served only {served_share(record):.0%} of the load: lower --rate"
+    for series in SERIES:
         *_, third, last = series.quarters(record)
         if last > series.growth_max * third:
             yield f"'{series.title}' still grew, from {figure(third)} to {figure(last)}"
@@ -59,8 +69,9 @@ def report(record: Record) -> str:
     )
     return (
         f"{medians}\n\nThe load ran for {figure(record.seconds / 60)} minutes at "
-        f"{record.rate:,} requests/s. {total(record, 'ops'):,} requests succeeded and "
-        f"{total(record, 'errors'):,} failed.\nOf the acknowledged messages, {record.intact:,} "
+        f"{record.rate:,} requests/s, and the cluster served {served_share(record):.1%} of it.\n"
+        f"{total(record, 'ops'):,} requests succeeded and {total(record, 'errors'):,} failed.\n"
+        f"Of the acknowledged messages, {record.intact:,} "
         f"were read back intact and {record.missing:,} were not.\n\n{record.setting}"
     )
 
