@@ -86,16 +86,12 @@ def costs_of(turns: list[Turn]) -> Costs:
     )
     if not of_scenario(own, "steady"):
         return costs
-    if all("finished" in turn.phases for turn in of_scenario(own, "steady")):
-        phase, stored = "finished", median("finished", "stored_bytes", "steady")
-    else:  # without the backlog that was left at the end of the load
-        phase, stored = "sustained", median("sustained", "ops", "steady") * costs.table_bytes
     # One node lacks the traffic between replicas, and a short run the compaction.
-    cpu_us = NODES * median(phase, "node_cpu_us_per_op", "steady")
+    cpu_us = NODES * median("finished", "node_cpu_us_per_op", "steady")
     return costs._replace(
         send_cpu_us=max(costs.send_cpu_us, cpu_us),
-        device_bytes=NODES * median(phase, "device_bytes_per_op", "steady"),
-        measured_store_bytes=max(LEVEL0_BYTES, stored),
+        device_bytes=NODES * median("finished", "device_bytes_per_op", "steady"),
+        measured_store_bytes=max(LEVEL0_BYTES, median("finished", "stored_bytes", "steady")),
     )
 
 
