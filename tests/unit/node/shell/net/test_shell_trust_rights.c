@@ -387,7 +387,10 @@ static void who_did_what_is_written_down(void **state)
         usleep(10000);
     }
     assert_int_equal(access(path, F_OK), 0);
-    assert_true(tree_remove(folder)); /* the node goes on without */
+    /* The node re-creates a missing file, so the folder is first moved out of its reach. */
+    snprintf(moved, sizeof moved, "%s.gone", folder);
+    assert_int_equal(rename(folder, moved), 0);
+    assert_true(tree_remove(moved)); /* the node goes on without */
 }
 
 static void id_is_in(char *out_text, const char *before, enum id_kind kind, const char *name)
