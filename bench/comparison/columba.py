@@ -2,6 +2,7 @@
 
 import contextlib
 import json
+import math
 import os
 import re
 from collections.abc import Iterator
@@ -162,7 +163,9 @@ class Nodes:
         self.env.pop("COLUMBA_KEYSPACE", None)
 
     def control(self, *arguments: object, timeout_s: float | None = None) -> None:
-        run(self.build.source / SCRIPT, *arguments, env=self.env, timeout_s=timeout_s)
+        # The script has a limit of its own for a ring change.
+        wait = {"COLUMBA_CLUSTER_WAIT": str(math.ceil(timeout_s))} if timeout_s else {}
+        run(self.build.source / SCRIPT, *arguments, env=self.env | wait, timeout_s=timeout_s)
 
     def call(self, program: str, *arguments: object) -> str:
         return run(self.build.folder / "bin" / program, *arguments, env=self.env)

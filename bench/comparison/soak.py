@@ -85,7 +85,7 @@ class Soak:
         if name == "backup":
             self.nodes.call("columbactl", "backup", "--keep", 1)
         elif name == "join":
-            self.nodes.control("add")
+            self.nodes.control("add", timeout_s=JOIN_MAX_S)
         else:
             self.nodes.control(*name.split())
             time.sleep(self.window_s / 2)
@@ -108,7 +108,6 @@ class Soak:
     def prepare(self) -> None:
         retention_s = max(RETENTION_MIN_S, self.record.seconds * RETENTION_SLOTS / SLOTS)
         self.nodes.configure_new_nodes(f"{2 * MEMORY_MIB}MiB")
-        self.nodes.env["COLUMBA_CLUSTER_WAIT"] = str(JOIN_MAX_S)
         self.nodes.call(
             "columbactl", "keyspace", "alter", "chat", "--retention", f"{retention_s:.0f}s"
         )

@@ -11,8 +11,9 @@ MEMORY_LIMIT = "2GiB"
 WINDOWS = 30
 # A start replays what the kill left unflushed, which is anything up to four memtables.
 KILLS = 5
-# The later kills follow a number of sends. After a time, a faster build would have more to replay.
-KILL_STEP_SENDS_PER_S = 20
+# Later kills follow a count of sends, so that a faster build has no more to replay than a slower
+# one. The count is scaled to the length of the run: 36,000 more for each kill after half an hour.
+KILL_SENDS_SCALE = 20
 
 
 def combined(windows: list[Phase]) -> Phase:
@@ -80,7 +81,7 @@ def measure(node: Nodes, plan: Plan, note: Note) -> None:
     configuration.write_text(defaults)
     kill_and_start(node)
     for number in range(1, KILLS):
-        sends = round(number * KILL_STEP_SENDS_PER_S * plan.steady)
+        sends = round(number * KILL_SENDS_SCALE * plan.steady)
         note(f"before_kill_{number + 1}", node.load("send", plan.patience, "--requests", sends))
         starts.append(kill_and_start(node))
     note("restarted", {"restart_s": statistics.median(starts), "slowest_restart_s": max(starts)})
