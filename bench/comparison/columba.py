@@ -5,6 +5,7 @@ import json
 import math
 import os
 import re
+import time
 from collections.abc import Iterator
 from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
@@ -166,6 +167,12 @@ class Nodes:
         # The script has a limit of its own for a ring change.
         wait = {"COLUMBA_CLUSTER_WAIT": str(math.ceil(timeout_s))} if timeout_s else {}
         run(self.build.source / SCRIPT, *arguments, env=self.env | wait, timeout_s=timeout_s)
+
+    def timed_start(self) -> float:
+        """Starts the stopped nodes, and returns the seconds until they are up."""
+        began = time.monotonic()
+        self.control("up")
+        return time.monotonic() - began
 
     def call(self, program: str, *arguments: object) -> str:
         return run(self.build.folder / "bin" / program, *arguments, env=self.env)

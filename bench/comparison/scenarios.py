@@ -36,9 +36,7 @@ def cached(nodes: Nodes, plan: Plan, note: Note) -> None:
     for node in range(1, NODES + 1):
         nodes.control("kill", node)
     nodes.configure("history_cache_size", 0)
-    start = time.monotonic()
-    nodes.control("up")
-    restart_s = time.monotonic() - start
+    restart_s = nodes.timed_start()
     nodes.wait_for_inboxes(plan.patience)
     stored = nodes.conversations * HISTORY_MESSAGES + sends["ops"]
     sends["table_bytes_per_message"] = nodes.table_bytes() / stored

@@ -36,9 +36,7 @@ def usage(node: Nodes) -> Phase:
 
 def kill_and_start(node: Nodes) -> float:
     node.control("kill", 1)
-    start = time.monotonic()
-    node.control("up")
-    return time.monotonic() - start
+    return node.timed_start()
 
 
 def wait_for_recovered_events(node: Nodes, seconds: float) -> None:
