@@ -57,6 +57,12 @@ void read_query_move(struct read_query *query, uint8_t *place)
     slice_move(&query->keys, &place);
 }
 
+static size_t garbage_keys_max(const struct read_query *query)
+{
+    COLUMBA_ASSERT(query->finds_garbage);
+    return query->finds_all ? query->limit_rows : SCAN_GARBAGE_MAX;
+}
+
 /* The limit is passed by the first row only, so that any row can be read. */
 size_t scan_buffer_bytes(const struct read_query *query)
 {
@@ -64,7 +70,7 @@ size_t scan_buffer_bytes(const struct read_query *query)
         return SUMMARY_MAX_BYTES;
     }
     if (query->finds_garbage) {
-        return (SCAN_GARBAGE_MAX + 1u) * (1u + KEY_MAX_BYTES);
+        return (garbage_keys_max(query) + 1u) * (1u + KEY_MAX_BYTES);
     }
     if (query->lists_keys) {
         return key_scan_bytes(query);
@@ -237,7 +243,7 @@ static bool garbage_visit(void *context, struct slice key, struct slice value)
     bool may_go = state->query->finds_all ||
                   (!is_newest(state, key) && row_is_garbage(key, value, &state->query->garbage));
     if (state->looked == state->query->limit_rows ||
-        (may_go && state->row_count == SCAN_GARBAGE_MAX)) {
+        (may_go && state->row_count == garbage_keys_max(state->query))) {
         writer_sized(&state->out, key);
         state->more = true;
         return false;

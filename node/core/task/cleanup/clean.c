@@ -156,7 +156,7 @@ static bool rows_ask(struct core *core, struct op *op, uint64_t first, uint64_t 
                              .end = key_slice(&end),
                              .finds_garbage = true,
                              .finds_all = true,
-                             .limit_rows = SCAN_GARBAGE_MAX,
+                             .limit_rows = CLEAN_PAGE_ROWS,
                              .limit_bytes = PAGE_MAX_BYTES});
 }
 

@@ -18,6 +18,9 @@
 
 #include "node/store/row/key.h"
 
+/* Each page waits for a read and a commit, which take tens of milliseconds on a busy node. */
+#define CLEAN_PAGE_ROWS 2048u
+
 struct core;
 
 struct clean {

@@ -251,7 +251,7 @@ static void whatever_fails_all_goes_that_is_not_its_own_and_nothing_else(void **
     unsigned *const failing[] = {&solo.failing_allocation, &solo.failing_read};
     for (size_t i = 0; i < COUNT_OF(failing); i++) {
         for (unsigned at = 1; *failing[i] == 0; at++) {
-            const unsigned many = at == 1 ? SCAN_GARBAGE_MAX + 1 : 1;
+            const unsigned many = at == 1 ? CLEAN_PAGE_ROWS + 1 : 1;
             ring_open(2, 1);
             rows_put(last_own, 2);
             rows_put(token_stretch_first(1), 3);

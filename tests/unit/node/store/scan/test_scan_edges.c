@@ -473,9 +473,10 @@ static void the_most_garbage_and_parts_fit_their_buffers_with_the_longest_keys(v
     }
     assert_int_equal(engine->table->commit(engine, batch, true), COLUMBA_OK);
     engine->table->batch_destroy(batch);
-    struct scan_result result = run(
-        (struct read_query){.finds_garbage = true, .finds_all = true, .limit_rows = UINT16_MAX});
-    assert_true(result.more && result.row_count == SCAN_GARBAGE_MAX);
+    const uint32_t page_rows = SCAN_GARBAGE_MAX + SUMMARY_PARTS_MAX;
+    struct scan_result result =
+        run((struct read_query){.finds_garbage = true, .finds_all = true, .limit_rows = page_rows});
+    assert_true(result.more && result.row_count == page_rows);
     result = run((struct read_query){.summary_key = 7, .limit_rows = SUMMARY_PARTS_MAX});
     assert_true(summary_read(
         result.packed, &(struct summary_question){.begin = key_of(2), .end = key_of(9)}, &summary));
