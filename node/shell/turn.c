@@ -59,10 +59,10 @@ static bool read_from_memory(struct node *node, uint64_t read_id, const struct r
     return true;
 }
 
-/* A listing of keys is long too, but a client waits for it. */
+/* Key listings and bulk reads are long too, but clients wait for them. */
 static struct readers *readers_for(struct node *node, const struct read_query *query)
 {
-    const bool is_background = read_query_is_long(query) && !query->lists_keys;
+    const bool is_background = read_query_is_long(query) && !query->lists_keys && !query->is_bulk;
     return is_background ? &node->background_readers : &node->readers;
 }
 

@@ -13,7 +13,9 @@ static bool rows_query(struct core *core, struct op *op)
     /* Only what earlier starts left: this start's rows are in memory already. */
     struct key_bytes end =
         local_sequence_key(recovery->kind->table, core->config.start_count << SEQUENCE_COUNT_BITS);
+    /* Read on the core's thread, page would follow page with no request served in between. */
     struct read_query query = {.space = SPACE_LOCAL,
+                               .is_bulk = recovery->from > 0,
                                .begin = key_slice(&begin),
                                .end = key_slice(&end),
                                .limit_rows = PAGE_MAX_ROWS,

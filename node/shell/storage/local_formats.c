@@ -39,7 +39,8 @@ enum columba_error local_formats_check(struct engine *engine, char *out_text, si
                                          .begin = slice_of(&local->table, 1),
                                          .end = slice_of(&end, 1),
                                          .visit = row_visit,
-                                         .context = &search};
+                                         .context = &search,
+                                         .is_read_once = true};
         (void)engine->table->scan(engine, &scan);
         if (search.found != search.known) {
             snprintf(out_text, size,

@@ -33,6 +33,7 @@ struct read_query {
     bool is_cached_by_caller;
     bool loads_no_page; /* into the history cache, on a miss */
     bool is_background; /* no client waits for it */
+    bool is_bulk;       /* one page of many, for which clients may wait */
     bool has_bounds;    /* with `summary_key` */
     uint32_t limit_rows;
     uint32_t limit_bytes;
@@ -45,7 +46,7 @@ struct read_query {
      * [key sized]*, at most SCAN_GARBAGE_MAX; limit_rows is of the rows that are looked at. Where a
      * limit ended it the last key is the first one that was not looked at. */
     bool finds_garbage;
-    bool finds_all; /* … of all rows, whatever they are */
+    bool finds_all; /* … of all rows, whatever they are, and up to limit_rows of them */
     struct garbage_times garbage;
     bool lists_keys; /* of `tables` (node/store/scan/key_scan.h) */
     bool is_chunk;   /* the result is one (node/store/scan/chunk.h) */
@@ -61,11 +62,11 @@ struct read_query {
 /* A millisecond. */
 #define SCAN_LOOKS_MAX 1024u
 
-/* It goes through many rows, and no client waits for it: nothing for the core's own thread. */
+/* It goes through many rows: nothing for the core's own thread. */
 static inline bool read_query_is_long(const struct read_query *query)
 {
     return query->summary_key != 0 || query->finds_garbage || query->is_chunk ||
-           query->lists_keys || query->is_background;
+           query->lists_keys || query->is_background || query->is_bulk;
 }
 
 /* Whether a result of so many rows takes another. `bytes` include that row and its key. */

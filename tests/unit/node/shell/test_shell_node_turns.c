@@ -353,6 +353,10 @@ static void other_reads_are_answered_later_or_refused_and_say_what_went_wrong(vo
     reads[1].read.query.finds_garbage = true; /* a long one */
     assert_string_equal(carried_out(reads + 1, 1), "");
     await_outcomes("0:0- ");
+    reads[1] = read_of(0, 0, 2);
+    reads[1].read.query.is_bulk = true;
+    assert_string_equal(carried_out(reads + 1, 1), "");
+    await_outcomes("0:2+b ");
 
     held.scan_error = ERR_IO;
     assert_string_equal(carried_out(reads, 1), "0:IO ");

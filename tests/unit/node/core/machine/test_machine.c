@@ -84,6 +84,8 @@ static void page_comes(uint64_t first, bool more, enum columba_error error)
     assert_true(core_effect_next(core, &effect));
     assert_true(local_sequence_key_decode(LOCAL_OUTBOX, effect.read.query.begin, &from));
     assert_int_equal(from, first == 1 ? 0 : first);
+    assert_int_equal(read_query_is_long(&effect.read.query), first > 1);
+    assert_false(effect.read.query.is_background);
     assert_false(core_effect_next(core, &other));
     for (uint64_t sequence = first; sequence < first + 2; sequence++) {
         const struct key_bytes key = local_sequence_key(LOCAL_OUTBOX, sequence);
