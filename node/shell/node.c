@@ -362,8 +362,9 @@ static enum columba_error state_open(struct node *node, const struct node_option
     if (error == COLUMBA_OK) {
         error = ids_bound_read(node, out_text);
     }
-    if (error == COLUMBA_OK && !keeps_store) {
-        error = local_formats_check(node->engine, out_text, CONFIG_PROBLEM_BYTES);
+    if (error == COLUMBA_OK && !node->directory.is_volatile) {
+        error = local_formats_check(node->engine, node->directory.start_count, out_text,
+                                    CONFIG_PROBLEM_BYTES);
     }
     if (error != COLUMBA_OK) {
         return error;

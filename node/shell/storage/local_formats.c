@@ -2,7 +2,10 @@
 
 #include <stdio.h>
 
+#include "base/assert.h"
+#include "base/cursor.h"
 #include "node/core/state.h"
+#include "node/store/row/key.h"
 
 static const struct local_format {
     const char *name;
@@ -14,6 +17,9 @@ static const struct local_format {
     {"hint totals", LOCAL_HINTED, HINTED_ROW_FORMAT},
     {"tasks", LOCAL_TASK, TASK_ROW_FORMAT},
 };
+#define TABLE_COUNT (sizeof local_formats / sizeof *local_formats)
+#define MARKER_NAME "checked"
+#define MARKER_BYTES (sizeof(uint64_t) + 2 * TABLE_COUNT)
 
 struct search {
     uint8_t known;
@@ -28,9 +34,11 @@ static bool row_visit(void *context, struct slice key, struct slice row)
     return search->found == search->known;
 }
 
-enum columba_error local_formats_check(struct engine *engine, char *out_text, size_t size)
+static enum columba_error tables_scan(struct engine *engine, bool *out_is_complete, char *out_text,
+                                      size_t size)
 {
-    for (size_t i = 0; i < sizeof local_formats / sizeof *local_formats; i++) {
+    *out_is_complete = true;
+    for (size_t i = 0; i < TABLE_COUNT; i++) {
         const struct local_format *local = &local_formats[i];
         const uint8_t end = local->table + 1u;
         struct search search = {.known = local->format, .found = local->format};
@@ -41,7 +49,9 @@ enum columba_error local_formats_check(struct engine *engine, char *out_text, si
                                          .visit = row_visit,
                                          .context = &search,
                                          .is_read_once = true};
-        (void)engine->table->scan(engine, &scan);
+        if (engine->table->scan(engine, &scan) != COLUMBA_OK) {
+            *out_is_complete = false;
+        }
         if (search.found != search.known) {
             snprintf(out_text, size,
                      "the store's table of %s has a row in format %u, but columba " COLUMBA_VERSION
@@ -51,4 +61,64 @@ enum columba_error local_formats_check(struct engine *engine, char *out_text, si
         }
     }
     return COLUMBA_OK;
+}
+
+static struct slice marker_encode(uint64_t start_count, uint8_t bytes[MARKER_BYTES])
+{
+    struct writer writer = writer_of(bytes, MARKER_BYTES);
+    writer_u64(&writer, start_count);
+    for (size_t i = 0; i < TABLE_COUNT; i++) {
+        writer_u8(&writer, local_formats[i].table);
+        writer_u8(&writer, local_formats[i].format);
+    }
+    COLUMBA_ASSERT(!writer.failed);
+    return writer_done(&writer);
+}
+
+static bool marker_matches(struct engine *engine, uint64_t start_count)
+{
+    const struct key_bytes key = local_meta_key(MARKER_NAME);
+    uint8_t bytes[MARKER_BYTES];
+    const struct slice expected = marker_encode(start_count, bytes);
+    struct arena arena;
+    struct slice stored;
+    arena_init(&arena, memory_system(), ARENA_CHUNK_BYTES);
+    const enum columba_error error =
+        engine->table->get(engine, SPACE_LOCAL, TIER_ALL, key_slice(&key), &arena, &stored);
+    const bool matches = error == COLUMBA_OK && slice_equal(stored, expected);
+    arena_clear(&arena);
+    return matches;
+}
+
+static enum columba_error marker_write(struct engine *engine, uint64_t start_count)
+{
+    const struct key_bytes key = local_meta_key(MARKER_NAME);
+    uint8_t bytes[MARKER_BYTES];
+    struct engine_batch *batch = engine->table->batch_create(engine);
+    if (batch == NULL) {
+        return ERR_NO_MEMORY;
+    }
+    engine->table->batch_put(batch, key_slice(&key), marker_encode(start_count, bytes));
+    const enum columba_error error = engine->table->commit(engine, batch, true);
+    engine->table->batch_destroy(batch);
+    return error;
+}
+
+enum columba_error local_formats_check(struct engine *engine, uint64_t start_count, char *out_text,
+                                       size_t size)
+{
+    COLUMBA_ASSERT(start_count > 0);
+    enum columba_error error = COLUMBA_OK;
+    bool is_complete = marker_matches(engine, start_count - 1);
+    if (!is_complete) {
+        error = tables_scan(engine, &is_complete, out_text, size);
+    }
+    if (error != COLUMBA_OK || !is_complete) {
+        return error;
+    }
+    error = marker_write(engine, start_count);
+    if (error != COLUMBA_OK) {
+        snprintf(out_text, size, "cannot write to the store: %s", error_text(error));
+    }
+    return error;
 }
