@@ -5,6 +5,7 @@
 #include "base/assert.h"
 #include "base/cursor.h"
 #include "node/core/state.h"
+#include "node/shell/storage/store_mark.h"
 #include "node/store/row/key.h"
 
 static const struct local_format {
@@ -90,20 +91,6 @@ static bool marker_matches(struct engine *engine, uint64_t start_count)
     return matches;
 }
 
-static enum columba_error marker_write(struct engine *engine, uint64_t start_count)
-{
-    const struct key_bytes key = local_meta_key(MARKER_NAME);
-    uint8_t bytes[MARKER_BYTES];
-    struct engine_batch *batch = engine->table->batch_create(engine);
-    if (batch == NULL) {
-        return ERR_NO_MEMORY;
-    }
-    engine->table->batch_put(batch, key_slice(&key), marker_encode(start_count, bytes));
-    const enum columba_error error = engine->table->commit(engine, batch, true);
-    engine->table->batch_destroy(batch);
-    return error;
-}
-
 enum columba_error local_formats_check(struct engine *engine, uint64_t start_count, char *out_text,
                                        size_t size)
 {
@@ -116,7 +103,8 @@ enum columba_error local_formats_check(struct engine *engine, uint64_t start_cou
     if (error != COLUMBA_OK || !is_complete) {
         return error;
     }
-    error = marker_write(engine, start_count);
+    uint8_t bytes[MARKER_BYTES];
+    error = store_meta_put(engine, MARKER_NAME, marker_encode(start_count, bytes));
     if (error != COLUMBA_OK) {
         snprintf(out_text, size, "cannot write to the store: %s", error_text(error));
     }

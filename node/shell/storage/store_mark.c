@@ -30,20 +30,25 @@ enum columba_error store_mark_get(struct engine *engine, struct store_mark *out_
     return error;
 }
 
-enum columba_error store_mark_set(struct engine *engine, const struct store_mark *mark)
+enum columba_error store_meta_put(struct engine *engine, const char *name, struct slice value)
 {
-    uint8_t bytes[MARK_BYTES];
-    struct writer writer = writer_of(bytes, sizeof bytes);
-    const struct key_bytes key = local_meta_key(MARK_NAME);
-    writer_u8(&writer, MARK_FORMAT);
-    writer_id(&writer, &mark->directory_id);
-    writer_u64(&writer, mark->start_count);
+    const struct key_bytes key = local_meta_key(name);
     struct engine_batch *batch = engine->table->batch_create(engine);
     if (batch == NULL) {
         return ERR_NO_MEMORY;
     }
-    engine->table->batch_put(batch, key_slice(&key), writer_done(&writer));
+    engine->table->batch_put(batch, key_slice(&key), value);
     enum columba_error error = engine->table->commit(engine, batch, true);
     engine->table->batch_destroy(batch);
     return error;
+}
+
+enum columba_error store_mark_set(struct engine *engine, const struct store_mark *mark)
+{
+    uint8_t bytes[MARK_BYTES];
+    struct writer writer = writer_of(bytes, sizeof bytes);
+    writer_u8(&writer, MARK_FORMAT);
+    writer_id(&writer, &mark->directory_id);
+    writer_u64(&writer, mark->start_count);
+    return store_meta_put(engine, MARK_NAME, writer_done(&writer));
 }

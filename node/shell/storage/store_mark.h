@@ -18,4 +18,7 @@ enum columba_error store_mark_get(struct engine *engine, struct store_mark *out_
 /* Durably. */
 enum columba_error store_mark_set(struct engine *engine, const struct store_mark *mark);
 
+/* Writes one LOCAL_META row, durably. */
+enum columba_error store_meta_put(struct engine *engine, const char *name, struct slice value);
+
 #endif
