@@ -140,12 +140,15 @@ static bool is_turn(const struct keeper *keeper, struct member_view *views, uint
 static enum keeper_act newer_look(struct keeper *keeper, struct member_view *views, uint64_t now_ms)
 {
     bool is_late = now_ms > keeper->learned_ms + (keeper->self + UINT64_C(1)) * KEEPER_TURN_MS;
+    if (compare_is_in_the_way(keeper->core)) {
+        keeper->busy_until_ms = now_ms + KEEPER_BUSY_MS;
+    }
     if (!is_turn(keeper, views, now_ms)) {
         keeper->turn_ms = 0;
         return is_late ? KEEPER_TAKE_UP : KEEPER_REST;
     }
     keeper->turn_ms = keeper->turn_ms == 0 ? now_ms : keeper->turn_ms;
-    if (now_ms < keeper->turn_ms + KEEPER_BUSY_MS && compare_is_in_the_way(keeper->core)) {
+    if (now_ms < keeper->turn_ms + KEEPER_BUSY_MS && now_ms < keeper->busy_until_ms) {
         return KEEPER_REST;
     }
     return now_ms >= keeper->turn_ms + KEEPER_QUIET_MS ? KEEPER_TAKE_UP : KEEPER_REST;

@@ -63,6 +63,8 @@ struct keeper {
     uint64_t newest; /* version that somebody works by */
     uint64_t newer;  /* that this node knows beyond its own; 0: none */
     uint64_t learned_ms;
+    /* One look says little: every commit empties the queue, however large the backlog is. */
+    uint64_t busy_until_ms;
     uint64_t turn_ms; /* it is this node's turn since then; 0: it is not */
     bool is_first;    /* the others hear of it from this node */
     bool is_out;      /* this node is not part of it: it stays until nobody needs it any more */

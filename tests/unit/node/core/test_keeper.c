@@ -116,6 +116,18 @@ static void a_busy_node_delays_its_turn_but_takes_it(void **state)
     assert_int_equal(look(NODES, 0, SECOND + KEEPER_BUSY_MS), KEEPER_TAKE_UP);
 }
 
+static void a_node_is_still_busy_just_after_a_commit(void **state)
+{
+    (void)state;
+    keeper_make(0, NODES);
+    learn(SECOND);
+    core->batch.waiters.count += 100;
+    assert_int_equal(look(NODES, 0, SECOND), KEEPER_REST);
+    core->batch.waiters.count -= 100;
+    assert_int_equal(look(NODES, 0, SECOND + KEEPER_BUSY_MS - 1), KEEPER_REST);
+    assert_int_equal(look(NODES, 0, SECOND + KEEPER_BUSY_MS), KEEPER_TAKE_UP);
+}
+
 /* That it joins is taken back: it waits until all others work without it. */
 static void who_is_out_has_no_turn(void **state)
 {
@@ -607,6 +619,7 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test_teardown(a_busy_node_delays_its_turn_but_takes_it, keeper_clear),
+        cmocka_unit_test_teardown(a_node_is_still_busy_just_after_a_commit, keeper_clear),
         cmocka_unit_test_teardown(who_dies_in_its_turn_holds_up_the_next_for_ten_seconds,
                                   keeper_clear),
         cmocka_unit_test_teardown(who_is_out_has_no_turn, keeper_clear),
