@@ -365,8 +365,8 @@ static void level0_tick(struct rocksdb_engine *rocksdb)
     if (rocksdb->setup.rate == NULL) {
         return; /* not watched (rocksdb_upkeep.h) */
     }
-    /* Other compactions wait for a merge. It would also hide a backlog from RocksDB, which delays
-     * commits by the number of tables. */
+    /* Other compactions wait for a merge. It would also hide a backlog from RocksDB, which adds
+     * threads by the number of tables. */
     if (atomic_load(&rocksdb->compactions_asked) > 0 || slowdown_allowed(rocksdb) == 1) {
         return;
     }

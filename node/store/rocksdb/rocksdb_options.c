@@ -169,6 +169,11 @@ static bool direct_writes_work(const char *directory)
     return true;
 }
 
+static int flush_threads(uint32_t compactors)
+{
+    return (int)MAX(compactors / 4, 1);
+}
+
 static void database_set(rocksdb_options_t *database, const struct engine_rocksdb_options *options,
                          rocksdb_env_t *env)
 {
@@ -179,7 +184,7 @@ static void database_set(rocksdb_options_t *database, const struct engine_rocksd
     rocksdb_options_set_max_background_jobs(database, (int)options->background_threads);
     /* The flush has a thread of its own. RocksDB runs one compaction until a backlog builds up. */
     rocksdb_options_set_max_background_flushes(database,
-                                               (int)MAX(options->background_threads / 4, 1));
+                                               flush_threads(options->background_threads));
     rocksdb_options_set_max_background_compactions(database, (int)options->background_threads);
     rocksdb_options_set_max_open_files(database, (int)options->open_files_max);
     rocksdb_options_set_max_total_wal_size(database, LOG_MEMTABLES_MAX * options->memtable_bytes);
@@ -234,7 +239,7 @@ static void *threads_run(void *context)
     if (start->is_nice) {
         (void)setpriority(PRIO_PROCESS, 0, BACKGROUND_NICENESS);
     }
-    rocksdb_env_set_high_priority_background_threads(start->env, 1);
+    rocksdb_env_set_high_priority_background_threads(start->env, flush_threads(start->compactors));
     rocksdb_env_set_background_threads(start->env, (int)start->compactors);
     return NULL;
 }
@@ -251,7 +256,7 @@ static void threads_start(rocksdb_env_t *env, const struct engine_rocksdb_option
         pthread_join(thread, NULL);
     } else {
         /* As nice as the caller: slower for users, but no reason not to open. */
-        rocksdb_env_set_high_priority_background_threads(env, 1);
+        rocksdb_env_set_high_priority_background_threads(env, flush_threads(compactors));
         rocksdb_env_set_background_threads(env, (int)compactors);
     }
 }
