@@ -132,6 +132,9 @@ static void commits_examine(const struct health *health, const json_t *info)
     const double pending_s = number(info, "engine", "commit_age_ms") / 1000;
     const json_t *samples = field(info, "engine", "commit_samples");
     const bool are_few = samples != NULL && json_number_value(samples) < HEALTH_SLOW_COMMITS_MIN;
+    if (number(info, "risk", "write_pressure") >= HEALTH_WRITE_STOP) {
+        return;
+    }
     if (pending_s >= HEALTH_STALLED_COMMIT_S) {
         health_report(health, HEALTH_slow_disk, "has a stalled disk: a commit has waited %.0f ms",
                       pending_s * 1000);
@@ -145,15 +148,18 @@ static void strain_examine(const struct health *health, const json_t *info)
 {
     const double pressure = number(info, "risk", "write_pressure");
     const double load = number(info, "risk", "core_load");
+    const double wait = number(info, "risk", "core_wait");
     if (pressure >= HEALTH_WRITE_PRESSURE) {
         health_report(
             health, HEALTH_compaction_backlog,
             "slows writes because flushes or compactions are behind: write pressure is %.0f%%",
             pressure * 100);
     }
-    if (load >= HEALTH_CORE_LOAD) {
+    if (load + wait >= HEALTH_CORE_LOAD) {
         health_report(health, HEALTH_busy_core,
-                      "has a saturated core thread: it uses %.0f%% of a CPU", load * 100);
+                      "has a saturated core thread: it uses %.0f%% of a CPU, and waits for one "
+                      "%.0f%% of the time",
+                      load * 100, wait * 100);
     }
 }
 

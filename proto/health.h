@@ -19,6 +19,8 @@
 /* The default write_timeout. */
 #define HEALTH_STALLED_COMMIT_S 2
 #define HEALTH_WRITE_PRESSURE 0.4
+/* From here on the store itself may hold a commit, whose time then says nothing about the disk. */
+#define HEALTH_WRITE_STOP 0.95
 #define HEALTH_CORE_LOAD 0.9
 #define HEALTH_CLOCK_SKEW_S 1
 #define HEALTH_CERTIFICATE_DAYS 14
@@ -52,7 +54,7 @@
     X(disk_low, WARNING, "Delete old snapshots, enlarge the disk or add nodes.") \
     X(slow_disk, WARNING, "Check the disk and what else uses it, such as a backup in 'columbactl tasks list'.") \
     X(compaction_backlog, WARNING, "Raise background_write_rate and background_threads. If disk or CPU are saturated, add nodes.") \
-    X(busy_core, WARNING, "Add nodes, or look for a hot conversation with 'columbactl top'. More cores do not help.") \
+    X(busy_core, WARNING, "Add nodes, or look for a hot conversation with 'columbactl top'. More cores help only if it waits for one.") \
     X(clock_skew, WARNING, "Check NTP. At 5 s the node rejects client requests.") \
     X(certificate_expiry, WARNING, "Run 'columbactl keys rotate node NAME' and install the new file.") \
     X(hint_backlog, WARNING, "See for which nodes, and whether delivery is paused: 'columbactl hints list'.") \

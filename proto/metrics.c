@@ -65,6 +65,8 @@ static const struct metric optional_metrics[] = {
     {"risk", "write_pressure", 1, "write_pressure_ratio",
      "backlog of flushes and compactions: 0 while they keep up, 1 when writes would stop"},
     {"risk", "core_load", 1, "core_load_ratio", "share of one CPU that the core thread uses"},
+    {"risk", "core_wait", 1, "core_wait_ratio",
+     "share of time that the core thread waits for a CPU"},
     {"risk", "memory_missing_bytes", 1, "memory_missing_bytes",
      "memory that the node may use beyond the limit of its container"},
     {"traffic", "errors", 1, "request_errors_total",

@@ -111,8 +111,7 @@ if(COLUMBA_ROCKSDB)
                 ${CMAKE_SOURCE_DIR}/tests/unit/node/shell/backup/test_backup_snapshots.c)
     # What tests/unit/node/shell/held_nodes.c stands in front of.
     set(held_calls core_effect_next core_step nanosleep pthread_create pthread_join recv sleep
-        storage_open
-        storage_open_to_fill uv_hrtime)
+        storage_open storage_open_to_fill storage_pressure uv_hrtime)
     list(TRANSFORM held_calls PREPEND -Wl,--wrap=)
     set(held_sources call_faults.c held_nodes.c shell_cluster.c shell_sealed.c
         test_shell_node_audit.c test_shell_node_connections.c test_shell_node_passports.c

@@ -1,6 +1,7 @@
 #include "node/shell/turn.h"
 
 #include <stdlib.h>
+#include <sys/param.h>
 #include <time.h>
 
 #include "base/assert.h"
@@ -242,6 +243,8 @@ void turn_begin(struct node *node)
     turn->now_ns = uv_hrtime();
     turn->unix_ms = wall_clock_ms();
     turn->has_work = true;
+    node->intake.limits.batch_bytes = MIN(
+        node->config->batch_max_bytes, write_pressure_batch_bytes(storage_pressure(node->engine)));
     core_now(node->core, turn->now_ns / 1000000u, turn->unix_ms);
     turn->table->begun(node);
 }
@@ -383,7 +386,7 @@ static void batch_done(struct node *node, uint64_t number, enum columba_error er
     if (error == COLUMBA_OK) {
         node->counters.commits++;
         node->counters.commit_rows += committer->handed_rows;
-        latencies_add(&node->latencies, LATENCY_COMMIT, node->turn.now_ns - committer->handed_ns);
+        latencies_add(&node->latencies, LATENCY_COMMIT, committer_elapsed_ns(committer));
     }
     if (number != 0) {
         turn_event(node, &(struct event){.type = EVENT_COMMITTED,

@@ -112,6 +112,8 @@ tests:
   - interval: 15s
     input_series:
       - {series: 'columba_commit_age_seconds{node="a"}', values: 3+15x70}
+      - {series: 'columba_commit_age_seconds{node="b"}', values: 3+15x70}
+      - {series: 'columba_write_pressure_ratio{node="b"}', values: 1+0x70}
     alert_rule_test:
       - alertname: ColumbaSlowDisk
         eval_time: 1m
@@ -251,7 +253,9 @@ tests:
 
   - interval: 15s
     input_series:
-      - {series: 'columba_core_load_ratio{node="a"}', values: 0.95+0x70}
+      - {series: 'columba_core_load_ratio{node="a"}', values: 0.55+0x70}
+      - {series: 'columba_core_wait_ratio{node="a"}', values: 0.4+0x70}
+      - {series: 'columba_core_wait_ratio{node="b"}', values: 0.4+0x70}
       - {series: 'columba_core_load_ratio{node="b"}', values: 0.3+0x70}
     alert_rule_test:
       - alertname: ColumbaBusyCore

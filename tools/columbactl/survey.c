@@ -176,7 +176,7 @@ const char *survey_exclusion(const struct survey *survey, const char *name, cons
     }
     if (json_number_value(survey_field(node, "info.engine.commit_age_ms")) >=
         HEALTH_STALLED_COMMIT_S * 1000) {
-        return "has a stalled disk";
+        return "has a stalled disk or a write stop";
     }
     return survey_cut_off_from(survey, name, ignored) != NULL ? "is not connected to every node"
                                                               : NULL;

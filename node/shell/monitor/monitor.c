@@ -79,14 +79,13 @@ static const char *state_name(struct node *node)
     return member_is_going(self->state) && !self->goes_on ? "leaving" : "normal";
 }
 
-static json_t *disk_report(const struct node *node)
+static json_t *disk_report(struct node *node)
 {
     const struct disk_usage disk = disk_usage_of(node);
     const struct recent_latency commits =
         traffic_recent(&monitor_of(node)->traffic, node, LATENCY_COMMIT);
-    const struct committer *committer = &node->committer;
-    const uint64_t age_ms =
-        committer->is_busy ? (uv_hrtime() - committer->handed_ns) / 1000000U : 0;
+    struct committer *committer = &node->committer;
+    const uint64_t age_ms = committer->is_busy ? committer_elapsed_ns(committer) / 1000000U : 0;
     return json_pack("{s:o, s:I, s:I, s:I, s:I, s:I, s:I}", "directory",
                      report_text(slice_of_text(node->directory.path)), "disk_free_bytes",
                      (json_int_t)disk.free_bytes, "disk_total_bytes", (json_int_t)disk.total_bytes,
@@ -96,20 +95,20 @@ static json_t *disk_report(const struct node *node)
 }
 
 /* The part of `info` that is cheap enough to examine every second. */
-static json_t *vitals_report(const struct node *node)
+static json_t *vitals_report(struct node *node)
 {
     const struct monitor *monitor = monitor_of(node);
     const struct top_rate busiest = top_busiest_conversation(&monitor->top, node_now_ms(node));
     const uint64_t needed = memory_plan_ceiling_bytes(node->config);
     const uint64_t allowed = node->config->container_bytes;
     const uint64_t missing = needed > allowed ? needed - allowed : 0;
-    return json_pack("{s:{s:b}, s:o, s:{s:f, s:f}, s:{s:I, s:I, s:f, s:f}}", "node", "disk_full",
-                     node->disk.is_full, "engine", disk_report(node), "traffic",
-                     "top_conversation_per_s", busiest.per_s, "top_conversation_share",
-                     busiest.share, "risk", "push_backlog_ms",
-                     (json_int_t)risk_push_backlog_ms(&monitor->risk, node), "memory_missing_bytes",
-                     (json_int_t)missing, "write_pressure", monitor->strain.write_pressure,
-                     "core_load", monitor->strain.core_load);
+    return json_pack(
+        "{s:{s:b}, s:o, s:{s:f, s:f}, s:{s:I, s:I, s:f, s:f, s:f}}", "node", "disk_full",
+        node->disk.is_full, "engine", disk_report(node), "traffic", "top_conversation_per_s",
+        busiest.per_s, "top_conversation_share", busiest.share, "risk", "push_backlog_ms",
+        (json_int_t)risk_push_backlog_ms(&monitor->risk, node), "memory_missing_bytes",
+        (json_int_t)missing, "write_pressure", monitor->strain.write_pressure, "core_load",
+        monitor->strain.core_load, "core_wait", monitor->strain.core_wait);
 }
 
 static void info_extend(struct node *node, json_t *info)

@@ -66,6 +66,7 @@ static void result_tell(struct committer *committer, bool was_commit, enum colum
     committer->cpu_us = thread_cpu_us();
     if (was_commit) {
         committer->has_work = false;
+        committer->finished_ns = uv_hrtime();
     }
     if (was_commit || error != COLUMBA_OK) {
         committer->has_result = true;
@@ -199,6 +200,16 @@ bool committer_take_done(struct committer *committer, uint64_t *out_number,
         committer->is_busy = false;
     }
     return true;
+}
+
+uint64_t committer_elapsed_ns(struct committer *committer)
+{
+    COLUMBA_ASSERT(committer->is_started);
+    pthread_mutex_lock(&committer->mutex);
+    const uint64_t until_ns = committer->has_work ? uv_hrtime() : committer->finished_ns;
+    pthread_mutex_unlock(&committer->mutex);
+    COLUMBA_ASSERT(until_ns >= committer->handed_ns);
+    return until_ns - committer->handed_ns;
 }
 
 uint64_t committer_cpu_us(struct committer *committer)

@@ -48,6 +48,7 @@ struct committer {
     bool has_result;
     bool is_stopping;
     enum columba_error result;
+    uint64_t finished_ns; /* of the last commit */
     uint64_t cpu_us;
 };
 
@@ -69,6 +70,9 @@ void committer_hand(struct committer *committer, uint64_t number, bool must_sync
 /* True: a batch is done (or, without one, a periodic sync failed: number 0). */
 bool committer_take_done(struct committer *committer, uint64_t *out_number,
                          enum columba_error *out_error);
+/* How long the last batch took, or has taken so far. This leaves out the time until the core thread
+ * takes the result, or a busy core thread would look like a slow disk. */
+uint64_t committer_elapsed_ns(struct committer *committer);
 uint64_t committer_cpu_us(struct committer *committer);
 
 #endif

@@ -4,6 +4,8 @@
 
 /* With half of the headroom left, commits get a third of this rate. */
 #define REFERENCE_BYTES_PER_S (64.0 * 1024 * 1024)
+/* Room for a thousand ordinary sends, which are delayed rather than rejected. */
+#define BATCH_MIN_BYTES (UINT64_C(1024) * 1024)
 #define SPEEDUP_MAX 8u
 #define PRESSURE_PER_SPEEDUP 100u
 
@@ -17,14 +19,28 @@ uint32_t write_pressure_between(double backlog, double begin, double stop)
                             : (uint32_t)(WRITE_PRESSURE_MAX * (backlog - begin) / (stop - begin));
 }
 
-uint64_t write_pressure_delay_ns(uint32_t pressure, uint64_t commit_bytes)
+static double delay_ns_per_byte(uint32_t pressure)
 {
     COLUMBA_ASSERT(pressure <= WRITE_PRESSURE_MAX);
     const double headroom = 1 - pressure / (WRITE_PRESSURE_MAX + 1.0);
-    const double delay_ns =
-        1e9 * (double)commit_bytes / REFERENCE_BYTES_PER_S * (1 / (headroom * headroom) - 1);
+    return 1e9 / REFERENCE_BYTES_PER_S * (1 / (headroom * headroom) - 1);
+}
+
+uint64_t write_pressure_delay_ns(uint32_t pressure, uint64_t commit_bytes)
+{
+    const double delay_ns = (double)commit_bytes * delay_ns_per_byte(pressure);
     return delay_ns < (double)WRITE_PRESSURE_DELAY_MAX_NS ? (uint64_t)delay_ns
                                                           : WRITE_PRESSURE_DELAY_MAX_NS;
+}
+
+uint64_t write_pressure_batch_bytes(uint32_t pressure)
+{
+    COLUMBA_ASSERT(pressure <= WRITE_PRESSURE_MAX);
+    if (pressure == 0) {
+        return UINT64_MAX;
+    }
+    const uint64_t bytes = (uint64_t)(WRITE_PRESSURE_DELAY_MAX_NS / delay_ns_per_byte(pressure));
+    return bytes > BATCH_MIN_BYTES ? bytes : BATCH_MIN_BYTES;
 }
 
 uint64_t write_pressure_speedup(uint32_t pressure)

@@ -33,6 +33,7 @@ static const struct rule {
      "write_pressure_ratio >= " TEXT(HEALTH_WRITE_PRESSURE) "\n"},
     {"busy_core", "risk", "core_load", 0.89, 0.9,
      "core_load_ratio >= " TEXT(HEALTH_CORE_LOAD) "\n"},
+    {"busy_core", "risk", "core_wait", 0.89, 0.9, "core_wait_ratio + columba_core_load_ratio"},
     {"clock_skew", "node", "clock_offset_ms", -1000, -1001,
      "clock_offset_seconds) > " TEXT(HEALTH_CLOCK_SKEW_S) "\n"},
     {"corruption", "shell", "corruption_time", NOW_S - 26 * 3600, NOW_S - 26 * 3600 + 1,
@@ -85,6 +86,20 @@ static void each_rule_begins_at_its_threshold(void **state)
     }
 }
 
+static void a_write_stop_is_not_blamed_on_the_disk(void **state)
+{
+    (void)state;
+    const struct health health = {.findings = json_array(), .node = "a"};
+    json_t *info = json_pack("{s:{s:i}, s:{s:f}}", "engine", "commit_age_ms", 9000, "risk",
+                             "write_pressure", 1.0);
+    health_info_examine(&health, info, NOW_S);
+    assert_int_equal(json_array_size(health.findings), 1);
+    const json_t *kind = json_object_get(json_array_get(health.findings, 0), "kind");
+    assert_string_equal(json_string_value(kind), "compaction_backlog");
+    json_decref(info);
+    json_decref(health.findings);
+}
+
 static void the_alerts_have_the_same_thresholds(void **state)
 {
     (void)state;
@@ -93,6 +108,8 @@ static void the_alerts_have_the_same_thresholds(void **state)
     assert_non_null(file);
     assert_in_range(fread(alerts, 1, sizeof alerts - 1, file), 1, sizeof alerts - 2);
     assert_int_equal(fclose(file), 0);
+    assert_non_null(
+        strstr(alerts, "unless columba_write_pressure_ratio >= " TEXT(HEALTH_WRITE_STOP) "\n"));
     assert_non_null(
         strstr(alerts, "webhook_backlog_seconds > " TEXT(HEALTH_WEBHOOK_BACKLOG_S) "\n"));
     assert_non_null(strstr(
@@ -122,6 +139,7 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(each_rule_begins_at_its_threshold),
+        cmocka_unit_test(a_write_stop_is_not_blamed_on_the_disk),
         cmocka_unit_test(the_alerts_have_the_same_thresholds),
         cmocka_unit_test(the_newest_verification_of_any_node_counts),
     };

@@ -228,6 +228,13 @@ int __wrap_pthread_join(pthread_t thread, void **out_result)
 
 /* ---- stores ---- */
 
+WRAP(storage_pressure)
+uint32_t __wrap_storage_pressure(struct engine *engine)
+{
+    const uint32_t pressure = held.write_pressure;
+    return pressure != 0 ? pressure : __real_storage_pressure(engine);
+}
+
 /* Of each kind of engine. */
 static struct kind {
     struct engine_table table;

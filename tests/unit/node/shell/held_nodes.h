@@ -32,6 +32,7 @@ extern struct held {
     _Atomic uint64_t job_pause_ms; /* the last one that was asked for */
     /* What every store that is opened does and says from now on. */
     _Atomic bool stops_commits;
+    _Atomic uint32_t write_pressure; /* 0: the true one */
     _Atomic enum columba_error commit_error;
     _Atomic enum columba_error sync_error;
     _Atomic enum columba_error scan_error;

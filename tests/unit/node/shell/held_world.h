@@ -204,6 +204,7 @@ static inline int world_end(void **state)
 {
     fault_set(NULL, 0, 0);
     held.stops_commits = false;
+    held.write_pressure = 0;
     held.is_still = false;
     held.stepped = NULL;
     for (unsigned i = 0; i < HELD_NODES_MAX; i++) {

@@ -3,6 +3,8 @@
 #include <netinet/tcp.h>
 #include <poll.h>
 
+#include "node/shell/monitor/strain.h"
+#include "node/store/engine/write_pressure.h"
 #include "node/store/row/key.h"
 #include "tests/unit/support/trust_cast.h"
 
@@ -698,6 +700,65 @@ static void a_request_counts_from_its_coming_to_its_answer_and_a_commit_from_its
     assert_int_equal(node->latencies.of[LATENCY_COMMIT].max, 123000);
 }
 
+static void a_late_core_thread_does_not_lengthen_a_commit(void **state)
+{
+    (void)state;
+    node_begin("");
+    quiet_wait();
+    held_leap(100);
+    threads_wait();
+    memset(&node->latencies, 0, sizeof node->latencies);
+    held.stops_commits = held.is_still = true;
+    message_give("slow");
+    UNTIL(node->requests.count == 1 && node->committer.is_busy);
+    held_leap(7);
+    assert_int_equal(committer_elapsed_ns(&node->committer), 7000000);
+    held.stops_commits = false;
+    struct pollfd committed = {.fd = node->turn.committed.fd, .events = POLLIN};
+    assert_int_equal(poll(&committed, 1, 20000), 1);
+    held_leap(500);
+    answer_take();
+    assert_int_equal(node->latencies.of[LATENCY_COMMIT].max, 7000);
+}
+
+static void write_pressure_limits_the_batch_until_it_falls(void **state)
+{
+    (void)state;
+    node_begin("");
+    quiet_wait();
+    held_leap(100);
+    threads_wait();
+    held.stops_commits = held.is_still = true;
+    message_give("first");
+    UNTIL(node->requests.count == 1 && node->committer.is_busy);
+    held.write_pressure = 900;
+    for (unsigned sent = 2; node->counters.batch_overflows == 0; sent++) {
+        assert_in_range(sent, 2, 25);
+        message_give(long_text(60000 + sent));
+        UNTIL(node->requests.count + node->counters.batch_overflows == sent);
+    }
+    assert_int_equal(answer_take().status.error, ERR_OVERLOADED);
+    assert_in_range(node->intake.batch_bytes, MIB, MIB + 128 * KIB);
+    held.write_pressure = 0;
+    const unsigned waiting = node->requests.count;
+    message_give("admitted");
+    UNTIL(node->requests.count == waiting + 1);
+    assert_int_equal(node->counters.batch_overflows, 1);
+}
+
+static void a_write_stop_shows_at_once_and_a_burst_does_not(void **state)
+{
+    (void)state;
+    struct strain strain = {0};
+    node_begin("");
+    held.write_pressure = 800;
+    strain_tick(&strain, node);
+    assert_float_equal(strain.write_pressure, 0.05, 0.001);
+    held.write_pressure = WRITE_PRESSURE_MAX;
+    strain_tick(&strain, node);
+    assert_float_equal(strain.write_pressure, 1, 0.001);
+}
+
 static void a_busy_node_that_is_drained_neither_rests_nor_lets_batches_grow(void **state)
 {
     (void)state;
@@ -772,6 +833,9 @@ int test_shell_node_connections(void)
         TEST(what_was_kept_back_for_unsent_answers_is_answered_in_the_turn_in_which_they_leave),
         TEST(while_memory_is_short_one_who_takes_nothing_is_not_read_from_within_his_own_limit),
         TEST(a_request_counts_from_its_coming_to_its_answer_and_a_commit_from_its_handing),
+        TEST(a_late_core_thread_does_not_lengthen_a_commit),
+        TEST(write_pressure_limits_the_batch_until_it_falls),
+        TEST(a_write_stop_shows_at_once_and_a_burst_does_not),
         TEST(a_busy_node_that_is_drained_neither_rests_nor_lets_batches_grow),
         TEST(a_message_for_which_there_is_no_memory_is_too_large_and_not_malformed),
         TEST(one_that_is_closed_as_it_is_to_be_read_from_again_is_forgotten),

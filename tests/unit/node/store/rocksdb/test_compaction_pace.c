@@ -134,16 +134,15 @@ static void the_pressure_rises_with_level_0_until_writes_would_stop(void **state
     rocksdb_options_destroy(options);
 }
 
-/* Clients could fill the headroom in 80 s. */
-static void commits_go_on_through_a_compaction_of_ten_minutes(void **state)
+static void assert_commits_go_on(uint64_t offered_bytes, uint64_t compaction_s)
 {
-    (void)state;
-    const uint64_t commit_bytes = 256 * KIB;
     const uint64_t commit_ns = 5000000;
     double backlog_bytes = 0;
-    assert_int_equal(write_pressure_delay_ns(0, commit_bytes), 0);
-    for (uint64_t now_ns = 0; now_ns < UINT64_C(600000000000);) {
+    assert_int_equal(write_pressure_delay_ns(0, offered_bytes), 0);
+    for (uint64_t now_ns = 0; now_ns < compaction_s * 1000000000;) {
         const uint32_t pressure = write_pressure_between(backlog_bytes, 0, 4096.0 * MIB);
+        const uint64_t limit_bytes = write_pressure_batch_bytes(pressure);
+        const uint64_t commit_bytes = offered_bytes < limit_bytes ? offered_bytes : limit_bytes;
         const uint64_t delay_ns = write_pressure_delay_ns(pressure, commit_bytes);
         assert_in_range(pressure, 0, WRITE_PRESSURE_MAX - 1);
         assert_in_range(delay_ns, 0, WRITE_PRESSURE_DELAY_MAX_NS);
@@ -152,12 +151,27 @@ static void commits_go_on_through_a_compaction_of_ten_minutes(void **state)
     }
 }
 
+/* Clients could fill the headroom in 80 s. */
+static void commits_go_on_through_a_compaction_of_ten_minutes(void **state)
+{
+    (void)state;
+    assert_commits_go_on(256 * KIB, 600);
+}
+
+/* With the longest pauses alone, these would fill it in 26 s. */
+static void the_largest_commits_go_on_through_eight_minutes(void **state)
+{
+    (void)state;
+    assert_commits_go_on(64 * MIB, 480);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test_setup_teardown(the_pressure_rises_with_level_0_until_writes_would_stop,
                                         make_directory, remove_directory),
         cmocka_unit_test(commits_go_on_through_a_compaction_of_ten_minutes),
+        cmocka_unit_test(the_largest_commits_go_on_through_eight_minutes),
         cmocka_unit_test_setup_teardown(a_deep_store_without_a_backlog_yields_to_clients,
                                         make_directory, remove_directory),
         cmocka_unit_test_setup_teardown(a_level_far_above_its_target_is_compacted_at_the_full_rate,
