@@ -132,13 +132,14 @@ static void commits_examine(const struct health *health, const json_t *info)
     const double pending_s = number(info, "engine", "commit_age_ms") / 1000;
     const json_t *samples = field(info, "engine", "commit_samples");
     const bool are_few = samples != NULL && json_number_value(samples) < HEALTH_SLOW_COMMITS_MIN;
+    const bool is_doubtful = are_few || number(info, "risk", "core_wait") >= HEALTH_CPU_CONTENDED;
     if (number(info, "risk", "write_pressure") >= HEALTH_WRITE_STOP) {
         return;
     }
     if (pending_s >= HEALTH_STALLED_COMMIT_S) {
         health_report(health, HEALTH_slow_disk, "has a stalled disk: a commit has waited %.0f ms",
                       pending_s * 1000);
-    } else if (median_s >= (are_few ? HEALTH_STALLED_COMMIT_S : HEALTH_SLOW_COMMIT_S)) {
+    } else if (median_s >= (is_doubtful ? HEALTH_STALLED_COMMIT_S : HEALTH_SLOW_COMMIT_S)) {
         health_report(health, HEALTH_slow_disk, "has a slow disk: commits take %.0f ms",
                       median_s * 1000);
     }
@@ -155,7 +156,7 @@ static void strain_examine(const struct health *health, const json_t *info)
             "slows writes because flushes or compactions are behind: write pressure is %.0f%%",
             pressure * 100);
     }
-    if (load + wait >= HEALTH_CORE_LOAD) {
+    if (load + wait >= HEALTH_CORE_LOAD || wait >= HEALTH_CORE_WAIT) {
         health_report(health, HEALTH_busy_core,
                       "has a saturated core thread: it uses %.0f%% of a CPU, and waits for one "
                       "%.0f%% of the time",

@@ -22,6 +22,10 @@
 /* From here on the store itself may hold a commit, whose time then says nothing about the disk. */
 #define HEALTH_WRITE_STOP 0.95
 #define HEALTH_CORE_LOAD 0.9
+/* A starved thread still sleeps for the commit thread, and so stays below that load. */
+#define HEALTH_CORE_WAIT 0.7
+/* From here on a commit of 100 ms may have waited for a CPU rather than for the disk. */
+#define HEALTH_CPU_CONTENDED 0.2
 #define HEALTH_CLOCK_SKEW_S 1
 #define HEALTH_CERTIFICATE_DAYS 14
 #define HEALTH_HINTS_MAX 1000
@@ -54,7 +58,7 @@
     X(disk_low, WARNING, "Delete old snapshots, enlarge the disk or add nodes.") \
     X(slow_disk, WARNING, "Check the disk and what else uses it, such as a backup in 'columbactl tasks list'.") \
     X(compaction_backlog, WARNING, "Raise background_write_rate and background_threads. If disk or CPU are saturated, add nodes.") \
-    X(busy_core, WARNING, "Add nodes, or look for a hot conversation with 'columbactl top'. More cores help only if it waits for one.") \
+    X(busy_core, WARNING, "If it waits, give it more cores. Otherwise add nodes, or look for a hot conversation with 'columbactl top'.") \
     X(clock_skew, WARNING, "Check NTP. At 5 s the node rejects client requests.") \
     X(certificate_expiry, WARNING, "Run 'columbactl keys rotate node NAME' and install the new file.") \
     X(hint_backlog, WARNING, "See for which nodes, and whether delivery is paused: 'columbactl hints list'.") \

@@ -63,6 +63,7 @@ groups:
         expr: |
           (
             (columba_commit_median_seconds >= 0.1 unless columba_commit_samples < 3)
+            unless columba_core_wait_ratio >= 0.2
             or columba_commit_median_seconds >= 2 or columba_commit_age_seconds >= 2
           ) unless columba_write_pressure_ratio >= 0.95
         for: 15s
@@ -126,7 +127,7 @@ groups:
           summary: "{{ $labels.node }} slows writes because compaction is behind."
           runbook_url: file:///usr/share/doc/columba-node/runbook.md#compaction-backlog
       - alert: ColumbaBusyCore
-        expr: columba_core_wait_ratio + columba_core_load_ratio >= 0.9
+        expr: columba_core_wait_ratio >= 0.7 or columba_core_wait_ratio + columba_core_load_ratio >= 0.9
         for: 5m
         labels: {severity: warning}
         annotations:

@@ -72,7 +72,8 @@ static const char *refusal_of(const struct intake *intake, enum intake_side side
     const struct intake_side_limits *limits = &intake->limits.sides[side];
     const struct intake_totals *now = &intake->sides[side];
     if (!is_without_writes(type) && intake->batch_bytes > intake->limits.batch_bytes) {
-        return "too many writes are waiting for this node's next commit (limits.batch_max)";
+        return "too many writes are waiting for this node's next commit (limits.batch_max); "
+               "'columbactl doctor' tells why";
     }
     if (now->requests >= limits->requests) {
         return "too many requests are in flight on this node (limits.requests)";

@@ -211,7 +211,7 @@
     X(BYTES, input_max_bytes, "limits.input_max", "auto", 4 * MIB, 64 * CONFIG_GIB, "",             \
       "Memory for partly received frames, over all connections.")                                   \
     X(BYTES, batch_max_bytes, "limits.batch_max", "auto", 2 * MIB, 4 * CONFIG_GIB, "",              \
-      "Maximum size of the writes queued behind the current commit; more fail with OVERLOADED. A compaction backlog lowers this limit, to as little as 1 MiB.") \
+      "Maximum size of the writes queued behind the current commit; more fail with OVERLOADED. A compaction backlog lowers this limit.") \
     X(NUMBER, reads_queued_max, "limits.reads_queued", "4096", 1, 1000000, "",                      \
       "Maximum reads waiting for the disk; more fail with OVERLOADED.")                             \
     X(NUMBER, operations_max, "limits.operations", "16384", 1, 1000000, "",                         \

@@ -1,11 +1,16 @@
 #include "node/store/engine/write_pressure.h"
 
+#include <sys/param.h>
+
 #include "base/assert.h"
 
 /* With half of the headroom left, commits get a third of this rate. */
 #define REFERENCE_BYTES_PER_S (64.0 * 1024 * 1024)
-/* Room for a thousand ordinary sends, which are delayed rather than rejected. */
-#define BATCH_MIN_BYTES (UINT64_C(1024) * 1024)
+/* Room for a thousand ordinary sends, which are delayed rather than rejected. Near a write
+ * stop that room shrinks too, to a multiple of what the rate allows. */
+#define BATCH_ORDINARY_BYTES (UINT64_C(1024) * 1024)
+#define BATCH_EXCESS_MAX 4u
+#define BATCH_MIN_BYTES (UINT64_C(32) * 1024)
 #define SPEEDUP_MAX 8u
 #define PRESSURE_PER_SPEEDUP 100u
 
@@ -40,7 +45,9 @@ uint64_t write_pressure_batch_bytes(uint32_t pressure)
         return UINT64_MAX;
     }
     const uint64_t bytes = (uint64_t)(WRITE_PRESSURE_DELAY_MAX_NS / delay_ns_per_byte(pressure));
-    return bytes > BATCH_MIN_BYTES ? bytes : BATCH_MIN_BYTES;
+    const uint64_t tolerated =
+        MIN(BATCH_ORDINARY_BYTES, BATCH_MIN_BYTES + BATCH_EXCESS_MAX * bytes);
+    return MAX(bytes, tolerated);
 }
 
 uint64_t write_pressure_speedup(uint32_t pressure)

@@ -33,7 +33,8 @@ static const struct rule {
      "write_pressure_ratio >= " TEXT(HEALTH_WRITE_PRESSURE) "\n"},
     {"busy_core", "risk", "core_load", 0.89, 0.9,
      "core_load_ratio >= " TEXT(HEALTH_CORE_LOAD) "\n"},
-    {"busy_core", "risk", "core_wait", 0.89, 0.9, "core_wait_ratio + columba_core_load_ratio"},
+    {"busy_core", "risk", "core_wait", 0.69, 0.7,
+     "core_wait_ratio >= " TEXT(HEALTH_CORE_WAIT) " or"},
     {"clock_skew", "node", "clock_offset_ms", -1000, -1001,
      "clock_offset_seconds) > " TEXT(HEALTH_CLOCK_SKEW_S) "\n"},
     {"corruption", "shell", "corruption_time", NOW_S - 26 * 3600, NOW_S - 26 * 3600 + 1,
@@ -86,18 +87,27 @@ static void each_rule_begins_at_its_threshold(void **state)
     }
 }
 
-static void a_write_stop_is_not_blamed_on_the_disk(void **state)
+static void assert_cause(const char *expected, json_t *engine, json_t *risk)
 {
-    (void)state;
     const struct health health = {.findings = json_array(), .node = "a"};
-    json_t *info = json_pack("{s:{s:i}, s:{s:f}}", "engine", "commit_age_ms", 9000, "risk",
-                             "write_pressure", 1.0);
+    json_t *info = json_pack("{s:o, s:o}", "engine", engine, "risk", risk);
     health_info_examine(&health, info, NOW_S);
     assert_int_equal(json_array_size(health.findings), 1);
     const json_t *kind = json_object_get(json_array_get(health.findings, 0), "kind");
-    assert_string_equal(json_string_value(kind), "compaction_backlog");
+    assert_string_equal(json_string_value(kind), expected);
     json_decref(info);
     json_decref(health.findings);
+}
+
+static void slow_commits_are_blamed_on_their_cause(void **state)
+{
+    (void)state;
+    assert_cause("compaction_backlog", json_pack("{s:i}", "commit_age_ms", 9000),
+                 json_pack("{s:f}", "write_pressure", 1.0));
+    assert_cause("busy_core", json_pack("{s:i}", "commit_median_us", 120000),
+                 json_pack("{s:f, s:f}", "core_load", 0.5, "core_wait", 0.45));
+    assert_cause("slow_disk", json_pack("{s:i}", "commit_median_us", 2000000),
+                 json_pack("{s:f}", "core_wait", 0.45));
 }
 
 static void the_alerts_have_the_same_thresholds(void **state)
@@ -139,7 +149,7 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(each_rule_begins_at_its_threshold),
-        cmocka_unit_test(a_write_stop_is_not_blamed_on_the_disk),
+        cmocka_unit_test(slow_commits_are_blamed_on_their_cause),
         cmocka_unit_test(the_alerts_have_the_same_thresholds),
         cmocka_unit_test(the_newest_verification_of_any_node_counts),
     };

@@ -159,10 +159,10 @@ static void commits_go_on_through_a_compaction_of_ten_minutes(void **state)
 }
 
 /* With the longest pauses alone, these would fill it in 26 s. */
-static void the_largest_commits_go_on_through_eight_minutes(void **state)
+static void the_largest_commits_go_on_through_25_minutes(void **state)
 {
     (void)state;
-    assert_commits_go_on(64 * MIB, 480);
+    assert_commits_go_on(64 * MIB, 1500);
 }
 
 int main(void)
@@ -171,7 +171,7 @@ int main(void)
         cmocka_unit_test_setup_teardown(the_pressure_rises_with_level_0_until_writes_would_stop,
                                         make_directory, remove_directory),
         cmocka_unit_test(commits_go_on_through_a_compaction_of_ten_minutes),
-        cmocka_unit_test(the_largest_commits_go_on_through_eight_minutes),
+        cmocka_unit_test(the_largest_commits_go_on_through_25_minutes),
         cmocka_unit_test_setup_teardown(a_deep_store_without_a_backlog_yields_to_clients,
                                         make_directory, remove_directory),
         cmocka_unit_test_setup_teardown(a_level_far_above_its_target_is_compacted_at_the_full_rate,
