@@ -132,7 +132,8 @@ static void commits_examine(const struct health *health, const json_t *info)
     const double pending_s = number(info, "engine", "commit_age_ms") / 1000;
     const json_t *samples = field(info, "engine", "commit_samples");
     const bool are_few = samples != NULL && json_number_value(samples) < HEALTH_SLOW_COMMITS_MIN;
-    const bool is_doubtful = are_few || number(info, "risk", "core_wait") >= HEALTH_CPU_CONTENDED;
+    /* The commit thread waits for the same CPUs. That case is reported as busy_core. */
+    const bool is_doubtful = are_few || number(info, "risk", "core_wait") >= HEALTH_CORE_WAIT;
     if (number(info, "risk", "write_pressure") >= HEALTH_WRITE_STOP) {
         return;
     }

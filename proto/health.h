@@ -24,8 +24,6 @@
 #define HEALTH_CORE_LOAD 0.9
 /* A starved thread still sleeps for the commit thread, and so stays below that load. */
 #define HEALTH_CORE_WAIT 0.7
-/* From here on a commit of 100 ms may have waited for a CPU rather than for the disk. */
-#define HEALTH_CPU_CONTENDED 0.2
 #define HEALTH_CLOCK_SKEW_S 1
 #define HEALTH_CERTIFICATE_DAYS 14
 #define HEALTH_HINTS_MAX 1000

@@ -63,7 +63,7 @@ groups:
         expr: |
           (
             (columba_commit_median_seconds >= 0.1 unless columba_commit_samples < 3)
-            unless columba_core_wait_ratio >= 0.2
+            unless columba_core_wait_ratio >= 0.7
             or columba_commit_median_seconds >= 2 or columba_commit_age_seconds >= 2
           ) unless columba_write_pressure_ratio >= 0.95
         for: 15s

@@ -100,7 +100,8 @@ tests:
       - {series: 'columba_commit_median_seconds{node="a"}', values: 0.3+0x70}
       - {series: 'columba_commit_median_seconds{node="b"}', values: 0.02+0x70}
       - {series: 'columba_commit_median_seconds{node="c"}', values: 0.3+0x70}
-      - {series: 'columba_core_wait_ratio{node="c"}', values: 0.5+0x70}
+      - {series: 'columba_core_wait_ratio{node="c"}', values: 0.7+0x70}
+      - {series: 'columba_core_wait_ratio{node="a"}', values: 0.69+0x70}
     alert_rule_test:
       - {alertname: ColumbaSlowDisk, eval_time: 0s, exp_alerts: []}
       - alertname: ColumbaSlowDisk

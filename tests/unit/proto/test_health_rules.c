@@ -105,7 +105,11 @@ static void slow_commits_are_blamed_on_their_cause(void **state)
     assert_cause("compaction_backlog", json_pack("{s:i}", "commit_age_ms", 9000),
                  json_pack("{s:f}", "write_pressure", 1.0));
     assert_cause("busy_core", json_pack("{s:i}", "commit_median_us", 120000),
+                 json_pack("{s:f}", "core_wait", 0.7));
+    assert_cause("busy_core", json_object(),
                  json_pack("{s:f, s:f}", "core_load", 0.5, "core_wait", 0.45));
+    assert_cause("slow_disk", json_pack("{s:i}", "commit_median_us", 120000),
+                 json_pack("{s:f}", "core_wait", 0.69));
     assert_cause("slow_disk", json_pack("{s:i}", "commit_median_us", 2000000),
                  json_pack("{s:f}", "core_wait", 0.45));
 }
