@@ -18,7 +18,8 @@
 uint32_t write_pressure_between(double backlog, double begin, double stop);
 /* The least time from the start of a commit of this size to the start of the next. */
 uint64_t write_pressure_delay_ns(uint32_t pressure, uint64_t commit_bytes);
-/* The largest commit that the longest pause makes up for. Larger ones would exceed the rate. */
+/* The largest commit that the longest pause makes up for. To spare ordinary sends it is at least
+ * 1 MiB, a floor that falls to 32 KiB in the last tenth of the headroom. */
 uint64_t write_pressure_batch_bytes(uint32_t pressure);
 /* The factor for the rate of flushes and compactions. */
 uint64_t write_pressure_speedup(uint32_t pressure);

@@ -256,8 +256,8 @@ static void threads_start(rocksdb_env_t *env, const struct engine_rocksdb_option
         pthread_join(thread, NULL);
     } else {
         /* As nice as the caller: slower for users, but no reason not to open. */
-        rocksdb_env_set_high_priority_background_threads(env, flush_threads(compactors));
-        rocksdb_env_set_background_threads(env, (int)compactors);
+        start.is_nice = false;
+        threads_run(&start);
     }
 }
 

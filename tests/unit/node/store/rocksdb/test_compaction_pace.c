@@ -134,7 +134,7 @@ static void the_pressure_rises_with_level_0_until_writes_would_stop(void **state
     rocksdb_options_destroy(options);
 }
 
-static void assert_commits_go_on(uint64_t offered_bytes, uint64_t compaction_s)
+static void assert_commits_go_on(uint64_t offered_bytes, uint64_t compaction_s, bool may_reject)
 {
     const uint64_t commit_ns = 5000000;
     double backlog_bytes = 0;
@@ -144,6 +144,7 @@ static void assert_commits_go_on(uint64_t offered_bytes, uint64_t compaction_s)
         const uint64_t limit_bytes = write_pressure_batch_bytes(pressure);
         const uint64_t commit_bytes = offered_bytes < limit_bytes ? offered_bytes : limit_bytes;
         const uint64_t delay_ns = write_pressure_delay_ns(pressure, commit_bytes);
+        assert_true(may_reject || commit_bytes == offered_bytes);
         assert_in_range(pressure, 0, WRITE_PRESSURE_MAX - 1);
         assert_in_range(delay_ns, 0, WRITE_PRESSURE_DELAY_MAX_NS);
         now_ns += delay_ns > commit_ns ? delay_ns : commit_ns;
@@ -155,14 +156,14 @@ static void assert_commits_go_on(uint64_t offered_bytes, uint64_t compaction_s)
 static void commits_go_on_through_a_compaction_of_ten_minutes(void **state)
 {
     (void)state;
-    assert_commits_go_on(256 * KIB, 600);
+    assert_commits_go_on(256 * KIB, 600, false);
 }
 
 /* With the longest pauses alone, these would fill it in 26 s. */
 static void the_largest_commits_go_on_through_25_minutes(void **state)
 {
     (void)state;
-    assert_commits_go_on(64 * MIB, 1500);
+    assert_commits_go_on(64 * MIB, 1500, true);
 }
 
 int main(void)
