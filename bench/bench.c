@@ -82,6 +82,7 @@ struct options {
     char *directory;
     char *stop_file;
     char *ledger;
+    char *only;
 };
 
 static struct options defaults(void)
@@ -108,6 +109,7 @@ static void options_clear(struct options *options)
     free(options->directory);
     free(options->stop_file);
     free(options->ledger);
+    free(options->only);
 }
 
 static bool are_good(struct tool *tool, struct options *options)
@@ -149,6 +151,8 @@ static bool parse(struct tool *tool, int argc, const char **argv, struct options
          "stop measuring once this file exists", "FILE"},
         {"ledger", 0, POPT_ARG_STRING, &options->ledger, 0,
          "chat: append the acknowledged sends to this file; verify: read them from it", "FILE"},
+        {"only", 0, POPT_ARG_STRING, &options->only, 0,
+         "chat: make only one kind of request: send, newest, older, inbox or mark", "KIND"},
         {"without-cpu", 0, POPT_ARG_NONE, &options->is_without_cpu, 0,
          "do not ask nodes for their CPU time, so that a node may be killed during the run", NULL},
         {"directory", 0, POPT_ARG_STRING, &options->directory, 0,
@@ -422,6 +426,10 @@ static enum tool_exit chat_with(struct tool *tool, const struct options *options
         return tool_wrong(tool, "chat needs at least --conversations %u and --body 16",
                           POPULATION_LONG_ONE_IN);
     }
+    enum chat_kind kind = CHAT_MIX;
+    if (options->only != NULL && !chat_kind_parse(options->only, &kind)) {
+        return tool_wrong(tool, "--only must be send, newest, older, inbox or mark");
+    }
     if (!connect_client(tool, options, &result)) {
         return result;
     }
@@ -437,7 +445,7 @@ static enum tool_exit chat_with(struct tool *tool, const struct options *options
         options->live < options->conversations ? options->live : options->conversations;
     const bool is_good = workload_init(&workload) &&
                          (options->is_prepared || chat_prepare(&workload)) &&
-                         chat_measure(&workload, &load, (uint32_t)devices, options->ledger);
+                         chat_measure(&workload, &load, (uint32_t)devices, kind, options->ledger);
     workload_clear(&workload);
     return is_good ? TOOL_DONE : TOOL_FAILED;
 }

@@ -23,8 +23,36 @@
 /* Keeps all lanes together within the nodes' memory for requests. */
 #define IMPORT_BYTES 16384u
 
-/* Percentages of all requests. The rest move read markers. */
-enum { SENDS = 40, NEWEST_PAGES = 20, OLDER_PAGES = 5, INBOXES = 15 };
+static const struct {
+    const char *name;
+    uint32_t percent;
+} kinds[CHAT_MIX] = {
+    [CHAT_SEND] = {"send", 40},   [CHAT_NEWEST] = {"newest", 20}, [CHAT_OLDER] = {"older", 5},
+    [CHAT_INBOX] = {"inbox", 15}, [CHAT_MARK] = {"mark", 20},
+};
+
+bool chat_kind_parse(const char *name, enum chat_kind *out_kind)
+{
+    for (enum chat_kind kind = CHAT_SEND; kind < CHAT_MIX; kind++) {
+        if (strcmp(name, kinds[kind].name) == 0) {
+            *out_kind = kind;
+            return true;
+        }
+    }
+    return false;
+}
+
+static enum chat_kind kind_draw(struct workload *workload)
+{
+    uint32_t choice = workload_below(workload, 100);
+    enum chat_kind kind = CHAT_SEND;
+    while (choice >= kinds[kind].percent) {
+        choice -= kinds[kind].percent;
+        kind++;
+        COLUMBA_ASSERT(kind < CHAT_MIX);
+    }
+    return kind;
+}
 
 struct name {
     char text[NAME_BYTES];
@@ -191,6 +219,7 @@ bool chat_prepare(struct workload *workload)
 struct chat {
     struct load load;
     struct push push;
+    enum chat_kind kind;
     uint64_t deliveries_due;
     FILE *ledger;                /* NULL: none is kept */
     struct ledger_entry sends[]; /* in flight, by slot */
@@ -239,21 +268,21 @@ static struct columba_future *issue(struct load *load, void *context, uint64_t n
     const double uniform = (double)(random_split(&workload->random) >> 32) / 0x1p32;
     const uint32_t conversation = population_active(workload->conversations, uniform);
     const uint32_t member = workload_below(workload, population_members(conversation));
-    const uint32_t choice = workload_below(workload, 100);
-    *out_kind = choice < SENDS ? WORKLOAD_SEND : WORKLOAD_READ;
-    if (choice < SENDS) {
+    const enum chat_kind kind = chat->kind == CHAT_MIX ? kind_draw(workload) : chat->kind;
+    *out_kind = kind == CHAT_SEND ? WORKLOAD_SEND : WORKLOAD_READ;
+    if (kind == CHAT_SEND) {
         chat->deliveries_due += listeners_in(&chat->push, conversation);
         return send_as(workload, conversation, member,
                        chat->ledger ? &chat->sends[load_slot(load)] : NULL);
     }
-    if (choice < SENDS + NEWEST_PAGES) {
+    if (kind == CHAT_NEWEST) {
         return read_page(workload, conversation, member, NULL);
     }
-    if (choice < SENDS + NEWEST_PAGES + OLDER_PAGES) {
+    if (kind == CHAT_OLDER) {
         return read_older_page(workload);
     }
     const struct name user = member_name(workload, conversation, member);
-    if (choice < SENDS + NEWEST_PAGES + OLDER_PAGES + INBOXES) {
+    if (kind == CHAT_INBOX) {
         const struct columba_inbox_read read = {
             .user = user.text, .limit = INBOX_ROWS, .with_previews = true};
         return columba_inbox(load->client, &read, NULL);
@@ -321,7 +350,7 @@ static bool run_with_ledger(struct chat *chat, struct tool *tool, const char *pa
 }
 
 bool chat_measure(struct workload *workload, const struct load_options *options, uint32_t devices,
-                  const char *ledger)
+                  enum chat_kind kind, const char *ledger)
 {
     COLUMBA_ASSERT(workload->conversations >= POPULATION_LONG_ONE_IN);
     COLUMBA_ASSERT(devices <= workload->conversations);
@@ -330,6 +359,7 @@ bool chat_measure(struct workload *workload, const struct load_options *options,
         tool_say(workload->tool, "out of memory");
         return false;
     }
+    chat->kind = kind;
     chat->push = (struct push){.workload = workload, .load = &chat->load, .device_count = devices};
     chat->load = (struct load){.client = workload->client,
                                .others = &chat->push.clients,

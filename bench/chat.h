@@ -10,11 +10,15 @@
 
 #include "bench/workload.h"
 
+enum chat_kind { CHAT_SEND, CHAT_NEWEST, CHAT_OLDER, CHAT_INBOX, CHAT_MARK, CHAT_MIX };
+
+/* False: no kind of request has that name. */
+bool chat_kind_parse(const char *name, enum chat_kind *out_kind);
 /* Creates the conversations with their history. False: the error has been printed. */
 bool chat_prepare(struct workload *workload);
 /* Runs the load and prints the report. False: it could not run, or had errors. Acknowledged sends
  * are appended to the file `ledger`, unless that is NULL. */
 bool chat_measure(struct workload *workload, const struct load_options *options, uint32_t devices,
-                  const char *ledger);
+                  enum chat_kind kind, const char *ledger);
 
 #endif
