@@ -43,7 +43,7 @@
  * up, and leaves it healthy. */
 /* clang-format off */
 #define HEALTH_KINDS(X) \
-    X(unavailable, CRITICAL, "Bring back the nodes named below. If there are none, add nodes or lower the replication.") \
+    X(unavailable, CRITICAL, "Follow the advice for the nodes named below. If there are none, add nodes or lower the replication.") \
     X(node_down, CRITICAL, "Read its log and start it. If it is lost, replace it or run 'columbactl removenode'.") \
     X(link_down, CRITICAL, "Check TCP and UDP between the two, and look for greeting_refused in their logs.") \
     X(disk_full, CRITICAL, "Delete snapshots, enlarge the disk, add a node or remove data. Writes then resume.") \
