@@ -681,10 +681,8 @@ static void while_memory_is_short_one_who_takes_nothing_is_not_read_from_within_
     assert_true(newest_connection()->stream.is_paused);
 }
 
-static void a_request_counts_from_its_coming_to_its_answer_and_a_commit_from_its_handing(
-    void **state)
+static void node_begin_with_held_commit(void)
 {
-    (void)state;
     node_begin("");
     quiet_wait();
     held_leap(100);
@@ -693,6 +691,13 @@ static void a_request_counts_from_its_coming_to_its_answer_and_a_commit_from_its
     held.stops_commits = held.is_still = true;
     message_give("slow");
     UNTIL(node->requests.count == 1 && node->committer.is_busy);
+}
+
+static void a_request_counts_from_its_coming_to_its_answer_and_a_commit_from_its_handing(
+    void **state)
+{
+    (void)state;
+    node_begin_with_held_commit();
     held_leap(123);
     held.stops_commits = false;
     answer_take();
@@ -703,14 +708,7 @@ static void a_request_counts_from_its_coming_to_its_answer_and_a_commit_from_its
 static void a_late_core_thread_does_not_lengthen_a_commit(void **state)
 {
     (void)state;
-    node_begin("");
-    quiet_wait();
-    held_leap(100);
-    threads_wait();
-    memset(&node->latencies, 0, sizeof node->latencies);
-    held.stops_commits = held.is_still = true;
-    message_give("slow");
-    UNTIL(node->requests.count == 1 && node->committer.is_busy);
+    node_begin_with_held_commit();
     held_leap(7);
     assert_int_equal(committer_elapsed_ns(&node->committer), 7000000);
     held.stops_commits = false;
@@ -724,13 +722,7 @@ static void a_late_core_thread_does_not_lengthen_a_commit(void **state)
 static void write_pressure_limits_the_batch_until_it_falls(void **state)
 {
     (void)state;
-    node_begin("");
-    quiet_wait();
-    held_leap(100);
-    threads_wait();
-    held.stops_commits = held.is_still = true;
-    message_give("first");
-    UNTIL(node->requests.count == 1 && node->committer.is_busy);
+    node_begin_with_held_commit();
     held.write_pressure = 900;
     for (unsigned sent = 2; node->counters.batch_overflows == 0; sent++) {
         assert_in_range(sent, 2, 25);
