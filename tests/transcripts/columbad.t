@@ -318,7 +318,7 @@ on what each option may be.
     sessions: 32768  # 1 to 10000000
     outbox_entries: 100000  # 16 to 10000000
     conversations_cached: auto # 5073905  # 16 to 10000000
-    engine_open_files: 512  # 64 to 1000000
+    engine_open_files: auto # 512  # 64 to 1000000
   http_listen: ""  # 0 to 260 bytes
   slow_request: 500ms  # 0ms to 10m
   log_level: info  # debug, info, warning, error

@@ -7,6 +7,7 @@
 #include <errno.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/resource.h>
 
 #include "base/s3_address.h"
 #include "node/shell/config/config_file.h"
@@ -44,6 +45,13 @@ static enum columba_error defaults_set(struct config_load *load)
     load->config->container_bytes = load->is_file ? machine_memory_cgroup_bytes() : UINT64_MAX;
     memory_plan_apply(load->config,
                       load->is_file ? machine_memory_share_bytes() : MEMORY_NOMINAL_BYTES);
+    if (load->config->is_auto[CONFIG_engine_open_files_max]) {
+        struct rlimit files = {0};
+        if (load->is_file) {
+            (void)getrlimit(RLIMIT_NOFILE, &files);
+        }
+        load->config->engine_open_files_max = memory_plan_open_files(load->config, files.rlim_max);
+    }
     return COLUMBA_OK;
 }
 

@@ -224,8 +224,8 @@
       "Maximum messages acknowledged but not yet fanned out; more fail with OVERLOADED.")           \
     X(NUMBER, conversations_cached_max, "limits.conversations_cached", "auto", 16, 10000000, "",    \
       "Number of conversations whose membership is cached in memory. The node also keeps the fingerprints of three times as many conversations. Both together take about 270 bytes for each unit of this number. auto: 100000, plus as many as fit in 6% of memory_limit. When those are in use, it borrows up to a quarter of an automatic history_cache_size.")                              \
-    X(NUMBER, engine_open_files_max, "limits.engine_open_files", "512", 64, 1000000, "",            \
-      "Maximum files the storage engine keeps open; an SSTable holds up to 64 MiB. Reading a closed file first reloads its index.") \
+    X(NUMBER, engine_open_files_max, "limits.engine_open_files", "auto", 64, 1000000, "",           \
+      "Maximum files the storage engine keeps open; an SSTable holds up to 64 MiB. Reading a closed file first reloads its index. auto: 512, plus 2 for each MiB of memory_limit above 2 GiB. It grows to at most a quarter of the file descriptors that limits.connections_max leaves free.") \
     X(TEXT, http_listen, "http_listen", "", 0, 260, "",                                             \
       "Address and port for metrics, health probes and the web console over plain HTTP, or `off`. Empty: port 7410 on loopback, or a free port if that is taken.") \
     X(DURATION, slow_request_ms, "slow_request", "500ms", 0, 600000, "",                            \

@@ -24,6 +24,12 @@
  */
 #define LOG_EVENTS_FIXED (1u << 19)
 #define LOG_EVENT_MEMORY_BYTES UINT64_C(128)
+/* An open table costs little, because its index and filter are in the block cache. */
+#define OPEN_FILES_FIXED UINT64_C(512)
+#define OPEN_FILES_GROW_FROM_MIB UINT64_C(2048)
+#define OPEN_FILES_PER_MIB 2u
+/* The other spare descriptors stay free for peers, and for a reload that allows more clients. */
+#define SPARE_FILES_DIVISOR 4u
 
 static const struct share {
     enum config_option option;
@@ -105,6 +111,18 @@ void memory_plan_apply(struct config *config, uint64_t available_bytes)
         const uint64_t count = conversations_own(config) + borrowable / CACHED_CONVERSATION_BYTES;
         config->conversations_cached_max = MIN(count, options[CONFIG_conversations_cached_max].max);
     }
+}
+
+uint64_t memory_plan_open_files(const struct config *config, uint64_t files_max)
+{
+    COLUMBA_ASSERT(config->memory_limit_bytes > FIXED_BYTES);
+    const uint64_t mib = MAX(config->memory_limit_bytes / KIB / KIB, OPEN_FILES_GROW_FROM_MIB);
+    const uint64_t by_memory =
+        OPEN_FILES_FIXED + (mib - OPEN_FILES_GROW_FROM_MIB) * OPEN_FILES_PER_MIB;
+    const uint64_t spare = files_max - MIN(files_max, config->connections_max);
+    const uint64_t by_descriptors = MAX(spare / SPARE_FILES_DIVISOR, OPEN_FILES_FIXED);
+    const uint64_t count = MIN(by_memory, by_descriptors);
+    return MIN(count, options[CONFIG_engine_open_files_max].max);
 }
 
 /* More events would delay inbox reads after a start. */

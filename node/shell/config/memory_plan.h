@@ -8,8 +8,10 @@
 
 #include "node/shell/config/config.h"
 
-/* Gives a value to every option that is `auto`. `available_bytes` is that of memory_limit. */
+/* Gives a value to every size that is `auto`. `available_bytes` is that of memory_limit. */
 void memory_plan_apply(struct config *config, uint64_t available_bytes);
+/* The automatic limits.engine_open_files, for a process that may open `files_max` files. */
+uint64_t memory_plan_open_files(const struct config *config, uint64_t files_max);
 /* memory_limit, or more if explicit sizes do not fit in it. */
 uint64_t memory_plan_ceiling_bytes(const struct config *config);
 /* How many of limits.conversations_cached take their memory from the history cache. */

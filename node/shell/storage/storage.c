@@ -2,6 +2,7 @@
 
 #include <stdio.h>
 
+#include "node/shell/os/open_files.h"
 #include "node/shell/storage/store_shape.h"
 #include "node/store/rocksdb/engine_rocksdb.h"
 
@@ -36,6 +37,7 @@ static enum columba_error rocksdb_open(const struct config *config, const char *
         .is_copy = config->background_bytes_per_s == 0, /* storage_open_to_fill */
         .open_files_max = (uint32_t)config->engine_open_files_max,
     };
+    (void)open_files_raise(); /* RocksDB caps its open files at the soft limit that it finds */
     enum columba_error error = engine_rocksdb_open(&options, out_engine, text);
     if (error != COLUMBA_OK) {
         snprintf(out_text, CONFIG_PROBLEM_BYTES, "the store in %s cannot be opened: %s", directory,

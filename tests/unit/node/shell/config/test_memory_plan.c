@@ -124,6 +124,22 @@ static void the_history_cache_shrinks_for_a_large_explicit_size(void **state)
     config_clear(&config);
 }
 
+static void open_tables_grow_with_memory_and_leave_room_for_clients(void **state)
+{
+    (void)state;
+    const uint64_t cases[][3] = {
+        {256, 1048576, 512},   {2048, 1048576, 512}, {32768, 1048576, 61952},
+        {32768, 65536, 13384}, {32768, 1024, 512},   {4000000, UINT64_MAX, 1000000},
+    };
+    struct config config = parsed("");
+    assert_int_equal(config.engine_open_files_max, 512);
+    for (size_t i = 0; i < sizeof cases / sizeof *cases; i++) {
+        memory_plan_apply(&config, cases[i][0] * MEBI);
+        assert_int_equal(memory_plan_open_files(&config, cases[i][1]), cases[i][2]);
+    }
+    config_clear(&config);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -131,6 +147,7 @@ int main(void)
         cmocka_unit_test(automatic_sizes_fit_every_limit),
         cmocka_unit_test(the_caches_get_what_the_queues_do_not_need),
         cmocka_unit_test(explicit_sizes_are_kept_and_raise_the_ceiling),
+        cmocka_unit_test(open_tables_grow_with_memory_and_leave_room_for_clients),
         cmocka_unit_test(the_lowest_cgroup_limit_counts),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
