@@ -408,11 +408,12 @@ static bool may_listen(const char *path, const struct config *config)
     return false;
 }
 
-/* The configuration where no file is given: the two options that have no default, and the limits
+/* The configuration where no file is given: the two options that have no default, and the settings
  * that are off by default only so that existing files keep their meaning. The container's entry
  * point has the same. */
 static const char example[] = "node_name: node1\ndata_directory: /var/lib/columba\n"
-                              "limits: {identity_writes_per_s: 200, identity_bytes_per_h: 2GiB}\n";
+                              "limits: {identity_writes_per_s: 200, identity_bytes_per_h: 2GiB}\n"
+                              "push_silences: device\n";
 
 static int config_serve(const struct arguments *arguments)
 {

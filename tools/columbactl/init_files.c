@@ -105,7 +105,9 @@ void init_config_print(FILE *out, const struct init_node *node)
             plan->cluster_name, node->name);
     paths_print(out, node);
     fputs("# For point-in-time restores. It outlasts two missed hourly backups.\n"
-          "backup_journal: 4h\n",
+          "backup_journal: 4h\n"
+          "# An open desktop does not silence the phone.\n"
+          "push_silences: device\n",
           out);
     if (plan->node_memory_mib != 0) {
         fprintf(out, "memory_limit: %" PRIu64 "MiB\n", plan->node_memory_mib);
