@@ -1,6 +1,8 @@
 # The public header and the error table it needs, as users find them after installation.
 configure_file(${PROJECT_SOURCE_DIR}/base/error_table.h
     ${PROJECT_BINARY_DIR}/include/columba_error_table.h COPYONLY)
+include(package/sized.cmake)
+columba_sized_header(${CMAKE_CURRENT_SOURCE_DIR}/include ${PROJECT_BINARY_DIR}/include/columba_sized.h)
 add_library(columba_api INTERFACE)
 target_include_directories(columba_api INTERFACE
     ${CMAKE_CURRENT_SOURCE_DIR}/include ${PROJECT_BINARY_DIR}/include)
@@ -60,6 +62,7 @@ write_basic_package_version_file(${CMAKE_CURRENT_BINARY_DIR}/columba-config-vers
 install(TARGETS libcolumba EXPORT columba
     LIBRARY DESTINATION ${CMAKE_INSTALL_LIBDIR} COMPONENT library)
 install(FILES ${public_headers} ${PROJECT_BINARY_DIR}/include/columba_error_table.h
+    ${PROJECT_BINARY_DIR}/include/columba_sized.h
     DESTINATION ${CMAKE_INSTALL_INCLUDEDIR} COMPONENT library)
 install(FILES ${CMAKE_CURRENT_BINARY_DIR}/columba.pc
     DESTINATION ${CMAKE_INSTALL_LIBDIR}/pkgconfig COMPONENT library)

@@ -1,12 +1,13 @@
 /*
- * What every application needs: sign-up, end-to-end encryption and the device store. It shows the
+ * What every application needs: a login, end-to-end encryption and the device store. It shows the
  * direct conversation with another user, after sending a text if one is given.
  *
  *     cc app.c $(pkg-config --cflags --libs columba) -o app
- *     APP_TOKEN=… ./app ada-data ada bob "Hello"      (only the first run needs the token)
+ *     COLUMBA_GATEWAY=https://… APP_JWT=… APP_PASSPHRASE=… ./app ada-data bob "Hello"
  *
- * APP_PASSPHRASE, if set, encrypts the keys and messages in the folder.
+ * The JWT names the user and the device. The passphrase encrypts the folder's keys and messages.
  */
+#include <columba_gateway.h>
 #include <columba_secure.h>
 #include <columba_store.h>
 #include <errno.h>
@@ -22,14 +23,20 @@ static _Noreturn void fail(const char *step, const char *reason)
     _exit(2); /* the store needs no shutdown */
 }
 
-/* Logs in with the token or, for NULL, with the saved identity. */
-static struct columba_client *client_open(const char *token)
+static const char *setting(const char *name)
+{
+    const char *value = getenv(name);
+    if (value == NULL) {
+        fail(name, "set this environment variable");
+    }
+    return value;
+}
+
+static struct columba_client *client_open(void)
 {
     struct columba_options *options = columba_options_create();
-    const char *contacts = getenv("COLUMBA_CONTACT");
-    if (columba_options_set_contacts(options, contacts != NULL ? contacts : "127.0.0.1") ||
-        (token != NULL ? columba_options_set_identity(options, token)
-                       : columba_options_set_identity_file(options, "identity"))) {
+    if (columba_options_set_gateway(options, setting("COLUMBA_GATEWAY")) ||
+        columba_options_set_jwt(options, setting("APP_JWT"))) {
         fail("options", columba_options_error(options));
     }
     struct columba_error_info error;
@@ -41,45 +48,43 @@ static struct columba_client *client_open(const char *token)
     return client;
 }
 
-/* Exchanges a one-time token from the application's server for this device's identity. */
-static void sign_up(const char *user, const char *token)
-{
-    if (token == NULL) {
-        fail("sign-up", "set APP_TOKEN to a token from 'columba token'");
-    }
-    struct columba_client *client = client_open(token);
-    struct columba_future *used = columba_token_use(client, user, NULL);
-    if (columba_future_wait(used) != COLUMBA_ERROR_OK) {
-        fail("sign-up", columba_future_error(used)->text);
-    }
-    FILE *file = fopen("identity.new", "w");
-    if (file == NULL || fputs(columba_future_identity(used), file) < 0 || fflush(file) != 0 ||
-        fsync(fileno(file)) != 0 || fclose(file) != 0 || rename("identity.new", "identity") != 0) {
-        fail("saving the identity", strerror(errno));
-    }
-    columba_future_destroy(used);
-    columba_client_destroy(client);
-}
-
-static struct columba_store *store_open(struct columba_client *client, const char *user,
+static struct columba_store *store_open(struct columba_client *client,
                                         struct columba_secure **out_keys)
 {
     struct columba_error_info error;
-    const char *passphrase = getenv("APP_PASSPHRASE");
+    const char *passphrase = setting("APP_PASSPHRASE");
+    const char *user = columba_client_user(client);
+    const char *device = columba_client_device(client);
     const struct columba_secure_new key_file = {
-        .path = "store.keys", .user = user, .device = "app", .passphrase = passphrase};
+        .path = "store.keys", .user = user, .device = device, .passphrase = passphrase};
     struct columba_secure *keys = columba_secure_open(client, &key_file, &error);
     if (keys == NULL) { /* without keys, the store would send unencrypted */
         fail("keys", error.text);
     }
     const struct columba_store_new store_file = {
-        .path = "store", .user = user, .device = "app", .passphrase = passphrase, .secure = keys};
+        .path = "store", .user = user, .device = device, .passphrase = passphrase, .secure = keys};
     struct columba_store *store = columba_store_open(client, &store_file, &error);
     if (store == NULL) {
         fail("store", error.text);
     }
     *out_keys = keys;
     return store;
+}
+
+/* The store encrypts in any case. The setting makes the nodes reject other programs' plain text. */
+static void require_encryption(struct columba_client *client, const char *conversation,
+                               const char *other)
+{
+    const struct columba_conversation_new create = {.name = conversation,
+                                                    .by = columba_client_user(client),
+                                                    .members = &other,
+                                                    .member_count = 1,
+                                                    .encryption = COLUMBA_ENCRYPTION_ENCRYPTED};
+    struct columba_future *created = columba_conversation_create(client, &create, NULL);
+    if (columba_future_wait(created) != COLUMBA_ERROR_OK) {
+        fprintf(stderr, "%s\n", columba_future_error(created)->text);
+    }
+    columba_future_destroy(created);
 }
 
 /* Until everything is sent and received, or the nodes cannot be reached. */
@@ -131,23 +136,24 @@ static void show(struct columba_store *store, const char *conversation)
 int main(int argc, char **argv)
 {
     char conversation[COLUMBA_NAME_MAX_BYTES + 1];
-    if (argc < 4 || argc > 5 || !columba_direct_name(argv[2], argv[3], conversation)) {
-        fprintf(stderr, "usage: app FOLDER USER OTHER_USER [TEXT]\n");
+    if (argc < 3 || argc > 4) {
+        fprintf(stderr, "usage: app FOLDER OTHER_USER [TEXT]\n");
         return 1;
     }
     umask(077);
     if ((mkdir(argv[1], 0700) != 0 && errno != EEXIST) || chdir(argv[1]) != 0) {
         fail(argv[1], strerror(errno));
     }
-    if (access("identity", F_OK) != 0) {
-        sign_up(argv[2], getenv("APP_TOKEN"));
+    struct columba_client *client = client_open();
+    if (!columba_direct_name(columba_client_user(client), argv[2], conversation)) {
+        fail(argv[2], "give the name of another user");
     }
-    struct columba_client *client = client_open(NULL);
     struct columba_secure *keys;
-    struct columba_store *store = store_open(client, argv[2], &keys);
-    if (argc == 5) {
+    struct columba_store *store = store_open(client, &keys);
+    if (argc == 4) {
+        require_encryption(client, conversation, argv[2]);
         const struct columba_message_send send = {
-            .to_user = argv[3], .body = argv[4], .body_bytes = strlen(argv[4])};
+            .to_user = argv[2], .body = argv[3], .body_bytes = strlen(argv[3])};
         if (columba_store_send(store, &send, NULL) != COLUMBA_ERROR_OK) {
             fail("send", columba_store_error(store));
         }

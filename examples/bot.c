@@ -2,7 +2,7 @@
  * A bot: answers commands in the conversations it is a member of, until it is interrupted.
  *
  *     cc bot.c $(pkg-config --cflags --libs columba) -o bot
- *     columba conversation create garden --member alice --member robin
+ *     columba conversation create garden --member alice --member robin --encryption plain
  *     ./bot robin &
  *     columba send --from alice --to garden '!roll 20'
  *

@@ -113,10 +113,6 @@ async def hook(request: web.Request) -> web.Response:
     data = event["data"]
     if event["type"] == "report.created":
         print("a report is waiting:", data["id"], flush=True)
-    elif data.get("is_encrypted") and data["conversation"] in OPEN_CHANNELS:
-        return web.json_response({"allow": False, "reason": "open channels are not encrypted"})
-    elif word := BANNED_WORDS.search(data.get("text", "") + " " + data.get("media_url", "")):
-        return web.json_response({"allow": False, "reason": f"'{word[0]}' is not allowed here"})
     return web.json_response({"allow": True})
 
 
@@ -124,6 +120,9 @@ async def create_channels(_: web.Application) -> None:
     for channel in OPEN_CHANNELS:
         await call("ChatService/CreateConversation", conversation=channel,
                    members=sorted(MODERATORS), kind="CONVERSATION_KIND_GROUP")
+        # A separate call, because the channel may exist without the setting.
+        await call("ChatService/UpdateConversation", conversation=channel,
+                   encryption="ENCRYPTION_PLAIN")
 
 
 app = web.Application()

@@ -6,6 +6,7 @@
 #include "base/name.h"
 
 #define ACT_FORMAT 1u
+#define ROLE_MASK 0x0fu
 
 size_t act_record_size(const struct act_record *record)
 {
@@ -19,7 +20,7 @@ void act_record_encode(const struct act_record *record, uint8_t *out_bytes)
     struct writer writer = writer_of(out_bytes, size);
     writer_u8(&writer, ACT_FORMAT);
     writer_u8(&writer, record->kind);
-    writer_u8(&writer, record->role);
+    writer_u8(&writer, record->role | record->flags);
     writer_sized(&writer, record->by);
     writer_varint(&writer, record->user_count);
     writer_bytes(&writer, slice_of(record->users, record->user_count * (size_t)ID_BYTES));
@@ -31,7 +32,9 @@ enum columba_error act_record_decode(struct slice bytes, struct act_record *out_
     struct reader reader = reader_of(bytes);
     uint8_t format = reader_u8(&reader);
     struct act_record record = {.kind = reader_u8(&reader)};
-    record.role = reader_u8(&reader);
+    const uint8_t role_and_flags = reader_u8(&reader);
+    record.role = role_and_flags & ROLE_MASK;
+    record.flags = (uint8_t)(role_and_flags & ~ROLE_MASK);
     record.by = reader_sized(&reader);
     uint64_t count = reader_varint(&reader);
     if (reader.failed || format != ACT_FORMAT || record.kind == 0 || count > WRITE_MAX_ROWS ||

@@ -3,7 +3,8 @@
  * set for all. One cell (node/store/row/schema.h: CHANGE.ACT), so that devices can be told who did
  * what, and whoever takes the telling over knows whom it concerns.
  *
- *   act  [format u8 = 1][kind u8][role u8][actor's name sized][count varint] user 16 * count
+ *   act  [format u8 = 1][kind u8][role | flags u8][actor's name sized][count varint] user 16 *
+ * count
  *
  * An act is named by its membership version, twice, in the place of a message's id.
  */
@@ -28,6 +29,13 @@ enum act_kind {
 /* On the wire and on disk. */
 enum member_role { MEMBER_PLAIN = 1, MEMBER_ADMIN = 2, MEMBER_OWNER = 3 };
 
+/* On the wire and on disk, where they share a byte with the role. */
+enum act_flag {
+    ACT_RENAMES = 0x10,
+    ACT_ENCRYPTS = 0x20,
+    ACT_ERASES = 0x40, /* the messages of the one user whom it concerns */
+};
+
 /* From when on somebody who is added reads. On the wire and on disk. */
 enum history_from { HISTORY_FROM_START = 1, HISTORY_FROM_JOINING = 2 };
 
@@ -44,6 +52,7 @@ enum who_may { ALL_MEMBERS_MAY = 1, ADMINS_MAY = 2 };
 struct act_record {
     uint8_t kind;         /* enum act_kind */
     uint8_t role;         /* that they have now; REMOVE: MEMBER_OWNER if one was */
+    uint8_t flags;        /* enum act_flag */
     struct slice by;      /* the actor's name; empty: an administrator of the cluster */
     const uint8_t *users; /* whom it concerns, 16 bytes each, ascending */
     uint32_t user_count;

@@ -267,6 +267,7 @@ struct message_conversation_create {
     struct slice title; /* these three: only of a conversation that is new */
     struct slice avatar;
     struct slice fields; /* base/details.h */
+    uint32_t encryption; /* proto/encryption.h */
 };
 #define CONVERSATION_CREATE_FIELDS(F)                                                              \
     F(BYTES, name)                                                                                 \
@@ -274,7 +275,7 @@ struct message_conversation_create {
     F(U64, created_at_ms)                                                                          \
     F(ROWS, members, member_count, WRITE_MAX_ROWS, member, Member)                                 \
     F(U32, consistency)                                                                            \
-    F(BYTES, by) F(BYTES, title) F(BYTES, avatar) F(BYTES, fields)
+    F(BYTES, by) F(BYTES, title) F(BYTES, avatar) F(BYTES, fields) F(U32, encryption)
 
 /* Kinds of MEMBERS_CHANGE besides those of enum act_kind. */
 enum ban_change { BAN_UNCHANGED = 0, BAN_SET = 5, BAN_LIFT = 6 };
@@ -312,6 +313,7 @@ struct message_conversation_set {
     struct slice fields; /* base/details.h */
     bool sets_avatar;
     bool sets_fields;
+    uint32_t encryption; /* proto/encryption.h */
 };
 #define CONVERSATION_SET_FIELDS(F)                                                                 \
     F(NAMED, conversation)                                                                         \
@@ -322,7 +324,8 @@ struct message_conversation_set {
     F(U32, may_send)                                                                               \
     F(U32, may_add)                                                                                \
     F(U32, consistency)                                                                            \
-    F(U32, retention_s) F(BYTES, avatar) F(BYTES, fields) F(BOOL, sets_avatar) F(BOOL, sets_fields)
+    F(U32, retention_s)                                                                            \
+    F(BYTES, avatar) F(BYTES, fields) F(BOOL, sets_avatar) F(BOOL, sets_fields) F(U32, encryption)
 
 struct message_conversation_get {
     struct id conversation;
@@ -351,6 +354,7 @@ struct message_conversation {
     uint32_t role;         /* enum member_role; 0: not asked for, or an older node */
     struct slice avatar;
     struct slice fields; /* base/details.h */
+    uint32_t encryption; /* proto/encryption.h */
 };
 #define CONVERSATION_FIELDS(F)                                                                     \
     F(NAMED, conversation)                                                                         \
@@ -363,7 +367,8 @@ struct message_conversation {
     F(U32, history)                                                                                \
     F(U32, may_send)                                                                               \
     F(U32, may_add)                                                                                \
-    F(U32, retention_s) F(BYTES, added_by) F(U32, role) F(BYTES, avatar) F(BYTES, fields)
+    F(U32, retention_s)                                                                            \
+    F(BYTES, added_by) F(U32, role) F(BYTES, avatar) F(BYTES, fields) F(U32, encryption)
 
 struct message_members_read {
     struct id conversation;

@@ -86,13 +86,17 @@ struct message_sync_event {
     uint32_t act_kind;   /* of a membership change: enum act_kind; 0: not known */
     uint32_t user_total;
     struct slice user_names; /* [sized]*, of at most SYNC_NAMES_MAX of them */
+    uint32_t act_flags;      /* enum act_flag */
+    struct id erased;        /* the user of ACT_ERASES */
 };
 #define SYNC_EVENT_FIELDS(F)                                                                       \
     F(U32, kind)                                                                                   \
     F(BOOL, is_own)                                                                                \
     F(NAMED, conversation)                                                                         \
     F(ID, message)                                                                                 \
-    F(U32, row) F(BYTES, record) F(U32, act_kind) F(U32, user_total) F(BYTES, user_names)
+    F(U32, row)                                                                                    \
+    F(BYTES, record)                                                                               \
+    F(U32, act_kind) F(U32, user_total) F(BYTES, user_names) F(U32, act_flags) F(NAMED, erased)
 
 struct message_sync_events {
     /* With these events: in the user's log, and in that of the channel that they are from. */

@@ -84,6 +84,7 @@ const char *const *record_column_choices(const struct record_column *column)
         {"history", {"", "start", "joining"}},
         {"may_send", {"", "all", "admins"}},
         {"may_add", {"", "all", "admins"}},
+        {"encryption", {"", "plain", "encrypted"}},
         {"role", {"", "member", "admin", "owner"}},
         {"membership", {"", "left", "joined", "joined_before_channel"}},
         {"rule", {"unset", "allow", "ask", "block"}},

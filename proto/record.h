@@ -68,6 +68,8 @@ enum record_form {
     X(CONVERSATION, MAY_ADD, 11, "may_add", NONE, U8)                                              \
     X(CONVERSATION, AVATAR, 12, "avatar", NONE, BYTES)                                             \
     X(CONVERSATION, FIELDS, 13, "fields", NONE, BYTES)                                             \
+    X(CONVERSATION, ENCRYPTION, 14, "encryption", NONE, U8)                                        \
+    X(CONVERSATION, ENCRYPTION_CHANGED, 15, "encryption_since", NONE, U64)                         \
     X(MEMBER, NAME, 1, "name", NONE, BYTES)                                                        \
     X(MEMBER, ROLE, 2, "role", NONE, U8)                                                           \
     X(MEMBER, JOINED_AT, 3, "joined_at_ms", NONE, U64)                                             \

@@ -3,6 +3,7 @@
 #include <stddef.h>
 
 #include "proto/content.h"
+#include "proto/encryption.h"
 #include "proto/sharing.h"
 
 const struct request_kind *request_kind_of(uint32_t type)
@@ -77,7 +78,7 @@ bool request_may(const struct message *message, const struct id *user)
     return false;
 }
 
-bool request_needs_profiles_format(const struct message *message)
+static bool needs_profiles_format(const struct message *message)
 {
     switch (message->type) {
     case MESSAGE_CONVERSATION_CLEAR:
@@ -100,4 +101,14 @@ bool request_needs_profiles_format(const struct message *message)
     default:
         return false;
     }
+}
+
+uint16_t request_format(const struct message *message)
+{
+    if ((message->type == MESSAGE_CONVERSATION_CREATE &&
+         message->conversation_create.encryption != 0) ||
+        (message->type == MESSAGE_CONVERSATION_SET && message->conversation_set.encryption != 0)) {
+        return ENCRYPTION_SINCE;
+    }
+    return needs_profiles_format(message) ? PROFILES_SINCE : 0;
 }

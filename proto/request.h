@@ -81,7 +81,7 @@ bool request_may(const struct message *message, const struct id *user);
 
 /* The cluster format that has profiles, conversation details, threads, bans and suspension. */
 #define PROFILES_SINCE 21u
-/* Does the request need that format? An older node would silently ignore its new fields. */
-bool request_needs_profiles_format(const struct message *message);
+/* The format that the request needs, or 0. An older node would silently ignore its new fields. */
+uint16_t request_format(const struct message *message);
 
 #endif

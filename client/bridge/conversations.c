@@ -13,6 +13,7 @@ static const char *receipt_name(enum columba_receipt_status status)
 /* The names of a setting's values 1 and 2. */
 static const char *const who_names[] = {"all", "admins"};
 static const char *const history_names[] = {"all", "sinceJoining"};
+static const char *const encryption_names[] = {"plain", "encrypted"};
 
 /* 0: it is absent, or the call has failed. */
 static unsigned setting_parse(struct bridge_call *call, const char *key, const char *text,
@@ -44,6 +45,7 @@ static void conversation_update(struct bridge_call *call, const struct input *in
         .may_send = setting_parse(call, "maySend", input->may_send.text, who_names),
         .may_add = setting_parse(call, "mayAdd", input->may_add.text, who_names),
         .history = setting_parse(call, "history", input->history.text, history_names),
+        .encryption = setting_parse(call, "encryption", input->encryption.text, encryption_names),
         .retention_s = is_forever ? COLUMBA_RETENTION_FOREVER : retention->u32};
     if (call->error.code == COLUMBA_ERROR_OK) {
         bridge_await(call, columba_conversation_set(call->bridge->client, &change, NULL), NULL);
@@ -60,6 +62,7 @@ static void settings_render(struct bridge_call *call, const struct input *input)
                 history_names[found->history == COLUMBA_HISTORY_FROM_JOINING]);
     output_number(&call->result, "retentionSeconds", found->retention_s);
     output_bool(&call->result, "channel", found->is_channel);
+    render_encryption(&call->result, columba_future_encryption(call->future, 0));
 }
 
 static void settings_get(struct bridge_call *call, const struct input *input)
@@ -120,15 +123,19 @@ static void report_file(struct bridge_call *call, const struct input *input)
 
 static void conversation_create(struct bridge_call *call, const struct input *input)
 {
-    const struct columba_conversation_new create = {.size = sizeof(create),
-                                                    .by = call->bridge->user,
-                                                    .name = input->conversation.text,
-                                                    .title = input->title.text,
-                                                    .avatar = input->avatar.text,
-                                                    .fields = input->fields.attributes,
-                                                    .members = input->members.names,
-                                                    .member_count = input->members.count};
-    bridge_await(call, columba_conversation_create(call->bridge->client, &create, NULL), NULL);
+    const struct columba_conversation_new create = {
+        .size = sizeof(create),
+        .by = call->bridge->user,
+        .name = input->conversation.text,
+        .title = input->title.text,
+        .avatar = input->avatar.text,
+        .fields = input->fields.attributes,
+        .encryption = setting_parse(call, "encryption", input->encryption.text, encryption_names),
+        .members = input->members.names,
+        .member_count = input->members.count};
+    if (call->error.code == COLUMBA_ERROR_OK) {
+        bridge_await(call, columba_conversation_create(call->bridge->client, &create, NULL), NULL);
+    }
 }
 
 static struct columba_future *members_request(const struct bridge_call *call,

@@ -46,6 +46,7 @@ struct input_field {
     X(device, "device", TEXT)                                                                      \
     X(digits, "digits", TEXT)                                                                      \
     X(draft, "draft", TEXT)                                                                        \
+    X(encryption, "encryption", TEXT)                                                              \
     X(endpoint, "endpoint", TEXT)                                                                  \
     X(evidence, "evidence", TEXT)                                                                  \
     X(fields, "fields", ATTRIBUTES)                                                                \
@@ -78,12 +79,14 @@ struct input_field {
     X(retention_seconds, "retentionSeconds", U32)                                                  \
     X(role, "role", TEXT)                                                                          \
     X(rule, "rule", TEXT)                                                                          \
+    X(with_story, "withStory", FLAG)                                                               \
     X(text, "text", TEXT)                                                                          \
     X(timeout_ms, "timeoutMs", U32)                                                                \
     X(title, "title", TEXT)                                                                        \
     X(to, "to", TEXT)                                                                              \
     X(to_user, "toUser", TEXT)                                                                     \
     X(token, "token", TEXT)                                                                        \
+    X(trust_plain, "trustPlain", FLAG)                                                             \
     X(ttl_seconds, "ttlSeconds", U32)                                                              \
     X(type, "type", TEXT)                                                                          \
     X(up_to, "upTo", ID)                                                                           \

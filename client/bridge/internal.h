@@ -110,6 +110,7 @@ const char *render_role_name(enum columba_role role);
 void render_attachment(struct output *output, const struct columba_attachment *attachment);
 void render_details(struct output *output, const char *avatar,
                     const struct columba_attribute *fields);
+void render_encryption(struct output *output, enum columba_encryption setting);
 void render_membership(struct output *output, const struct columba_session_event *event);
 void render_message(struct output *output, const struct columba_bridge *bridge,
                     const struct columba_stored_message *stored, const char *conversation);

@@ -105,13 +105,15 @@ static bool files_open(struct bridge_call *call, const uint8_t *key)
         return false;
     }
     snprintf(path, path_bytes, "%s/store", call->input.folder.text);
-    const struct columba_store_new store = {.size = sizeof(store),
-                                            .path = path,
-                                            .user = bridge->user,
-                                            .device = bridge->device,
-                                            .secure = bridge->secure,
-                                            .store_key = key,
-                                            .passphrase = passphrase};
+    const struct columba_store_new store = {
+        .size = sizeof(store),
+        .path = path,
+        .user = bridge->user,
+        .device = bridge->device,
+        .secure = bridge->secure,
+        .flags = call->input.trust_plain.flag ? COLUMBA_STORE_TRUSTS_PLAIN : 0,
+        .store_key = key,
+        .passphrase = passphrase};
     bridge->store = columba_store_open(bridge->client, &store, &call->error);
     return bridge->store != NULL;
 }

@@ -72,6 +72,33 @@ void render_membership(struct output *output, const struct columba_session_event
     output_close(output, ']');
 }
 
+void render_encryption(struct output *output, enum columba_encryption setting)
+{
+    if (setting != COLUMBA_ENCRYPTION_UNSET) {
+        output_text(output, "encryption",
+                    setting == COLUMBA_ENCRYPTION_PLAIN ? "plain" : "encrypted");
+    }
+}
+
+static void render_story(struct output *output, const struct columba_story *story)
+{
+    static const char *const kinds[] = {"",        "created",   "joined", "left",
+                                        "renamed", "encrypted", "earlier"};
+    if (story == NULL) {
+        return;
+    }
+    output_open(output, "story", '{');
+    output_text(output, "kind", kinds[story->kind <= COLUMBA_STORY_EARLIER ? story->kind : 0]);
+    output_open(output, "users", '[');
+    for (size_t i = 0; i < story->user_count; i++) {
+        output_text(output, NULL, story->users[i]);
+    }
+    output_close(output, ']');
+    output_number(output, "total", story->total);
+    output_text(output, "title", story->title);
+    output_close(output, '}');
+}
+
 static void render_media(struct output *output, const char *url)
 {
     struct columba_attachment attachment;
@@ -184,6 +211,7 @@ void render_message(struct output *output, const struct columba_bridge *bridge,
     output_bool(output, "gapBefore", stored->is_hole_before);
     output_bool(output, "mentionsMe", mentions_user(bridge, message->envelope));
     render_error(output, "problem", message->problem, message->problem_text);
+    render_story(output, stored->story);
     render_media(output, message->media_url);
     render_reactions(output, bridge, message);
 }
@@ -202,6 +230,7 @@ void render_conversation(struct output *output, const struct columba_bridge *bri
     render_id(output, "readUpTo", &conversation->marker);
     output_bool(output, "direct", pair_is_named(slice_of_text(conversation->name)));
     output_bool(output, "encrypted", conversation->is_encrypted);
+    render_encryption(output, conversation->details->encryption);
     output_bool(output, "archived", conversation->is_archived);
     output_bool(output, "pinned", conversation->is_pinned);
     output_bool(output, "markedUnread", conversation->is_marked_unread);

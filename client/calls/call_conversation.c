@@ -19,6 +19,7 @@ struct create_state {
     struct slice name;
     struct id id;
     uint32_t kind;
+    uint32_t encryption;
     uint64_t created_at_ms;
     struct slice by;
     struct slice title;
@@ -98,6 +99,7 @@ static void create_next(struct columba_future *future)
                                                  .title = state->title,
                                                  .avatar = state->avatar,
                                                  .fields = state->fields,
+                                                 .encryption = state->encryption,
                                                  .by = state->by}};
     state->member_next += count;
     call_route(part, PARTITION_CONVERSATION, &state->id);
@@ -115,6 +117,7 @@ static void create_done(struct part *part, const struct message *answer)
     if (state->member_next < state->member_count) {
         create_next(future);
     } else {
+        call_encryption_note(future, state->by, &state->id, state->encryption);
         future_done(future);
     }
 }
@@ -139,7 +142,8 @@ static void create_submit(struct columba_future *future,
         return;
     }
     if (!call_name(future, "conversation", create->name, &name) ||
-        !call_time(future, create->created_at_ms)) {
+        !call_time(future, create->created_at_ms) ||
+        !call_encryption_check(future, create->encryption)) {
         return;
     }
     if ((int)create->kind < COLUMBA_KIND_BY_MEMBERS || create->kind > COLUMBA_KIND_BROADCAST) {
@@ -157,6 +161,7 @@ static void create_submit(struct columba_future *future,
     state->member_count = create->member_count;
     state->name = slice_of(copy, name.size);
     state->id = id_of_name(ID_CONVERSATION, state->name);
+    state->encryption = (uint32_t)create->encryption;
     state->kind = (uint32_t)create->kind;
     state->created_at_ms = create->created_at_ms;
     future->state = state;
@@ -195,6 +200,11 @@ static void get_done(struct part *part, const struct message *answer)
     struct columba_future *future = part->future;
     if (!call_part_ok(part) ||
         !call_conversation_fill(future, &answer->conversation, &future->result.conversation)) {
+        return;
+    }
+    const uint8_t encryption = (uint8_t)answer->conversation.encryption;
+    future->encryptions = call_copy(future, slice_of(&encryption, 1));
+    if (future->encryptions == NULL) {
         return;
     }
     future->result_kind = RESULT_CONVERSATION;

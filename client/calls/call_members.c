@@ -166,6 +166,16 @@ static bool settings_check(struct columba_future *future,
     return is_kept;
 }
 
+static void set_done(struct part *part, const struct message *answer)
+{
+    const struct message_conversation_set *request = &part->request.message.conversation_set;
+    if (part->request.error.code == COLUMBA_OK) {
+        call_encryption_note(part->future, request->by, &request->conversation,
+                             request->encryption);
+    }
+    call_done_plain(part, answer);
+}
+
 static void set_submit(struct columba_future *future,
                        const struct columba_conversation_change *change)
 {
@@ -177,9 +187,10 @@ static void set_submit(struct columba_future *future,
                                                .may_send = (uint32_t)change->may_send,
                                                .may_add = (uint32_t)change->may_add,
                                                .retention_s = change->retention_s,
+                                               .encryption = (uint32_t)change->encryption,
                                                .consistency = future->consistency};
     if (!call_conversation(future, change->conversation, &conversation) ||
-        !settings_check(future, change) ||
+        !settings_check(future, change) || !call_encryption_check(future, change->encryption) ||
         !call_user(future, "acting user", change->by, &request.by) ||
         !call_title(future, "title", change->title, &request.title) ||
         !call_avatar(future, change->avatar, &request.avatar) ||
@@ -198,7 +209,7 @@ struct columba_future *columba_conversation_set(struct columba_client *client,
                                                 const struct columba_conversation_change *change,
                                                 const struct columba_call *call)
 {
-    struct columba_future *future = call_begin(client, call, call_done_plain);
+    struct columba_future *future = call_begin(client, call, set_done);
     if (!call_is_begun(future)) {
         return future;
     }

@@ -49,6 +49,7 @@ struct batch {
     uint32_t requested;
     uint32_t received;
     struct slice names[COLUMBA_BATCH_MAX];
+    uint8_t encryptions[COLUMBA_BATCH_MAX];
     union {
         struct columba_profile profiles[COLUMBA_BATCH_MAX];
         struct columba_conversation conversations[COLUMBA_BATCH_MAX]; /* no name: omitted */
@@ -69,9 +70,11 @@ static void batch_finish(struct columba_future *future)
     for (uint32_t i = 0; i < batch->count; i++) {
         if (batch->conversations[i].name != NULL) {
             batch->conversations[kept] = batch->conversations[i];
+            batch->encryptions[kept] = batch->encryptions[i];
             kept++;
         }
     }
+    future->encryptions = batch->encryptions;
     future->result_kind = RESULT_CONVERSATIONS;
     future->result.conversations =
         (struct columba_conversation_list){.conversations = batch->conversations, .count = kept};
@@ -123,6 +126,9 @@ static bool conversation_take(struct part *part, const struct message *answer)
 {
     struct batch *batch = part->future->state;
     const enum columba_error error = part->request.error.code;
+    if (error == COLUMBA_OK) {
+        batch->encryptions[part->index] = (uint8_t)answer->conversation.encryption;
+    }
     return error == ERR_UNKNOWN_CONVERSATION || error == ERR_NOT_A_MEMBER ||
            (call_part_ok(part) && call_conversation_fill(part->future, &answer->conversation,
                                                          &batch->conversations[part->index]));

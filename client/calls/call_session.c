@@ -124,6 +124,9 @@ static bool event_fill(struct columba_future *future, const struct session_item 
                                      .from = "",
                                      .body = "",
                                      .media_url = ""};
+        if (!id_is_zero(&event->erased)) {
+            out->message.id = id_out(&event->erased);
+        }
         out->message.problem_text = "";
         out->message.envelope = &call_no_envelope;
         return true;

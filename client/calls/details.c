@@ -121,3 +121,37 @@ bool call_conversation_fill(struct columba_future *future, const struct message_
     out->fields = call_fields_get(future, found->fields);
     return !future->is_done;
 }
+
+_Static_assert((int)COLUMBA_ENCRYPTION_ENCRYPTED == (int)ENCRYPTION_END_TO_END, "the nodes' value");
+
+bool call_encryption_check(struct columba_future *future, enum columba_encryption setting)
+{
+    if ((unsigned)setting > COLUMBA_ENCRYPTION_ENCRYPTED) {
+        future_refuse(future, ERR_INVALID, "encryption must be plain or encrypted, not %d",
+                      (int)setting);
+        return false;
+    }
+    return true;
+}
+
+void call_encryption_note(struct columba_future *future, struct slice user,
+                          const struct id *conversation, uint32_t setting)
+{
+    list_for_each(link, &future->client->guards)
+    {
+        struct text_policy *policy = container_of(link, struct text_guard, link)->policy;
+        if (setting != ENCRYPTION_UNSET && policy != NULL &&
+            slice_equal(user, slice_of_text(policy->user))) {
+            policy->learn(policy, conversation, (enum encryption)setting);
+        }
+    }
+}
+
+enum columba_encryption columba_future_encryption(const struct columba_future *future, size_t index)
+{
+    const struct columba_conversation_list *list = columba_future_conversations(future);
+    const size_t count = list != NULL ? list->count : columba_future_conversation(future) != NULL;
+    const uint8_t setting = index < count ? future->encryptions[index] : ENCRYPTION_UNSET;
+    return setting < ENCRYPTION_END_TO_END ? (enum columba_encryption)setting
+                                           : COLUMBA_ENCRYPTION_ENCRYPTED;
+}

@@ -21,4 +21,10 @@ const char *const *call_names_get(struct columba_future *future, struct slice si
 bool call_conversation_fill(struct columba_future *future, const struct message_conversation *found,
                             struct columba_conversation *out);
 
+/* False: it is no setting, and the future is refused. */
+bool call_encryption_check(struct columba_future *future, enum columba_encryption setting);
+/* The nodes have accepted the user's setting: that user's stores on this client remember it. */
+void call_encryption_note(struct columba_future *future, struct slice user,
+                          const struct id *conversation, uint32_t setting);
+
 #endif

@@ -1,5 +1,6 @@
 #include "client/calls/details.h"
 #include "client/calls/session_item.h"
+#include "proto/act.h"
 #include "proto/happening.h"
 
 bool session_row_keep(struct columba_future *future, const struct message_history_row *row,
@@ -22,6 +23,11 @@ bool session_item_row_set(struct columba_future *future, struct session_item *it
     return kept != NULL && session_row_keep(future, row, kept);
 }
 
+_Static_assert(COLUMBA_MEMBERSHIP_RENAMES == ACT_RENAMES &&
+                   COLUMBA_MEMBERSHIP_ENCRYPTS == ACT_ENCRYPTS &&
+                   COLUMBA_MEMBERSHIP_ERASES == ACT_ERASES,
+               "the nodes' values");
+
 const struct columba_membership *session_membership_make(struct columba_future *future,
                                                          const struct message_sync_event *event)
 {
@@ -33,6 +39,8 @@ const struct columba_membership *session_membership_make(struct columba_future *
     struct columba_membership *made = call_allocate(future, 1, sizeof(*made));
     if (made != NULL) {
         *made = (struct columba_membership){.kind = (enum columba_membership_kind)event->act_kind,
+                                            .version = act_version_of_id(&event->message),
+                                            .flags = event->act_flags,
                                             .total = event->user_total};
         made->users = call_names_get(future, event->user_names, &made->user_count);
     }

@@ -197,10 +197,11 @@ void request_route(struct client *client, struct client_request *request)
     if (connection != NULL && request->wait_for_connection) {
         request_succeed(client, request, NULL);
     } else if (connection != NULL &&
-               FORMAT_OF_PROTOCOL(connection->protocol_max) < PROFILES_SINCE &&
-               request_needs_profiles_format(&request->message)) {
+               FORMAT_OF_PROTOCOL(connection->protocol_max) < request_format(&request->message)) {
         struct text reason = error_set(request, ERR_NOT_SUPPORTED);
-        text_add(&reason, "this needs nodes of version 0.3.0: upgrade the cluster and finalize");
+        text_add(&reason, "this needs nodes of version ");
+        text_add(&reason, request_format(&request->message) == PROFILES_SINCE ? "0.3.0" : "0.5.0");
+        text_add(&reason, ": upgrade the cluster and finalize");
         request_finish(client, request);
     } else if (connection != NULL) {
         request_queue(client, request, connection);

@@ -65,7 +65,7 @@
  * are Unix milliseconds. Text handed in is NUL-terminated; bodies have a length.
  *
  * Structs. Set what is not used to zero. Those that calls take begin with their size: leave it 0,
- * or say sizeof to have what a later version adds; those that come back, and those in arrays, have
+ * and the headers fill it in; those that come back, and those in arrays, have
  * room in reserve. So a program goes on working with later versions of the library, and an older
  * library refuses (INVALID) what it does not know instead of passing it over. NULL where something
  * is needed is INVALID as well, never a crash; getters of NULL return NULL, 0 or INVALID.
@@ -454,7 +454,7 @@ struct columba_message_send {
     /* A message whose id is older than this when it arrives, behind a newer message, gets a new id,
      * so that it does not count as read. columba_future_message has that id when the call is done,
      * and repeating the send with either id stores one message. 0: the id never changes. Usually
-     * COLUMBA_MOVE_AFTER_MS, which is also the minimum. Needs `size`. */
+     * COLUMBA_MOVE_AFTER_MS, which is also the minimum. */
     uint32_t move_after_ms;
 };
 #define COLUMBA_MOVE_AFTER_MS 2000
@@ -516,7 +516,7 @@ struct columba_message_delete {
     struct columba_id message;
     const struct columba_id *change; /* as in columba_message_edit */
     bool only_for_me;                /* `from`, a current or former member, whoever sent it */
-    uint64_t flags;                  /* COLUMBA_DELETE_…; needs `size` */
+    uint64_t flags;                  /* COLUMBA_DELETE_… */
 };
 
 /* Deletes a message for everyone, for good: neither its text nor an edit's is returned by anything
@@ -604,6 +604,13 @@ struct columba_attribute {
     const char *value; /* UTF-8 */
 };
 
+/* What the nodes accept in a conversation. A setting only rises, so ENCRYPTED is permanent. */
+enum columba_encryption {
+    COLUMBA_ENCRYPTION_UNSET = 0,     /* both kinds */
+    COLUMBA_ENCRYPTION_PLAIN = 1,     /* nothing that is end-to-end encrypted */
+    COLUMBA_ENCRYPTION_ENCRYPTED = 2, /* nothing else */
+};
+
 struct columba_conversation_new {
     size_t size; /* 0, or sizeof */
     const char *name;
@@ -614,10 +621,11 @@ struct columba_conversation_new {
     /* The user who makes it: a member too, and its owner. Members are told of it. NULL: an
      * administrator or an import; the first member is the owner, and the first message tells. */
     const char *by;
-    /* As in columba_conversation_change; ignored if the conversation exists. They need `size`. */
+    /* As in columba_conversation_change; ignored if the conversation exists. */
     const char *title;
     const char *avatar;
     const struct columba_attribute *fields;
+    enum columba_encryption encryption; /* NOT_ALLOWED if it exists with another setting */
 };
 
 /* Creates a conversation. One that exists gets the members it lacks (as columba_members_add);
@@ -649,8 +657,9 @@ struct columba_conversation_change {
      * their ids (as `lifetime_s` of an envelope; the shorter one counts). At most
      * COLUMBA_LIFETIME_MAX_S, or COLUMBA_RETENTION_FOREVER. */
     uint32_t retention_s;
-    const char *avatar;                     /* one line, usually a URL; "": none. Needs `size` */
-    const struct columba_attribute *fields; /* replaces all fields. Needs `size` */
+    const char *avatar;                     /* one line, usually a URL; "": none */
+    const struct columba_attribute *fields; /* replaces all fields */
+    enum columba_encryption encryption;
 };
 
 /* Sets what holds for all members: admins and owners may, in a direct conversation both. Whoever
@@ -689,6 +698,10 @@ COLUMBA_API struct columba_future *columba_conversation_get(struct columba_clien
 /* Of a columba_conversation_get that is done; NULL otherwise. */
 COLUMBA_API const struct columba_conversation *columba_future_conversation(
     const struct columba_future *future);
+/* The setting of that conversation (index 0), or of one in the result of columba_conversations.
+ * UNSET if there is none. */
+COLUMBA_API enum columba_encryption columba_future_encryption(const struct columba_future *future,
+                                                              size_t index);
 
 struct columba_members_read {
     size_t size; /* 0, or sizeof */
@@ -773,7 +786,7 @@ struct columba_history_read {
     const struct columba_id *around;
     uint64_t at_ms;
     /* A thread: only the direct replies to this message, without deleted ones. INVALID with
-     * only_pinned. This and the next need `size`. */
+     * only_pinned. */
     const struct columba_id *replies_to;
     bool with_reply_counts; /* fills in reply_count, for which the node reads the replies */
 };
@@ -1102,6 +1115,9 @@ COLUMBA_API struct columba_future *columba_admin(struct columba_client *client, 
                                                  const struct columba_call *call);
 /* The answer, one JSON object, of a columba_admin that is done; NULL otherwise. */
 COLUMBA_API const char *columba_future_json(const struct columba_future *future);
+
+#define COLUMBA_SIZED_H
+#include "columba_sized.h"
 
 #ifdef __cplusplus
 }

@@ -60,6 +60,9 @@ COLUMBA_API struct columba_future *columba_cas_read(struct columba_client *clien
 /* Of one of these two that is done; NULL otherwise. */
 COLUMBA_API const struct columba_cas_value *columba_future_cas(const struct columba_future *future);
 
+#define COLUMBA_CAS_SIZED_H
+#include "columba_sized.h"
+
 #ifdef __cplusplus
 }
 #endif

@@ -96,7 +96,15 @@ static inline struct columba_future *columba_compat_inbox(struct columba_client 
 
 #ifndef COLUMBA_FIRST_API
 
+#undef columba_inbox
 #define columba_inbox columba_compat_inbox
+
+#ifdef COLUMBA_EXPLICIT_SIZES
+#define columba_sized_send columba_send
+#define columba_sized_conversation_create columba_conversation_create
+#endif
+#undef columba_send
+#undef columba_conversation_create
 
 /* The type of the second argument chooses the function. The macros are variadic because a compound
  * literal contains commas. */
@@ -106,12 +114,12 @@ static inline struct columba_future *columba_compat_inbox(struct columba_client 
     (__extension__ _Generic(__builtin_choose_expr(1, __VA_ARGS__),                                 \
          struct columba_send *: columba_compat_send,                                               \
          const struct columba_send *: columba_compat_send,                                         \
-         default: columba_send))(client, __VA_ARGS__)
+         default: columba_sized_send))(client, __VA_ARGS__)
 #define columba_conversation_create(client, ...)                                                   \
     (__extension__ _Generic(__builtin_choose_expr(1, __VA_ARGS__),                                 \
          struct columba_conversation_create *: columba_compat_create,                              \
          const struct columba_conversation_create *: columba_compat_create,                        \
-         default: columba_conversation_create))(client, __VA_ARGS__)
+         default: columba_sized_conversation_create))(client, __VA_ARGS__)
 
 #else
 
@@ -127,7 +135,7 @@ static inline columba_future *columba_compat_call(columba_client *client,
                                                   const columba_message_send *now,
                                                   const columba_call *call)
 {
-    return columba_send(client, now, call);
+    return columba_sized_send(client, now, call);
 }
 template <class Client>
 static inline columba_future *columba_compat_make(Client *client,
@@ -140,7 +148,7 @@ static inline columba_future *columba_compat_make(columba_client *client,
                                                   const columba_conversation_new *now,
                                                   const columba_call *call)
 {
-    return columba_conversation_create(client, now, call);
+    return columba_sized_conversation_create(client, now, call);
 }
 }
 #define columba_send(...) columba_compat_call(__VA_ARGS__)

@@ -74,6 +74,9 @@ COLUMBA_API struct columba_future *columba_contacts(struct columba_client *clien
 COLUMBA_API const struct columba_contact_page *columba_future_contacts(
     const struct columba_future *future);
 
+#define COLUMBA_CONTACT_SIZED_H
+#include "columba_sized.h"
+
 #ifdef __cplusplus
 }
 #endif

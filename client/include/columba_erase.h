@@ -47,6 +47,9 @@ COLUMBA_API struct columba_future *columba_erase(struct columba_client *client,
 COLUMBA_API const struct columba_erase_progress *columba_future_erase(
     const struct columba_future *future);
 
+#define COLUMBA_ERASE_SIZED_H
+#include "columba_sized.h"
+
 #ifdef __cplusplus
 }
 #endif

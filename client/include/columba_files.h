@@ -26,7 +26,6 @@ struct columba_bucket {
     const char *region; /* NULL: us-east-1 */
     const char *key_id;
     const char *secret;
-    /* The rest needs `size`. */
     const char *session_token; /* of a temporary key */
     /* In place of the key: a file in the format of AWS's tools, which is read for each request. */
     const char *credentials_file;
@@ -95,7 +94,7 @@ struct columba_sweep {
     const char *url;
     const char *conversation;
     struct columba_id message;
-    /* The rest needs `size`. Of everybody's files, only those that may have lost a reference since
+    /* Of everybody's files, only those that may have lost a reference since
      * this Unix time, at which the last successful sweep began. 0: every file. */
     uint64_t since_ms;
     bool is_avatar; /* `url` is that of `conversation`, or without one that of `user` */
@@ -146,6 +145,9 @@ struct columba_file_deletion {
 COLUMBA_API struct columba_future *columba_file_delete(struct columba_client *client,
                                                        const struct columba_file_deletion *deletion,
                                                        const struct columba_call *call);
+
+#define COLUMBA_FILES_SIZED_H
+#include "columba_sized.h"
 
 #ifdef __cplusplus
 }

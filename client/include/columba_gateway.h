@@ -86,12 +86,11 @@ COLUMBA_API void columba_client_network_changed(struct columba_client *client);
 struct columba_login {
     size_t size; /* 0, or sizeof */
     const char *user;
-    const char *device;  /* NULL, without a request: only the user is checked */
-    const char *jwt;     /* already verified; the request is signed over it */
-    const char *request; /* the device's certificate request; NULL: certify nothing */
-    const char *issuer;  /* the text of an issuer's identity */
-    uint32_t ttl_s;      /* of the certificate */
-    /* The fields below need `size`. */
+    const char *device;        /* NULL, without a request: only the user is checked */
+    const char *jwt;           /* already verified; the request is signed over it */
+    const char *request;       /* the device's certificate request; NULL: certify nothing */
+    const char *issuer;        /* the text of an issuer's identity */
+    uint32_t ttl_s;            /* of the certificate */
     const char *secret;        /* the name is bound to it; NULL: the device sent none */
     const char *former_secret; /* also proves the name, and is then replaced; may be NULL */
     /* When the user signed in, in Unix time. A device that is not linked yet fails with NOT_ALLOWED
@@ -110,6 +109,9 @@ COLUMBA_API struct columba_future *columba_login_accept(struct columba_client *c
 /* After a successful columba_login_accept, else NULL: HOST:PORT of the node that served it, which
  * is a replica of the user where possible. The future owns the text. */
 COLUMBA_API const char *columba_future_login_node(const struct columba_future *future);
+
+#define COLUMBA_GATEWAY_SIZED_H
+#include "columba_sized.h"
 
 #ifdef __cplusplus
 }

@@ -47,6 +47,9 @@ COLUMBA_API struct columba_future *columba_user_suspend(struct columba_client *c
                                                         const char *user, bool is_suspended,
                                                         const struct columba_call *call);
 
+#define COLUMBA_MODERATION_SIZED_H
+#include "columba_sized.h"
+
 #ifdef __cplusplus
 }
 #endif

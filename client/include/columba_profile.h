@@ -85,6 +85,9 @@ COLUMBA_API struct columba_future *columba_conversation_clear(struct columba_cli
                                                               const struct columba_id *up_to,
                                                               const struct columba_call *call);
 
+#define COLUMBA_PROFILE_SIZED_H
+#include "columba_sized.h"
+
 #ifdef __cplusplus
 }
 #endif

@@ -121,6 +121,9 @@ COLUMBA_API const struct columba_name_page *columba_future_names(
 /* Its last future must be done or destroyed. Accepts NULL. */
 COLUMBA_API void columba_catalog_destroy(struct columba_catalog *catalog);
 
+#define COLUMBA_RECORDS_SIZED_H
+#include "columba_sized.h"
+
 #ifdef __cplusplus
 }
 #endif

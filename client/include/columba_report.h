@@ -115,6 +115,9 @@ COLUMBA_API struct columba_future *columba_message_remove(struct columba_client 
                                                           const struct columba_id *message,
                                                           const struct columba_call *call);
 
+#define COLUMBA_REPORT_SIZED_H
+#include "columba_sized.h"
+
 #ifdef __cplusplus
 }
 #endif

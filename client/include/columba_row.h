@@ -213,6 +213,9 @@ COLUMBA_API struct columba_future *columba_row_scan(struct columba_client *clien
 /* Of one of these two, or of a call on a condition, that is done; NULL otherwise. */
 COLUMBA_API const struct columba_row_page *columba_future_rows(const struct columba_future *future);
 
+#define COLUMBA_ROW_SIZED_H
+#include "columba_sized.h"
+
 #ifdef __cplusplus
 }
 #endif

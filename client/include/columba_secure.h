@@ -73,7 +73,7 @@ struct columba_secure_new {
     const uint8_t *store_key; /* COLUMBA_KEY_BYTES */
     const char *passphrase;
     /* The device accepts unsigned deletions, so that a backend can remove encrypted messages
-     * (columba_message_remove). Whoever runs the nodes then can too. Needs `size`. */
+     * (columba_message_remove). Whoever runs the nodes then can too. */
     bool allows_moderation;
 };
 
@@ -154,7 +154,7 @@ COLUMBA_API struct columba_future *columba_secure_delete(
 /* A file goes before the message that says where it is and how it is opened:
  *
  *     const struct columba_secure_upload heron = {
- *         .size = sizeof(heron), .path = "heron.jpg", .type = "image/jpeg",
+ *         .path = "heron.jpg", .type = "image/jpeg",
  *         .conversation = "garden"};
  *     struct columba_future *put = columba_secure_attach(secure, &heron, NULL);
  *     columba_future_wait(put);
@@ -422,6 +422,9 @@ COLUMBA_API const struct columba_secure_notice *columba_secure_next_notice(
  * they have to compare digits before they believe it. */
 COLUMBA_API struct columba_future *columba_secure_reset(struct columba_secure *secure,
                                                         const struct columba_call *call);
+
+#define COLUMBA_SECURE_SIZED_H
+#include "columba_sized.h"
 
 #ifdef __cplusplus
 }

@@ -125,12 +125,19 @@ enum columba_membership_kind {
 
 #define COLUMBA_MEMBERSHIP_USERS_MAX 100
 
+#define COLUMBA_MEMBERSHIP_RENAMES 16
+#define COLUMBA_MEMBERSHIP_ENCRYPTS 32
+/* A user was erased with their messages. The event's message.id is that user's id. */
+#define COLUMBA_MEMBERSHIP_ERASES 64
+
 struct columba_membership {
     enum columba_membership_kind kind;
     const char *const *users; /* at most COLUMBA_MEMBERSHIP_USERS_MAX, without erased ones */
     size_t user_count;
     size_t total;         /* users affected, named or not */
-    uint64_t reserved[2]; /* for later versions */
+    uint64_t version;     /* the conversation's membership_version after it */
+    uint32_t flags;       /* COLUMBA_MEMBERSHIP_RENAMES, _ENCRYPTS, _ERASES */
+    uint32_t reserved[1]; /* for later versions */
 };
 
 struct columba_session_event {
@@ -255,6 +262,9 @@ COLUMBA_API struct columba_future *columba_fetch_one(struct columba_client *clie
                                                      const struct columba_id *conversation,
                                                      const struct columba_id *message,
                                                      const struct columba_call *call);
+
+#define COLUMBA_SESSION_SIZED_H
+#include "columba_sized.h"
 
 #ifdef __cplusplus
 }

@@ -101,6 +101,10 @@ struct columba_secure; /* columba_secure.h */
 
 /* --- store: a device's file, open and close --------------------------------------------------- */
 
+/* With `secure`: writes without encryption where the nodes report the setting PLAIN, unless this
+ * device knows the conversation as encrypted. Lying nodes can then read a new conversation. */
+#define COLUMBA_STORE_TRUSTS_PLAIN 1
+
 struct columba_store_new {
     size_t size;        /* 0, or sizeof */
     const char *path;   /* of the file; its folder must be there */
@@ -137,6 +141,7 @@ struct columba_store_new {
      * make a new one look plain by forging its first message: show is_encrypted to whoever writes.
      */
     bool leaves_plain;
+    uint64_t flags; /* COLUMBA_STORE_TRUSTS_PLAIN */
 };
 
 /* NULL on failure, with the reason in out_error (which may be NULL), and the file as it was:
@@ -273,6 +278,25 @@ enum columba_message_state {
     COLUMBA_MESSAGE_FAILED,       /* given up: `failure` */
 };
 
+enum columba_story_kind {
+    COLUMBA_STORY_CREATED = 1,
+    COLUMBA_STORY_JOINED = 2,
+    COLUMBA_STORY_LEFT = 3, /* also: removed, or banned */
+    COLUMBA_STORY_RENAMED = 4,
+    COLUMBA_STORY_ENCRYPTED = 5,
+    COLUMBA_STORY_EARLIER = 6, /* stands for encrypted messages that this device was never sent */
+};
+
+/* A row of columba_store_story that is no message. Its message.from did it; "": a backend. */
+struct columba_story {
+    enum columba_story_kind kind;
+    const char *const *users; /* as in columba_membership */
+    size_t user_count;
+    size_t total;
+    const char *title;    /* of RENAMED; "": removed, or not known */
+    uint64_t reserved[4]; /* for later versions */
+};
+
 struct columba_stored_message {
     uint64_t number; /* the same for ever, in this file; never used again */
     enum columba_message_state state;
@@ -287,15 +311,17 @@ struct columba_stored_message {
     /* As in a history. Of a message that has not left, the id is zero and the time is when it was
      * accepted, by this device's clock. */
     struct columba_message message;
-    bool is_moderated;    /* it was deleted by a backend or an admin, and not by its sender */
-    uint64_t reserved[3]; /* for later versions */
+    bool is_moderated; /* it was deleted by a backend or an admin, and not by its sender */
+    const struct columba_story *story; /* NULL: it is a message */
+    uint64_t reserved[2];              /* for later versions */
 };
 
 struct columba_stored_details {
     const char *avatar; /* "": none, or a direct conversation */
     const struct columba_attribute *fields;
-    uint64_t membership_version; /* grows when the members change; 0: not known */
-    uint64_t reserved[4];        /* for later versions */
+    uint64_t membership_version;        /* grows when the members change; 0: not known */
+    enum columba_encryption encryption; /* the highest setting that this device has seen */
+    uint64_t reserved[3];               /* for later versions */
 };
 
 struct columba_stored_conversation {
@@ -339,8 +365,12 @@ COLUMBA_API struct columba_list *columba_store_requests(struct columba_store *st
  * (columba_store_error). */
 COLUMBA_API struct columba_list *columba_store_messages(struct columba_store *store,
                                                         const char *conversation, uint32_t limit);
-/* The same, of the direct replies to the message `number`, without deleted ones. In every list,
- * message.reply_count counts those in the file. NULL also if there is no such message. */
+/* The same, with rows that say who joined, left or renamed it: columba_stored_message.story. */
+COLUMBA_API struct columba_list *columba_store_story(struct columba_store *store,
+                                                     const char *conversation, uint32_t limit);
+/* As columba_store_messages, of the direct replies to the message `number`, without deleted ones.
+ * In every list, message.reply_count counts those in the file. NULL also if there is no such
+ * message. */
 COLUMBA_API struct columba_list *columba_store_thread(struct columba_store *store, uint64_t number,
                                                       uint32_t limit);
 /* A conversation's pinned messages, newest first. The nodes say which they are: until one has
@@ -440,8 +470,9 @@ COLUMBA_API enum columba_error_code columba_store_clear(struct columba_store *st
 
 /* With `secure`: lets this device write to a conversation without encryption, as a channel of more
  * than 4,096 devices requires, or members without devices. Messages that are already queued stay
- * encrypted. It has no effect once the device is in the conversation's encrypted group: see
- * is_encrypted. NOT_ALLOWED: it is in that group now. Other errors: as columba_store_send's. */
+ * encrypted. It has no effect once the conversation is encrypted: see
+ * is_encrypted. NOT_ALLOWED: it is set to that, or has encrypted messages. Other errors: as
+ * columba_store_send's. */
 COLUMBA_API enum columba_error_code columba_store_allow_plain(struct columba_store *store,
                                                               const char *conversation,
                                                               bool is_allowed);
@@ -515,6 +546,9 @@ struct columba_archive_status {
 
 COLUMBA_API void columba_archive_status_get(struct columba_store *store,
                                             struct columba_archive_status *out_status);
+
+#define COLUMBA_STORE_SIZED_H
+#include "columba_sized.h"
 
 #ifdef __cplusplus
 }

@@ -39,6 +39,7 @@
 #include "client/runtime/host.h"
 #include "proto/codec.h"
 #include "proto/delegation.h"
+#include "proto/encryption.h"
 #include "trust/enrolment.h"
 
 /* Arguments and results of one call: the largest page, opened, twice over. */
@@ -159,6 +160,7 @@ struct columba_future {
     uint64_t stamp;       /* of a row that is written */
     uint32_t retention_s; /* of an encrypted message that is sent or opened: as it was sealed */
     struct slice proof;   /* of one that is opened: secure/reports/proof.h */
+    const uint8_t *encryptions; /* of the conversations in the result */
     enum result_kind result_kind;
     union {
         struct columba_conversation conversation;
@@ -354,9 +356,17 @@ bool call_name(struct columba_future *future, const char *what, const char *name
                struct slice *out_name);
 /* The id of the conversation of that name; false, and the future is refused, if it is no name. */
 bool call_conversation(struct columba_future *future, const char *name, struct id *out_id);
+/* What a device's store knows of its conversations' encryption, which is more than its keys do. */
+struct text_policy {
+    const char *user;
+    enum encryption (*demands)(struct text_policy *policy, const struct id *conversation);
+    void (*learn)(struct text_policy *policy, const struct id *conversation,
+                  enum encryption setting);
+};
 /* A device's keys on a client: they know where its user's texts have to be encrypted. */
 struct text_guard {
     struct list link;
+    struct text_policy *policy; /* NULL: no store is open */
     bool (*encrypts)(struct text_guard *guard, struct slice user, const struct id *conversation);
     /* columba_secure_clear, for a conversation that it encrypts. */
     struct columba_future *(*clear)(struct text_guard *guard, const char *conversation,
@@ -541,6 +551,10 @@ bool secure_allows_moderation(const struct columba_secure *secure);
 void secure_retain(struct columba_secure *secure);
 /* Whether the device has written or read an encrypted message there. */
 bool secure_has_group(const struct columba_secure *secure, const struct id *conversation);
+/* The same, of one in which it has sent or read a message. */
+bool secure_has_used_group(const struct columba_secure *secure, const struct id *conversation);
+/* Both may be NULL. */
+void secure_set_policy(struct columba_secure *secure, struct text_policy *policy);
 /* A new session in the place of the device's, which goes on behind a cursor, and belongs to the
  * device. NULL, and the reason. */
 struct columba_session *secure_session_begin(struct columba_secure *secure, struct slice cursor,

@@ -171,7 +171,8 @@ struct task {
     bool is_proven; /* deletion_read, hiding_read: a device that may has signed it */
     /* Whether a device that is not in the group may join it by an external commit. */
     enum { JOIN_FORBIDDEN, JOIN_ALLOWED, JOIN_IN_PROGRESS } join;
-    bool must_commit; /* commit_make begins an epoch, also where nobody comes or goes */
+    bool needs_no_group; /* it changes the members of a plain conversation */
+    bool must_commit;    /* commit_make begins an epoch, also where nobody comes or goes */
     void (*done)(struct task *task, const struct columba_error_info *error);
 };
 

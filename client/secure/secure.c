@@ -476,8 +476,12 @@ static bool guard_encrypts(struct text_guard *guard, struct slice user,
                            const struct id *conversation)
 {
     const struct columba_secure *secure = container_of(guard, struct columba_secure, guard);
-    return slice_equal(user, slice_of_text(secure->device->user)) &&
-           file_group_number(secure->device, conversation) != 0;
+    if (!slice_equal(user, slice_of_text(secure->device->user))) {
+        return false;
+    }
+    return guard->policy != NULL
+               ? guard->policy->demands(guard->policy, conversation) == ENCRYPTION_END_TO_END
+               : file_group_number(secure->device, conversation) != 0;
 }
 
 static struct columba_future *guard_clear(struct text_guard *guard, const char *conversation,
@@ -928,6 +932,10 @@ static struct columba_future *members_call(struct columba_secure *secure, task_s
         job->task.members = names;
         job->task.member_count = change.member_count;
         job->task.role = change.role;
+        struct text_policy *policy = secure->guard.policy;
+        const struct id id = id_of_name(ID_CONVERSATION, slice_of_text(change.conversation));
+        job->task.needs_no_group =
+            policy != NULL && policy->demands(policy, &id) == ENCRYPTION_PLAIN;
         job_wait(future, job);
         job_begin(job);
     }

@@ -37,6 +37,27 @@ bool secure_has_group(const struct columba_secure *secure, const struct id *conv
     return file_group_number(secure->device, conversation) != 0;
 }
 
+bool secure_has_used_group(const struct columba_secure *secure, const struct id *conversation)
+{
+    struct database *database = &secure->device->database;
+    database_begin(database, DATABASE_READ);
+    sqlite3_stmt *row = database_ask(
+        database,
+        "SELECT 1 FROM groups WHERE conversation = ?1"
+        " AND (last_sent NOTNULL OR EXISTS (SELECT 1 FROM senders WHERE owner = number))",
+        VALUES(of_id(conversation)));
+    const bool is_used = database_row(database, row);
+    database_enough(row);
+    return database_end(database) != COLUMBA_OK || is_used;
+}
+
+void secure_set_policy(struct columba_secure *secure, struct text_policy *policy)
+{
+    if (secure != NULL) {
+        secure->guard.policy = policy;
+    }
+}
+
 struct columba_session *secure_session_begin(struct columba_secure *secure, struct slice cursor,
                                              struct columba_error_info *out_error)
 {

@@ -158,6 +158,12 @@ static void event_keep(struct columba_store *store, const struct columba_future 
         break;
     }
     conversation_tell(database, &conversation, event->name);
+    if (event->membership != NULL) {
+        story_keep(store, event);
+    }
+    if (event->membership != NULL && (event->membership->flags & COLUMBA_MEMBERSHIP_ERASES) != 0) {
+        erased_apply(store, &conversation, &message);
+    }
     const bool is_signed = store->secure != NULL && event->message.is_encrypted;
     switch (event->type) {
     case COLUMBA_SESSION_MARKER:

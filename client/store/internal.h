@@ -15,7 +15,7 @@
  *   choices.c        what the user has chosen, to the cluster
  *   blocked.c        whom the user has blocked, to the cluster and from it
  *   titles.c         what conversations are called
- *   chat/            threads, cleared chats and membership events
+ *   chat/            threads, cleared chats, encryption, the story and erased users
  *   retry.c          when something that failed is tried again
  *   typing.c         who is writing now
  *   direct.c         conversations of two users
@@ -195,6 +195,8 @@ struct columba_store {
     bool is_secure; /* the file is of a device with keys, also where it is only read */
     bool is_searchable;
     bool leaves_plain;
+    bool trusts_plain;
+    struct text_policy text_policy;
     char *path;
     char *user;
     char *device;
@@ -448,6 +450,10 @@ void post_unsave(struct database *database, const struct id *conversation, const
 void post_forget(struct columba_store *store, uint64_t number);
 /* It has left sealed with this retention; 0: with none. */
 void post_retain(struct columba_store *store, uint64_t number, uint32_t retention_s);
+/* Not even its sender is left of it. */
+void post_erase(struct columba_store *store, const struct post *post);
+/* Fills the columns `file` and `form` after a migration. */
+void posts_classify(struct columba_store *store);
 /* Nothing is left of it but who sent it. */
 void post_delete(struct columba_store *store, uint64_t number);
 /* The user has deleted it for themselves. Unless a device of the user's has signed that, what is
@@ -559,7 +565,7 @@ void conversation_count_to(struct database *database, const struct id *conversat
     " m.conversation = c.id AND m.id > max(c.marker, c.last) AND m.countable = 1"                  \
     " AND m.is_hidden = 0), c.activity, c.muted_until, c.is_archived, c.is_pinned,"                \
     " c.is_marked_unread, c.title, c.other, c.has_left, c.is_request, c.secrecy,"                  \
-    " c.added_by, c.role, c.avatar, c.fields, c.members_version, c.allows_plain"                   \
+    " c.added_by, c.role, c.avatar, c.fields, c.members_version, c.encryption"                     \
     " FROM conversation AS c LEFT JOIN message ON message.number = (SELECT number FROM message"    \
     " AS m WHERE m.conversation = c.id AND m.is_hidden = 0 ORDER BY m.id DESC LIMIT 1)"
 /* False: no memory. */

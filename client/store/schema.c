@@ -11,6 +11,11 @@
     " ON message WHEN new.is_sealed AND new.state IN (0, 3) BEGIN"                                 \
     " REPLACE INTO unsaved (conversation, id) SELECT new.conversation, new.id FROM archive; END"
 
+/* A cached file goes with its last message. That of an unsent one may be sent again. */
+#define THEN_FILE_GOES                                                                             \
+    " old.file NOTNULL AND old.state IN (0, 3) BEGIN DELETE FROM file WHERE id = old.file"         \
+    " AND conversation ISNULL AND NOT EXISTS (SELECT 1 FROM message WHERE file = old.file); END;"
+
 /* An id that waits (post.c) is one of a message that has not left. `countable` is 1 for what can be
  * unread. `version` counts changes: by it a list knows what to draw again. `gone_ms` is when a
  * message's time is over; 0: never. `is_sealed`: it is encrypted for devices, and what its row has
@@ -122,6 +127,25 @@ static const char *const migrations[] = {
            " PRIMARY KEY (file, number));"
            "CREATE TRIGGER file_evicted AFTER DELETE ON file"
            " BEGIN DELETE FROM chunk WHERE file = old.id; END",
+    /* chat/encryption.c and chat/story.c explain their columns. A message's `file` and `form`
+     * follow from its row (post.c). */
+    [12] = "ALTER TABLE conversation ADD COLUMN encryption INTEGER NOT NULL DEFAULT 0;"
+           "ALTER TABLE conversation ADD COLUMN evidence INTEGER NOT NULL DEFAULT 0;"
+           "UPDATE conversation SET is_titled = 0;"
+           "ALTER TABLE owner ADD COLUMN has_forms INTEGER NOT NULL DEFAULT 0;"
+           "ALTER TABLE message ADD COLUMN form INTEGER NOT NULL DEFAULT 0;"
+           "ALTER TABLE message ADD COLUMN file BLOB;"
+           "CREATE INDEX message_file ON message (file) WHERE file NOTNULL;"
+           "CREATE TRIGGER message_left AFTER DELETE ON message WHEN" THEN_FILE_GOES
+           "CREATE TRIGGER message_lost_file AFTER UPDATE OF file ON message WHEN" THEN_FILE_GOES
+           "CREATE TABLE story (number INTEGER PRIMARY KEY AUTOINCREMENT,"
+           " conversation BLOB NOT NULL, id BLOB NOT NULL, kind INTEGER NOT NULL,"
+           " actor TEXT NOT NULL, total INTEGER NOT NULL, title TEXT NOT NULL DEFAULT '',"
+           " version INTEGER NOT NULL DEFAULT 0, UNIQUE (conversation, id));"
+           "CREATE TABLE story_user (event INTEGER NOT NULL, name TEXT NOT NULL,"
+           " PRIMARY KEY (event, name)) WITHOUT ROWID;"
+           "CREATE TRIGGER story_trimmed AFTER DELETE ON story"
+           " BEGIN DELETE FROM story_user WHERE event = old.number; END",
 };
 
 const struct file_format schema_format = {

@@ -85,6 +85,7 @@ static bool database_ready(struct columba_store *store, const struct file_secret
         if (writes) {
             posts_index(store);
             threads_index(store);
+            posts_classify(store);
         }
         database_end(&store->database);
     }
@@ -114,6 +115,7 @@ static struct columba_store *store_make(struct columba_client *client,
     store->client = client;
     store->secure = open->secure;
     store->leaves_plain = open->leaves_plain;
+    store->trusts_plain = (open->flags & COLUMBA_STORE_TRUSTS_PLAIN) != 0;
     store->lock = -1;
     store->is_searchable = !open->is_unsearchable;
     store->is_read_only = open->is_read_only;
@@ -158,6 +160,8 @@ static void work_begin(struct columba_store *store)
         archive_begin(store->archive);
         scrub_begin(&store->scrub, store->client, &store->database);
         trim_begin(store);
+        encryption_begin(store);
+        titles_begin(store);
         inbox_begin(store);
         follower_begin(store);
         senders_begin(store);
@@ -165,7 +169,6 @@ static void work_begin(struct columba_store *store)
         choices_begin(store);
         blocked_begin(store);
         undecided_begin(store);
-        titles_begin(store);
     }
 }
 
@@ -180,6 +183,7 @@ static void work_end(struct columba_store *store)
         blocked_end(store);
         undecided_end(store);
         titles_end(store);
+        encryption_end(store);
         scrub_end(&store->scrub);
         trim_end(store);
         archive_end(store->archive);
@@ -284,6 +288,9 @@ struct columba_store *columba_store_open(struct columba_client *client,
     struct columba_store_new open;
     const char *refusal = library_refusal(client);
     refusal = refusal != NULL ? refusal : arguments_take(given, &open, sizeof(open));
+    if (refusal == NULL && open.flags > COLUMBA_STORE_TRUSTS_PLAIN) {
+        refusal = "flags has a bit that this version of the library does not know";
+    }
     if (refusal != NULL) {
         error_fill(error, ERR_INVALID, "%s", refusal);
         return NULL;

@@ -14,6 +14,7 @@ static struct columba_future *create_start(struct call *call, const void *input)
         .members = (const char *const *)request->members,
         .member_count = request->n_members,
         .kind = (enum columba_kind)request->kind,
+        .encryption = (enum columba_encryption)request->encryption,
         .title = input_optional(request->title),
         .avatar = input_optional(request->avatar),
         .fields = input_attributes(call, request->fields, request->n_fields, false),
@@ -30,7 +31,7 @@ static struct columba_future *get_start(struct call *call, const void *input)
 }
 
 static void conversation_fill(struct call *call, const struct columba_conversation *conversation,
-                              Columba__V1__GetConversationResponse *response)
+                              size_t index, Columba__V1__GetConversationResponse *response)
 {
     response->conversation = output_text(call, conversation->name);
     response->title = output_text(call, conversation->title);
@@ -40,6 +41,7 @@ static void conversation_fill(struct call *call, const struct columba_conversati
     response->history_from = (Columba__V1__HistoryFrom)conversation->history;
     response->may_send = (Columba__V1__Permission)conversation->may_send;
     response->may_add = (Columba__V1__Permission)conversation->may_add;
+    response->encryption = (Columba__V1__Encryption)columba_future_encryption(call->future, index);
     response->retention_seconds = conversation->retention_s;
     response->avatar = output_text(call, conversation->avatar);
     response->fields = output_attributes(call, conversation->fields, &response->n_fields);
@@ -47,7 +49,7 @@ static void conversation_fill(struct call *call, const struct columba_conversati
 
 static void get_fill(struct call *call, void *output)
 {
-    conversation_fill(call, columba_future_conversation(call->future), output);
+    conversation_fill(call, columba_future_conversation(call->future), 0, output);
 }
 
 static struct columba_future *batch_start(struct call *call, const void *input)
@@ -64,7 +66,7 @@ static void batch_fill(struct call *call, void *output)
     response->conversations = output_list(call, &columba__v1__get_conversation_response__descriptor,
                                           list->count, &response->n_conversations);
     for (size_t i = 0; i < response->n_conversations; i++) {
-        conversation_fill(call, &list->conversations[i], response->conversations[i]);
+        conversation_fill(call, &list->conversations[i], i, response->conversations[i]);
     }
 }
 
@@ -81,6 +83,7 @@ static struct columba_future *update_start(struct call *call, const void *input)
         .history = (enum columba_history_from)request->history_from,
         .may_send = (enum columba_who)request->may_send,
         .may_add = (enum columba_who)request->may_add,
+        .encryption = (enum columba_encryption)request->encryption,
         .retention_s = request->new_retention_case != 0 ? retention_s : 0,
         .avatar = request->new_avatar_case != 0 ? request->avatar : NULL,
         .fields = input_attributes(call, request->fields, request->n_fields, request->clear_fields),

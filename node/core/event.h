@@ -59,7 +59,8 @@ struct event {
              * the ring began to change (registers.h). */
             bool is_taken_back;
             bool has_old_format; /* cluster format 21 is not active yet */
-            bool is_new_cluster; /* it activates that format without being finalized */
+            bool lacks_format_22;
+            bool is_new_cluster; /* it activates the next format without being finalized */
             uint16_t keyspace;   /* the client's; all ids in the message are in it (keyspace.h) */
             const struct message *message;
         } request;

@@ -17,6 +17,7 @@ function(columba_compat_test name script)
 endfunction()
 
 columba_compat_test(convert convert)
+columba_compat_test(sized sized)
 columba_compat_test(names released_names)
 set_tests_properties(compat_names PROPERTIES FIXTURES_REQUIRED relay)
 

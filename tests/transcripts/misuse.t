@@ -11,7 +11,7 @@ What is wrong with a command about conversations is said before any node is aske
   ! columba: --by USER is missing: name the member who leaves
   ! columba: conversation expected: title NAME TITLE
   ! columba: conversation expected: title NAME TITLE
-  ! columba: nothing to set: pass --history, --may-send, --may-add, --retention, --title, --avatar or --field
+  ! columba: nothing to set: pass --history, --may-send, --may-add, --retention, --encryption, --title, --avatar or --field
   ! columba: --as applies only to conversation members and bans
   ! columba: --as applies only to conversation members and bans
   $ each 'conversation leave trip --by ann' ben --member=ben | uniq

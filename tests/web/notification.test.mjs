@@ -18,6 +18,7 @@ async function cards(canClose) {
     showNotification: (title, options) => shown.add({ title, ...options, close() { if (canClose) shown.delete(this); } }),
   };
   for (const sender of ["ann", "bob", "cat"]) await showNews(registration, { user: "ida", chat: "hike", id: sender, sender });
+  for (const { title } of shown) assert.equal(title, "Columba chat");
   return [...shown].map(({ body }) => body.match(/ann|bob|cat/g).join());
 }
 

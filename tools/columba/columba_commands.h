@@ -98,6 +98,7 @@ struct command_settings {
     const char *may_send;
     const char *may_add;
     const char *retention;
+    const char *encryption;
     const char *avatar;
     const struct columba_attribute *fields;
 };
@@ -106,6 +107,9 @@ enum tool_exit command_set(struct tool *tool, const char *conversation,
 /* "start", "joining"; "all", "admins". */
 const char *command_history_name(enum columba_history_from history);
 const char *command_who_name(enum columba_who who);
+const char *command_encryption_name(enum columba_encryption setting);
+/* False: it is no setting, which has been reported. */
+bool command_encryption_parse(struct tool *tool, const char *given, int *out_setting);
 
 /* "member", "admin", "owner". */
 const char *command_role_name(enum columba_role role);

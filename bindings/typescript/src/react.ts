@@ -19,7 +19,7 @@ export interface List<Item> extends Page<Item>, Pick<ListWindow, "older" | "newe
   error?: DeviceError;
 }
 
-type Window = Pick<Query, "limit" | "maxRows" | "around">;
+type Window = Pick<Query, "limit" | "maxRows" | "around"> & { withStory?: boolean };
 
 const NO_PAGE: Page<never> = { items: [], hasMore: false, hasNewer: false, loading: true };
 

@@ -10,13 +10,15 @@ list(TRANSFORM release REPLACE ".* " "")
 list(JOIN release . release)
 include(${DEPENDENCIES}/dependencies.cmake)
 configure_file(${ROOT}/base/error_table.h include/columba_error_table.h COPYONLY)
+include(${ROOT}/client/package/sized.cmake)
+columba_sized_header(${ROOT}/client/include ${PROJECT_BINARY_DIR}/include/columba_sized.h)
 
 add_library(columba_options INTERFACE)
 target_compile_options(columba_options INTERFACE -std=gnu11 -Wall -Wextra -Wshadow
     -fno-strict-aliasing -fvisibility=hidden -ffunction-sections -fdata-sections
     -ffile-prefix-map=${ROOT}/=)
 target_compile_definitions(columba_options INTERFACE
-    _GNU_SOURCE _FILE_OFFSET_BITS=64 COLUMBA_VERSION="${release}")
+    _GNU_SOURCE _FILE_OFFSET_BITS=64 COLUMBA_EXPLICIT_SIZES COLUMBA_VERSION="${release}")
 target_include_directories(columba_options INTERFACE
     ${ROOT} ${ROOT}/client/include ${PROJECT_BINARY_DIR}/include)
 target_link_libraries(columba_options INTERFACE sodium sqlite unistring xxhash)

@@ -2,8 +2,8 @@
  * The chunks of files on the nodes, as a device store keeps them: so that a file that was seen once
  * opens offline, and one that is uploaded offline can wait for its message's turn.
  *
- * They stay sealed, and their key is only in the message. So deleting the message is enough, and
- * the chunks go when the space is needed. All functions accept a NULL database.
+ * They stay sealed. They go with the last message that has the file (store/schema.c), or
+ * when the space is needed. All functions accept a NULL database.
  */
 #ifndef COLUMBA_CLIENT_SECURE_ATTACHMENTS_CACHE_H
 #define COLUMBA_CLIENT_SECURE_ATTACHMENTS_CACHE_H

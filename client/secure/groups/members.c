@@ -57,7 +57,9 @@ static void members_admitted(struct device *device);
 
 static void members_told(struct device *device, const struct answer *answer)
 {
-    if (answer->error->code == COLUMBA_ERROR_OK) {
+    if (answer->error->code == COLUMBA_ERROR_OK && device_task(device)->needs_no_group) {
+        task_finish(device);
+    } else if (answer->error->code == COLUMBA_ERROR_OK) {
         device_task(device)->shut_out = task_finish; /* who has left changes the group no more */
         group_enter(device, group_ready);
     } else if (answer->error->code == COLUMBA_ERROR_STALE_MEMBERS && device->races++ < RACES_MAX) {

@@ -1,4 +1,4 @@
-/* The device store's threads, cleared chats and membership events. */
+/* The device store's threads, cleared chats, encryption, story and membership events. */
 #ifndef COLUMBA_CLIENT_STORE_CHAT_CHAT_H
 #define COLUMBA_CLIENT_STORE_CHAT_CHAT_H
 
@@ -45,6 +45,46 @@ bool clear_covers(struct database *database, const struct id *conversation, cons
 bool clear_request(struct sender *sender, struct columba_future **out_request);
 /* False: it has to be repeated. */
 bool clear_finish(struct sender *sender, const struct columba_future *request);
+
+/* ---- encryption.c ---- */
+
+void encryption_begin(struct columba_store *store);
+void encryption_end(struct columba_store *store);
+/* Between transactions: the conversation's queue waits until its setting has been read. */
+bool encryption_is_awaited(struct columba_store *store, const struct id *conversation);
+
+/* The column `evidence`: the most that a stored message has shown. */
+enum evidence { EVIDENCE_NONE, EVIDENCE_CIPHERTEXT, EVIDENCE_DECRYPTED };
+
+/* Inside a transaction: */
+bool encryption_is_required(struct columba_store *store, const struct id *conversation);
+bool encryption_is_rejected(struct columba_store *store, const struct id *conversation);
+void encryption_note_evidence(struct database *database, const struct id *conversation,
+                              enum evidence evidence);
+void encryption_note_setting(struct columba_store *store, const struct id *conversation,
+                             uint32_t setting);
+/* An encrypted send has failed, and may have founded a group. */
+void encryption_note_rejection(struct columba_store *store, const struct id *conversation);
+
+/* ---- story.c, inside a transaction ---- */
+
+/* In lists, events are numbered from here on. JavaScript counts exactly up to twice as much. */
+#define STORY_NUMBERS (UINT64_C(1) << 52)
+#define STORY_NUMBERS_SQL "(1 << 52)"
+
+void story_keep(struct columba_store *store, const struct columba_session_event *event);
+/* The title at that membership version. True: a renaming has got it. */
+bool story_note_title(struct columba_store *store, const struct id *conversation, uint64_t version,
+                      struct slice title);
+/* Of an event, or of the message that stands for the earlier ones. False: no memory. */
+bool story_show(struct columba_store *store, struct columba_future *page, const struct post *post,
+                struct columba_stored_message *out);
+bool story_find(struct database *database, uint64_t number, struct post *out_post);
+
+/* ---- erased.c, inside a transaction ---- */
+
+void erased_apply(struct columba_store *store, const struct id *conversation,
+                  const struct id *user);
 
 /* ---- membership.c ---- */
 

@@ -1,3 +1,4 @@
+#include "client/store/chat/chat.h"
 #include "client/store/internal.h"
 
 /*
@@ -49,7 +50,8 @@ static struct columba_future *choice_send(struct choices *choices, sqlite3_stmt 
     choices->conversation = column_id(row, 0);
     choices->choice = column_number(row, 3);
     const char *draft = column_bytes(row, 8).size > DRAFT_MAX_BYTES ||
-                                conversation_encrypts(store, &choices->conversation)
+                                conversation_encrypts(store, &choices->conversation) ||
+                                encryption_is_required(store, &choices->conversation)
                             ? ""
                             : (const char *)sqlite3_column_text(row, 8);
     const struct columba_inbox_choice choice = {.user = store->user,

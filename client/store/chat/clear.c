@@ -36,6 +36,10 @@ static void cleared_remove(struct database *database, const struct id *conversat
     if (database_do(database, "DELETE" CLEARED, id) > 0) {
         database_do(database, "UPDATE owner SET old_words = old_words + 1", NO_VALUES);
     }
+    database_do(database,
+                "DELETE FROM story WHERE conversation = ?1"
+                " AND id <= (SELECT cleared FROM conversation WHERE id = ?1)",
+                id);
     conversation_touch(database, conversation);
 }
 

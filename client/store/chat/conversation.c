@@ -51,85 +51,6 @@ bool conversation_is_counted_at(struct database *database, const struct id *conv
     return is_counted;
 }
 
-static void attempt_abandon(struct columba_future **attempt, struct retry *retry)
-{
-    if (*attempt != NULL) {
-        columba_future_destroy(*attempt);
-        *attempt = NULL;
-        retry_later(retry);
-    }
-}
-
-/* A call stops repeating itself once the keys have a group (call_may_go_on), but the file may know
- * of encryption before them. The next attempt asks for its way anew (way.c). */
-static void plain_attempts_abandon(struct columba_store *store, const struct id *conversation)
-{
-    for (unsigned i = 0; i < SENDERS_MAX; i++) {
-        struct sender *sender = &store->senders[i];
-        if (sender->is_plain && id_equal(&sender->conversation, conversation)) {
-            attempt_abandon(&sender->sending, &sender->retry);
-        }
-    }
-    if (id_equal(&store->choices.conversation, conversation)) {
-        attempt_abandon(&store->choices.sending, &store->choices.retry);
-    }
-}
-
-void conversation_heard(struct columba_store *store, const struct id *conversation,
-                        enum secrecy secrecy)
-{
-    const int changed = database_do(
-        &store->database, "UPDATE conversation SET secrecy = ?2 WHERE id = ?1 AND secrecy < ?2",
-        VALUES(of_id(conversation), of_number(secrecy)));
-    if (changed > 0 && secrecy == SECRECY_ENCRYPTED && store->leaves_plain) {
-        plain_attempts_abandon(store, conversation);
-    }
-}
-
-/* Who reads along has no keys, and goes by what was said there. The keys may know more than the
- * file, which can be younger. */
-static bool encrypts(const struct columba_store *store, const struct id *conversation,
-                     uint64_t secrecy, bool allows_plain)
-{
-    if (store->is_read_only) {
-        return secrecy == SECRECY_ENCRYPTED;
-    }
-    const bool may_be_plain = allows_plain || (store->leaves_plain && secrecy == SECRECY_PLAIN);
-    return store->secure != NULL &&
-           (!may_be_plain || secure_has_group(store->secure, conversation));
-}
-
-bool conversation_encrypts(struct columba_store *store, const struct id *conversation)
-{
-    sqlite3_stmt *found = database_ask(
-        &store->database, "SELECT secrecy, allows_plain FROM conversation WHERE id = ?1",
-        VALUES(of_id(conversation)));
-    const bool is_found = database_row(&store->database, found);
-    const uint64_t secrecy = is_found ? column_number(found, 0) : 0;
-    const bool allows_plain = is_found && column_number(found, 1) != 0;
-    database_enough(found);
-    return encrypts(store, conversation, secrecy, allows_plain);
-}
-
-/* Only the keys overrule the application. If a ciphertext did, any member could silence a channel
- * that is too large to encrypt. */
-void conversation_allow_plain(struct columba_store *store, const struct id *conversation,
-                              bool is_allowed)
-{
-    database_do(&store->database,
-                "UPDATE conversation SET allows_plain = ?2, version = version + 1 WHERE id = ?1",
-                VALUES(of_id(conversation), of_number(is_allowed)));
-    if (!conversation_encrypts(store, conversation)) {
-        return;
-    }
-    if (is_allowed) {
-        database_fail(&store->database, ERR_NOT_ALLOWED,
-                      "this conversation is already encrypted: create another for plain messages");
-    } else {
-        plain_attempts_abandon(store, conversation);
-    }
-}
-
 void conversation_touch(struct database *database, const struct id *conversation)
 {
     database_do(database,
@@ -207,7 +128,8 @@ static const struct columba_stored_details *details_open(struct columba_future *
     }
     *details = (struct columba_stored_details){
         .avatar = is_direct ? "" : call_copy(page, column_bytes(statement, at + 21)),
-        .membership_version = column_number(statement, at + 23)};
+        .membership_version = column_number(statement, at + 23),
+        .encryption = (enum columba_encryption)column_number(statement, at + 24)};
     details->fields = page->is_done ? NULL : call_fields_get(page, fields);
     return details->fields != NULL ? details : NULL;
 }
@@ -234,8 +156,7 @@ bool conversation_open(struct columba_store *store, struct columba_future *page,
         .has_left = column_number(statement, at + 16) != 0,
         .is_request = column_number(statement, at + 17) != 0,
         .role = (enum columba_role)column_number(statement, at + 20),
-        .is_encrypted = encrypts(store, &id, column_number(statement, at + 18),
-                                 column_number(statement, at + 24) != 0)};
+        .is_encrypted = conversation_encrypts(store, &id)};
     struct slice title =
         title_of(store, column_bytes(statement, at + 2), column_bytes(statement, at + 14),
                  column_bytes(statement, at + 15));

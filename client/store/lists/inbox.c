@@ -29,7 +29,7 @@ static void choice_keep(struct columba_store *store, const struct id *conversati
     uint32_t own = is_found ? (uint32_t)column_number(found, 0) : 0;
     database_enough(found);
     if (is_too_long || entry->draft_problem != COLUMBA_ERROR_OK ||
-        conversation_encrypts(store, conversation)) {
+        conversation_encrypts(store, conversation) || encryption_is_required(store, conversation)) {
         own |= COLUMBA_INBOX_SET_DRAFT;
     }
     database_do(database, "UPDATE conversation SET is_request = ?2 WHERE id = ?1",

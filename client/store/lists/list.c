@@ -13,6 +13,8 @@
 #define SEARCH_MAX_BYTES 1000u
 /* In a row's look, above the bits of any version. */
 #define LOOK_REPLIES_SHIFT 48u
+/* In the place of a message's state. */
+#define LOOK_STORY 7u
 
 enum list_kind { LIST_CONVERSATIONS, LIST_MESSAGES, LIST_FOUND, LIST_INCOMING };
 
@@ -36,6 +38,7 @@ struct columba_list {
     char *words;            /* of LIST_FOUND */
     bool has_requests;      /* of LIST_CONVERSATIONS: message requests, and nothing else */
     bool has_pins;          /* of LIST_MESSAGES: pinned ones, and nothing else */
+    bool has_story;         /* of LIST_MESSAGES: chat/story.c */
     struct window window;
     uint32_t limit;
     uint64_t seen; /* the store's changes that are in the view; 0: none */
@@ -237,13 +240,16 @@ static void conversation_of(struct columba_store *store, struct columba_future *
 
 static bool message_add(struct columba_list *list, struct view *view, const struct post *post)
 {
+    const bool is_story = list->has_story && post->row.size == 0;
     if (!view_room(view, list->kind) ||
-        !post_show(list->store, view->page, post, &view->messages[view->count])) {
+        !(is_story ? story_show : post_show)(list->store, view->page, post,
+                                             &view->messages[view->count])) {
         fail_memory(list->store);
         return false;
     }
     view->rows[view->count++] = (struct changes_row){
-        .key = post->number, .look = 2 * (8 * post->version + (uint64_t)post->state)};
+        .key = post->number,
+        .look = 2 * (8 * post->version + (is_story ? LOOK_STORY : (uint64_t)post->state))};
     const struct columba_message *shown = &view->messages[view->count - 1].message;
     view->rows[view->count - 1].look +=
         (uint64_t)(shown->reply_count + shown->reply_count_is_at_least) << LOOK_REPLIES_SHIFT;
@@ -282,6 +288,23 @@ static void mark_hole(struct view *view)
     "SELECT" POST_COLUMNS "FROM message WHERE conversation = ?1"                                   \
     " AND is_hidden = 0 AND gone_ms NOT BETWEEN 1 AND ?3"
 
+/* A ciphertext that came only as history, or a tombstone among such: post.c has the forms. */
+#define IS_EARLIER(row)                                                                            \
+    " (" row ".incoming = 0 AND " row ".form BETWEEN 1 AND coalesce((SELECT 2 FROM conversation"   \
+    " WHERE id = ?1 AND evidence > 0 AND encryption != 1), 1)) "
+/* The same with the story, whose rows have no bytes. The newest of a run of earlier messages stands
+ * for all. */
+/* clang-format off */
+#define STORY_SELECT(bound)                                                                        \
+    "SELECT" POST_COLUMNS "," IS_EARLIER("message") "AS is_earlier FROM message"                   \
+    " WHERE conversation = ?1 AND is_hidden = 0 AND gone_ms NOT BETWEEN 1 AND ?3 AND" bound        \
+    " AND NOT (is_earlier AND coalesce((SELECT" IS_EARLIER("n") "FROM message AS n"                \
+    " WHERE n.conversation = ?1 AND n.id > message.id AND n.is_hidden = 0"                         \
+    " ORDER BY n.id LIMIT 1), 0))"                                                                 \
+    " UNION ALL SELECT number + " STORY_NUMBERS_SQL ", conversation, id, 0, version, x'', 0, '',"  \
+    " 0, 0, 0, 0 FROM story WHERE conversation = ?1 AND" bound
+/* clang-format on */
+
 static sqlite3_stmt *messages_query(struct columba_list *list, const char *sql,
                                     const struct id *bound)
 {
@@ -307,10 +330,12 @@ static struct id messages_top(struct columba_list *list, struct view *view, stru
     if (!window_refresh(list->store, &list->window)) {
         return span_end;
     }
-    const struct window_edge edge =
-        edge_find(list, view,
-                  messages_query(list, MESSAGES_SELECT " AND id > ?4 ORDER BY id LIMIT ?2",
-                                 &list->window.center));
+    const struct window_edge edge = edge_find(
+        list, view,
+        messages_query(list,
+                       list->has_story ? STORY_SELECT(" id > ?4") " ORDER BY 3 LIMIT ?2"
+                                       : MESSAGES_SELECT " AND id > ?4 ORDER BY id LIMIT ?2",
+                       &list->window.center));
     if (window_has_hole(&list->store->database, &list->window, &list->conversation, &edge, &from)) {
         view->has_newer = true;
         *want = (struct want){
@@ -319,17 +344,38 @@ static struct id messages_top(struct columba_list *list, struct view *view, stru
     return edge.top;
 }
 
+/* Years of ciphertext are not fetched for one row. The oldest page shows whether the conversation
+ * began in plain text, and only then does the list go on. */
+static void oldest_want(struct columba_list *list, struct want *want)
+{
+    const struct id first = call_id_beside((struct id){{0}}, 1);
+    struct id reach;
+    if (!want->is_there &&
+        !span_reach(&list->store->database, &list->conversation, &first, &reach)) {
+        *want = (struct want){.is_there = true,
+                              .conversation = list->conversation,
+                              .name = list->name,
+                              .from = first};
+    }
+}
+
 static void messages_read(struct columba_list *list, struct view *view, struct want *want)
 {
     struct columba_store *store = list->store;
     const struct id beginning = {{0}};
+    bool ends_earlier = false;
     const struct id top = messages_top(list, view, want);
     struct id begin =
         span_begin(&store->database, &list->conversation, post_is_waiting(&top) ? &span_end : &top);
     sqlite3_stmt *next =
-        messages_query(list, MESSAGES_SELECT " AND id <= ?4 ORDER BY id DESC LIMIT ?2", &top);
+        messages_query(list,
+                       list->has_story ? STORY_SELECT(" id <= ?4") " ORDER BY 3 DESC LIMIT ?2"
+                                       : MESSAGES_SELECT " AND id <= ?4 ORDER BY id DESC LIMIT ?2",
+                       &top);
     while (database_row(&store->database, next)) {
         struct post post = post_read(next);
+        ends_earlier = list->has_story && column_number(next, POST_COLUMN_COUNT) != 0;
+        post.row.size = ends_earlier ? 0 : post.row.size;
         if (!post_is_waiting(&post.id) && hole_before(list, &begin, &post.id, want)) {
             mark_hole(view);
         }
@@ -339,7 +385,9 @@ static void messages_read(struct columba_list *list, struct view *view, struct w
         }
     }
     database_enough(next);
-    if (!view->has_more && hole_before(list, &begin, &beginning, want)) {
+    if (!view->has_more && ends_earlier) {
+        oldest_want(list, want);
+    } else if (!view->has_more && hole_before(list, &begin, &beginning, want)) {
         mark_hole(view);
         view->has_more = true;
     }
@@ -643,6 +691,16 @@ struct columba_list *columba_store_messages(struct columba_store *store, const c
     return list;
 }
 
+struct columba_list *columba_store_story(struct columba_store *store, const char *conversation,
+                                         uint32_t limit)
+{
+    struct columba_list *list = columba_store_messages(store, conversation, limit);
+    if (list != NULL) {
+        list->has_story = true;
+    }
+    return list;
+}
+
 struct columba_list *columba_store_pinned(struct columba_store *store, const char *conversation)
 {
     struct columba_list *list = columba_store_messages(store, conversation, COLUMBA_PINS_MAX);
@@ -786,7 +844,10 @@ static enum columba_error_code list_move(struct columba_list *list, struct windo
         database_fail(&store->database, ERR_INVALID,
                       "only a list of messages, replies or search results can be moved");
     } else if (window.number != 0) {
-        if (post_of_number(store, window.number, &center) &&
+        const bool is_found = window.number >= STORY_NUMBERS
+                                  ? story_find(&store->database, window.number, &center)
+                                  : post_of_number(store, window.number, &center);
+        if (is_found &&
             (list->kind == LIST_FOUND || id_equal(&center.conversation, &list->conversation))) {
             window.center = center.id;
         } else {

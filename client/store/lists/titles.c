@@ -1,3 +1,4 @@
+#include "client/store/chat/chat.h"
 #include "client/store/internal.h"
 
 /*
@@ -17,6 +18,7 @@ static bool title_keep(struct titles *titles, const struct message_conversation 
     /* In a channel, a member who inherits the ownership is not notified. */
     const uint32_t role = found->is_channel && found->role == COLUMBA_ROLE_MEMBER ? 0 : found->role;
     database_begin(&store->database, DATABASE_WRITE);
+    encryption_note_setting(store, &titles->conversation, found->encryption);
     int changed =
         database_do(&store->database,
                     "UPDATE conversation SET title = ?2, added_by = ?3, role = ?4,"
@@ -25,8 +27,10 @@ static bool title_keep(struct titles *titles, const struct message_conversation 
                     " != (?2, ?3, ?4, ?5, ?6, ?7)",
                     VALUES(of_id(&titles->conversation), title, added_by, of_number(role), avatar,
                            of_bytes(found->fields), of_number(found->membership_version)));
+    changed +=
+        story_note_title(store, &titles->conversation, found->membership_version, found->title);
     bool is_kept = database_end(&store->database) == COLUMBA_OK;
-    if (is_kept && changed > 0) {
+    if (is_kept && (changed > 0 || found->encryption != ENCRYPTION_UNSET)) {
         store_changed(store);
     }
     return is_kept;
@@ -103,8 +107,9 @@ static void titles_go(struct titles *titles)
     database_begin(database, DATABASE_READ);
     sqlite3_stmt *next = database_ask(database,
                                       "SELECT id FROM conversation WHERE is_titled = 0"
-                                      " AND last != x'' ORDER BY activity DESC LIMIT 1",
-                                      NO_VALUES);
+                                      " AND (last != x'' OR (?1 AND activity != x''))"
+                                      " ORDER BY activity DESC LIMIT 1",
+                                      VALUES(of_number(titles->retry.store->trusts_plain)));
     bool is_found = database_row(database, next);
     if (is_found) {
         titles->conversation = column_id(next, 0);

@@ -7,6 +7,7 @@
 #include "client/store/row.h"
 #include "client/store/lists/words.h"
 #include "proto/content.h"
+#include "proto/file_rows.h"
 
 /* ---- ids of messages that have not left ---- */
 
@@ -96,6 +97,7 @@ static void sealed_show(const struct columba_store *store, const struct post *po
                         struct columba_message *message)
 {
     if (message->type == COLUMBA_TYPE_SECURE && message->problem == COLUMBA_ERROR_OK) {
+        message->is_encrypted = true;
         message->body = "";
         message->body_bytes = 0;
         message->problem = COLUMBA_ERROR_WRONG_KEY;
@@ -271,6 +273,62 @@ static void words_are_old(struct columba_store *store)
     database_do(&store->database, "UPDATE owner SET old_words = old_words + 1", NO_VALUES);
 }
 
+/* The column `form`. */
+enum post_form { POST_READABLE, POST_CIPHERTEXT, POST_TOMBSTONE };
+
+static enum post_form form_of(const struct message_history_row *row, bool is_sealed)
+{
+    if (row->is_deleted) {
+        return is_sealed ? POST_READABLE : POST_TOMBSTONE;
+    }
+    return encryption_of_content(row->content) == ENCRYPTION_END_TO_END ? POST_CIPHERTEXT
+                                                                        : POST_READABLE;
+}
+
+static void post_classify(struct database *database, const struct post *post,
+                          const struct message_history_row *row)
+{
+    const enum post_form form = form_of(row, post->is_sealed);
+    struct file_address address;
+    struct value file = {.type = VALUE_NULL};
+    if (!row->is_deleted &&
+        file_address_read(file_url_of_content(row->edited.size > 0 ? row->edited : row->content),
+                          &address)) {
+        file = of_bytes(slice_of(&address.key, sizeof(address.key)));
+    }
+    database_do(database,
+                "UPDATE message SET form = ?2, file = ?3"
+                " WHERE number = ?1 AND (form, file) IS NOT (?2, ?3)",
+                VALUES(of_number(post->number), of_number(form), file));
+    const bool is_unsent = post->state == COLUMBA_MESSAGE_QUEUED ||
+                           post->state == COLUMBA_MESSAGE_SENDING ||
+                           post->state == COLUMBA_MESSAGE_FAILED;
+    if (!is_unsent && (post->is_sealed || form == POST_CIPHERTEXT)) {
+        encryption_note_evidence(database, &post->conversation,
+                                 post->is_sealed ? EVIDENCE_DECRYPTED : EVIDENCE_CIPHERTEXT);
+    }
+}
+
+void posts_classify(struct columba_store *store)
+{
+    struct database *database = &store->database;
+    struct message_history_row row;
+    if (database_do(database, "UPDATE owner SET has_forms = 1 WHERE NOT has_forms", NO_VALUES) ==
+        0) {
+        return;
+    }
+    sqlite3_stmt *next =
+        database_ask(database, "SELECT" POST_COLUMNS "FROM message ORDER BY number", NO_VALUES);
+    while (database_row(database, next)) {
+        const struct post post = post_read(next);
+        arena_reset(&store->scratch);
+        if (post_row(store, &post, &store->scratch, &row)) {
+            post_classify(database, &post, &row);
+        }
+    }
+    database_enough(next);
+}
+
 static void post_insert(struct columba_store *store, const struct id *conversation,
                         const struct message_history_row *row, bool is_sealed)
 {
@@ -290,6 +348,7 @@ static void post_insert(struct columba_store *store, const struct id *conversati
                        of_number(gone_ms(row)), of_number(is_sealed), sender_of(row),
                        of_number(row->is_undecided), thread_parent(row, &parent)));
     post.number = (uint64_t)sqlite3_last_insert_rowid(store->database.handle);
+    post_classify(&store->database, &post, row);
     conversation_heard(store, conversation, secrecy_of(row, is_sealed));
     words_change(store, &post, true);
 }
@@ -319,6 +378,7 @@ static bool post_update(struct columba_store *store, const struct post *post,
                        of_number(gone_ms(row)), of_number(is_sealed), sender_of(row),
                        of_number(row->is_undecided), thread_parent(row, &parent),
                        of_number(post_is_waiting(&now.id))));
+    post_classify(&store->database, &now, row);
     conversation_heard(store, &post->conversation, secrecy_of(row, is_sealed));
     if (row->is_deleted || row->edit_number > 0) {
         words_are_old(store);
@@ -512,6 +572,13 @@ void post_unsave(struct database *database, const struct id *conversation, const
                 " WHERE NOT (?3 AND EXISTS (SELECT 1 FROM unsaved"
                 " WHERE conversation = ?1 AND id = ?2 AND is_hidden))",
                 VALUES(of_id(conversation), of_id(id), of_number(is_hidden)));
+}
+
+void post_erase(struct columba_store *store, const struct post *post)
+{
+    const struct message_history_row tombstone = {
+        .message = post->id, .is_deleted = true, .deleted_sender = slice_of_text(ERASED_SENDER)};
+    post_update(store, post, &tombstone, post->is_sealed);
 }
 
 void post_delete(struct columba_store *store, uint64_t number)

@@ -67,7 +67,10 @@ static enum columba_error_code queue_put(struct columba_store *store,
     struct id conversation = id_of_name(ID_CONVERSATION, slice_of_text(send->to));
     uint64_t number = 0;
     database_begin(&store->database, DATABASE_MAKE_SURE);
-    if (has_room(store)) {
+    if (store->secure == NULL && encryption_is_required(store, &conversation)) {
+        database_fail(&store->database, ERR_NOT_ALLOWED,
+                      encryption_problem(ENCRYPTION_END_TO_END, ENCRYPTION_PLAIN));
+    } else if (has_room(store)) {
         conversation_know(&store->database, &conversation, send->to);
         if (send->to_user != NULL) {
             direct_know(&store->database, &conversation, send->to_user);

@@ -41,11 +41,11 @@ static bool next_find(struct sender *sender, struct post *out_post)
 }
 
 /* As if the nodes had refused it. */
-static struct columba_future *way_refuse(struct columba_store *store, const struct change *change)
+static struct columba_future *way_refuse(struct columba_store *store, const char *reason)
 {
     struct columba_future *future = call_begin(store->client, NULL, call_done_plain);
     if (call_is_begun(future)) {
-        future_refuse(future, ERR_NOT_ALLOWED, "%s", way_refusal(change));
+        future_refuse(future, ERR_NOT_ALLOWED, "%s", reason);
     }
     return call_end(future);
 }
@@ -136,7 +136,7 @@ static struct columba_future *message_give(struct columba_store *store,
     const struct slice content = leaving->content;
     char name[COLUMBA_NAME_MAX_BYTES + 1];
     if (leaving->way == WAY_NONE) {
-        return way_refuse(store, NULL);
+        return way_refuse(store, way_refusal(NULL));
     }
     if (leaving->way == WAY_PLAIN) {
         struct columba_future *sending = send_sealed(store->client, &post->conversation, &post->id,
@@ -148,10 +148,14 @@ static struct columba_future *message_give(struct columba_store *store,
     }
     database_begin(&store->database, DATABASE_READ);
     bool is_known = name_find(store, &post->conversation, name);
-    return database_end(&store->database) == COLUMBA_OK && is_known
-               ? secure_send_content(store->secure, name, &post->id, content,
-                                     leaving->move_after_ms)
-               : NULL;
+    const bool is_rejected = encryption_is_rejected(store, &post->conversation);
+    if (database_end(&store->database) != COLUMBA_OK || !is_known) {
+        return NULL;
+    }
+    if (is_rejected) { /* before it uses up a key package of every member's device */
+        return way_refuse(store, encryption_problem(ENCRYPTION_PLAIN, ENCRYPTION_END_TO_END));
+    }
+    return secure_send_content(store->secure, name, &post->id, content, leaving->move_after_ms);
 }
 
 /* ---- changes ---- */
@@ -230,7 +234,7 @@ static struct columba_future *change_of_kind(struct sender *sender,
                                              const struct change_target *target)
 {
     if (target->way == WAY_NONE) {
-        return way_refuse(sender->store, &sender->change);
+        return way_refuse(sender->store, way_refusal(&sender->change));
     }
     switch (sender->change.kind) {
     case CHANGE_EDIT:
@@ -371,6 +375,11 @@ static void sending_answered(struct columba_future *future, void *user)
     } else if (!moves || !message_move(sender, &offered)) {
         post_state(store, sender->number, state, error.code != COLUMBA_ERROR_OK ? &error : NULL);
         post_retain(store, sender->number, retention_s);
+        if (!sender->is_plain && state == COLUMBA_MESSAGE_STORED) {
+            encryption_note_evidence(&store->database, &sender->conversation, EVIDENCE_DECRYPTED);
+        } else if (!sender->is_plain && state == COLUMBA_MESSAGE_FAILED) {
+            encryption_note_rejection(store, &sender->conversation);
+        }
     }
     conversation_touch(&store->database, &sender->conversation);
     bool is_kept = database_end(&store->database) == COLUMBA_OK;
@@ -548,6 +557,12 @@ static void sender_go(struct sender *sender)
     struct direct direct;
     if (direct_is_new(store, &sender->conversation, &direct)) {
         sender_wait(sender, direct_make(store, &direct), conversation_made);
+        return;
+    }
+    if (store->database.error == COLUMBA_OK &&
+        encryption_is_awaited(store, &sender->conversation)) {
+        titles_wake(store);
+        retry_later(&sender->retry);
         return;
     }
     struct columba_future *clearing = NULL;

@@ -25,7 +25,7 @@ export interface ChatProps {
 const NAMED_MEMBERS_MAX = 30;
 // How far back a conversation that was never read can open.
 const COUNTED_MAX = 1000;
-// A backend's announcements are unencrypted in any conversation.
+// A backend's announcements are unencrypted even among encrypted messages. The story's rows have this type too.
 const SYSTEM_TYPE = 6;
 
 export const closeChat = (): void => navigate({ chat: undefined, thread: undefined, dialog: undefined });
@@ -72,10 +72,11 @@ function useStart(entry?: Conversation, found?: number): Start | undefined {
   return start;
 }
 
-function Header({ entry: { name: conversation, title, direct, typing, addedBy, encrypted }, members }: ChatProps): JSX.Element {
+function Header({ entry: { name: conversation, title, direct, typing, addedBy, encrypted, encryption }, members }: ChatProps): JSX.Element {
   const { device, online, run } = useApp();
-  const encrypt = () => confirm("Encrypt what you write here? Some members may be unable to read it.") &&
-    run(device.allowPlain({ conversation, allowed: false }));
+  const isPlain = encryption === "plain";
+  const encrypt = () => confirm(`Encrypt ${isPlain ? "this conversation permanently" : "what you write here"}? Some members may be unable to read it.`) &&
+    run(isPlain ? device.updateConversation({ conversation, encryption: "encrypted" }) : device.allowPlain({ conversation, allowed: false }));
   const named = members.slice(0, NAMED_MEMBERS_MAX).map(({ user }) => user);
   return (
     <header>
@@ -92,7 +93,7 @@ function Header({ entry: { name: conversation, title, direct, typing, addedBy, e
           </small>
         </span>
       </button>
-      {encrypted ? (
+      {encrypted && !isPlain ? (
         <button id="safety" class="badge" disabled={!online} onClick={() => navigate({ dialog: "safety" })}>
           <Icon name="lock" label="Safety numbers" /><span>End-to-end encrypted</span>
         </button>
@@ -117,20 +118,23 @@ function MessageRequest({ entry: { name: conversation, direct } }: ChatProps): J
 
 /**
  * Bots and large channels cannot read encrypted messages. The servers could feign either, so the user decides. The
- * choice takes the composer's place, because the first encrypted message settles it permanently.
+ * choice takes the composer's place, because without a setting the first encrypted message settles it permanently.
  */
-function EncryptionChoice({ entry: { name: conversation, encrypted, newest }, messages }: ChatProps & { messages: Message[] }): JSX.Element | null {
+function EncryptionChoice({ entry: { name: conversation, encrypted, encryption, newest }, messages }: ChatProps & { messages: Message[] }): JSX.Element | null {
   const { device } = useApp();
   const [insists, setInsists] = useState(false);
   const allow = async () => confirm("The servers will be able to read what you write here.") && device.allowPlain({ conversation, allowed: true });
-  const isPlain = !newest?.encrypted && messages.some(({ deleted, type }) => !deleted && type !== SYSTEM_TYPE) &&
-    messages.every((message) => !message.encrypted);
-  if (!encrypted || !isPlain || insists) return null;
+  const looksPlain = !encryption && !insists && !newest?.encrypted && messages.some(({ deleted, type }) => !deleted && type !== SYSTEM_TYPE) &&
+    messages.every((message) => !message.encrypted && message.story?.kind !== "earlier");
+  if (!encrypted || !(looksPlain || encryption === "plain")) return null;
   return (
     <div id="choice">
       <Form submit={allow} errors={{ NOT_ALLOWED: "This conversation is already encrypted." }}>
-        <p>The messages here are not encrypted. If you encrypt yours, some members may be unable to read them.</p>
-        <div><button id="encrypt" type="button" onClick={() => setInsists(true)}>Encrypt</button><button id="plain">Write unencrypted</button></div>
+        <p>The messages here are not encrypted. {looksPlain ? "If you encrypt yours, some members may be unable to read them." : "The servers can read them."}</p>
+        <div>
+          {looksPlain && <button id="encrypt" type="button" onClick={() => setInsists(true)}>Encrypt</button>}
+          <button id="plain">Write unencrypted</button>
+        </div>
       </Form>
     </div>
   );
@@ -156,7 +160,7 @@ function Thread({ number, ...props }: ChatProps & { number: number }): JSX.Eleme
 export function Chat({ name, route, chats, membershipEvents }: Pick<ChatProps, "route" | "chats"> & { name: string; membershipEvents: number }): JSX.Element {
   const { device, profiles } = useApp();
   const start = useStart(chats.find((chat) => chat.name === name), route.found);
-  const list = useConversation(device, start && name, { around: start?.around });
+  const list = useConversation(device, start && name, { around: start?.around, withStory: true });
   const members = useMembers(name, list.items, membershipEvents);
   useEffect(() => profiles.refresh(), []);
   if (!list.conversation) {

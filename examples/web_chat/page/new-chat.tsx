@@ -1,4 +1,4 @@
-import type { Conversation, Device } from "@columba/client/device";
+import type { Conversation, Device, Problem } from "@columba/client/device";
 import type { JSX } from "preact";
 import { useApp } from "./app.js";
 import { UserError } from "./errors.js";
@@ -34,11 +34,20 @@ export function UsersInput({ label, chats }: { label: string; chats: Conversatio
 }
 
 /** One other user without a title makes a direct conversation; anything else makes a group. */
-async function startChat(device: Device, members: string[], title: string, text: string): Promise<string> {
-  if (members[0] && members.length === 1 && !title) return (await device.send({ toUser: members[0], text })).conversation;
+async function startChat(device: Device, members: string[], title: string, text: string, chats: Conversation[]): Promise<string> {
+  const [user] = members;
+  if (user && members.length === 1 && !title) {
+    const { conversation } = await device.directName({ user });
+    // It may exist already, and the message reports any other problem.
+    if (!partnersOf(chats).includes(user)) await device.createConversation({ conversation, members, encryption: "encrypted" }).catch(() => {});
+    return (await device.send({ toUser: user, text })).conversation;
+  }
   const conversation = crypto.randomUUID();
   title ||= [...[device.user, ...members].join(", ")].slice(0, TITLE_MAX_CHARACTERS).join("");
-  await device.createConversation({ conversation, members, title });
+  await device.createConversation({ conversation, members, title, encryption: "encrypted" }).catch((error: Problem) => {
+    if (error.code !== "NOT_SUPPORTED") throw error;
+    return device.createConversation({ conversation, members, title }); // the cluster's upgrade is not finalized
+  });
   await device.send({ to: conversation, text });
   return conversation;
 }
@@ -46,7 +55,7 @@ async function startChat(device: Device, members: string[], title: string, text:
 export function NewChatDialog({ chats }: { chats: Conversation[] }): JSX.Element {
   const { device } = useApp();
   const submit = async ({ members = "", title = "", text = "" }: Fields) => {
-    openChat(await startChat(device, await readUsers(device, members, chats), title.trim(), text));
+    openChat(await startChat(device, await readUsers(device, members, chats), title.trim(), text, chats));
   };
   return (
     <Dialog title="New chat">

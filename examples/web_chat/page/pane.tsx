@@ -11,6 +11,7 @@ import { Composer, type Target } from "./composer.js";
 import { MessageDialog } from "./message-dialog.js";
 import { navigate } from "./route.js";
 import { type Jump, Scroller } from "./scroller.js";
+import { StoryRow } from "./story.js";
 import { IconButton, dayOf } from "./widgets.js";
 
 interface Props extends ChatProps {
@@ -29,7 +30,7 @@ const dateOf = (message?: Message) => message && new Date(message.createdAtMs).t
 /** The first message that was unread when the conversation was opened, even if the device receives it only afterwards. */
 function useFirstUnread({ entry, list, parent, readUpTo = "" }: Props, oldestFirst: Message[]): Message | undefined {
   const [opened] = useState({ readUpTo: entry.readUpTo ?? readUpTo, atMs: Date.now() });
-  const index = oldestFirst.findIndex(({ own, id = "" }) => !own && id > opened.readUpTo);
+  const index = oldestFirst.findIndex(({ own, story, id = "" }) => !own && !story && id > opened.readUpTo);
   const first = oldestFirst[index];
   const mayHaveOlder = list.hasMore && !oldestFirst.slice(0, index).some(({ id }) => id && id <= opened.readUpTo);
   return !parent && !mayHaveOlder && first && first.createdAtMs <= opened.atMs ? first : undefined;
@@ -41,7 +42,7 @@ function useMarkRead({ entry, list, parent }: Props): (number: number) => void {
   const marked = useRef("");
   return (number) => {
     const index = list.items.findIndex((message) => message.number === number);
-    const upTo = list.items.slice(index).find(({ own }) => !own)?.id ?? "";
+    const upTo = list.items.slice(index).find(({ own, story }) => !own && (!story || story.kind === "earlier"))?.id ?? "";
     if (parent || index < 0 || upTo <= marked.current || upTo <= (entry.readUpTo ?? "")) return;
     marked.current = upTo;
     run(device.markRead({ conversation: entry.name, upTo }));
@@ -76,9 +77,10 @@ export function Pane(props: Props): JSX.Element {
         {previous && message.gapBefore && <p class="day">Some messages are not loaded yet</p>}
         {startsDay && <p class="day">{dayOf(message.createdAtMs)}</p>}
         {message === firstUnread && <p class="divider new">New messages</p>}
-        <Bubble message={message} quoted={message.replyTo ? byId.get(message.replyTo) : undefined} isDirect={entry.direct}
-          inThread={Boolean(parent)} startsRun={startsDay || message === firstUnread || previous?.sender !== message.sender}
-          isFound={found !== undefined && (found === message.number || found === message.id)} openMenu={openMenu} jumpTo={jumpTo} />
+        {message.story ? <StoryRow message={message} story={message.story} isDirect={entry.direct} /> : <Bubble message={message}
+          quoted={message.replyTo ? byId.get(message.replyTo) : undefined} isDirect={entry.direct}
+          inThread={Boolean(parent)} startsRun={startsDay || message === firstUnread || previous?.sender !== message.sender || Boolean(previous.story)}
+          isFound={found !== undefined && (found === message.number || found === message.id)} openMenu={openMenu} jumpTo={jumpTo} />}
       </Fragment>
     );
   });

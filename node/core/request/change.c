@@ -474,9 +474,21 @@ static void message_was_read(struct core *core, struct op *op)
     }
 }
 
+static enum encryption encryption_of_change(const struct change *change)
+{
+    if (change->kind == CHANGE_EDIT) {
+        return encryption_of_content(change->content);
+    }
+    return change->kind == CHANGE_REACTION ? encryption_of_mark(change->content) : ENCRYPTION_UNSET;
+}
+
 static void change_admitted(struct core *core, struct op *op)
 {
     const struct change *change = op->request;
+    if (op->status.error == COLUMBA_OK &&
+        !admission_check_encryption(core, op, encryption_of_change(change))) {
+        return;
+    }
     if (op->status.error != COLUMBA_OK) {
         op_finish(core, op);
         return;

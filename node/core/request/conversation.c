@@ -46,6 +46,7 @@ static void conversation_reply(struct core *core, struct op *op)
             .history = load->history,
             .may_send = load->may_send,
             .may_add = load->may_add,
+            .encryption = load->encryption,
             .added_by = asked->added_by,
             .role = asked->role,
             .retention_s = members_retention(core, &load->conversation, load->retention_s)};

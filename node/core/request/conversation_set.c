@@ -17,6 +17,9 @@ static const char *set_problem(const struct message_conversation_set *request)
     if (request->by.size > 0 && name_problem(request->by) != NULL) {
         return "the acting user's name " NAME_RULE;
     }
+    if (request->encryption > ENCRYPTION_END_TO_END) {
+        return "encryption must be 1 (plain) or 2 (encrypted)";
+    }
     if (title_problem(request->title) != NULL) {
         return "a title " TITLE_RULE;
     }
@@ -34,7 +37,7 @@ static const char *set_problem(const struct message_conversation_set *request)
         return details_problem(request->avatar, request->fields);
     }
     if (!request->sets_title && request->history == 0 && request->may_send == 0 &&
-        request->may_add == 0 && request->retention_s == 0) {
+        request->may_add == 0 && request->retention_s == 0 && request->encryption == 0) {
         return "no setting was given";
     }
     return NULL;
@@ -57,6 +60,7 @@ static bool set_keep(struct op *op, const struct message_conversation_set *reque
                                      .history = (uint8_t)request->history,
                                      .may_send = (uint8_t)request->may_send,
                                      .may_add = (uint8_t)request->may_add,
+                                     .encryption = (uint8_t)request->encryption,
                                      .retention_s = request->retention_s}};
     return act_actor_keep(op, act, request->by) &&
            op_keep(op, request->avatar, &act->settings.avatar) &&

@@ -66,6 +66,9 @@ static const char *create_problem(const struct message_conversation_create *requ
         return "names that begin with 'direct:' are reserved for the direct conversation of those "
                "two users";
     }
+    if (request->encryption > ENCRYPTION_END_TO_END) {
+        return "encryption must be 1 (plain) or 2 (encrypted)";
+    }
     if (title_problem(request->title) != NULL) {
         return "a title " TITLE_RULE;
     }
@@ -75,6 +78,7 @@ static const char *create_problem(const struct message_conversation_create *requ
 static bool details_keep(struct op *op, const struct message_conversation_create *request)
 {
     struct act_settings *settings = &op->act->settings;
+    settings->encryption = (uint8_t)request->encryption;
     settings->has_title = request->title.size > 0;
     settings->has_avatar = request->avatar.size > 0;
     settings->has_fields = request->fields.size > 0;

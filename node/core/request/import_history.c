@@ -246,9 +246,18 @@ static void import_compare(struct core *core, struct op *op)
 
 static void import_admitted(struct core *core, struct op *op)
 {
+    const struct import *import = op->request;
+    const bool has_setting =
+        op->status.error == COLUMBA_OK && op->admission->encryption != ENCRYPTION_UNSET;
+    for (uint32_t i = 0; has_setting && i < import->count && op->status.error == COLUMBA_OK; i++) {
+        if (!admission_check_encryption(core, op,
+                                        encryption_of_content(import->items[i].content))) {
+            return;
+        }
+    }
     if (op->status.error != COLUMBA_OK) {
         op_finish(core, op);
-    } else if (((const struct import *)op->request)->attempts.again > 0) {
+    } else if (import->attempts.again > 0) {
         import_write(core, op);
     } else {
         import_compare(core, op);

@@ -124,6 +124,11 @@ static void choices_admitted(struct core *core, struct op *op)
         return;
     }
     const struct message_inbox_set *set = op->request;
+    if (set->draft.size > 0 && op->admission->encryption == ENCRYPTION_END_TO_END) {
+        op_refuse(core, op, ERR_NOT_ALLOWED,
+                  "this conversation is set to encrypted: keep its draft on the device");
+        return;
+    }
     uint8_t key[1 + ID_BYTES] = {ID_BYTES};
     memcpy(key + 1, set->conversation.bytes, ID_BYTES);
     struct message_read query = {.table = TABLE_INBOX,

@@ -16,14 +16,20 @@
 #include "node/core/state.h"
 #include "node/core/task/cleanup/erasure_mark.h"
 #include "node/store/row/message_end.h"
+#include "proto/change.h"
+#include "proto/encryption.h"
 
 /* In flight for one request. */
 #define WRITES_MAX 64u
+/* A text that raced a change of the encryption setting can be stamped so much later. */
+#define RACE_MAX_MS 60000U
 
 struct merge_item {
     struct slice row;        /* empty: nothing to write */
     uint64_t stored_version; /* of a conversation that exists */
     bool changes_members;
+    uint8_t encryption;          /* of a conversation */
+    uint64_t encryption_from_ms; /* texts before it may be of either kind */
 };
 
 struct records_merge {
@@ -34,6 +40,7 @@ struct records_merge {
     uint32_t written;
     uint32_t differing;
     bool has_old_format;
+    bool lacks_format_22;
     struct message_status failure;
 };
 
@@ -182,6 +189,54 @@ static enum columba_error item_erase(struct op *op, struct merge_item *item, str
                                  : row_merge(key.table, versions, 2, &op->arena, &item->row);
 }
 
+static void encryption_take(struct merge_item *conversation, struct slice row)
+{
+    struct cell cell;
+    if (row_find(row, COLUMN_CONVERSATION_ENCRYPTION, &cell)) {
+        conversation->encryption = cell.value.data[0];
+    }
+    if (row_find(row, COLUMN_CONVERSATION_ENCRYPTION_CHANGED, &cell)) {
+        conversation->encryption_from_ms =
+            hlc_unix_ms(bytes_get_u64_be(cell.value.data)) + RACE_MAX_MS;
+    }
+}
+
+static enum encryption encryption_of_cell(const struct cell *cell)
+{
+    _Static_assert(COLUMN_MARK_REACTION == COLUMN_MESSAGE_REACTION, "one case serves both tables");
+    struct edit edit;
+    switch (cell->column) {
+    case COLUMN_MESSAGE_CONTENT:
+        return encryption_of_content(cell->value);
+    case COLUMN_MESSAGE_EDITED:
+        return edit_decode(cell->value, &edit) == COLUMBA_OK ? encryption_of_content(edit.content)
+                                                             : ENCRYPTION_UNSET;
+    case COLUMN_MESSAGE_REACTION:
+        return encryption_of_mark(cell->value);
+    default:
+        return ENCRYPTION_UNSET;
+    }
+}
+
+/* Of a MESSAGE or MARK row. */
+static void encryption_check(struct op *op, const struct merge_item *conversation, struct slice row)
+{
+    struct row_reader reader;
+    struct cell cell;
+    if (conversation->encryption == ENCRYPTION_UNSET || !row_reader_init(&reader, row)) {
+        return;
+    }
+    while (row_reader_next(&reader, &cell)) {
+        if (hlc_unix_ms(cell.timestamp) >= conversation->encryption_from_ms &&
+            encryption_problem(conversation->encryption, encryption_of_cell(&cell)) != NULL) {
+            op->status = (struct message_status){
+                .error = ERR_NOT_ALLOWED,
+                .text = slice_of_text("a record's text does not fit its conversation's encryption "
+                                      "setting: leave it out, or import into another keyspace")};
+        }
+    }
+}
+
 static bool stored_compare(struct core *core, struct op *op, struct slice stored)
 {
     (void)core;
@@ -192,6 +247,9 @@ static bool stored_compare(struct core *core, struct op *op, struct slice stored
     if (table == TABLE_CONVERSATION &&
         row_find(stored, COLUMN_CONVERSATION_MEMBERSHIP_VERSION, &cell)) {
         item->stored_version = bytes_get_u64_be(cell.value.data);
+    }
+    if (table == TABLE_CONVERSATION) {
+        encryption_take(item, stored);
     }
     op->status.error = item_erase(op, item, stored);
     if (op->status.error != COLUMBA_OK) {
@@ -213,6 +271,12 @@ static bool stored_compare(struct core *core, struct op *op, struct slice stored
             .error = ERR_INVALID,
             .text =
                 slice_of_text("a new conversation needs its name, kind and membership_version")};
+    }
+    if (table == TABLE_CONVERSATION) {
+        encryption_take(item, merged);
+    } else if (table == TABLE_MESSAGE || table == TABLE_MARK) {
+        encryption_check(op, &merge->items[merge->fetch.keys[merge->fetch.visited].conversation],
+                         item->row);
     }
     item->changes_members = table <= TABLE_MEMBER && !slice_equal(merged, stored);
     return op->status.error == COLUMBA_OK;
@@ -272,6 +336,13 @@ static enum columba_error record_add(struct core *core, struct op *op, const str
         *problem = "a record needs cluster format 21: run `columbactl upgrade finalize`";
         return ERR_NOT_SUPPORTED;
     }
+    struct cell cell;
+    if (merge->lacks_format_22 && record->type == TABLE_CONVERSATION &&
+        (row_find(row, COLUMN_CONVERSATION_ENCRYPTION, &cell) ||
+         row_find(row, COLUMN_CONVERSATION_ENCRYPTION_CHANGED, &cell))) {
+        *problem = "a record needs cluster format 22: run `columbactl upgrade finalize`";
+        return ERR_NOT_SUPPORTED;
+    }
     const struct fetch_key *added = row_fetch_add(op, key_slice(&key));
     if (added == NULL) {
         return ERR_NO_MEMORY;
@@ -314,6 +385,7 @@ void request_records_merge(struct core *core, const struct event *event)
     }
     struct records_merge *merge = op->request;
     merge->has_old_format = event->request.has_old_format;
+    merge->lacks_format_22 = event->request.lacks_format_22;
     merge->items = op_allocate(op, 2 * (size_t)count * sizeof(*merge->items));
     const bool has_memory =
         merge->items != NULL && row_fetch_init(op, count) &&

@@ -230,6 +230,24 @@ static void send_throttle(struct core *core, struct op *op)
     }
 }
 
+/* False: the send goes on elsewhere, or is over. */
+static bool encryption_check(struct core *core, struct op *op)
+{
+    struct send *send = op->request;
+    if (op->status.error != COLUMBA_OK || op->admission->encryption == ENCRYPTION_UNSET) {
+        return true;
+    }
+    if (!admission_check_encryption(core, op, encryption_of_content(send->content))) {
+        return false;
+    }
+    /* What a stale replica has just taken is no message that was stored before the change. */
+    if (op->status.error == COLUMBA_OK || send->attempts.again > 0) {
+        return true;
+    }
+    verdict_apply(core, op);
+    return false;
+}
+
 static void send_admitted(struct core *core, struct op *op)
 {
     struct send *send = op->request;
@@ -238,6 +256,9 @@ static void send_admitted(struct core *core, struct op *op)
         order->lifetime_s = lifetime_shorter(order->lifetime_s, op->admission->retention_s);
         bool is_over = message_is_over(&order->message, order->lifetime_s, clock_message_ms(core));
         op->status.error = is_over ? ERR_MESSAGE_EXPIRED : COLUMBA_OK;
+    }
+    if (!encryption_check(core, op)) {
+        return;
     }
     const struct message_send request = request_of(send);
     if (op->status.error != COLUMBA_OK) {

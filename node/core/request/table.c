@@ -6,6 +6,7 @@
 #include "node/core/machine/answer.h"
 #include "node/core/request/begin.h"
 #include "node/core/state.h"
+#include "proto/encryption.h"
 
 /* Clients' requests have numbers below this (proto/message.h). */
 #define REQUEST_NUMBERS 64u
@@ -35,7 +36,9 @@ static void old_format_reject(struct core *core, const struct event *event)
                        "this works once all nodes of the new cluster have started");
     } else {
         request_reject(core, event, ERR_NOT_SUPPORTED,
-                       "this needs cluster format 21: run `columbactl upgrade finalize`");
+                       request_format(event->request.message) == PROFILES_SINCE
+                           ? "this needs cluster format 21: run `columbactl upgrade finalize`"
+                           : "this needs cluster format 22: run `columbactl upgrade finalize`");
     }
 }
 
@@ -54,7 +57,9 @@ void request_from_client(struct core *core, const struct event *event)
                     "this is a user identity: it speaks for this user only");
         return;
     }
-    if (event->request.has_old_format && request_needs_profiles_format(event->request.message)) {
+    const uint16_t format = request_format(event->request.message);
+    if ((event->request.has_old_format && format >= PROFILES_SINCE) ||
+        (event->request.lacks_format_22 && format >= ENCRYPTION_SINCE)) {
         old_format_reject(core, event);
         return;
     }

@@ -9,6 +9,7 @@
 #include "node/shell/node.h"
 #include "node/shell/report/full_disks.h"
 #include "proto/codec.h"
+#include "proto/encryption.h"
 #include "proto/keyspace.h"
 #include "proto/request.h"
 
@@ -297,14 +298,18 @@ static void request_give(struct connection *connection, const struct frame *fram
     struct event event = {
         .type = EVENT_REQUEST,
         .clock = frame->clock,
-        .request = {.connection = connection->name,
-                    .request_id = request == NULL ? 0 : requests_id(&node->requests, request),
-                    .node = connection->peer,
-                    .user = user,
-                    .has_old_format = node->directory.formats.active < SEND_MOVES_SINCE,
-                    .is_new_cluster = node->directory.formats.origin >= PROFILES_SINCE,
-                    .keyspace = connection->keyspace,
-                    .message = message},
+        .request =
+            {.connection = connection->name,
+             .request_id = request == NULL ? 0 : requests_id(&node->requests, request),
+             .node = connection->peer,
+             .user = user,
+             .has_old_format = node->directory.formats.active < SEND_MOVES_SINCE,
+             .lacks_format_22 =
+                 node->directory.formats
+                     .active<ENCRYPTION_SINCE, .is_new_cluster = node->directory.formats.origin>
+                         node->directory.formats.active,
+             .keyspace = connection->keyspace,
+             .message = message},
     };
     if (id_is_zero(&user)) { /* a user's is denied, and recorded as that */
         audit_bulk(connection, message);

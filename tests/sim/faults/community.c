@@ -7,6 +7,7 @@
 #include "proto/act.h"
 #include "proto/change.h"
 #include "proto/content.h"
+#include "proto/encryption.h"
 #include "proto/report.h"
 #include "proto/wide.h"
 #include "tests/sim/workload/actor.h"
@@ -61,6 +62,9 @@ enum step {
     REPORT,
     DELETE_REPORTED,
     READ_REPORT,
+    ENCRYPT,
+    UNDO_ENCRYPTION,
+    SEND_PLAIN,
     STEPS
 };
 
@@ -150,6 +154,7 @@ static struct message request_of(struct community *community, const struct messa
     case SEND_KEPT:
     case SEND_DELETED:
     case SEND_EXPIRING:
+    case SEND_PLAIN:
         return send_of(community, round->name);
     case SEND_BLOCKED:
         return send_of(community, round->name + 1);
@@ -174,6 +179,11 @@ static struct message request_of(struct community *community, const struct messa
     case SET_DETAILS:
         return REQUEST(CONVERSATION_SET, conversation_set, group, name, .avatar = name,
                        .sets_avatar = true);
+    case ENCRYPT:
+    case UNDO_ENCRYPTION:
+        return REQUEST(CONVERSATION_SET, conversation_set, group, name,
+                       .encryption =
+                           round->step == ENCRYPT ? ENCRYPTION_END_TO_END : ENCRYPTION_PLAIN);
     case GET_DETAILS:
         return REQUEST(CONVERSATION_GET, conversation_get, .conversation = group);
     case BAN:
@@ -324,6 +334,9 @@ static bool success_check(struct community *community, const struct message *ans
     case SEND_IN_FLIGHT:
         return demand(community, community->world->has_wild_clocks,
                       "a message is stored behind a clearing");
+    case UNDO_ENCRYPTION:
+    case SEND_PLAIN:
+        return demand(community, false, "an encrypted conversation accepts plain text");
     case LISTEN_SUSPENDED:
         return demand(community, false, "a suspended user listens");
     default:
@@ -339,7 +352,8 @@ static bool failure_check(struct community *community, const struct message_stat
     round->may_come_late[step] |= status->outcome_unknown;
     if (status->error == ERR_NOT_ALLOWED) {
         return demand(community,
-                      step == ADD_BANNED || step == SEND_BLOCKED || step == SEND_BLOCKED_LATER ||
+                      step == UNDO_ENCRYPTION || step == SEND_PLAIN || step == ADD_BANNED ||
+                          step == SEND_BLOCKED || step == SEND_BLOCKED_LATER ||
                           (step == ADD_AGAIN && round->may_come_late[BAN]),
                       "an allowed request is rejected");
     }

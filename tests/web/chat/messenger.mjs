@@ -102,6 +102,9 @@ await runSteps(browser, {
     await tab.shows(".member strong", ["ann", "ben"]);
     await back();
     await tab.shows("dialog, #details strong", ["Lake trip"]);
+    await tab.shows(".story", ["You created the group", "You renamed the chat to “Lake trip”", "You added cat", "You removed cat"]);
+    assert.equal((await ben.settings({ conversation: group })).encryption, "encrypted");
+    await tab.audit("story");
   },
 
   async "a mention, any reaction and a thread, by keyboard"() {
@@ -282,6 +285,25 @@ await runSteps(browser, {
     await tab.shows(".new + .bubble .text", ["line 0"]);
     const seen = (await inView()).filter(({ text }) => text.startsWith("line"));
     await tab.shows(".unread", [String(BACKLOG - seen.length)]);
+  },
+
+  async "a newcomer to an encrypted group sees one row for its past, and is not offered plain text"() {
+    await ben.createConversation({ conversation: "family", members: ["cat"], title: "Family" });
+    for (const text of ["one", "two", "three"]) await deliver(ben, { to: "family", text });
+    await ben.addMembers({ conversation: "family", members: ["ann"] });
+    await tab.click(".entry", "Family");
+    await tab.shows(".story, .bubble, #choice", ["Earlier messages were encrypted before you joined on this device", "ben added ann"]);
+    await tab.audit("newcomer");
+  },
+
+  async "a conversation that is set to plain says so before its first message"() {
+    await call("host", "CreateConversation", { conversation: "lobby", title: "Lobby", members: ["ann", "cat"], encryption: "ENCRYPTION_PLAIN" });
+    await tab.click(".entry", "Lobby");
+    await tab.shows("textarea, #safety, #choice button", ["Write unencrypted"]);
+    await tab.audit("plain");
+    await tab.click("#plain");
+    await tab.type("textarea", "Hello lobby\n");
+    await tab.shows(STORED, ["Hello lobby"]);
   },
 
   async "an open channel is written to in plain text, but only once the user has chosen that"() {

@@ -57,13 +57,15 @@ static bool print_conversation(struct tool *tool, const char *name, size_t membe
 }
 
 static bool create(struct tool *tool, const char *name, const char *const *members,
-                   size_t member_count, const struct command_settings *settings)
+                   size_t member_count, const struct command_settings *settings, int encryption)
 {
     const struct columba_conversation_new request = {.size = sizeof(request),
                                                      .name = name,
                                                      .members = members,
                                                      .member_count = member_count,
                                                      .by = settings->by,
+                                                     .encryption =
+                                                         (enum columba_encryption)encryption,
                                                      .title = settings->title,
                                                      .avatar = settings->avatar,
                                                      .fields = settings->fields};
@@ -84,6 +86,10 @@ static enum tool_exit create_given(struct tool *tool, char **given,
         given_count++;
     }
     size_t count = given_count + tool->argument_count - 2;
+    int encryption;
+    if (!command_encryption_parse(tool, settings->encryption, &encryption)) {
+        return TOOL_USAGE;
+    }
     if (count == 0 && settings->by == NULL) {
         return tool_wrong(tool, "a conversation needs members: pass --member USER");
     }
@@ -98,7 +104,8 @@ static enum tool_exit create_given(struct tool *tool, char **given,
     for (size_t i = 0; i < count; i++) {
         members[i] = i < given_count ? given[i] : tool->arguments[2 + i - given_count];
     }
-    result = create(tool, tool->arguments[1], members, count, settings) ? TOOL_DONE : TOOL_FAILED;
+    result = create(tool, tool->arguments[1], members, count, settings, encryption) ? TOOL_DONE
+                                                                                    : TOOL_FAILED;
     free((void *)members);
     return result;
 }
@@ -120,7 +127,8 @@ static void print_kept(uint32_t seconds)
     printf("kept     %u%c\n", seconds / units[i].seconds, units[i].unit);
 }
 
-static void print_shown(struct tool *tool, const struct columba_conversation *conversation)
+static void print_shown(struct tool *tool, const struct columba_conversation *conversation,
+                        enum columba_encryption encryption)
 {
     if (tool->is_json) {
         json_t *shown = json_pack(
@@ -133,6 +141,10 @@ static void print_shown(struct tool *tool, const struct columba_conversation *co
             "may_send", command_who_name(conversation->may_send), "may_add",
             command_who_name(conversation->may_add), "retention_s",
             (json_int_t)conversation->retention_s);
+        if (encryption != COLUMBA_ENCRYPTION_UNSET) {
+            json_object_set_new(shown, "encryption",
+                                json_string(command_encryption_name(encryption)));
+        }
         tool_print_json(tool, details_add_json(shown, conversation->avatar, conversation->fields));
         return;
     }
@@ -151,6 +163,9 @@ static void print_shown(struct tool *tool, const struct columba_conversation *co
     printf("history  from %s\nsend     %s\nadd      %s\n",
            command_history_name(conversation->history), command_who_name(conversation->may_send),
            command_who_name(conversation->may_add));
+    if (encryption != COLUMBA_ENCRYPTION_UNSET) {
+        printf("messages %s\n", command_encryption_name(encryption));
+    }
     if (conversation->retention_s > 0) {
         print_kept(conversation->retention_s);
     }
@@ -162,7 +177,7 @@ static bool show(struct tool *tool, const char *name, const char *reader)
     struct columba_future *got = columba_conversation_get(tool->client, name, NULL);
     bool is_done = tool_wait(tool, got, "reading conversation %s", name);
     if (is_done) {
-        print_shown(tool, columba_future_conversation(got));
+        print_shown(tool, columba_future_conversation(got), columba_future_encryption(got, 0));
     }
     columba_future_destroy(got);
     return is_done;
@@ -353,6 +368,7 @@ struct conversation_options {
     char *may_send;
     char *may_add;
     char *retention;
+    char *encryption;
     char *title;
     struct details_options details;
 };
@@ -373,6 +389,7 @@ static enum tool_exit run_set(struct tool *tool, const struct conversation_optio
                                    .history = options->history,
                                    .may_send = options->may_send,
                                    .may_add = options->may_add,
+                                   .encryption = options->encryption,
                                    .retention = options->retention});
 }
 
@@ -386,6 +403,9 @@ static const char *misplaced(const struct conversation_options *options, const c
     if (strcmp(what, "set") != 0 && strcmp(what, "create") != 0 &&
         (options->title || options->details.avatar || options->details.fields)) {
         return "--title, --avatar and --field apply only to conversation create and set";
+    }
+    if (options->encryption && !is_set && strcmp(what, "create") != 0) {
+        return "--encryption applies only to conversation create and set";
     }
     if (!is_set &&
         (options->history || options->may_send || options->may_add || options->retention)) {
@@ -412,6 +432,7 @@ static enum tool_exit run(struct tool *tool, const struct conversation_options *
     if (strcmp(what, "create") == 0) {
         return create_given(tool, given,
                             &(struct command_settings){.by = by,
+                                                       .encryption = options->encryption,
                                                        .title = options->title,
                                                        .avatar = options->details.avatar,
                                                        .fields = options->details.fields});
@@ -465,6 +486,8 @@ enum tool_exit conversation_command(struct tool *tool, int argc, const char **ar
          "set: who may add members: all or admins", "WHO"},
         {"retention", 0, POPT_ARG_STRING, &given.retention, 0,
          "set: how long new messages are kept: 24h, 30d or forever", "TIME"},
+        {"encryption", 0, POPT_ARG_STRING, &given.encryption, 0,
+         "create, set: which messages it accepts: plain, or encrypted, which is permanent", "KIND"},
         {"title", 0, POPT_ARG_STRING, &given.title, 0, "set the title; '' removes it", "TITLE"},
         details_avatar_option(&given.details),
         details_field_option(&given.details),
@@ -482,6 +505,7 @@ enum tool_exit conversation_command(struct tool *tool, int argc, const char **ar
     free(given.may_send);
     free(given.may_add);
     free(given.retention);
+    free(given.encryption);
     for (size_t i = 0; given.members && given.members[i]; i++) {
         free(given.members[i]);
     }

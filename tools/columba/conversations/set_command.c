@@ -39,6 +39,18 @@ static bool word_number(struct tool *tool, const char *option, const char *given
     return true;
 }
 
+static const char *const encryption_names[] = {"unset", "plain", "encrypted"};
+
+const char *command_encryption_name(enum columba_encryption setting)
+{
+    return setting <= COLUMBA_ENCRYPTION_ENCRYPTED ? encryption_names[setting] : "other";
+}
+
+bool command_encryption_parse(struct tool *tool, const char *given, int *out_setting)
+{
+    return word_number(tool, "--encryption", given, encryption_names, out_setting);
+}
+
 /* False: said. */
 static bool retention_number(struct tool *tool, const char *given, uint32_t *out_s)
 {
@@ -58,35 +70,37 @@ static bool retention_number(struct tool *tool, const char *given, uint32_t *out
 enum tool_exit command_set(struct tool *tool, const char *conversation,
                            const struct command_settings *settings)
 {
-    int history, may_send, may_add;
+    int history, may_send, may_add, encryption;
     uint32_t retention_s;
     enum tool_exit result;
     if (!word_number(tool, "--history", settings->history, history_names, &history) ||
         !word_number(tool, "--may-send", settings->may_send, who_names, &may_send) ||
         !word_number(tool, "--may-add", settings->may_add, who_names, &may_add) ||
+        !command_encryption_parse(tool, settings->encryption, &encryption) ||
         !retention_number(tool, settings->retention, &retention_s)) {
         return TOOL_USAGE;
     }
     if (!settings->title && !settings->avatar && !settings->fields &&
-        history + may_send + may_add == 0 && retention_s == 0) {
+        history + may_send + may_add + encryption == 0 && retention_s == 0) {
         return tool_wrong(tool,
                           "nothing to set: pass --history, --may-send, --may-add, --retention, "
-                          "--title, --avatar or --field");
+                          "--encryption, --title, --avatar or --field");
     }
     if (!tool_connect(tool, &result)) {
         return result;
     }
-    const struct columba_conversation_change change = {.size = sizeof(change),
-                                                       .avatar = settings->avatar,
-                                                       .fields = settings->fields,
-                                                       .by = settings->by,
-                                                       .conversation = conversation,
-                                                       .title = settings->title,
-                                                       .history =
-                                                           (enum columba_history_from)history,
-                                                       .may_send = (enum columba_who)may_send,
-                                                       .may_add = (enum columba_who)may_add,
-                                                       .retention_s = retention_s};
+    const struct columba_conversation_change change = {
+        .size = sizeof(change),
+        .avatar = settings->avatar,
+        .fields = settings->fields,
+        .by = settings->by,
+        .conversation = conversation,
+        .title = settings->title,
+        .history = (enum columba_history_from)history,
+        .may_send = (enum columba_who)may_send,
+        .may_add = (enum columba_who)may_add,
+        .encryption = (enum columba_encryption)encryption,
+        .retention_s = retention_s};
     struct columba_future *set = columba_conversation_set(tool->client, &change, NULL);
     bool is_done = tool_wait(tool, set, "changing the settings of %s", conversation);
     if (is_done && tool->is_json) {

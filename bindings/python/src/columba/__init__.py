@@ -20,6 +20,7 @@ from ._models import (
     Person,
     Status,
     StoredMessage,
+    Story,
     View,
     direct,
     user_id,
@@ -36,5 +37,5 @@ __all__ = [
     "Error", "Event", "Field", "File", "InboxEntry", "Member", "Membership", "Message",
     "MessageType", "Notice", "Outcome", "Person", "Presence", "Profile", "Record", "Row", "Status",
     "Report", "ReportVersion", "StoredFile",
-    "StoredColumn", "StoredMessage", "Value", "View", "direct", "user_id",
+    "StoredColumn", "StoredMessage", "Story", "Value", "View", "direct", "user_id",
 ]

@@ -1,6 +1,6 @@
 """A user's pins, contact rules, inbox settings and devices, for clients and devices alike."""
 
-from dataclasses import dataclass
+from dataclasses import dataclass, field
 from datetime import datetime
 from typing import Literal
 from uuid import UUID
@@ -45,6 +45,7 @@ class Conversation:
     retention: int
     avatar: str
     fields: dict[str, str]
+    encryption: Literal["unset", "plain", "encrypted"] = field(default="unset", kw_only=True)
 
 
 @dataclass(frozen=True)
@@ -69,16 +70,17 @@ def to_presence(c: CData) -> Presence:
     return Presence(c.is_online, to_time(c.last_seen_ms) if c.last_seen_ms else None)
 
 
-def to_conversation(c: CData) -> Conversation:
+def to_conversation(c: CData, encryption: int) -> Conversation:
     return Conversation(
         to_str(c.name), to_str(c.title), enum_name("kind", c.kind), to_time(c.created_at_ms),
         c.is_channel, enum_name("history_from", c.history).removeprefix("from_"),
         enum_name("who", c.may_send), enum_name("who", c.may_add), c.retention_s, to_str(c.avatar),
-        to_fields(c.fields))
+        to_fields(c.fields), encryption=enum_name("encryption", encryption))
 
 
 def copy_conversation(future: CData) -> Conversation:
-    return to_conversation(lib.columba_future_conversation(future))
+    return to_conversation(lib.columba_future_conversation(future),
+                           lib.columba_future_encryption(future, 0))
 
 
 def muted_until_ms(muted: bool | datetime | None) -> int:

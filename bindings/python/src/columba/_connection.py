@@ -110,12 +110,17 @@ class Connection(Resource):
         title: str | None = None,
         avatar: str | None = None,
         fields: Mapping[str, str] | None = None,
+        encryption: Literal["plain", "encrypted"] | None = None,
     ) -> None:
-        """Creates a conversation that the user owns. An existing one only gains missing members."""
+        """Creates a conversation that the user owns. An existing one only gains missing members.
+
+        `encryption` makes the nodes reject messages of the other kind. "encrypted" is permanent.
+        """
         users = names(members)
         await self._request(lib.columba_conversation_create, struct(
             "conversation_new", name=name, members=users, member_count=len(users), by=self.user,
-            title=title, avatar=avatar, fields=c_fields(fields)))
+            title=title, avatar=avatar, fields=c_fields(fields),
+            encryption=encryption and c_enum("ENCRYPTION", encryption)))
 
     @operation
     async def update_conversation(
@@ -129,6 +134,7 @@ class Connection(Resource):
         may_add: Literal["all", "admins"] | None = None,
         history_from: Literal["start", "joining"] | None = None,
         retention: int | None = None,
+        encryption: Literal["plain", "encrypted"] | None = None,
     ) -> None:
         """Changes the settings that are given. `retention` is in seconds; 0 keeps messages.
 
@@ -140,6 +146,7 @@ class Connection(Resource):
             may_send=may_send and c_enum("WHO", may_send),
             may_add=may_add and c_enum("WHO", may_add),
             history=history_from and c_enum("HISTORY_FROM", history_from),
+            encryption=encryption and c_enum("ENCRYPTION", encryption),
             retention_s=RETENTION_FOREVER if retention == 0 else retention))
 
     @operation

@@ -80,6 +80,7 @@ class BaseDevice(Encryption, Profiles, Reporting):
         keyspace: str | None = None,
         timeout: float = 10,
         allow_moderation: bool = False,
+        trust_plain: bool = False,
     ) -> None:
         """Opens or creates the device `name` of `user` in `folder`. This works offline.
 
@@ -89,7 +90,8 @@ class BaseDevice(Encryption, Profiles, Reporting):
         If the folder has no identity yet, `token` is exchanged for one, which blocks and needs a
         node. `passphrase` encrypts the keys and messages in the folder. With `encrypted=False`
         the nodes can read what the device sends. With `allow_moderation`, the server can remove
-        encrypted messages from the device. The other arguments are those of Client.
+        encrypted messages from the device. With `trust_plain`, it writes without encryption where
+        the nodes report the setting "plain". The other arguments are those of Client.
         """
         if token and gateway and jwt is None:
             raise Error("INVALID", "a gateway needs jwt=; token= is only for a sign-up token")
@@ -121,14 +123,14 @@ class BaseDevice(Encryption, Profiles, Reporting):
             if name == "python" and gateway and jwt and not (named or identity_file) and is_new:
                 self.name = create_name(Path(folder))
             self._supply_jwts(jwt)
-            self._open_files(Path(folder), passphrase, encrypted, allow_moderation)
+            self._open_files(Path(folder), passphrase, encrypted, allow_moderation, trust_plain)
         except BaseException:
             self._driver.resources.close()
             raise
         self._start()
 
     def _open_files(self, folder: Path, passphrase: str | None, encrypted: bool,
-                    allow_moderation: bool) -> None:
+                    allow_moderation: bool, trust_plain: bool) -> None:
         client, on_close = self._driver.client, self._driver.resources.callback
         owner = {"user": self.user, "device": self.name, "passphrase": passphrase}
         if encrypted:
@@ -137,7 +139,8 @@ class BaseDevice(Encryption, Profiles, Reporting):
                 **owner))
             on_close(lib.columba_secure_close, self._secure)
         self._store = open_handle(lib.columba_store_open, client, struct(
-            "store_new", path=folder / "store", secure=self._secure, **owner))
+            "store_new", path=folder / "store", secure=self._secure,
+            flags=lib.COLUMBA_STORE_TRUSTS_PLAIN if trust_plain else 0, **owner))
         on_close(lib.columba_store_close, self._store)
         self._incoming = lib.columba_store_incoming(self._store, 1)
         on_close(lib.columba_list_destroy, self._incoming)
@@ -412,16 +415,18 @@ class BaseDevice(Encryption, Profiles, Reporting):
     @operation
     async def history(
         self, conversation: str, *, limit: int = 50, fetch: bool = False,
-        around: int | UUID | None = None,
+        around: int | UUID | None = None, with_story: bool = False,
     ) -> list[StoredMessage]:
         """The newest messages on the device, newest first. `fetch` first loads missing ones.
 
         With `around`, a message's number or id, half of them are newer than that message.
+        `with_story` adds rows that say who joined, left or renamed the conversation.
         """
         name = c_string(conversation)
         if fetch:  # the store would retry an unknown conversation without saying so
             await self._request(lib.columba_conversation_get, name)
-        with self._list(lib.columba_store_messages, name, row_limit(limit)) as rows:
+        function = lib.columba_store_story if with_story else lib.columba_store_messages
+        with self._list(function, name, row_limit(limit)) as rows:
             self._center(rows, around)
             if fetch and not await self._driver.until(lambda: not self._has_gaps(rows),
                                                       self._timeout):
@@ -454,14 +459,16 @@ class BaseDevice(Encryption, Profiles, Reporting):
 
     @stream
     async def watch(
-        self, conversation: str, *, limit: int = 50, timeout: float | None = None
+        self, conversation: str, *, limit: int = 50, timeout: float | None = None,
+        with_story: bool = False,
     ) -> AsyncIterator[View]:
         """Yields the newest messages now and after each change, until none comes for `timeout` s.
 
         Changes are messages, edits, deletions, reactions, pins, receipts and typing. A new
         encrypted message can appear with a `problem` first, and with its text in a later view.
         """
-        rows = self._list(lib.columba_store_messages, c_string(conversation), row_limit(limit))
+        function = lib.columba_store_story if with_story else lib.columba_store_messages
+        rows = self._list(function, c_string(conversation), row_limit(limit))
         ffi.gc(rows, None)  # the collector would destroy it without the lock
 
         def typing() -> str:

@@ -90,6 +90,19 @@ class Message:
 
 
 @dataclass(frozen=True)
+class Story:
+    """What the row's sender did. "earlier" stands for encrypted messages from before this device.
+
+    `users` names up to 100 of the `total` affected. `title` is the new one, if it is known.
+    """
+
+    kind: Literal["created", "joined", "left", "renamed", "encrypted", "earlier"]
+    users: list[str]
+    total: int
+    title: str
+
+
+@dataclass(frozen=True)
 class StoredMessage(Message):
     """A message in a device store, where `number` identifies it. `id` is zero until it is sent."""
 
@@ -98,6 +111,8 @@ class StoredMessage(Message):
     failure: Error | None
     moderated: bool = field(default=False, kw_only=True)
     """It was deleted by a backend or an admin, and not by its sender."""
+    story: Story | None = field(default=None, kw_only=True)
+    """It is no message, but a row that `with_story` has added."""
 
 
 @dataclass(frozen=True)
@@ -237,6 +252,11 @@ def to_message(c: CData, conversation: str) -> Message:
     )
 
 
+def to_story(c: CData) -> Story:
+    return Story(enum_name("story_kind", c.kind), list(map(to_str, items(c.users, c.user_count))),
+                 c.total, to_str(c.title))
+
+
 def to_stored_message(c: CData, conversation: CData) -> StoredMessage:
     return StoredMessage(
         **vars(to_message(c.message, to_str(conversation.name))),
@@ -244,6 +264,7 @@ def to_stored_message(c: CData, conversation: CData) -> StoredMessage:
         state=enum_name("message_state", c.state),
         failure=make_error(c.failure, c.failure_text) if c.failure else None,
         moderated=c.is_moderated,
+        story=to_story(c.story) if c.story else None,
     )
 
 

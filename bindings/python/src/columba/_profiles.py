@@ -36,7 +36,8 @@ def copy_profiles(future: CData) -> dict[str, Profile]:
 
 def copy_conversations(future: CData) -> dict[str, Conversation]:
     found = lib.columba_future_conversations(future)
-    return {to_str(c.name): to_conversation(c) for c in items(found.conversations, found.count)}
+    return {to_str(c.name): to_conversation(c, lib.columba_future_encryption(future, i))
+            for i, c in enumerate(items(found.conversations, found.count))}
 
 
 class Profiles(Account):

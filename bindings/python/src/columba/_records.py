@@ -20,6 +20,7 @@ CHOICES = {
     "kind": ["", "direct", "group", "broadcast"],
     "history": ["", "start", "joining"],
     "may_send": ["", "all", "admins"],
+    "encryption": ["", "plain", "encrypted"],
     "may_add": ["", "all", "admins"],
     "role": ["", "member", "admin", "owner"],
     "membership": ["", "left", "joined", "joined_before_channel"],

@@ -34,7 +34,7 @@ export interface OfflineMethods {
   block: Call<{ user: string; blocked: boolean }>;
   /**
    * Lets this device write to a conversation without encryption, as large channels and members without devices need.
-   * Call it before the first `send` there. NOT_ALLOWED: the conversation is already encrypted.
+   * Messages that are already queued stay encrypted. NOT_ALLOWED: the conversation is already encrypted.
    */
   allowPlain: Call<{ conversation: string; allowed: boolean }>;
   /** The name of the direct conversation with a user. */
@@ -58,7 +58,7 @@ export interface OnlineMethods {
    * no recipient has a device.
    */
   flush: BareCall<Status>;
-  createConversation: Call<Members & { title?: string } & Partial<Details>>;
+  createConversation: Call<Members & { title?: string } & Partial<Details> & Pick<GroupSettings, "encryption">>;
   updateConversation: Call<{ conversation: string; title?: string } & Partial<Details & GroupSettings>>;
   /** `channel` is set for a large conversation, which has no typing events. */
   settings: Call<{ conversation: string }, GroupSettings & { channel: boolean }>;

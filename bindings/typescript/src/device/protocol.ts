@@ -12,6 +12,7 @@ export interface Settings {
   passphrase?: string;
   timeoutMs?: number;
   allowModeration?: boolean;
+  trustPlain?: boolean;
 }
 
 /** Ids rise in the order of sending. */

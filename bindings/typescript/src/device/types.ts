@@ -26,6 +26,8 @@ export interface DeviceOptions extends Partial<DeviceName> {
   timeoutMs?: number;
   /** Lets the servers remove encrypted messages from this device, as BackendService's RemoveMessage does. Give it in every tab. */
   allowModeration?: boolean;
+  /** Writes without encryption where the nodes report the setting "plain", unless the device knows the conversation as encrypted. */
+  trustPlain?: boolean;
   /** A hidden tab releases the device, and its calls wait until it is visible. Set it on iOS, which suspends tabs without notice. */
   pauseWhenHidden?: boolean;
   /** Called at first, and after each change. The default logs errors. */
@@ -134,7 +136,22 @@ export interface Message {
   mediaUrl?: string;
   attachment?: Attachment;
   reactions: { text: string; count: number; own: boolean }[];
+  /** Set for a row that `withStory` has added. `sender` did it, or a backend if that is empty. */
+  story?: Story;
 }
+
+export interface Story {
+  /** "earlier" stands for encrypted messages from before the user or this device joined. */
+  kind: "created" | "joined" | "left" | "renamed" | "encrypted" | "earlier";
+  /** Up to 100 of the `total` affected. */
+  users: string[];
+  total: number;
+  /** The new one, if it is known. */
+  title: string;
+}
+
+/** The only kind of message that the nodes accept in a conversation. "encrypted" is permanent. */
+export type Encryption = "plain" | "encrypted";
 
 export interface Conversation extends Details {
   name: string;
@@ -154,6 +171,8 @@ export interface Conversation extends Details {
   newest?: Message;
   direct: boolean;
   encrypted: boolean;
+  /** Absent if it is not set, or not known yet. */
+  encryption?: Encryption;
   archived: boolean;
   pinned: boolean;
   markedUnread: boolean;
@@ -169,7 +188,7 @@ export type Query = {
   maxRows?: number;
 } & (
   | { kind: "inbox" | "requests" }
-  | { kind: "messages"; conversation: string }
+  | { kind: "messages"; conversation: string; withStory?: boolean }
   /** The nodes say which messages are pinned, so an offline device reports none, and `hasMore`. */
   | { kind: "pinned"; conversation: string }
   /** The direct replies to the message with this number. */
@@ -250,6 +269,7 @@ export interface GroupSettings {
   history: "all" | "sinceJoining";
   /** 0 keeps messages. */
   retentionSeconds: number;
+  encryption?: Encryption;
 }
 
 /** With "asks", the other user's conversations arrive as message requests. "unset" leaves it to the rule for strangers. */

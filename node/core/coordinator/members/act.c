@@ -283,6 +283,7 @@ static void owner_looked(struct core *core, struct op *op)
     }
     uint64_t seen = op->load->version > act->version ? op->load->version : act->version;
     act->kind = ACT_ROLE;
+    act->is_erasure = false;
     act->role = MEMBER_OWNER;
     act->by = slice_of(NULL, 0);
     act->subjects[0] = act->heir; /* in the place of who gave it up */
@@ -552,6 +553,9 @@ static void emptiness_known(struct core *core, struct op *op)
 static void act_decide(struct core *core, struct op *op)
 {
     COLUMBA_ASSERT(op->load->found);
+    if (op->act->is_erasure && (op->act->is_pair || !op->act->subjects[0].was.is_in)) {
+        op->act->kind = ACT_SET; /* nobody can be removed, but devices have the messages */
+    }
     struct act_verdict verdict = act_judge(op->act);
     if (verdict.error != COLUMBA_OK) {
         act_refuse(core, op, &verdict);
@@ -723,6 +727,8 @@ static void conversation_loaded(struct core *core, struct op *op)
     } else if (op->load->found) {
         act->is_pair = pair_is_named(op->load->name);
         act->may_add = op->load->may_add;
+        act->encryption = op->load->encryption;
+        act->has_other_title = !slice_equal(op->load->title, act->settings.title);
         act->has_blocked = op->load->has_blocked;
         if (act->kind == ACT_SET && act->settings.has_avatar) {
             file_check_schedule(core, &act->conversation, op->load->avatar, act->settings.avatar);

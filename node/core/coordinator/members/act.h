@@ -27,6 +27,7 @@
 #include "node/core/coordinator/members/member_row.h"
 #include "node/core/machine/latch.h"
 #include "proto/act.h"
+#include "proto/encryption.h"
 
 /* Somebody whom the act concerns. */
 struct act_subject {
@@ -48,6 +49,7 @@ struct act_settings {
     uint8_t history;    /* enum history_from */
     uint8_t may_send;   /* enum who_may */
     uint8_t may_add;
+    uint8_t encryption;
     uint32_t retention_s; /* RETENTION_FOREVER: none any more */
 };
 
@@ -76,14 +78,18 @@ struct act {
     struct act_settings settings;
     /* Nothing but a new version, if the conversation exists: everybody reads the members anew. */
     bool only_confirms;
+    /* Of a REMOVE: its one user's messages are erased. It needs cluster format 22. */
+    bool is_erasure;
 
     /* Of the conversation as it was. */
-    bool is_pair;        /* a direct conversation of two users, for good (proto/pair.h) */
-    bool has_blocked;    /* it is direct, and one user has blocked the other */
-    uint8_t may_add;     /* enum who_may */
-    uint64_t reads_from; /* of who is added */
-    bool is_empty;       /* it exists, and everybody has left */
-    uint64_t last_sent;  /* the highest stamp of its newest messages; 0: not read */
+    bool is_pair;     /* a direct conversation of two users, for good (proto/pair.h) */
+    bool has_blocked; /* it is direct, and one user has blocked the other */
+    uint8_t may_add;  /* enum who_may */
+    uint8_t encryption;
+    uint64_t reads_from;  /* of who is added */
+    bool has_other_title; /* than the one in `settings` */
+    bool is_empty;        /* it exists, and everybody has left */
+    uint64_t last_sent;   /* the highest stamp of its newest messages; 0: not read */
 
     uint64_t version;
     bool is_told;

@@ -66,6 +66,9 @@ static void settings_cells(const struct act *act, struct row_writer *row)
         cell_put(row, COLUMN_CONVERSATION_FIELDS, act->version, settings->fields.data,
                  settings->fields.size);
     }
+    if (settings->encryption != ENCRYPTION_UNSET) {
+        cell_put(row, COLUMN_CONVERSATION_ENCRYPTION, 0, &settings->encryption, 1);
+    }
 }
 
 /* The row of the conversation, as far as the act changes it. */
@@ -96,6 +99,9 @@ static void conversation_row(const struct core *core, const struct act *act,
     }
     if (outcome->is_new || !act->creates) { /* else any member could set them */
         settings_cells(act, &row);
+    }
+    if (act->kind == ACT_SET && act->settings.encryption > act->encryption) {
+        cell_put(&row, COLUMN_CONVERSATION_ENCRYPTION_CHANGED, 0, version, 8);
     }
     COLUMBA_ASSERT(act->version != 0 && !row.writer.failed);
     row_put(packed, TABLE_CONVERSATION, slice_of(NULL, 0), &row);
@@ -220,13 +226,28 @@ static size_t pack_bytes(const struct act *act)
     return size;
 }
 
+static uint8_t flags_of(const struct act *act)
+{
+    const struct act_settings *settings = &act->settings;
+    uint8_t flags = act->is_erasure ? ACT_ERASES : 0;
+    if (act->kind == ACT_SET && settings->has_title && act->has_other_title) {
+        flags |= ACT_RENAMES;
+    }
+    if (act->kind == ACT_SET && settings->encryption == ENCRYPTION_END_TO_END &&
+        act->encryption != ENCRYPTION_END_TO_END) {
+        flags |= ACT_ENCRYPTS;
+    }
+    return flags;
+}
+
 bool act_record_make(struct op *op, const struct act *act, struct act_record *out_record)
 {
     uint8_t role = act->kind == ACT_REMOVE && act->takes_owner ? MEMBER_OWNER : act->role;
-    struct act_record record = {.kind = act->kind, .role = role, .by = act->by};
+    struct act_record record = {
+        .kind = act->kind, .role = role, .flags = flags_of(act), .by = act->by};
     uint8_t *users = op_allocate(op, act->subject_count * (size_t)ID_BYTES + 1);
     for (uint32_t i = 0; users != NULL && i < act->subject_count; i++) {
-        if (act_changes(act, &act->subjects[i])) {
+        if (act->is_erasure || act_changes(act, &act->subjects[i])) {
             memcpy(users + record.user_count++ * (size_t)ID_BYTES, act->subjects[i].user.bytes,
                    ID_BYTES);
         }
@@ -255,7 +276,7 @@ static bool bans_note(struct op *op, struct act_note *note)
 
 bool act_note(struct core *core, struct op *op, struct message_status status)
 {
-    if (!core->config.notes_acts) {
+    if (!core->config.notes_acts || op->act->kind == ACT_SET) {
         return true;
     }
     const struct act *act = op->act;

@@ -82,7 +82,7 @@ static struct act_verdict subjects_judge(const struct act *act)
             found.changes |= act_changes_ban(act, subject);
             continue;
         }
-        bool is_there = act->kind == ACT_ADD ||
+        bool is_there = act->kind == ACT_ADD || act->kind == ACT_SET ||
                         (act->kind == ACT_REMOVE ? subject->was.is_known : subject->was.is_in);
         if (!is_there) {
             return verdict(ERR_NOT_A_MEMBER, "is not in the conversation", subject);
@@ -180,6 +180,19 @@ struct act_verdict act_judge(const struct act *act)
     }
     if (act->ban == BAN_SET && act_subject_find(act, &act->actor) != NULL) {
         return verdict(ERR_INVALID, "users cannot ban themselves: leave instead", NULL);
+    }
+    const uint8_t encryption = act->settings.encryption;
+    if (encryption != ENCRYPTION_UNSET && encryption < act->encryption) {
+        return verdict(
+            ERR_NOT_ALLOWED,
+            "the conversation is permanently encrypted: create another for plain messages", NULL);
+    }
+    /* Unlike a title it is not ignored, because the caller would rely on it. */
+    if (act->creates && encryption > act->encryption) {
+        return verdict(
+            ERR_NOT_ALLOWED,
+            "the conversation exists with another encryption setting: change that setting instead",
+            NULL);
     }
     struct act_verdict found = subjects_judge(act);
     if (found.error != COLUMBA_OK || !found.changes) {

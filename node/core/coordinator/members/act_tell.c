@@ -9,6 +9,7 @@
 struct telling {
     struct fanout_order order;
     fanout_done *at_end;
+    bool is_erasure;
     struct channel_leave leave;
 };
 
@@ -50,7 +51,7 @@ static void telling_fan_out(struct core *core, struct op *op)
     uint32_t member_count = load->count;
     if (load->is_channel) {
         members = &order->conversation; /* its log */
-        member_count = order->subject_count == 0 ? 1 : 0;
+        member_count = order->subject_count == 0 || telling->is_erasure ? 1 : 0;
     }
     order->is_channel = load->is_channel;
     order->newest_act = load->version;
@@ -110,6 +111,7 @@ void act_tell(struct core *core, struct op *op, const struct id *conversation, u
         return;
     }
     telling->at_end = at_end;
+    telling->is_erasure = (record->flags & ACT_ERASES) != 0;
     telling->order = (struct fanout_order){
         .kind = HAPPENED_ACT,
         .conversation = *conversation,
@@ -117,7 +119,7 @@ void act_tell(struct core *core, struct op *op, const struct id *conversation, u
         .sender = record->by.size > 0 ? id_of_name_beside(conversation, ID_USER, record->by)
                                       : (struct id){{0}},
         .subjects = (const struct id *)(const void *)subjects.data,
-        .subject_count = record->user_count,
+        .subject_count = record->kind == ACT_SET ? 0 : record->user_count,
         .subject_kind = subject_kind_of(record)};
     op->request = telling;
     /* Read at the keyspace's level: whoever is told finds a quorum that has the act. */

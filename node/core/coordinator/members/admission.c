@@ -215,6 +215,7 @@ static void admission_loaded(struct core *core, struct op *op)
     admission->membership_version = load->version;
     admission->only_admins_send = load->may_send == ADMINS_MAY;
     admission->has_blocked = load->has_blocked;
+    admission->encryption = load->encryption;
     admission->cleared_by_any = load->cleared;
     admission->is_pair = pair_is_named(load->name);
     admission->retention_s = members_retention(core, &load->conversation, load->retention_s);
@@ -270,6 +271,7 @@ static bool admission_cached(struct core *core, struct op *op)
     admission->membership_version = members->version;
     admission->only_admins_send = members->only_admins_send;
     admission->has_blocked = members->has_blocked;
+    admission->encryption = members->encryption;
     admission->cleared_by_any = members->cleared;
     admission->is_pair = members->is_pair;
     admission->retention_s = members_retention(core, &members->id, members->retention_s);
@@ -322,6 +324,25 @@ static bool waits_for_other(struct core *core, struct op *op)
         }
     }
     return false;
+}
+
+bool admission_check_encryption(struct core *core, struct op *op, enum encryption kind)
+{
+    struct admission *admission = op->admission;
+    COLUMBA_ASSERT(op->status.error == COLUMBA_OK);
+    const char *problem = encryption_problem(admission->encryption, kind);
+    if (problem == NULL) {
+        return true;
+    }
+    /* A rejected text reaches no replica, so none would correct the cache. */
+    if (admission->encryption == ENCRYPTION_PLAIN && !admission->load_confirms) {
+        admission->load_confirms = true;
+        members_load(core, op, &admission->conversation,
+                     level_reads(core, &admission->conversation), admission_loaded);
+        return false;
+    }
+    op->status = (struct message_status){.error = ERR_NOT_ALLOWED, .text = slice_of_text(problem)};
+    return true;
 }
 
 void admission_begin(struct core *core, struct op *op, const struct id *conversation,

@@ -12,6 +12,7 @@
 #define COLUMBA_NODE_CORE_COORDINATOR_ADMISSION_H
 
 #include "node/core/machine/op.h"
+#include "proto/encryption.h"
 
 enum admission_wants {
     ADMIT_MEMBER = 0, /* to be in it is enough */
@@ -33,6 +34,7 @@ struct admission {
     uint64_t membership_version; /* at which the members were loaded */
     bool only_admins_send;
     bool has_blocked;
+    uint8_t encryption;   /* the setting */
     bool is_blocked;      /* the user is, in a direct conversation; known where its row was read */
     bool is_erased;       /* the conversation, or the user's membership */
     uint32_t retention_s; /* of what is sent there; 0: for ever */
@@ -55,5 +57,8 @@ struct admission {
  */
 void admission_begin(struct core *core, struct op *op, const struct id *conversation,
                      const struct id *user, enum admission_wants wants, op_next *next);
+/* After an admission that was OK: does the conversation take a text of this kind? True: op->status
+ * says so. False: the setting may be outdated, and `next` is called again when it has been read. */
+bool admission_check_encryption(struct core *core, struct op *op, enum encryption kind);
 
 #endif

@@ -92,6 +92,8 @@ static void setting_take(struct members_load *load, const struct cell *cell)
         load->may_send = value;
     } else if (cell->column == COLUMN_CONVERSATION_MAY_ADD) {
         load->may_add = value;
+    } else if (cell->column == COLUMN_CONVERSATION_ENCRYPTION) {
+        load->encryption = value;
     } else if (cell->column == COLUMN_CONVERSATION_RETENTION) {
         load->retention_s = cell->value.size == 4 ? bytes_get_u32_be(cell->value.data) : 0;
     }
@@ -259,6 +261,7 @@ static void load_finish(struct core *core, struct op *op)
             members_cache_put(&core->members, &load->conversation, load->version, load->is_channel,
                               load->users, load->is_channel ? 0 : load->count);
         if (members != NULL) {
+            members->encryption = load->encryption;
             members->only_admins_send = load->may_send == ADMINS_MAY;
             members->has_blocked = load->has_blocked;
             members->cleared = load->cleared;

@@ -44,6 +44,7 @@ struct members_load {
     uint8_t history;  /* enum history_from */
     uint8_t may_send; /* enum who_may */
     uint8_t may_add;
+    uint8_t encryption;     /* proto/encryption.h */
     bool has_blocked;       /* one of the two has blocked the other */
     struct id cleared;      /* the newest message that a member of a group has cleared */
     uint32_t retention_s;   /* of what is sent; 0: for ever */

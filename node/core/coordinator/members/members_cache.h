@@ -23,8 +23,9 @@ struct members {
     uint64_t version;
     struct id cleared; /* members.h */
     bool is_channel;   /* more members than are fanned out to; `users` is then empty */
-    bool only_admins_send;
-    bool has_blocked;
+    bool only_admins_send : 1;
+    bool has_blocked : 1;
+    uint8_t encryption;     /* proto/encryption.h */
     bool is_pair;           /* proto/pair.h */
     uint32_t retention_s;   /* the conversation's own, without its keyspace's; 0: for ever */
     uint64_t channel_since; /* … by this act, so that they follow it; 0: by their number alone */

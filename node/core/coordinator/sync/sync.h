@@ -24,14 +24,15 @@
 
 struct sync_item {
     struct session_event event;
-    bool is_hidden;        /* not told */
-    uint8_t awaits;        /* enum table: which row is read for it next; 0: it has what it needs */
-    struct id subject;     /* that row's id */
-    uint32_t row;          /* a place in sync.rows, from 1; 0: there is none */
-    size_t row_bytes;      /* of that row, for the first that needs it */
-    struct slice record;   /* of a change: proto/change.h */
-    struct act_record act; /* of a membership change; kind 0: none */
-    struct slice names;    /* of its first users: [sized]* */
+    bool is_hidden;      /* not told */
+    uint8_t awaits;      /* enum table: which row is read for it next; 0: it has what it needs */
+    struct id subject;   /* that row's id */
+    uint32_t row;        /* a place in sync.rows, from 1; 0: there is none */
+    size_t row_bytes;    /* of that row, for the first that needs it */
+    struct slice record; /* of a change: proto/change.h */
+    const struct id *erased; /* the user whose messages the act erases, or NULL */
+    struct act_record act;   /* of a membership change; kind 0: none */
+    struct slice names;      /* of its first users: [sized]* */
     /* Where the device is once it has all before this one: of a log. */
     struct session_position before;
 };

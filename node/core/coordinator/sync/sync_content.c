@@ -599,16 +599,18 @@ struct message_sync_event *sync_content_show(struct core *core, const struct syn
             rows[out_events->row_count++] = sync->rows[item->row - 1];
             places[item->row] = out_events->row_count;
         }
-        events[out_events->event_count++] =
-            (struct message_sync_event){.kind = item->event.kind,
-                                        .is_own = item->event.is_own,
-                                        .conversation = item->event.conversation,
-                                        .message = item->event.message,
-                                        .row = places[item->row],
-                                        .act_kind = item->act.kind,
-                                        .user_total = item->act.user_count,
-                                        .user_names = item->names,
-                                        .record = item->record};
+        events[out_events->event_count++] = (struct message_sync_event){
+            .kind = item->event.kind,
+            .is_own = item->event.is_own,
+            .conversation = item->event.conversation,
+            .message = item->event.message,
+            .row = places[item->row],
+            .act_kind = item->act.kind,
+            .act_flags = item->act.flags,
+            .erased = item->erased != NULL ? *item->erased : (struct id){{0}},
+            .user_total = item->act.user_count,
+            .user_names = item->names,
+            .record = item->record};
     }
     out_events->events = events;
     out_events->rows = rows;

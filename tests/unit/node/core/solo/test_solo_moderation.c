@@ -1,6 +1,8 @@
 /* Bans and suspension against late replicas, and input that the library would not send. */
 #include "solo.h"
 
+#include "proto/encryption.h"
+
 #define CLUB conversation_of("club")
 
 static void an_addition_that_surfaces_after_a_ban_admits_nobody(void **state)
@@ -164,6 +166,57 @@ static void no_new_column_is_written_before_the_format_is_active(void **state)
     }
 }
 
+static void the_encryption_setting_waits_for_its_format(void **state)
+{
+    (void)state;
+    const struct message *const requests[] = {
+        MESSAGE(CONVERSATION_CREATE, .conversation_create.encryption = ENCRYPTION_PLAIN),
+        MESSAGE(CONVERSATION_SET, .conversation_set.encryption = ENCRYPTION_END_TO_END)};
+    for (uint64_t i = 0; i < COUNT_OF(requests); i++) {
+        solo_step(&(struct event){.type = EVENT_REQUEST,
+                                  .request = {.connection = 1,
+                                              .request_id = UINT32_MAX + i,
+                                              .node = NODE_NONE,
+                                              .lacks_format_22 = true,
+                                              .message = requests[i]}});
+        assert_int_equal(error_of(solo_answer(UINT32_MAX + i)), ERR_NOT_SUPPORTED);
+    }
+}
+
+static const struct message *secure_send_of(const char *body, const char *media_url)
+{
+    const struct content content = {.type = CONTENT_TYPE_END_TO_END,
+                                    .sender = TEXT("ann"),
+                                    .body = TEXT(body),
+                                    .media_url = TEXT(media_url)};
+    return message_kept(
+        MESSAGE(SEND, .send = {CLUB, id_at(solo.unix_ms, "ann"), .content = content_of(content)}));
+}
+
+static void a_setting_that_another_node_has_changed_decides(void **state)
+{
+    (void)state;
+    conversation_make("club", "ann", NULL);
+    assert_asked(
+        MESSAGE(CONVERSATION_CREATE,
+                .conversation_create = {TEXT("club"), .encryption = ENCRYPTION_END_TO_END}),
+        ERR_NOT_ALLOWED);
+    assert_asked(
+        MESSAGE(CONVERSATION_SET, .conversation_set = {CLUB, .encryption = ENCRYPTION_PLAIN}),
+        COLUMBA_OK);
+    const struct message *early = secure_send_of("readable", "");
+    assert_asked(early, COLUMBA_OK);
+    assert_asked(secure_send_of("\xff", ""), ERR_NOT_ALLOWED);
+    const struct cell encrypted = {COLUMN_CONVERSATION_ENCRYPTION, .value = TEXT("\2")};
+    assert_peer_asked(
+        write_of(PARTITION_CONVERSATION, CLUB, packed_of(TABLE_CONVERSATION, NOTHING, encrypted)),
+        COLUMBA_OK);
+    assert_asked(secure_send_of("\xff", ""), COLUMBA_OK);
+    assert_asked(secure_send_of("readable", ""), ERR_NOT_ALLOWED);
+    assert_asked(secure_send_of("\xff", "columba-file:nodes/0?key=0&hash=0"), ERR_NOT_ALLOWED);
+    assert_asked(early, COLUMBA_OK); /* a retry of what is stored */
+}
+
 static void assert_details(struct slice avatar, struct slice fields, enum columba_error error)
 {
     assert_asked(
@@ -220,6 +273,8 @@ int test_solo_moderation(void)
         TEST(a_block_finds_a_direct_conversation_before_its_first_message),
         TEST(a_message_in_flight_moves_behind_a_clearing),
         TEST(no_new_column_is_written_before_the_format_is_active),
+        TEST(the_encryption_setting_waits_for_its_format),
+        TEST(a_setting_that_another_node_has_changed_decides),
         TEST(details_are_accepted_up_to_their_limits),
     };
     return cmocka_run_group_tests_name("moderation", tests, NULL, NULL);

@@ -59,6 +59,7 @@ class Device private constructor(options: DeviceOptions, deviceName: String?, fi
             "caFile" to options.caFile,
             "timeoutMs" to options.timeoutMs,
             "allowModeration" to options.allowModeration,
+            "trustPlain" to options.trustPlain,
         ),
         options.storeKey,
         ::onEvent,
@@ -112,6 +113,10 @@ class Device private constructor(options: DeviceOptions, deviceName: String?, fi
     /** As [messages], for a screen that scrolls or jumps to a message. */
     fun messages(conversation: String, window: Window): Flow<Page<Message>> =
         watch("messages", window, "conversation" to conversation)
+
+    /** As [messages], with rows that say who joined, left or renamed the conversation: see [Message.story]. */
+    fun story(conversation: String, window: Window = Window()): Flow<Page<Message>> =
+        watch("messages", window, "conversation" to conversation, "withStory" to true)
 
     fun thread(number: Long, window: Window): Flow<Page<Message>> = watch("thread", window, "number" to number)
 
@@ -293,6 +298,23 @@ class Device private constructor(options: DeviceOptions, deviceName: String?, fi
         "avatar" to avatar,
         "fields" to fields,
     )
+
+    /** The same, for one kind of message only. It fails if the conversation exists with another setting. */
+    suspend fun createConversation(
+        conversation: String,
+        encryption: Encryption,
+        members: List<String>,
+        title: String? = null,
+    ) = perform(
+        "createConversation",
+        "conversation" to conversation,
+        "encryption" to encryption.name.lowercase(),
+        "members" to members,
+        "title" to title,
+    )
+
+    suspend fun setEncryption(conversation: String, encryption: Encryption) =
+        perform("updateConversation", "conversation" to conversation, "encryption" to encryption.name.lowercase())
 
     /** Null leaves a setting as it is. A retention of 0 keeps messages. [fields] replaces all fields. */
     suspend fun updateConversation(

@@ -30,4 +30,7 @@ class DeviceOptions(val folder: File, val url: String, val token: TokenSource) {
 
     /** Lets the server remove encrypted messages from this device, as moderators need to. */
     var allowModeration: Boolean = false
+
+    /** Writes without encryption where the nodes report [Encryption.PLAIN], unless the device knows better. */
+    var trustPlain: Boolean = false
 }

@@ -43,6 +43,9 @@ class FutureDevice(val device: Device) : AutoCloseable by device {
     fun messages(conversation: String, window: Window, listener: Consumer<Page<Message>>) =
         listen(device.messages(conversation, window), listener)
 
+    fun story(conversation: String, window: Window, listener: Consumer<Page<Message>>) =
+        listen(device.story(conversation, window), listener)
+
     fun thread(number: Long, window: Window, listener: Consumer<Page<Message>>) =
         listen(device.thread(number, window), listener)
 
@@ -146,6 +149,13 @@ class FutureDevice(val device: Device) : AutoCloseable by device {
     @JvmOverloads
     fun updateSettings(conversation: String, maySend: Who? = null, mayAdd: Who? = null, history: History? = null) =
         start { device.updateSettings(conversation, maySend, mayAdd, history) }
+
+    @JvmOverloads
+    fun createConversation(conversation: String, encryption: Encryption, members: List<String>, title: String? = null) =
+        start { device.createConversation(conversation, encryption, members, title) }
+
+    fun setEncryption(conversation: String, encryption: Encryption) =
+        start { device.setEncryption(conversation, encryption) }
 
     fun leave(conversation: String) = start { device.leave(conversation) }
 

@@ -112,10 +112,24 @@ data class Message(
     /** It was deleted by a backend or an admin, and not by its sender. */
     val moderated: Boolean = false,
 ) {
+    /** Set for a row of [Device.story] that is no message. [sender] did it. */
+    var story: Story? = null
+        internal set
+
     /** [text], parsed, if the type is the application's and the text is JSON. Any member can send any value. */
     val data: JsonElement?
         get() = if (type < APPLICATION_TYPE_MIN) null else runCatching { json.parseToJsonElement(text) }.getOrNull()
 }
+
+/** [EARLIER] stands for encrypted messages from before the user or this device joined. */
+enum class StoryKind { CREATED, JOINED, LEFT, RENAMED, ENCRYPTED, EARLIER }
+
+/** [users] names up to 100 of the [total] affected. [title] is the new one, if it is known. */
+@Serializable
+data class Story(val kind: StoryKind, val users: List<String>, val total: Int, val title: String)
+
+/** The only kind of message that the nodes accept in a conversation. [ENCRYPTED] is permanent. */
+enum class Encryption { PLAIN, ENCRYPTED }
 
 /** As the sender states it: do not use [name] as a path. */
 @Serializable
@@ -150,7 +164,11 @@ data class Conversation(
     val markedUnread: Boolean,
     val left: Boolean,
     val request: Boolean,
-)
+) {
+    /** Null if it is not set, or not known yet. */
+    var encryption: Encryption? = null
+        internal set
+}
 
 /** Newest first. A page of [Device.messages] has its [conversation]. */
 @Serializable
@@ -184,7 +202,11 @@ data class GroupSettings(
     val history: History,
     val retentionSeconds: Long,
     val channel: Boolean,
-)
+) {
+    /** Null if it is not set. */
+    var encryption: Encryption? = null
+        internal set
+}
 
 /** With [ASKS], the other user's conversations arrive as message requests. [UNSET] leaves it to the rule for strangers. */
 enum class ContactRule { UNSET, ALLOWED, ASKS, BLOCKED }
