@@ -25,8 +25,9 @@ static bool list_open(struct bridge_call *call)
     } else if (kind_is(call, "requests")) {
         call->list = columba_store_requests(store, limit);
     } else if (kind_is(call, "messages")) {
-        call->list = (call->input.with_story.flag ? columba_store_story : columba_store_messages)(
-            store, conversation, limit);
+        call->list = call->input.with_story.flag
+                         ? columba_store_story(store, conversation, limit)
+                         : columba_store_messages(store, conversation, limit);
     } else if (kind_is(call, "pinned")) {
         call->list = columba_store_pinned(store, conversation);
     } else if (kind_is(call, "thread")) {

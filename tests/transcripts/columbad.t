@@ -281,7 +281,7 @@ on what each option may be.
   push_url: ""  # 0 to 4096 bytes
   push_secret: ""  # 0 to 128 bytes
   push_format: lines  # lines, json
-  push_silences: user  # user, device
+  push_silences: device  # user, device
   send_check_url: ""  # 0 to 4096 bytes
   send_check_secret: ""  # 0 to 128 bytes
   send_check_timeout: 1s  # 1ms to 2s

@@ -216,9 +216,15 @@ void conversation_allow_plain(struct columba_store *store, const struct id *conv
 static enum encryption guard_requires(struct text_policy *hooks, const struct id *conversation)
 {
     struct columba_store *store = container_of(hooks, struct columba_store, text_policy);
-    database_begin(&store->database, DATABASE_READ);
+    /* The store makes some of its own calls inside a transaction. */
+    const bool is_outside = sqlite3_get_autocommit(store->database.handle) != 0;
+    if (is_outside) {
+        database_begin(&store->database, DATABASE_READ);
+    }
     const struct policy policy = policy_load(store, conversation);
-    if (database_end(&store->database) != COLUMBA_OK || must_encrypt(store, &policy)) {
+    const enum columba_error error =
+        is_outside ? database_end(&store->database) : store->database.error;
+    if (error != COLUMBA_OK || must_encrypt(store, &policy)) {
         return ENCRYPTION_END_TO_END;
     }
     return (enum encryption)policy.setting;

@@ -98,6 +98,7 @@ static void sealed_show(const struct columba_store *store, const struct post *po
 {
     if (message->type == COLUMBA_TYPE_SECURE && message->problem == COLUMBA_ERROR_OK) {
         message->is_encrypted = true;
+        message->media_url = ""; /* it stands outside the ciphertext */
         message->body = "";
         message->body_bytes = 0;
         message->problem = COLUMBA_ERROR_WRONG_KEY;

@@ -262,7 +262,7 @@ static void an_undecided_message_may_turn_out_plain_or_unreadable_whichever_allo
             pass(2 * SECOND);
             assert_int_equal(message_at(0)->message.problem,
                              is_sealed ? COLUMBA_ERROR_WRONG_KEY : COLUMBA_ERROR_OK);
-            assert_false(message_at(0)->message.is_encrypted);
+            assert_int_equal(message_at(0)->message.is_encrypted, is_sealed);
         }
         ground.allocations_left = 0;
     }

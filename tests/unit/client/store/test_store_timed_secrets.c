@@ -359,7 +359,7 @@ static void of_two_versions_the_one_that_was_opened_first_stays_unless_its_sende
     (void)state;
     static const char *const cases[] = {"tU:U", "tT:T", "Tu:T",     "TT:T",     "TU:T bob", "Td:T",
                                         "TD:D", "td:d", "dt:d",     "dT:T",     "dN:d",     "dD:D",
-                                        "Dd:D", "DT:D", "Dt:D",     "tN:n",     "Nt:n",     "NT:T",
+                                        "Dd:D", "DT:D", "Dt:D",     "tN:N",     "Nt:N",     "NT:T",
                                         "TN:T", "nT:T", "TF:T eve", "TG:T eve", "TE:T eve", "TR:T",
                                         "Tf:T", "fT:T", "RT:T",     "DG:D eve"};
     const struct id by = id_of_name(ID_USER, slice_of_text("bob"));

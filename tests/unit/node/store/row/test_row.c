@@ -66,7 +66,7 @@ static void tables_have_these_columns(void **state)
     (void)state;
     static const char golden[] =
         "1/0: 1L1-1 2F0-512 3F8-8 4M8-8 5M8-8 6L4-4 7F8-8 8L0-512 9L1-1 10L1-1 11L1-1 12L0-2048 "
-        "13L0-4128\n"
+        "13L0-4128 14M1-1 15M8-8\n"
         "2/16: 1F0-512 2L1-1 3L8-8 4L8-8 5M16-16 6M16-16 7L16-256 8L1-1 9L0-512 10M16-16\n"
         "3/16: 1F1-69632 2L0-69632 3D1-512 4L0-385i 5L0-4161n 6M16-2491 7L0-0i 8L0-16 9M4-4b\n"
         "4/8: 1F0-69632\n"
