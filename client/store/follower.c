@@ -162,7 +162,7 @@ static void event_keep(struct columba_store *store, const struct columba_future 
         story_keep(store, event);
     }
     if (event->membership != NULL && (event->membership->flags & COLUMBA_MEMBERSHIP_ERASES) != 0) {
-        erased_apply(store, &conversation, &message);
+        erased_apply(store, &conversation, &message, event->membership->version);
     }
     const bool is_signed = store->secure != NULL && event->message.is_encrypted;
     switch (event->type) {

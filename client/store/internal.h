@@ -565,7 +565,7 @@ void conversation_count_to(struct database *database, const struct id *conversat
     " m.conversation = c.id AND m.id > max(c.marker, c.last) AND m.countable = 1"                  \
     " AND m.is_hidden = 0), c.activity, c.muted_until, c.is_archived, c.is_pinned,"                \
     " c.is_marked_unread, c.title, c.other, c.has_left, c.is_request, c.secrecy,"                  \
-    " c.added_by, c.role, c.avatar, c.fields, c.members_version, c.encryption"                     \
+    " c.added_by, c.role, c.avatar, c.fields, c.members_version"                                   \
     " FROM conversation AS c LEFT JOIN message ON message.number = (SELECT number FROM message"    \
     " AS m WHERE m.conversation = c.id AND m.is_hidden = 0 ORDER BY m.id DESC LIMIT 1)"
 /* False: no memory. */

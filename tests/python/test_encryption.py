@@ -111,6 +111,9 @@ def test_plain_needs_the_applications_consent(cluster, device, room):
     ben.flush()
     stored = [each.text for each in cluster.client().history(room)]
     assert stored == ["allowed", "chosen", "trusted"]
+    bot.allow_plain(room, False)
+    with pytest.raises(columba.Error, match="set to plain"):
+        say(bot, room, "secret")
 
 
 def test_the_nodes_cannot_undo_encryption(cluster, device, room, eventually):
@@ -196,3 +199,27 @@ def test_a_file_leaves_with_its_last_message(device, room, tmp_path, eventually)
     eventually(lambda: cached() == 1)
     ben.clear(room)
     assert cached() == 0
+
+
+def test_an_erased_user_leaves_devices_that_opt_in(cluster, device, room, eventually):
+    eve, keeper = device("eve"), device("keeper")
+    places = {"group": room, "left": f"{room} left"}
+    readers = {name: device(name, allow_moderation=True) for name in ["direct", *places]}
+    for name, conversation in places.items():
+        eve.create_conversation(conversation, [readers[name].user, keeper.user])
+        say(eve, conversation, "forget me")
+    eve.send("forget me", to_user=readers["direct"].user)
+    eve.flush()
+    eve.remove_members(places["left"], [eve.user])
+    places["direct"] = columba.direct(eve.user, readers["direct"].user)
+    for reader in *readers.values(), keeper, keeper:
+        assert reader.receive(60).text == "forget me"
+
+    cluster.client().erase_user(eve.user, messages=True)
+    for name, reader in readers.items():
+        eventually(lambda reader=reader: not reader.search("forget"))
+        rows = reader.history(places[name], with_story=True)
+        assert [row.sender for row in rows if not row.story] == ["(erased)"]
+        assert "eve" not in " ".join(story(reader, places[name]))
+    eventually(lambda: story(keeper, room)[-1] == "left")
+    assert texts(keeper, room) == ["forget me"]

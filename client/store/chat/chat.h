@@ -57,6 +57,9 @@ bool encryption_is_awaited(struct columba_store *store, const struct id *convers
 enum evidence { EVIDENCE_NONE, EVIDENCE_CIPHERTEXT, EVIDENCE_DECRYPTED };
 
 /* Inside a transaction: */
+/* The setting, without a `plain` that contradicts what this device has seen. */
+enum columba_encryption encryption_to_show(struct columba_store *store,
+                                           const struct id *conversation);
 bool encryption_is_required(struct columba_store *store, const struct id *conversation);
 bool encryption_is_rejected(struct columba_store *store, const struct id *conversation);
 void encryption_note_evidence(struct database *database, const struct id *conversation,
@@ -83,8 +86,8 @@ bool story_find(struct database *database, uint64_t number, struct post *out_pos
 
 /* ---- erased.c, inside a transaction ---- */
 
-void erased_apply(struct columba_store *store, const struct id *conversation,
-                  const struct id *user);
+void erased_apply(struct columba_store *store, const struct id *conversation, const struct id *user,
+                  uint64_t version);
 
 /* ---- membership.c ---- */
 

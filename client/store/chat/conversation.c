@@ -1,5 +1,6 @@
 #include "base/details.h"
 #include "client/calls/details.h"
+#include "client/store/chat/chat.h"
 #include "client/store/internal.h"
 #include "proto/pair.h"
 
@@ -116,7 +117,8 @@ static struct slice title_of(const struct columba_store *store, struct slice nam
 
 /* A direct conversation has no avatar, for the same reason. NULL: no memory. */
 static const struct columba_stored_details *details_open(struct columba_future *page,
-                                                         sqlite3_stmt *statement)
+                                                         sqlite3_stmt *statement,
+                                                         enum columba_encryption encryption)
 {
     const int at = POST_COLUMN_COUNT;
     const bool is_direct = pair_is_named(column_bytes(statement, at + 2));
@@ -129,7 +131,7 @@ static const struct columba_stored_details *details_open(struct columba_future *
     *details = (struct columba_stored_details){
         .avatar = is_direct ? "" : call_copy(page, column_bytes(statement, at + 21)),
         .membership_version = column_number(statement, at + 23),
-        .encryption = (enum columba_encryption)column_number(statement, at + 24)};
+        .encryption = encryption};
     details->fields = page->is_done ? NULL : call_fields_get(page, fields);
     return details->fields != NULL ? details : NULL;
 }
@@ -162,7 +164,8 @@ bool conversation_open(struct columba_store *store, struct columba_future *page,
                  column_bytes(statement, at + 15));
     out->title = page->is_done ? NULL : call_copy(page, title);
     out->added_by = page->is_done ? NULL : call_copy(page, column_bytes(statement, at + 19));
-    out->details = page->is_done ? NULL : details_open(page, statement);
+    out->details =
+        page->is_done ? NULL : details_open(page, statement, encryption_to_show(store, &id));
     out->typing = page->is_done ? NULL : typing_names(store, page, &id);
     if (out->name == NULL || out->title == NULL || out->draft == NULL || out->typing == NULL) {
         return false;

@@ -9,7 +9,7 @@
 #include "client/store/chat/chat.h"
 
 /* The column `allows_plain`. */
-enum consent { CONSENT_NONE, CONSENT_UNTIL_GROUP, CONSENT_DESPITE_GROUP };
+enum consent { CONSENT_NONE, CONSENT_UNTIL_GROUP, CONSENT_DESPITE_GROUP, CONSENT_WITHDRAWN };
 
 struct policy {
     struct id conversation;
@@ -42,18 +42,30 @@ static struct policy policy_load(struct columba_store *store, const struct id *c
     return policy;
 }
 
-/* Any member can make up a ciphertext. The setting `plain` is the admins' way out of that. */
-static bool has_been_encrypted(const struct policy *policy)
+static bool has_consent(const struct policy *policy)
 {
-    return policy->evidence >=
-           (policy->setting == ENCRYPTION_PLAIN ? EVIDENCE_DECRYPTED : EVIDENCE_CIPHERTEXT);
+    return policy->consent == CONSENT_UNTIL_GROUP || policy->consent == CONSENT_DESPITE_GROUP;
+}
+
+/* Any member can make up a ciphertext. The setting `plain` is the admins' way out of that. */
+static bool has_been_encrypted(const struct columba_store *store, const struct policy *policy)
+{
+    if (policy->evidence != EVIDENCE_CIPHERTEXT || policy->setting != ENCRYPTION_PLAIN) {
+        return policy->evidence != EVIDENCE_NONE;
+    }
+    return store->secure != NULL && secure_has_group(store->secure, &policy->conversation);
 }
 
 static bool follows_plain_setting(const struct columba_store *store, const struct policy *policy)
 {
-    const bool is_trusted = store->trusts_plain || policy->consent != CONSENT_NONE ||
-                            (store->leaves_plain && policy->secrecy != SECRECY_ENCRYPTED);
-    return policy->setting == ENCRYPTION_PLAIN && is_trusted && !has_been_encrypted(policy);
+    if (policy->setting != ENCRYPTION_PLAIN) {
+        return false;
+    }
+    if (has_consent(policy)) {
+        return !has_been_encrypted(store, policy);
+    }
+    return store->trusts_plain && policy->consent == CONSENT_NONE &&
+           policy->evidence == EVIDENCE_NONE;
 }
 
 /* The keys may know more than the file, which can be younger. */
@@ -65,7 +77,7 @@ static bool must_encrypt(const struct columba_store *store, const struct policy 
     }
     const bool ignores_empty_group =
         follows_plain_setting(store, policy) ||
-        (policy->consent == CONSENT_DESPITE_GROUP && !has_been_encrypted(policy));
+        (policy->consent == CONSENT_DESPITE_GROUP && !has_been_encrypted(store, policy));
     return ignores_empty_group ? secure_has_used_group(store->secure, &policy->conversation)
                                : secure_has_group(store->secure, &policy->conversation);
 }
@@ -74,11 +86,10 @@ static bool encrypts(const struct columba_store *store, const struct policy *pol
 {
     if (store->is_read_only) { /* it has no keys */
         return policy->setting != ENCRYPTION_UNSET
-                   ? policy->setting != ENCRYPTION_PLAIN || has_been_encrypted(policy)
+                   ? policy->setting != ENCRYPTION_PLAIN || has_been_encrypted(store, policy)
                    : policy->secrecy == SECRECY_ENCRYPTED;
     }
-    const bool may_be_plain = policy->consent != CONSENT_NONE ||
-                              follows_plain_setting(store, policy) ||
+    const bool may_be_plain = has_consent(policy) || follows_plain_setting(store, policy) ||
                               (store->leaves_plain && policy->secrecy == SECRECY_PLAIN);
     return store->secure != NULL && (!may_be_plain || must_encrypt(store, policy));
 }
@@ -87,6 +98,18 @@ bool conversation_encrypts(struct columba_store *store, const struct id *convers
 {
     const struct policy policy = policy_load(store, conversation);
     return encrypts(store, &policy);
+}
+
+enum columba_encryption encryption_to_show(struct columba_store *store,
+                                           const struct id *conversation)
+{
+    const struct policy policy = policy_load(store, conversation);
+    if (policy.setting == ENCRYPTION_PLAIN) {
+        return has_been_encrypted(store, &policy) ? COLUMBA_ENCRYPTION_UNSET
+                                                  : COLUMBA_ENCRYPTION_PLAIN;
+    }
+    return policy.setting == ENCRYPTION_UNSET ? COLUMBA_ENCRYPTION_UNSET
+                                              : COLUMBA_ENCRYPTION_ENCRYPTED;
 }
 
 bool encryption_is_required(struct columba_store *store, const struct id *conversation)
@@ -167,10 +190,13 @@ void encryption_note_setting(struct columba_store *store, const struct id *conve
                        of_number(setting == ENCRYPTION_PLAIN ? setting : ENCRYPTION_END_TO_END)));
     const struct policy policy = policy_load(store, conversation);
     if (store->trusts_plain && policy.is_unread && !encrypts(store, &policy)) {
-        /* These have waited for the setting, and have no id yet. */
+        /* These have waited for the setting, and have no id yet. The first message of a direct
+         * conversation stays encrypted, because this device has just created that. */
         database_do(&store->database,
                     "UPDATE message SET is_sealed = 0, version = version + 1"
-                    " WHERE conversation = ?1 AND id > x'ffffffffffffffff' AND state = 1",
+                    " WHERE conversation = ?1 AND id > x'ffffffffffffffff' AND state = 1"
+                    " AND (EXISTS (SELECT 1 FROM message WHERE conversation = ?1 AND state = 0)"
+                    " OR (SELECT name NOT GLOB 'direct:*' FROM conversation WHERE id = ?1))",
                     VALUES(of_id(conversation)));
     }
 }
@@ -181,7 +207,7 @@ static void consent_set(struct columba_store *store, const struct id *conversati
     const enum consent given = has_group ? CONSENT_DESPITE_GROUP : CONSENT_UNTIL_GROUP;
     database_do(&store->database,
                 "UPDATE conversation SET allows_plain = ?2, version = version + 1 WHERE id = ?1",
-                VALUES(of_id(conversation), of_number(is_given ? given : CONSENT_NONE)));
+                VALUES(of_id(conversation), of_number(is_given ? given : CONSENT_WITHDRAWN)));
 }
 
 void encryption_note_rejection(struct columba_store *store, const struct id *conversation)
@@ -198,7 +224,7 @@ void conversation_allow_plain(struct columba_store *store, const struct id *conv
 {
     const struct policy before = policy_load(store, conversation);
     const bool is_too_late =
-        before.consent == CONSENT_NONE && store->secure != NULL && has_been_encrypted(&before);
+        !has_consent(&before) && store->secure != NULL && has_been_encrypted(store, &before);
     consent_set(store, conversation, is_allowed);
     if (!is_too_late && !conversation_encrypts(store, conversation)) {
         return;
@@ -240,7 +266,8 @@ static void guard_learn(struct text_policy *hooks, const struct id *conversation
     conversation_know(&store->database, conversation, "");
     encryption_note_setting(store, conversation, setting);
     const struct policy policy = policy_load(store, conversation);
-    consent_set(store, conversation, setting == ENCRYPTION_PLAIN && !has_been_encrypted(&policy));
+    consent_set(store, conversation,
+                setting == ENCRYPTION_PLAIN && !has_been_encrypted(store, &policy));
     if (database_end(&store->database) != COLUMBA_OK) {
         store_file_trouble(store);
     }

@@ -3,6 +3,7 @@
  * serves for all, because this device hears nothing more of those that its own user has left.
  */
 #include "base/assert.h"
+#include "base/hlc.h"
 #include "client/store/chat/chat.h"
 
 /* The nodes have only the id by now. False: the conversation has no trace of the user. */
@@ -42,7 +43,8 @@ static bool next_take(struct columba_store *store, const char *sender, struct po
     return post_take(&store->database, next, &store->scratch, post);
 }
 
-void erased_apply(struct columba_store *store, const struct id *conversation, const struct id *user)
+void erased_apply(struct columba_store *store, const struct id *conversation, const struct id *user,
+                  uint64_t version)
 {
     struct database *database = &store->database;
     char name[COLUMBA_NAME_MAX_BYTES + 1];
@@ -51,6 +53,9 @@ void erased_apply(struct columba_store *store, const struct id *conversation, co
         return;
     }
     for (struct post post = {.number = 0}; next_take(store, name, &post);) {
+        if (message_id_unix_ms(&post.id) > hlc_unix_ms(version) + CLOCK_AHEAD_MAX_MS) {
+            continue; /* somebody else has the name now */
+        }
         if (post.is_countable) {
             conversation_uncount(database, &post.conversation, &post.id);
         }

@@ -15,6 +15,8 @@
 #define LOOK_REPLIES_SHIFT 48u
 /* In the place of a message's state. */
 #define LOOK_STORY 7u
+/* Earlier messages fill no rows, so a list fetches only so many pages of them until it is moved. */
+#define EARLIER_PAGES_MAX 10u
 
 enum list_kind { LIST_CONVERSATIONS, LIST_MESSAGES, LIST_FOUND, LIST_INCOMING };
 
@@ -39,6 +41,7 @@ struct columba_list {
     bool has_requests;      /* of LIST_CONVERSATIONS: message requests, and nothing else */
     bool has_pins;          /* of LIST_MESSAGES: pinned ones, and nothing else */
     bool has_story;         /* of LIST_MESSAGES: chat/story.c */
+    uint32_t earlier_pages;
     struct window window;
     uint32_t limit;
     uint64_t seen; /* the store's changes that are in the view; 0: none */
@@ -364,6 +367,7 @@ static void messages_read(struct columba_list *list, struct view *view, struct w
     struct columba_store *store = list->store;
     const struct id beginning = {{0}};
     bool ends_earlier = false;
+    bool is_in_earlier = false; /* the hole that is wanted lies behind such a row */
     const struct id top = messages_top(list, view, want);
     struct id begin =
         span_begin(&store->database, &list->conversation, post_is_waiting(&top) ? &span_end : &top);
@@ -374,6 +378,7 @@ static void messages_read(struct columba_list *list, struct view *view, struct w
                        &top);
     while (database_row(&store->database, next)) {
         struct post post = post_read(next);
+        is_in_earlier = want->is_there ? is_in_earlier : ends_earlier;
         ends_earlier = list->has_story && column_number(next, POST_COLUMN_COUNT) != 0;
         post.row.size = ends_earlier ? 0 : post.row.size;
         if (!post_is_waiting(&post.id) && hole_before(list, &begin, &post.id, want)) {
@@ -385,6 +390,7 @@ static void messages_read(struct columba_list *list, struct view *view, struct w
         }
     }
     database_enough(next);
+    is_in_earlier = is_in_earlier && want->is_there;
     if (!view->has_more && ends_earlier) {
         oldest_want(list, want);
     } else if (!view->has_more && hole_before(list, &begin, &beginning, want)) {
@@ -392,6 +398,12 @@ static void messages_read(struct columba_list *list, struct view *view, struct w
         view->has_more = true;
     }
     want->rows = id_is_zero(&want->from) ? list->limit - (uint32_t)view->count : list->limit;
+    if (is_in_earlier) {
+        want->rows = COLUMBA_LIST_MAX_ROWS;
+        want->is_there = list->earlier_pages < EARLIER_PAGES_MAX;
+        list->earlier_pages +=
+            want->is_there && !id_equal(&want->before, &list->loader.want.before);
+    }
 }
 
 static void pins_read(struct columba_list *list, struct view *view, struct want *want)
@@ -860,6 +872,7 @@ static enum columba_error_code list_move(struct columba_list *list, struct windo
              error == COLUMBA_OK ? "" : store->database.text);
     if (error == COLUMBA_OK) {
         list->window = window;
+        list->earlier_pages = 0;
         list->seen = 0;
     }
     return (enum columba_error_code)error;

@@ -6,6 +6,7 @@
  * nothing is sealed but what the user has written: of a message that has left in the clear the file
  * has what the nodes say, its medium too, which an edit takes along.
  */
+#include "client/store/chat/chat.h"
 #include "client/store/internal.h"
 #include "client/store/row.h"
 
@@ -20,6 +21,10 @@ enum way way_of(struct columba_store *store, const struct post *post, const stru
 {
     if (post->is_sealed && store->secure != NULL) {
         return WAY_SEALED;
+    }
+    const bool has_text = change == NULL || change->value.size > 0;
+    if (store->secure == NULL && has_text && encryption_is_required(store, &post->conversation)) {
+        return WAY_NONE;
     }
     if (!conversation_encrypts(store, &post->conversation)) {
         return post->is_sealed ? WAY_NONE : WAY_PLAIN;

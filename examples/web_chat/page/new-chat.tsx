@@ -38,8 +38,12 @@ async function startChat(device: Device, members: string[], title: string, text:
   const [user] = members;
   if (user && members.length === 1 && !title) {
     const { conversation } = await device.directName({ user });
-    // It may exist already, and the message reports any other problem.
-    if (!partnersOf(chats).includes(user)) await device.createConversation({ conversation, members, encryption: "encrypted" }).catch(() => {});
+    if (!partnersOf(chats).includes(user)) {
+      await device.createConversation({ conversation, members, encryption: "encrypted" }).catch((error: Problem) => {
+        // It may exist without the setting.
+        if (error.code !== "NOT_ALLOWED" && error.code !== "NOT_SUPPORTED") throw error;
+      });
+    }
     return (await device.send({ toUser: user, text })).conversation;
   }
   const conversation = crypto.randomUUID();

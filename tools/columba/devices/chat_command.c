@@ -244,11 +244,14 @@ static bool chat_open(struct tool *tool, struct chat *chat, const struct chat_op
     if (!store_secret_read(tool) || (!options->is_plain && !keys_open(tool, chat, options))) {
         return false;
     }
-    const struct columba_store_new open = {.path = options->path,
+    const struct columba_store_new open = {.size = sizeof(open),
+                                           .path = options->path,
                                            .user = chat->user,
                                            .device = options->device,
                                            .secure = chat->secure,
-                                           .leaves_plain = !options->is_secure};
+                                           .leaves_plain = !options->is_secure,
+                                           .flags =
+                                               options->is_secure ? 0 : COLUMBA_STORE_TRUSTS_PLAIN};
     chat->store = store_secret_open(tool, &open, &error);
     chat->talks = columba_store_conversations(chat->store, 0);
     chat->asking = columba_store_requests(chat->store, 0);

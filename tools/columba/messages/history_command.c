@@ -163,7 +163,9 @@ json_t *command_message_json(const struct columba_message *message)
     if (!columba_id_is_zero(&message->pinned_by)) {
         json_object_set_new(object, "pinned_by", command_id_json(&message->pinned_by));
     }
-    json_object_set_new(object, "encrypted", json_boolean(message->is_encrypted));
+    json_object_set_new(
+        object, "encrypted",
+        json_boolean(message->is_encrypted || message->type == COLUMBA_TYPE_SECURE));
     if (message->problem != COLUMBA_ERROR_OK) {
         json_object_set_new(object, "problem", json_string(message->problem_text));
     }
