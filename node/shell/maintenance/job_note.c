@@ -1,12 +1,16 @@
 #include "node/shell/maintenance/job_note.h"
 
 #include <stdio.h>
+#include <sys/param.h>
+#include <sys/stat.h>
 #include <unistd.h>
 
 #include "node/shell/storage/node_file.h"
 #include "node/shell/os/path.h"
 
 #define WRITE_PAUSE_MS 1000u
+/* The draft of a backup of 55,000 tables is then written every four minutes. */
+#define WRITE_BYTES_PER_MS 64u
 
 static void note_path(const struct job_note *note, char out_path[PATH_MAX])
 {
@@ -43,6 +47,15 @@ static void note_write(const struct job_note *note, json_int_t crashes)
     json_decref(file);
 }
 
+static uint64_t pause_ms(const struct job_note *note)
+{
+    char path[PATH_MAX];
+    struct stat status;
+    note_path(note, path);
+    const uint64_t bytes = stat(path, &status) == 0 ? (uint64_t)status.st_size : 0;
+    return MAX(WRITE_PAUSE_MS, bytes / WRITE_BYTES_PER_MS);
+}
+
 void job_note_set(struct job_note *note, json_t *state, uint64_t now_ms)
 {
     if (state == NULL) {
@@ -50,9 +63,9 @@ void job_note_set(struct job_note *note, json_t *state, uint64_t now_ms)
     }
     json_decref(note->state);
     note->state = state;
-    if (note->written_ms == 0 || now_ms >= note->written_ms + WRITE_PAUSE_MS) {
-        note->written_ms = now_ms;
+    if (now_ms >= note->due_ms) {
         note_write(note, note->crashes + 1);
+        note->due_ms = now_ms + pause_ms(note);
     }
 }
 

@@ -23,13 +23,14 @@ struct job_note {
     uint64_t task;
     json_int_t crashes; /* before this start */
     json_t *state;      /* the latest, owned; NULL: none */
-    uint64_t written_ms;
+    uint64_t due_ms;    /* of the next write */
 };
 
 /* What an earlier start left for the task. False: nothing that can be read, or it is given up. */
 bool job_note_read(struct job_note *note);
-/* Takes the state, which is on the disk at once the first time, and then once a second at most. One
- * that cannot be written leaves the one before: more is done again, or the task fails. */
+/* Takes the state, which is on the disk at once the first time, and then once a second at most, or
+ * less often if it is large. One that cannot be written leaves the one before: more is done again,
+ * or the task fails. */
 void job_note_set(struct job_note *note, json_t *state, uint64_t now_ms);
 /* The job is over in this start. With `goes_on` the latest state stays, else the file goes. */
 void job_note_close(struct job_note *note, bool goes_on);
