@@ -21,7 +21,7 @@ if(COLUMBA_ROCKSDB)
         SOURCES rocksdb/compaction/rocksdb_upkeep.cc
             rocksdb/hooks/rocksdb_blocks.cc rocksdb/hooks/rocksdb_files.cc
             rocksdb/hooks/rocksdb_merge.c rocksdb/hooks/rocksdb_prefetch.cc
-            rocksdb/hooks/rocksdb_waits.c
+            rocksdb/hooks/rocksdb_external.cc rocksdb/hooks/rocksdb_waits.c
         LIBS columba_store_files columba_rocksdb)
     if(uses_internals)
         target_sources(columba_store_rocksdb PRIVATE rocksdb/hooks/rocksdb_memtable.cc)
@@ -33,10 +33,11 @@ if(COLUMBA_ROCKSDB)
     if(CMAKE_CXX_COMPILER_ID MATCHES Clang)
         set_property(SOURCE rocksdb/hooks/rocksdb_files.cc rocksdb/hooks/rocksdb_memtable.cc
             rocksdb/hooks/rocksdb_blocks.cc rocksdb/hooks/rocksdb_prefetch.cc
-            rocksdb/compaction/rocksdb_upkeep.cc
+            rocksdb/compaction/rocksdb_upkeep.cc rocksdb/hooks/rocksdb_external.cc
             PROPERTY COMPILE_OPTIONS -fno-sanitize=vptr,function)
     endif()
     set_property(SOURCE rocksdb/hooks/rocksdb_blocks.cc rocksdb/hooks/rocksdb_prefetch.cc
+        rocksdb/hooks/rocksdb_external.cc
         APPEND # for clang-tidy, as below
         PROPERTY COMPILE_OPTIONS -std=gnu++${CMAKE_CXX_STANDARD})
     target_compile_definitions(columba_store_rocksdb INTERFACE COLUMBA_HAS_ROCKSDB)

@@ -53,6 +53,14 @@ enum columba_error storage_open_to_read(const char *directory, const struct data
     return engine_rocksdb_open_to_read(directory, keys, reading, out_engine, out_text);
 }
 
+enum columba_error storage_open_external(const struct engine_rocksdb_options *options,
+                                         struct external_tables *tables, bool is_to_read,
+                                         struct engine **out_engine, char *out_text)
+{
+    (void)open_files_raise();
+    return engine_rocksdb_open_external(options, tables, is_to_read, out_engine, out_text);
+}
+
 void storage_retune(const struct config *config, struct engine *engine)
 {
     engine_rocksdb_rate_set(engine, config->background_bytes_per_s);
@@ -108,6 +116,15 @@ enum columba_error storage_open_to_read(const char *directory, const struct data
     snprintf(out_text, ENGINE_TEXT_MAX_BYTES,
              "this program was built without RocksDB, so it cannot read %.300s", directory);
     return ERR_NOT_SUPPORTED;
+}
+
+enum columba_error storage_open_external(const struct engine_rocksdb_options *options,
+                                         struct external_tables *tables, bool is_to_read,
+                                         struct engine **out_engine, char *out_text)
+{
+    (void)tables;
+    (void)is_to_read;
+    return storage_open_to_read(options->directory, NULL, READING_TO_COPY, out_engine, out_text);
 }
 #endif
 

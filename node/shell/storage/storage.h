@@ -6,6 +6,8 @@
 #include "node/store/scan/check.h"
 #include "node/store/engine/engine.h"
 
+struct external_tables;
+
 /* out_text (CONFIG_PROBLEM_BYTES) says what is wrong and what to do. */
 enum columba_error storage_open(const struct config *config, const char *directory,
                                 struct engine **out_engine, char *out_text);
@@ -23,6 +25,11 @@ enum columba_error storage_open_to_read(const char *directory, const struct data
 enum columba_error storage_check(const char *directory, const struct data_keys *keys,
                                  const struct check_watch *watch, struct check_result *out_result,
                                  char *out_text);
+
+/* See engine_rocksdb_open_external. */
+enum columba_error storage_open_external(const struct engine_rocksdb_options *options,
+                                         struct external_tables *tables, bool is_to_read,
+                                         struct engine **out_engine, char *out_text);
 
 /* Applies a reloaded configuration. */
 void storage_retune(const struct config *config, struct engine *engine);

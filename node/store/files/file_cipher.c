@@ -69,6 +69,13 @@ enum columba_error file_cipher_open(struct file_cipher *cipher, const struct dat
         snprintf(out_text, FILE_CIPHER_TEXT_BYTES, "cannot read %.300s: %s", path, strerror(cause));
         return cause == EIO ? ERR_CORRUPT : ERR_IO;
     }
+    return file_cipher_init(cipher, keys, cipher->header, path, out_text);
+}
+
+enum columba_error file_cipher_init(struct file_cipher *cipher, const struct data_keys *keys,
+                                    struct file_header header, const char *path, char *out_text)
+{
+    *cipher = (struct file_cipher){.header = header, .unused_from = UINT64_MAX};
     switch (cipher->header.kind) {
     case FILE_DAMAGED:
         snprintf(out_text, FILE_CIPHER_TEXT_BYTES, "the header of %.300s is corrupt", path);

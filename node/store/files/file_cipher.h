@@ -39,6 +39,9 @@ void file_cipher_begin(struct file_cipher *cipher, const struct data_keys *keys,
  * among them; ERR_CORRUPT, ERR_NEWER_FORMAT, ERR_IO: out_text (FILE_CIPHER_TEXT_BYTES) says why. */
 enum columba_error file_cipher_open(struct file_cipher *cipher, const struct data_keys *keys,
                                     const char *path, char *out_text);
+/* The same for a header that the caller has read. */
+enum columba_error file_cipher_init(struct file_cipher *cipher, const struct data_keys *keys,
+                                    struct file_header header, const char *path, char *out_text);
 /* Where the content begins in the file. */
 uint64_t file_cipher_offset(const struct file_cipher *cipher);
 

@@ -28,6 +28,7 @@
 #include "node/store/rocksdb/compaction/level0_merge.h"
 #include "node/store/memtable/prefix_tree.h"
 #include "node/store/rocksdb/compaction/rocksdb_compact.h"
+#include "node/store/rocksdb/hooks/rocksdb_external.h"
 #include "node/store/rocksdb/rocksdb_log.h"
 #include "node/store/rocksdb/rocksdb_options.h"
 #include "node/store/rocksdb/rocksdb_reader.h"
@@ -679,9 +680,40 @@ enum columba_error engine_rocksdb_open(const struct engine_rocksdb_options *opti
     return COLUMBA_OK;
 }
 
+enum columba_error engine_rocksdb_open_external(const struct engine_rocksdb_options *options,
+                                                struct external_tables *tables, bool is_to_read,
+                                                struct engine **out_engine, char *out_text)
+{
+    enum columba_error error = data_format_read(options->directory, out_text);
+    if (error == COLUMBA_OK) {
+        error = store_files_check(options->directory, options->keys, out_text);
+    }
+    if (error != COLUMBA_OK) {
+        return error;
+    }
+    struct rocksdb_engine *rocksdb = rocksdb_engine_create(options);
+    if (rocksdb == NULL) {
+        snprintf(out_text, ENGINE_TEXT_MAX_BYTES, "out of memory");
+        return ERR_NO_MEMORY;
+    }
+    struct rocksdb_setup *setup = &rocksdb->setup;
+    rocksdb_setup_to_read(setup, options->directory, READING_TO_COPY);
+    setup->env = rocksdb_external_env_create(setup->env, options->directory, tables);
+    rocksdb_external_options_set(setup->rows, setup->env);
+    rocksdb_external_options_set(setup->local, setup->env);
+    atomic_store(&rocksdb->is_failed, true);
+    error = database_open(rocksdb, options->directory, is_to_read, out_text);
+    if (error != COLUMBA_OK) {
+        rocksdb_engine_destroy(rocksdb);
+        return error;
+    }
+    *out_engine = &rocksdb->engine;
+    return COLUMBA_OK;
+}
+
 /* Small: what is read is read once. */
 #define READING_CACHE_BYTES (8u * MIB)
-/* A check runs beside the node's own store, and a restore reads several stores at once. */
+/* A check runs beside the node's own store. */
 #define READING_OPEN_FILES 40u
 /* All of it is read, in order. */
 #define READING_AHEAD_BYTES (1u * MIB)
