@@ -102,14 +102,17 @@ if(COLUMBA_ROCKSDB)
     columba_unit_test(journal LIBS columba_shell)
     columba_unit_test(backup LIBS columba_shell ${COLUMBA_FAULTY_CALLS}
         -Wl,--wrap=json_array_append_new,--wrap=json_array_insert_new,--wrap=json_object_set_new
-        -Wl,--wrap=json_copy,--wrap=json_dumps,--wrap=json_pack,--wrap=storage_open_to_read
+        -Wl,--wrap=json_copy,--wrap=json_dumps,--wrap=json_pack,--wrap=storage_open_external
         -Wl,--wrap=engine_rocksdb_open,--wrap=ring_record_make,--wrap=storage_open_to_fill
+        -Wl,--wrap=destination_read
         SOURCES ${CMAKE_SOURCE_DIR}/tests/unit/support/call_faults.c
                 ${CMAKE_SOURCE_DIR}/tests/unit/node/shell/backup/backup_stores.c
                 ${CMAKE_SOURCE_DIR}/tests/unit/node/shell/backup/test_backup_restore.c
                 ${CMAKE_SOURCE_DIR}/tests/unit/node/shell/backup/test_backup_memory.c
                 ${CMAKE_SOURCE_DIR}/tests/unit/node/shell/backup/test_backup_retention.c
                 ${CMAKE_SOURCE_DIR}/tests/unit/node/shell/backup/test_backup_sets.c
+                ${CMAKE_SOURCE_DIR}/tests/unit/node/shell/backup/test_backup_shares.c
+                ${CMAKE_SOURCE_DIR}/tests/unit/node/shell/backup/test_restore_reads.c
                 ${CMAKE_SOURCE_DIR}/tests/unit/node/shell/backup/test_backup_snapshots.c)
     # What tests/unit/node/shell/held_nodes.c stands in front of.
     set(held_calls core_effect_next core_step nanosleep pthread_create pthread_join recv sleep

@@ -78,7 +78,8 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
     if (backup_set_until(NULL, root, 5, &set, text) == COLUMBA_OK) {
         backup_set_clear(&set);
     }
-    COLUMBA_ASSERT(backup_check(NULL, root, &watch, &result, &backups, said) == COLUMBA_OK);
+    COLUMBA_ASSERT(backup_check(&(struct check_order){.root = root}, &watch, &result, &backups,
+                                said) == COLUMBA_OK);
     json_decref(backups);
     return 0;
 }

@@ -1,11 +1,13 @@
 #include "tools/columbactl/columbactl_each.h"
 
 #include <inttypes.h>
+#include <sodium.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <time.h>
 
+#include "tools/columbactl/backup_shares.h"
 #include "tools/columbactl/columbactl_tables.h"
 #include "tools/columbactl/columbactl_tasks.h"
 #include "tools/columbactl/operations.h"
@@ -451,16 +453,33 @@ static void backups_show(const json_t *answer)
     }
 }
 
-/* Any node that sees the folder can read all of it. */
+/* Any node that sees the folder can read all of it, and one that is named does. NULL: said. */
+static json_t *verification_run(struct tool *tool, const char *node)
+{
+    uint8_t random[16];
+    char run[2 * sizeof random + 1];
+    char *collector = NULL;
+    const char *directory = tool->argument_count > 1 ? tool->arguments[1] : "";
+    randombytes_buf(random, sizeof random);
+    sodium_bin2hex(run, sizeof run, random, sizeof random);
+    if (!node && !backup_shares_verify(tool, directory, run, &collector)) {
+        return NULL;
+    }
+    const char *const arguments[] = {collector ? "collect" : "verify", directory, run};
+    json_t *answer = task_result(tool, collector ? collector : node, "backup", arguments,
+                                 collector ? 3 : 2, "result");
+    free(collector);
+    return answer;
+}
+
 static enum tool_exit backups_verify(struct tool *tool, const char *node)
 {
-    const char *const arguments[] = {"verify", tool->argument_count > 1 ? tool->arguments[1] : ""};
     enum tool_exit result;
     tool->timeout_ms = tool->timeout_ms ? tool->timeout_ms : BEGIN_TIMEOUT_MS;
     if (!tool_connect(tool, &result)) {
         return result;
     }
-    json_t *answer = task_result(tool, node, "backup", arguments, 2, "result");
+    json_t *answer = verification_run(tool, node);
     if (!answer) {
         return TOOL_FAILED;
     }

@@ -155,6 +155,10 @@
  *   The same of the node's snapshot NAME, with that label.
  * backup verify DIR            {"task": "12.1"}
  *   All files of all nodes' backups in DIR are read, and their hashes compared.
+ * backup share DIR RUN         {"task": "12.1"}
+ *   Verifies only this node's share, and leaves its findings in DIR under the name RUN (backup.h).
+ * backup collect DIR RUN       {"task": "12.1"}
+ *   Like verify, but reads only the folders for which no share of RUN has left findings.
  * backup result                of the newest such check
  *   {"directory": text, "files": n, "bytes": n, "problems": [text, …],      the first ones
  *    "backups": [{"label": text, "taken_ms": n, "cluster": text, "nodes": [name, …],
@@ -253,7 +257,9 @@ struct request;
     X(verify, "verify [result]", "result")                                                         \
     X(datakeys, "datakeys", "*")                                                                   \
     X(snapshot, "snapshot list | snapshot create|delete NAME", "list")                             \
-    X(backup, "backup make DIR LABEL KEEP | snapshot DIR NAME | verify DIR | result | list DIR",   \
+    X(backup,                                                                                      \
+      "backup make DIR LABEL KEEP | snapshot DIR NAME | verify DIR | share|collect DIR RUN | "     \
+      "result | list DIR",                                                                         \
       "result list")                                                                               \
     X(topology,                                                                                    \
       "topology show | topology agreed | topology history | topology abort [NAME...] [--dry-run]", \

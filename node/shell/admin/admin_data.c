@@ -151,6 +151,13 @@ static void backup_result_answer(const struct call *call)
     }
 }
 
+static void backup_check_start(const struct call *call, struct copying *copying)
+{
+    if (root_take(call, copying) && !refused_beside(call, TASK_BACKUP_CHECK)) {
+        answer_task(call, copying_backup_check(call->node, copying));
+    }
+}
+
 void backup_run(const struct call *call)
 {
     struct copying copying = {0};
@@ -174,9 +181,15 @@ void backup_run(const struct call *call)
             !refused_beside(call, TASK_BACKUP)) {
             answer_task(call, copying_backup(call->node, &copying));
         }
+    } else if (call->argument_count == 3 &&
+               (call_says(call, 0, "share") || call_says(call, 0, "collect"))) {
+        copying.is_share = call_says(call, 0, "share");
+        if (name_take(call, 2, &copying)) {
+            backup_check_start(call, &copying);
+        }
     } else if (call->argument_count != 2 || !call_says(call, 0, "verify")) {
         answer_usage(call);
-    } else if (root_take(call, &copying) && !refused_beside(call, TASK_BACKUP_CHECK)) {
-        answer_task(call, copying_backup_check(call->node, &copying));
+    } else {
+        backup_check_start(call, &copying);
     }
 }

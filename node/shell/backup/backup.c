@@ -161,6 +161,11 @@ static enum columba_error owner_check(struct backup *backup)
     } else if (newest != NULL) {
         error = manifest_reload(order->s3, backup->folder, newest, &backup->previous, backup->text);
     }
+    /* The cache had hidden the corruption. Without that manifest, every table is copied. */
+    if (error == ERR_CORRUPT) {
+        *backup->text = '\0';
+        error = COLUMBA_OK;
+    }
     json_decref(own);
     json_decref(parts);
     return error;
@@ -776,6 +781,9 @@ enum columba_error backup_make(const struct backup_order *order, const struct ba
     json_decref(backup.versions);
     json_decref(backup.verification);
     if (error == COLUMBA_OK) {
+        json_t *summaries = manifest_summaries(order->s3, backup.folder, NULL, NULL, NULL);
+        manifest_summaries_save(order->s3, backup.folder, summaries);
+        json_decref(summaries);
         retention_apply(order, backup.record, backup.result.retention_problem);
     }
     json_decref(backup.record);

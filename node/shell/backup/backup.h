@@ -46,7 +46,7 @@ struct backup_watch {
     void *context;
     /* False: stop here. `bytes` were read just now. */
     bool (*progress)(void *context, uint64_t done, uint64_t total, uint64_t bytes);
-    /* backup_make: from now on it could go on from this, which it keeps changing. */
+    /* From now on it could go on from this, which it keeps changing. A check needs none. */
     void (*drafted)(void *context, json_t *draft);
     /* backup_check: what is wrong, with the file. */
     void (*wrong)(void *context, const char *text);
@@ -68,12 +68,25 @@ enum columba_error backup_make(const struct backup_order *order, const struct ba
                                struct backup_result *out_result, char *out_text);
 
 /*
+ * Nodes can divide a check. Each verifies its share: its own folder, and some of those of nodes
+ * that have left the ring. It leaves the findings (folder_check.h) there under the name of the run.
+ * A check of everything with that name then adopts them, and reads only the remaining folders.
+ */
+struct check_order {
+    struct s3 *s3;
+    const char *root;
+    const char *run;        /* NULL: the check is not divided */
+    const json_t *share_of; /* the node's node.json; NULL: all folders */
+    json_t *draft;          /* as backup_order */
+};
+
+/*
  * Reads every file of every backup below the root, of all nodes, and compares hashes. What is wrong
  * goes to the watch. The list: [{"label", "taken_ms", "cluster", "nodes": […], "lacks": […],
  * "damaged": n}], the newest last; `lacks`: nodes of the ring without a part of that backup.
  * ERR_CANCELLED, ERR_NO_MEMORY, ERR_IO: the root cannot be read.
  */
-enum columba_error backup_check(struct s3 *s3, const char *root, const struct backup_watch *watch,
+enum columba_error backup_check(const struct check_order *order, const struct backup_watch *watch,
                                 struct backup_result *out_result, json_t **out_backups,
                                 char *out_text);
 /* What the last check found: {"backup": {"label", "taken_ms"} of the newest sound and complete one,

@@ -3,88 +3,26 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <xxhash.h>
 
 #include "node/shell/backup/backup.h"
+#include "node/shell/backup/folder_check.h"
 #include "node/shell/backup/manifest.h"
 #include "node/shell/os/path.h"
 #include "node/shell/storage/node_file.h"
 
 #define VERIFICATION_NAME ".verified"
+#define FINDINGS_NAME ".findings"
+#define FINDINGS_FORMAT 1
 
 struct check {
-    struct s3 *s3;
-    const struct backup_watch *watch;
-    const char *root;
-    json_t *backups; /* [report, …] */
-    json_t *damaged; /* {hash: true} of the node at hand */
-    json_t *all_damaged;
-    json_t *named; /* its files, read again once one was missing; else NULL */
-    struct backup_result result;
-    uint64_t done;
+    const struct check_order *order;
+    struct folder_check folders; /* its draft is {folder's name: findings} */
+    json_t *backups;             /* [report, …] */
+    json_t *all_damaged;         /* {hash: true} */
 };
 
-static void wrong_say(struct check *check, const char *what, const char *path)
-{
-    char text[ENGINE_TEXT_MAX_BYTES];
-    snprintf(text, sizeof text, "%.350s %s", path, what);
-    check->watch->wrong(check->watch->context, text);
-}
-
-static bool part_read(void *context, uint64_t bytes)
-{
-    struct check *check = context;
-    check->done += bytes;
-    return check->watch->progress(check->watch->context, check->done, check->result.bytes, bytes);
-}
-
-/* Retention may have removed the file's backups since the check began. */
-static bool is_pruned(struct check *check, const char *folder, const char *name)
-{
-    if (check->named == NULL || json_object_get(check->named, name) != NULL) {
-        json_decref(check->named);
-        check->named = manifests_files_in(check->s3, folder);
-    }
-    return check->named != NULL && json_object_get(check->named, name) == NULL;
-}
-
-static enum columba_error file_check(struct check *check, const char *folder, const char *name)
-{
-    char path[PATH_MAX];
-    char hash[FILE_HASH_TEXT_BYTES];
-    path_print(path, "%s/files/%s", folder, name);
-    enum columba_error error = destination_hash(check->s3, path, -1, part_read, check, hash);
-    const bool is_missing = error == ERR_IO && errno == ENOENT;
-    const char *what = error == ERR_IO ? destination_problem(check->s3)
-                       : error == COLUMBA_OK && strcmp(hash, name) != 0 ? "was altered"
-                                                                        : NULL;
-    if (is_missing && is_pruned(check, folder, name)) {
-        return COLUMBA_OK;
-    }
-    if (destination_has_failed(check->s3)) {
-        return ERR_IO;
-    }
-    if (what != NULL) {
-        wrong_say(check, what, path);
-        return json_object_set_new(check->damaged, name, json_true()) == 0 ? COLUMBA_OK
-                                                                           : ERR_NO_MEMORY;
-    }
-    return error;
-}
-
 /* ---- what there is, by backup ---- */
-
-static json_int_t damaged_of(const struct check *check, const json_t *manifest)
-{
-    json_int_t count = 0;
-    size_t i;
-    const json_t *file;
-    json_array_foreach(json_object_get(manifest, "files"), i, file)
-    {
-        const char *hash = json_string_value(json_object_get(file, "hash"));
-        count += hash != NULL && json_object_get(check->damaged, hash) != NULL ? 1 : 0;
-    }
-    return count;
-}
 
 static void names_remove(json_t *names, const char *name)
 {
@@ -144,61 +82,116 @@ static bool manifest_report(struct check *check, const json_t *manifest, json_in
            json_object_set_new(report, "damaged", json_integer(damaged + found)) == 0;
 }
 
-/* Which files a backup names matters only if some are damaged or gone. */
-static enum columba_error summary_report(struct check *check, const char *folder,
-                                         const json_t *summary)
+/* False: no memory. */
+static bool findings_merge(struct check *check, const json_t *findings, const json_t *summaries)
 {
-    json_int_t damaged = 0;
-    if (json_object_size(check->damaged) > 0 || check->named != NULL) {
-        char text[MANIFEST_TEXT_BYTES];
-        json_t *manifest;
-        const enum columba_error error =
-            manifest_reload(check->s3, folder, summary, &manifest, text);
-        if (error == ERR_NOT_FOUND) {
-            return COLUMBA_OK; /* retention has removed it */
+    bool is_done = true;
+    for (size_t i = 0; i < json_array_size(summaries); i++) {
+        const json_t *summary = json_array_get(summaries, i);
+        const json_t *damaged =
+            json_object_get(json_object_get(findings, "manifests"),
+                            json_string_value(json_object_get(summary, "hash")));
+        if (damaged != NULL) {
+            is_done &= manifest_report(check, summary, (uint32_t)json_integer_value(damaged));
         }
-        if (error != COLUMBA_OK) {
-            check->watch->wrong(check->watch->context, text);
-            return COLUMBA_OK;
-        }
-        damaged = damaged_of(check, manifest);
-        json_decref(manifest);
     }
-    return manifest_report(check, summary, damaged) ? COLUMBA_OK : ERR_NO_MEMORY;
+    const char *hash;
+    json_t *what;
+    json_object_foreach(json_object_get(findings, "damaged"), hash, what)
+    {
+        is_done &= json_object_set_new(check->all_damaged, hash, json_true()) == 0;
+    }
+    return is_done;
+}
+
+/* ---- shares ---- */
+
+static bool is_named(const json_t *object, const char *key, const char *name)
+{
+    const char *text = json_string_value(json_object_get(object, key));
+    return text != NULL && strcmp(text, name) == 0;
+}
+
+/* Nodes that disagree about the ring only read a folder twice, or leave it to the collector. */
+static bool share_has(const json_t *record, const char *folder)
+{
+    const json_t *nodes = json_object_get(record, "nodes");
+    const size_t count = json_array_size(nodes);
+    bool is_departed = count > 0;
+    for (size_t i = 0; i < count; i++) {
+        is_departed &= !is_named(json_array_get(nodes, i), "name", folder);
+    }
+    if (!is_departed) {
+        return is_named(record, "node", folder);
+    }
+    const json_t *chosen = json_array_get(nodes, XXH3_64bits(folder, strlen(folder)) % count);
+    return json_equal(json_object_get(chosen, "name"), json_object_get(record, "node"));
+}
+
+/* If this fails, as on a read-only copy, the collector reads the folder itself. */
+static void findings_publish(const struct check_order *order, const char *folder, json_t *findings)
+{
+    char why[NODE_FILE_TEXT_BYTES];
+    json_t *file = json_pack("{s:i, s:s, s:O}", "format", FINDINGS_FORMAT, "run", order->run,
+                             "findings", findings);
+    if (file != NULL) {
+        (void)destination_json_write(order->s3, folder, FINDINGS_NAME, file, why);
+    }
+    json_decref(file);
+}
+
+/* NULL: no share of this run has left any. */
+static json_t *findings_fetch(const struct check_order *order, const char *folder)
+{
+    char path[PATH_MAX];
+    json_error_t problem;
+    path_print(path, "%s/" FINDINGS_NAME, folder);
+    json_t *file = destination_json_read(order->s3, path, &problem);
+    const bool is_usable =
+        manifest_number(file, "format") == FINDINGS_FORMAT && is_named(file, "run", order->run);
+    json_t *findings = is_usable ? json_incref(json_object_get(file, "findings")) : NULL;
+    json_decref(file);
+    return findings;
 }
 
 /* ---- one node's ---- */
 
+/* The draft owns them. NULL: no memory. */
+static json_t *findings_of(const struct check *check, const char *folder, const char *name)
+{
+    json_t *findings = json_incref(json_object_get(check->folders.draft, name));
+    if (findings == NULL && check->order->run != NULL) {
+        findings = findings_fetch(check->order, folder);
+    }
+    if (!findings_are_valid(findings)) {
+        json_decref(findings);
+        findings = findings_create();
+    }
+    return json_object_set_new_nocheck(check->folders.draft, name, findings) == 0 ? findings : NULL;
+}
+
 static enum columba_error node_check(struct check *check, const char *name)
 {
     char folder[PATH_MAX];
-    path_print(folder, "%s/%s", check->root, name);
-    json_t *files = json_object();
-    json_t *summaries =
-        manifest_summaries(check->s3, folder, files, check->watch->wrong, check->watch->context);
-    const char *hash;
-    json_t *bytes;
-    enum columba_error error = files == NULL ? ERR_NO_MEMORY : COLUMBA_OK;
-    json_object_foreach(files, hash, bytes)
-    {
-        check->result.files++;
-        check->result.bytes += (uint64_t)json_integer_value(bytes);
+    const struct check_order *order = check->order;
+    if (order->share_of != NULL && !share_has(order->share_of, name)) {
+        return COLUMBA_OK;
     }
-    check->damaged = json_object();
-    json_object_foreach(files, hash, bytes)
-    {
-        error = error == COLUMBA_OK ? file_check(check, folder, hash) : error;
+    path_print(folder, "%s/%s", order->root, name);
+    json_t *summaries;
+    json_t *findings = findings_of(check, folder, name);
+    const enum columba_error error =
+        findings == NULL ? ERR_NO_MEMORY
+                         : folder_check_run(&check->folders, folder, findings, &summaries);
+    if (error != COLUMBA_OK) {
+        return error;
     }
-    for (size_t i = 0; i < json_array_size(summaries) && error == COLUMBA_OK; i++) {
-        error = summary_report(check, folder, json_array_get(summaries, i));
+    if (order->share_of != NULL && json_array_size(summaries) > 0) {
+        findings_publish(order, folder, findings);
     }
-    error = json_object_update(check->all_damaged, check->damaged) == 0 ? error : ERR_NO_MEMORY;
-    json_decref(check->named);
-    check->named = NULL;
-    json_decref(check->damaged);
-    json_decref(files);
+    const bool is_merged = findings_merge(check, findings, summaries);
     json_decref(summaries);
-    return error;
+    return is_merged ? COLUMBA_OK : ERR_NO_MEMORY;
 }
 
 static int older_first(const void *a, const void *b)
@@ -245,7 +238,7 @@ static enum columba_error verification_write(struct check *check, const json_t *
                                              char *out_text)
 {
     char why[NODE_FILE_TEXT_BYTES];
-    json_t *before = backup_verification_read(check->s3, check->root);
+    json_t *before = backup_verification_read(check->order->s3, check->order->root);
     json_t *sound = json_object_get(before, "backup");
     for (size_t i = 0; i < json_array_size(backups); i++) {
         json_t *backup = json_array_get(backups, i);
@@ -255,15 +248,15 @@ static enum columba_error verification_write(struct check *check, const json_t *
         }
     }
     json_t *verification = json_pack("{s:O*, s:O}", "backup", sound, "damaged", check->all_damaged);
-    enum columba_error error =
-        verification == NULL
-            ? ERR_NO_MEMORY
-            : destination_json_write(check->s3, check->root, VERIFICATION_NAME, verification, why);
+    enum columba_error error = verification == NULL
+                                   ? ERR_NO_MEMORY
+                                   : destination_json_write(check->order->s3, check->order->root,
+                                                            VERIFICATION_NAME, verification, why);
     /* A read-only copy gets no further backups that would need the result. */
     if (error == ERR_IO && (errno == EROFS || errno == EACCES)) {
         error = COLUMBA_OK;
     } else if (error == ERR_IO) {
-        snprintf(out_text, ENGINE_TEXT_MAX_BYTES, "%.200s: %s", check->root, why);
+        snprintf(out_text, ENGINE_TEXT_MAX_BYTES, "%.200s: %s", check->order->root, why);
     }
     json_decref(verification);
     json_decref(before);
@@ -272,43 +265,44 @@ static enum columba_error verification_write(struct check *check, const json_t *
 
 static enum columba_error root_check(struct check *check, char *out_text)
 {
-    json_t *names = destination_list(check->s3, check->root);
+    json_t *names = destination_list(check->order->s3, check->order->root);
     enum columba_error error = COLUMBA_OK;
     for (size_t i = 0; i < json_array_size(names) && error == COLUMBA_OK; i++) {
         error = node_check(check, json_string_value(json_array_get(names, i)));
     }
-    if (names == NULL || destination_has_failed(check->s3)) {
+    if (names == NULL || destination_has_failed(check->order->s3)) {
         error = errno == ENOMEM ? ERR_NO_MEMORY : ERR_IO;
-        snprintf(out_text, ENGINE_TEXT_MAX_BYTES, "cannot read %.300s: %s", check->root,
-                 destination_problem(check->s3));
+        snprintf(out_text, ENGINE_TEXT_MAX_BYTES, "cannot read %.300s: %s", check->order->root,
+                 destination_problem(check->order->s3));
     }
     json_decref(names);
     return error;
 }
 
-enum columba_error backup_check(struct s3 *s3, const char *root, const struct backup_watch *watch,
+enum columba_error backup_check(const struct check_order *order, const struct backup_watch *watch,
                                 struct backup_result *out_result, json_t **out_backups,
                                 char *out_text)
 {
-    struct check check = {.s3 = s3,
-                          .watch = watch,
-                          .root = root,
+    json_t *draft = json_is_object(order->draft) ? json_incref(order->draft) : json_object();
+    struct check check = {.order = order,
+                          .folders = {.s3 = order->s3, .watch = watch, .draft = draft},
                           .backups = json_array(),
                           .all_damaged = json_object()};
     enum columba_error error = root_check(&check, out_text);
     if (error != ERR_IO) {
-        *out_result = check.result;
+        *out_result = check.folders.result;
         *out_backups = backups_in_order(check.backups);
         error = *out_backups == NULL ? ERR_NO_MEMORY : error;
     }
     /* The findings stand even if they cannot be recorded. */
-    if (error == COLUMBA_OK && json_array_size(*out_backups) > 0) {
+    if (error == COLUMBA_OK && order->share_of == NULL && json_array_size(*out_backups) > 0) {
         error = verification_write(&check, *out_backups, out_text);
         if (error == ERR_IO) {
             watch->wrong(watch->context, out_text);
             error = COLUMBA_OK;
         }
     }
+    json_decref(draft);
     json_decref(check.all_damaged);
     json_decref(check.backups);
     return error;

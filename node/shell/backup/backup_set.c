@@ -245,7 +245,9 @@ static void quorums_check(struct backup_set *set, const json_t *record)
     const enum columba_error error = coverage_ring_create(record, &ring);
     set->lacked_memory |= error == ERR_NO_MEMORY;
     if (error == COLUMBA_OK) {
-        ranges_check(set, ring);
+        if (!ring->is_changing) {
+            ranges_check(set, ring);
+        }
         topology_destroy(ring);
     }
 }

@@ -96,10 +96,6 @@ enum columba_error coverage_ring_create(const json_t *record, struct topology **
     if (error != COLUMBA_OK) {
         return error;
     }
-    if (ring->is_changing) {
-        topology_destroy(ring);
-        return ERR_UNAVAILABLE;
-    }
     *out_ring = ring;
     return COLUMBA_OK;
 }

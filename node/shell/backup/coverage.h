@@ -12,9 +12,9 @@
 /* A `record` is a manifest's copy of node.json. */
 bool coverage_rings_match(const json_t *record, const json_t *other);
 /* The record's ring, which the caller destroys. ERR_NO_MEMORY. Any other error means that the
- * ranges' replicas are not known, as while the ring changes. */
+ * ranges' replicas are not known. */
 enum columba_error coverage_ring_create(const json_t *record, struct topology **out_ring);
-/* `missing` is an array of the names of nodes. */
+/* `missing` is an array of the names of nodes. The ring must be stable. */
 bool coverage_has_quorums(const struct topology *ring, uint16_t keyspace, const json_t *missing);
 
 #endif

@@ -10,6 +10,7 @@
 #include <time.h>
 #include <unistd.h>
 
+#include "base/assert.h"
 #include "base/limits.h"
 #include "node/shell/backup/s3_objects.h"
 #include "node/shell/os/path.h"
@@ -148,6 +149,62 @@ enum columba_error destination_json_write(struct s3 *s3, const char *folder, con
 }
 
 /* ---- contents ---- */
+
+struct unfilled {
+    uint8_t *bytes;
+    size_t size;
+};
+
+static bool unfilled_add(void *context, struct slice bytes)
+{
+    struct unfilled *rest = context;
+    const size_t size = bytes.size < rest->size ? bytes.size : rest->size;
+    memcpy(rest->bytes, bytes.data, size);
+    rest->bytes += size;
+    rest->size -= size;
+    return true;
+}
+
+static bool file_read(const char *path, uint64_t offset, struct unfilled *rest)
+{
+    const int file = open(path, O_RDONLY | O_CLOEXEC);
+    if (file < 0) {
+        return false;
+    }
+    ssize_t size = 0;
+    while (rest->size > 0) {
+        size = pread(file, rest->bytes, rest->size, (off_t)offset);
+        if (size <= 0) {
+            break;
+        }
+        offset += (size_t)size;
+        rest->bytes += size;
+        rest->size -= (size_t)size;
+    }
+    close(file);
+    return size >= 0;
+}
+
+bool destination_read(struct s3 *s3, const char *path, uint64_t offset, size_t size,
+                      uint8_t *out_bytes)
+{
+    COLUMBA_ASSERT(size > 0);
+    struct unfilled rest = {.size = size};
+    rest.bytes = out_bytes;
+    struct s3_request request = {.method = "GET",
+                                 .path = path,
+                                 .sink = unfilled_add,
+                                 .context = &rest,
+                                 .begin = offset,
+                                 .end = offset + size};
+    const bool is_read =
+        path_is_s3(path) ? s3_request_run(s3, &request) : file_read(path, offset, &rest);
+    if (is_read && rest.size > 0) {
+        errno = EIO;
+        return false;
+    }
+    return is_read;
+}
 
 struct hashing {
     crypto_generichash_state state;

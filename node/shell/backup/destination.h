@@ -39,6 +39,10 @@ json_t *destination_json_read(struct s3 *s3, const char *path, json_error_t *out
 enum columba_error destination_json_write(struct s3 *s3, const char *folder, const char *name,
                                           const json_t *json, char *out_text);
 
+/* EIO if the file ends before these bytes do. */
+bool destination_read(struct s3 *s3, const char *path, uint64_t offset, size_t size,
+                      uint8_t *out_bytes);
+
 /* Hashes a file, and writes it to `copy` unless that is -1. `step` is told of every part and may
  * end it: ERR_CANCELLED. ERR_NO_MEMORY; ERR_IO: errno. */
 typedef bool (*hash_step)(void *context, uint64_t bytes);

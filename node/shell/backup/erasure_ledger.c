@@ -139,19 +139,6 @@ enum columba_error erasure_ledger_apply(const struct erasure_ledger *ledger, str
     return versions[1].size == 0 ? COLUMBA_OK : row_merge(decoded.table, versions, 2, arena, row);
 }
 
-struct key_bytes membership_key_in(enum table table, struct slice member_key)
-{
-    struct row_key member;
-    const bool is_key = row_key_decode(member_key, &member);
-    COLUMBA_ASSERT(is_key && member.table == TABLE_MEMBER);
-    struct row_key key = {.partition = clustering_to_id(TABLE_MEMBER, member.clustering),
-                          .table = (uint8_t)table,
-                          .clustering_size = (uint8_t)table_clustering_bytes((uint8_t)table)};
-    key.token = token_of_partition(PARTITION_USER, &key.partition);
-    memcpy(key.clustering, member.partition.bytes, ID_BYTES);
-    return row_key_encode(&key);
-}
-
 void erasure_ledger_clear(struct erasure_ledger *ledger)
 {
     free(ledger->all);

@@ -28,8 +28,6 @@ bool erasure_ledger_load(struct erasure_ledger *ledger, struct s3 *s3, const cha
 /* Replaces the row by what is left of it, which lives until the arena is next passed in. */
 enum columba_error erasure_ledger_apply(const struct erasure_ledger *ledger, struct slice key,
                                         struct slice *row, struct arena *arena);
-/* The key of the member's row in `table`, INBOX or FOLLOWED. */
-struct key_bytes membership_key_in(enum table table, struct slice member_key);
 void erasure_ledger_clear(struct erasure_ledger *ledger);
 
 #endif

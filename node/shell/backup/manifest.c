@@ -8,10 +8,13 @@
 
 #include "base/assert.h"
 #include "node/shell/backup/journal.h"
+#include "node/shell/backup/summary_cache.h"
 #include "node/shell/storage/node_file.h"
 #include "node/shell/os/path.h"
 
 #define SUFFIX ".json"
+#define CACHE_NAME ".summaries"
+#define CACHE_FORMAT 1
 
 static void hash_text(const uint8_t hash[FILE_HASH_BYTES], char out_text[FILE_HASH_TEXT_BYTES])
 {
@@ -82,23 +85,33 @@ static bool is_count(const json_t *value)
     return json_is_integer(value) && json_integer_value(value) >= 0;
 }
 
-static bool manifest_is_complete(const json_t *manifest)
+static bool entry_is_complete(const json_t *file)
+{
+    return is_file_name(json_object_get(file, "name")) &&
+           is_count(json_object_get(file, "bytes")) && is_hash(json_object_get(file, "hash"));
+}
+
+static bool head_is_complete(const json_t *manifest)
 {
     const json_t *record = json_object_get(manifest, "record");
+    return is_file_name(json_object_get(manifest, "label")) &&
+           is_count(json_object_get(manifest, "taken_ms")) &&
+           json_is_string(json_object_get(record, "cluster")) &&
+           json_is_string(json_object_get(record, "node"));
+}
+
+static bool manifest_is_complete(const json_t *manifest)
+{
     const json_t *files = json_object_get(manifest, "files");
     size_t i;
     const json_t *file;
     json_array_foreach(files, i, file)
     {
-        if (!is_file_name(json_object_get(file, "name")) ||
-            !is_count(json_object_get(file, "bytes")) || !is_hash(json_object_get(file, "hash"))) {
+        if (!entry_is_complete(file)) {
             return false;
         }
     }
-    return json_is_array(files) && is_file_name(json_object_get(manifest, "label")) &&
-           is_count(json_object_get(manifest, "taken_ms")) &&
-           json_is_string(json_object_get(record, "cluster")) &&
-           json_is_string(json_object_get(record, "node"));
+    return json_is_array(files) && head_is_complete(manifest);
 }
 
 static enum columba_error manifest_check(const json_t *manifest, const char *path, char *out_text)
@@ -132,6 +145,11 @@ enum columba_error manifest_read(struct s3 *s3, const char *folder, const char *
     json_error_t problem;
     path_print(path, "%s/%s", folder, file);
     json_t *manifest = destination_json_read(s3, path, &problem);
+    /* Jansson reports a failed allocation as a syntax error. */
+    if (manifest == NULL && errno == ENOMEM) {
+        snprintf(out_text, MANIFEST_TEXT_BYTES, "out of memory");
+        return ERR_NO_MEMORY;
+    }
     if (manifest == NULL) {
         snprintf(out_text, MANIFEST_TEXT_BYTES, "%.300s cannot be read: %.150s", path,
                  problem.text);
@@ -165,7 +183,8 @@ static bool manifest_insert(json_t *list, json_t *manifest)
 }
 
 /* Turns the manifest into its summary. False: no memory. */
-static bool manifest_summarize(json_t *manifest, const char *name, json_t *named)
+static bool manifest_summarize(json_t *manifest, const char *name, const char *stored,
+                               json_t *named)
 {
     const json_t *files = json_object_get(manifest, "files");
     COLUMBA_ASSERT(json_is_array(files));
@@ -181,23 +200,84 @@ static bool manifest_summarize(json_t *manifest, const char *name, json_t *named
             return false;
         }
     }
-    json_t *added = json_pack("{s:o, s:I, s:O?}", "name", json_string_nocheck(name), "bytes",
-                              (json_int_t)bytes, "journal", manifest_file(manifest, JOURNAL_NAME));
+    json_t *added = json_pack("{s:o, s:o, s:I, s:O?}", "name", json_string_nocheck(name), "stored",
+                              json_string_nocheck(stored), "bytes", (json_int_t)bytes, "journal",
+                              manifest_file(manifest, JOURNAL_NAME));
     json_object_del(manifest, "files");
     json_object_del(manifest, "versions");
     return json_object_update_new(manifest, added) == 0;
 }
 
-/* False: out_text says why. */
-static bool summary_add(struct s3 *s3, const char *folder, const char *name, json_t *named,
-                        json_t *list, char *out_text)
+static bool has_text(const json_t *object, const char *key, const char *text)
 {
-    json_t *manifest;
+    const char *found = json_string_value(json_object_get(object, key));
+    return found != NULL && strcmp(found, text) == 0;
+}
+
+void manifest_summaries_save(struct s3 *s3, const char *folder, const json_t *summaries)
+{
+    char hash[FILE_HASH_TEXT_BYTES];
+    char why[NODE_FILE_TEXT_BYTES];
+    json_t *cache = summary_cache_create(summaries);
+    (void)json_object_set_new(cache, "format", json_integer(CACHE_FORMAT));
+    if (manifest_hash(cache, hash)) {
+        (void)json_object_set_new(cache, "hash", json_string(hash));
+        (void)destination_json_write(s3, folder, CACHE_NAME, cache, why);
+    }
+    json_decref(cache);
+}
+
+/* NULL: there is no sound one. */
+static json_t *cache_read(struct s3 *s3, const char *folder)
+{
+    char path[PATH_MAX];
+    char hash[FILE_HASH_TEXT_BYTES];
+    json_error_t problem;
+    path_print(path, "%s/" CACHE_NAME, folder);
+    json_t *cache = destination_json_read(s3, path, &problem);
+    if (manifest_number(cache, "format") != CACHE_FORMAT || !manifest_hash(cache, hash) ||
+        !has_text(cache, "hash", hash)) {
+        json_decref(cache);
+        return NULL;
+    }
+    return cache;
+}
+
+static bool summary_is_current(const json_t *summary, const char *name, const char *stored)
+{
+    const json_t *journal = json_object_get(summary, "journal");
+    if (*stored == '\0' || !has_text(summary, "stored", stored) ||
+        !has_text(summary, "name", name)) {
+        return false;
+    }
+    if (manifest_number(summary, "format") != MANIFEST_FORMAT || !head_is_complete(summary)) {
+        return false;
+    }
+    return json_is_null(journal) || entry_is_complete(journal);
+}
+
+/* False: out_text says why. */
+static bool summary_add(struct s3 *s3, const char *folder, const char *name, const json_t *cache,
+                        json_t *named, json_t *list, char *out_text)
+{
+    char path[PATH_MAX];
+    char stored[2 * S3_TEXT_BYTES] = "";
+    struct stored_file file;
+    path_print(path, "%s/%s", folder, name);
+    /* Before the read, so that a summary is never older than its version. */
+    if (destination_stat(s3, path, &file) && !file.is_archived) {
+        snprintf(stored, sizeof stored, "%llu %s", (unsigned long long)file.bytes, file.version);
+    }
+    snprintf(out_text, MANIFEST_TEXT_BYTES, "out of memory");
+    json_t *manifest = summary_cache_get(cache, name);
+    if (summary_is_current(manifest, name, stored)) {
+        return manifest_insert(list, manifest);
+    }
+    json_decref(manifest);
     if (manifest_read(s3, folder, name, &manifest, out_text) != COLUMBA_OK) {
         return false;
     }
-    snprintf(out_text, MANIFEST_TEXT_BYTES, "out of memory");
-    if (!manifest_summarize(manifest, name, named)) {
+    if (!manifest_summarize(manifest, name, stored, named)) {
         json_decref(manifest);
         return false;
     }
@@ -214,17 +294,19 @@ json_t *manifest_summaries(struct s3 *s3, const char *folder, json_t *named,
         snprintf(text, sizeof(text), "cannot read %s: %s", folder, destination_problem(s3));
         wrong(context, text);
     }
+    json_t *cache = named == NULL && json_array_size(names) > 0 ? cache_read(s3, folder) : NULL;
     for (size_t i = 0; i < json_array_size(names); i++) {
         char text[MANIFEST_TEXT_BYTES];
         const char *name = json_string_value(json_array_get(names, i));
         if (!is_manifest(name)) {
             continue;
         }
-        const bool is_listed = summary_add(s3, folder, name, named, list, text);
+        const bool is_listed = summary_add(s3, folder, name, cache, named, list, text);
         if (!is_listed && wrong != NULL) {
             wrong(context, text);
         }
     }
+    json_decref(cache);
     json_decref(names);
     return list;
 }
@@ -288,22 +370,4 @@ bool manifests_belong_together(const json_t *one, const json_t *other)
     const uint64_t other_ms = manifest_number(other, "taken_ms");
     return json_equal(json_object_get(one, "label"), json_object_get(other, "label")) &&
            one_ms <= other_ms + BACKUP_SPREAD_MAX_MS && other_ms <= one_ms + BACKUP_SPREAD_MAX_MS;
-}
-
-static void unreadable_note(void *context, const char *text)
-{
-    (void)text;
-    *(bool *)context = true;
-}
-
-json_t *manifests_files_in(struct s3 *s3, const char *folder)
-{
-    bool is_unreadable = false;
-    json_t *named = json_object();
-    json_decref(manifest_summaries(s3, folder, named, unreadable_note, &is_unreadable));
-    if (is_unreadable) {
-        json_decref(named);
-        return NULL;
-    }
-    return named;
 }

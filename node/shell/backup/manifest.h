@@ -3,6 +3,8 @@
  *
  *   ROOT/NODE/LABEL.json       manifests, one for each backup of the node
  *   ROOT/NODE/files/HASH       what they name, by the BLAKE2b-256 of its bytes, in hexadecimal
+ *   ROOT/NODE/.summaries       a cache, so that no other node reads the manifests (summary_cache.h)
+ *   ROOT/NODE/.findings        of the last share of a verification (backup.h)
  *   ROOT/.verified             the result of the last verification (backup.h)
  *
  *   {"format": 3, "label": text, "taken_ms": n, "software": text, "data_format": n,
@@ -40,8 +42,8 @@
 /* Adds the hash, and writes it durably. ERR_IO, …: out_text (MANIFEST_TEXT_BYTES) says why. */
 enum columba_error manifest_write(struct s3 *s3, const char *folder, json_t *manifest,
                                   char *out_text);
-/* The caller lets it go. ERR_CORRUPT: it was altered; ERR_NEWER_FORMAT, ERR_OLDER_FORMAT, ERR_IO.
- */
+/* The caller lets it go. ERR_CORRUPT: it was altered; ERR_NEWER_FORMAT, ERR_OLDER_FORMAT,
+ * ERR_NO_MEMORY. */
 enum columba_error manifest_read(struct s3 *s3, const char *folder, const char *file,
                                  json_t **out_manifest, char *out_text);
 
@@ -53,12 +55,16 @@ enum columba_error manifest_read(struct s3 *s3, const char *folder, const char *
  *   "name"      of the manifest's own file
  *   "bytes"     of all its files
  *   "journal"   the journal's entry, or null
+ *   "stored"    the size and version of the manifest's file
  *
- * `named` collects their files, as {hash: bytes, …}. `wrong` is told of the other manifests, and of
- * a folder that is there and cannot be read. Either may be NULL.
+ * `named` collects their files, as {hash: bytes, …}. Without it, a manifest is read only if the
+ * cache lacks its size and version. `wrong` is called for each unreadable manifest, and for a
+ * folder that exists but cannot be read. Either may be NULL.
  */
 json_t *manifest_summaries(struct s3 *s3, const char *folder, json_t *named,
                            void (*wrong)(void *context, const char *text), void *context);
+/* Replaces the folder's cache, if it can. */
+void manifest_summaries_save(struct s3 *s3, const char *folder, const json_t *summaries);
 /* Reads the manifest of a summary again. ERR_NOT_FOUND: it was removed or replaced since; other
  * errors as of manifest_read. */
 enum columba_error manifest_reload(struct s3 *s3, const char *folder, const json_t *summary,
@@ -73,8 +79,5 @@ uint64_t manifest_number(const json_t *manifest, const char *key);
  * again, where a node was down the first time or has let the first one go. Of either only "label"
  * and "taken_ms" are looked at. */
 bool manifests_belong_together(const json_t *one, const json_t *other);
-
-/* What the manifests of a node's folder name: {hash: bytes, …}. NULL: one cannot be read. */
-json_t *manifests_files_in(struct s3 *s3, const char *folder);
 
 #endif

@@ -13,16 +13,19 @@
 #include <unistd.h>
 
 #include "base/bytes.h"
+#include "base/cursor.h"
 #include "base/log.h"
 #include "node/core/coordinator/register_state.h"
 #include "node/core/core.h"
 #include "node/core/machine/recovery.h"
+#include "node/core/replica/log/user_log.h"
 #include "node/core/task/cleanup/erasure_mark.h"
 #include "node/shell/backup/backup_set.h"
 #include "node/shell/backup/erasure_ledger.h"
 #include "node/shell/ring/cluster.h"
 #include "node/shell/storage/directory.h"
 #include "node/shell/backup/lineage.h"
+#include "node/shell/backup/restore_plan.h"
 #include "node/shell/backup/restore_source.h"
 #include "node/shell/backup/snapshots.h"
 #include "node/shell/backup/manifest.h"
@@ -46,6 +49,11 @@
 /* How far it is, is told so often. */
 #define TOLD_BYTES (UINT64_C(1) << 30)
 
+struct open_part {
+    struct restore_source source;
+    size_t member; /* its index in the set */
+};
+
 struct restore {
     const struct restore_options *options;
     char *text; /* out_text */
@@ -57,20 +65,21 @@ struct restore {
     struct ring_record ring;   /* that it is to begin with; empty: the configuration's */
     struct topology *topology; /* … and what that says */
     char root[PATH_MAX];       /* DIRECTORY, from / on */
-    char linked[PATH_MAX];     /* DATA/restoring: a folder of links for each old node's store */
-    struct engine **sources;
+    char linked[PATH_MAX];     /* DATA/restoring: a folder for each open part */
+    struct restore_plan plan;
+    struct read_ahead reader;
+    struct open_part *sources;
+    struct engine **engines; /* of the sources that one scan reads */
     size_t source_count;
-    size_t merged_count; /* members before the open sources */
-    /* One source at a time: downloads then need the space of one node, and damage has a name. */
-    bool is_stepwise;
+    size_t merged_count;         /* members that were opened, or are not needed */
+    json_int_t format;           /* of all parts, because nodes may skip different ones */
+    bool is_stepwise;            /* one source at a time, so that damage has a name */
     bool must_repeat;            /* what was written so far is void */
     struct ring_record old_ring; /* the newest that the backup has shown */
     uint64_t moment_ms;          /* the same on all nodes that restore the same thing */
     struct s3 s3;
     struct engine *target;
     struct engine_batch *batch;
-    struct ring_range range; /* of the row before */
-    bool has_range;
     uint64_t sequence; /* of the local rows taken last */
     uint64_t ids_bound_ms;
     uint64_t rows;
@@ -179,38 +188,90 @@ static enum columba_error member_skip(struct restore *restore, size_t index,
     return COLUMBA_OK;
 }
 
-static enum columba_error member_open(struct restore *restore, size_t index)
+static struct row_key ring_row(void)
+{
+    struct row_key row = {.partition = DOCUMENT_REGISTER, .table = TABLE_REGISTER};
+    row.token = token_of_partition(PARTITION_REGISTER, &row.partition);
+    return row;
+}
+
+/* Every node reads the ring's row from the same parts, and so finds the same keyspaces. A change of
+ * the ring may have moved the row anywhere. */
+static bool holds_ring(const struct restore_plan *plan, const json_t *member, uint64_t token)
+{
+    return plan->spans_rings || restore_plan_holds(plan, member, token);
+}
+
+static bool is_needed(const struct restore *restore, const json_t *member)
+{
+    if (restore_plan_needs(&restore->plan, member)) {
+        return true;
+    }
+    return !restore->options->rebuilds && holds_ring(&restore->plan, member, ring_row().token);
+}
+
+static enum columba_error member_open(struct restore *restore, const json_t *member)
 {
     char store[PATH_MAX];
-    struct restore_source source = {
-        .options = restore->options, .s3 = &restore->s3, .text = restore->text};
+    struct open_part *part = &restore->sources[restore->source_count];
+    *part = (struct open_part){.member = restore->merged_count};
+    part->source = (struct restore_source){.options = restore->options,
+                                           .s3 = &restore->s3,
+                                           .reader = &restore->reader,
+                                           .member = member,
+                                           .text = restore->text};
     path_print(store, "%s/%zu", restore->linked, restore->source_count);
     if (!tree_remove(store)) {
         return io_fail(restore, "remove", store);
     }
-    const enum columba_error error =
-        restore_source_open(&source, json_array_get(restore->set.members, index), store,
-                            &restore->sources[restore->source_count]);
+    const enum columba_error error = restore_source_open(&part->source, store);
     if (error == COLUMBA_OK) {
         restore->source_count++;
+        restore->merged_count++;
     }
-    return source.is_damaged ? member_skip(restore, index, error) : error;
+    return part->source.is_damaged ? member_skip(restore, part->member, error) : error;
 }
 
+/* As many as half the memory holds. A row is written once for each such group that has it. */
 static enum columba_error sources_open(struct restore *restore)
 {
+    const uint64_t limit_bytes =
+        restore->is_stepwise ? 0 : restore->options->config->memory_limit_bytes / 2;
+    uint64_t bytes = 0;
     enum columba_error error = COLUMBA_OK;
-    while (error == COLUMBA_OK && !(restore->is_stepwise && restore->source_count > 0) &&
-           restore->merged_count + restore->source_count < json_array_size(restore->set.members)) {
-        error = member_open(restore, restore->merged_count + restore->source_count);
+    while (error == COLUMBA_OK && restore->merged_count < json_array_size(restore->set.members)) {
+        const json_t *member = json_array_get(restore->set.members, restore->merged_count);
+        if (!is_needed(restore, member)) {
+            restore->merged_count++;
+            continue;
+        }
+        bytes += restore_source_memory_bytes(member);
+        if (restore->source_count > 0 && bytes >= limit_bytes) {
+            break;
+        }
+        error = member_open(restore, member);
     }
     return error;
+}
+
+/* Fills `engines` with the sources that hold the token, and returns their number. */
+static size_t engines_select(const struct restore *restore, uint64_t token,
+                             bool (*holds)(const struct restore_plan *, const json_t *, uint64_t))
+{
+    size_t count = 0;
+    for (size_t i = 0; i < restore->source_count; i++) {
+        if (holds(&restore->plan, restore->sources[i].source.member, token)) {
+            restore->engines[count] = restore->sources[i].source.engine;
+            count++;
+        }
+    }
+    return count;
 }
 
 static void sources_close(struct restore *restore)
 {
     for (size_t i = 0; i < restore->source_count; i++) {
-        restore->sources[i]->table->close(restore->sources[i]);
+        restore_source_close(&restore->sources[i].source);
     }
     restore->source_count = 0;
 }
@@ -236,16 +297,9 @@ static void batch_write(struct restore *restore, bool is_last)
     }
 }
 
-static bool is_ours(struct restore *restore, uint64_t token)
+static const struct topology *new_ring(const struct restore *restore)
 {
-    const struct topology *topology =
-        restore->topology != NULL ? restore->topology : restore->cluster.topology;
-    const struct ring_range *range = &restore->range;
-    if (!restore->has_range || !token_range_contains(range->after, range->up_to, token)) {
-        restore->range = placement_range_at(topology, token);
-        restore->has_range = true;
-    }
-    return replica_set_position(range->replicas, restore->cluster.self) >= 0;
+    return restore->topology != NULL ? restore->topology : restore->cluster.topology;
 }
 
 /* Who was in the old cluster's ring: a new one begins with its configuration, and its nodes would
@@ -258,10 +312,11 @@ static bool is_old_ring(const struct restore *restore, struct slice key)
            id_equal(&row.partition, &ring);
 }
 
-/* The backup may hold the row only as pending events, which would recreate it. */
-static void inbox_erase(struct restore *restore, struct key_bytes key)
+static void tombstone_write(struct restore *restore, const struct row_key *row)
 {
-    if (is_ours(restore, bytes_get_u64_be(key.bytes))) {
+    const struct ring_range range = placement_range_at(new_ring(restore), row->token);
+    if (replica_set_position(range.replicas, restore->cluster.self) >= 0) {
+        const struct key_bytes key = row_key_encode(row);
         restore->target->table->batch_merge(restore->batch, key_slice(&key), row_erased());
         batch_write(restore, false);
     }
@@ -271,11 +326,7 @@ static bool row_restore(void *context, struct slice key, struct slice row)
 {
     struct restore *restore = context;
     restore->error = erasure_ledger_apply(&restore->erasures, key, &row, &restore->erased_row);
-    if (row_key_table(key) == TABLE_MEMBER && row_is_erased(row)) {
-        inbox_erase(restore, membership_key_in(TABLE_INBOX, key));
-        inbox_erase(restore, membership_key_in(TABLE_FOLLOWED, key));
-    }
-    if (!is_old_ring(restore, key) && is_ours(restore, bytes_get_u64_be(key.data))) {
+    if (!is_old_ring(restore, key)) {
         restore->target->table->batch_merge(restore->batch, key, row);
         restore->rows++;
         batch_write(restore, false);
@@ -286,8 +337,7 @@ static bool row_restore(void *context, struct slice key, struct slice row)
 /* So that a later import cannot bring back what was written between the backup and the erasure. */
 static void erasures_mark(struct restore *restore)
 {
-    const struct topology *topology =
-        restore->topology != NULL ? restore->topology : restore->cluster.topology;
+    const struct topology *topology = new_ring(restore);
     size_t unmarked = 0;
     for (size_t i = 0; i < restore->erasures.count; i++) {
         struct row_key keys[ERASURE_MARKS_MAX];
@@ -295,7 +345,7 @@ static void erasures_mark(struct restore *restore)
         unmarked += count > 0 && !placement_is_used(topology, keys[0].token);
         for (size_t mark = 0; mark < count && placement_is_used(topology, keys[mark].token);
              mark++) {
-            inbox_erase(restore, row_key_encode(&keys[mark]));
+            tombstone_write(restore, &keys[mark]);
         }
     }
     if (unmarked > 0) {
@@ -306,25 +356,64 @@ static void erasures_mark(struct restore *restore)
     }
 }
 
-static enum columba_error rows_restore(struct restore *restore)
+static enum columba_error rows_restore(struct restore *restore, const struct restore_range *range)
 {
-    static const uint8_t begin[8] = {0};
-    uint8_t end[KEY_MAX_BYTES];
-    memset(end, 0xff, sizeof end);
-    const struct union_scan scan = {.engines = restore->sources,
-                                    .count = restore->source_count,
-                                    .begin = slice_of(begin, sizeof begin),
-                                    .end = slice_of(end, sizeof end),
+    const struct key_bytes begin = tokens_begin_key(range->first);
+    const struct key_bytes end = tokens_end_key(range->last);
+    const struct union_scan scan = {.engines = restore->engines,
+                                    .count =
+                                        engines_select(restore, range->first, restore_plan_holds),
+                                    .begin = key_slice(&begin),
+                                    .end = key_slice(&end),
                                     .visit = row_restore,
                                     .context = restore};
     arena_init(&restore->erased_row, memory_system(), BATCH_BYTES);
     enum columba_error error = union_run(memory_system(), &scan);
     arena_clear(&restore->erased_row);
-    erasures_mark(restore);
     return error == COLUMBA_OK ? restore->error : error;
 }
 
 /* ---- bookkeeping ---- */
+
+static void inbox_erase(struct restore *restore, const struct id *user,
+                        const struct id *conversation)
+{
+    static const uint8_t tables[] = {TABLE_INBOX, TABLE_FOLLOWED};
+    struct row_key key = {.token = token_of_partition(PARTITION_USER, user), .partition = *user};
+    memcpy(key.clustering, conversation->bytes, ID_BYTES);
+    for (size_t i = 0; i < sizeof tables; i++) {
+        key.table = tables[i];
+        key.clustering_size = (uint8_t)table_clustering_bytes(key.table);
+        tombstone_write(restore, &key);
+    }
+}
+
+/* The backup may hold an erased inbox row only as pending events (user_log.h), which would create
+ * it. */
+static void arrivals_erase(struct restore *restore, struct slice row)
+{
+    const struct erasures erasures = {restore->erasures.all, restore->erasures.count};
+    struct reader reader = reader_of(row);
+    if (erasures.count == 0 || reader_u8(&reader) != USER_LOG_FORMAT) {
+        return;
+    }
+    while (reader_left(&reader) > 0 && !reader.failed) {
+        const uint8_t kind = reader_u8(&reader);
+        const struct id conversation = reader_id(&reader);
+        const bool is_erased = erasure_scope_of(&erasures, &conversation) != 0;
+        (void)reader_id(&reader); /* the message */
+        if ((kind & ARRIVAL_HAS_LIFETIME) != 0) {
+            (void)reader_u32(&reader);
+        }
+        for (uint16_t left = reader_u16(&reader); left > 0; left--) {
+            (void)reader_u8(&reader); /* the flags */
+            const struct id user = reader_id(&reader);
+            if (!reader.failed && (is_erased || erasure_scope_of(&erasures, &user) != 0)) {
+                inbox_erase(restore, &user, &conversation);
+            }
+        }
+    }
+}
 
 /* The key under which the row goes on; size 0: it does not. Events under way of users that are not
  * this node's cost some room, and nobody reads them. */
@@ -340,10 +429,7 @@ static struct key_bytes local_key_of(struct restore *restore, struct slice key)
         return local_sequence_key(LOCAL_ARRIVAL, next);
     }
     if (local_log_key_decode(key, &user, &sequence)) {
-        uint64_t token = bytes_get_u64_be(key.data + 1);
-        if (is_ours(restore, token)) {
-            return local_log_key(token, &user, next);
-        }
+        return local_log_key(bytes_get_u64_be(key.data + 1), &user, next);
     }
     return (struct key_bytes){0};
 }
@@ -353,6 +439,9 @@ static bool local_restore(void *context, struct slice key, struct slice value)
     struct restore *restore = context;
     struct key_bytes next = local_key_of(restore, key);
     if (next.size > 0) {
+        if (key.data[0] == LOCAL_ARRIVAL) {
+            arrivals_erase(restore, value);
+        }
         restore->sequence++;
         restore->target->table->batch_put(restore->batch, key_slice(&next), value);
         batch_write(restore, false);
@@ -360,22 +449,44 @@ static bool local_restore(void *context, struct slice key, struct slice value)
     return restore->error == COLUMBA_OK;
 }
 
-/* Of one old node, as if this one had started with it. */
-static enum columba_error locals_restore(struct restore *restore, size_t number)
+/* The rows of the table whose keys go on with a token or sequence in the range. */
+static enum columba_error locals_scan(struct restore *restore, struct engine *source,
+                                      enum local_table table, const struct restore_range *range)
 {
-    static const uint8_t begin[1] = {0};
-    uint8_t end[KEY_MAX_BYTES];
-    uint64_t bound_ms = 0;
-    memset(end, 0xff, sizeof end);
-    struct engine *source = restore->sources[number];
-    restore->sequence = (uint64_t)(restore->merged_count + number + 1) << SEQUENCE_COUNT_BITS;
+    uint8_t begin[1 + sizeof(uint64_t)] = {(uint8_t)table};
+    uint8_t end[sizeof begin] = {(uint8_t)(range->last == UINT64_MAX ? table + 1 : table)};
+    bytes_put_u64_be(begin + 1, range->first);
+    bytes_put_u64_be(end + 1, range->last + 1);
     const struct engine_scan scan = {.space = SPACE_LOCAL,
                                      .tier = TIER_ALL,
                                      .begin = slice_of(begin, sizeof begin),
                                      .end = slice_of(end, sizeof end),
                                      .visit = local_restore,
                                      .context = restore};
-    enum columba_error error = source->table->scan(source, &scan);
+    const enum columba_error error = source->table->scan(source, &scan);
+    return error == COLUMBA_OK ? restore->error : error;
+}
+
+/* Of one old node, as if this one had started with it. */
+static enum columba_error locals_restore(struct restore *restore, const struct open_part *part)
+{
+    static const struct restore_range all = {0, UINT64_MAX};
+    const struct restore_plan *plan = &restore->plan;
+    uint64_t bound_ms = 0;
+    struct engine *source = part->source.engine;
+    if (!restore_plan_needs(plan, part->source.member)) {
+        return COLUMBA_OK;
+    }
+    restore->sequence = (uint64_t)(part->member + 1) << SEQUENCE_COUNT_BITS;
+    enum columba_error error = locals_scan(restore, source, LOCAL_OUTBOX, &all);
+    for (size_t i = 0; i < plan->count && error == COLUMBA_OK; i++) {
+        if (restore_plan_holds(plan, part->source.member, plan->ranges[i].first)) {
+            error = locals_scan(restore, source, LOCAL_LOG, &plan->ranges[i]);
+        }
+    }
+    if (error == COLUMBA_OK) {
+        error = locals_scan(restore, source, LOCAL_ARRIVAL, &all);
+    }
     if (error == COLUMBA_OK) {
         error = id_bound_get(source, memory_system(), &bound_ms);
     }
@@ -409,9 +520,13 @@ static enum columba_error store_fill(struct restore *restore)
     if (restore->batch == NULL) {
         return ERR_NO_MEMORY;
     }
-    enum columba_error error = rows_restore(restore);
+    enum columba_error error = COLUMBA_OK;
+    for (size_t i = 0; i < restore->plan.count && error == COLUMBA_OK; i++) {
+        error = rows_restore(restore, &restore->plan.ranges[i]);
+    }
+    erasures_mark(restore);
     for (size_t i = 0; i < restore->source_count && error == COLUMBA_OK; i++) {
-        error = locals_restore(restore, i);
+        error = locals_restore(restore, &restore->sources[i]);
     }
     if (restore->options->rebuilds && restore->options->config->change_retention_ms != 0) {
         change_floor_write(restore);
@@ -522,13 +637,12 @@ static bool register_visit(void *context, struct slice key, struct slice row)
 
 static enum columba_error register_read(const struct restore *restore, struct newest_ring *newest)
 {
-    struct row_key row = {.partition = DOCUMENT_REGISTER, .table = TABLE_REGISTER};
-    row.token = token_of_partition(PARTITION_REGISTER, &row.partition);
+    const struct row_key row = ring_row();
     const struct key_bytes begin = row_key_encode(&row);
     struct key_bytes end = begin;
     end.bytes[end.size++] = 0;
-    const struct union_scan scan = {.engines = restore->sources,
-                                    .count = restore->source_count,
+    const struct union_scan scan = {.engines = restore->engines,
+                                    .count = engines_select(restore, row.token, holds_ring),
                                     .begin = key_slice(&begin),
                                     .end = key_slice(&end),
                                     .visit = register_visit,
@@ -537,15 +651,17 @@ static enum columba_error register_read(const struct restore *restore, struct ne
     return error == COLUMBA_OK ? newest->error : error;
 }
 
+/* From the open sources, or from the manifests while there are none. */
 static enum columba_error keyspaces_restore(struct restore *restore)
 {
+    if (restore->options->rebuilds) {
+        return COLUMBA_OK; /* the other nodes know the keyspaces */
+    }
     struct newest_ring newest = {.error = COLUMBA_OK};
     struct arena arena;
     arena_init(&arena, memory_system(), CLUSTER_DOCUMENT_ARENA_BYTES);
-    enum columba_error error = ring_find(restore, &newest.record);
-    if (error == COLUMBA_OK) {
-        error = register_read(restore, &newest);
-    }
+    enum columba_error error = restore->source_count == 0 ? ring_find(restore, &newest.record)
+                                                          : register_read(restore, &newest);
     if (error == COLUMBA_OK &&
         document_version(newest.record.document) > document_version(restore->old_ring.document)) {
         ring_record_clear(&restore->old_ring);
@@ -554,10 +670,9 @@ static enum columba_error keyspaces_restore(struct restore *restore)
         ring_record_clear(&restore->ring);
         topology_destroy(restore->topology);
         restore->topology = NULL;
-        restore->has_range = false;
         error = ring_write(restore, restore->old_ring.document, &arena);
-        /* The earlier sources' rows were placed by an older ring. */
-        restore->must_repeat = error == COLUMBA_OK && restore->merged_count > 0;
+        /* The plan was made for an older ring. */
+        restore->must_repeat = error == COLUMBA_OK && restore->source_count > 0;
     }
     arena_clear(&arena);
     ring_record_clear(&newest.record);
@@ -602,12 +717,12 @@ static enum columba_error directory_begin(struct restore *restore)
         return restore_fail(restore, ERR_CONFIGURATION,
                             "cannot restore with engine: memory, which keeps nothing on disk");
     }
-    if (backup_format(restore) > CLUSTER_FORMAT_MAX) {
+    if (restore->format > CLUSTER_FORMAT_MAX) {
         return restore_fail(
             restore, ERR_NEWER_FORMAT,
             "the backup has format %lld; this is columba " COLUMBA_VERSION
             ", which reads up to format %u: restore it with the release that took it",
-            (long long)backup_format(restore), CLUSTER_FORMAT_MAX);
+            (long long)restore->format, CLUSTER_FORMAT_MAX);
     }
     const struct directory_options options = {.config = config,
                                               .cluster = &restore->cluster,
@@ -622,7 +737,7 @@ static enum columba_error directory_begin(struct restore *restore)
 static enum columba_error formats_restore(struct restore *restore)
 {
     struct formats formats = formats_oldest(CLUSTER_FORMAT_MAX);
-    formats.origin = formats.stored = (uint16_t)backup_format(restore);
+    formats.origin = formats.stored = (uint16_t)restore->format;
     if (restore->erasures.count > 0 && formats.stored < RECORDS_SINCE) {
         formats.stored = RECORDS_SINCE; /* 0.1.0 cannot read erased rows */
     }
@@ -652,14 +767,16 @@ static enum columba_error directory_end(struct restore *restore)
 
 static enum columba_error sources_merge(struct restore *restore)
 {
-    /* For a single node, the others know the keyspaces. */
-    enum columba_error error = restore->options->rebuilds ? COLUMBA_OK : keyspaces_restore(restore);
+    enum columba_error error = keyspaces_restore(restore);
+    if (restore->must_repeat) {
+        return ERR_CANCELLED;
+    }
     if (error == COLUMBA_OK && restore->target == NULL) {
         error = storage_open_to_fill(restore->options->config, restore->directory.store_path,
                                      &restore->target, restore->text);
     }
-    if (error != COLUMBA_OK || restore->must_repeat) {
-        return restore->must_repeat ? ERR_CANCELLED : error;
+    if (error != COLUMBA_OK) {
+        return error;
     }
     error = store_fill(restore);
     if (error != COLUMBA_OK) {
@@ -671,32 +788,59 @@ static enum columba_error sources_merge(struct restore *restore)
     return error;
 }
 
-/* A table that was corrupt before it was backed up has the right hash, and fails only when read. */
-static void corruption_isolate(struct restore *restore)
+/* Finds the part that caused the merge's `error`. Also needed after a merge without one, because a
+ * scan of local rows passes over corruption. */
+static enum columba_error damage_isolate(struct restore *restore, enum columba_error error)
 {
-    restore->must_repeat = restore->source_count > 1 ||
-                           member_skip(restore, restore->merged_count, ERR_CORRUPT) == COLUMBA_OK;
-    restore->is_stepwise = true;
+    for (size_t i = 0; i < restore->source_count; i++) {
+        struct open_part *part = &restore->sources[i];
+        const enum columba_error cause = restore_source_check(&part->source);
+        if (cause != COLUMBA_OK) {
+            restore->must_repeat =
+                part->source.is_damaged && member_skip(restore, part->member, cause) == COLUMBA_OK;
+            return cause;
+        }
+    }
+    /* A table that was corrupt before it was backed up has the right hash. */
+    if (error == ERR_CORRUPT && restore->source_count > 0) {
+        restore->must_repeat =
+            restore->source_count > 1 ||
+            member_skip(restore, restore->sources[0].member, error) == COLUMBA_OK;
+        restore->is_stepwise = true;
+    }
+    return error;
+}
+
+static enum columba_error plan_make(struct restore *restore)
+{
+    const enum columba_error error = keyspaces_restore(restore);
+    if (error != COLUMBA_OK) {
+        return error;
+    }
+    const bool is_made =
+        restore_plan_init(&restore->plan, &restore->set, restore->old_ring.document,
+                          new_ring(restore), restore->cluster.self);
+    return is_made ? COLUMBA_OK : restore_fail(restore, ERR_NO_MEMORY, "out of memory");
 }
 
 static enum columba_error members_merge(struct restore *restore)
 {
-    enum columba_error error = COLUMBA_OK;
-    restore->sources = calloc(json_array_size(restore->set.members), sizeof *restore->sources);
-    if (restore->sources == NULL) {
-        return restore_fail(restore, ERR_NO_MEMORY, "out of memory");
-    }
-    while (error == COLUMBA_OK && restore->merged_count < json_array_size(restore->set.members)) {
+    const json_t *members = restore->set.members;
+    restore->sources = calloc(json_array_size(members), sizeof *restore->sources);
+    restore->engines = calloc(json_array_size(members), sizeof *restore->engines);
+    enum columba_error error = restore->sources == NULL || restore->engines == NULL
+                                   ? restore_fail(restore, ERR_NO_MEMORY, "out of memory")
+                                   : plan_make(restore);
+    while (error == COLUMBA_OK && restore->merged_count < json_array_size(members)) {
         error = sources_open(restore);
-        if (error == COLUMBA_OK && restore->source_count > 0) {
+        if (error == COLUMBA_OK) {
             error = sources_merge(restore);
-            if (error == ERR_CORRUPT) {
-                corruption_isolate(restore);
-            }
+            error = damage_isolate(restore, error);
         }
-        restore->merged_count += restore->source_count;
         sources_close(restore);
     }
+    restore_plan_clear(&restore->plan);
+    free(restore->engines);
     free(restore->sources);
     return error;
 }
@@ -717,12 +861,13 @@ static enum columba_error target_make(struct restore *restore)
     return error;
 }
 
-static void directory_undo(struct restore *restore)
+/* False: some of the store is left, so the folder that marks it as incomplete must stay. */
+static bool directory_undo(struct restore *restore)
 {
     char path[PATH_MAX];
     path_print(path, "%s/node.json", restore->directory.path);
-    (void)tree_remove(restore->directory.store_path);
     (void)unlink(path);
+    return tree_remove(restore->directory.store_path);
 }
 
 static enum columba_error data_make(struct restore *restore)
@@ -732,10 +877,9 @@ static enum columba_error data_make(struct restore *restore)
         return error;
     }
     error = target_make(restore);
-    if (error != COLUMBA_OK) {
-        directory_undo(restore);
-    }
-    if (!tree_remove(restore->linked) && error == COLUMBA_OK) {
+    const bool is_incomplete = error != COLUMBA_OK && !directory_undo(restore);
+    const bool is_marked = is_incomplete || !tree_remove(restore->linked);
+    if (is_marked && error == COLUMBA_OK) {
         error = io_fail(restore, "remove", restore->linked);
     }
     directory_close(&restore->directory);
@@ -746,6 +890,8 @@ static enum columba_error data_make(struct restore *restore)
 static enum columba_error data_make_repeatedly(struct restore *restore)
 {
     enum columba_error error;
+    restore->format = backup_format(restore);
+    read_ahead_init(&restore->reader, restore->options->config);
     do {
         restore->must_repeat = false;
         restore->merged_count = 0;
@@ -754,6 +900,7 @@ static enum columba_error data_make_repeatedly(struct restore *restore)
         restore->error = COLUMBA_OK;
         error = data_make(restore);
     } while (restore->must_repeat);
+    read_ahead_clear(&restore->reader);
     return error;
 }
 
@@ -882,7 +1029,6 @@ enum columba_error restore_run(const struct restore_options *options, char *out_
         char path[PATH_MAX];
         path_normalize(options->backup + strlen(S3_SCHEME), path);
         path_print(restore.root, S3_SCHEME "%s", path);
-        restore.is_stepwise = true;
     } else if (realpath(options->backup, restore.root) == NULL) {
         return io_fail(&restore, "read", options->backup);
     }

@@ -1,17 +1,17 @@
 /*
  * columbad --restore DIRECTORY: makes this node's data out of the cluster's backup, before the node
- * starts. Each row is merged of what all backed up nodes had of it, and kept if it is this node's
- * by the configuration. So the cluster that is restored may have other nodes, more or fewer, than
- * the one that was backed up, and every replica comes out the same.
+ * starts. It reads the ranges that the configuration gives this node, and merges each row from the
+ * parts of its old replicas (restore_plan.h). So the cluster that is restored may have other nodes,
+ * more or fewer, than the one that was backed up, and every replica comes out the same.
  *
  *   rows               merged (node/store/scan/union.h)
  *   users' logs, and   those of each old node, as if they were of an earlier start of this one; a
  *   what is under way  device is told anew what it had, and knows that
  *   hints              left out: what they were for is in the rows of the others
  *
- * Each node's part is compared with its hashes before it is used. A damaged one is skipped if the
- * others are a quorum. While data are being made, the folder
- * `restoring` in the data directory says so, and no node starts with it.
+ * Tables are checked block by block as they are read (part_tables.h), and other files against their
+ * hashes. A part in which this node meets damage is skipped if the others are a quorum. While data
+ * are being made, the folder `restoring` in the data directory says so, and no node starts with it.
  */
 #ifndef COLUMBA_NODE_SHELL_RESTORE_H
 #define COLUMBA_NODE_SHELL_RESTORE_H

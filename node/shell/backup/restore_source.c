@@ -3,6 +3,7 @@
 #include <errno.h>
 #include <fcntl.h>
 #include <stdarg.h>
+#include <sys/param.h>
 #include <sys/stat.h>
 #include <unistd.h>
 
@@ -10,7 +11,17 @@
 #include "node/shell/backup/manifest.h"
 #include "node/shell/os/path.h"
 #include "node/shell/storage/storage.h"
+#include "node/shell/storage/store_shape.h"
 #include "node/store/files/store_files.h"
+
+/* Small, because each block is read once. */
+#define CACHE_BYTES ((uint64_t)8 * MIB)
+/* Enough for one table of each level and all of level 0, whose indexes are then fetched once. */
+#define OPEN_FILES 100U
+/* The cache, the indexes of the open tables, and a page of the merge. */
+#define BUFFERS_BYTES ((uint64_t)24 * MIB)
+/* Allows 2 KiB for the description of a table of 64 MiB. */
+#define STORED_BYTES_PER_MEMORY_BYTE 32768U
 
 __attribute__((format(printf, 3, 4))) static enum columba_error source_fail(
     struct restore_source *source, enum columba_error error, const char *format, ...)
@@ -57,8 +68,6 @@ static const char *file_locate(const json_t *member, const json_t *file, char ou
     return hash;
 }
 
-/* Only tables are never written to by a store that is opened: through a link the backup would be.
- */
 static enum columba_error file_place(struct restore_source *source, const json_t *member,
                                      const json_t *file, const char *store)
 {
@@ -67,10 +76,6 @@ static enum columba_error file_place(struct restore_source *source, const json_t
     const char *name = json_string_value(json_object_get(file, "name"));
     const char *hash = file_locate(member, file, from);
     path_print(to, "%s/%s", store, name);
-    if (store_file_is_table(name) && !path_is_s3(from)) {
-        return symlink(from, to) == 0 ? file_compare(source, from, hash, -1)
-                                      : io_fail(source, "create", to);
-    }
     int copy = open(to, O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, 0640);
     if (copy < 0) {
         return io_fail(source, "create", to);
@@ -80,7 +85,7 @@ static enum columba_error file_place(struct restore_source *source, const json_t
     return error;
 }
 
-/* A store as it was. */
+/* Copies all but the tables. */
 static enum columba_error member_place(struct restore_source *source, const json_t *member,
                                        const char *store)
 {
@@ -93,12 +98,24 @@ static enum columba_error member_place(struct restore_source *source, const json
         return error;
     }
     const json_t *journal = manifest_file(manifest, JOURNAL_NAME);
+    source->tables =
+        (struct part_tables){.reader = source->reader,
+                             .keys = source->options->config->data_keys,
+                             .folder = json_string_value(json_object_get(member, "folder"))};
+    if (!part_tables_init(&source->tables, json_object_get(manifest, "files"))) {
+        json_decref(manifest);
+        return source_fail(source, ERR_NO_MEMORY, "out of memory");
+    }
     error = mkdir(store, 0750) == 0 ? COLUMBA_OK : io_fail(source, "create", store);
     size_t i;
     const json_t *file;
     json_array_foreach(json_object_get(manifest, "files"), i, file)
     {
-        if (error == COLUMBA_OK && file != journal) {
+        if (file == journal ||
+            store_file_is_table(json_string_value(json_object_get(file, "name")))) {
+            continue;
+        }
+        if (error == COLUMBA_OK) {
             error = file_place(source, member, file, store);
         }
     }
@@ -146,6 +163,66 @@ static enum columba_error journal_apply(struct restore_source *source, const jso
                              error_text(error));
 }
 
+static enum columba_error table_compare(struct restore_source *source, size_t index)
+{
+    char path[PATH_MAX];
+    struct part_table *table = &source->tables.all[index];
+    if (!table->is_open || table->is_hashed) {
+        return COLUMBA_OK;
+    }
+    table->is_hashed = true;
+    path_print(path, "%s/files/%s", source->tables.folder, table->hash);
+    return file_compare(source, path, table->hash, -1);
+}
+
+/* The hashes show whether the backup was damaged, or the table was already corrupt on the node. */
+static enum columba_error tables_check(struct restore_source *source, bool has_corruption)
+{
+    const struct part_tables *tables = &source->tables;
+    if (tables->error != COLUMBA_OK) {
+        source->is_damaged = tables->is_damaged;
+        return source_fail(source, tables->error, "%s", tables->text);
+    }
+    enum columba_error error = COLUMBA_OK;
+    const size_t count = has_corruption ? tables->external.count : 0;
+    for (size_t i = 0; i < count && error == COLUMBA_OK; i++) {
+        error = table_compare(source, (tables->last_read + i) % count);
+    }
+    source->is_damaged |= error == ERR_CORRUPT;
+    return error;
+}
+
+enum columba_error restore_source_check(struct restore_source *source)
+{
+    struct engine_damage damage;
+    source->engine->table->damage(source->engine, &damage);
+    return tables_check(source, damage.count > 0);
+}
+
+static enum columba_error store_open(struct restore_source *source, const char *store,
+                                     bool is_to_read, struct engine **out_engine)
+{
+    char said[ENGINE_TEXT_MAX_BYTES];
+    const struct config *config = source->options->config;
+    const struct engine_rocksdb_options options = {.directory = store,
+                                                   .keys = config->data_keys,
+                                                   .memtable_bytes =
+                                                       store_shape_in(config, store).memtable_bytes,
+                                                   .block_cache_bytes = CACHE_BYTES,
+                                                   .disk_reserve_bytes = config->disk_reserve_bytes,
+                                                   .background_threads = 1,
+                                                   .open_files_max = OPEN_FILES};
+    const enum columba_error error =
+        storage_open_external(&options, &source->tables.external, is_to_read, out_engine, said);
+    if (error == COLUMBA_OK) {
+        return error;
+    }
+    source_fail(source, error, "the backup in %.300s cannot be opened: %.400s",
+                source->tables.folder, said);
+    const enum columba_error cause = tables_check(source, error == ERR_CORRUPT);
+    return cause != COLUMBA_OK ? cause : error;
+}
+
 /* As if the old node had been killed at that moment. */
 static enum columba_error member_roll(struct restore_source *source, const json_t *member,
                                       const char *store)
@@ -153,8 +230,7 @@ static enum columba_error member_roll(struct restore_source *source, const json_
     struct engine *engine;
     size_t i;
     const json_t *journal;
-    enum columba_error error =
-        storage_open_to_fill(source->options->config, store, &engine, source->text);
+    enum columba_error error = store_open(source, store, false, &engine);
     if (error != COLUMBA_OK) {
         return error;
     }
@@ -166,22 +242,34 @@ static enum columba_error member_roll(struct restore_source *source, const json_
     return error;
 }
 
-enum columba_error restore_source_open(struct restore_source *source, const json_t *member,
-                                       const char *store, struct engine **out_engine)
+uint64_t restore_source_memory_bytes(const json_t *member)
 {
-    char said[ENGINE_TEXT_MAX_BYTES];
-    enum columba_error error = member_place(source, member, store);
+    uint64_t bytes = manifest_number(json_object_get(member, "manifest"), "bytes");
+    const json_t *journals = json_object_get(member, "journals");
+    for (size_t i = 0; i < json_array_size(journals); i++) {
+        bytes += manifest_number(json_array_get(journals, i), "bytes");
+    }
+    return MIN(bytes, BUFFERS_BYTES) + bytes / STORED_BYTES_PER_MEMORY_BYTE;
+}
+
+enum columba_error restore_source_open(struct restore_source *source, const char *store)
+{
+    enum columba_error error = member_place(source, source->member, store);
     if (error == COLUMBA_OK && source->options->until_ms != 0) {
-        error = member_roll(source, member, store);
+        error = member_roll(source, source->member, store);
     }
     if (error == COLUMBA_OK) {
-        error = storage_open_to_read(store, source->options->config->data_keys, READING_TO_COPY,
-                                     out_engine, said);
-        if (error != COLUMBA_OK) {
-            source_fail(source, error, "the backup in %.300s cannot be opened: %.400s",
-                        json_string_value(json_object_get(member, "folder")), said);
-        }
+        error = store_open(source, store, true, &source->engine);
+    }
+    if (error != COLUMBA_OK) {
+        part_tables_clear(&source->tables);
     }
     source->is_damaged |= error == ERR_CORRUPT;
     return error;
+}
+
+void restore_source_close(struct restore_source *source)
+{
+    source->engine->table->close(source->engine);
+    part_tables_clear(&source->tables);
 }

@@ -95,11 +95,32 @@ static void manifests_prune(const struct backup_order *order, const char *folder
     json_decref(parts);
 }
 
+static void flag_set(void *flag, const char *text)
+{
+    (void)text;
+    *(bool *)flag = true;
+}
+
+/* {hash: bytes, …}. NULL: a manifest cannot be read, and is then dropped from the cache too. */
+static json_t *files_named(struct s3 *s3, const char *folder)
+{
+    bool is_unreadable = false;
+    json_t *named = json_object();
+    json_t *summaries = manifest_summaries(s3, folder, named, flag_set, &is_unreadable);
+    if (is_unreadable) {
+        manifest_summaries_save(s3, folder, summaries);
+        json_decref(named);
+        named = NULL;
+    }
+    json_decref(summaries);
+    return named;
+}
+
 static void files_prune(struct s3 *s3, const char *folder, char *problem)
 {
     char files[PATH_MAX];
     path_print(files, "%s/files", folder);
-    json_t *named = manifests_files_in(s3, folder);
+    json_t *named = files_named(s3, folder);
     json_t *names = named == NULL ? NULL : destination_list(s3, files);
     if (names == NULL) {
         unreadable_note(s3, problem, named == NULL ? UNREADABLE_MANIFEST : destination_problem(s3));

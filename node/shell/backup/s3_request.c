@@ -28,7 +28,7 @@ struct transfer {
     struct s3 *s3;
     struct s3_request *request;
     size_t sent;
-    uint64_t delivered; /* to the sink, in all attempts */
+    uint64_t delivered; /* the offset of the next byte for the sink */
     uint64_t received;  /* in this attempt */
     unsigned failures;  /* in a row */
     int local_errno;
@@ -177,8 +177,12 @@ static void options_set(struct transfer *transfer)
         curl_easy_setopt(curl, CURLOPT_UPLOAD, 1L);
         curl_easy_setopt(curl, CURLOPT_INFILESIZE_LARGE, (curl_off_t)transfer->request->body.size);
     }
-    if (transfer->delivered > 0) {
-        char range[32];
+    char range[48];
+    if (transfer->delivered < transfer->request->end) {
+        snprintf(range, sizeof range, "%" PRIu64 "-%" PRIu64, transfer->delivered,
+                 transfer->request->end - 1);
+        curl_easy_setopt(curl, CURLOPT_RANGE, range);
+    } else if (transfer->delivered > 0) {
         snprintf(range, sizeof range, "%" PRIu64 "-", transfer->delivered);
         curl_easy_setopt(curl, CURLOPT_RANGE, range);
     }
@@ -305,7 +309,7 @@ static bool session_open(struct s3 *s3)
 
 bool s3_request_run(struct s3 *s3, struct s3_request *request)
 {
-    struct transfer transfer = {.s3 = s3, .request = request};
+    struct transfer transfer = {.s3 = s3, .request = request, .delivered = request->begin};
     if (s3->has_failed || (s3->curl == NULL && !session_open(s3))) {
         return session_end(s3);
     }

@@ -42,6 +42,10 @@ struct s3_request {
     /* Gets each byte of the object once, even across retries. False: errno. May be NULL. */
     bool (*sink)(void *context, struct slice bytes);
     void *context;
+    /* The sink needs only the bytes from `begin` to before `end`, but may get later ones too. Both
+     * 0: all. */
+    uint64_t begin;
+    uint64_t end;
 
     char *response; /* without a sink: the body, terminated, or NULL; the caller frees it */
     size_t response_bytes;

@@ -11,6 +11,7 @@
 #include "node/shell/node.h"
 #include "node/shell/os/path.h"
 #include "node/shell/report/report.h"
+#include "node/shell/storage/node_file.h"
 
 /* Of what is wrong with backups, so much is told. */
 #define PROBLEMS_MAX 100u
@@ -153,10 +154,11 @@ static enum columba_error session_end(struct s3 *s3, enum columba_error error, c
 static void order_remember(struct job *job, json_t *draft)
 {
     const struct copying *copying = job->context;
-    job_remember(job, json_pack("{s:s, s:s, s:I, s:I, s:b, s:O*}", "root", copying->root, "name",
-                                copying->name, "keep", (json_int_t)copying->keep, "keep_days",
-                                (json_int_t)copying->keep_days, "of_snapshot",
-                                copying->is_of_snapshot, "draft", draft));
+    job_remember(job,
+                 json_pack("{s:s, s:s, s:I, s:I, s:b, s:b, s:O*}", "root", copying->root, "name",
+                           copying->name, "keep", (json_int_t)copying->keep, "keep_days",
+                           (json_int_t)copying->keep_days, "of_snapshot", copying->is_of_snapshot,
+                           "share", copying->is_share, "draft", draft));
 }
 
 /* False also where the configuration allows its root no more. */
@@ -173,6 +175,7 @@ static bool order_recall(const struct node *node, json_t *state, struct copying 
     }
     *out_copying = (struct copying){.keep = (uint32_t)keep, .is_of_snapshot = is_of_snapshot};
     out_copying->keep_days = (uint32_t)json_integer_value(json_object_get(state, "keep_days"));
+    out_copying->is_share = json_is_true(json_object_get(state, "share"));
     snprintf(out_copying->name, sizeof out_copying->name, "%s", name);
     return copying_root(node->config, slice_of_text(root), out_copying->root, why);
 }
@@ -303,6 +306,44 @@ static void problem_take(void *context, const char *text)
     }
 }
 
+static enum columba_error check_run(struct paced *paced, const json_t *record,
+                                    struct backup_result *out_result, json_t **out_backups,
+                                    char *out_text)
+{
+    struct job *job = paced->job;
+    const struct copying *copying = job->context;
+    struct s3 s3 = {.config = job->node->config, .pace = upload_pace, .context = paced};
+    const struct backup_watch watch = {
+        .context = paced, .progress = progress_take, .drafted = draft_take, .wrong = problem_take};
+    const struct check_order order = {.s3 = &s3,
+                                      .root = copying->root,
+                                      .run = *copying->name != '\0' ? copying->name : NULL,
+                                      .share_of = record,
+                                      .draft = json_object_get(job->note.state, "draft")};
+    order_remember(job, order.draft);
+    const enum columba_error error =
+        backup_check(&order, &watch, out_result, out_backups, out_text);
+    return session_end(&s3, error, out_text);
+}
+
+static enum columba_error share_work(struct job *job)
+{
+    char said[ENGINE_TEXT_MAX_BYTES] = "";
+    json_t *record = NULL;
+    json_t *backups = NULL;
+    struct paced paced = {.job = job};
+    struct backup_result result;
+    enum columba_error error = node_file_read(job->node->directory.path, &record, said);
+    if (error == COLUMBA_OK) {
+        error = record == NULL ? ERR_NOT_FOUND : check_run(&paced, record, &result, &backups, said);
+    }
+    json_decref(backups);
+    json_decref(record);
+    const char *failure = *said != '\0' ? said : error_text(error);
+    job_say(job, error == COLUMBA_OK ? COPYING_SHARE_TEXT : failure);
+    return error;
+}
+
 /* The report takes the place of the order. */
 static enum columba_error check_work(struct job *job)
 {
@@ -310,13 +351,8 @@ static enum columba_error check_work(struct job *job)
     struct copying *copying = job->context;
     json_t *backups = NULL;
     struct paced paced = {.job = job, .problems = json_array()};
-    struct s3 s3 = {.config = job->node->config, .pace = upload_pace, .context = &paced};
     struct backup_result result;
-    const struct backup_watch watch = {
-        .context = &paced, .progress = progress_take, .wrong = problem_take};
-    order_remember(job, NULL);
-    enum columba_error error = backup_check(&s3, copying->root, &watch, &result, &backups, said);
-    error = session_end(&s3, error, said);
+    enum columba_error error = check_run(&paced, NULL, &result, &backups, said);
     /* What it has not come to, or could not keep, would pass for whole. */
     job->context = error != COLUMBA_OK || paced.lacks_problems
                        ? NULL
@@ -339,6 +375,9 @@ static void check_done(struct job *job)
 
 const struct task *copying_backup_check(struct node *node, const struct copying *copying)
 {
+    if (copying->is_share) {
+        return copying_start(node, copying, TASK_BACKUP_CHECK, share_work, copying_done);
+    }
     return copying_start(node, copying, TASK_BACKUP_CHECK, check_work, check_done);
 }
 

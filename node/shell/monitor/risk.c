@@ -2,6 +2,7 @@
 
 #include <stdio.h>
 
+#include "node/shell/maintenance/copying.h"
 #include "node/shell/node.h"
 #include "node/shell/report/report.h"
 #include "ring/placement.h"
@@ -76,7 +77,8 @@ void risk_tick(struct risk *risk, struct node *node)
                      *task->text != '\0' ? task->text : error_text(task->error));
         }
         if (task->kind == TASK_BACKUP_CHECK && task->state == TASK_DONE && task->done > 0 &&
-            task->found == 0 && task->ended_ms > risk->verified_ms) {
+            task->found == 0 && task->ended_ms > risk->verified_ms &&
+            strcmp(task->text, COPYING_SHARE_TEXT) != 0) {
             risk->verified_ms = task->ended_ms;
         }
     }

@@ -40,7 +40,7 @@ largest_table() {
 
 object_damage() {
     must object "$1" -o damaged
-    flip damaged 100 0
+    flip damaged 5000 0 # behind the header of an encrypted file
     must object "$1" -T damaged
 }
 

@@ -218,27 +218,31 @@ Snapshots and backups begin on all nodes before one is waited for. Their name is
 
 Of backups the newest has to be whole, and no file of any damaged.
 
-  $ checked() { answers "$begun" "$done" "{directory:\"/b\", backups:[$1], problems:[$2]}"; }
+  $ checked() { answers '{nodes:[]}' "$begun" "$done" "{directory:\"/b\", backups:[$1], problems:[$2]}"; }
   $ good='{label:"one", nodes:["a", "b"], lacks:[], damaged:0}' part='{label:"two", nodes:["a"], lacks:["b", "c"]}'
   $ checked "$part, $good"; ctl backup verify there
+  ? status
   ? backup verify there
   ? tasks show 1.7
   ? backup result
   two of a: INCOMPLETE; missing b, c
   one of a, b: complete
   $ checked "$good, $part"; ctl backup verify --format json
+  ? status
   ? backup verify ''
   ? tasks show 1.7
   ? backup result
   {"directory":"/b","backups":[{"label":"one","nodes":["a","b"],"lacks":[],"damaged":0},{"label":"two","nodes":["a"],"lacks":["b","c"]}],"problems":[]}
   [2]
   $ checked '{label:"one", nodes:["a"], damaged:1}'; ctl backup verify
+  ? status
   ? backup verify ''
   ? tasks show 1.7
   ? backup result
   one of a: INCOMPLETE; 1 corrupt files
   [2]
   $ checked "$good" '"a/7.sst differs", "b/8.sst too"'; ctl backup verify
+  ? status
   ? backup verify ''
   ? tasks show 1.7
   ? backup result
@@ -247,6 +251,7 @@ Of backups the newest has to be whole, and no file of any damaged.
     b/8.sst too
   [2]
   $ checked; ctl backup verify
+  ? status
   ? backup verify ''
   ? tasks show 1.7
   ? backup result
@@ -257,6 +262,31 @@ Of backups the newest has to be whole, and no file of any damaged.
   ? tasks show 1.7
   ! columbactl: node1: task 1.7 failed: no room
   [2]
+
+The nodes that are up verify their shares, and one collects. If no node can, one verifies everything.
+
+  $ ring='{nodes:[{name:"node1", state:"up"}, {name:"node2", state:"down"}]}'
+  $ shared() { answers "$ring" "$@" "$begun" "$done" "{backups:[$good]}"; ctl backup verify there | sed -E 's/[0-9a-f]{32}/RUN/'; }
+  $ shared "$begun" "$done"
+  ? status
+  ? backup share there RUN
+  ? tasks show 1.7
+  ? backup collect there RUN
+  ? tasks show 1.7
+  ? backup result
+  one of a, b: complete
+  $ shared 'INVALID usage' | grep -v tasks; shared "$begun" "$failed" | grep verify
+  ? status
+  ? backup share there RUN
+  ? backup verify there
+  ? backup result
+  one of a, b: complete
+  ? backup verify there
+  $ shared "$begun" '{id:"1.7", state:"aborted"}'
+  ? status
+  ? backup share there RUN
+  ? tasks show 1.7
+  ! columbactl: node1: task 1.7 aborted
 
 Programs get one object, which has what has failed too. No name steers a terminal.
 

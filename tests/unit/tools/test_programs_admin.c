@@ -481,7 +481,8 @@ static void what_is_rare_in_an_answer_is_shown_as_what_it_is(void **state)
          "le=`0.000125`} 1\ncolumba_latency_seconds_bucket{node=`?`,of=`l`,le=`12.5`} 2\n"},
         {"gossipinfo", "{`nodes`:[{},{`values`:{`a`:`1`,`b\\n`:`\\n`,`c\\n`:`3`}}]}|",
          "  a:1\n  b\\x0a:\\x0a\n  c\\x0a:3\n$"},
-        {"backup verify", DONE DONE "{`backups`:[{`damaged`:2,`lacks`:[`a`]},{`lacks`:[`b`]},{}]}|",
+        {"backup verify",
+         "{}|" DONE DONE "{`backups`:[{`damaged`:2,`lacks`:[`a`]},{`lacks`:[`b`]},{}]}|",
          "?: INCOMPLETE; missing a; 2 corrupt files\n?: INCOMPLETE; missing b\n?: complete\n$"},
         {"verify -n b", DONE DONE "{`places`:[`p`]}|", "no corruption found\n$"},
     };

@@ -173,9 +173,9 @@ static void a_backup_goes_on_with_all_that_was_ordered(void **state)
         assert_true(i > 0 ||
                     strstr(file_text("backups/node0/then.json"), printed("%" PRIu64, then_ms)));
     }
-    assert_string_equal(
-        names_in("backups/node0"),
-        "2002-01-01T00-00-00Z.json 2003-01-01T00-00-00Z.json b.json files lock then.json ");
+    assert_string_equal(names_in("backups/node0"),
+                        ".summaries 2002-01-01T00-00-00Z.json 2003-01-01T00-00-00Z.json b.json "
+                        "files lock then.json ");
     json_t *manifest = json_load_file(at("backups/node0/b.json"), 0, NULL);
     assert_string_equal(shown_at(manifest, "files/0/name"), "JOURNAL");
     assert_like(file_text(printed("backups/node0/files/%s", shown_at(manifest, "files/0/hash"))),

@@ -2,6 +2,7 @@
 
 #include <string.h>
 
+#include "node/shell/backup/destination.h"
 #include "node/shell/storage/ring_record.h"
 #include "tests/unit/support/call_faults.h"
 
@@ -52,24 +53,26 @@ enum columba_error __wrap_storage_open_to_fill(const struct config *config, cons
     return error;
 }
 
-static struct engine_table readable;
-
 static enum columba_error scan_or_fail(struct engine *engine, const struct engine_scan *scan)
 {
-    return fault_comes("scan") ? ERR_IO : readable.scan(engine, scan);
+    return fault_comes("scan") ? ERR_IO : real.scan(engine, scan);
 }
 
-__typeof__(storage_open_to_read) __real_storage_open_to_read, __wrap_storage_open_to_read;
-enum columba_error __wrap_storage_open_to_read(const char *directory, const struct data_keys *given,
-                                               enum engine_reading reading,
-                                               struct engine **out_engine, char *out_text)
+__typeof__(storage_open_external) __real_storage_open_external, __wrap_storage_open_external;
+enum columba_error __wrap_storage_open_external(const struct engine_rocksdb_options *options,
+                                                struct external_tables *tables, bool is_to_read,
+                                                struct engine **out_engine, char *out_text)
 {
     static struct engine_table table;
+    strcpy(out_text, "no");
     enum columba_error error =
-        __real_storage_open_to_read(directory, given, reading, out_engine, out_text);
+        !is_to_read && fault_comes("store")
+            ? ERR_IO
+            : __real_storage_open_external(options, tables, is_to_read, out_engine, out_text);
     if (error == COLUMBA_OK) {
-        table = readable = *(*out_engine)->table;
+        table = real = *(*out_engine)->table;
         table.scan = scan_or_fail;
+        table.flush = flush_or_fail;
         (*out_engine)->table = &table;
     }
     return error;
@@ -83,6 +86,13 @@ enum columba_error __wrap_engine_rocksdb_open(const struct engine_rocksdb_option
     strcpy(out_text, "no");
     return fault_comes("store") ? ERR_IO
                                 : __real_engine_rocksdb_open(options, out_engine, out_text);
+}
+
+__typeof__(destination_read) __real_destination_read, __wrap_destination_read;
+bool __wrap_destination_read(struct s3 *s3, const char *path, uint64_t offset, size_t size,
+                             uint8_t *out_bytes)
+{
+    return !fault_comes("pread") && __real_destination_read(s3, path, offset, size, out_bytes);
 }
 
 __typeof__(ring_record_make) __real_ring_record_make, __wrap_ring_record_make;

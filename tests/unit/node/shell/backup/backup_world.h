@@ -221,12 +221,15 @@ static inline void assert_whole(const char *label, unsigned commits)
 {
     json_t *backups = NULL;
     struct backup_result checked;
+    const struct backup_watch checking = {.progress = progress_see, .wrong = wrong_see};
     const char *journal = printed("{bytes:%u,hash:*,name:JOURNAL},", commits * JOURNALED_BYTES);
     assert_like(manifest_says(label, "files"),
                 printed("(%s%s,%s,%s)", commits > 0 ? journal : "",
                         entry_of("000001.sst", "first table"),
                         entry_of("000002.sst", "second table"), entry_of("CURRENT", "now")));
-    assert_int_equal(backup_check(NULL, at("root"), &watch, &checked, &backups, text), COLUMBA_OK);
+    assert_int_equal(backup_check(&(struct check_order){.root = at("root")}, &checking, &checked,
+                                  &backups, text),
+                     COLUMBA_OK);
     assert_string_equal(seen.wrong, "");
     json_decref(backups);
 }

@@ -201,6 +201,8 @@ static inline void back_up(const char *label)
         directory_meet(&data.directory, &peer.id, &peer, &(struct identity_witness){0}, &verdict),
         COLUMBA_OK);
     assert_int_equal(backup_make(&order, &watch, &result, text), COLUMBA_OK);
+    /* Tests rewrite manifests within one tick of the file system's clock. */
+    assert_int_equal(unlink(at(printed("root/%s/.summaries", data.config.node_name))), 0);
     moment_pass();
 }
 

@@ -15,14 +15,16 @@ static void a_backup_has_every_file_under_its_hash_and_says_whose_and_of_when(vo
     make("a");
     assert_string_equal(fault_calls_made(), "fsync fsync fsync " /* three folders are new */
                                             "fsync rename fsync rename fsync rename fsync "
-                                            "fsync rename fsync "); /* the manifest comes last */
-    assert_like(fault_synced(),
-                printed("* root n1 .copy=11 .copy=12 .copy=3 files a.json.new=%zu n1 ",
-                        strlen(file_text("root/n1/a.json"))));
+                                            "fsync rename fsync "   /* the manifest comes last */
+                                            "fsync rename fsync "); /* but for its cache */
+    assert_like(
+        fault_synced(),
+        printed("* root n1 .copy=11 .copy=12 .copy=3 files a.json.new=%zu n1 .summaries.new=* n1 ",
+                strlen(file_text("root/n1/a.json"))));
     assert_result(3, STORE_BYTES, 3, STORE_BYTES);
     assert_int_equal(seen.bytes, STORE_BYTES);
     assert_false(result.has_gap);
-    assert_string_equal(names_in("root/n1"), "a.json files lock ");
+    assert_string_equal(names_in("root/n1"), ".summaries a.json files lock ");
     assert_string_equal(file_text(copy_of("second table")), "second table");
     assert_int_equal(mode_of("root") | mode_of("root/n1") | mode_of("root/n1/files"), 0750);
     assert_int_equal(mode_of("root/n1/a.json") | mode_of("root/n1/lock"), 0640);
@@ -109,7 +111,7 @@ static void what_cannot_be_made_is_refused_with_its_reason(void **state)
     unlink(at("data/node.json"));
     assert_int_equal(made("d"), ERR_IO);
     assert_string_equal(text, "node.json is missing");
-    assert_string_equal(names_in("root/n1"), "a.json b.json c.json files lock ");
+    assert_string_equal(names_in("root/n1"), ".summaries a.json b.json c.json files lock ");
 }
 
 static void only_so_many_stay_and_the_files_that_they_name(void **state)
@@ -148,7 +150,7 @@ static void a_backup_whose_manifest_may_come_back_keeps_its_files(void **state)
     make(timed(1));
     file_put("data/store/CURRENT", "later");
     make(timed(2));
-    fault_set("fsync", 6, EIO); /* the first one after it is made */
+    fault_set("fsync", 8, EIO); /* the first one after it is made */
     make(timed(3));
     assert_true(fault_end() != NULL && is_there(copy_of("now")));
     assert_string_equal(timed_kept(), "23");
@@ -259,7 +261,7 @@ static void one_that_is_stopped_anywhere_goes_on_and_is_of_its_own_moment(void *
         }
         assert_int_equal(error, ERR_CANCELLED);
         assert_int_equal(seen.reports, k);
-        assert_string_equal(names_in("root/n1"), "a.json files lock ");
+        assert_string_equal(names_in("root/n1"), ".summaries a.json files lock ");
         const uint64_t copied = result.copied_files, taken_ms = number_at(seen.draft, "taken_ms");
         file_put("data/store/CURRENT", "later");
         store.log_end = 9;
@@ -363,8 +365,10 @@ static void one_goes_on_only_with_what_is_still_there(void **state)
     assert_int_equal(gone_on("c"), ERR_NOT_FOUND);
 }
 
-static void second_sweep(const char *calls, int fault, bool may_fail)
+/* Returns how many failures it survived that it need not: those of writing the cache. */
+static unsigned second_sweep(const char *calls, int fault, bool may_fail)
 {
+    unsigned survived = 0;
     second_prepare();
     for (unsigned k = 1; fault_is_due(calls, k, fault); k++) {
         const enum columba_error error = made("b");
@@ -372,6 +376,8 @@ static void second_sweep(const char *calls, int fault, bool may_fail)
         failure_keep(error);
         if (call == NULL || !may_fail) {
             assert_int_equal(error, COLUMBA_OK);
+        } else if (error == COLUMBA_OK) {
+            survived++;
         } else if (fault == ENOMEM) {
             assert_int_equal(error, ERR_NO_MEMORY);
         } else {
@@ -384,12 +390,13 @@ static void second_sweep(const char *calls, int fault, bool may_fail)
         unlink(at("root/n1/b.json"));
         assert_true(snapshot_of_task_remove(at("data"), DIRECTORY_BACKUP));
     }
+    return survived;
 }
 
 static void whichever_call_fails_it_is_told_and_no_half_backup_has_a_name(void **state)
 {
     (void)state;
-    second_sweep(DISK_CALLS " snapshot", EIO, true);
+    assert_int_equal(second_sweep(DISK_CALLS " snapshot", EIO, true), 6);
     assert_like(failures, "IO: cannot create /root: Input/output error\n"
                           "IO: cannot create /root/n1: Input/output error\n"
                           "IO: cannot create /root/n1/files: Input/output error\n"
@@ -402,8 +409,8 @@ static void whichever_call_fails_it_is_told_and_no_half_backup_has_a_name(void *
                           "IO: cannot copy /data/backup/CURRENT: Input/output error\n"
                           "IO: cannot sync /root/n1/files: Input/output error\n"
                           "IO: /root/n1: cannot write b.json: Input/output error\n");
-    second_sweep("write", FAULT_NOTHING, true);
-    second_sweep("malloc fdopen", ENOMEM, true);
+    assert_int_equal(second_sweep("write", FAULT_NOTHING, true), 1);
+    assert_int_equal(second_sweep("malloc fdopen", ENOMEM, true), 0);
     file_put("data/store/000003.sst", "third");
     fault_set("write", 1, ENOSPC);
     assert_int_equal(made("b"), ERR_DISK_FULL);
@@ -517,7 +524,9 @@ static void a_check_compares_whole_hashes_and_names(void **state)
     hash_spoil("root/n1", member_at(manifest, "files/1"));
     json_integer_set(member_at(manifest, "files/2/bytes"), 5000000000);
     assert_int_equal(manifest_write(NULL, at("root/n1"), manifest, text), COLUMBA_OK);
-    assert_int_equal(backup_check(NULL, at("root"), &watch, &result, &backups, text), COLUMBA_OK);
+    assert_int_equal(
+        backup_check(&(struct check_order){.root = at("root")}, &watch, &result, &backups, text),
+        COLUMBA_OK);
     assert_like(shown_at(backups, ""), "({*,damaged:2,label:a,lacks:(n10),nodes:(n1),*})");
     assert_int_equal(result.bytes, 5000000000 + STORE_BYTES - strlen("now"));
     json_decref(backups);
@@ -649,6 +658,8 @@ static void the_log_of_an_old_store_and_many_backups_are_counted_in_full(void **
 
 int test_backup_restore(void);
 int test_backup_memory(void);
+int test_backup_shares(void);
+int test_restore_reads(void);
 int test_backup_retention(void);
 int test_backup_sets(void);
 int test_backup_snapshots(void);
@@ -686,5 +697,6 @@ int main(void)
     };
     const int failed = cmocka_run_group_tests(tests, NULL, NULL);
     return failed + test_backup_snapshots() + test_backup_sets() + test_backup_restore() +
-           test_backup_retention() + test_backup_memory();
+           test_backup_retention() + test_backup_memory() + test_backup_shares() +
+           test_restore_reads();
 }

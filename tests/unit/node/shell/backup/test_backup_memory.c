@@ -41,7 +41,7 @@ static int64_t peak_of(const char *label)
     order.keep = 48;
     const enum columba_error made_error = made(label);
     const enum columba_error check_error =
-        backup_check(NULL, at("root"), &watch, &result, &backups, text);
+        backup_check(&(struct check_order){.root = at("root")}, &watch, &result, &backups, text);
     json_set_alloc_funcs(allocate, release);
     json_decref(backups);
     assert_int_equal(made_error, COLUMBA_OK);

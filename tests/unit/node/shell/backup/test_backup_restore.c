@@ -184,7 +184,7 @@ static void journals_bring_it_to_a_moment_between_two_backups(void **state)
     assert_refused(ONE, ERR_NOT_FOUND, "cannot restore to that time from */root: no backup *");
     asked.until_ms = until_ms;
     fault_set("store", 1, EIO);
-    assert_refused(ONE, ERR_IO, "the store in */new/restoring/0 cannot be opened: no");
+    assert_refused(ONE, ERR_IO, "the backup in */root/a cannot be opened: no");
     fault_set("flush", 1, EIO);
     assert_refused(ONE, ERR_IO, "the journal */root/a/files/* cannot be applied: *");
     first_file_rot("2", FILE_HEADER_BYTES + 16); /* the first commit's size */
@@ -270,6 +270,7 @@ static void the_ring_is_the_configurations_with_the_newest_keyspaces_of_the_back
     data_open("a", "a", TWO);
     ring_note(ring_of(2, 0, 1));
     ring_agree(ring_of(2, 0, 1));
+    message_write(OF_THIN, 1, "thin"); /* whichever is its replica */
     back_up("noted");
     ring_agree(ring_of(4, 3600, 0));
     back_up("agreed");
@@ -346,7 +347,7 @@ static void what_does_not_fit_is_refused_and_leaves_nothing(void **state)
     json_array_append(member_at(manifest, "files"), manifest_file(manifest, "CURRENT"));
     assert_int_equal(manifest_write(NULL, at("root/a"), manifest, text), COLUMBA_OK);
     assert_refused(ONE, ERR_IO, "cannot create */CURRENT: File exists");
-    hash_spoil("root/a", member_at(manifest, "files/0"));
+    hash_spoil("root/a", manifest_file(manifest, "CURRENT"));
     assert_int_equal(manifest_write(NULL, at("root/a"), manifest, text), COLUMBA_OK);
     json_decref(manifest);
     assert_refused(ONE, ERR_CORRUPT, "*/root/a/files/* was altered after it was written");
@@ -357,7 +358,9 @@ static void what_one_node_has_wrong_is_not_made_up_for_by_the_next(void **state)
     (void)state;
     for (unsigned old = 0; old < 2; old++) {
         data_open(old == 0 ? "a" : "b", old == 0 ? "a" : "b", TWO ONE_COPY);
-        message_write(0, 1, "hello");
+        for (unsigned i = 0; i < TOKENS; i++) {
+            message_write(i, 1, "hello");
+        }
         back_up("1");
         write_one(SPACE_LOCAL, old == 0 ? id_bound_key() : local_meta_key("x"), slice_of_text("?"));
         back_up("without the bound of ids");
@@ -508,7 +511,7 @@ static void restore_sweep(const char *calls)
         const enum columba_error error = restored("a", ONE);
         const char *call = fault_end();
         if (error == COLUMBA_OK) {
-            assert_null(call);
+            assert_string_equal(call == NULL ? "" : call, "");
             data_open("new", "a", ONE);
             assert_string_equal(message_read(0), "hello");
             assert_string_equal(keyspaces_shown(), "0, thin 2 60 1; 6; 1");
@@ -526,7 +529,7 @@ static void restore_sweep(const char *calls)
 static void whichever_write_fails_all_is_there_or_no_node_starts(void **state)
 {
     (void)state;
-    restore_sweep("symlink mkdir rename commit flush store scan batch calloc");
+    restore_sweep("mkdir rename commit flush store scan batch calloc");
     assert_like(failures,
                 "NO_MEMORY: out of memory\n"
                 "*" /* the folders above */
@@ -535,7 +538,6 @@ static void whichever_write_fails_all_is_there_or_no_node_starts(void **state)
                 "IO: data directory /new: cannot write node.json: Input/output error\n"
                 "IO: data directory /new: cannot create /new/store: Input/output error\n"
                 "IO: cannot create /new/restoring/0: Input/output error\n"
-                "IO: cannot create /new/restoring/0/#.sst: Input/output error\n"
                 "NO_MEMORY: the backup in /root/a cannot be opened: out of memory\n"
                 "IO: cannot restore the backup's keyspaces: an input or output operation "
                 "failed\n"
@@ -548,24 +550,26 @@ static void whichever_write_fails_all_is_there_or_no_node_starts(void **state)
                 "failed\n");
     fault_set("ring_record_make", 1, ENOMEM);
     assert_refused(ONE, ERR_NO_MEMORY, "cannot restore the backup's keyspaces: *");
+    fault_set("remove", 1, EIO); /* of the first attempt, which has found a newer ring */
+    assert_int_equal(restored("a", ONE), COLUMBA_OK);
+    assert_true(tree_remove(at("new")));
+    asked.rebuilds = true; /* in one attempt */
     fault_set("remove", 1, EIO);
     assert_int_equal(restored("a", ONE), ERR_IO);
     assert_like(text, "cannot remove */new/restoring: Input/output error");
     assert_int_equal(mode_of("new/restoring/0"), 0750);
     assert_int_equal(mode_of("new/restoring/0/CURRENT"), 0640);
-    char *names = printed("%s", names_in("new/restoring/0"));
-    for (char *name; *(name = strsep(&names, " ")) != '\0';) { /* others could be written to */
-        const bool is_link = readlink(at(printed("new/restoring/0/%s", name)), text, 1) == 1;
-        assert_int_equal(is_link, strstr(name, ".sst") != NULL);
-    }
+    assert_null(strstr(names_in("new/restoring/0"), ".sst"));
     assert_true(tree_remove(at("new")));
     fault_set("write", 2, ENOSPC);
     assert_refused(ONE, ERR_DISK_FULL, "cannot copy */root/a/files/*: No space left on device");
-    fault_set("open", 4, EACCES);
+    fault_set("pread", 1, EACCES);
     assert_refused(ONE, ERR_IO, "cannot read */root/a/files/*: Permission denied");
-    fault_set("read", 1, EIO);
+    assert_int_equal(logged("WARN*not a quorum*"), 0);
+    fault_set("pread", 1, EIO);
     assert_refused(ONE, ERR_IO, "cannot read */root/a/files/*: Input/output error");
-    for (unsigned k = 4; k <= 6; k++) { /* a table, and both ends of a copy */
+    assert_int_equal(logged("WARN*not a quorum*"), 1);
+    for (unsigned k = 4; k <= 6; k++) { /* both ends of a copy */
         fault_set("open", k, FAULT_DESCRIPTOR_0);
         assert_int_equal(restored("a", ONE), COLUMBA_OK);
         fault_end();

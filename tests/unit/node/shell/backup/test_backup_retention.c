@@ -22,7 +22,9 @@ static void node_become(const char *directory, const char *peer, const char *sou
 static void verify(void)
 {
     json_t *backups = NULL;
-    assert_int_equal(backup_check(NULL, at("root"), &watch, &result, &backups, text), COLUMBA_OK);
+    assert_int_equal(
+        backup_check(&(struct check_order){.root = at("root")}, &watch, &result, &backups, text),
+        COLUMBA_OK);
     json_decref(backups);
 }
 
@@ -57,6 +59,8 @@ static void a_backup_stays_if_its_age_or_its_rank_says_so(void **state)
         json_integer_set(member_at(manifest, "taken_ms"),
                          (json_int_t)(wall_clock_ms() - (6 - i) * DAY_MS));
         assert_int_equal(manifest_write(NULL, at("root/n1"), manifest, text), COLUMBA_OK);
+        /* The rewrite may fall into the same tick of the file system's clock. */
+        assert_int_equal(unlink(at("root/n1/.summaries")), 0);
         json_decref(manifest);
     }
     order.keep_ms = 3 * DAY_MS;
@@ -139,7 +143,9 @@ static void a_backup_that_is_pruned_during_a_verification_is_not_damage(void **s
     make("old");
     file_put("data/store/CURRENT", "later");
     make("new");
-    assert_int_equal(backup_check(NULL, at("root"), &pruning, &result, &backups, text), COLUMBA_OK);
+    assert_int_equal(
+        backup_check(&(struct check_order){.root = at("root")}, &pruning, &result, &backups, text),
+        COLUMBA_OK);
     assert_string_equal(seen.wrong, "");
     assert_int_equal(json_array_size(backups), 1);
     json_decref(backups);

@@ -268,7 +268,7 @@ static bool progress_see(void *context, uint64_t done, uint64_t total, uint64_t 
     assert_int_equal(done, seen.done + bytes);
     seen.done = done;
     seen.total = total;
-    return done != seen.stop_at;
+    return seen.stop_at == 0 || done != seen.stop_at;
 }
 
 static void wrong_see(void *context, const char *said)
@@ -284,7 +284,8 @@ static const char *checked(const char *root, uint64_t stop_at)
     json_t *backups = NULL;
     memset(&seen, 0, sizeof seen);
     seen.stop_at = stop_at;
-    const enum columba_error error = backup_check(NULL, root, &watch, &result, &backups, text);
+    const enum columba_error error =
+        backup_check(&(struct check_order){.root = root}, &watch, &result, &backups, text);
     const char *shown = printed("%s %u %u %s", error_name(error), (unsigned)result.files,
                                 (unsigned)result.bytes, shown_at(backups, ""));
     json_decref(backups);
@@ -336,8 +337,8 @@ static void a_check_reads_each_file_once_and_tells_of_every_backup(void **state)
     assert_int_equal(seen.total, 18);
     fault_set("calloc", 1, ENOMEM);
     assert_like(checked(place, 0), "NO_MEMORY *"); /* and not that there are none */
-    assert_like(checked(place, 5), "CANCELLED *");
-    assert_int_equal(seen.done, 5);
+    assert_like(checked(place, 6), "CANCELLED *");
+    assert_int_equal(seen.done, 6);
     assert_string_equal(seen.wrong, "");
 
     put("a", "x", 300, 0);
@@ -484,7 +485,7 @@ static void a_check_that_cannot_read_a_file_or_lacks_memory_does_not_call_it_who
     assert_like(checked(place, 0), "NO_MEMORY *");
     fault_set("growth", 2, ENOMEM); /* which files there are, behind which manifests */
     assert_like(checked(place, 0), "NO_MEMORY *");
-    fault_set("json", 1, ENOMEM);
+    fault_set("json", 2, ENOMEM); /* a manifest, behind the findings */
     assert_like(checked(place, 0), "OK * ({*lacks:(a,c),*})");
     assert_string_equal(seen.wrong, "out of memory;");
 }

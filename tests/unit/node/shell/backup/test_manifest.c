@@ -254,7 +254,9 @@ static void backups_look(void)
             backup_set_clear(&set);
         }
     }
-    assert_int_equal(backup_check(NULL, directory, &watch, &result, &backups, said), COLUMBA_OK);
+    assert_int_equal(
+        backup_check(&(struct check_order){.root = directory}, &watch, &result, &backups, said),
+        COLUMBA_OK);
     json_decref(backups);
 }
 
