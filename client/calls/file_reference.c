@@ -27,6 +27,7 @@ struct referring {
     bool is_denied;
     bool is_written;
     bool is_missing;
+    bool needs_index;
     struct file_row row; /* of the request in flight, like the next two */
     uint8_t name[FILE_PARTITION_NAME_BYTES];
     uint8_t columns[COLUMNS_BYTES];
@@ -113,11 +114,24 @@ static void call_resume(struct part *part, const struct message *answer)
     future->step(part, answer);
 }
 
-/* If it has failed, the file only stays longer than it must. */
+static void reference_confirm(struct columba_future *future, part_done step)
+{
+    const uint64_t until_ms = library_now(future->client) + CONFIRM_TIMEOUT_MS;
+    future->deadline_ms = until_ms > future->deadline_ms ? until_ms : future->deadline_ms;
+    reference_write(future, "stored", false, step);
+}
+
+/* If it has failed, the file only stays longer than it must, or a later forward takes longer. */
 static void on_confirmed(struct part *part, const struct message *answer)
 {
-    const struct referring *referring = part->future->state;
+    struct referring *referring = part->future->state;
     (void)answer;
+    if (referring->needs_index && part->request.error.code == COLUMBA_OK) {
+        referring->needs_index = false;
+        referring->reference.author = FILE_INDEX_AUTHOR;
+        reference_confirm(part->future, on_confirmed);
+        return;
+    }
     part->request = referring->request;
     call_resume(part, &(struct message){.type = MESSAGE_STATUS});
 }
@@ -130,9 +144,7 @@ static void on_answered(struct part *part, const struct message *answer)
         call_resume(part, answer);
         return;
     }
-    const uint64_t until_ms = library_now(future->client) + CONFIRM_TIMEOUT_MS;
-    future->deadline_ms = until_ms > future->deadline_ms ? until_ms : future->deadline_ms;
-    reference_write(future, "stored", false, on_confirmed);
+    reference_confirm(future, on_confirmed);
 }
 
 /* ---- before it ---- */
@@ -248,6 +260,8 @@ static void on_permission(struct columba_future *future, bool is_granted)
     COLUMBA_ASSERT(!referring->is_written);
     future->state = referring;
     if (is_granted) {
+        referring->needs_index =
+            referring->file.is_on_nodes && referring->reference.kind == REFERRER_MESSAGE;
         reference_write(future, "pending", false, on_reference_written);
     } else {
         referring->is_denied = true;
