@@ -2,6 +2,9 @@
  * A sweep checks one file after the other (check.h), so it never has more than one request in
  * flight. It takes the files from the scheduled checks that are due, and a full sweep then from the
  * whole ledger. A scheduled check is deleted once it is done.
+ *
+ * A part is one shard of the checks and a few of the ledger, and a step is one page of one of
+ * them. Its position is [stage u8][the cursor's key] in hexadecimal: stage 0 is the checks.
  */
 #include <stdio.h>
 
@@ -11,6 +14,12 @@
 #define PAGE_ITEMS 64U
 /* A check may be written after its time, or by a node whose clock is behind. */
 #define LATE_MS 300000U
+#define PART_LEDGER_SHARDS (FILE_LEDGER_SHARDS / COLUMBA_SWEEP_PARTS)
+
+_Static_assert(COLUMBA_SWEEP_PARTS == FILE_CHECK_SHARDS, "a part has one shard of the checks");
+_Static_assert(FILE_LEDGER_SHARDS % COLUMBA_SWEEP_PARTS == 0, "the parts cover the ledger");
+_Static_assert(2 * (1 + COLUMBA_ROW_KEY_MAX_BYTES) < COLUMBA_SWEEP_POSITION_BYTES,
+               "any position fits");
 
 struct item {
     struct file_id file;
@@ -30,6 +39,10 @@ struct sweep {
     struct row_cursor entry;
     struct file_reference reference; /* that the caller reports; its kind is 0 without one */
     struct columba_error_info first_error;
+    bool is_step;
+    uint8_t part;
+    uint8_t position[1 + COLUMBA_ROW_KEY_MAX_BYTES];
+    size_t position_bytes;
 };
 
 static void item_next(struct file_job *job);
@@ -133,10 +146,9 @@ static void ledger_begin(struct sweep *sweep)
     sweep->is_of_checks = false;
 }
 
-static void checks_begin(struct file_job *job)
+static void checks_begin(struct sweep *sweep)
 {
-    struct sweep *sweep = sweep_of(job);
-    const uint64_t now_ms = client_unix_ms(job->client->core);
+    const uint64_t now_ms = client_unix_ms(sweep->check.work.job.client->core);
     const uint64_t since_ms = sweep->since_ms < now_ms ? sweep->since_ms : now_ms;
     const struct id nobody = {{0}};
     struct file_id any = {0};
@@ -146,7 +158,51 @@ static void checks_begin(struct file_job *job)
     bytes_put_u64_be(sweep->rows.last.key, now_ms);
     sweep->shards_left = FILE_CHECK_SHARDS - 1;
     sweep->is_of_checks = true;
-    item_next(job);
+}
+
+static void step_seek(struct sweep *sweep)
+{
+    const unsigned stage = sweep->position[0];
+    COLUMBA_ASSERT(stage <= PART_LEDGER_SHARDS);
+    if (stage > 0) {
+        ledger_begin(sweep);
+    }
+    sweep->rows.first.partition[0] =
+        (uint8_t)(stage == 0 ? sweep->part : sweep->part * PART_LEDGER_SHARDS + stage - 1);
+    sweep->rows.next_bytes = sweep->position_bytes > 0 ? sweep->position_bytes - 1 : 0;
+    memcpy(sweep->rows.next, sweep->position + 1, sweep->rows.next_bytes);
+}
+
+static void step_end(struct sweep *sweep)
+{
+    struct columba_future *future = sweep->check.work.job.future;
+    char *text = call_allocate(future, COLUMBA_SWEEP_POSITION_BYTES, 1);
+    if (text == NULL) {
+        return;
+    }
+    size_t bytes = 0;
+    if (!sweep->rows.is_done) {
+        memcpy(sweep->position + 1, sweep->rows.next, sweep->rows.next_bytes);
+        bytes = 1 + sweep->rows.next_bytes;
+    } else if (sweep->since_ms == 0 && sweep->position[0] < PART_LEDGER_SHARDS) {
+        sweep->position[0]++;
+        bytes = 1;
+    }
+    sodium_bin2hex(text, COLUMBA_SWEEP_POSITION_BYTES, sweep->position, bytes);
+    future->result_kind = RESULT_SWEEP_POSITION;
+    future->result.sweep_position = text;
+    future->error = sweep->first_error;
+    future_done(future);
+}
+
+static void on_connected(struct file_job *job)
+{
+    struct sweep *sweep = sweep_of(job);
+    checks_begin(sweep);
+    if (sweep->is_step) {
+        step_seek(sweep);
+    }
+    file_job_await(job, row_cursor_read(job, &sweep->rows, PAGE_ITEMS, &job->service), on_page);
 }
 
 static void shard_next(struct sweep *sweep)
@@ -171,6 +227,10 @@ static void item_next(struct file_job *job)
         file_job_await(job, row_cursor_read(job, &sweep->entry, 1, &job->service), on_entry);
         return;
     }
+    if (sweep->is_step) {
+        step_end(sweep);
+        return;
+    }
     if (sweep->rows.is_done && sweep->shards_left > 0) {
         shard_next(sweep);
     } else if (sweep->rows.is_done && sweep->is_of_checks && sweep->since_ms == 0) {
@@ -190,7 +250,7 @@ static void on_error(struct file_job *job, const struct columba_error_info *erro
     if (sweep->first_error.code == COLUMBA_ERROR_OK) {
         sweep->first_error = *error;
     }
-    if (job->next == on_page || job->next == checks_begin) {
+    if (job->next == on_page || job->next == on_connected) {
         /* The other shards would most likely each wait for the same timeout. */
         job->future->error = sweep->first_error;
         future_done(job->future);
@@ -259,14 +319,41 @@ static void file_begin(struct sweep *sweep, const struct columba_sweep *scope,
     }
 }
 
+/* Returns NULL, or what is wrong with the step. */
+static const char *step_parse(struct sweep *sweep, const struct columba_sweep *scope)
+{
+    if (scope->position == NULL) {
+        return scope->part == 0 ? NULL : "a part of a sweep needs a position: begin with \"\"";
+    }
+    if (scope->user != NULL || scope->url != NULL) {
+        return "a sweep with a position is of everybody's files: give no user or URL";
+    }
+    if (scope->part >= COLUMBA_SWEEP_PARTS) {
+        return "the part of a sweep must be below COLUMBA_SWEEP_PARTS";
+    }
+    const int failure = sodium_hex2bin(sweep->position, sizeof(sweep->position), scope->position,
+                                       strlen(scope->position), NULL, &sweep->position_bytes, NULL);
+    if (failure != 0 || sweep->position[0] > (scope->since_ms == 0 ? PART_LEDGER_SHARDS : 0)) {
+        return "the position is not from this sweep: begin again with \"\"";
+    }
+    sweep->is_step = true;
+    sweep->part = (uint8_t)scope->part;
+    return NULL;
+}
+
 static void sweep_begin(struct sweep *sweep, const struct columba_sweep *scope)
 {
     struct file_job *job = &sweep->check.work.job;
     struct slice name;
     job->on_error = on_error;
     sweep->since_ms = scope->since_ms;
+    const char *problem = step_parse(sweep, scope);
+    if (problem != NULL) {
+        future_refuse(job->future, ERR_INVALID, "%s", problem);
+        return;
+    }
     if (scope->user == NULL && scope->url == NULL) {
-        file_job_await(job, columba_connect(job->client, &job->service), checks_begin);
+        file_job_await(job, columba_connect(job->client, &job->service), on_connected);
         return;
     }
     if (!call_name(job->future, "user", scope->user, &name)) {
@@ -294,4 +381,10 @@ struct columba_future *columba_files_sweep(struct columba_client *client,
         }
     }
     return call_end(future);
+}
+
+const char *columba_future_sweep_position(const struct columba_future *future)
+{
+    const bool has_position = future != NULL && future->result_kind == RESULT_SWEEP_POSITION;
+    return has_position ? future->result.sweep_position : NULL;
 }

@@ -85,6 +85,10 @@ COLUMBA_API struct columba_future *columba_download_read(struct columba_transfer
 COLUMBA_API const void *columba_download_data(const struct columba_transfer *transfer,
                                               size_t *out_bytes);
 
+#define COLUMBA_SWEEP_PARTS 16
+/* With its zero byte. */
+#define COLUMBA_SWEEP_POSITION_BYTES 512
+
 struct columba_sweep {
     size_t size;                         /* 0, or sizeof */
     const struct columba_bucket *bucket; /* NULL: files in S3 stay */
@@ -98,6 +102,10 @@ struct columba_sweep {
      * this Unix time, at which the last successful sweep began. 0: every file. */
     uint64_t since_ms;
     bool is_avatar; /* `url` is that of `conversation`, or without one that of `user` */
+    /* Only one step of the sweep of one part of everybody's files: "" for the first, and then
+     * columba_future_sweep_position, with the same `since_ms`. NULL: all steps of all parts. */
+    const char *position;
+    uint32_t part; /* below COLUMBA_SWEEP_PARTS */
 };
 
 /* Removes the files that nothing refers to, unless they wait for their first use. It continues
@@ -105,6 +113,9 @@ struct columba_sweep {
 COLUMBA_API struct columba_future *columba_files_sweep(struct columba_client *client,
                                                        const struct columba_sweep *sweep,
                                                        const struct columba_call *call);
+/* Where the next step begins, even if a file has failed. "": the part is finished. NULL: the step
+ * was not made. The future owns the text. */
+COLUMBA_API const char *columba_future_sweep_position(const struct columba_future *future);
 
 struct columba_file {
     struct columba_id id;

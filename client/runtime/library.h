@@ -120,6 +120,7 @@ enum result_kind {
     RESULT_BANS,
     RESULT_ERASE,
     RESULT_FILES,
+    RESULT_SWEEP_POSITION,
     RESULT_EVIDENCE,
     RESULT_REPORTS,
 };
@@ -185,6 +186,7 @@ struct columba_future {
         struct columba_conversation_list conversations;
         struct columba_ban_page bans;
         struct columba_file_page files;
+        const char *sweep_position;
     } result;
 };
 

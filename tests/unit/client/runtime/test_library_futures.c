@@ -143,6 +143,30 @@ static void futures_may_go_at_any_time(void **state)
     fake_stop(node);
 }
 
+static void a_malformed_step_of_a_sweep_is_rejected(void **state)
+{
+    (void)state;
+    begin(FAKE_WELL, NULL);
+    struct columba_sweep steps[] = {
+        {.part = 1},
+        {.position = "", .part = COLUMBA_SWEEP_PARTS},
+        {.position = "", .user = "ann"},
+        {.position = "0"},
+        {.position = "00zz"},
+        {.position = "05"},
+        {.position = "01", .since_ms = 1},
+    };
+    for (size_t i = 0; i < sizeof steps / sizeof *steps; i++) {
+        steps[i].size = sizeof *steps;
+        struct columba_future *step = columba_files_sweep(client, &steps[i], NULL);
+        assert_int_equal(columba_future_code(step), COLUMBA_ERROR_INVALID);
+        assert_null(columba_future_sweep_position(step));
+        columba_future_destroy(step);
+    }
+    columba_client_destroy(client);
+    fake_stop(node);
+}
+
 static void a_sweep_that_outlives_its_client_keeps_no_secret(void **state)
 {
     (void)state;
@@ -511,6 +535,7 @@ int main(void)
         cmocka_unit_test(who_sends_too_much_is_told_how_long_to_wait),
         cmocka_unit_test(node_events_tell_who_comes_and_goes),
         cmocka_unit_test(futures_may_go_at_any_time),
+        cmocka_unit_test(a_malformed_step_of_a_sweep_is_rejected),
         cmocka_unit_test(a_sweep_that_outlives_its_client_keeps_no_secret),
         cmocka_unit_test(what_is_abandoned_takes_no_room_from_later_calls),
         cmocka_unit_test(a_callback_may_ask_for_the_next_thing),
