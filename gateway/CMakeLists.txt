@@ -29,7 +29,8 @@ columba_library(columba_tunnel_input SOURCES ${PROJECT_SOURCE_DIR}/client/tunnel
 columba_fuzz_target(tunnel LIBS columba_tunnel_input)
 columba_unit_test(tunnel_relay SOURCES tunnel/relay.c LIBS columba_tunnel_input PkgConfig::UV)
 columba_unit_test(user_listings SOURCES backend/user_listings.c LIBS columba_base)
-columba_unit_test(webhook_rounds SOURCES webhooks/batch.c webhooks/lease.c webhooks/webhooks.c
+columba_unit_test(webhook_rounds
+    SOURCES lease.c webhooks/batch.c webhooks/progress.c webhooks/webhooks.c
     LIBS columba_api columba_base PkgConfig::JANSSON -Wl,--wrap=clock_gettime)
 
 columba_program(columba-gateway
@@ -56,6 +57,9 @@ if(COLUMBA_TESTS AND COLUMBA_ROCKSDB)
     set_tests_properties(cluster_gateway_s3 PROPERTIES LABELS "cluster;once" SKIP_RETURN_CODE 77)
     add_test(NAME cluster_gateway_files COMMAND ${PROJECT_SOURCE_DIR}/tests/gateway/model)
     set_tests_properties(cluster_gateway_files PROPERTIES LABELS "cluster;once")
+    add_test(NAME cluster_gateway_costs COMMAND ${PROJECT_SOURCE_DIR}/tests/gateway/costs)
+    set_tests_properties(cluster_gateway_costs PROPERTIES LABELS "cluster;once"
+        ENVIRONMENT COLUMBA_BUILD_DIR=${PROJECT_BINARY_DIR})
     foreach(name send_check webhooks)
         add_test(NAME cluster_${name} COMMAND ${PROJECT_SOURCE_DIR}/tests/hooks/run ${name})
         set_tests_properties(cluster_${name} PROPERTIES LABELS "cluster;once" COST 30

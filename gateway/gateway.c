@@ -76,7 +76,8 @@ static void on_tick(uv_timer_t *timer)
     user_listings_tick(&gateway->user_listings, uv_now(&gateway->loop));
     if (gateway->is_draining) {
         const bool is_late = uv_now(&gateway->loop) > gateway->drain_deadline_ms;
-        const bool has_handed_over = webhooks_drain(gateway->webhooks);
+        bool has_handed_over = webhooks_drain(gateway->webhooks);
+        has_handed_over &= sweeper_drain(&gateway->files.sweeper);
         if (has_handed_over && gateway->call_count == 0 && list_is_empty(&gateway->tunnels.all) &&
             gateway->files.count == 0 && (gateway->http.request_count == 0 || is_late)) {
             uv_stop(&gateway->loop);

@@ -80,8 +80,9 @@ static void files_print(FILE *out, const struct files *files)
                  "Bytes of uploads.");
     single_print(out, PREFIX "file_sent_bytes_total", "counter", files->sent_bytes,
                  "Bytes of downloads.");
-    single_print(out, PREFIX "file_sweeps_total", "counter", files->sweeps, "Finished sweeps.");
-    single_print(out, PREFIX "file_sweep_failures_total", "counter", files->failed_sweeps,
+    single_print(out, PREFIX "file_sweeps_total", "counter", files->sweeper.sweeps,
+                 "Finished sweeps.");
+    single_print(out, PREFIX "file_sweep_failures_total", "counter", files->sweeper.failed_sweeps,
                  "Sweeps that could not check or remove every file.");
 }
 

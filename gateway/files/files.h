@@ -5,6 +5,7 @@
 #include <columba_files.h>
 #include <sodium.h>
 
+#include "gateway/files/sweeper.h"
 #include "gateway/http/http.h"
 
 #define FILES_PATH "/files"
@@ -21,14 +22,8 @@ struct files {
     size_t count;
     uint8_t link_key[crypto_secretbox_KEYBYTES];
     uint64_t link_key_until_ms;
-    struct columba_future *sweep;
-    uint64_t sweep_ms;    /* when it began, or when the next is due */
+    struct sweeper sweeper;
     bool is_sweep_wanted; /* a full one, before its time */
-    uint64_t began_ms;    /* Unix time of the running sweep */
-    uint64_t since_ms;    /* the same of the last that has succeeded */
-    uint64_t full_due_ms;
-    uint64_t sweeps;
-    uint64_t failed_sweeps;
     uint64_t received_bytes;
     uint64_t sent_bytes;
 };

@@ -11,7 +11,7 @@
 #include "base/sm.h"
 #include "base/wall_clock.h"
 #include "gateway/webhooks/events.h"
-#include "gateway/webhooks/lease.h"
+#include "gateway/webhooks/progress.h"
 
 /* Every poll contacts all nodes. */
 #define POLL_MS 200U
@@ -66,6 +66,7 @@ struct webhooks {
     uint64_t failures;
     uint64_t gaps;
     struct lease lease;
+    struct progress progress;
     struct batch batch;
 };
 
@@ -113,14 +114,14 @@ static void floor_advance(struct webhooks *webhooks)
         webhooks->is_complete = true;
         webhooks->complete_since_ms = wall_clock_ms();
     } else if (round->is_at_end && round->began_ms > webhooks->complete_since_ms + FLOOR_LAG_MS) {
-        webhooks->lease.progress.floor_ms = round->began_ms - FLOOR_LAG_MS;
+        webhooks->progress.floor_ms = round->began_ms - FLOOR_LAG_MS;
     }
 }
 
 static void progress_advance(struct webhooks *webhooks)
 {
     const struct round *round = &webhooks->round;
-    struct progress *progress = &webhooks->lease.progress;
+    struct progress *progress = &webhooks->progress;
     COLUMBA_ASSERT(round->term == webhooks->lease.term && round->position != NULL);
     if (!progress_has_position(progress)) {
         progress->floor_ms = round->began_ms - FLOOR_LAG_MS;
@@ -156,7 +157,7 @@ static void on_delivered(struct batch *batch)
 /* The next round takes the current position, and the one after it reports the gap. */
 static void gap_open(struct webhooks *webhooks, const char *reason)
 {
-    struct progress *progress = &webhooks->lease.progress;
+    struct progress *progress = &webhooks->progress;
     webhooks->gaps++;
     log_error(webhooks->lease.log, "webhook_gap",
               "events are lost, and the backend gets stream.gap: %s", reason);
@@ -189,10 +190,10 @@ static void page_add(struct webhooks *webhooks, const struct columba_record_page
 {
     struct round *round = &webhooks->round;
     const bool is_ahead = round->state == ROUND_READING_AHEAD;
-    const struct event_filter filter = {
-        .types = webhooks->config->types,
-        .first_stamp = hlc_of_unix_ms(webhooks->lease.progress.floor_ms),
-        .last_stamp = is_ahead ? webhooks->batch.last_stamp : UINT64_MAX};
+    const struct event_filter filter = {.types = webhooks->config->types,
+                                        .first_stamp = hlc_of_unix_ms(webhooks->progress.floor_ms),
+                                        .last_stamp =
+                                            is_ahead ? webhooks->batch.last_stamp : UINT64_MAX};
     for (size_t i = 0; i < page->count; i++) {
         events_add_record(&webhooks->batch, &filter, &page->records[i]);
         if (!is_ahead) {
@@ -240,7 +241,7 @@ static void on_page(struct columba_future *future, void *context)
 static void page_request(struct webhooks *webhooks)
 {
     const struct round *round = &webhooks->round;
-    const struct progress *progress = &webhooks->lease.progress;
+    const struct progress *progress = &webhooks->progress;
     const char *saved = progress_has_position(progress) ? progress->position : NULL;
     const struct columba_records_read read = {
         .position = round->pages > 0 ? round->position : saved,
@@ -256,7 +257,7 @@ static void page_request(struct webhooks *webhooks)
 
 static void round_begin(struct webhooks *webhooks)
 {
-    const struct progress *progress = &webhooks->lease.progress;
+    const struct progress *progress = &webhooks->progress;
     COLUMBA_ASSERT(webhooks->batch.count == 0 && webhooks->round.position == NULL);
     webhooks->round = (struct round){.state = ROUND_IDLE,
                                      .term = webhooks->lease.term,
@@ -294,7 +295,7 @@ struct webhooks *webhooks_create(const struct webhook_config *config, struct col
     }
     webhooks->config = config;
     webhooks->retry_ms = RETRY_FIRST_MS;
-    lease_init(&webhooks->lease, client, loop, log);
+    progress_lease_init(&webhooks->lease, &webhooks->progress, client, loop, log);
     uv_timer_init(loop, &webhooks->timer);
     webhooks->timer.data = webhooks;
     uv_timer_start(&webhooks->timer, on_tick, 0, POLL_MS);
@@ -332,7 +333,7 @@ struct webhook_metrics webhooks_metrics(const struct webhooks *webhooks)
     if (webhooks == NULL) {
         return (struct webhook_metrics){.is_sender = false};
     }
-    const struct progress *progress = &webhooks->lease.progress;
+    const struct progress *progress = &webhooks->progress;
     const uint64_t now_ms = wall_clock_ms();
     return (struct webhook_metrics){
         .is_sender = webhooks->lease.is_held && progress_has_position(progress),
