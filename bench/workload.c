@@ -143,7 +143,8 @@ static struct columba_future *import_rows(struct workload *workload, uint32_t nu
     member_name(workload, number, 0, sender);
     for (uint32_t i = 0; i < count; i++) {
         uint64_t at_ms = HISTORY_BEGIN_MS + (uint64_t)(first + i) * 1000u;
-        size_t cut = ((size_t)number * 977u + first + i) * 257u;
+        /* Bodies that overlap would compress. */
+        size_t cut = ((size_t)number * 977u + first + i) * (workload->body_bytes + 1u);
         rows[i] = (struct columba_import_message){.id = columba_message_id_make(at_ms, 1, sender),
                                                   .from = sender,
                                                   .body = workload->pool +

@@ -1,5 +1,6 @@
 """Figures, tables, and the generated parts of the manual's pages."""
 
+import math
 from collections.abc import Sequence
 from pathlib import Path
 
@@ -10,6 +11,18 @@ def figure(value: float) -> str:
     """Three significant digits."""
     rounded = float(f"{value:.3g}")
     return f"{rounded:,.0f}" if rounded >= 100 else f"{rounded:g}"
+
+
+def metric(value: float, unit: str) -> str:
+    power = min(5, int(math.log10(max(value, 1)) // 3))
+    return f"{figure(value / 1000**power)} {('', 'k', 'M', 'G', 'T', 'P')[power]}{unit}"
+
+
+def duration(seconds: float) -> str:
+    for unit, unit_s in ("days", 86400), ("hours", 3600), ("min", 60):
+        if seconds >= 2 * unit_s:
+            return f"{figure(seconds / unit_s)} {unit}"
+    return f"{figure(seconds)} s"
 
 
 def table(head: Sequence[str], rows: Sequence[Sequence[str]]) -> str:

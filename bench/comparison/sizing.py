@@ -4,10 +4,12 @@ import math
 import statistics
 from typing import NamedTuple
 
+from . import upkeep_model, upkeep_results
 from .cluster import BODY_BYTES, NODES
 from .command import ROOT, Failure
-from .markdown import figure, table, with_parts
+from .markdown import duration, figure, metric, table, with_parts
 from .results import Turn, by_contender, of_scenario
+from .upkeep_results import Result
 
 PAGE = ROOT / "docs/reference/sizing.md"
 CPU_USE = 0.5
@@ -44,6 +46,8 @@ class Demand(NamedTuple):
     node_cores: int = 2
     node_disk_tb: float = 8
     cache_hit_rate: float = 0.5
+    recovery_hours: float = 24
+    backup_mb_per_s: float = 100
 
 
 class Size(NamedTuple):
@@ -96,7 +100,7 @@ def costs_of(turns: list[Turn]) -> Costs:
     )
 
 
-def size_for(demand: Demand, costs: Costs) -> Size:
+def size_for(demand: Demand, costs: Costs, node_bytes_max: float = math.inf) -> Size:
     sends = demand.messages_per_day / 86400 * demand.peak_factor
     pages = sends * demand.pages_per_message
     # The same load in operations like the measured ones.
@@ -106,7 +110,8 @@ def size_for(demand: Demand, costs: Costs) -> Size:
     row_bytes = demand.body_bytes + max(0, costs.table_bytes - BODY_BYTES)
     stored = demand.messages_per_day * demand.retention_days * demand.replication * row_bytes
     for_disk = math.ceil(stored / DISK_USE / (demand.node_disk_tb * 1e12))
-    node_bytes = stored / max(for_disk, demand.replication)
+    for_data = max(for_disk, math.ceil(stored / node_bytes_max), demand.replication)
+    node_bytes = stored / for_data
     rewrites = max(0, round(math.log2(node_bytes / max(LEVEL0_BYTES, costs.measured_store_bytes))))
     rewritten = sends * demand.replication * row_bytes * rewrites
     hits = demand.cache_hit_rate
@@ -122,20 +127,20 @@ def size_for(demand: Demand, costs: Costs) -> Size:
         stored,
         for_cpu,
         for_disk,
-        max(for_cpu, for_disk, demand.replication),
+        max(for_cpu, for_data),
         send_units * costs.device_bytes + rewritten,
         send_units * costs.send_network_bytes + page_units * costs.page_network_bytes,
         rewrites,
     )
 
 
-def metric(value: float, unit: str) -> str:
-    power = min(5, int(math.log10(max(value, 1)) // 3))
-    return f"{figure(value / 1000**power)} {('', 'k', 'M', 'G', 'T', 'P')[power]}{unit}"
-
-
-def estimate(demand: Demand, costs: Costs) -> str:
-    size = size_for(demand, costs)
+def estimate(demand: Demand, costs: Costs, upkeep: list[Result]) -> str:
+    rates = upkeep_model.rates_of(
+        upkeep, demand.body_bytes, demand.replication, demand.backup_mb_per_s * 1e6
+    )
+    node_bytes_max, limit = rates.largest_node(demand.recovery_hours * 3600)
+    size = size_for(demand, costs, node_bytes_max)
+    node_bytes = size.stored_bytes / size.nodes
 
     def shared(total: float, unit: str) -> str:
         return f"{metric(total, unit)}; {metric(total / size.nodes, unit)} per node"
@@ -157,11 +162,18 @@ def estimate(demand: Demand, costs: Costs) -> str:
         *([measured] if costs.measured_store_bytes else []),
         [f"Nodes for CPU, {CPU_USE:.0%} busy", f"{size.nodes_for_cpu:,}"],
         [f"Nodes for disk, {DISK_USE:.0%} full", f"{size.nodes_for_disk:,}"],
+        ["Largest practical node", f"{metric(node_bytes_max, 'B')}, limited by {limit}"],
+        ["Nodes for upkeep", f"{math.ceil(size.stored_bytes / node_bytes_max):,}"],
         ["**Nodes**", f"**{size.nodes:,}**"],
         ["Cores", f"{size.nodes * demand.node_cores:,}; {demand.node_cores} per node"],
         ["Disk", shared(size.nodes * demand.node_disk_tb * 1e12, "B")],
+        ["Smallest disk for a node", metric(node_bytes / DISK_USE, "B")],
         ["Disk writes at the peak", shared(size.device_bytes_per_s, "B/s")],
         ["Network at the peak", shared(size.network_bytes_per_s * 8, "bit/s")],
+        ["Time for a scrub", duration(rates.scrub_s(node_bytes))],
+        ["Time for a sweep of all pending erasures", duration(rates.erasure * node_bytes)],
+        ["Time to rebuild a node", duration(rates.rebuild * node_bytes)],
+        ["Time to restore all nodes at once", duration(rates.restore * node_bytes)],
     ]
     if demand.node_cores > USABLE_CORES_MAX:
         rows.append(["Cores counted per node", f"{USABLE_CORES_MAX}: run several nodes per host"])
@@ -175,6 +187,12 @@ def estimate(demand: Demand, costs: Costs) -> str:
     return table(["Quantity", "Estimate"], rows)
 
 
-def page_for(turns: list[Turn]) -> str:
-    example = estimate(Demand(100e6, retention_days=180), costs_of(turns))
-    return with_parts(PAGE, {"example": example})
+def page_for(turns: list[Turn], upkeep: list[Result] | None = None) -> str:
+    if upkeep is None:
+        upkeep = upkeep_results.load(upkeep_results.PUBLISHED)
+    parts = {
+        "example": estimate(Demand(100e6, retention_days=180), costs_of(turns), upkeep),
+        "plan": estimate(Demand(100e9), costs_of(turns), upkeep),
+        "upkeep": upkeep_results.report(upkeep),
+    }
+    return with_parts(PAGE, parts)

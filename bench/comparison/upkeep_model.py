@@ -1,0 +1,60 @@
+"""The time that upkeep takes on a node of any size. docs/reference/sizing.md explains it."""
+
+from typing import NamedTuple
+
+from .command import Failure
+from .upkeep_results import Result
+
+DAY_S = 86400
+# The defaults of repair_rate and of half of scrub_interval, within which a node ends its scrub.
+REPAIR_BYTES_PER_S = 16 * 2**20
+SCRUB_MAX_S = 3.5 * DAY_S
+# An erasure may just miss one sweep, and is then still complete in half a month.
+ERASURE_MAX_S = 7 * DAY_S
+
+
+class Rates(NamedTuple):
+    """Seconds for each byte that a node stores."""
+
+    scrub: float  # as fast as it can
+    paced_scrub: float
+    erasure: float
+    rebuild: float
+    restore: float
+
+    def scrub_s(self, node_bytes: float) -> float:
+        return max(self.scrub * node_bytes, min(self.paced_scrub * node_bytes, SCRUB_MAX_S))
+
+    def largest_node(self, recovery_s: float) -> tuple[float, str]:
+        """Its bytes, and the task that limits it."""
+        return min(
+            (SCRUB_MAX_S / self.scrub, "a scrub"),
+            (ERASURE_MAX_S / self.erasure, "an erasure"),
+            (recovery_s / self.rebuild, "a rebuild"),
+            (recovery_s / self.restore, "a restore"),
+        )
+
+
+def largest(results: list[Result], task: str, scenario: str) -> Result:
+    found = [each for each in results if each.task == task and each.stored_bytes and each.seconds]
+    if not found:
+        raise Failure(f"the results lack '{task}': run bench/upkeep with --scenarios {scenario}")
+    return max(found, key=lambda each: each.stored_bytes)
+
+
+def rates_of(
+    results: list[Result], body_bytes: float, replication: int, backup_bytes_per_s: float
+) -> Rates:
+    def rate(result: Result) -> float:
+        # Smaller bodies mean more rows in the same bytes.
+        return result.seconds / result.stored_bytes * max(1, result.body_bytes / body_bytes)
+
+    scrub, restore = largest(results, "scrub", "scrub"), largest(results, "restore", "backup")
+    download = restore.read_bytes / restore.stored_bytes / backup_bytes_per_s
+    return Rates(
+        scrub=rate(scrub),
+        paced_scrub=scrub.read_bytes / scrub.nodes / scrub.stored_bytes / REPAIR_BYTES_PER_S,
+        erasure=rate(largest(results, "erasures", "erasure")),
+        rebuild=rate(largest(results, "rebuild", "rebuild")),
+        restore=max(rate(restore), download) * max(1, replication / restore.nodes),
+    )
