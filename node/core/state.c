@@ -2,6 +2,7 @@
 #include "node/core/state.h"
 
 #include "base/assert.h"
+#include "base/cluster_format.h"
 #include "node/core/coordinator/members/fanout.h"
 
 /* All are tried, so that all can be cleared. */
@@ -55,6 +56,7 @@ struct core *core_create(struct memory *memory, const struct core_config *config
     }
     core->memory = memory;
     core->config = *config;
+    core->format = CLUSTER_FORMAT_MAX;
     core->clock_is_unconfirmed = config->compares_clocks;
     core->is_rebuilding = config->is_rebuilding;
     if (!core_parts_init(core, topology)) {

@@ -30,6 +30,9 @@ static void pages_move(struct history_cache *to, struct history_cache *from)
 
 struct warm_state *warm_state_take(struct core *core)
 {
+    if (core->clean.are_caches_stale) {
+        return NULL;
+    }
     struct warm_state *state = memory_allocate(core->memory, sizeof *state);
     if (state == NULL) {
         return NULL;

@@ -14,7 +14,7 @@
 struct core;
 struct warm_state;
 
-/* The core can then only be destroyed. NULL: there is no memory. */
+/* The core can then only be destroyed. NULL: there is no memory, or the caches are stale. */
 struct warm_state *warm_state_take(struct core *core);
 /* Before the core's first step. The state must still be destroyed, and may be NULL. */
 void warm_state_give(struct warm_state *state, struct core *core);

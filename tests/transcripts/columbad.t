@@ -271,6 +271,7 @@ on what each option may be.
   direct_reads: false  # false, true
   background_write_rate: 64MiB  # 1MiB to 64GiB
   disk_reserve: 0B  # 0B to 1TiB
+  stream_rate: 0B  # 0B to 64GiB
   fingerprint_rate: 32MiB  # 0B to 64GiB
   repair_rate: 16MiB  # 0B to 64GiB
   repair_pause: 1m  # 10ms to 1d

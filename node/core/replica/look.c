@@ -7,6 +7,9 @@
 #include "node/store/row/message_end.h"
 #include "node/store/row/row.h"
 
+/* From so many messages on, one seek costs less than a look-up of each. */
+#define PROBE_MESSAGES_MIN 4u
+
 /* The messages of a fragment, one by one. */
 struct message_reader {
     struct packed_reader reader;
@@ -220,6 +223,46 @@ static void rows_ask(struct core *core, struct op *op)
     }
 }
 
+static void range_probed(struct core *core, struct op *op, const struct event *event)
+{
+    const struct look *look = op->request;
+    if (event->read_done.error == COLUMBA_OK && event->read_done.row_count == 0) {
+        core->counters.looks += look->messages.count;
+        rows_read(core, op, event);
+    } else {
+        rows_ask(core, op);
+    }
+}
+
+/* Streamed messages mostly come where the store has none at all. */
+static void range_probe(struct core *core, struct op *op)
+{
+    struct look *look = op->request;
+    struct reader keys = reader_of(keys_make(core, look, &look->messages.count));
+    if (look->messages.count < PROBE_MESSAGES_MIN) {
+        rows_ask(core, op);
+        return;
+    }
+    struct slice lowest = reader_sized(&keys);
+    struct slice highest = lowest;
+    while (reader_left(&keys) > 0) {
+        const struct slice key = reader_sized(&keys);
+        lowest = slice_compare(key, lowest) < 0 ? key : lowest;
+        highest = slice_compare(key, highest) > 0 ? key : highest;
+    }
+    struct key_bytes behind = {.size = (uint8_t)(highest.size + 1)};
+    memcpy(behind.bytes, highest.data, highest.size);
+    const struct read_query query = {.space = SPACE_ROWS,
+                                     .begin = lowest,
+                                     .end = key_slice(&behind),
+                                     .limit_rows = 1,
+                                     .limit_bytes = 1};
+    op->read_done = range_probed;
+    if (!effects_read(&core->effects, op_reference(op), &query)) {
+        look_finish(core, op, ERR_NO_MEMORY);
+    }
+}
+
 bool look_begin(struct core *core, const struct message_write *write, const struct answer_to *to,
                 op_next *next)
 {
@@ -241,7 +284,8 @@ bool look_begin(struct core *core, const struct message_write *write, const stru
         op_end(core, op);
         return false;
     }
-    if (!latch_take(core, &look->claim, op, &look->write.partition, rows_ask)) {
+    if (!latch_take(core, &look->claim, op, &look->write.partition,
+                    write->is_repair ? range_probe : rows_ask)) {
         op_end(core, op);
         return false;
     }

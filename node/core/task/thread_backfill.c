@@ -16,6 +16,7 @@
 
 void core_format_set(struct core *core, uint16_t format)
 {
+    core->format = format;
     core->thread_index.is_off = format < PROFILES_SINCE;
     if (!core->thread_index.is_off && core->thread_backfill.state == BACKFILL_UNWANTED) {
         core->thread_backfill.state = BACKFILL_LOADING;

@@ -16,6 +16,7 @@ static const bool reloadable[CONFIG_OPTION_COUNT] = {
     [CONFIG_output_timeout_ms] = true,
     [CONFIG_drain_timeout_ms] = true,
     [CONFIG_send_check_allows_outage] = true,
+    [CONFIG_stream_bytes_per_s] = true,
     [CONFIG_hint_window_ms] = true,
     [CONFIG_hint_bytes_max] = true,
     [CONFIG_hints_bytes_max] = true,

@@ -128,6 +128,11 @@ struct engine_table {
     size_t (*batch_bytes)(const struct engine_batch *batch);
 
     enum columba_error (*commit)(struct engine *engine, struct engine_batch *batch, bool sync);
+    /* Deletes tables whose rows all lie from `begin` to `end`, which is no row's key, and estimates
+     * those rows. Others of the range stay, and older versions may show again. No commit records
+     * it. Any thread. NULL: it has no files. */
+    enum columba_error (*tables_drop)(struct engine *engine, struct slice begin, struct slice end,
+                                      uint64_t *out_rows);
     /* Makes everything committed so far durable (commit_sync: periodic). */
     enum columba_error (*sync)(struct engine *engine);
 

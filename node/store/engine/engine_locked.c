@@ -170,6 +170,7 @@ static void table_fill(struct engine_table *table, const struct engine_table *in
     table->failure = locked_failure;
     table->damage = locked_damage;
     table->snapshot = locked_snapshot;
+    table->tables_drop = NULL;
     table->log = NULL;
     table->range_bytes = NULL;
 }

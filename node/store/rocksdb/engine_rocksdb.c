@@ -408,6 +408,27 @@ static uint64_t range_bytes(struct engine *engine, struct slice begin, struct sl
     return bytes;
 }
 
+static enum columba_error tables_drop(struct engine *engine, struct slice begin, struct slice end,
+                                      uint64_t *out_rows)
+{
+    struct rocksdb_engine *rocksdb = rocksdb_engine_of(engine);
+    if (atomic_load(&rocksdb->is_failed)) {
+        return ERR_IO;
+    }
+    char *errptr = NULL;
+    const uint64_t before = property(rocksdb, "rocksdb.estimate-num-keys");
+    rocksdb_delete_file_in_range_cf(rocksdb->database, rocksdb->families[SPACE_ROWS],
+                                    (const char *)begin.data, begin.size, (const char *)end.data,
+                                    end.size, &errptr);
+    rocksdb_reader_unpin(&rocksdb->reader);
+    const uint64_t after = property(rocksdb, "rocksdb.estimate-num-keys");
+    const enum columba_error error = rocksdb_status_take(errptr, NULL);
+    if (error == COLUMBA_OK) {
+        *out_rows = before - MIN(before, after);
+    }
+    return error;
+}
+
 static bool rocksdb_is_full(struct engine *engine, uint64_t coming_bytes)
 {
     struct rocksdb_engine *rocksdb = rocksdb_engine_of(engine);
@@ -522,6 +543,7 @@ static const struct engine_table rocksdb_table = {
     .batch_count = rocksdb_batch_count,
     .batch_bytes = rocksdb_batch_bytes,
     .commit = rocksdb_commit,
+    .tables_drop = tables_drop,
     .sync = rocksdb_sync,
     .get = rocksdb_engine_get,
     .scan = rocksdb_scan,

@@ -20,13 +20,15 @@
 #define BLOCK_BYTES (16u * KIB)
 /* Halves an index, and the CPU cache misses of a search in it. */
 #define INDEX_RESTART_INTERVAL 16
+/* Of an index or a filter: a miss reads one disk page of each, whatever the table's size. */
+#define PARTITION_BYTES (4u * KIB)
 /* On blocks this small, it is as tight as the default level at up to twice the speed. */
 #define ZSTD_LEVEL 1
 /* A read asks the filter of every table in level 0, and each false positive is a disk read. Below
  * that level a Ribbon filter is as selective with 11 bits. */
 #define FILTER_BITS_PER_KEY 16.0
 #define RIBBON_FIRST_LEVEL 1
-/* A table's filter can take 1 MiB, and must not empty its shard of the cache. */
+/* An unpartitioned filter can take 1 MiB, and must not empty its shard of the cache. */
 #define CACHE_SHARD_MIN_BYTES (16u * MIB)
 /* Nor must the index of a merged table of level 0, which can take a 32nd of a memtable. */
 #define SHARDS_PER_MEMTABLE 4u
@@ -67,6 +69,10 @@ _Static_assert(ROCKSDB_PREFIX_BYTES == MEMTABLE_PREFIX_BYTES, "what is read toge
 #define BOUNDED_STEPS_OPTION "ignore_max_compaction_bytes_for_input=false"
 /* Under keys, RocksDB would read each table's header for its size. rocksdb_sizes_check does not. */
 #define UNCHECKED_SIZES_OPTION "skip_checking_sst_file_sizes_on_db_open=true"
+/* Expired and deleted text leaves the disk only in a compaction. After 30 days a table moves down
+ * to meet what it deletes, and one of the rows is rewritten even in the last level. */
+#define MONTHLY_DESCENT_OPTION "ttl=2592000"
+#define MONTHLY_REWRITE_OPTION "periodic_compaction_seconds=2592000"
 
 /* The rows space is the family every database has. */
 const char *const rocksdb_family_names[SPACES] = {"default", "local"};
@@ -113,6 +119,13 @@ static void tables_set(rocksdb_options_t *space, rocksdb_cache_t *cache, enum in
     rocksdb_block_based_options_set_whole_key_filtering(table, 0);
     rocksdb_block_based_options_set_cache_index_and_filter_blocks(table,
                                                                   indexes == INDEXES_IN_CACHE);
+    /* In RocksDB 7.8, such filters lose keys in a backward seek by prefix. rocksdb_reader.c
+     * seeks backwards only in total order. */
+    rocksdb_block_based_options_set_partition_filters(table, 1);
+    rocksdb_block_based_options_set_index_type(
+        table, rocksdb_block_based_table_index_type_two_level_index_search);
+    rocksdb_block_based_options_set_metadata_block_size(table, PARTITION_BYTES);
+    rocksdb_block_based_options_set_pin_top_level_index_and_filter(table, 1);
     /* Every read looks into every table of level 0. */
     rocksdb_block_based_options_set_pin_l0_filter_and_index_blocks_in_cache(table, 1);
     rocksdb_options_set_block_based_table_factory(space, table);
@@ -297,6 +310,9 @@ void rocksdb_setup_init(struct rocksdb_setup *setup, const struct engine_rocksdb
     setup->rows = named_option_add(setup->rows, NO_PREALLOCATION_OPTION);
     setup->rows = named_option_add(setup->rows, BOUNDED_STEPS_OPTION);
     setup->local = named_option_add(setup->local, BOUNDED_STEPS_OPTION);
+    setup->rows = named_option_add(setup->rows, MONTHLY_DESCENT_OPTION);
+    setup->local = named_option_add(setup->local, MONTHLY_DESCENT_OPTION);
+    setup->rows = named_option_add(setup->rows, MONTHLY_REWRITE_OPTION);
     setup->rows = named_option_add(setup->rows, rocksdb_blocks_option());
 }
 

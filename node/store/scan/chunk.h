@@ -17,6 +17,8 @@
 /* Taking one holds a node's core up for two milliseconds. A single row may be larger. */
 #define CHUNK_ROWS_MAX 512u
 #define CHUNK_BYTES_MAX (256u * KIB)
+/* The LOCAL_META row that says which chunks a store has received. */
+#define STREAMING_CHECKPOINT_NAME "streaming"
 
 struct chunk {
     struct slice rows; /* ([key sized][row sized])*, each with its row */

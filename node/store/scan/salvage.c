@@ -2,6 +2,7 @@
 
 #include "base/limits.h"
 #include "node/store/row/key.h"
+#include "node/store/scan/chunk.h"
 
 #define BATCH_BYTES (4u * MIB)
 
@@ -33,13 +34,20 @@ static void batch_write(struct salvaging *salvaging, bool is_last)
     fresh->table->batch_clear(salvaging->batch);
 }
 
+/* It would claim that the lost rows need not be streamed again. */
+static bool is_streaming_checkpoint(struct slice key)
+{
+    const struct key_bytes checkpoint = local_meta_key(STREAMING_CHECKPOINT_NAME);
+    return slice_equal(key, key_slice(&checkpoint));
+}
+
 static bool row_take(void *context, struct slice key, struct slice value)
 {
     struct salvaging *salvaging = context;
     struct engine *fresh = salvaging->salvage->fresh;
     if (salvaging->space == SPACE_ROWS) {
         fresh->table->batch_merge(salvaging->batch, key, value);
-    } else {
+    } else if (!is_streaming_checkpoint(key)) {
         fresh->table->batch_put(salvaging->batch, key, value);
     }
     salvaging->salvaged.rows++;

@@ -362,6 +362,18 @@ static struct scan_result summary_run(struct engine *engine, const struct read_q
                                 .more = summing.maker.summary.stop.size > 0};
 }
 
+static struct scan_result drop_run(struct engine *engine, const struct read_query *query)
+{
+    COLUMBA_ASSERT(query->space == SPACE_ROWS && query->is_background);
+    uint64_t rows = 0;
+    enum columba_error error = COLUMBA_OK;
+    if (engine->table->tables_drop != NULL) {
+        error = engine->table->tables_drop(engine, query->begin, query->end, &rows);
+    }
+    return (struct scan_result){.error = error,
+                                .row_count = rows < UINT32_MAX ? (uint32_t)rows : UINT32_MAX};
+}
+
 struct scan_result scan_run(struct engine *engine, const struct read_query *query,
                             enum engine_tier tier, uint8_t *buffer)
 {
@@ -370,6 +382,9 @@ struct scan_result scan_run(struct engine *engine, const struct read_query *quer
     }
     if (query->finds_garbage) {
         return garbage_run(engine, query, tier, buffer);
+    }
+    if (query->drops_tables) {
+        return drop_run(engine, query);
     }
     if (query->lists_keys) {
         return key_scan_run(engine, query, tier, buffer);

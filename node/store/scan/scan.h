@@ -49,7 +49,10 @@ struct read_query {
     bool finds_all; /* … of all rows, whatever they are, and up to limit_rows of them */
     struct garbage_times garbage;
     bool lists_keys; /* of `tables` (node/store/scan/key_scan.h) */
-    bool is_chunk;   /* the result is one (node/store/scan/chunk.h) */
+    /* Reads nothing, but waits for the disk as a read does: engine_table.tables_drop. The result is
+     * its row_count. */
+    bool drops_tables;
+    bool is_chunk; /* the result is one (node/store/scan/chunk.h) */
     /* Not 0: the result is the range's summary under this key (node/store/scan/summary.h), and the
      * limits are of the rows that are looked at. With bounds `keys` are those of its parts;
      * without, it has parts of its own. */

@@ -147,6 +147,17 @@ static void page_remove(struct history_cache *cache, struct cached_page *page)
     memory_release(cache->memory, page);
 }
 
+struct cached_page *history_cache_bucket(struct history_cache *cache, uint32_t bucket)
+{
+    COLUMBA_ASSERT(bucket < cache->bucket_count);
+    return cache->buckets[bucket].first;
+}
+
+void history_cache_evict(struct history_cache *cache, struct cached_page *page)
+{
+    page_remove(cache, page);
+}
+
 static void pages_evict(struct history_cache *cache, uint64_t max_bytes)
 {
     while (cache->bytes > max_bytes && !list_is_empty(&cache->by_use)) {

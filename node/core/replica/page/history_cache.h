@@ -58,6 +58,9 @@ void history_cache_clear(struct history_cache *cache);
 void history_cache_lend(struct history_cache *cache, uint64_t bytes);
 /* Batch numbers start again, and those after `durable` may never be committed. */
 void history_cache_restart(struct history_cache *cache, uint64_t durable);
+/* The first page in one of the `bucket_count` buckets; NULL: it is empty. */
+struct cached_page *history_cache_bucket(struct history_cache *cache, uint32_t bucket);
+void history_cache_evict(struct history_cache *cache, struct cached_page *page);
 
 /* A row of the span that begins with this table is about to be written. */
 void history_cache_prefetch_bucket(const struct history_cache *cache, const struct id *partition,

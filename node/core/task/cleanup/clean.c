@@ -4,6 +4,7 @@
 #include "node/core/replica/compare.h"
 #include "node/core/replica/log/fold.h"
 #include "node/core/state.h"
+#include "node/core/task/cleanup/cache_sweep.h"
 #include "node/core/task/repair/hint_replay.h"
 
 #define FOLD_USERS 256u
@@ -63,7 +64,9 @@ static void range_pass(struct core *core, uint64_t last)
     COLUMBA_ASSERT(core->clean.are_folded); /* logs are folded before any row goes */
     core->clean.token = last + 1;
     core->clean.from.size = 0;
-    if (last == UINT64_MAX) {
+    core->clean.are_tables_dropped = false;
+    core->clean.are_rows_gone = last == UINT64_MAX;
+    if (core->clean.are_rows_gone && !core->clean.are_caches_stale) {
         clean_end(core);
     }
 }
@@ -87,6 +90,34 @@ static void part_pass(struct core *core, uint64_t last)
     }
 }
 
+/* If it has failed, all rows get tombstones. */
+static void tables_dropped(struct core *core, struct op *op, const struct event *event)
+{
+    core->clean.are_tables_dropped = event->read_done.error != ERR_OVERLOADED;
+    core->clean.from.size = 0;
+    removed_tell(core, event->read_done.row_count);
+    step_over_later(core, op);
+}
+
+static void tables_drop(struct core *core, struct op *op, uint64_t last)
+{
+    const struct key_bytes begin = tokens_begin_key(core->clean.token);
+    const struct key_bytes end = tokens_end_key(last);
+    const struct read_query query = {.space = SPACE_ROWS,
+                                     .begin = key_slice(&begin),
+                                     .end = key_slice(&end),
+                                     .drops_tables = true,
+                                     .is_background = true,
+                                     .limit_rows = 1,
+                                     .limit_bytes = 1};
+    core->clean.last = last;
+    core->clean.are_caches_stale = true;
+    op->read_done = tables_dropped;
+    if (!effects_read(&core->effects, op_reference(op), &query)) {
+        step_over_later(core, op);
+    }
+}
+
 static void keys_found(struct core *core, struct op *op, const struct event *event)
 {
     struct reader reader = reader_of(event->read_done.packed);
@@ -95,6 +126,11 @@ static void keys_found(struct core *core, struct op *op, const struct event *eve
     uint64_t rows = 0;
     bool is_done = event->read_done.error == COLUMBA_OK && core->mode == NODE_SERVING &&
                    batch_has_room(&core->batch);
+    const bool may_drop_tables = !is_at_hints(core) && !core->clean.are_tables_dropped;
+    if (is_done && event->read_done.more && may_drop_tables) {
+        tables_drop(core, op, *last);
+        return;
+    }
     if (event->read_done.row_count > 0 && !core_disk_allows(core, RESERVE_FOR_REMOVAL)) {
         is_done = false; /* tombstones take space until they are compacted */
     }
@@ -160,6 +196,20 @@ static bool rows_ask(struct core *core, struct op *op, uint64_t first, uint64_t 
                              .limit_bytes = PAGE_MAX_BYTES});
 }
 
+/* A node owns little of a large ring, and a table may span several of the ranges between. */
+static uint64_t unowned_last(const struct cluster *cluster, uint64_t last)
+{
+    while (last != UINT64_MAX) {
+        const struct ring_range next = placement_range_at(cluster->topology, last + 1);
+        if (placement_is_used(cluster->topology, last + 1) &&
+            cluster_replicates(cluster, next.replicas, cluster->self)) {
+            break;
+        }
+        last = next.up_to;
+    }
+    return last;
+}
+
 static bool keys_ask(struct core *core, struct op *op, uint64_t last)
 {
     COLUMBA_ASSERT(core->clean.are_folded); /* logs are folded before any row goes */
@@ -167,10 +217,10 @@ static bool keys_ask(struct core *core, struct op *op, uint64_t last)
     if (kept == NULL) {
         return false;
     }
-    *kept = last;
+    *kept = core->clean.are_tables_dropped ? core->clean.last : unowned_last(&core->cluster, last);
     op->request = kept;
     op->read_done = keys_found;
-    return is_at_hints(core) ? hints_ask(core, op) : rows_ask(core, op, core->clean.token, last);
+    return is_at_hints(core) ? hints_ask(core, op) : rows_ask(core, op, core->clean.token, *kept);
 }
 
 /* ---- users' logs ---- */
@@ -222,6 +272,21 @@ static bool step_begin(struct core *core, uint64_t last)
     return core->clean.is_running;
 }
 
+static void caches_sweep(struct core *core)
+{
+    struct clean *clean = &core->clean;
+    if (cache_sweep_step(core, &clean->cache_bucket)) {
+        clean->are_caches_stale = false;
+        clean_end(core);
+        return;
+    }
+    struct op *op = op_begin_coordinated(core);
+    if (op != NULL) {
+        clean->is_running = true;
+        step_over_later(core, op);
+    }
+}
+
 static bool waits_for_outbox(struct core *core)
 {
     struct clean *clean = &core->clean;
@@ -241,6 +306,10 @@ void clean_tick(struct core *core)
     }
     core->cluster.has_let_go = true;
     while (!clean->is_done && !clean->is_running) {
+        if (clean->are_rows_gone) {
+            caches_sweep(core);
+            return;
+        }
         const struct ring_range range = placement_range_at(cluster->topology, clean->token);
         bool is_at_rows = clean->are_folded && !is_at_hints(core);
         if (is_at_rows && placement_is_used(cluster->topology, clean->token) &&

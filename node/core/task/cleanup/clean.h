@@ -9,6 +9,10 @@
  *
  * It goes through all of them, so whatever an earlier change, or a crash in the midst of this, left
  * there goes as well.
+ *
+ * Where neighbouring ranges have more than a page of rows, the store first deletes the tables that
+ * lie within them. Only the rest gets tombstones. Deleting a table can uncover older rows, which is
+ * one more reason why no range returns before this is done.
  */
 #ifndef COLUMBA_NODE_CORE_TASK_CLEAN_H
 #define COLUMBA_NODE_CORE_TASK_CLEAN_H
@@ -26,9 +30,14 @@ struct core;
 struct clean {
     bool is_begun;
     bool is_done;
-    bool is_running;           /* a page of keys is read, or being removed; or logs are folded */
-    bool are_folding;          /* users' logs, to where they ended when it began … */
-    bool are_folded;           /* … and it is over */
+    bool is_running;         /* a page of keys is read, or being removed; or logs are folded */
+    bool are_folding;        /* users' logs, to where they ended when it began … */
+    bool are_folded;         /* … and it is over */
+    bool are_tables_dropped; /* of the ranges that are looked at */
+    bool are_caches_stale;   /* cache_sweep.h */
+    bool are_rows_gone;
+    uint32_t cache_bucket;
+    uint64_t last; /* token of the ranges that are looked at, once their tables are dropped */
     uint64_t patient_until_ms; /* with the outbox; 0: no more need */
     uint64_t look_ms;          /* … at which it looks again then */
     uint32_t log_end;          /* position in the tail of users' logs */

@@ -12,7 +12,7 @@
  * quorum of three has two, so both others; of five three others. One that had lost its data as well
  * is none of them; where there are not so many that have theirs, it is all of those.
  *
- * A node that ends before begins again: what is there already is only compared then. The shell
+ * A node that ends before goes on from where its streaming was (checkpoint.h). The shell
  * knows durably that it is being rebuilt (core_config.is_rebuilding), and forgets that when
  * core_is_rebuilding says no more.
  */

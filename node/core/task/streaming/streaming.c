@@ -1,32 +1,43 @@
 #include "node/core/task/streaming/streaming.h"
 
+#include <sys/param.h>
+
 #include "base/assert.h"
 #include "base/bytes.h"
 #include "node/core/state.h"
 #include "node/core/task/streaming/givers.h"
 #include "node/core/task/streaming/transfer.h"
 
-/* A chunk waits for two answers and a commit: so many keep a core busy meanwhile. */
-#define CHUNKS_MAX 6u
 /* After a failure; and so many in a row are time enough for a node that starts to be heard. */
 #define PAUSE_FAILED_MS 250u
 #define FAILURES_MAX 16u
+/* A large store waits longer, up to the ten minutes in which a source's machine restarts. That is
+ * less time than repair would need for as many rows as have come. */
+#define PATIENCE_ROWS_PER_FAILURE 16384u
+#define PATIENCE_FAILURES_MAX 2400u
+#define CHECKPOINT_MS 100u
 /* What is leapt over wrongly is left to comparisons: a sixty-fourth of the ring at most. */
 #define LEAP_PIECES_MAX 64u
 #define LEAP_LACKING_ONE_IN 32u
 
-static uint64_t next_token(const struct streaming *streaming)
+static uint64_t front_token(const struct streaming *streaming)
 {
-    return bytes_get_u64_be(streaming->next.bytes);
+    return bytes_get_u64_be(streaming->spans.front.bytes);
 }
 
 void streaming_begin(struct core *core)
 {
-    if (!core->streaming.is_under_way) {
-        core->streaming =
-            (struct streaming){.is_under_way = repair_rate(core, false) > 0, /* else nothing is */
-                               .next = tokens_begin_key(0)};
+    struct streaming *streaming = &core->streaming;
+    if (streaming->is_under_way) {
+        return;
     }
+    const struct key_bytes first = tokens_begin_key(0);
+    memset(streaming, 0, sizeof *streaming);
+    streaming->is_under_way = repair_rate(core, false) > 0; /* else nothing is */
+    list_init(&streaming->transfers.vouched);
+    stream_pace_init(&streaming->pace, core->now_ms);
+    spans_init(&streaming->spans, &first);
+    checkpoint_init(core);
 }
 
 void core_streaming_hold(struct core *core)
@@ -37,7 +48,7 @@ void core_streaming_hold(struct core *core)
 bool streaming_has_passed(const struct streaming *streaming, uint32_t piece)
 {
     return !streaming->is_under_way || streaming->is_through ||
-           piece < piece_of(next_token(streaming));
+           piece < piece_of(front_token(streaming));
 }
 
 /* What lies between these tokens is left to the comparisons. */
@@ -51,81 +62,87 @@ static void tokens_leave(struct streaming *streaming, uint64_t first, uint64_t l
 void streaming_doubt(struct core *core)
 {
     struct streaming *streaming = &core->streaming;
-    if (streaming->is_under_way) {
-        /* A source that was asked may have looked already, as far as the range's end. */
-        uint64_t next = next_token(streaming);
-        tokens_leave(streaming, 0,
-                     streaming->is_asking ? placement_range_at(core->cluster.topology, next).up_to
-                                          : next);
+    /* A checkpoint shows that this version had settled before the restart. */
+    if (!streaming->is_under_way || streaming->checkpoint.has_resumed) {
+        return;
+    }
+    uint64_t last = MAX(front_token(streaming), streaming->received_token);
+    for (unsigned i = 0; i < SPANS_MAX; i++) {
+        const struct span *span = &streaming->spans.all[i];
+        /* A source that was asked may have looked already, as far as the span's or range's end. */
+        if (span->state == SPAN_REQUESTED) {
+            const uint64_t up_to =
+                placement_range_at(core->cluster.topology, span_first(span)).up_to;
+            last = MAX(last, MIN(up_to, span_last(span)));
+        }
+    }
+    tokens_leave(streaming, 0, last);
+}
+
+/* All that is pending up to this token is left to the comparisons. */
+static void pending_leave(struct streaming *streaming, uint64_t last)
+{
+    struct span *span = spans_next(&streaming->spans);
+    while (span != NULL && span_first(span) <= last) {
+        tokens_leave(streaming, span_first(span), MIN(span_last(span), last));
+        span_skip(&streaming->spans, span, last);
+        span = spans_next(&streaming->spans);
     }
 }
 
-/* Goes on behind this token. */
-static void token_pass(struct streaming *streaming, uint64_t last)
+static uint64_t patience_failures(const struct streaming *streaming)
 {
-    COLUMBA_ASSERT(last >= next_token(streaming));
-    streaming->is_through |= last == UINT64_MAX;
-    streaming->next = tokens_begin_key(last == UINT64_MAX ? last : last + 1);
-}
-
-static void rest(struct core *core, uint64_t us)
-{
-    struct streaming *streaming = &core->streaming;
-    /* Ticks come by the millisecond: what is left of one is not lost. */
-    uint64_t least_us = core->now_ms == 0 ? 0 : (core->now_ms - 1) * 1000;
-    streaming->due_us = (streaming->due_us > least_us ? streaming->due_us : least_us) + us;
+    return MIN(streaming->credit_rows / PATIENCE_ROWS_PER_FAILURE, PATIENCE_FAILURES_MAX);
 }
 
 static void failure_note(struct core *core)
 {
     struct streaming *streaming = &core->streaming;
-    if (++streaming->failures == FAILURES_MAX && !streaming->is_through) {
-        tokens_leave(streaming, next_token(streaming), UINT64_MAX);
+    streaming->incidents++;
+    streaming->failures++;
+    streaming->retry_ms = core->now_ms + PAUSE_FAILED_MS;
+    stream_pace_fail(&streaming->pace);
+    if (streaming->failures >= FAILURES_MAX + patience_failures(streaming)) {
         streaming->is_through = true;
+        streaming->checkpoint.is_frozen = true;
     }
-    streaming->turn++;
-    rest(core, PAUSE_FAILED_MS * 1000);
 }
 
 /* ---- what becomes of a chunk ---- */
 
-static void chunk_came(struct core *core, const struct chunk *chunk)
+static void chunk_came(struct core *core, struct span *span, const struct chunk *chunk,
+                       struct slice end)
 {
     struct streaming *streaming = &core->streaming;
-    COLUMBA_ASSERT(streaming->is_asking);
-    streaming->is_asking = false;
-    if (chunk == NULL) {
-        return;
-    }
     core->counters.bytes_streamed += chunk->rows.size;
-    uint64_t rate = repair_rate(core, streaming->is_busy);
-    rest(core, rate == 0 ? 0 : chunk->rows.size * 1000000 / rate);
-    streaming->turn++; /* one alone could make rows up for ever; all read these keys anyway */
-    if (chunk->stop.size == 0) {
-        token_pass(streaming,
-                   placement_range_at(core->cluster.topology, next_token(streaming)).up_to);
-    } else {
-        streaming->next.size = (uint8_t)chunk->stop.size;
-        memcpy(streaming->next.bytes, chunk->stop.data, chunk->stop.size);
-    }
+    stream_pace_receive(&streaming->pace, &core->config, span->estimate_bytes,
+                        (uint32_t)chunk->rows.size);
+    span_receive(&streaming->spans, span, end, chunk->stop.size > 0);
+    streaming->received_token = MAX(streaming->received_token, span_last(span));
 }
 
 /* Where nearly all rows are here, comparing is the cheaper way. Half of them are no sign of that:
  * clients' writes arrive meanwhile. Each time in a row it leaps twice as far. */
 static void leap_judge(struct streaming *streaming, const struct transferred *transferred)
 {
-    if (transferred->rows - transferred->had > transferred->rows / LEAP_LACKING_ONE_IN) {
+    const uint32_t lacking = transferred->rows - transferred->had;
+    if (lacking > transferred->rows / LEAP_LACKING_ONE_IN) {
+        streaming->credit_rows += lacking;
         streaming->leap = 0;
+        return;
+    }
+    streaming->credit_rows -= MIN(streaming->credit_rows, transferred->had);
+    if (streaming->credit_rows > 0) {
         return;
     }
     streaming->leap = streaming->leap == 0 ? 1 : 2 * streaming->leap;
     streaming->leap = streaming->leap < LEAP_PIECES_MAX ? streaming->leap : LEAP_PIECES_MAX;
-    if (!streaming->is_asking &&
-        !streaming->is_through) { /* else that answer says where to go on */
-        uint64_t piece = piece_of(next_token(streaming)) + streaming->leap;
+    const struct span *next = spans_next(&streaming->spans);
+    /* Else an answer says where to go on. */
+    if (next != NULL && streaming->spans.counts[SPAN_REQUESTED] == 0) {
+        uint64_t piece = piece_of(span_first(next)) + streaming->leap;
         uint64_t last = piece >= CHANGES_PIECES ? UINT64_MAX : (piece << CHANGES_SHIFT) - 1;
-        tokens_leave(streaming, next_token(streaming), last);
-        token_pass(streaming, last);
+        pending_leave(streaming, last);
     }
 }
 
@@ -133,32 +150,54 @@ static void leap_judge(struct streaming *streaming, const struct transferred *tr
 static void absent_note(struct core *core, const struct transferred *transferred)
 {
     const struct replica_set *replicas = transferred->replicas;
-    for (unsigned i = 0; i < replicas->count; i++) {
-        uint16_t node = core->cluster.handles[replicas->node[i]];
-        if (i < replicas->settled && (transferred->givers >> i & 1u) == 0) {
-            core->streaming.absent[node / 8] |= (uint8_t)(1u << node % 8);
+    for (unsigned i = 0; i < replicas->settled; i++) {
+        if ((transferred->givers >> i & 1u) == 0) {
+            core->streaming.is_absent[replicas->node[i]] = true;
         }
+    }
+}
+
+/* Comparisons would read its whole piece, so a chunk that has come gets a second try. */
+static void chunk_failed(struct core *core, struct span *span)
+{
+    struct streaming *streaming = &core->streaming;
+    if (span->incident == streaming->incidents) {
+        failure_note(core);
+    }
+    span->turn++;
+    if (span->state == SPAN_REQUESTED) {
+        span_move(&streaming->spans, span, SPAN_PENDING);
+    } else if (!span->is_retry && spans_have_room(&streaming->spans)) {
+        span->is_retry = true;
+        span_move(&streaming->spans, span, SPAN_PENDING);
+    } else {
+        tokens_leave(streaming, span_first(span), span_last(span));
+        span_move(&streaming->spans, span, SPAN_FREE);
     }
 }
 
 static void chunk_over(struct core *core, const struct transferred *transferred)
 {
     struct streaming *streaming = &core->streaming;
-    COLUMBA_ASSERT(streaming->chunks > 0);
-    streaming->chunks--;
-    if (transferred->is_whole) {
-        absent_note(core, transferred);
-    } else if (transferred->has_come) {
-        tokens_leave(streaming, transferred->first, transferred->last);
-    }
+    struct span *span = transferred->span;
     if (transferred->has_failed) {
-        failure_note(core);
+        chunk_failed(core, span);
         return;
     }
+    COLUMBA_ASSERT(span->state == SPAN_RECEIVED);
+    if (transferred->is_whole) {
+        absent_note(core, transferred);
+    } else {
+        tokens_leave(streaming, span_first(span), span_last(span));
+    }
     streaming->failures = 0;
-    streaming->is_busy = transferred->is_busy;
-    if (transferred->rows > 0) {
+    if (transferred->rows > 0 && !span->is_retry) {
+        stream_pace_finish(&streaming->pace, &core->config, core->now_ms, transferred->load);
         leap_judge(streaming, transferred);
+    }
+    span_move(&streaming->spans, span, SPAN_FREE);
+    if (core->now_ms >= streaming->checkpoint.saved_ms + CHECKPOINT_MS) {
+        checkpoint_save(core);
     }
 }
 
@@ -184,7 +223,7 @@ static uint8_t source_choose(const struct core *core, const struct transfer_orde
     uint16_t near = givers_up(core, order->replicas, true);
     unsigned candidates = near != 0 ? near : order->givers;
     COLUMBA_ASSERT(candidates != 0);
-    for (uint32_t i = core->streaming.turn % (unsigned)__builtin_popcount(candidates); i > 0; i--) {
+    for (uint32_t i = order->span->turn % (unsigned)__builtin_popcount(candidates); i > 0; i--) {
         candidates &= candidates - 1;
     }
     return (uint8_t)__builtin_ctz(candidates);
@@ -211,11 +250,30 @@ static bool is_nobody_there(const struct core *core, const struct replica_set *r
     return true;
 }
 
-static void chunk_ask(struct core *core, const struct ring_range *range)
+/* Going on without a giver that has vouched so far would mean comparing everything with it. */
+static bool waits_for_giver(const struct core *core, const struct replica_set *replicas)
+{
+    const struct streaming *streaming = &core->streaming;
+    const unsigned down =
+        givers_of(core, replicas).whole & ~(unsigned)givers_up(core, replicas, false);
+    for (unsigned i = 0; i < replicas->settled; i++) {
+        if ((down >> i & 1u) != 0 && !streaming->is_absent[replicas->node[i]]) {
+            return streaming->failures < patience_failures(streaming);
+        }
+    }
+    return false;
+}
+
+static void chunk_ask(struct core *core, struct span *span, const struct ring_range *range)
 {
     struct streaming *streaming = &core->streaming;
-    const struct key_bytes end = tokens_end_key(range->up_to);
-    struct transfer_order order = {.begin = key_slice(&streaming->next),
+    if (streaming->leap == 0 && stream_pace_requests_max(&streaming->pace) > 1) {
+        span_shorten(&streaming->spans, span, range->up_to);
+    }
+    const struct key_bytes end =
+        span_last(span) > range->up_to ? tokens_end_key(range->up_to) : span->end;
+    struct transfer_order order = {.span = span,
+                                   .begin = key_slice(&span->begin),
                                    .end = key_slice(&end),
                                    .replicas = range->replicas,
                                    .givers = givers_up(core, range->replicas, false),
@@ -223,48 +281,98 @@ static void chunk_ask(struct core *core, const struct ring_range *range)
                                    .lost = repair_lost_name(core),
                                    .came = chunk_came,
                                    .over = chunk_over};
-    if (are_all_there(core, &order)) {
-        order.source = source_choose(core, &order);
-        streaming->is_asking = transfer_begin(core, &order);
-    }
-    if (streaming->is_asking) {
-        streaming->chunks++;
-    } else {
+    if (!are_all_there(core, &order)) {
         failure_note(core);
+        return;
     }
+    order.source = source_choose(core, &order);
+    if (!transfer_begin(core, &order)) {
+        failure_note(core);
+        return;
+    }
+    span->incident = streaming->incidents;
+    span->estimate_bytes = stream_pace_request(&streaming->pace, &core->config, core->now_ms);
+    span_move(&streaming->spans, span, SPAN_REQUESTED);
+}
+
+/* Most ranges of a large ring are other nodes'. */
+static uint64_t unneeded_last(const struct core *core, uint64_t last)
+{
+    while (last != UINT64_MAX) {
+        const struct ring_range next = placement_range_at(core->cluster.topology, last + 1);
+        if (givers_lacks(core, next.replicas)) {
+            break;
+        }
+        last = next.up_to;
+    }
+    return last;
+}
+
+static void span_begin(struct core *core, struct span *span)
+{
+    struct streaming *streaming = &core->streaming;
+    const struct ring_range range = placement_range_at(core->cluster.topology, span_first(span));
+    if (!givers_lacks(core, range.replicas)) {
+        span_skip(&streaming->spans, span, unneeded_last(core, range.up_to));
+    } else if (waits_for_giver(core, range.replicas)) {
+        failure_note(core);
+    } else if (is_nobody_there(core, range.replicas)) {
+        streaming->checkpoint.is_frozen |= givers_of(core, range.replicas).whole != 0;
+        pending_leave(streaming, range.up_to);
+    } else {
+        chunk_ask(core, span, &range);
+    }
+}
+
+static uint32_t chunks_in_flight(const struct streaming *streaming)
+{
+    return streaming->spans.counts[SPAN_REQUESTED] + streaming->spans.counts[SPAN_RECEIVED];
 }
 
 static bool may_ask(const struct core *core)
 {
     const struct streaming *streaming = &core->streaming;
-    uint32_t chunks_max = streaming->leap > 0 ? 1 : CHUNKS_MAX;
-    return streaming->is_under_way && !streaming->is_held && !streaming->is_through &&
-           !streaming->is_asking && streaming->chunks < chunks_max && repair_is_allowed(core);
+    const uint32_t *counts = streaming->spans.counts;
+    if (streaming->is_held || streaming->is_through || counts[SPAN_PENDING] == 0) {
+        return false;
+    }
+    if (streaming->checkpoint.state != CHECKPOINT_READY || !repair_is_allowed(core)) {
+        return false;
+    }
+    return chunks_in_flight(streaming) < (streaming->leap > 0 ? 1 : streaming->pace.window) &&
+           counts[SPAN_REQUESTED] < stream_pace_requests_max(&streaming->pace);
 }
 
 /* Not before comparisons may begin: by then the others have been heard. */
 static uint64_t ask_due_ms(const struct core *core)
 {
-    uint64_t due_ms = (core->streaming.due_us + 999) / 1000;
-    return due_ms > core->repair.from_ms ? due_ms : core->repair.from_ms;
+    const uint64_t paced_ms = stream_pace_due_ms(&core->streaming.pace);
+    return MAX(paced_ms, MAX(core->streaming.retry_ms, core->repair.from_ms));
 }
 
-static bool is_at_end(const struct streaming *streaming)
+static bool is_at_end(const struct core *core)
 {
-    return streaming->is_under_way && streaming->is_through && streaming->chunks == 0;
+    const struct streaming *streaming = &core->streaming;
+    if (streaming->checkpoint.has_resumed && others_may_be_late(core)) {
+        return false; /* core_settle would make repair forget what was given */
+    }
+    return chunks_in_flight(streaming) == 0 &&
+           (streaming->is_through || streaming->spans.counts[SPAN_PENDING] == 0);
 }
 
 static void streaming_end(struct core *core)
 {
     struct streaming *streaming = &core->streaming;
     struct changes given;
+    pending_leave(streaming, UINT64_MAX);
+    checkpoint_save(core);
     for (unsigned i = 0; i < CHANGES_PIECES / 64; i++) {
         given.bits[i] = ~streaming->left.bits[i];
     }
     streaming->is_under_way = false;
-    for (uint16_t node = 0; node < core->cluster.peer_count; node++) {
-        if ((streaming->absent[node / 8] >> node % 8 & 1u) == 0) {
-            repair_given(core, node, &given);
+    for (uint16_t position = 0; position < core->cluster.topology->node_count; position++) {
+        if (!streaming->is_absent[position]) {
+            repair_given(core, core->cluster.handles[position], &given);
         }
     }
 }
@@ -272,26 +380,28 @@ static void streaming_end(struct core *core)
 void streaming_tick(struct core *core)
 {
     struct streaming *streaming = &core->streaming;
-    while (may_ask(core) && core->now_ms >= ask_due_ms(core)) {
-        const struct ring_range range =
-            placement_range_at(core->cluster.topology, next_token(streaming));
-        if (!givers_lacks(core, range.replicas)) {
-            token_pass(streaming, range.up_to);
-        } else if (is_nobody_there(core, range.replicas)) {
-            tokens_leave(streaming, next_token(streaming), range.up_to);
-            token_pass(streaming, range.up_to);
-        } else {
-            chunk_ask(core, &range);
-        }
+    if (!streaming->is_under_way) {
+        return;
     }
-    if (is_at_end(streaming)) {
+    if (streaming->checkpoint.state == CHECKPOINT_UNREAD) {
+        checkpoint_load(core);
+    }
+    transfers_write(core);
+    while (may_ask(core) && core->now_ms >= ask_due_ms(core)) {
+        span_begin(core, spans_next(&streaming->spans));
+    }
+    if (is_at_end(core)) {
         streaming_end(core);
     }
 }
 
 uint64_t streaming_next_due_ms(const struct core *core)
 {
-    if (is_at_end(&core->streaming)) {
+    const struct streaming *streaming = &core->streaming;
+    if (!streaming->is_under_way) {
+        return UINT64_MAX;
+    }
+    if (is_at_end(core) || (!streaming->is_held && transfers_can_write(&streaming->transfers))) {
         return core->now_ms;
     }
     return may_ask(core) ? ask_due_ms(core) : UINT64_MAX;

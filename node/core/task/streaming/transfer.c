@@ -1,7 +1,8 @@
 #include "node/core/task/streaming/transfer.h"
 
+#include <sys/param.h>
+
 #include "base/assert.h"
-#include "base/bytes.h"
 #include "node/core/coordinator/write.h"
 #include "node/core/machine/clock.h"
 #include "node/core/machine/mail.h"
@@ -16,8 +17,13 @@ _Static_assert(CHUNK_ROWS_MAX <= WRITE_MAX_ROWS && CHUNK_BYTES_MAX <= WRITE_MAX_
 
 /* Of a chunk's parts. With more, one of the givers has missed much: that is for comparisons. */
 #define DISPUTES_MAX 64u
+#define WRITING_MAX STREAM_WINDOW_MIN
 
 struct transfer {
+    struct list link; /* transfers.vouched */
+    struct op *op;
+    uint64_t phase_ms; /* when it began to wait for responses, or for its rows to be written */
+    uint32_t dispute_count;
     struct transfer_order order;
     struct message_compare question;
     struct chunk chunk;
@@ -34,10 +40,8 @@ static void transfer_end(struct core *core, struct op *op)
 {
     const struct transfer *transfer = op->request;
     struct transferred result = transfer->result;
-    const struct slice end = transfer->question.end;
     result.is_whole &= !result.has_failed && !transfer->disputes.is_open;
-    result.first = bytes_get_u64_be(transfer->question.begin.data);
-    result.last = token_before_key(end);
+    core->streaming.transfers.disputes -= transfer->dispute_count;
     void (*over)(struct core *, const struct transferred *) = transfer->order.over;
     COLUMBA_ASSERT(core->repair.mending > 0 && core->repair.fragments >= transfer->fragments);
     core->repair.mending--;
@@ -51,6 +55,13 @@ static void transfer_fail(struct core *core, struct op *op)
     struct transfer *transfer = op->request;
     transfer->result.has_failed = true;
     transfer_end(core, op);
+}
+
+static void delay_note(struct core *core, struct transfer *transfer, uint16_t node)
+{
+    const uint32_t delay_ms =
+        stream_pace_delay_ms(&core->streaming.pace, node, core->now_ms - transfer->phase_ms);
+    transfer->result.load.delay_ms = MAX(transfer->result.load.delay_ms, delay_ms);
 }
 
 /* ---- what the givers differ in ---- */
@@ -77,6 +88,8 @@ static void disputes_settle(struct core *core, struct op *op)
     for (uint32_t i = 0; i < parts; i++) {
         count += transfer->is_disputed[i] ? 1 : 0;
     }
+    transfer->dispute_count = count;
+    core->streaming.transfers.disputes += count;
     op_deadline_clear(op);
     op_phase_next(op);
     *disputes = (struct disputes){.replicas = transfer->order.replicas,
@@ -102,11 +115,19 @@ static void fragment_answered(struct core *core, struct op *op, uint16_t node,
     COLUMBA_ASSERT(transfer->fragments > 0);
     const enum columba_error error = peer_written(message).error;
     transfer->result.is_whole &= error == COLUMBA_OK;
-    transfer->result.has_failed |= error == ERR_DISK_FULL;
+    transfer->result.has_failed |= error == ERR_DISK_FULL || error == ERR_OVERLOADED;
     core->repair.fragments--;
     if (--transfer->fragments == 0) {
+        core->streaming.transfers.writing--;
+        delay_note(core, transfer, core->config.self);
         disputes_settle(core, op);
     }
+}
+
+static void write_timed_out(struct core *core, struct op *op)
+{
+    core->streaming.transfers.writing--;
+    transfer_fail(core, op);
 }
 
 /* Rows of one partition, in a buffer that has room for all of the chunk. */
@@ -189,8 +210,39 @@ static void rows_write(struct core *core, struct op *op)
     if (transfer->fragments == 0) {
         disputes_settle(core, op);
     } else {
-        op_deadline_set(core, op, DEADLINE_READ, transfer_fail);
+        core->streaming.transfers.writing++;
+        op_deadline_set(core, op, DEADLINE_READ, write_timed_out);
     }
+}
+
+bool transfers_can_write(const struct transfers *transfers)
+{
+    COLUMBA_ASSERT(transfers->writing <= WRITING_MAX);
+    if (transfers->writing == WRITING_MAX || transfers->disputes >= WRITING_MAX * DISPUTES_MAX) {
+        return false;
+    }
+    return !list_is_empty(&transfers->vouched);
+}
+
+void transfers_write(struct core *core)
+{
+    struct transfers *transfers = &core->streaming.transfers;
+    while (!core->streaming.is_held && transfers_can_write(transfers)) {
+        struct transfer *transfer = container_of(transfers->vouched.next, struct transfer, link);
+        list_remove(&transfer->link);
+        rows_write(core, transfer->op);
+    }
+}
+
+/* It needs no deadline, because those that it waits for have one. */
+static void write_queue(struct core *core, struct op *op)
+{
+    struct transfer *transfer = op->request;
+    op_deadline_clear(op);
+    op_phase_next(op);
+    transfer->phase_ms = core->now_ms;
+    list_append(&core->streaming.transfers.vouched, &transfer->link);
+    transfers_write(core);
 }
 
 /* ---- vouched for ---- */
@@ -204,8 +256,9 @@ static bool answer_take(struct core *core, struct transfer *transfer, uint16_t n
     }
     if (node != core->config.self) {
         core->repair.map.peers[node].was_rebuilding |= message->compared.is_rebuilding;
+        delay_note(core, transfer, node);
     }
-    transfer->result.is_busy |= message->compared.is_busy;
+    transfer->result.load.is_busy |= message->compared.is_busy;
     *out_bytes = message->compared.summary;
     return true;
 }
@@ -253,7 +306,7 @@ static void sums_answered(struct core *core, struct op *op, uint16_t node,
         transfer->result.givers &= (uint16_t)~bit;
     }
     if (transfer->awaited == 0) {
-        rows_write(core, op);
+        write_queue(core, op);
     }
 }
 
@@ -303,19 +356,13 @@ static void sums_ask(struct core *core, struct op *op)
     op_phase_next(op);
     op->answered = sums_answered;
     op_deadline_set(core, op, DEADLINE_READ, transfer_fail);
+    transfer->phase_ms = core->now_ms;
     transfer->awaited = others | self;
     replicas_ask(core, op, others, false);
     replicas_ask(core, op, self, true);
 }
 
 /* ---- asked of the source ---- */
-
-static void source_failed(struct core *core, struct op *op)
-{
-    const struct transfer *transfer = op->request;
-    transfer->order.came(core, NULL);
-    transfer_fail(core, op);
-}
 
 static void source_answered(struct core *core, struct op *op, uint16_t node,
                             const struct message *message)
@@ -324,20 +371,19 @@ static void source_answered(struct core *core, struct op *op, uint16_t node,
     struct slice bytes;
     if (!answer_take(core, transfer, node, message, &bytes) || message->compared.is_rebuilding ||
         !op_keep(op, bytes, &bytes)) {
-        source_failed(core, op);
+        transfer_fail(core, op);
         return;
     }
     if (!chunk_read(bytes, transfer->question.begin, transfer->question.end, &transfer->chunk)) {
         core->counters.comparisons_refused++;
-        source_failed(core, op);
+        transfer_fail(core, op);
         return;
     }
     if (transfer->chunk.stop.size > 0) {
         transfer->question.end = transfer->chunk.stop;
     }
     transfer->result.rows = transfer->chunk.count;
-    transfer->result.has_come = true;
-    transfer->order.came(core, &transfer->chunk);
+    transfer->order.came(core, transfer->order.span, &transfer->chunk, transfer->question.end);
     transfer->result.is_whole = true;
     if (parts_make(op)) {
         sums_ask(core, op);
@@ -364,13 +410,16 @@ bool transfer_begin(struct core *core, const struct transfer_order *order)
         }
         return false;
     }
+    transfer->op = op;
+    transfer->phase_ms = core->now_ms;
     transfer->order = *order;
     transfer->question = question;
-    transfer->result = (struct transferred){.replicas = order->replicas, .givers = order->givers};
+    transfer->result = (struct transferred){
+        .span = order->span, .replicas = order->replicas, .givers = order->givers};
     core->repair.mending++;
     op->request = transfer;
     op->answered = source_answered;
-    op_deadline_set(core, op, DEADLINE_READ, source_failed);
+    op_deadline_set(core, op, DEADLINE_READ, transfer_fail);
     replicas_ask(core, op, (uint16_t)(1u << order->source), false);
     return true;
 }

@@ -16,22 +16,30 @@
 #define COLUMBA_NODE_CORE_TASK_TRANSFER_H
 
 #include "node/core/machine/op.h"
+#include "node/core/task/streaming/spans.h"
 #include "node/store/scan/chunk.h"
 
+/* Many chunks may be on the network, but only a few are written at once: each takes the core's
+ * time, and may take an operation for each of its partitions. */
+struct transfers {
+    struct list vouched; /* they wait to be written */
+    uint32_t writing;
+    uint32_t disputes;
+};
+
 struct transferred {
-    bool has_come;  /* the source has sent a chunk, … */
-    uint64_t first; /* … which lies between these tokens */
-    uint64_t last;
+    struct span *span;
     bool is_whole; /* this node has durably all that the givers had there when they were asked */
     const struct replica_set *replicas;
     uint16_t givers; /* bitmap over their positions */
     bool has_failed; /* somebody refused, was silent, or said what cannot be */
-    bool is_busy;    /* one of those who answered has much else to do */
-    uint32_t rows;   /* of the chunk … */
-    uint32_t had;    /* … of them, those that were here already */
+    struct stream_load load;
+    uint32_t rows; /* of the chunk … */
+    uint32_t had;  /* … of them, those that were here already */
 };
 
 struct transfer_order {
+    struct span *span;  /* only handed back */
     struct slice begin; /* keys of one range; copied */
     struct slice end;
     const struct replica_set *replicas;
@@ -39,12 +47,15 @@ struct transfer_order {
     uint8_t source;  /* … and the one of them who sends the rows */
     uint64_t hash_key;
     uint64_t lost; /* as in a comparison */
-    /* The source has answered; NULL: not with a chunk. Once, before `over`. */
-    void (*came)(struct core *core, const struct chunk *chunk);
+    /* The source has sent the keys before `end`. At most once, before `over`. */
+    void (*came)(struct core *core, struct span *span, const struct chunk *chunk, struct slice end);
     void (*over)(struct core *core, const struct transferred *transferred);
 };
 
 /* False: no room now, and neither is called. */
 bool transfer_begin(struct core *core, const struct transfer_order *order);
+bool transfers_can_write(const struct transfers *transfers);
+/* Writes the chunks whose turn has come. */
+void transfers_write(struct core *core);
 
 #endif

@@ -11,6 +11,9 @@
 #define REFUSED_MS 1500u
 /* A small store has little to remove or repair, so its margin is this share of its tables. */
 #define MARGIN_TABLES_SHARE 16u
+/* With more writable space than this, the size of the next compaction may be a second old. */
+#define AMPLE_BYTES (UINT64_C(16384) * MIB)
+#define STEP_AGE_MAX_MS 1000u
 
 static uint64_t now_ms(void)
 {
@@ -55,6 +58,19 @@ static bool compaction_waits(struct rocksdb_room *room)
     return at_ms < room->refused_ms;
 }
 
+/* RocksDB adds up all tables under its lock, and the node asks after each MiB that it writes. */
+static uint64_t step_bytes_get(struct rocksdb_room *room, uint64_t table_bytes)
+{
+    const uint64_t at_ms = now_ms();
+    if (room->writable_bytes < AMPLE_BYTES || table_bytes != room->known_table_bytes ||
+        at_ms >= room->known_ms + STEP_AGE_MAX_MS) {
+        room->known_step_bytes = room->step_bytes(room->context);
+        room->known_table_bytes = table_bytes;
+        room->known_ms = at_ms;
+    }
+    return room->known_step_bytes;
+}
+
 /* `slack_bytes` of the spare ones remain beside the largest compaction. */
 static enum disk_reserve reserve_of(int64_t spare, int64_t slack_bytes, int64_t margin_bytes)
 {
@@ -73,7 +89,7 @@ bool rocksdb_room_is_short(struct rocksdb_room *room, uint64_t coming_bytes, boo
 {
     const struct upkeep_use use = rocksdb_upkeep_use(room->setup->rows);
     const int64_t room_bytes = disk_space_room(&room->disk, was_short);
-    const uint64_t step = use.table_bytes == 0 ? 0 : room->step_bytes(room->context);
+    const uint64_t step = use.table_bytes == 0 ? 0 : step_bytes_get(room, use.table_bytes);
     /* What running compactions have written is free again when they end. */
     const uint64_t compacting = MAX(use.claimed_bytes, step - MIN(step, use.written_bytes));
     const int64_t margin =

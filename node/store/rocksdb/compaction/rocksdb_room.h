@@ -19,9 +19,12 @@ struct rocksdb_room {
     const struct rocksdb_setup *setup;
     struct disk_space disk;
     uint64_t unflushed_max_bytes;
-    uint64_t refusals;   /* of compactions, as it was looked up … */
-    uint64_t looked_ms;  /* … then, on the monotonic clock */
-    uint64_t refused_ms; /* until when a compaction counts as waiting */
+    uint64_t refusals;          /* of compactions, as it was looked up … */
+    uint64_t looked_ms;         /* … then, on the monotonic clock */
+    uint64_t refused_ms;        /* until when a compaction counts as waiting */
+    uint64_t known_step_bytes;  /* what step_bytes last said, … */
+    uint64_t known_table_bytes; /* … of so many, … */
+    uint64_t known_ms;          /* … then */
     /* As the last rocksdb_room_is_short found them. Any thread may read these two. */
     _Atomic uint64_t writable_bytes;
     _Atomic enum disk_reserve reserve;

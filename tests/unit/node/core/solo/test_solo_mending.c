@@ -24,6 +24,8 @@ static struct {
     unsigned spoiled;  /* the same, by summaries */
     enum columba_error spoiled_by;
     bool is_over;
+    bool has_come;
+    uint64_t last; /* token of the chunk that came */
     struct transferred chunk;
 } ring;
 
@@ -148,10 +150,14 @@ static bool twins_are_here(void)
 
 /* ---- a chunk ---- */
 
-static void chunk_came(struct core *core, const struct chunk *chunk)
+static void chunk_came(struct core *core, struct span *span, const struct chunk *chunk,
+                       struct slice end)
 {
     (void)core;
+    (void)span;
     (void)chunk;
+    ring.has_come = true;
+    ring.last = token_before_key(end);
 }
 
 static void chunk_over(struct core *core, const struct transferred *transferred)
@@ -173,6 +179,8 @@ static void chunk_ask(void)
                                          .hash_key = 1,
                                          .came = chunk_came,
                                          .over = chunk_over};
+    list_init(&solo.core->streaming.transfers.vouched);
+    ring.has_come = false;
     ring.is_over = !transfer_begin(solo.core, &order);
     solo_play();
 }
@@ -192,7 +200,7 @@ static void a_chunk_is_whole_only_if_each_answer_about_it_was(void **state)
             solo_wait(1);
             assert_true(ring.is_over);
             assert_int_equal(ring.chunk.is_whole, !is_troubled || trouble == BUSY);
-            assert_int_equal(ring.chunk.is_busy, is_troubled && trouble == BUSY);
+            assert_int_equal(ring.chunk.load.is_busy, is_troubled && trouble == BUSY);
         }
     }
 }
@@ -325,9 +333,8 @@ static void without_room_at_any_moment_a_chunk_is_here_or_not_whole(void **state
         assert_int_equal(solo.core->repair.mending + solo.core->repair.fragments, 0);
     }
     solo_operations_fill();
-    ring.chunk.has_come = false;
     chunk_ask();
-    assert_true(ring.is_over && !ring.chunk.has_come);
+    assert_true(ring.is_over && !ring.has_come);
     solo_operations_free();
 }
 
@@ -351,7 +358,7 @@ static void a_summary_that_is_cut_or_comes_with_an_error_vouches_for_nothing(voi
         ring.spoiled_by = at % 2 == 0 ? COLUMBA_OK : ERR_IO;
         chunk_ask();
         assert_true(ring.is_over && !ring.chunk.is_whole);
-        assert_int_equal(ring.chunk.has_come, at / 2 > 0);
+        assert_int_equal(ring.has_come, at / 2 > 0);
         assert_int_equal(ring.chunk.has_failed, at / 2 < 3);
     }
 }
@@ -364,7 +371,7 @@ static void a_chunk_says_what_it_was_and_fails_on_a_full_disk(void **state)
         solo_step(&(struct event){.type = EVENT_DISK, .disk.is_full = round == 0});
         chunk_ask();
         assert_true(ring.chunk.has_failed == (round == 0) && ring.chunk.is_whole == (round > 0));
-        assert_true(ring.chunk.first == 0 && ring.chunk.last == LAST_TOKEN && ring.chunk.rows == 2);
+        assert_true(ring.last == LAST_TOKEN && ring.chunk.rows == 2);
         assert_int_equal(ring.chunk.had, round == 2 ? 2 : 0);
     }
     assert_int_equal(solo_counters().replica_writes, 2);

@@ -568,16 +568,17 @@ static void chunks_are_slow_just_while_somebody_is_busy(void **state)
         .column = COLUMN_REGISTER_STATE, .timestamp = 1, .value = letters(64 * KIB)};
     solo.core->config.compare_rows_max = 2; /* a row each */
     solo.peers = a_mebibyte_was_looked_at;
-    for (uint64_t i = 0; i < 12; i++) {
+    for (uint64_t i = 0; i < 20; i++) {
         const struct key_bytes key =
             row_key_encode(&(struct row_key){.token = (i << 58) + 1, .table = TABLE_REGISTER});
         batch_write(solo.core, EFFECT_MERGE, key_slice(&key), row_build(&solo.arena, &cell, 1));
     }
-    const uint64_t pauses_ms[] = {15, 62, 15};
+    const uint64_t pauses_ms[] = {15, 15, 31, 31, 62, 62, 62, 62, 62, 62, 62, 62, 20};
     for (size_t i = 0; i < COUNT_OF(pauses_ms); i++) {
-        is_peer_busy = i == 0;
+        is_peer_busy = i < 6;
         const uint64_t at_ms = next_answer_ms();
-        assert_in_range(streaming_next_due_ms(solo.core) - at_ms, pauses_ms[i] - 1,
+        const uint64_t late_ms = i == 0 ? 4 : 0; /* which it may make up after a rest */
+        assert_in_range(streaming_next_due_ms(solo.core) - at_ms + late_ms, pauses_ms[i] - 1,
                         pauses_ms[i] + 2);
     }
 }

@@ -29,6 +29,7 @@ struct parcel {
     uint16_t to;
     uint64_t connection; /* REQUEST */
     uint64_t number;     /* COMMITTED: the batch; READ: its id */
+    uint64_t sent_ms;    /* REQUEST, ANSWER */
     struct read_query query;
     size_t size;
     uint8_t bytes[]; /* a frame, or what the query points to */
@@ -138,6 +139,7 @@ static struct parcel *message_add(struct race_world *world, enum parcel_kind kin
     struct parcel *parcel =
         parcel_add(world, kind, to, FRAME_HEADER_BYTES + encoding.payload_bytes);
     parcel->from = from;
+    parcel->sent_ms = world->now_ms;
     codec_encode(&encoding, request_id, core_clock(world->players[from].core), parcel->bytes);
     return parcel;
 }
@@ -382,6 +384,24 @@ void race_settle_losing(struct race_world *world, uint32_t *steps, uint32_t lost
             has_work = race_commit(world, node) || has_work;
         }
     }
+}
+
+void race_settle_distant(struct race_world *world, uint32_t latency_ms)
+{
+    uint32_t place = 0;
+    do {
+        while (place < world->parcel_count) {
+            const struct parcel *parcel = world->parcels[place];
+            if (parcel->from != parcel->to && world->now_ms < parcel->sent_ms + latency_ms) {
+                place++;
+            } else {
+                race_deliver(world, place);
+            }
+        }
+        for (uint16_t node = 0; node < RACE_NODES; node++) {
+            race_commit(world, node);
+        }
+    } while (place < world->parcel_count);
 }
 
 static void ask(struct race_world *world, uint16_t node, uint64_t call, struct event *event)

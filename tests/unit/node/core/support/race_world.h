@@ -76,6 +76,8 @@ void race_wait(struct race_world *world, uint32_t ms);
 void race_settle(struct race_world *world);
 /* The same, counting its deliveries in `steps`: the one with the number `lost` is, if it can be. */
 void race_settle_losing(struct race_world *world, uint32_t *steps, uint32_t lost);
+/* Settles all but the messages that were sent less than `latency_ms` ago. */
+void race_settle_distant(struct race_world *world, uint32_t latency_ms);
 
 /* A client asks. `call` names the answer. */
 void race_ask(struct race_world *world, uint16_t node, uint64_t call,

@@ -13,6 +13,7 @@
 #include "base/random.h"
 #include "node/core/state.h"
 #include "node/store/scan/chunk.h"
+#include "node/store/scan/salvage.h"
 #include "node/store/engine/engine.h"
 #include "node/store/row/row.h"
 #include "tests/unit/node/core/support/race_world.h"
@@ -112,6 +113,22 @@ static struct core_counters counted(void)
     struct core_counters counters;
     race_counters(world, LOST, &counters);
     return counters;
+}
+
+static const struct span *requested(const struct core *core)
+{
+    for (unsigned i = 0; i < SPANS_MAX; i++) {
+        if (core->streaming.spans.all[i].state == SPAN_REQUESTED) {
+            return &core->streaming.spans.all[i];
+        }
+    }
+    return NULL;
+}
+
+static uint32_t chunks_in_flight(const struct core *core)
+{
+    const uint32_t *counts = core->streaming.spans.counts;
+    return counts[SPAN_REQUESTED] + counts[SPAN_RECEIVED];
 }
 
 static void step(uint32_t ms)
@@ -383,7 +400,7 @@ static void each_step(void (*look)(struct core *core))
 static void nothing_of_it_is_waited_for(struct core *core)
 {
     uint64_t writes = core->batch.waiters.count + (core_has_writes(core) ? 1 : 0);
-    if (core->streaming.chunks > 0 && race_parcels(world) == 0) {
+    if (chunks_in_flight(core) > 0 && race_parcels(world) == 0) {
         assert_int_equal(core_in_flight(core), writes);
     }
     assert_in_range(core_in_flight(core), writes, writes + core->ops.running);
@@ -435,12 +452,12 @@ static void nobody_answers_for_the_source(void **state)
     (void)state;
     static const struct message nothing = {.type = MESSAGE_COMPARED};
     struct core *core = race_core(world, LOST);
-    while (!core->streaming.is_asking) {
+    while (requested(core) == NULL) {
         race_settle(world);
         race_wait(world, 10);
     }
     uint16_t believed = 0;
-    for (uint16_t node = RACE_NODES; node-- > 0 && core->streaming.is_asking;) {
+    for (uint16_t node = RACE_NODES; node-- > 0 && requested(core) != NULL;) {
         for (uint32_t i = 0; i < core->ops.never_used; i++) {
             const struct op *op = &core->ops.ops[i];
             if (op->state == OP_RUNNING) {
@@ -457,9 +474,9 @@ static void first_row_wait(void)
 {
     const struct core *core = race_core(world, LOST);
     const struct key_bytes key = key_of(0);
-    while (!core->streaming.is_asking ||
-           placement_range_at(core->cluster.topology, bytes_get_u64_be(core->streaming.next.bytes))
-                   .up_to < bytes_get_u64_be(key.bytes)) {
+    while (requested(core) == NULL ||
+           placement_range_at(core->cluster.topology, span_first(requested(core))).up_to <
+               bytes_get_u64_be(key.bytes)) {
         race_settle(world);
         race_wait(world, 10);
     }
@@ -537,7 +554,7 @@ static void a_source_cannot_go_on_for_ever(void **state)
         const struct message lie = {.type = MESSAGE_COMPARED,
                                     .compared.summary = writer_done(&chunk)};
         race_wait(world, 100);
-        for (uint32_t i = 0; core->streaming.is_asking && i < core->ops.never_used; i++) {
+        for (uint32_t i = 0; requested(core) != NULL && i < core->ops.never_used; i++) {
             const struct op *op = &core->ops.ops[i];
             if (op->state == OP_RUNNING) {
                 answer_forge(core, op, 1, &lie);
@@ -775,6 +792,259 @@ static void rows_in_dispute_come_whichever_message_is_lost(void **state)
     }
 }
 
+/* ---- a large store ---- */
+
+#define MANY_ROWS 24000u
+#define MANY_END (LONG_MESSAGES + MANY_ROWS)
+#define SMALL_CHUNK_ROWS 8u
+#define MANY_CHUNKS (MANY_ROWS / SMALL_CHUNK_ROWS)
+
+static void chunks_shrink(void)
+{
+    race_core(world, 1)->config.compare_rows_max = 2 * SMALL_CHUNK_ROWS;
+    race_core(world, 2)->config.compare_rows_max = 2 * SMALL_CHUNK_ROWS;
+}
+
+static void others_have_many(void)
+{
+    others_have(LONG_MESSAGES, MANY_END);
+    chunks_shrink();
+}
+
+struct streamed {
+    uint32_t ms;
+    uint32_t chunks_max;
+};
+
+/* Until this start has streamed so many rows. */
+static struct streamed rows_await(uint64_t rows, uint32_t latency_ms)
+{
+    const struct core *core = race_core(world, LOST);
+    struct streamed streamed = {0};
+    for (unsigned i = 0; core->counters.rows_streamed < rows; i++) {
+        assert_true(i < 200000 && core->streaming.is_under_way);
+        race_wait(world, 2);
+        if (chunks_in_flight(core) > streamed.chunks_max) {
+            streamed.chunks_max = chunks_in_flight(core);
+        }
+        race_settle_distant(world, latency_ms);
+        streamed.ms += core->counters.bytes_streamed > 0 ? 2 : 0;
+    }
+    return streamed;
+}
+
+static void all_came_without_comparisons(void)
+{
+    assert_true(rebuild_wait());
+    assert_true(has(LOST, LONG_MESSAGES, MANY_END, "hello"));
+    assert_int_equal(counted().comparisons, 0);
+}
+
+static void a_round_trip_to_distant_sources_brings_many_chunks(void **state)
+{
+    (void)state;
+    const uint32_t round_trip_ms = 100;
+    others_have_many();
+    const struct streamed streamed = rows_await(MANY_ROWS, round_trip_ms / 2);
+    print_message("%u chunks took %u round trips\n", MANY_CHUNKS, streamed.ms / round_trip_ms);
+    assert_in_range(streamed.ms / round_trip_ms, 1, MANY_CHUNKS / 20);
+    assert_in_range(streamed.chunks_max, STREAM_WINDOW_MAX / 2, STREAM_WINDOW_MAX);
+    all_came_without_comparisons();
+    assert_int_equal(counted().rows_streamed, MANY_ROWS);
+}
+
+static void a_node_with_little_memory_has_few_chunks_in_flight(void **state)
+{
+    (void)state;
+    others_have_many();
+    race_core(world, LOST)->config.operations_bytes_max = 32 * MIB;
+    assert_in_range(rows_await(MANY_ROWS / 4, 10).chunks_max, 12, 21);
+}
+
+static uint64_t bytes_per_s(uint32_t latency_ms)
+{
+    rows_await(counted().rows_streamed + MANY_ROWS / 10, latency_ms);
+    const uint64_t before = counted().bytes_streamed;
+    const uint32_t ms = rows_await(counted().rows_streamed + MANY_ROWS / 10, latency_ms).ms;
+    return (counted().bytes_streamed - before) * 1000 / ms;
+}
+
+static void it_reaches_its_rate_and_yields_while_responses_are_delayed(void **state)
+{
+    (void)state;
+    const uint64_t rate = 160000;
+    struct core *core = race_core(world, LOST);
+    others_have_many();
+    core->config.repair_bytes_per_s = rate / 16;
+    assert_in_range(bytes_per_s(2), rate * 95 / 100, rate * 105 / 100);
+    assert_in_range(bytes_per_s(20), 1, rate / 4);
+    core->config.stream_bytes_per_s = 2 * rate;
+    assert_in_range(bytes_per_s(2), 2 * rate * 95 / 100, 2 * rate * 105 / 100);
+}
+
+static void a_longer_route_counts_as_a_queue_only_for_a_minute(void **state)
+{
+    (void)state;
+    others_have_many();
+    rows_await(100, 2);
+    assert_in_range(rows_await(MANY_ROWS / 4, 100).ms, 60000, 70000);
+}
+
+static void half_is_streamed(void)
+{
+    others_have_many();
+    rows_await(MANY_ROWS / 2, 50);
+}
+
+static void a_restart_repeats_only_what_was_in_flight(void **state)
+{
+    (void)state;
+    half_is_streamed();
+    const uint64_t half_bytes = counted().bytes_streamed;
+    race_restart(world, LOST, true, 0);
+    all_came_without_comparisons();
+    assert_in_range(counted().bytes_streamed, half_bytes / 2, half_bytes * 3 / 2);
+}
+
+/* It stays unsettled until its rebuild is over, so every start settles again. */
+static void a_replacement_resumes_too(void **state)
+{
+    (void)state;
+    half_is_streamed();
+    race_restart(world, LOST, true, 0);
+    race_core(world, LOST)->config.is_unsettled = true;
+    for (unsigned i = 0; i < 600; i++) {
+        step(10);
+    }
+    core_settle(race_core(world, LOST));
+    all_came_without_comparisons();
+}
+
+static void a_restart_remembers_what_was_left_and_who_was_absent(void **state)
+{
+    (void)state;
+    for (unsigned is_away = 0; is_away <= 1; is_away++) {
+        world_make(NULL);
+        messages_put(2, 0, 100, "hello", 5);
+        race_gossip(world, LOST, 2, !is_away);
+        streaming_wait();
+        assert_false(has(LOST, 0, 100, "hello"));
+        race_restart(world, LOST, true, 0);
+        assert_true(rebuild_wait());
+        assert_true(race_core(world, LOST)->streaming.checkpoint.has_resumed);
+        assert_true(has(LOST, 0, 100, "hello"));
+        race_world_destroy(world);
+    }
+}
+
+static void a_checkpoint_holds_only_for_what_it_was_written_for(void **state)
+{
+    (void)state;
+    enum { SAME, OLD_FORMAT, UNSETTLED, DIRECTORY, VERSION, TASK, CASES };
+    for (unsigned which = SAME; which < CASES; which++) {
+        world_make(NULL);
+        others_have(LONG_MESSAGES, ROWS);
+        chunks_shrink();
+        core_format_set(race_core(world, LOST), which == OLD_FORMAT ? 21 : 22);
+        race_core(world, LOST)->config.is_unsettled = which == UNSETTLED;
+        rows_await(500, 10);
+        race_restart(world, LOST, true, 0);
+        struct core *core = race_core(world, LOST);
+        core->config.log_incarnation += which == DIRECTORY;
+        ((struct topology *)(uintptr_t)core->cluster.topology)->version += which == VERSION;
+        task_running(&core->tasks, TASK_REBUILD)->id += which == TASK;
+        step(10);
+        assert_int_equal(core->streaming.checkpoint.state, CHECKPOINT_READY);
+        assert_int_equal(core->streaming.checkpoint.has_resumed, which == SAME);
+        race_world_destroy(world);
+    }
+}
+
+static struct slice checkpoint_of(struct engine *engine, struct arena *arena)
+{
+    const struct key_bytes key = local_meta_key("streaming");
+    struct slice row = {0};
+    (void)engine->table->get(engine, SPACE_LOCAL, TIER_ALL, key_slice(&key), arena, &row);
+    return row;
+}
+
+static void a_checkpoint_has_these_bytes_and_does_not_survive_salvage(void **state)
+{
+    (void)state;
+    static const char head[] = "\1"
+                               "\0\0\0\0\0\0\3\xe8"
+                               "\0\0\0\0\0\0\0\1"
+                               "\0\0\1\0\0\0\0\1"
+                               "\0\0\0\0\0\0\0\x64"
+                               "\xe2\1\xff";
+    struct arena arena;
+    arena_init(&arena, memory_system(), MIB);
+    others_have(0, 100);
+    race_gossip(world, LOST, 2, false);
+    streaming_wait();
+    const struct salvage salvage = {.damaged = race_engine(world, LOST),
+                                    .fresh = engine_memory_open(memory_system())};
+    const struct slice row = checkpoint_of(salvage.damaged, &arena);
+    assert_int_equal(row.size, 33 + 2 + 226 + 512 + 4);
+    assert_memory_equal(row.data, head, sizeof head - 1);
+    assert_memory_equal(row.data + row.size - 4, "\0\0\0\2", 4);
+    assert_int_equal(salvage_run(&salvage, &(struct salvaged){0}), COLUMBA_OK);
+    assert_int_equal(checkpoint_of(salvage.fresh, &arena).size, 0);
+    salvage.fresh->table->close(salvage.fresh);
+    arena_clear(&arena);
+}
+
+static void a_source_that_restarts_leaves_nothing_to_comparisons(void **state)
+{
+    (void)state;
+    half_is_streamed();
+    race_core(world, LOST)->streaming.credit_rows += 10000000;
+    race_restart(world, 1, true, 0);
+    race_gossip(world, LOST, 1, false);
+    for (unsigned i = 0; i < 200; i++) {
+        step(100);
+    }
+    race_gossip(world, LOST, 1, true);
+    chunks_shrink();
+    all_came_without_comparisons();
+}
+
+/* Many spans are open, and finish in any order. */
+static const char *wide_race(uint64_t seed, FILE *trace, uint64_t *tried)
+{
+    struct random random;
+    random_init(&random, seed);
+    world_make(trace);
+    others_have(LONG_MESSAGES - 100, LONG_MESSAGES + 700);
+    chunks_shrink();
+    step(2000);
+    rows_await(300, 10);
+    for (uint64_t steps = random_below(&random, 600); steps > 0; steps--) {
+        const uint64_t what = random_below(&random, 200);
+        if (what == 0) {
+            race_lose_any(world, &random);
+        } else if (what < 20) {
+            race_wait(world, 5);
+        } else if (what < 60) {
+            race_commit(world, LOST);
+        } else {
+            race_deliver_any(world, &random);
+        }
+    }
+    race_restart(world, LOST, true, 0);
+    const bool has_all =
+        rebuild_wait() && has(LOST, LONG_MESSAGES - 100, LONG_MESSAGES + 700, "hello");
+    *tried += race_core(world, LOST)->streaming.checkpoint.has_resumed;
+    race_world_destroy(world);
+    return has_all ? NULL : "a message is missing";
+}
+
+static void a_crash_at_any_moment_skips_no_row(void **state)
+{
+    (void)state;
+    races_play(wide_race, 0);
+}
+
 int main(int argc, char **argv)
 {
     races_choose(argc, argv, 100);
@@ -810,6 +1080,17 @@ int main(int argc, char **argv)
         cmocka_unit_test(whatever_happens_meanwhile_all_comes),
         cmocka_unit_test(a_chunk_is_held_against_its_question),
         cmocka_unit_test(rows_in_dispute_come_whichever_message_is_lost),
+        TEST(a_round_trip_to_distant_sources_brings_many_chunks),
+        TEST(a_node_with_little_memory_has_few_chunks_in_flight),
+        TEST(it_reaches_its_rate_and_yields_while_responses_are_delayed),
+        TEST(a_longer_route_counts_as_a_queue_only_for_a_minute),
+        TEST(a_restart_repeats_only_what_was_in_flight),
+        TEST(a_replacement_resumes_too),
+        TEST(a_checkpoint_has_these_bytes_and_does_not_survive_salvage),
+        TEST(a_source_that_restarts_leaves_nothing_to_comparisons),
+        cmocka_unit_test(a_restart_remembers_what_was_left_and_who_was_absent),
+        cmocka_unit_test(a_checkpoint_holds_only_for_what_it_was_written_for),
+        cmocka_unit_test(a_crash_at_any_moment_skips_no_row),
     };
     return cmocka_run_group_tests(tests, NULL, NULL) == 0 ? 0 : 1;
 }

@@ -183,10 +183,12 @@ static uint64_t property(void *context, const char *name)
 }
 
 static uint64_t step;
+static unsigned steps_asked;
 
 static uint64_t step_bytes(void *context)
 {
     (void)context;
+    steps_asked++;
     return step;
 }
 
@@ -364,6 +366,23 @@ static void one_that_is_asked_for_grows_with_its_work_and_is_cancelled_only_if_i
     }
 }
 
+static void tables_are_added_up_again_when_they_change_or_space_is_short(void **state)
+{
+    (void)state;
+    struct rocksdb_room room = room_of((struct upkeep_use){.table_bytes = MIB});
+    free_mib = 100000;
+    steps_asked = 0;
+    for (unsigned i = 0; i < 1000; i++) {
+        assert_false(rocksdb_room_is_short(&room, 0, false));
+    }
+    assert_in_range(steps_asked, 1, 100);
+    use.table_bytes++;
+    step = (uint64_t)free_mib * MIB;
+    assert_true(rocksdb_room_is_short(&room, 0, false));
+    step = 0;
+    assert_false(rocksdb_room_is_short(&room, 0, true));
+}
+
 #define TEST(name) cmocka_unit_test_setup_teardown(name, make_directory, remove_directory)
 
 int main(void)
@@ -378,6 +397,7 @@ int main(void)
         TEST(a_store_far_larger_than_the_free_space_is_compacted_in_steps),
         TEST(a_new_refusal_of_a_pending_compaction_counts_until_rocksdb_has_tried_again),
         TEST(one_that_is_asked_for_grows_with_its_work_and_is_cancelled_only_if_it_was),
+        TEST(tables_are_added_up_again_when_they_change_or_space_is_short),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -1,0 +1,142 @@
+#include "node/core/task/streaming/stream_pace.h"
+
+#include <string.h>
+#include <sys/param.h>
+
+#include "base/assert.h"
+#include "node/store/scan/chunk.h"
+
+/* A quarter of the latency that clients may expect. */
+#define DELAY_MAX_MS 25U
+#define SIXTEENTHS_MAX 16U
+/* An uneven disk delays chunks without any client, so delay alone cannot lower the rate further. */
+#define SIXTEENTHS_DELAYED 4U
+/* Any slower, and the ranges of a busy cluster would grow faster than they are copied. */
+#define SIXTEENTHS_BUSY 1U
+/* A node without repair must still get the ranges that it gains. */
+#define UNREPAIRED_BYTES_PER_S (UINT64_C(256) * MIB)
+/* A chunk holds its rows twice, and all chunks may take a third of the operations' memory. */
+#define BUDGET_PER_CHUNK_BYTES (UINT64_C(6) * (uint64_t)CHUNK_BYTES_MAX)
+/* These wait for a commit. Of the others, half wait for their rows and half for hashes. */
+#define COMMITTING_CHUNKS 4U
+/* A tick that comes this late loses nothing of the rate. */
+#define LATE_MAX_MS 4U
+/* A delay that lasts this long at the smallest window is a longer route, and no queue. */
+#define REMEASURE_MS 60000U
+
+static void distances_forget(struct stream_pace *pace, uint64_t now_ms)
+{
+    memset(pace->shortest_ms, 0xff, sizeof pace->shortest_ms);
+    pace->calm_ms = now_ms;
+}
+
+void stream_pace_init(struct stream_pace *pace, uint64_t now_ms)
+{
+    *pace = (struct stream_pace){.window = STREAM_WINDOW_MIN, .sixteenths = SIXTEENTHS_DELAYED};
+    distances_forget(pace, now_ms);
+}
+
+uint32_t stream_pace_requests_max(const struct stream_pace *pace)
+{
+    COLUMBA_ASSERT(pace->window >= STREAM_WINDOW_MIN);
+    return (pace->window - COMMITTING_CHUNKS) / 2;
+}
+
+uint64_t stream_pace_bytes_per_s(const struct stream_pace *pace, const struct core_config *config)
+{
+    uint64_t highest = config->stream_bytes_per_s;
+    if (highest == 0) {
+        highest = SIXTEENTHS_MAX * config->repair_bytes_per_s;
+    }
+    if (highest == 0) {
+        highest = UNREPAIRED_BYTES_PER_S;
+    }
+    return MAX(highest * pace->sixteenths / SIXTEENTHS_MAX, 1);
+}
+
+uint64_t stream_pace_due_ms(const struct stream_pace *pace)
+{
+    return (pace->due_us + 999) / 1000;
+}
+
+static uint64_t cost_us(const struct stream_pace *pace, const struct core_config *config,
+                        uint32_t bytes)
+{
+    return bytes * UINT64_C(1000000) / stream_pace_bytes_per_s(pace, config);
+}
+
+uint32_t stream_pace_request(struct stream_pace *pace, const struct core_config *config,
+                             uint64_t now_ms)
+{
+    const uint64_t earliest_us = (now_ms - MIN(now_ms, LATE_MAX_MS)) * 1000;
+    pace->due_us = MAX(pace->due_us, earliest_us) + cost_us(pace, config, pace->chunk_bytes);
+    return pace->chunk_bytes;
+}
+
+void stream_pace_receive(struct stream_pace *pace, const struct core_config *config,
+                         uint32_t estimate_bytes, uint32_t bytes)
+{
+    const uint64_t charged_us = cost_us(pace, config, estimate_bytes);
+    pace->due_us += cost_us(pace, config, bytes);
+    pace->due_us -= MIN(pace->due_us, charged_us);
+    pace->chunk_bytes = bytes;
+}
+
+uint32_t stream_pace_delay_ms(struct stream_pace *pace, uint16_t node, uint64_t response_ms)
+{
+    COLUMBA_ASSERT(node < NODES_MAX);
+    const uint32_t measured_ms = (uint32_t)MIN(response_ms, UINT32_MAX);
+    pace->shortest_ms[node] = MIN(pace->shortest_ms[node], measured_ms);
+    return measured_ms - pace->shortest_ms[node];
+}
+
+static void round_begin(struct stream_pace *pace, uint64_t window)
+{
+    const uint32_t capped = (uint32_t)MIN(window, STREAM_WINDOW_MAX);
+    pace->window = MAX(capped, STREAM_WINDOW_MIN);
+    pace->round_chunks = 0;
+    pace->round_queued = 0;
+}
+
+static void slow_down(struct stream_pace *pace, bool is_busy)
+{
+    if (is_busy) {
+        pace->sixteenths = MAX(pace->sixteenths / 2, SIXTEENTHS_BUSY);
+    } else {
+        pace->sixteenths = MAX(pace->sixteenths * 3 / 4, SIXTEENTHS_DELAYED);
+    }
+    round_begin(pace, pace->window * 3 / 4);
+}
+
+static void speed_up(struct stream_pace *pace, const struct core_config *config)
+{
+    const uint64_t affordable =
+        MIN(config->operations_bytes_max / BUDGET_PER_CHUNK_BYTES, config->operations_max / 4);
+    const uint32_t wanted = pace->window + 2 + pace->window / 8;
+    pace->sixteenths = MIN(pace->sixteenths + 2, SIXTEENTHS_MAX);
+    round_begin(pace, MIN(wanted, affordable));
+}
+
+void stream_pace_finish(struct stream_pace *pace, const struct core_config *config, uint64_t now_ms,
+                        struct stream_load load)
+{
+    COLUMBA_ASSERT(pace->round_chunks < pace->window);
+    pace->round_chunks++;
+    if (load.is_busy || load.delay_ms > DELAY_MAX_MS) {
+        pace->round_queued++;
+    }
+    if (pace->round_queued > pace->window / 4) {
+        slow_down(pace, load.is_busy);
+    } else if (pace->round_chunks == pace->window) {
+        speed_up(pace, config);
+        pace->calm_ms = now_ms;
+    }
+    if (pace->window == STREAM_WINDOW_MIN && now_ms > pace->calm_ms + REMEASURE_MS) {
+        distances_forget(pace, now_ms);
+    }
+}
+
+void stream_pace_fail(struct stream_pace *pace)
+{
+    round_begin(pace, STREAM_WINDOW_MIN);
+}
