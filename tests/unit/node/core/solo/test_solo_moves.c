@@ -568,7 +568,7 @@ static void chunks_are_slow_just_while_somebody_is_busy(void **state)
         .column = COLUMN_REGISTER_STATE, .timestamp = 1, .value = letters(64 * KIB)};
     solo.core->config.compare_rows_max = 2; /* a row each */
     solo.peers = a_mebibyte_was_looked_at;
-    for (uint64_t i = 0; i < 20; i++) {
+    for (uint64_t i = 0; i < 40; i++) {
         const struct key_bytes key =
             row_key_encode(&(struct row_key){.token = (i << 58) + 1, .table = TABLE_REGISTER});
         batch_write(solo.core, EFFECT_MERGE, key_slice(&key), row_build(&solo.arena, &cell, 1));

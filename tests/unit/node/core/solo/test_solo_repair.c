@@ -771,7 +771,13 @@ static void whatever_allocation_fails_rows_have_come_or_are_left_to_comparisons(
         solo.failing_allocation = at;
         solo_wait(2 * solo.config.read_timeout_ms);
         assert_false(core_is_rebuilding(solo.core));
-        assert_true(solo_counters().rows_streamed == 2 || solo_counters().comparisons > 0);
+        const struct key_bytes begin = tokens_begin_key(0), end = tokens_end_key(UINT64_MAX);
+        const struct read_query all = {.begin = key_slice(&begin),
+                                       .end = key_slice(&end),
+                                       .limit_rows = 9,
+                                       .limit_bytes = MIB};
+        assert_true(found_view(solo.engine, &all).row_count == 2 ||
+                    solo_counters().comparisons > 0);
     }
 }
 
