@@ -207,6 +207,20 @@ static void another_body_here_keeps_no_message_out(void **state)
     assert_true(has(LOST, 0, 100, "hello"));
 }
 
+static void another_body_is_found_anywhere_among_streamed_messages(void **state)
+{
+    (void)state;
+    for (uint32_t row = 0; row <= 10; row += 5) {
+        world_make(NULL);
+        others_have(0, 11);
+        messages_put(LOST, row, row + 1, "another", 6);
+        race_core(world, LOST)->recent.horizon_ms = RACE_START_UNIX_MS;
+        streaming_wait();
+        assert_int_equal(counted().id_conflicts, 1);
+        race_world_destroy(world);
+    }
+}
+
 /* It may have acknowledged something with the disk that is gone. */
 static void who_was_away_is_waited_for(void **state)
 {
@@ -1055,6 +1069,7 @@ int main(int argc, char **argv)
         cmocka_unit_test(of_two_bodies_it_takes_none_by_one_word),
         cmocka_unit_test(what_one_of_them_has_alone_comes_too),
         TEST(another_body_here_keeps_no_message_out),
+        cmocka_unit_test(another_body_is_found_anywhere_among_streamed_messages),
         TEST(who_was_away_is_waited_for),
         TEST(what_came_before_the_ring_was_settled_is_compared),
         TEST(a_node_that_is_to_end_asks_for_no_more),
