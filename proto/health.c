@@ -194,6 +194,7 @@ static void backlogs_examine(const struct health *health, const json_t *info)
     const double hints = number(info, "counters", "hints");
     const double push_s = number(info, "risk", "push_backlog_ms") / 1000;
     const double repair_s = number(info, "risk", "repair_age_ms") / 1000;
+    const double scrub_s = number(info, "risk", "scrub_age_ms") / 1000;
     const double backup_s = number(info, "risk", "backup_age_ms") / 1000;
     if (hints > HEALTH_HINTS_MAX) {
         health_report(health, HEALTH_hint_backlog, "holds %.0f hints for other nodes", hints);
@@ -205,6 +206,10 @@ static void backlogs_examine(const struct health *health, const json_t *info)
     if (repair_s > HEALTH_REPAIR_HOURS * HOUR_S) {
         health_report(health, HEALTH_repair_overdue, "has ranges unrepaired for %.1f days",
                       repair_s / DAY_S);
+    }
+    if (scrub_s > HEALTH_SCRUB_INTERVALS * number(info, "risk", "scrub_interval_ms") / 1000) {
+        health_report(health, HEALTH_scrub_late, "has ranges unscrubbed for %.1f days",
+                      scrub_s / DAY_S);
     }
     if (number(info, "risk", "backup_failed") > 0) {
         const char *text = json_string_value(field(info, "risk", "backup_failure"));

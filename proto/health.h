@@ -28,6 +28,8 @@
 #define HEALTH_CERTIFICATE_DAYS 14
 #define HEALTH_HINTS_MAX 1000
 #define HEALTH_REPAIR_HOURS 24
+/* A range is due after one interval, and a scrub takes at most half of another. */
+#define HEALTH_SCRUB_INTERVALS 2
 #define HEALTH_BACKUP_HOURS 26
 /* So that a daily check sees corruption that was repaired at once. */
 #define HEALTH_CORRUPTION_HOURS 26
@@ -65,6 +67,7 @@
     X(memory_low, WARNING, "Give the container more memory, or lower memory_limit and explicit sizes.") \
     X(hot_conversation, WARNING, "Its replicas carry this load alone. 'columbactl top' names it.") \
     X(repair_overdue, WARNING, "Run 'columbactl repair', and check repair_rate.") \
+    X(scrub_late, WARNING, "Bring all nodes up, and run 'columbactl repair'.") \
     X(backup_failed, WARNING, "Correct the cause, then run 'columbactl backup'.") \
     X(backup_old, WARNING, "Run 'columbactl backup', and check the job that should.") \
     X(backup_unverified, WARNING, "Run 'columbactl backup verify', and check the job that should.") \

@@ -32,7 +32,8 @@
     X(COLLECT, 84, collect, Collect)      /* -> WRITTEN */                                         \
     X(LOGS_READ, 85, logs_read, LogsRead) /* -> LOGS */                                            \
     X(LOGS, 86, logs, Logs)                                                                        \
-    X(RELAYED, 87, relayed, Relayed) /* no answer */
+    X(RELAYED, 87, relayed, Relayed)            /* no answer */                                    \
+    X(REPAIR_NOTE, 95, repair_note, RepairNote) /* -> REPAIR_NOTE */
 
 /* What an event is to its user: on disk. */
 enum event_flag {
@@ -255,8 +256,9 @@ struct message_compare {
     /* The asker has lost its data, and names its start by this: what users' logs held here goes
      * into rows first. 0: it has not. */
     uint64_t lost;
-    bool wants_rows; /* themselves, as a chunk, in place of their summary; not with bounds */
-    uint64_t tables; /* only their rows: a bit for each, by its number; 0: all */
+    bool wants_rows;     /* themselves, as a chunk, in place of their summary; not with bounds */
+    uint64_t tables;     /* only their rows: a bit for each, by its number; 0: all */
+    uint32_t limit_rows; /* of a summary; 0: as many as the replica allows */
 };
 #define COMPARE_FIELDS(F)                                                                          \
     F(U64, topology_version)                                                                       \
@@ -267,7 +269,7 @@ struct message_compare {
     F(U64, hash_key)                                                                               \
     F(U64, unix_ms)                                                                                \
     F(U64, lost)                                                                                   \
-    F(BOOL, wants_rows) F(U64, tables)
+    F(BOOL, wants_rows) F(U64, tables) F(U32, limit_rows)
 
 struct message_compared {
     enum columba_error error;
@@ -278,6 +280,23 @@ struct message_compared {
 };
 #define COMPARED_FIELDS(F)                                                                         \
     F(ERROR, error) F(BYTES, text) F(BYTES, summary) F(BOOL, is_rebuilding) F(BOOL, is_busy)
+
+/* node/core/task/repair/scrub_notes.h */
+struct message_repair_note {
+    uint64_t epoch; /* not 0 */
+    uint64_t crashed_start;
+    bool is_rebuilding;
+    bool is_disabled;
+    bool holds_hints;    /* for the receiver */
+    struct slice doubts; /* ([first token u64][last token u64])* */
+    struct slice
+        times; /* ([first token u64][last token u64][binding u64][through, Unix ms u64])* */
+};
+#define REPAIR_NOTE_FIELDS(F)                                                                      \
+    F(U64, epoch)                                                                                  \
+    F(U64, crashed_start)                                                                          \
+    F(BOOL, is_rebuilding) F(BOOL, is_disabled) F(BOOL, holds_hints) F(BYTES, doubts)              \
+        F(BYTES, times)
 
 /* What do the logs of all users of a range of tokens hold? Both must be replicas of all of it. */
 struct message_logs_read {

@@ -49,6 +49,7 @@ columba_race_test(rebuild)
 columba_unit_test(relay LIBS columba_core
     SOURCES ${CMAKE_SOURCE_DIR}/tests/unit/support/ring_cluster.c)
 columba_race_test(repair)
+columba_race_test(scrub)
 columba_unit_test(repair_map LIBS columba_core
     SOURCES ${CMAKE_SOURCE_DIR}/tests/unit/support/ring_cluster.c)
 columba_unit_test(settle LIBS columba_core)

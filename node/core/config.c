@@ -20,6 +20,7 @@ void core_config_defaults(struct core_config *out_config)
         .forget_after_ms = FORGET_AFTER_MS,
         .repair_bytes_per_s = 16u * MIB,
         .repair_pause_ms = 60000,
+        .scrub_interval_ms = UINT64_C(7) * 24 * 3600 * 1000,
         .garbage_round_ms = UINT64_C(7) * 24 * 3600 * 1000,
         .records_kept_ms = 2 * LATE_MAX_MS,
         .remains_kept_ms = LATE_MAX_MS,

@@ -7,6 +7,7 @@
 #include "node/core/coordinator/sync/typing_screen.h"
 #include "node/core/machine/answer.h"
 #include "node/core/machine/clock.h"
+#include "node/core/machine/doubts.h"
 #include "node/core/machine/tail.h"
 #include "node/core/replica/acceptor.h"
 #include "node/core/replica/collect.h"
@@ -30,6 +31,8 @@
 #include "node/core/request/table.h"
 #include "node/core/state.h"
 #include "node/core/task/repair/hint_replay.h"
+#include "node/core/task/repair/scrub.h"
+#include "node/core/task/repair/scrub_notes.h"
 #include "node/core/task/peer_change.h"
 #include "node/core/task/delivery/takeover.h"
 #include "node/core/task/cleanup/change_trim.h"
@@ -89,6 +92,9 @@ static void request_from_node(struct core *core, const struct message *message, 
     case MESSAGE_COMPARE:
         replica_compare(core, &message->compare, node, to);
         break;
+    case MESSAGE_REPAIR_NOTE:
+        scrub_note_receive(core, &message->repair_note, node, to);
+        break;
     case MESSAGE_COLLECT:
         replica_collect(core, &message->collect, to);
         break;
@@ -123,6 +129,7 @@ static void event_request(struct core *core, const struct event *event)
     if (event->request.message->type == MESSAGE_LOG_READ) {
         news_reader_note(core, event->request.node, &event->request.message->log_read.user);
     }
+    doubts_record_request(core, event->request.node, event->request.message);
     request_from_node(core, event->request.message, event->request.node, &to);
 }
 
@@ -178,6 +185,7 @@ static void time_run(struct core *core)
     trim_tick(core);
     hint_replay_tick(core);
     repair_tick(core);
+    scrub_tick(core);
     streaming_tick(core);
     rebuild_look(core);
     gain_look(core);
@@ -315,6 +323,7 @@ uint64_t core_next_deadline_ms(const struct core *core)
     due_ms = earlier(due_ms, hint_replay_next_due_ms(core));
     due_ms = core->logs_take.is_begun ? earlier(due_ms, logs_take_next_due_ms(core)) : due_ms;
     due_ms = earlier(due_ms, repair_next_due_ms(core));
+    due_ms = earlier(due_ms, scrub_next_due_ms(core));
     due_ms = earlier(due_ms, streaming_next_due_ms(core));
     return earlier(due_ms, read_next_due_ms(core));
 }

@@ -112,7 +112,8 @@ struct core_config {
     uint64_t garbage_round_ms; /* rows are looked through for what can go; 0: never */
     uint64_t records_kept_ms;  /* of changes: longer than anybody may not have heard of them */
     uint64_t remains_kept_ms;  /* of messages that are over: as long as a hint or backup may come */
-    uint32_t repair_pause_ms;  /* what was written is compared so long afterwards */
+    uint64_t scrub_interval_ms;
+    uint32_t repair_pause_ms;  /* from a start or a doubt to its comparison */
     uint32_t compare_rows_max; /* looked at for one answer */
     struct quota_limits quotas;
     /* Whom users have blocked is not looked up: for simulated worlds in which nobody has. */
@@ -164,6 +165,9 @@ void core_config_defaults(struct core_config *out_config);
       "repair exchanges rejected: invalid, or for a range not owned by both nodes")                \
     X(comparisons_left, "repair segments (4096 per peer) waiting for repair (now)")                \
     X(comparisons_held_up, "repair segments waiting for unreachable nodes (now)")                  \
+    X(scrub_ranges, "token ranges that this node has scrubbed")                                    \
+    X(scrub_bytes, "bytes of rows that all replicas read for this node's scrub")                   \
+    X(scrub_ranges_left, "token ranges that are due for this node's scrub (now)")                  \
     X(rows_streamed, "rows received by streaming")                                                 \
     X(bytes_streamed, "bytes received by streaming")                                               \
     X(garbage, "obsolete rows permanently removed")                                                \

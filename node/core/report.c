@@ -2,6 +2,7 @@
 #include "base/assert.h"
 #include "node/core/core.h"
 #include "node/core/state.h"
+#include "node/core/task/repair/scrub_report.h"
 
 uint64_t core_in_flight(const struct core *core)
 {
@@ -31,13 +32,15 @@ void core_counters_get(const struct core *core, struct core_counters *out_counte
     out_counters->sessions = core->sessions.count;
     out_counters->comparisons_held_up = repair_held_up(core);
     out_counters->comparisons_left = repair_left(core);
+    scrub_gauges_add(core, out_counters);
     out_counters->operation_bytes = core->ops.arenas.held_bytes;
     out_counters->effects_dropped += core->effects.dropped;
 }
 
 uint64_t core_repaired_through_ms(const struct core *core, uint64_t first, uint64_t last)
 {
-    return repair_through_ms(core, first, last);
+    return core->repair.uses_scrub ? scrub_through_ms(core, first, last)
+                                   : repair_through_ms(core, first, last);
 }
 
 bool core_is_rebuilding(const struct core *core)

@@ -55,6 +55,7 @@ bool core_retune(struct core *core, const struct core_config *config)
     running->read_timeout_ms = config->read_timeout_ms;
     running->speculative_read_ms = config->speculative_read_ms;
     running->stream_bytes_per_s = config->stream_bytes_per_s;
+    running->scrub_interval_ms = config->scrub_interval_ms;
     running->hint_window_ms = config->hint_window_ms;
     running->hint_bytes_max = config->hint_bytes_max;
     running->hints_bytes_max = config->hints_bytes_max;

@@ -1,5 +1,6 @@
 #include "node/shell/drain.h"
 
+#include "node/core/task/repair/scrub.h"
 #include "node/shell/maintenance/job.h"
 #include "node/shell/node.h"
 
@@ -134,6 +135,10 @@ static void poll_fired(uv_timer_t *timer)
                         !core_has_writes(node->core);
         if (is_quiet && core_unfolded(node->core) > 0) {
             events_fold(node);
+            is_quiet = false;
+        }
+        if (is_quiet && scrub_close(node->core)) {
+            turn_event(node, &(struct event){.type = EVENT_TICK});
             is_quiet = false;
         }
         if (is_quiet || now_ms - node->drain.begun_ms >= node->config->drain_timeout_ms) {

@@ -14,6 +14,8 @@
 #include "node/core/machine/keyspace_tokens.h"
 #include "node/core/retune.h"
 #include "node/core/task/thread_backfill.h"
+#include "node/core/task/repair/repair.h"
+#include "node/core/task/repair/scrub_row.h"
 #include "node/core/warm_state.h"
 #include "node/shell/admin/admin.h"
 #include "node/shell/admin/admin_erase.h"
@@ -190,6 +192,7 @@ static struct core_config config_for_core(struct node *node)
     made.hint_bytes_max = config->hint_bytes_max;
     made.hints_bytes_max = config->hints_bytes_max;
     made.hint_bytes_per_s = config->hint_bytes_per_s;
+    made.scrub_interval_ms = config->scrub_interval_ms;
     made.log_retention_ms = config->log_retention_ms;
     made.repair_bytes_per_s = config->repair_bytes_per_s;
     made.repair_pause_ms = (uint32_t)config->repair_pause_ms;
@@ -302,6 +305,21 @@ static enum columba_error rebuild_sources_check(const struct node *node, char *o
     return ERR_CONFIGURATION;
 }
 
+static enum columba_error repair_open(struct node *node, bool accepts_loss, char *out_text)
+{
+    const struct scrub_start start = {.may_be_old_copy = accepts_loss,
+                                      .syncs_periodically =
+                                          node->config->commit_sync != COMMIT_SYNC_BATCH};
+    repair_format_set(node->core, node->directory.formats.active);
+    const enum columba_error error = scrub_load(node->core, node->engine, start);
+    if (error != COLUMBA_OK) {
+        snprintf(out_text, CONFIG_PROBLEM_BYTES,
+                 "%s: cannot load the progress of repair: %s. Check the disk", node->directory.path,
+                 error_text(error));
+    }
+    return error;
+}
+
 static enum columba_error state_open(struct node *node, const struct node_options *options,
                                      char *out_text)
 {
@@ -387,6 +405,9 @@ static enum columba_error state_open(struct node *node, const struct node_option
     }
     error = node->core == NULL ? ERR_NO_MEMORY
                                : tasks_load(core_tasks(node->core), node->engine, wall_clock_ms());
+    if (error == COLUMBA_OK) {
+        error = repair_open(node, options->accepts_data_loss, out_text);
+    }
     return error != COLUMBA_OK ? error : greeting_prepare(node);
 }
 

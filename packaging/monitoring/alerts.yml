@@ -158,6 +158,14 @@ groups:
           summary: "Repair on {{ $labels.node }} is more than a day behind."
           runbook_url: file:///usr/share/doc/columba-node/runbook.md#repair-overdue
 
+      - alert: ColumbaScrubLate
+        expr: columba_scrub_age_seconds > 2 * columba_scrub_interval_seconds
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: "The scrub on {{ $labels.node }} is late, so deleted rows are not purged."
+          runbook_url: file:///usr/share/doc/columba-node/runbook.md#scrub-late
+
       - alert: ColumbaDataCorruption
         expr: time() - (columba_corruption_time > 0) < 26 * 3600 or increase(columba_damage_total[1h]) > 0
         labels: {severity: critical}

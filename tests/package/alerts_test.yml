@@ -217,6 +217,22 @@ tests:
 
   - interval: 15s
     input_series:
+      - {series: 'columba_scrub_age_seconds{node="a"}', values: 200000+0x70}
+      - {series: 'columba_scrub_interval_seconds{node="a"}', values: 86400+0x70}
+      - {series: 'columba_scrub_age_seconds{node="b"}', values: 1200000+0x70}
+      - {series: 'columba_scrub_interval_seconds{node="b"}', values: 604800+0x70}
+    alert_rule_test:
+      - {alertname: ColumbaScrubLate, eval_time: 0s, exp_alerts: []}
+      - alertname: ColumbaScrubLate
+        eval_time: 6m
+        exp_alerts:
+          - exp_labels: {node: a, severity: warning}
+            exp_annotations:
+              summary: The scrub on a is late, so deleted rows are not purged.
+              runbook_url: file:///usr/share/doc/columba-node/runbook.md#scrub-late
+
+  - interval: 15s
+    input_series:
       - {series: 'columba_damage_total{node="a"}', values: 0+1x70}
       - {series: 'columba_damage_total{node="b"}', values: 2+0x70}
     alert_rule_test:

@@ -16,6 +16,7 @@
 #define LOSS_PERMILLE 60u
 #define SLOW_COMMIT_MEAN_US 10000u
 #define REPAIR_PAUSE_MS 2000u
+#define SCRUB_INTERVAL_MS 10000u
 #define DOUBLES_MAX_PERMILLE 30u
 #define READS_FAIL_MAX_PERMILLE 60u
 #define GARBAGE_ROUND_MS 10000u
@@ -198,7 +199,10 @@ static void plan_repair(struct world *world)
                               world->plan.replication_factor >= 3 &&
                               world->plan.climate == CLIMATE_FOUL;
     world->plan.has_repair = (world_has(world, EXTRA_REPAIR) && world->options.seed % 4 == 0) ||
-                             world->plan.has_rebuild || heals;
+                             world->plan.has_rebuild || heals || world_has(world, EXTRA_SCRUB);
+    if (world->options.seed % 3 != 0) { /* in the others, doubts get no help from a second scrub */
+        config->scrub_interval_ms = SCRUB_INTERVAL_MS;
+    }
     config->repair_bytes_per_s = world->plan.has_repair ? 64u * MIB : 0;
     config->repair_pause_ms = REPAIR_PAUSE_MS;
     config->garbage_round_ms = GARBAGE_ROUND_MS;

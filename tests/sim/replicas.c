@@ -14,7 +14,7 @@
 
 /* Which rows are compared: those that the audit has read, of them those of conversations, or all.
  */
-enum extent { EXTENT_READ, EXTENT_CONVERSATIONS, EXTENT_ALL };
+enum extent { EXTENT_READ, EXTENT_CONVERSATIONS, EXTENT_MESSAGES, EXTENT_ALL };
 
 /* The host whose rows are gone through. */
 struct comparison {
@@ -117,6 +117,9 @@ static bool visit(void *context, struct slice bytes, struct slice value)
     bool is_compared = comparison->extent == EXTENT_ALL ||
                        (is_read_back(comparison->world, &key, value) &&
                         (comparison->extent == EXTENT_READ || key.table < TABLE_USER));
+    if (comparison->extent == EXTENT_MESSAGES) {
+        is_compared = key.table == TABLE_MESSAGE;
+    }
     for (unsigned i = 0; i < replicas->count && is_compared; i++) {
         if (replicas->node[i] != comparison->host->index) {
             compare_with(comparison, &key, replicas->node[i], bytes, value);
@@ -157,6 +160,11 @@ void replicas_compare(struct world *world)
 void replicas_compare_unread(struct world *world)
 {
     compare(world, EXTENT_CONVERSATIONS);
+}
+
+void replicas_compare_messages(struct world *world)
+{
+    compare(world, EXTENT_MESSAGES);
 }
 
 void replicas_compare_all(struct world *world)

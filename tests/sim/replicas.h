@@ -13,6 +13,8 @@ void replicas_compare(struct world *world);
 /* The same before anybody has read: of conversations alone, since what came for a user is in the
  * inbox only when somebody asks for it. */
 void replicas_compare_unread(struct world *world);
+/* Once no doubt is left: the rows of messages. */
+void replicas_compare_messages(struct world *world);
 /* Once they have compared themselves: all rows, whoever read them. */
 void replicas_compare_all(struct world *world);
 

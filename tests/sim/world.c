@@ -18,6 +18,7 @@
 #include "tests/sim/model/model.h"
 #include "tests/sim/faults/nemesis.h"
 #include "tests/sim/faults/orders.h"
+#include "tests/sim/faults/scrubs.h"
 #include "tests/sim/workload/pests.h"
 #include "tests/sim/workload/pushes.h"
 #include "tests/sim/workload/receipts.h"
@@ -222,6 +223,7 @@ static void world_create(struct world *world, const struct world_options *option
     world->community = community_create(world, community);
     world->uploaders = uploaders_create(world, uploaders);
     world->follower = follower_create(world, all - 1);
+    world->scrubs = scrubs_create(world);
     world->circle = circle_create(world, all);
     world->receipts = receipts_create(world, endpoints + others);
     for (uint16_t i = 0; i < WORLD_KEYSPACES; i++) {
@@ -232,6 +234,7 @@ static void world_create(struct world *world, const struct world_options *option
 
 static void world_destroy(struct world *world)
 {
+    free(world->scrubs);
     uploaders_destroy(world->uploaders);
     community_destroy(world->community);
     late_sender_destroy(world->late);
@@ -628,6 +631,21 @@ static void run_reactions(struct world *world)
     }
 }
 
+/* Hints and doubts alone must have spread the messages. One scrub must then do the rest. */
+static void run_scrub(struct world *world)
+{
+    const uint64_t end_us = world_now_us(world) + AUDIT_MAX_US;
+    replicas_compare_messages(world);
+    scrubs_hurry(world);
+    while (!scrubs_are_finished(world)) {
+        if (world_now_us(world) >= end_us) {
+            findings_add(&world->findings, "the scrub does not finish");
+            return;
+        }
+        run_until(world, world_now_us(world) + SETTLE_STEP_US);
+    }
+}
+
 static void run_repair(struct world *world)
 {
     uint64_t end_us = world_now_us(world) + AUDIT_MAX_US + world->plan.faults_us;
@@ -642,6 +660,9 @@ static void run_repair(struct world *world)
     }
     if (!is_repaired(world)) {
         findings_add(&world->findings, "the replicas go on comparing");
+    }
+    if (world->scrubs != NULL) {
+        run_scrub(world);
     }
     run_reactions(world);
     /* Garbage does not leave all replicas in the same instant. */

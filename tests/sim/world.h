@@ -87,6 +87,7 @@ struct upgrades;
     X(REACTIONS, "reactions", false)        /* reactions outgrow their message's row */            \
     X(COMMUNITY, "community", false)        /* profiles, threads, bans and suspension */           \
     X(FILES, "files", false)                /* files are sent, forwarded and swept */              \
+    X(SCRUB, "scrub", false)                /* repair by doubts and a saved scrub */               \
     X(BOOTSTRAP, "bootstrap", false) /* empty hosts decide alone; with ring, a name is reused */   \
     X(SEVERAL, "several", false)     /* with ring: several at once in each seed */
 
@@ -190,6 +191,7 @@ struct world {
     struct follower *follower; /* NULL: the change stream is off */
     struct reactions *reactions;
     struct community *community; /* NULL: none */
+    struct scrubs *scrubs;       /* NULL: hosts repair as before cluster format 22 */
     struct late_sender *late;    /* NULL: no send is moved */
     struct eraser *eraser;       /* NULL: nothing is erased */
     struct uploaders *uploaders; /* NULL: there are no files */

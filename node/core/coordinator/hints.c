@@ -3,6 +3,7 @@
 #include "base/assert.h"
 #include "base/bytes.h"
 #include "base/cursor.h"
+#include "node/core/machine/doubts.h"
 #include "node/core/machine/recovery.h"
 #include "node/core/state.h"
 #include "node/store/row/key.h"
@@ -116,6 +117,7 @@ static void row_put(struct core *core, uint16_t node, struct slice value)
         local_hint_key(cluster_host_id(&core->cluster, node), ++core->hints.sequence);
     if (value.size == 0 || !batch_write(core, EFFECT_PUT, key_slice(&key), value)) {
         core->counters.hints_dropped += target->row_messages;
+        doubts_add_missed(core, node, NULL);
         hints_settle(core, node, target->row_messages, target->row_bytes);
     } else {
         target->last = core->hints.sequence;
@@ -163,15 +165,18 @@ void hints_keep(struct core *core, uint16_t node, const struct message *message)
     struct codec_encoding encoding;
     COLUMBA_ASSERT(node < core->hints.target_count);
     if (core->config.hint_window_ms == 0) {
+        doubts_add_missed(core, node, message);
         return;
     }
     if (message == NULL || codec_prepare(message, &encoding) != COLUMBA_OK) {
+        doubts_add_missed(core, node, message);
         core->counters.hints_dropped++;
         return;
     }
     uint32_t bytes = (uint32_t)(FRAME_HEADER_BYTES + encoding.payload_bytes);
     if (!is_allowed(core, target, HINT_ROW_HEADER_BYTES + bytes) ||
         !row_append(core, node, &encoding, bytes)) {
+        doubts_add_missed(core, node, message);
         core->counters.hints_dropped++;
         return;
     }
@@ -220,6 +225,9 @@ void hints_give_up(struct core *core, uint16_t node)
     struct hint_target *target = &core->hints.targets[node];
     if (!target->is_pending) {
         return;
+    }
+    if (target->kept.messages > 0 || !core->hints.are_known) {
+        doubts_add_missed(core, node, NULL);
     }
     core->counters.hints_dropped += target->kept.messages;
     target->row_bytes = 0;

@@ -2,6 +2,7 @@
 
 #include "base/assert.h"
 #include "node/core/coordinator/hints.h"
+#include "node/core/machine/doubts.h"
 #include "node/core/machine/peer_status.h"
 #include "node/core/replica/hint_entry.h"
 #include "node/core/state.h"
@@ -33,6 +34,9 @@ static void missed(struct core *core, struct op *op, struct tail *tail)
     /* A read settles what differs. */
     uint16_t missing = partition_all(&write->partition) & ~(write->acked | write->conflicts);
     (void)op;
+    if (write->acked == 0 || write->conflicts != 0) {
+        doubts_add_partition(core, &write->partition);
+    }
     if (missing == 0 || write->acked == 0) {
         return; /* what nobody has must not show up later */
     }
@@ -58,7 +62,14 @@ static bool is_spread(const struct coordinated_write *write, enum columba_error 
            (error == COLUMBA_OK || error == ERR_TIMEOUT || error == ERR_OUTCOME_UNKNOWN);
 }
 
-static void tail_begin(struct op *op, enum columba_error error)
+/* A write that is not spread may still be on some replicas and not on others. */
+static bool may_be_uneven(const struct coordinated_write *write)
+{
+    const bool may_exist = (write->acked | write->awaited) != 0 || write->may_be_applied;
+    return may_exist && write->acked != partition_all(&write->partition);
+}
+
+static void tail_begin(struct core *core, struct op *op, enum columba_error error)
 {
     struct coordinated_write *write = op->write;
     if (is_spread(write, error)) {
@@ -67,6 +78,8 @@ static void tail_begin(struct op *op, enum columba_error error)
         write->tail.heard = late_heard;
         write->tail.over = missed;
         tail_add(op, &write->tail);
+    } else if (may_be_uneven(write)) {
+        doubts_add_partition(core, &write->partition);
     }
 }
 
@@ -76,7 +89,7 @@ static void write_finish(struct core *core, struct op *op, enum columba_error er
 {
     const struct coordinated_write *write = op->write;
     COLUMBA_ASSERT(error != COLUMBA_OK || consistency_is_met(&write->plan, write->acked));
-    tail_begin(op, error);
+    tail_begin(core, op, error);
     op_deadline_clear(op);
     op_phase_next(op);
     op->status = (struct message_status){

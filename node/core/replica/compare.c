@@ -42,6 +42,8 @@ struct read_query compare_query(const struct core *core, const struct message_co
     if (compare->wants_rows) {
         return chunk_query(core, compare);
     }
+    const bool is_limited =
+        compare->limit_rows != 0 && compare->limit_rows < core->config.compare_rows_max;
     return (struct read_query){.space = SPACE_ROWS,
                                .begin = compare->begin,
                                .end = compare->end,
@@ -50,7 +52,8 @@ struct read_query compare_query(const struct core *core, const struct message_co
                                .summary_key = compare->hash_key,
                                .tables = compare->tables,
                                .unix_ms = compare->unix_ms,
-                               .limit_rows = core->config.compare_rows_max,
+                               .limit_rows =
+                                   is_limited ? compare->limit_rows : core->config.compare_rows_max,
                                .limit_bytes = COMPARE_BYTES_MAX};
 }
 

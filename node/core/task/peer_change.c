@@ -3,6 +3,7 @@
 #include "base/assert.h"
 #include "node/core/state.h"
 #include "node/core/task/repair/hint_replay.h"
+#include "node/core/task/repair/scrub.h"
 
 void peer_changed(struct core *core, const struct event *event)
 {
@@ -13,6 +14,7 @@ void peer_changed(struct core *core, const struct event *event)
         core->peer_stopped_ms = core->now_ms;
     }
     cluster_peer_set(&core->cluster, node, event->peer.alive, event->peer.connected);
+    scrub_peer_changed(core, event, was_up);
     if (!was_up && core->cluster.peers[node].state == PEER_UP) {
         hint_replay_reached(core, node);
         repair_reached(core, node);

@@ -22,6 +22,7 @@ static const bool reloadable[CONFIG_OPTION_COUNT] = {
     [CONFIG_hints_bytes_max] = true,
     [CONFIG_hint_bytes_per_s] = true,
     [CONFIG_background_bytes_per_s] = true,
+    [CONFIG_scrub_interval_ms] = true,
     [CONFIG_repair_bytes_per_s] = true,
     [CONFIG_fingerprint_bytes_per_s] = true,
     [CONFIG_connections_max] = true,

@@ -138,7 +138,9 @@
     X(BYTES, repair_bytes_per_s, "repair_rate", "16MiB", 0, 64 * CONFIG_GIB, "",                     \
       "Bytes per second that anti-entropy repair reads. Background repair runs much more slowly on a busy node. Raise it if repair is overdue, or to speed up joins and rebuilds. 0: disabled, leaving only read repair.") \
     X(DURATION, repair_pause_ms, "repair_pause", "60s", 10, 86400000, "",                           \
-      "Delay between a write and the anti-entropy repair of its range.")                            \
+      "Delay before anti-entropy repair begins, after a start or after a replica may have missed a write.") \
+    X(DURATION, scrub_interval_ms, "scrub_interval", "7d", 1000, UINT64_C(14) * 86400000, "",       \
+      "How often the replicas of each range are compared in full. The scrub exceeds `repair_rate` if it would otherwise take more than half this time. Use the same value on all nodes.") \
     X(NUMBER, background_threads, "background_threads", "2", 1, 64, "",                             \
       "Compactions that run at once when there is a backlog. Otherwise one runs. Flushes have threads of their own.") \
     X(NUMBER, reader_threads, "reader_threads", "8", 1, 64, "",                                     \

@@ -2,6 +2,8 @@
 
 #include <inttypes.h>
 
+#include "node/core/task/repair/scrub.h"
+#include "node/core/task/repair/scrub_report.h"
 #include "node/shell/node.h"
 #include "node/shell/report/report.h"
 #include "ring/placement.h"
@@ -9,10 +11,21 @@
 
 #define REFUSALS_TOLD_MS 600000u
 
+static void size_report(struct node *node)
+{
+    struct engine_stats stats = {0};
+    if (node_now_ms(node) >= node->repair_watch.size_due_ms) {
+        node->repair_watch.size_due_ms = node_now_ms(node) + node->config->repair_pause_ms;
+        node->engine->table->stats(node->engine, &stats);
+        scrub_disk_bytes_set(node->core, stats.bytes_on_disk);
+    }
+}
+
 void repair_look(struct node *node)
 {
     struct repair_watch *watch = &node->repair_watch;
     struct core_counters counters;
+    size_report(node);
     core_counters_get(node->core, &counters);
     uint64_t refused = counters.comparisons_refused - watch->told;
     if (refused == 0 || node_now_ms(node) < watch->due_ms) {
@@ -25,6 +38,13 @@ void repair_look(struct node *node)
                 (unsigned long long)refused);
     watch->told = counters.comparisons_refused;
     watch->due_ms = node_now_ms(node) + REFUSALS_TOLD_MS;
+}
+
+void repair_risk_add(const struct node *node, json_t *risk)
+{
+    json_object_set_new(risk, "scrub_age_ms", json_integer((json_int_t)scrub_age_ms(node->core)));
+    json_object_set_new(risk, "scrub_interval_ms",
+                        json_integer((json_int_t)node->config->scrub_interval_ms));
 }
 
 static json_t *replicas_report(const struct topology *topology, const struct replica_set *replicas)

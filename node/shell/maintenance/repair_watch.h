@@ -11,11 +11,14 @@
 struct node;
 
 struct repair_watch {
-    uint64_t told; /* of the core's counter */
+    uint64_t size_due_ms; /* when the scrub is next given the store's size */
+    uint64_t told;        /* of the core's counter */
     uint64_t due_ms;
 };
 
 void repair_look(struct node *node);
+/* Adds the scrub's age and interval to the `risk` of `info`. */
+void repair_risk_add(const struct node *node, json_t *risk);
 /* The ranges of which this node is a replica, in all keyspaces, and through when each is repaired.
  */
 json_t *repair_ranges_report(const struct node *node);

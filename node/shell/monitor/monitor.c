@@ -126,6 +126,7 @@ static void info_extend(struct node *node, json_t *info)
     json_t *vitals = vitals_report(node);
     json_object_update_recursive(info, vitals);
     json_decref(vitals);
+    repair_risk_add(node, json_object_get(info, "risk"));
 }
 
 static json_t *recent_tasks_report(struct node *node)

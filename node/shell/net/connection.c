@@ -206,6 +206,7 @@ static enum asking asking_of(enum message_type type)
     case MESSAGE_LOG_READ:
     case MESSAGE_LISTENING:
     case MESSAGE_COMPARE:
+    case MESSAGE_REPAIR_NOTE:
     case MESSAGE_COLLECT:
     case MESSAGE_LOGS_READ:
     case MESSAGE_KEYS_READ:

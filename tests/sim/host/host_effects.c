@@ -36,6 +36,7 @@ static bool is_of_healing(const struct message *message)
         return message->write.is_repair;
     case MESSAGE_COMPARE:
     case MESSAGE_COMPARED:
+    case MESSAGE_REPAIR_NOTE:
     case MESSAGE_LOGS_READ:
     case MESSAGE_LOGS:
     case MESSAGE_COLLECT:

@@ -9,6 +9,7 @@
 #include "base/limits.h"
 #include "node/core/machine/tasks.h"
 #include "node/store/engine/id_bound.h"
+#include "tests/sim/faults/scrubs.h"
 
 #define BOOT_OFFSET_MAX_MS 1000000u
 
@@ -94,6 +95,7 @@ void host_start(struct host *host)
     host_warm_state_drop(host);
     error = tasks_load(core_tasks(host->core), host->engine, 0);
     COLUMBA_ASSERT(error == COLUMBA_OK);
+    scrubs_host_load(host);
     host_intake_start(host);
     host->state = HOST_UP;
     host->clock_agrees = host->is_clock_wrong = false;
@@ -135,6 +137,7 @@ void host_warm_state_drop(struct host *host)
 
 void host_reload(struct host *host)
 {
+    scrubs_host_close(host);
     host->warm =
         (host->index + host->disk->start_count) % 4 == 0 ? NULL : warm_state_take(host->core);
     host_crash(host, false);

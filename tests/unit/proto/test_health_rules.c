@@ -47,6 +47,8 @@ static const struct rule {
      "push_backlog_seconds > " TEXT(HEALTH_PUSH_BACKLOG_S) "\n"},
     {"repair_overdue", "risk", "repair_age_ms", 86400000, 86400001,
      "repair_age_seconds > " TEXT(HEALTH_REPAIR_HOURS) " * 3600"},
+    {"scrub_late", "risk", "scrub_age_ms", 2000, 2001,
+     "scrub_age_seconds > " TEXT(HEALTH_SCRUB_INTERVALS) " * columba_scrub_interval_seconds"},
     {"backup_old", "risk", "backup_age_ms", 93600000, 93600001,
      "backup_age_seconds or columba_uptime_seconds) > " TEXT(HEALTH_BACKUP_HOURS) " * 3600"},
     {"backup_failed", "risk", "backup_failed", 0, 1, "backup_failed > 0\n"},
@@ -61,8 +63,9 @@ static const struct rule {
 static json_t *findings_at(const struct rule *rule, double value)
 {
     const struct health health = {.findings = json_array(), .node = "a"};
-    json_t *info = json_pack("{s:{s:i, s:i}, s:{s:f}}", "engine", "disk_total_bytes", 1000,
-                             "disk_writable_bytes", 500, "traffic", "top_conversation_share", 0.5);
+    json_t *info = json_pack("{s:{s:i, s:i}, s:{s:f}, s:{s:i}}", "engine", "disk_total_bytes", 1000,
+                             "disk_writable_bytes", 500, "traffic", "top_conversation_share", 0.5,
+                             "risk", "scrub_interval_ms", 1000);
     json_t *change = json_pack("{s:{s:f}}", rule->object, rule->member, value);
     assert_int_equal(json_object_update_recursive(info, change), 0);
     health_member_examine(&health, json_object_get(info, "node"), info);

@@ -9,6 +9,7 @@
 #include "node/core/machine/answer.h"
 #include "node/core/machine/mail.h"
 #include "node/core/machine/partition.h"
+#include "node/core/machine/doubts.h"
 #include "node/core/state.h"
 #include "ring/document.h"
 
@@ -217,6 +218,8 @@ static void round_ask(struct core *core, struct round *round, enum ballot_step s
         if ((alive & 1u << i) != 0) {
             mail_ask(core, partition_node(&core->cluster, &round->partition, i), op_reference(op),
                      message);
+        } else {
+            doubts_add_missed(core, partition_node(&core->cluster, &round->partition, i), message);
         }
     }
 }

@@ -4,6 +4,7 @@
 #include "base/cursor.h"
 #include "node/core/coordinator/hints.h"
 #include "node/core/machine/clock.h"
+#include "node/core/machine/doubts.h"
 #include "node/core/machine/mail.h"
 #include "node/core/machine/peer_status.h"
 #include "node/core/replica/hint_entry.h"
@@ -11,6 +12,7 @@
 #include "node/core/state.h"
 #include "node/store/row/key.h"
 #include "proto/codec.h"
+#include "ring/token.h"
 
 struct replay_row {
     uint64_t sequence;
@@ -39,6 +41,8 @@ struct replay {
 struct replayed {
     op_ref replay;
     uint32_t row;
+    bool is_write;
+    uint64_t token; /* of a write */
 };
 
 static struct hint_target *target_of(struct core *core, const struct replay *replay)
@@ -133,6 +137,7 @@ static bool row_begin(struct core *core, struct replay *replay)
             return true;
         }
         core->counters.hints_unreadable++;
+        doubts_add_missed(core, replay->node, NULL);
     }
     return false;
 }
@@ -237,6 +242,7 @@ static struct message *message_next(struct core *core, struct replay *replay, ui
             }
             if (is_outlived(core, row)) {
                 core->counters.hints_dropped++;
+                doubts_add_missed(core, replay->node, message);
                 continue;
             }
             *out_bytes = FRAME_HEADER_BYTES + frame.payload_bytes;
@@ -250,6 +256,7 @@ static struct message *message_next(struct core *core, struct replay *replay, ui
             }
             continue;
         }
+        doubts_add_missed(core, replay->node, NULL);
         core->counters.hints_unreadable++;
         replay->frames = reader_of(slice_of(NULL, 0));
     }
@@ -277,6 +284,9 @@ static void replayed_end(struct core *core, struct op *op, enum columba_error er
         core->counters.hints_delivered++;
     } else if (is_done) {
         core->counters.hints_refused++;
+        if (replayed->is_write) {
+            doubts_add(core, replay->node, replayed->token, replayed->token);
+        }
     } else {
         replay->has_failed = true;
         replay->failed_from =
@@ -316,6 +326,11 @@ static bool message_send(struct core *core, struct op *page, const struct messag
         return false;
     }
     *replayed = (struct replayed){.replay = op_reference(page), .row = replay->begun_count - 1};
+    if (message->type == MESSAGE_WRITE) {
+        replayed->is_write = true;
+        replayed->token =
+            token_of_partition(message->write.partition_kind, &message->write.partition);
+    }
     op->request = replayed;
     op->answered = replayed_answered;
     op_deadline_set(core, op, DEADLINE_WRITE, replayed_timed_out);

@@ -6,21 +6,21 @@
 #include "base/assert.h"
 #include "base/bytes.h"
 #include "node/core/machine/clock.h"
+#include "node/core/machine/doubts.h"
 #include "node/core/machine/mail.h"
 #include "node/core/replica/compare.h"
 #include "node/core/state.h"
 #include "node/core/task/repair/mend.h"
 #include "node/core/task/repair/reconcile.h"
+#include "node/core/task/repair/scrub.h"
+#include "node/core/task/repair/scrub_report.h"
+#include "node/core/task/repair/scrub_state.h"
 #include "node/store/row/key.h"
 
 #define SCRUB_MS (UINT64_C(7) * 24 * 3600 * 1000)
-/* So much slower while one of the two is busy. */
-#define BUSY_FACTOR 16u
 /* So many client requests a second halve the rate of a round that nobody waits for. */
 #define YIELD_REQUESTS_PER_S 100u
 #define YIELD_FACTOR_MAX 64u
-/* An older round no longer yields to them, or a healthy node would be reported a day behind. */
-#define YIELD_MAX_S (UINT64_C(6) * 3600)
 #define LOAD_WINDOW_MS 1000u
 /* A round this old no longer yields. Purging waits for rounds, and on a node of terabytes that is
  * always busy, remnants would pile up faster than they are compared. */
@@ -43,7 +43,9 @@ int repair_init(struct repair *repair, struct memory *memory, const struct clust
 {
     *repair = (struct repair){.due_ms = UINT64_MAX, .stretch.last = UINT64_MAX /* behind it */};
     repair->reconcile = memory_allocate(memory, sizeof(*repair->reconcile));
-    if (repair->reconcile == NULL) {
+    repair->scrub = scrub_create(memory, cluster);
+    repair->doubts = doubts_create(memory, cluster->peer_count);
+    if (repair->reconcile == NULL || repair->scrub == NULL || repair->doubts == NULL) {
         return -1;
     }
     reconcile_init(repair->reconcile);
@@ -54,7 +56,26 @@ void repair_clear(struct repair *repair, struct memory *memory)
 {
     repair_map_clear(&repair->map, memory);
     memory_release(memory, repair->reconcile);
+    scrub_destroy(repair->scrub, memory);
+    memory_release(memory, repair->doubts);
     repair->reconcile = NULL;
+    repair->scrub = NULL;
+    repair->doubts = NULL;
+}
+
+void repair_format_set(struct core *core, uint16_t format)
+{
+    struct repair *repair = &core->repair;
+    if (format >= SCRUB_SINCE && !repair->uses_scrub) {
+        repair->uses_scrub = true;
+        repair_map_order_drop(&repair->map);
+        repair->order.task = 0; /* the scrub begins it again */
+    }
+}
+
+static bool compares_pairs(const struct core *core)
+{
+    return !core->repair.uses_scrub || repair_is_awaited(core);
 }
 
 /* ---- what is to be compared ---- */
@@ -110,6 +131,9 @@ void repair_reached(struct core *core, uint16_t node)
 
 uint64_t repair_through_ms(const struct core *core, uint64_t first, uint64_t last)
 {
+    if (core->repair.uses_scrub) {
+        return scrub_is_confirmed(core, first, last) ? scrub_through_ms(core, first, last) : 0;
+    }
     uint64_t through_ms = UINT64_MAX;
     for (uint32_t piece = piece_of(first); piece <= piece_of(last); piece++) {
         uint64_t its_ms = repair_map_through_ms(&core->repair.map, piece, core->unix_ms);
@@ -121,6 +145,9 @@ uint64_t repair_through_ms(const struct core *core, uint64_t first, uint64_t las
 uint32_t repair_left(const struct core *core)
 {
     const struct repair *repair = &core->repair;
+    if (!compares_pairs(core)) {
+        return 0;
+    }
     uint32_t left = repair->is_comparing ? 1 : 0;
     for (uint16_t node = 0; node < repair->map.peer_count; node++) {
         left += repair_map_due(&repair->map, node);
@@ -130,6 +157,9 @@ uint32_t repair_left(const struct core *core)
 
 uint32_t repair_held_up(const struct core *core)
 {
+    if (!compares_pairs(core)) {
+        return 0;
+    }
     uint32_t left = 0;
     for (uint16_t node = 0; node < core->repair.map.peer_count; node++) {
         bool is_up = core->cluster.peers[node].state == PEER_UP;
@@ -177,7 +207,7 @@ static void changes_take(struct core *core)
 /* ---- which range is next ---- */
 
 /* A change of the ring waits for this node's comparisons, or it counts for nothing until then. */
-static bool is_awaited(const struct core *core)
+bool repair_is_awaited(const struct core *core)
 {
     return core->gain.state == GAIN_UNDER_WAY || core->is_rebuilding;
 }
@@ -188,7 +218,7 @@ static bool waits_for_hints(const struct core *core, uint16_t node)
 {
     const struct hints *hints = &core->hints;
     return hints->targets[node].kept.messages > 0 && !hints->are_paused &&
-           !(hints->targets[node].is_full && is_awaited(core));
+           !(hints->targets[node].is_full && repair_is_awaited(core));
 }
 
 /* The next node that can be asked, this one again last; false: nothing is due. */
@@ -267,11 +297,11 @@ uint64_t repair_rate(const struct core *core, bool is_busy)
 {
     uint64_t rate = core->config.repair_bytes_per_s;
     rate = rate == 0 && core->gain.state == GAIN_UNDER_WAY ? GAIN_BYTES_PER_S : rate;
-    if (is_awaited(core)) {
+    if (repair_is_awaited(core)) {
         /* Any slower, and the ranges of a busy cluster would grow faster than they are copied. */
         return is_busy ? rate : rate * REBUILD_FACTOR;
     }
-    return is_busy ? (rate + BUSY_FACTOR - 1) / BUSY_FACTOR : rate;
+    return is_busy ? (rate + REPAIR_BUSY_FACTOR - 1) / REPAIR_BUSY_FACTOR : rate;
 }
 
 static bool round_is_older(const struct core *core, uint64_t age_s)
@@ -293,6 +323,11 @@ static void load_measure(struct core *core)
     }
 }
 
+uint64_t repair_yield_factor(const struct core *core)
+{
+    return MIN(1 + core->repair.requests_per_s / YIELD_REQUESTS_PER_S, YIELD_FACTOR_MAX);
+}
+
 /* Clients that mostly read leave no backlog of commits, but need the same disk and CPU. */
 static uint64_t comparison_rate(const struct core *core)
 {
@@ -302,12 +337,11 @@ static uint64_t comparison_rate(const struct core *core)
     }
     const bool is_busy = repair->is_other_busy || compare_is_in_the_way(core);
     const uint64_t rate = repair_rate(core, is_busy);
-    if (is_awaited(core) || repair->order.task != 0 || round_is_older(core, YIELD_MAX_S)) {
+    if (repair_is_awaited(core) || repair->order.task != 0 ||
+        round_is_older(core, REPAIR_YIELD_MAX_S)) {
         return rate;
     }
-    const uint64_t factor =
-        MIN(1 + repair->requests_per_s / YIELD_REQUESTS_PER_S, YIELD_FACTOR_MAX);
-    return MIN(rate, repair_rate(core, false) / factor);
+    return MIN(rate, repair_rate(core, false) / repair_yield_factor(core));
 }
 
 /* By the bytes that were looked at. */
@@ -327,14 +361,14 @@ static void step_end(struct core *core, uint64_t bytes)
 {
     COLUMBA_ASSERT(core->repair.is_running);
     core->repair.is_running = false;
-    pause_take(core, is_awaited(core) ? bytes / REBUILD_SUMS_FACTOR : bytes);
+    pause_take(core, repair_is_awaited(core) ? bytes / REBUILD_SUMS_FACTOR : bytes);
 }
 
 /* Before what could not be compared is tried again. */
 static uint64_t pause_ms(const struct core *core)
 {
     uint64_t most =
-        is_awaited(core) || core->repair.order.task != 0 ? AWAITED_PAUSE_MS : UINT64_MAX;
+        repair_is_awaited(core) || core->repair.order.task != 0 ? AWAITED_PAUSE_MS : UINT64_MAX;
     return core->config.repair_pause_ms < most ? core->config.repair_pause_ms : most;
 }
 
@@ -570,7 +604,7 @@ static uint64_t step_due_ms(const struct core *core)
 {
     const struct repair *repair = &core->repair;
     if (repair->is_running || repair->is_waiting || core->streaming.is_under_way ||
-        !core_is_durable(core, repair->taken_batch)) {
+        !core_is_durable(core, repair->taken_batch) || !compares_pairs(core)) {
         return UINT64_MAX;
     }
     return repair->due_ms > repair->from_ms ? repair->due_ms : repair->from_ms;
@@ -592,7 +626,7 @@ void repair_tick(struct core *core)
     if (repair->take_ms == 0) {
         repair_begin(core);
     }
-    if (core->now_ms >= repair->take_ms) {
+    if (core->now_ms >= repair->take_ms && compares_pairs(core)) {
         changes_take(core);
     }
     repair_order_look(core);

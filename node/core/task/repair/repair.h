@@ -1,6 +1,7 @@
 /*
- * Anti-entropy: this replica's rows are compared with those of the other replicas, all day long and
- * in the background, so that they are alike without anybody having to read them.
+ * Anti-entropy, pair by pair: this replica's rows are compared with those of each other replica.
+ * From cluster format 22 on, this runs only while the node rebuilds or gains ranges, and scrub.h
+ * does the rest. In earlier formats it runs all day long.
  *
  *   changes --every pause--> due, for each other node --a stretch at a time--> compared
  *                             ^                                                  |  alike: done
@@ -33,10 +34,20 @@
 #include "node/core/task/repair/repair_map.h"
 #include "node/core/task/repair/repair_order.h"
 
+/* So much slower while a replica is busy. */
+#define REPAIR_BUSY_FACTOR 16u
+/* Older work no longer yields to clients, or a healthy node would be reported a day behind. */
+#define REPAIR_YIELD_MAX_S (UINT64_C(6) * 3600)
+
 struct core;
+struct doubts;
 struct reconcile;
+struct scrub;
 
 struct repair {
+    bool uses_scrub;
+    struct scrub *scrub;
+    struct doubts *doubts;
     struct repair_map map;
     struct repair_order order;
     struct reconcile *reconcile; /* the range that is being compared, if `is_comparing` */
@@ -73,6 +84,8 @@ struct repair {
 
 int repair_init(struct repair *repair, struct memory *memory, const struct cluster *cluster);
 void repair_clear(struct repair *repair, struct memory *memory);
+/* The active cluster format: before scrub_load, and whenever it rises. */
+void repair_format_set(struct core *core, uint16_t format);
 void repair_tick(struct core *core);
 uint64_t repair_next_due_ms(const struct core *core);
 /* What lies behind one token, up to the other one, is to be compared now (alike: everything); a
@@ -88,6 +101,10 @@ void repair_given(struct core *core, uint16_t node, const struct changes *pieces
 /* Whether rows may be compared and mended now; and how many bytes a second. */
 bool repair_is_allowed(const struct core *core);
 uint64_t repair_rate(const struct core *core, bool is_busy);
+/* By how much background work slows down for this node's clients. */
+uint64_t repair_yield_factor(const struct core *core);
+/* A rebuild or a change of the ring waits for this node's comparisons. */
+bool repair_is_awaited(const struct core *core);
 /* Another one each time, not 0, and not to be guessed. */
 uint64_t repair_hash_key(struct core *core);
 /* The node can be reached again: what it is to be compared in is seen to now. */

@@ -2,6 +2,8 @@
 
 #include "base/assert.h"
 #include "node/core/state.h"
+#include "node/core/task/repair/scrub_order.h"
+#include "node/core/task/repair/scrub_report.h"
 
 /* Nodes that cannot be reached are waited for so long. */
 #define REACH_MS 10000u
@@ -23,7 +25,9 @@ static void order_set(struct core *core, uint64_t task, uint64_t after, uint64_t
     struct repair *repair = &core->repair;
     struct changes pieces;
     pieces_between(after, up_to, &pieces);
-    if (tables == 0) {
+    if (repair->uses_scrub) {
+        scrub_order_add(core, after, up_to, tables);
+    } else if (tables == 0) {
         repair_map_order(&repair->map, &pieces, core->unix_ms);
     } else {
         repair_map_order_tables(&repair->map, &pieces, tables);
@@ -69,6 +73,17 @@ static struct slice awaited_name(const struct core *core)
     return slice_of(NULL, 0);
 }
 
+static struct scrub_backlog order_backlog(const struct core *core)
+{
+    if (core->repair.uses_scrub) {
+        return scrub_order_backlog(core);
+    }
+    const uint32_t reachable = order_left(core, true) + (core->repair.is_comparing ? 1 : 0);
+    const uint32_t held_up = order_left(core, false);
+    return (struct scrub_backlog){
+        .left = reachable + held_up, .held_up = held_up, .awaited = awaited_name(core)};
+}
+
 static void order_end(struct core *core, struct task *task, enum columba_error error,
                       const char *text)
 {
@@ -76,6 +91,7 @@ static void order_end(struct core *core, struct task *task, enum columba_error e
     COLUMBA_ASSERT(core->repair.order.task == task->id || core->repair.order.task == 0);
     core->repair.order.task = 0;
     repair_map_order_drop(&core->repair.map);
+    scrub_order_drop(core);
     task_end(&core->tasks, task, core->unix_ms, error, text);
 }
 
@@ -99,12 +115,14 @@ void repair_order_look(struct core *core)
     if (order->task != task->id) {
         order_set(core, task->id, 0, 0, 0);
     }
-    uint32_t reachable = order_left(core, true) + (core->repair.is_comparing ? 1 : 0);
-    uint32_t left = reachable + order_left(core, false);
-    order->reached_ms = reachable > 0 ? core->now_ms : order->reached_ms;
+    const struct scrub_backlog backlog = order_backlog(core);
+    const uint32_t left = backlog.left;
+    if (left > backlog.held_up || order->reached_ms == 0) { /* 0: resumed after a start */
+        order->reached_ms = core->now_ms;
+    }
     task->found = core->counters.comparison_differences - order->found;
     task->mended = core->counters.comparison_repairs - order->mended;
-    task->awaited = awaited_name(core);
+    task->awaited = backlog.awaited;
     uint64_t total = left > task->total ? left : task->total;
     task_advance(task, total - left, total);
     if (task->is_aborted) {

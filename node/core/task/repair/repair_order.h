@@ -18,8 +18,8 @@ struct repair_order {
 
 /* By tokens, as in repair.h. Another one, while the first is under way, is added to it. */
 void repair_order_begin(struct core *core, uint64_t after, uint64_t up_to, uint64_t tables);
-/* Now and then: the task is told how far it is. One that a crash interrupted begins again, with
- * everything: of what was ordered only the task is left. */
+/* Now and then: the task is told how far it is. One that a restart interrupted begins again with
+ * everything, unless the scrub has saved its passes. */
 void repair_order_look(struct core *core);
 /* The same while nothing is compared. */
 void repair_order_rest(struct core *core);

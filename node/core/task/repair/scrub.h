@@ -1,0 +1,31 @@
+/*
+ * Anti-entropy repair from cluster format 22 on. A write alone causes no comparison. Rows are
+ * compared for three reasons:
+ *
+ *   routine  A range's first replica compares it once in each scrub_interval, when all are up.
+ *   doubt    A replica may have missed a write for which no hint exists (machine/doubts.h).
+ *   order    An operator asks for it.
+ *
+ * This file decides what runs next. scrub_state.h has the invariants, and
+ * docs/internals/design/repair.md the reasons.
+ */
+#ifndef COLUMBA_NODE_CORE_TASK_SCRUB_H
+#define COLUMBA_NODE_CORE_TASK_SCRUB_H
+
+#include "node/core/core.h"
+
+/* The cluster format. Nodes of earlier ones report no doubts. */
+#define SCRUB_SINCE 22U
+
+void scrub_tick(struct core *core);
+uint64_t scrub_next_due_ms(const struct core *core);
+/* After the cluster's view has taken an EVENT_PEER. */
+void scrub_peer_changed(struct core *core, const struct event *event, bool was_up);
+
+/* For shells, between two steps. */
+void scrub_disk_bytes_set(struct core *core, uint64_t bytes);
+/* Nothing is in flight, and the node will coordinate nothing more. True: the next tick records the
+ * graceful stop, and the shell must commit that. */
+bool scrub_close(struct core *core);
+
+#endif

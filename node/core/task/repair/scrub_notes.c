@@ -1,0 +1,322 @@
+#include "node/core/task/repair/scrub_notes.h"
+
+#include <sys/param.h>
+
+#include "base/assert.h"
+#include "base/cursor.h"
+#include "node/core/machine/answer.h"
+#include "node/core/machine/doubts.h"
+#include "node/core/state.h"
+#include "node/core/task/repair/scrub_state.h"
+
+#define DOUBT_BYTES (2 * sizeof(uint64_t))
+#define TIME_BYTES (4 * sizeof(uint64_t))
+/* Of doubts, and of times: together a fifth of a frame. */
+#define ENTRIES_MAX 4096U
+/* A coordinator that is still up this long after a write has stored its hints. */
+#define HINTED_AFTER_MS 60000U
+/* Hints on a node that is down are given up after so many times repair_pause: enough for a reboot.
+ */
+#define HINTS_AWAITED_PAUSES 10U
+
+struct sent_note {
+    uint16_t node;
+    struct slice doubts;
+};
+
+/* ---- reading a note ---- */
+
+static bool note_is_valid(const struct message_repair_note *note)
+{
+    struct reader doubts = reader_of(note->doubts);
+    if (note->doubts.size % DOUBT_BYTES != 0 || note->doubts.size > ENTRIES_MAX * DOUBT_BYTES) {
+        return false;
+    }
+    while (reader_left(&doubts) > 0) {
+        const uint64_t first = reader_u64(&doubts);
+        if (reader_u64(&doubts) < first) {
+            return false;
+        }
+    }
+    return note->epoch != 0 && note->times.size % TIME_BYTES == 0;
+}
+
+static void doubts_read(struct core *core, uint16_t node, struct slice doubts)
+{
+    for (struct reader reader = reader_of(doubts); reader_left(&reader) > 0;) {
+        const uint64_t first = reader_u64(&reader);
+        const uint64_t last = reader_u64(&reader);
+        doubts_add(core, node, first, last);
+    }
+}
+
+static void times_read(struct core *core, struct slice times)
+{
+    for (struct reader reader = reader_of(times); reader_left(&reader) > 0;) {
+        const uint64_t first = reader_u64(&reader);
+        const uint64_t last = reader_u64(&reader);
+        const uint64_t binding = reader_u64(&reader);
+        const uint64_t through_ms = reader_u64(&reader);
+        struct scrub_range *range = scrub_range_from(core->repair.scrub, first);
+        if (range == NULL || range->first != first || range->last != last) {
+            continue;
+        }
+        if (binding == scrub_range_binding(core, range) &&
+            through_ms <= core->unix_ms + CLOCK_WRONG_MS) {
+            scrub_range_advance(core->repair.scrub, range, through_ms);
+        }
+    }
+}
+
+static void hints_lose(struct core *core, struct scrub_peer *peer)
+{
+    if (peer->holds_hints) {
+        peer->holds_hints = false;
+        doubts_add(core, core->cluster.self, 0, UINT64_MAX);
+    }
+}
+
+static void epoch_change(struct core *core, uint16_t node)
+{
+    struct scrub *scrub = core->repair.scrub;
+    if (scrub->peers[node].epoch != 0) {
+        doubts_add_recent(core, node);
+        hints_lose(core, &scrub->peers[node]);
+    }
+    for (uint32_t i = 0; i < scrub->range_count; i++) {
+        if (cluster_replicates(&core->cluster, scrub->ranges[i].replicas, node)) {
+            scrub_range_forget(core, &scrub->ranges[i]);
+        }
+    }
+}
+
+static void note_apply(struct core *core, uint16_t node, const struct message_repair_note *note)
+{
+    struct scrub *scrub = core->repair.scrub;
+    struct scrub_peer *peer = &scrub->peers[node];
+    COLUMBA_ASSERT(node != core->cluster.self);
+    if (note->epoch != peer->epoch) {
+        epoch_change(core, node);
+    }
+    if (note->crashed_start != peer->crashed_start) {
+        doubts_add_recent(core, node);
+    }
+    peer->epoch = note->epoch;
+    peer->crashed_start = note->crashed_start;
+    peer->is_rebuilding = note->is_rebuilding;
+    peer->is_disabled = note->is_disabled;
+    peer->holds_hints = note->holds_hints;
+    peer->is_confirmed = core->cluster.peers[node].state == PEER_UP;
+    if (!core->clock_is_wrong) {
+        times_read(core, note->times);
+    }
+    scrub->lanes[LANE_ORDER].may_have_work = true;
+    scrub->lanes[LANE_ROUTINE].may_have_work = true;
+}
+
+/* ---- writing one ---- */
+
+static bool holds_hints(const struct core *core, uint16_t node)
+{
+    return !core->hints.are_known || core->hints.targets[node].kept.messages > 0;
+}
+
+/* If not all fit, those around the newest are the ones that the peer lacks. */
+static void times_write(const struct core *core, uint16_t node, struct writer *writer)
+{
+    const struct scrub *scrub = core->repair.scrub;
+    const uint32_t count = MIN(scrub->range_count, ENTRIES_MAX);
+    const uint32_t begin = scrub->newest_range + scrub->range_count - count / 2;
+    for (uint32_t i = 0; i < count; i++) {
+        const struct scrub_range *range = &scrub->ranges[(begin + i) % scrub->range_count];
+        if (range->through_ms != 0 && cluster_replicates(&core->cluster, range->replicas, node)) {
+            writer_u64(writer, range->first);
+            writer_u64(writer, range->last);
+            writer_u64(writer, scrub_range_binding(core, range));
+            writer_u64(writer, range->through_ms);
+        }
+    }
+    COLUMBA_ASSERT(!writer->failed);
+}
+
+/* NULL: no memory. */
+static struct message *note_make(struct core *core, uint16_t node)
+{
+    struct scrub *scrub = core->repair.scrub;
+    const struct scrub_peer *self = &scrub->peers[core->cluster.self];
+    const size_t size = (MIN(scrub->range_count, ENTRIES_MAX) + 1) * TIME_BYTES;
+    struct message *message = effects_message(&core->effects, MESSAGE_REPAIR_NOTE);
+    uint8_t *buffer = effects_allocate(&core->effects, size);
+    if (message == NULL || buffer == NULL) {
+        return NULL;
+    }
+    struct writer times = writer_of(buffer, size);
+    times_write(core, node, &times);
+    message->repair_note =
+        (struct message_repair_note){.epoch = self->epoch,
+                                     .crashed_start = self->crashed_start,
+                                     .is_rebuilding = core->is_rebuilding,
+                                     .is_disabled = core->config.repair_bytes_per_s == 0,
+                                     .holds_hints = holds_hints(core, node),
+                                     .times = writer_done(&times)};
+    return message;
+}
+
+void scrub_note_receive(struct core *core, const struct message_repair_note *note, uint16_t node,
+                        const struct answer_to *to)
+{
+    if (!note_is_valid(note) || node == core->cluster.self) {
+        core->counters.comparisons_refused++;
+        core_refuse(core, to->connection, to->request_id, ERR_INVALID, NULL);
+    } else if (core->repair.scrub->is_closed) {
+        core_refuse(core, to->connection, to->request_id, ERR_UNAVAILABLE, NULL);
+    } else {
+        note_apply(core, node, note);
+        doubts_read(core, core->cluster.self, note->doubts);
+        mail_answer(core, to, note_make(core, node));
+        core->repair.scrub->peers[node].told_hints |= holds_hints(core, node);
+    }
+}
+
+/* ---- sending one ---- */
+
+static void note_end(struct core *core, struct op *op)
+{
+    const struct sent_note *sent = op->request;
+    struct scrub *scrub = core->repair.scrub;
+    COLUMBA_ASSERT(scrub->peers[sent->node].is_note_in_flight);
+    scrub->peers[sent->node].is_note_in_flight = false;
+    if (sent->doubts.size == 0) {
+        core->repair.mending--;
+    } else {
+        scrub->has_unsaved = true;
+    }
+    op_deadline_clear(op);
+    op_end(core, op);
+}
+
+static void note_fail(struct core *core, struct op *op)
+{
+    const struct sent_note *sent = op->request;
+    core->repair.scrub->peers[sent->node].is_note_due = true;
+    doubts_read(core, sent->node, sent->doubts);
+    note_end(core, op);
+}
+
+static void note_answered(struct core *core, struct op *op, uint16_t node,
+                          const struct message *message)
+{
+    if (message->type != MESSAGE_REPAIR_NOTE || !note_is_valid(&message->repair_note)) {
+        note_fail(core, op);
+        return;
+    }
+    note_apply(core, node, &message->repair_note);
+    note_end(core, op);
+}
+
+/* Doubts gather for a pause, so that a partition that keeps missing writes is sent once. */
+static uint32_t doubts_due(const struct core *core, uint16_t node)
+{
+    const bool is_due = core->now_ms >= core->repair.scrub->peers[node].doubts_due_ms;
+    return is_due ? MIN(token_spans_count(&core->repair.doubts->spans, node), ENTRIES_MAX) : 0;
+}
+
+static struct slice doubts_take(struct core *core, struct op *op, uint16_t node)
+{
+    struct token_spans *spans = &core->repair.doubts->spans;
+    const uint32_t count = doubts_due(core, node);
+    uint8_t *buffer = count == 0 ? NULL : op_allocate(op, count * DOUBT_BYTES);
+    if (buffer == NULL) {
+        return slice_of(NULL, 0);
+    }
+    const uint32_t begin = token_spans_find(spans, node, 0);
+    struct writer writer = writer_of(buffer, count * DOUBT_BYTES);
+    for (uint32_t i = begin; i < begin + count; i++) {
+        writer_u64(&writer, spans->all[i].first);
+        writer_u64(&writer, spans->all[i].last);
+    }
+    token_spans_remove(spans, begin, count);
+    core->repair.scrub->peers[node].doubts_due_ms = core->now_ms + core->config.repair_pause_ms;
+    return writer_done(&writer);
+}
+
+static void note_send(struct core *core, uint16_t node)
+{
+    struct scrub_peer *peer = &core->repair.scrub->peers[node];
+    struct message *message = note_make(core, node);
+    struct op *op = message == NULL ? NULL : op_begin_coordinated(core);
+    if (op == NULL) {
+        return;
+    }
+    struct sent_note *sent = op_allocate(op, sizeof(*sent));
+    if (sent == NULL) {
+        op_end(core, op);
+        return;
+    }
+    sent->node = node;
+    sent->doubts = doubts_take(core, op, node);
+    if (sent->doubts.size == 0) {
+        core->repair.mending++; /* a drain waits only for doubts, which exist nowhere else */
+    }
+    message->repair_note.doubts = sent->doubts;
+    peer->is_note_due = false;
+    peer->is_note_in_flight = true;
+    peer->told_hints = message->repair_note.holds_hints;
+    op->request = sent;
+    op->answered = note_answered;
+    op_deadline_set(core, op, DEADLINE_WRITE, note_fail);
+    mail_ask(core, node, op_reference(op), message);
+}
+
+static bool note_is_due(const struct core *core, uint16_t node)
+{
+    const struct scrub *scrub = core->repair.scrub;
+    const struct scrub_peer *peer = &scrub->peers[node];
+    if (peer->is_note_in_flight) {
+        return false;
+    }
+    /* Peers must hear of a crash before new writes displace the last ones that they recall. */
+    const bool has_crashed =
+        scrub->peers[core->cluster.self].crashed_start == core->config.start_count;
+    const bool is_urgent = has_crashed || core->repair.order.task != 0;
+    if (!is_urgent && core->now_ms < core->started_ms + core->config.repair_pause_ms) {
+        return false;
+    }
+    /* The end of a rebuild is polled for: a response may have overtaken a note that reported it. */
+    return peer->is_note_due || !peer->is_confirmed || peer->is_rebuilding ||
+           peer->told_hints != holds_hints(core, node) || doubts_due(core, node) > 0;
+}
+
+static void absence_poll(struct core *core, uint16_t node)
+{
+    struct scrub_peer *peer = &core->repair.scrub->peers[node];
+    const uint64_t absent_ms = core->now_ms - MAX(peer->seen_ms, core->started_ms);
+    const uint64_t pause_ms = core->config.repair_pause_ms;
+    if (absent_ms >= pause_ms && !peer->has_stopped) {
+        doubts_add_recent(core, node);
+    }
+    if (absent_ms >= HINTS_AWAITED_PAUSES * pause_ms) {
+        hints_lose(core, peer);
+    }
+}
+
+void scrub_notes_poll(struct core *core)
+{
+    for (uint16_t node = 0; node < core->cluster.peer_count; node++) {
+        struct recent_writes *recent = &core->repair.doubts->recent[node];
+        if (node == core->cluster.self) {
+            continue;
+        }
+        if (core->cluster.peers[node].state != PEER_UP) {
+            absence_poll(core, node);
+            continue;
+        }
+        if (core->repair.scrub->peers[node].is_confirmed &&
+            core->now_ms >= recent->last_ms + HINTED_AFTER_MS) {
+            recent->count = 0;
+        }
+        if (note_is_due(core, node)) {
+            note_send(core, node);
+        }
+    }
+}

@@ -1,0 +1,19 @@
+/*
+ * What nodes tell each other about repair, in REPAIR_NOTE: their epoch, whether they have crashed,
+ * the doubts that the receiver is to compare, and the repaired-through times of shared ranges. A
+ * note is sent after each connection and whenever its content changes. The response is a note
+ * without doubts.
+ *
+ * The receiver does not wait for a commit. If it crashes, it doubts all its ranges anyway.
+ */
+#ifndef COLUMBA_NODE_CORE_TASK_SCRUB_NOTES_H
+#define COLUMBA_NODE_CORE_TASK_SCRUB_NOTES_H
+
+#include "node/core/machine/op.h"
+
+/* About once a second: sends what is due, and raises the doubts that lost peers leave. */
+void scrub_notes_poll(struct core *core);
+void scrub_note_receive(struct core *core, const struct message_repair_note *note, uint16_t node,
+                        const struct answer_to *to);
+
+#endif

@@ -1,0 +1,57 @@
+#include "node/core/task/repair/scrub_pace.h"
+
+#include <sys/param.h>
+
+#include "base/assert.h"
+#include "node/core/replica/compare.h"
+#include "node/core/state.h"
+
+/* At the default repair_rate this is 1 GiB/s, more than a lane's workers can read. */
+#define ORDER_FACTOR 64U
+/* Keeps the product with a rate from overflowing after a long pause. */
+#define CREDIT_MAX_MS 60000U
+
+/* A scrub takes at most half its interval, which leaves time for outages. The size on disk is
+ * compressed, but is known before the first scrub. */
+static uint64_t rate_floor(const struct core *core)
+{
+    const struct scrub *scrub = core->repair.scrub;
+    COLUMBA_ASSERT(core->config.scrub_interval_ms > 0);
+    return 2 * MAX(scrub->disk_bytes, scrub->scrubbed_bytes) * 1000 /
+           core->config.scrub_interval_ms;
+}
+
+uint64_t scrub_rate(const struct core *core, enum scrub_lane_kind kind)
+{
+    const struct scrub_lane *lane = &core->repair.scrub->lanes[kind];
+    const bool is_busy = core->now_ms < lane->busy_until_ms || compare_is_in_the_way(core);
+    uint64_t rate = core->config.repair_bytes_per_s;
+    uint64_t yield = repair_yield_factor(core);
+    if (kind == LANE_ORDER) {
+        rate = is_busy ? rate : rate * ORDER_FACTOR / yield;
+    } else {
+        if (kind == LANE_DOUBT && core->now_ms > lane->idle_ms + REPAIR_YIELD_MAX_S * 1000) {
+            yield = 1;
+        }
+        rate /= MAX(yield, is_busy ? REPAIR_BUSY_FACTOR : 1);
+    }
+    return MAX(rate, rate_floor(core) + 1);
+}
+
+void scrub_pace_pay(struct core *core, enum scrub_lane_kind kind)
+{
+    struct scrub_lane *lane = &core->repair.scrub->lanes[kind];
+    COLUMBA_ASSERT(core->now_ms >= lane->paid_ms);
+    const uint64_t elapsed_ms = MIN(core->now_ms - lane->paid_ms, CREDIT_MAX_MS);
+    const uint64_t credit = elapsed_ms * scrub_rate(core, kind) / 1000;
+    if (credit > 0 || lane->debt_bytes == 0) {
+        lane->debt_bytes -= MIN(lane->debt_bytes, credit);
+        lane->paid_ms = core->now_ms;
+    }
+}
+
+uint64_t scrub_pace_due_ms(const struct core *core, enum scrub_lane_kind kind)
+{
+    const struct scrub_lane *lane = &core->repair.scrub->lanes[kind];
+    return lane->paid_ms + lane->debt_bytes * 1000 / scrub_rate(core, kind);
+}

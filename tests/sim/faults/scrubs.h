@@ -1,0 +1,26 @@
+/*
+ * The extra `scrub`: hosts repair as they do from cluster format 22 on, and save their progress.
+ *
+ * During the faults, rows are planted on single replicas, where only a comparison can find them.
+ * Whenever a host claims that a range is repaired through a later time, every replica must have the
+ * row. That must hold through crashes, restores and ring changes.
+ */
+#ifndef COLUMBA_SIM_SCRUBS_H
+#define COLUMBA_SIM_SCRUBS_H
+
+#include "tests/sim/world.h"
+
+struct host;
+
+/* NULL without the extra. The caller frees it. */
+struct scrubs *scrubs_create(struct world *world);
+/* Before a new core's first step. */
+void scrubs_host_load(struct host *host);
+/* Before a host reloads. If nothing is in flight, it stops gracefully, as a daemon would. */
+void scrubs_host_close(struct host *host);
+/* Makes every range due, and from now on keeps the scrub running. */
+void scrubs_hurry(struct world *world);
+/* Whether every replica knows of a scrub that began after scrubs_hurry. */
+bool scrubs_are_finished(const struct world *world);
+
+#endif
