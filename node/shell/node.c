@@ -14,7 +14,7 @@
 #include "node/core/machine/keyspace_tokens.h"
 #include "node/core/retune.h"
 #include "node/core/task/thread_backfill.h"
-#include "node/core/task/repair/repair.h"
+#include "node/core/task/repair/scrub.h"
 #include "node/core/task/repair/scrub_row.h"
 #include "node/core/warm_state.h"
 #include "node/shell/admin/admin.h"
@@ -310,7 +310,7 @@ static enum columba_error repair_open(struct node *node, bool accepts_loss, char
     const struct scrub_start start = {.may_be_old_copy = accepts_loss,
                                       .syncs_periodically =
                                           node->config->commit_sync != COMMIT_SYNC_BATCH};
-    repair_format_set(node->core, node->directory.formats.active);
+    scrub_format_set(node->core, node->directory.formats.active);
     const enum columba_error error = scrub_load(node->core, node->engine, start);
     if (error != COLUMBA_OK) {
         snprintf(out_text, CONFIG_PROBLEM_BYTES,

@@ -131,7 +131,7 @@ static void poll_due(void *context, uint64_t unused)
     }
     for (uint16_t i = 0; i < world->plan.node_count; i++) {
         if (world->hosts[i]->core != NULL) {
-            repair_format_set(world->hosts[i]->core, world->hosts[i]->disk->formats.active);
+            scrub_format_set(world->hosts[i]->core, world->hosts[i]->disk->formats.active);
         }
     }
     struct host *host = world->hosts[random_under(&scrubs->random, world->plan.node_count)];
@@ -161,7 +161,7 @@ void scrubs_host_load(struct host *host)
 {
     if (world_has(host->world, EXTRA_SCRUB)) {
         const bool upgrades = world_has(host->world, EXTRA_UPGRADE);
-        repair_format_set(host->core, upgrades ? host->disk->formats.active : SCRUB_SINCE);
+        scrub_format_set(host->core, upgrades ? host->disk->formats.active : SCRUB_SINCE);
         const enum columba_error error =
             scrub_load(host->core, host->engine, (struct scrub_start){0});
         COLUMBA_ASSERT(error == COLUMBA_OK);

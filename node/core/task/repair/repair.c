@@ -12,7 +12,6 @@
 #include "node/core/state.h"
 #include "node/core/task/repair/mend.h"
 #include "node/core/task/repair/reconcile.h"
-#include "node/core/task/repair/scrub.h"
 #include "node/core/task/repair/scrub_report.h"
 #include "node/core/task/repair/scrub_state.h"
 #include "node/store/row/key.h"
@@ -61,16 +60,6 @@ void repair_clear(struct repair *repair, struct memory *memory)
     repair->reconcile = NULL;
     repair->scrub = NULL;
     repair->doubts = NULL;
-}
-
-void repair_format_set(struct core *core, uint16_t format)
-{
-    struct repair *repair = &core->repair;
-    if (format >= SCRUB_SINCE && !repair->uses_scrub) {
-        repair->uses_scrub = true;
-        repair_map_order_drop(&repair->map);
-        repair->order.task = 0; /* the scrub begins it again */
-    }
 }
 
 static bool compares_pairs(const struct core *core)

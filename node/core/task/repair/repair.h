@@ -84,8 +84,6 @@ struct repair {
 
 int repair_init(struct repair *repair, struct memory *memory, const struct cluster *cluster);
 void repair_clear(struct repair *repair, struct memory *memory);
-/* The active cluster format: before scrub_load, and whenever it rises. */
-void repair_format_set(struct core *core, uint16_t format);
 void repair_tick(struct core *core);
 uint64_t repair_next_due_ms(const struct core *core);
 /* What lies behind one token, up to the other one, is to be compared now (alike: everything); a

@@ -386,6 +386,16 @@ void scrub_peer_changed(struct core *core, const struct event *event, bool was_u
     }
 }
 
+void scrub_format_set(struct core *core, uint16_t format)
+{
+    struct repair *repair = &core->repair;
+    if (format >= SCRUB_SINCE && !repair->uses_scrub) {
+        repair->uses_scrub = true;
+        repair_map_order_drop(&repair->map);
+        repair->order.task = 0; /* the scrub begins it again */
+    }
+}
+
 void scrub_disk_bytes_set(struct core *core, uint64_t bytes)
 {
     core->repair.scrub->disk_bytes = bytes;

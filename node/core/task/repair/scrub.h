@@ -23,6 +23,9 @@ uint64_t scrub_next_due_ms(const struct core *core);
 void scrub_peer_changed(struct core *core, const struct event *event, bool was_up);
 
 /* For shells, between two steps. */
+
+/* The active cluster format: before scrub_load, and whenever it rises. */
+void scrub_format_set(struct core *core, uint16_t format);
 void scrub_disk_bytes_set(struct core *core, uint64_t bytes);
 /* Nothing is in flight, and the node will coordinate nothing more. True: the next tick records the
  * graceful stop, and the shell must commit that. */

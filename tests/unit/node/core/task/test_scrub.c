@@ -90,7 +90,7 @@ static void load(uint16_t node, struct scrub_start start)
     core->config.scrub_interval_ms = INTERVAL_MS;
     core->config.compare_rows_max = CHUNK_ROWS;
     core->config.garbage_round_ms = 0;
-    repair_format_set(core, SCRUB_SINCE);
+    scrub_format_set(core, SCRUB_SINCE);
     assert_int_equal(scrub_load(core, race_engine(world, node), start), COLUMBA_OK);
 }
 
