@@ -256,8 +256,8 @@ static struct message *message_next(struct core *core, struct replay *replay, ui
             }
             continue;
         }
-        doubts_add_missed(core, replay->node, NULL);
         core->counters.hints_unreadable++;
+        doubts_add_missed(core, replay->node, NULL);
         replay->frames = reader_of(slice_of(NULL, 0));
     }
     return NULL;

@@ -338,6 +338,15 @@ static void a_replica_that_may_have_lost_rows_voids_the_time(void **state)
     assert_scrubbed_again();
 }
 
+static void a_rebuilding_node_discards_its_saved_times(void **state)
+{
+    (void)state;
+    race_restart(world, first, true, 0);
+    core_of(first)->is_rebuilding = true;
+    load(first, (struct scrub_start){0});
+    assert_int_equal(scrub_through_ms(core_of(first), token, token), 0);
+}
+
 static void a_wrong_clock_voids_the_saved_time(void **state)
 {
     (void)state;
@@ -461,6 +470,7 @@ int main(void)
         TEST(a_partial_repair_advances_no_time, scrubbed),
         TEST(a_row_that_cannot_be_repaired_holds_back_the_time_but_no_other_row, unscrubbed),
         TEST(a_replica_that_may_have_lost_rows_voids_the_time, scrubbed),
+        TEST(a_rebuilding_node_discards_its_saved_times, scrubbed),
         TEST(a_wrong_clock_voids_the_saved_time, scrubbed),
         TEST(a_crash_is_a_doubt_but_keeps_the_time, scrubbed),
         TEST(a_dropped_hint_costs_a_comparison_of_its_partition, scrubbed),
