@@ -275,6 +275,7 @@ on what each option may be.
   fingerprint_rate: 32MiB  # 0B to 64GiB
   repair_rate: 16MiB  # 0B to 64GiB
   repair_pause: 1m  # 10ms to 1d
+  scrub_interval: 7d  # 1s to 14d
   background_threads: 2  # 1 to 64
   reader_threads: 8  # 1 to 64
   fanout_members_max: 1024  # 1 to 7000

@@ -1,9 +1,10 @@
 #include "tests/sim/faults/scrubs.h"
 
+#include <stdio.h>
 #include <stdlib.h>
+#include <sys/param.h>
 
 #include "base/assert.h"
-#include "base/bytes.h"
 #include "node/core/state.h"
 #include "node/core/task/repair/scrub.h"
 #include "node/core/task/repair/scrub_row.h"
@@ -19,7 +20,7 @@ struct canary {
     struct key_bytes key;
     uint64_t token;
     uint16_t host;
-    uint64_t durable_ms; /* true Unix time; 0: not yet */
+    uint64_t durable_ms; /* no clock had shown a later time when it was durable; 0: not yet */
 };
 
 struct scrubs {
@@ -27,6 +28,7 @@ struct scrubs {
     struct canary canaries[CANARIES_MAX];
     uint32_t count;
     uint64_t hurried_ms;
+    uint64_t latest_ms; /* that any host's clock has shown */
 };
 
 static uint64_t true_unix_ms(const struct world *world)
@@ -47,9 +49,10 @@ static enum columba_error canary_get(const struct host *host, const struct canar
 
 static void canary_plant(struct scrubs *scrubs, struct host *host)
 {
-    struct row_key key = {.table = TABLE_USER};
-    bytes_put_u64_be(key.partition.bytes, random_next(&scrubs->random));
-    id_keyspace_set(&key.partition, 0);
+    char name[32];
+    (void)snprintf(name, sizeof name, "canary-%u", (unsigned)random_next(&scrubs->random));
+    struct row_key key = {.table = TABLE_USER,
+                          .partition = id_of_name(ID_USER, slice_of_text(name))};
     key.token = token_of_partition(PARTITION_USER, &key.partition);
     const struct scrub_range *range = scrub_range_from(host->core->repair.scrub, key.token);
     if (range == NULL || range->first > key.token || host->is_disk_full) {
@@ -58,7 +61,7 @@ static void canary_plant(struct scrubs *scrubs, struct host *host)
     uint8_t buffer[64];
     struct row_writer row;
     row_writer_init(&row, buffer, sizeof buffer);
-    row_writer_cell(&row, &(struct cell){.column = COLUMN_USER_NAME, .value = slice_of_text("x")});
+    row_writer_cell(&row, &(struct cell){.column = COLUMN_USER_NAME, .value = slice_of_text(name)});
     struct canary *canary = &scrubs->canaries[scrubs->count];
     scrubs->count++;
     *canary = (struct canary){.key = row_key_encode(&key), .token = key.token, .host = host->index};
@@ -111,11 +114,11 @@ static void canary_check(const struct world *world, struct canary *canary)
 {
     if (canary->durable_ms == 0) {
         if (canary_get(world->hosts[canary->host], canary) == COLUMBA_OK) {
-            canary->durable_ms = true_unix_ms(world);
+            canary->durable_ms = world->scrubs->latest_ms;
         }
         return;
     }
-    for (uint16_t i = 0; i < world->plan.node_count && !world->has_wild_clocks; i++) {
+    for (uint16_t i = 0; i < world->plan.node_count; i++) {
         if (world->hosts[i]->core != NULL) {
             claim_check(world->hosts[i], canary);
         }
@@ -130,6 +133,7 @@ static void poll_due(void *context, uint64_t unused)
         return;
     }
     for (uint16_t i = 0; i < world->plan.node_count; i++) {
+        scrubs->latest_ms = MAX(scrubs->latest_ms, host_unix_ms(world->hosts[i]));
         if (world->hosts[i]->core != NULL) {
             scrub_format_set(world->hosts[i]->core, world->hosts[i]->disk->formats.active);
         }
