@@ -5,6 +5,8 @@
  * to a node that was already swept. The others run the erase task on a node, so that only one
  * compacts at a time. A cursor is bound to the order and the nodes: if either differs, the erasure
  * starts over, so it is never reported as done with a node left out.
+ *
+ * A background erasure is one request to any node.
  */
 #include <sodium.h>
 #include <sqlite3.h>
@@ -40,6 +42,8 @@ struct erase_call {
     struct columba_future *request;
     erase_handler handle;
     sqlite3 *parser;
+    const char *verb; /* of a background erasure; otherwise NULL */
+    enum columba_erase_state state;
     const char *scope;
     char subject[COLUMBA_ID_TEXT_BYTES];
     char keyspace[COLUMBA_KEYSPACE_MAX_BYTES + 1];
@@ -94,10 +98,26 @@ static void progress_report(struct erase_call *erase)
     }
 }
 
+static void state_handle(struct erase_call *erase, const char *response)
+{
+    const char *state = json_select(erase, "SELECT ?1->>'state'", response);
+    if (strcmp(state, "complete") == 0) {
+        erase->state = COLUMBA_ERASE_COMPLETE;
+    } else if (strcmp(state, "none") != 0) {
+        erase->state = COLUMBA_ERASE_PENDING;
+    }
+    progress_report(erase);
+}
+
 static void failure_handle(struct erase_call *erase, const struct columba_error_info *error)
 {
-    if (error->code == COLUMBA_ERROR_NOT_SUPPORTED && erase->nodes == NULL) {
+    const bool is_queue_request = erase->handle == state_handle;
+    const bool is_first = erase->nodes == NULL && !is_queue_request;
+    if (error->code == COLUMBA_ERROR_NOT_SUPPORTED && is_first) {
         future_refuse(erase->future, ERR_FORBIDDEN, "erasing needs an operator identity");
+    } else if (error->code == COLUMBA_ERROR_INVALID && is_queue_request) {
+        future_refuse(erase->future, ERR_NOT_SUPPORTED,
+                      "background erasure needs cluster format 22: upgrade the nodes");
     } else if (error->code == COLUMBA_ERROR_NOT_FOUND && erase->cursor.task[0] != '\0') {
         /* A node forgets old tasks. The next call starts it again. */
         memset(erase->cursor.task, 0, TASK_ID_BYTES);
@@ -255,9 +275,26 @@ static void cursor_bind(struct erase_call *erase, const char *hosts)
     }
 }
 
-static void status_handle(struct erase_call *erase, const char *status)
+static void keyspace_note(struct erase_call *erase)
 {
     const struct slice keyspace = client_keyspace_asked(erase->future->client->core);
+    if (keyspace.size > 0) {
+        snprintf(erase->keyspace, sizeof(erase->keyspace), "%.*s", (int)keyspace.size,
+                 (const char *)keyspace.data);
+    }
+}
+
+/* The client is now connected, and known to be an administrator. */
+static void version_handle(struct erase_call *erase, const char *response)
+{
+    (void)response;
+    keyspace_note(erase);
+    const char *words[] = {"erase", erase->verb, erase->scope, erase->subject, erase->keyspace, ""};
+    node_request(erase, words, state_handle);
+}
+
+static void status_handle(struct erase_call *erase, const char *status)
+{
     const char *down = json_select(erase, "SELECT value->>'name'" NODES "WHERE NOT" IS_UP, status);
     const char *count = json_select(erase, "SELECT count(*)" NODES "WHERE" IS_UP, status);
     const char *hosts =
@@ -268,10 +305,7 @@ static void status_handle(struct erase_call *erase, const char *status)
     if (erase->future->is_done) {
         return;
     }
-    if (keyspace.size > 0) {
-        snprintf(erase->keyspace, sizeof(erase->keyspace), "%.*s", (int)keyspace.size,
-                 (const char *)keyspace.data);
-    }
+    keyspace_note(erase);
     if (down[0] != '\0' && !erase->is_partial) {
         future_refuse(erase->future, ERR_UNAVAILABLE, "%s is down; an erasure needs every node",
                       down);
@@ -320,13 +354,15 @@ static bool order_read(struct erase_call *erase, const struct columba_erase_orde
     return true;
 }
 
-static void erase_begin(struct columba_future *future, const struct columba_erase_order *order)
+static void erase_begin(struct columba_future *future, const struct columba_erase_order *order,
+                        const char *verb)
 {
     struct erase_call *erase = call_allocate(future, 1, sizeof(*erase));
     if (erase == NULL) {
         return;
     }
     *erase = (struct erase_call){.future = future,
+                                 .verb = verb,
                                  .progress = {.cursor = &erase->cursor,
                                               .cursor_bytes = sizeof(erase->cursor),
                                               .node = "",
@@ -337,13 +373,14 @@ static void erase_begin(struct columba_future *future, const struct columba_eras
     if (sqlite3_open(":memory:", &erase->parser) != SQLITE_OK) {
         future_refuse(future, ERR_NO_MEMORY, "%s", error_text(ERR_NO_MEMORY));
     } else if (order_read(erase, order)) {
-        node_request(erase, (const char *[]){"status", ""}, status_handle);
+        node_request(erase, (const char *[]){verb != NULL ? "version" : "status", ""},
+                     verb != NULL ? version_handle : status_handle);
     }
 }
 
-struct columba_future *columba_erase(struct columba_client *client,
-                                     const struct columba_erase_order *order,
-                                     const struct columba_call *call)
+static struct columba_future *erase_call(struct columba_client *client, const char *verb,
+                                         const struct columba_erase_order *order,
+                                         const struct columba_call *call)
 {
     struct columba_future *future = call_begin(client, call, call_done_plain);
     struct columba_erase_order own;
@@ -355,10 +392,42 @@ struct columba_future *columba_erase(struct columba_client *client,
         future_refuse(future, ERR_FORBIDDEN, "erasing needs an operator identity, and no as_user");
     } else if (problem != NULL) {
         future_refuse(future, ERR_INVALID, "%s", problem);
+    } else if (verb != NULL && (own.cursor_bytes > 0 || own.is_partial)) {
+        future_refuse(future, ERR_INVALID, "cursor, is_partial: only for columba_erase");
     } else {
-        erase_begin(future, &own);
+        erase_begin(future, &own, verb);
     }
     return call_end(future);
+}
+
+struct columba_future *columba_erase(struct columba_client *client,
+                                     const struct columba_erase_order *order,
+                                     const struct columba_call *call)
+{
+    return erase_call(client, NULL, order, call);
+}
+
+struct columba_future *columba_erase_submit(struct columba_client *client,
+                                            const struct columba_erase_order *order,
+                                            const struct columba_call *call)
+{
+    return erase_call(client, "submit", order, call);
+}
+
+struct columba_future *columba_erase_status(struct columba_client *client,
+                                            const struct columba_erase_order *order,
+                                            const struct columba_call *call)
+{
+    return erase_call(client, "status", order, call);
+}
+
+enum columba_erase_state columba_future_erase_state(const struct columba_future *future)
+{
+    if (future == NULL || future->result_kind != RESULT_ERASE) {
+        return COLUMBA_ERASE_NONE;
+    }
+    const struct erase_call *erase = future->state;
+    return erase->state;
 }
 
 const struct columba_erase_progress *columba_future_erase(const struct columba_future *future)
@@ -367,5 +436,5 @@ const struct columba_erase_progress *columba_future_erase(const struct columba_f
         return NULL;
     }
     const struct erase_call *erase = future->state;
-    return &erase->progress;
+    return erase->verb == NULL ? &erase->progress : NULL;
 }

@@ -1,9 +1,12 @@
 /*
  * libcolumba_erase: permanently erase a user or a conversation from the client's keyspace.
  *
- * The nodes take turns, which can take hours. Each call advances the erasure as far as it can
- * without waiting. Repeat it with the cursor of its result, about five times a second, until
- * is_done. Any client of the keyspace can continue from a cursor.
+ * columba_erase_submit hides the data and returns, and the nodes later complete all such erasures
+ * together.
+ *
+ * With columba_erase the nodes take turns, which can take hours. Each call advances the erasure as
+ * far as it can without waiting. Repeat it with the cursor of its result, about five times a
+ * second, until is_done. Any client of the keyspace can continue from a cursor.
  */
 #ifndef COLUMBA_ERASE_H
 #define COLUMBA_ERASE_H
@@ -49,6 +52,25 @@ COLUMBA_API const struct columba_erase_progress *columba_future_erase(
 
 #define COLUMBA_ERASE_SIZED_H
 #include "columba_sized.h"
+
+enum columba_erase_state {
+    COLUMBA_ERASE_NONE = 0,    /* no submission has succeeded */
+    COLUMBA_ERASE_PENDING = 1, /* hidden, but not yet swept and compacted on every node */
+    COLUMBA_ERASE_COMPLETE = 2,
+};
+
+/* Hides the data and queues the erasure. The order has neither a cursor nor is_partial. FORBIDDEN,
+ * INVALID. NOT_SUPPORTED: it needs cluster format 22. After any other error, repeat the call. */
+COLUMBA_API struct columba_future *columba_erase_submit(struct columba_client *client,
+                                                        const struct columba_erase_order *order,
+                                                        const struct columba_call *call);
+/* Reads the state of the latest submission of this order. Errors as above. */
+COLUMBA_API struct columba_future *columba_erase_status(struct columba_client *client,
+                                                        const struct columba_erase_order *order,
+                                                        const struct columba_call *call);
+/* The result of these two; otherwise COLUMBA_ERASE_NONE. */
+COLUMBA_API enum columba_erase_state columba_future_erase_state(
+    const struct columba_future *future);
 
 #ifdef __cplusplus
 }

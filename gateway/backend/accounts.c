@@ -10,20 +10,26 @@ static struct columba_future *suspend_start(struct call *call, const void *input
     return columba_user_suspend(call->client, request->user, !request->lift, &call->options.call);
 }
 
+/* The three requests number their subjects alike, and either name is in the same union. */
+static struct columba_erase_order order_of(struct call *call, unsigned subject, const char *name,
+                                           bool with_messages)
+{
+    const bool is_user = subject == COLUMBA__V1__ERASE_REQUEST__SUBJECT_USER;
+    input_require(call, subject != 0, "set user or conversation");
+    input_require(call, is_user || !with_messages, "with_messages: only for a user");
+    return (struct columba_erase_order){.size = sizeof(struct columba_erase_order),
+                                        .user = is_user ? name : NULL,
+                                        .conversation = is_user ? NULL : name,
+                                        .with_messages = with_messages};
+}
+
 static struct columba_future *erase_start(struct call *call, const void *input)
 {
     const Columba__V1__EraseRequest *request = input;
-    const bool is_user = request->subject_case == COLUMBA__V1__ERASE_REQUEST__SUBJECT_USER;
-    input_require(call, request->subject_case != 0, "set user or conversation");
-    input_require(call, is_user || !request->with_messages, "with_messages: only for a user");
-    const struct columba_erase_order order = {
-        .size = sizeof(order),
-        .user = is_user ? request->user : NULL,
-        .conversation = is_user ? NULL : request->conversation,
-        .cursor = call_keep(call, request->cursor.data, request->cursor.len),
-        .cursor_bytes = request->cursor.len,
-        .with_messages = request->with_messages,
-    };
+    struct columba_erase_order order =
+        order_of(call, request->subject_case, request->user, request->with_messages);
+    order.cursor = call_keep(call, request->cursor.data, request->cursor.len);
+    order.cursor_bytes = request->cursor.len;
     return input_is_valid(call) ? columba_erase(call->client, &order, &call->options.call) : NULL;
 }
 
@@ -51,8 +57,39 @@ static void erase_fill(struct call *call, void *output)
     response->cursor = (ProtobufCBinaryData){progress->cursor_bytes, (uint8_t *)progress->cursor};
 }
 
+static struct columba_future *submit_start(struct call *call, const void *input)
+{
+    const Columba__V1__SubmitErasureRequest *request = input;
+    const struct columba_erase_order order =
+        order_of(call, request->subject_case, request->user, request->with_messages);
+    return input_is_valid(call) ? columba_erase_submit(call->client, &order, &call->options.call)
+                                : NULL;
+}
+
+static struct columba_future *state_start(struct call *call, const void *input)
+{
+    const Columba__V1__GetErasureRequest *request = input;
+    const struct columba_erase_order order =
+        order_of(call, request->subject_case, request->user, request->with_messages);
+    return input_is_valid(call) ? columba_erase_status(call->client, &order, &call->options.call)
+                                : NULL;
+}
+
+static void state_fill(struct call *call, void *output)
+{
+    static const Columba__V1__ErasureState states[] = {
+        [COLUMBA_ERASE_NONE] = COLUMBA__V1__ERASURE_STATE__ERASURE_STATE_NONE,
+        [COLUMBA_ERASE_PENDING] = COLUMBA__V1__ERASURE_STATE__ERASURE_STATE_PENDING,
+        [COLUMBA_ERASE_COMPLETE] = COLUMBA__V1__ERASURE_STATE__ERASURE_STATE_COMPLETE,
+    };
+    Columba__V1__GetErasureResponse *response = output;
+    response->state = states[columba_future_erase_state(call->future)];
+}
+
 const struct method account_methods[] = {
     {.name = "SuspendUser", .start = suspend_start},
     {.name = "Erase", .start = erase_start, .fill = erase_fill, .done = erase_done},
+    {.name = "SubmitErasure", .start = submit_start},
+    {.name = "GetErasure", .start = state_start, .fill = state_fill},
     {.name = NULL},
 };

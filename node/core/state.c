@@ -73,6 +73,7 @@ void core_destroy(struct core *core)
         return;
     }
     struct memory *memory = core->memory;
+    erase_clear(core);
     logs_take_clear(core);
     cluster_view_clear(&core->cluster);
     effects_clear(&core->effects);

@@ -22,6 +22,7 @@
 #include "base/sm.h"
 #include "node/core/core.h"
 #include "node/shell/storage/admission.h"
+#include "node/shell/admin/erase_watch.h"
 #include "node/shell/admin/reload.h"
 #include "node/shell/audit/audit.h"
 #include "node/shell/topology/clock_watch.h"
@@ -89,6 +90,7 @@ struct node {
     uint8_t mode;                      /* enum node_mode */
     void (*end)(struct node *node);    /* closes everything; for those below */
     void (*review)(struct node *node); /* closes connections that are no longer allowed; likewise */
+    void (*ticked)(struct node *node); /* after each EVENT_TICK; may be NULL */
     /* Another node has greeted back: ring_watch.h; for those below. */
     bool (*welcomed)(struct node *node, const struct message_welcome *welcome);
     bool has_failed;     /* a commit failed, or it was refused as wiped: exit with an error */
@@ -138,6 +140,7 @@ struct node {
     struct ring_proposal proposal;
     struct hints_told hints_told;
     struct pusher pusher;
+    struct erase_watch erase;
     struct checker checker;
     struct runner *runner;     /* of push_command; NULL: there is none */
     struct list jobs;          /* under way (job.h) */

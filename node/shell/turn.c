@@ -333,6 +333,9 @@ static void tick_fired(uv_timer_t *timer)
     node->turn.tick_due_ms = UINT64_MAX;
     turn_begin(node);
     turn_event(node, &(struct event){.type = EVENT_TICK});
+    if (node->ticked != NULL) {
+        node->ticked(node);
+    }
 }
 
 /* A timer that fires too early does no harm: it is set again. */

@@ -32,6 +32,7 @@ endfunction()
 
 columba_cluster_test(erase)
 columba_cluster_test(erase_final)
+columba_cluster_test(erase_batch)
 columba_cluster_test(import_access)
 columba_cluster_test(import_whole)
 columba_cluster_test(compare LABELS heavy)

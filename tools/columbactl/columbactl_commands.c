@@ -262,13 +262,19 @@ const struct tool_command ctl_command_table[] = {
         .name = "erase",
         .run = erase_command,
         .summary = "erase a user or a conversation permanently",
-        .usage = "user NAME [--messages] --yes\n"
-                 "conversation NAME --yes",
+        .usage = "user NAME [--messages] [--background] --yes\n"
+                 "conversation NAME [--background] --yes\n"
+                 "status user NAME [--messages]\n"
+                 "status conversation NAME\n"
+                 "sweep",
         .text = "Erases a user's memberships, inbox, devices, contact rules and reactions, or a "
                 "conversation with its messages, and prints counts. Each node in turn scans the "
                 "keyspace and compacts its files. Restoring an older backup repeats the erasure.\n"
                 "Exit code 2 means that the erasure is incomplete, for example because a node is "
-                "down. Repeat the command until it succeeds.",
+                "down. Repeat the command until it succeeds.\n"
+                "With --background, the command hides the data and returns. After erasure_delay, "
+                "one sweep completes all such erasures. 'status' prints none, pending or complete "
+                "for one of them. 'sweep' starts the sweep now, and waits for it.",
         .examples = "columbactl erase user mallory --messages --yes",
     },
     {

@@ -1,5 +1,6 @@
 /*
  * erase user|conversation NAME: {"erased": {"messages": n, …}, "complete": bool}
+ *   with --background, and erase status|sweep: {"state": "none"|"pending"|"complete"}
  *
  * Each node erases its rows on all replicas, so the nodes' counts add up. If the cluster is not
  * ready, the command still erases what it can, and fails.
@@ -11,6 +12,7 @@
 #include <columba_files.h>
 
 #include "tools/columbactl/columbactl_tasks.h"
+#include "tools/columbactl/erase_sweep.h"
 #include "tools/columbactl/operations.h"
 
 #define HINT_POLL_MS 200
@@ -136,31 +138,94 @@ static enum tool_exit erase_everywhere(struct tool *tool, struct columba_erase_o
     return code == COLUMBA_ERROR_OK ? TOOL_DONE : TOOL_FAILED;
 }
 
+static void state_print(struct tool *tool, enum columba_erase_state state)
+{
+    static const char *const names[] = {"none", "pending", "complete"};
+    if (tool->is_json) {
+        tool_print_json(tool, json_pack("{s:s}", "state", names[state]));
+    } else {
+        puts(names[state]);
+    }
+}
+
+static enum tool_exit queue_call(struct tool *tool, const struct columba_erase_order *order,
+                                 bool is_status)
+{
+    enum tool_exit result;
+    if (!tool_connect(tool, &result)) {
+        return result;
+    }
+    struct columba_future *future = is_status ? columba_erase_status(tool->client, order, NULL)
+                                              : columba_erase_submit(tool->client, order, NULL);
+    const bool is_done = tool_wait(tool, future, is_status ? "reading the state" : "erasing");
+    if (is_done) {
+        state_print(tool, columba_future_erase_state(future));
+    }
+    columba_future_destroy(future);
+    return is_done ? TOOL_DONE : TOOL_FAILED;
+}
+
+static enum tool_exit queue_sweep(struct tool *tool)
+{
+    enum tool_exit result;
+    (void)wait_has_expired(tool);
+    if (!tool_connect(tool, &result)) {
+        return result;
+    }
+    if (!erase_sweep_await(tool)) {
+        return TOOL_FAILED;
+    }
+    files_sweep(tool, NULL);
+    state_print(tool, COLUMBA_ERASE_COMPLETE);
+    return TOOL_DONE;
+}
+
+/* From the argument `first` on. False: they are not a subject. */
+static bool subject_parse(const struct tool *tool, int first, struct columba_erase_order *order)
+{
+    if ((int)tool->argument_count != first + 2) {
+        return false;
+    }
+    if (strcmp(tool->arguments[first], "user") == 0) {
+        order->user = tool->arguments[first + 1];
+        return true;
+    }
+    order->conversation = tool->arguments[first + 1];
+    return strcmp(tool->arguments[first], "conversation") == 0 && !order->with_messages;
+}
+
 enum tool_exit erase_command(struct tool *tool, int argc, const char **argv)
 {
     int with_messages = 0;
     int is_confirmed = 0;
+    int is_background = 0;
     const struct poptOption table[] = {
         {"messages", 0, POPT_ARG_NONE, &with_messages, 0,
          "also erase the messages that the user sent", NULL},
+        {"background", 0, POPT_ARG_NONE, &is_background, 0,
+         "hide the data and return; a later sweep completes it", NULL},
         {"yes", 0, POPT_ARG_NONE, &is_confirmed, 0, "confirm; an erasure cannot be undone", NULL},
         POPT_TABLEEND,
     };
     enum tool_exit result;
     tool->is_about_keyspace = true;
-    if (!tool_parse(tool, argc, argv, table, 2, 2, &result)) {
+    if (!tool_parse(tool, argc, argv, table, 1, 3, &result)) {
         return result;
     }
-    const bool is_user = strcmp(tool->arguments[0], "user") == 0;
-    if (!is_user && (strcmp(tool->arguments[0], "conversation") != 0 || with_messages)) {
+    if (strcmp(tool->arguments[0], "sweep") == 0) {
+        const bool has_more = tool->argument_count > 1 || with_messages || is_background;
+        return has_more ? tool_wrong(tool, "sweep takes no name, --messages or --background")
+                        : queue_sweep(tool);
+    }
+    const bool is_status = strcmp(tool->arguments[0], "status") == 0;
+    struct columba_erase_order order = {.with_messages = with_messages != 0};
+    if (!subject_parse(tool, is_status ? 1 : 0, &order)) {
         return tool_wrong(tool, "expected user NAME [--messages], or conversation NAME");
     }
-    if (!is_confirmed) {
+    if (!is_confirmed && !is_status) {
         return tool_wrong(tool,
                           "an erasure cannot be undone, not even by a restore: confirm with --yes");
     }
-    const struct columba_erase_order order = {.user = is_user ? tool->arguments[1] : NULL,
-                                              .conversation = is_user ? NULL : tool->arguments[1],
-                                              .with_messages = with_messages != 0};
-    return erase_everywhere(tool, order);
+    return is_status || is_background ? queue_call(tool, &order, is_status)
+                                      : erase_everywhere(tool, order);
 }

@@ -51,7 +51,8 @@ struct engine;
     X(REBUILD, 8, "rebuild", "pieces", true)                                                       \
     X(GAIN, 9, "gain", "pieces", true)                                                             \
     X(CLEAN, 10, "clean", "rows", false)                                                           \
-    X(ERASE, 11, "erase", "thousandths", true)
+    X(ERASE, 11, "erase", "thousandths", true)                                                     \
+    X(ERASE_BATCH, 12, "erase-batch", "thousandths", true)
 
 enum task_kind {
     TASK_NONE = 0,

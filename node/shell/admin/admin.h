@@ -275,7 +275,10 @@ struct request;
     X(upgrade, "upgrade status|finalize", "status")                                                \
     X(reload, "reload", "")                                                                        \
     X(flush, "flush", "")                                                                          \
-    X(erase, "erase conversation|user|user-and-messages ID [KEYSPACE] | erase result", "result")   \
+    X(erase,                                                                                       \
+      "erase [submit|status] conversation|user|user-and-messages ID [KEYSPACE] | erase result | "  \
+      "erase progress | erase sweep BATCHES",                                                      \
+      "result status progress")                                                                    \
     X(compact, "compact", "")                                                                      \
     X(drain, "drain", "")                                                                          \
     X(version, "version", "*")

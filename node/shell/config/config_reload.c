@@ -17,6 +17,7 @@ static const bool reloadable[CONFIG_OPTION_COUNT] = {
     [CONFIG_drain_timeout_ms] = true,
     [CONFIG_send_check_allows_outage] = true,
     [CONFIG_stream_bytes_per_s] = true,
+    [CONFIG_erasure_delay_ms] = true,
     [CONFIG_hint_window_ms] = true,
     [CONFIG_hint_bytes_max] = true,
     [CONFIG_hints_bytes_max] = true,

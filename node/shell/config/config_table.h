@@ -95,6 +95,8 @@
       "Delay before a slow read is retried speculatively on one more replica. If the other replica is slow too, as under overload, the delay grows to at most five times this value.") \
     X(DURATION, takeover_delay_ms, "takeover_delay", "5s", 100, 3600000, "",                        \
       "If a message's coordinator fails before it has delivered the message, a replica finishes the delivery. The first replica waits this long before it does so, the second twice as long, and so on. After the connection to a node is lost, the delay is 200 ms instead.") \
+    X(DURATION, erasure_delay_ms, "erasure_delay", "1h", 0, 30 * CONFIG_DAY_MS, "",                 \
+      "How long the oldest background erasure waits for others, before one sweep serves them all. Each sweep reads all data of their keyspaces, so raise it on large nodes. The shortest delay of any node applies.") \
     X(DURATION, hint_window_ms, "hints.window", "3h", 0, 30 * CONFIG_DAY_MS, "",                     \
       "How long hints are stored for a node that misses writes. After that, read repair and anti-entropy repair bring it up to date. 0: hinted handoff is disabled.") \
     X(BYTES, hint_bytes_max, "hints.node_max", "1GiB", 1 * MIB, 1024 * CONFIG_GIB, "",              \

@@ -33,12 +33,12 @@ static bool line_is_erased(const struct push_line *line, const struct erasure *e
                : id_equal(&line->user, subject) || message_id_is_of_sender(&line->message, subject);
 }
 
-static void lines_erase(struct pusher *pusher, struct list *lines)
+static void lines_erase(struct pusher *pusher, struct list *lines, const struct erasure *erasure)
 {
     list_for_each_safe(link, lines)
     {
         struct push_line *line = container_of(link, struct push_line, link);
-        if (line_is_erased(line, &pusher->erasure)) {
+        if (line_is_erased(line, erasure)) {
             list_remove(link);
             pusher->count--;
             pusher->held_count -= line->tries > 0;
@@ -50,22 +50,25 @@ static void lines_erase(struct pusher *pusher, struct list *lines)
 
 static void erasure_apply(struct pusher *pusher)
 {
-    if (pusher->erasure.scope != 0 && pusher->handing == 0) {
-        lines_erase(pusher, &pusher->lines);
-        lines_erase(pusher, &pusher->held);
-        pusher->erasure.scope = 0;
+    while (pusher->erasure_count > 0 && pusher->handing == 0) {
+        pusher->erasure_count--;
+        lines_erase(pusher, &pusher->lines, &pusher->erasures[pusher->erasure_count]);
+        lines_erase(pusher, &pusher->held, &pusher->erasures[pusher->erasure_count]);
     }
 }
 
-bool pusher_erase(struct node *node, uint64_t task, const struct erasure *erasure)
+bool pusher_erase(struct node *node, const struct erasures *erasures, size_t *given)
 {
     struct pusher *pusher = &node->pusher;
-    if (pusher->is_open && pusher->erasure_task != task) {
-        pusher->erasure_task = task;
-        pusher->erasure = *erasure;
+    if (!pusher->is_open || pusher->count == 0) {
+        return true;
+    }
+    for (; *given < erasures->count && pusher->erasure_count < PUSHER_ERASURES_MAX; (*given)++) {
+        pusher->erasures[pusher->erasure_count] = erasures->all[*given];
+        pusher->erasure_count++;
     }
     erasure_apply(pusher);
-    return pusher->erasure.scope == 0;
+    return *given == erasures->count && pusher->erasure_count == 0;
 }
 
 /* ---- handing over ---- */

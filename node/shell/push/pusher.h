@@ -72,10 +72,13 @@ struct push_call {
     bool is_unregistered[PUSHER_BATCH_LINES]; /* by position, as the response said */
 };
 
+/* Each is tested against every waiting line, on the core's thread. */
+#define PUSHER_ERASURES_MAX 64u
+
 struct pusher {
-    uv_timer_t timer;       /* gathering, or waiting */
-    struct erasure erasure; /* whose lines are still to be dropped; scope 0: none */
-    uint64_t erasure_task;
+    uv_timer_t timer;                             /* gathering, or waiting */
+    struct erasure erasures[PUSHER_ERASURES_MAX]; /* whose lines are still to be dropped */
+    size_t erasure_count;
     bool is_open;
     bool is_closing;
     struct list lines;
@@ -108,9 +111,9 @@ void pusher_close(struct node *node);
 /* After the loop has let go of the handles. */
 void pusher_clear(struct node *node);
 void pusher_add(struct node *node, const struct push_target *target);
-/* Drops the waiting lines that are to, from or in the subject of this erase task. False: not before
- * the call in flight has ended. */
-bool pusher_erase(struct node *node, uint64_t task, const struct erasure *erasure);
+/* Drops the waiting lines that are to, from or in these subjects, a few subjects at a time and not
+ * during a call. Repeat it until it returns true; `given` begins at 0. */
+bool pusher_erase(struct node *node, const struct erasures *erasures, size_t *given);
 
 /* The two kinds of service. */
 void push_command_run(struct node *node);

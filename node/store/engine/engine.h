@@ -114,6 +114,13 @@ struct engine_compact_watch {
     bool (*written)(void *context, uint64_t bytes, uint64_t all_bytes);
 };
 
+struct engine_range {
+    enum engine_space space;
+    struct slice begin;
+    struct slice end;
+    bool is_likely_empty; /* then it costs nothing if no table has a key of it */
+};
+
 struct engine_table {
     void (*close)(struct engine *engine);
 
@@ -151,6 +158,10 @@ struct engine_table {
     /* ERR_DISK_FULL: there is no room to write its tables anew. ERR_CANCELLED: by `watch`, which
      * may be NULL. */
     enum columba_error (*compact)(struct engine *engine, const struct engine_compact_watch *watch);
+    /* The same, but only until no table has a replaced or removed version of a key in the range.
+     * NULL: it has no files. */
+    enum columba_error (*compact_range)(struct engine *engine, const struct engine_range *range,
+                                        const struct engine_compact_watch *watch);
     /* From now on a compaction leaves little of messages that were over by then: message_left
      * (node/store/row/message_end.h). */
     void (*forget)(struct engine *engine, uint64_t unix_ms);

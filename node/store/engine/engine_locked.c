@@ -171,6 +171,7 @@ static void table_fill(struct engine_table *table, const struct engine_table *in
     table->damage = locked_damage;
     table->snapshot = locked_snapshot;
     table->tables_drop = NULL;
+    table->compact_range = NULL;
     table->log = NULL;
     table->range_bytes = NULL;
 }

@@ -322,14 +322,14 @@ static enum columba_error rocksdb_engine_flush(struct engine *engine)
     return error;
 }
 
-static enum columba_error rocksdb_engine_compact(struct engine *engine,
-                                                 const struct engine_compact_watch *watch)
+static enum columba_error range_compact(struct engine *engine, const struct engine_range *range,
+                                        const struct engine_compact_watch *watch)
 {
     struct rocksdb_engine *rocksdb = rocksdb_engine_of(engine);
     rocksdb_reader_unpin(&rocksdb->reader);
     atomic_fetch_add(&rocksdb->compactions_asked, 1);
-    const enum columba_error error =
-        rocksdb_compact(rocksdb->database, &rocksdb->setup, rocksdb->families, SPACES, watch);
+    const enum columba_error error = rocksdb_compact(rocksdb->database, &rocksdb->setup,
+                                                     rocksdb->families, SPACES, range, watch);
     atomic_fetch_sub(&rocksdb->compactions_asked, 1);
     rocksdb_reader_unpin(&rocksdb->reader);
     /* A slow disk must not leave erased text behind. */
@@ -337,6 +337,12 @@ static enum columba_error rocksdb_engine_compact(struct engine *engine,
         store_files_trash_remove(rocksdb->directory);
     }
     return error;
+}
+
+static enum columba_error rocksdb_engine_compact(struct engine *engine,
+                                                 const struct engine_compact_watch *watch)
+{
+    return range_compact(engine, NULL, watch);
 }
 
 static uint64_t property(void *context, const char *name)
@@ -549,6 +555,7 @@ static const struct engine_table rocksdb_table = {
     .scan = rocksdb_scan,
     .flush = rocksdb_engine_flush,
     .compact = rocksdb_engine_compact,
+    .compact_range = range_compact,
     .forget = rocksdb_engine_forget,
     .stats = rocksdb_stats,
     .is_full = rocksdb_is_full,

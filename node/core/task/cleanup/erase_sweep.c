@@ -3,6 +3,7 @@
 #include "node/core/coordinator/crowd/recount.h"
 #include "node/core/coordinator/members/act.h"
 #include "node/core/coordinator/members/version_row.h"
+#include "node/core/coordinator/read/read.h"
 #include "node/core/coordinator/write.h"
 #include "node/core/replica/compare.h"
 #include "node/core/state.h"
@@ -14,72 +15,119 @@
 /* What a mutation and its envelope can exceed the row's key and value by. */
 #define ROW_SLACK_BYTES 64u
 
-struct sweep {
+struct step {
+    struct erase_sweep *sweep;
     struct key_bytes next; /* once the mutations are written */
     struct partition partition;
     struct writer packed;
     uint8_t *scratch;
     struct crowd_key mark; /* the user's reaction whose totals are to be corrected; zero: none */
+    struct act removal;
+    struct id leaver;
+    uint32_t rows;
     uint64_t counts[ERASE_COUNT_KINDS];
 };
 
-static void step_ended(struct core *core, bool has_failed)
+struct op *erase_op_begin(struct core *core, struct erase_sweep *sweep)
 {
-    core->erase.state = ERASE_READY;
-    core->erase.due_ms = core->now_ms + (has_failed                    ? ERASE_PAUSE_MS
-                                         : compare_is_in_the_way(core) ? YIELD_MS
-                                                                       : 0);
+    COLUMBA_ASSERT(!sweep->is_busy);
+    struct op *op = op_begin_coordinated(core);
+    sweep->due_ms = core->now_ms + ERASE_PAUSE_MS;
+    if (op != NULL) {
+        op->reserve = RESERVE_FOR_REMOVAL;
+        sweep->is_busy = true;
+    }
+    return op;
 }
 
-static void step_fail(struct core *core, struct op *op)
+static void sweep_release(const struct core *core, struct erase_sweep *sweep,
+                          enum columba_error error)
 {
-    step_ended(core, true);
+    COLUMBA_ASSERT(sweep->is_busy);
+    sweep->is_busy = false;
+    sweep->error = error;
+    sweep->due_ms = core->now_ms + (error == COLUMBA_OK ? 0 : ERASE_PAUSE_MS);
+}
+
+void erase_op_end(struct core *core, struct op *op, struct erase_sweep *sweep,
+                  enum columba_error error)
+{
+    sweep_release(core, sweep, error);
     op_end(core, op);
+}
+
+static void sweep_pace(const struct core *core, struct erase_sweep *sweep)
+{
+    const uint64_t bytes_per_ms = sweep->bytes_per_s / 1000;
+    if (bytes_per_ms > 0) {
+        sweep->due_ms += sweep->unpaced_bytes / bytes_per_ms;
+        sweep->unpaced_bytes %= bytes_per_ms;
+    }
+    if (sweep->mode != SWEEP_HIDING && compare_is_in_the_way(core)) {
+        sweep->due_ms += YIELD_MS;
+    }
+}
+
+static void step_fail(struct core *core, struct op *op, enum columba_error error)
+{
+    const struct step *step = op->request;
+    erase_op_end(core, op, step->sweep, error);
 }
 
 static void step_finish(struct core *core, struct op *op)
 {
-    const struct sweep *sweep = op->request;
-    if (op->status.error != COLUMBA_OK) {
-        step_fail(core, op);
-        return;
+    const struct step *step = op->request;
+    struct erase_sweep *sweep = step->sweep;
+    if (op->status.error == COLUMBA_OK) {
+        for (unsigned i = 0; i < ERASE_COUNT_KINDS; i++) {
+            sweep->counts[i] += step->counts[i];
+        }
+        sweep->rows += step->rows;
+        sweep->next = step->next;
     }
-    for (unsigned i = 0; i < ERASE_COUNT_KINDS; i++) {
-        core->erase.counts[i] += sweep->counts[i];
-    }
-    core->erase.next = sweep->next;
-    step_ended(core, false);
-    op_end(core, op);
+    erase_op_end(core, op, sweep, op->status.error);
+    sweep_pace(core, sweep);
 }
 
 /* Nobody can leave a direct conversation (INVALID); there the tombstone alone does it. */
 static void removal_ended(struct core *core, struct op *op)
 {
+    const struct step *step = container_of(op->act, struct step, removal);
     const enum columba_error error = op->status.error;
     const bool has_left = error == COLUMBA_OK || error == ERR_INVALID ||
                           error == ERR_NOT_A_MEMBER || error == ERR_UNKNOWN_CONVERSATION;
     if (has_left) {
-        core->erase.left = op->act->conversation;
+        step->sweep->left = op->act->conversation;
+        step->sweep->leaver = step->leaver;
     }
-    step_ended(core, !has_left);
+    sweep_release(core, step->sweep, has_left ? COLUMBA_OK : error);
 }
 
-static void removal_begin(struct core *core, struct op *op, const struct id *conversation,
+static void removal_begin(struct core *core, struct op *op, const struct row_key *key,
                           struct slice row)
 {
+    struct step *step = op->request;
     const struct message_member member = {.name = member_row_read(row).name};
-    op->act = op_allocate(op, sizeof(*op->act));
-    if (op->act != NULL) {
-        *op->act =
-            (struct act){.conversation = *conversation, .kind = ACT_REMOVE, .role = MEMBER_PLAIN};
-    }
-    if (op->act == NULL || !act_subjects_keep(op, op->act, &member, 1)) {
-        step_fail(core, op);
+    step->leaver = clustering_to_id(TABLE_MEMBER, key->clustering);
+    op->act = &step->removal;
+    *op->act =
+        (struct act){.conversation = key->partition, .kind = ACT_REMOVE, .role = MEMBER_PLAIN};
+    if (!act_subjects_keep(op, op->act, &member, 1)) {
+        step_fail(core, op, ERR_NO_MEMORY);
         return;
     }
     op->consistency = CONSISTENCY_QUORUM;
     op->ending = removal_ended;
     act_begin(core, op);
+}
+
+static bool needs_removal(const struct erase_sweep *sweep, const struct row_key *key)
+{
+    if (key->table != TABLE_MEMBER || erasure_scope_of(&sweep->set, &key->partition) != 0) {
+        return false;
+    }
+    const struct id user = clustering_to_id(TABLE_MEMBER, key->clustering);
+    return !id_equal(&sweep->left, &key->partition) || !id_equal(&sweep->leaver, &user);
 }
 
 static enum erase_count count_of(uint8_t table, struct slice mutation)
@@ -103,57 +151,76 @@ static enum erase_count count_of(uint8_t table, struct slice mutation)
     }
 }
 
+/* False: the row only awaits cleanup on this node. */
+static bool partition_find(const struct core *core, struct step *step, const struct row_key *key)
+{
+    if (!partition_of_key(&core->cluster, key, &step->partition)) {
+        return false;
+    }
+    return step->sweep->mode == SWEEP_HIDING || partition_is_here(&core->cluster, &step->partition);
+}
+
+/* A message id has only 32 bits of its sender. Testing every unread id against a whole batch would
+ * be slow and hit other users' messages, so a batch relies on what hiding has corrected. */
+static bool corrects_unread(const struct erase_sweep *sweep, uint8_t table)
+{
+    if (sweep->mode == SWEEP_BATCH || sweep->set.all->scope != ERASE_USER_AND_MESSAGES) {
+        return false;
+    }
+    return table == TABLE_INBOX || table == TABLE_RECENT;
+}
+
 /* Empty: there is nothing to erase, or the row only awaits cleanup on this node. */
-static struct slice mutation_of(struct core *core, struct sweep *sweep, const struct row_key *key,
+static struct slice mutation_of(struct core *core, struct step *step, const struct row_key *key,
                                 struct slice row)
 {
-    const struct erasure *order = &core->erase.order;
-    struct cell cell;
-    if (key->table == TABLE_CONVERSATION &&
-        row_find(row, COLUMN_CONVERSATION_MEMBERSHIP_VERSION, &cell)) {
-        core->erase.version = bytes_get_u64_be(cell.value.data);
+    struct erase_sweep *sweep = step->sweep;
+    if (key->table == TABLE_CONVERSATION) {
+        sweep->version = row_membership_version(row);
     }
-    struct slice mutation =
-        erasure_mutation(&(struct erasures){order, 1}, key, row, core->hlc.last, sweep->scratch);
-    if (mutation.size == 0 && order->scope == ERASE_USER_AND_MESSAGES &&
-        (key->table == TABLE_INBOX || key->table == TABLE_RECENT)) {
-        mutation = erasure_unread_mutation(&order->subject, row, sweep->scratch);
+    struct slice mutation = erasure_mutation(&sweep->set, key, row, core->hlc.last, step->scratch);
+    if (mutation.size > 0 || erasure_has_trace(&sweep->set, key, row)) {
+        sweep->has_messages |= key->table == TABLE_MESSAGE;
+        if (sweep->held != NULL) {
+            token_ranges_add(sweep->held, key->token);
+        }
+    }
+    if (mutation.size == 0 && corrects_unread(sweep, key->table)) {
+        mutation = erasure_unread_mutation(&sweep->set.all->subject, row, step->scratch);
     }
     if (mutation.size == 0) {
         return mutation;
     }
-    core->erase.has_found = true;
-    const bool is_here = partition_of_key(&core->cluster, key, &sweep->partition) &&
-                         partition_is_here(&core->cluster, &sweep->partition);
-    return is_here ? mutation : slice_of(NULL, 0);
+    sweep->has_found = true;
+    return partition_find(core, step, key) ? mutation : slice_of(NULL, 0);
 }
 
 static void marked_message_read(struct core *core, struct op *op)
 {
-    const struct sweep *sweep = op->request;
+    const struct step *step = op->request;
     struct slice row;
     if (op->status.error != COLUMBA_OK || !crowd_owns(TABLE_MESSAGE, crowd_message_found(op))) {
         step_finish(core, op);
     } else if (op_keep(op, crowd_message_found(op), &row)) {
-        crowd_recount(core, op, &sweep->partition.id, &sweep->mark, row, step_finish);
+        crowd_recount(core, op, &step->partition.id, &step->mark, row, step_finish);
     } else {
-        step_fail(core, op);
+        step_fail(core, op, ERR_NO_MEMORY);
     }
 }
 
 static void mutations_written(struct core *core, struct op *op)
 {
-    const struct sweep *sweep = op->request;
-    if (op->status.error != COLUMBA_OK || id_is_zero(&sweep->mark.message)) {
+    const struct step *step = op->request;
+    if (op->status.error != COLUMBA_OK || id_is_zero(&step->mark.message)) {
         step_finish(core, op);
     } else {
-        crowd_message_read(core, op, &sweep->partition.id, &sweep->mark.message, CONSISTENCY_QUORUM,
+        crowd_message_read(core, op, &step->partition.id, &step->mark.message, CONSISTENCY_QUORUM,
                            marked_message_read);
     }
 }
 
 /* Also one that is erased already: the step that erased it may have failed before its recount. */
-static bool is_subjects_mark(struct core *core, struct sweep *sweep, const struct row_key *key)
+static bool is_subjects_mark(struct core *core, struct step *step, const struct row_key *key)
 {
     struct id user;
     if (key->table != TABLE_MARK) {
@@ -161,102 +228,190 @@ static bool is_subjects_mark(struct core *core, struct sweep *sweep, const struc
     }
     memcpy(user.bytes, key->clustering + ID_BYTES, ID_BYTES);
     id_keyspace_set(&user, id_keyspace(&key->partition));
-    return id_equal(&user, &core->erase.order.subject) &&
-           partition_of_key(&core->cluster, key, &sweep->partition) &&
-           partition_is_here(&core->cluster, &sweep->partition);
+    return erasure_scope_of(&step->sweep->set, &user) != 0 && partition_find(core, step, key);
 }
 
 static void mutations_write(struct core *core, struct op *op)
 {
-    struct sweep *sweep = op->request;
-    if (sweep->counts[ERASED_MEMBERSHIPS] > 0) {
-        version_row_write(&sweep->packed, clock_stamp_above(core, core->erase.version));
+    struct step *step = op->request;
+    if (step->counts[ERASED_MEMBERSHIPS] > 0) {
+        version_row_write(&step->packed, clock_stamp_above(core, step->sweep->version));
     }
-    COLUMBA_ASSERT(!sweep->packed.failed);
-    const struct message_write write = {.packed = writer_done(&sweep->packed), .is_repair = true};
+    COLUMBA_ASSERT(!step->packed.failed);
+    const struct message_write write = {.packed = writer_done(&step->packed), .is_repair = true};
+    const enum consistency level =
+        step->sweep->mode == SWEEP_BATCH ? CONSISTENCY_ALL : CONSISTENCY_QUORUM;
     if (write.packed.size == 0) {
         step_finish(core, op);
     } else {
-        write_start(core, op, &sweep->partition, &write, CONSISTENCY_QUORUM, mutations_written);
+        write_start(core, op, &step->partition, &write, level, mutations_written);
     }
 }
 
-static void chunk_sweep(struct core *core, struct op *op, struct slice chunk)
+enum row_verdict { ROW_PASSED, ROW_OF_NEXT_STEP, ROW_NEEDS_REMOVAL };
+
+static enum row_verdict row_sweep(struct core *core, struct step *step, const struct row_key *key,
+                                  struct slice row)
 {
-    struct sweep *sweep = op->request;
-    const struct erase *erase = &core->erase;
-    struct reader reader = reader_of(chunk);
-    struct row_key key;
+    const struct erase_sweep *sweep = step->sweep;
+    const bool had_found = sweep->has_found;
+    const bool has_mutations = writer_done(&step->packed).size > 0;
+    const bool is_elsewhere =
+        key->token != step->partition.token || !id_equal(&key->partition, &step->partition.id);
+    if (row.size == 0 || !id_is_zero(&step->mark.message) || (has_mutations && is_elsewhere)) {
+        return ROW_OF_NEXT_STEP;
+    }
+    struct packed_row mutation = {key->table, slice_of(key->clustering, key->clustering_size),
+                                  mutation_of(core, step, key, row)};
+    if (sweep->mode == SWEEP_BATCH && sweep->has_found != had_found) {
+        return ROW_OF_NEXT_STEP;
+    }
+    if (is_subjects_mark(core, step, key)) {
+        memcpy(&step->mark, key->clustering, sizeof(step->mark));
+        step->counts[ERASED_REACTIONS] += mutation.row.size > 0 ? 1 : 0;
+        mutation.row = row_erased();
+    } else if (mutation.row.size == 0) {
+        return ROW_PASSED;
+    } else if (needs_removal(sweep, key)) {
+        return has_mutations ? ROW_OF_NEXT_STEP : ROW_NEEDS_REMOVAL;
+    } else {
+        step->counts[count_of(key->table, mutation.row)]++;
+    }
+    packed_row_write(&step->packed, &mutation);
+    return ROW_PASSED;
+}
+
+static void chunk_sweep(struct core *core, struct op *op, struct slice chunk, uint32_t row_count)
+{
+    struct step *step = op->request;
+    const size_t size = chunk.size + ((size_t)row_count + 1) * ROW_SLACK_BYTES;
+    uint8_t *buffer = effects_allocate(&core->effects, size + erasure_mutation_bytes(chunk));
+    if (buffer == NULL) {
+        step_fail(core, op, ERR_NO_MEMORY);
+        return;
+    }
+    step->packed = writer_of(buffer, size);
+    step->scratch = buffer + size;
+    step->sweep->unpaced_bytes += chunk.size;
     (void)clock_stamp_fastest(core);
-    while (reader_left(&reader) > 0) {
-        const bool is_key = row_key_decode(reader_sized(&reader), &key);
-        const struct slice row = reader_sized(&reader);
-        const bool has_mutations = writer_done(&sweep->packed).size > 0;
-        if (!is_key) {
-            step_fail(core, op);
+    for (struct reader reader = reader_of(chunk); reader_left(&reader) > 0; step->rows++) {
+        struct row_key key;
+        if (!row_key_decode(reader_sized(&reader), &key)) {
+            step_fail(core, op, ERR_CORRUPT);
             return;
         }
-        if (row.size == 0 || !id_is_zero(&sweep->mark.message) ||
-            (has_mutations && (key.token != sweep->partition.token ||
-                               !id_equal(&key.partition, &sweep->partition.id)))) {
-            sweep->next = row_key_encode(&key);
+        const struct slice row = reader_sized(&reader);
+        const enum row_verdict verdict = row_sweep(core, step, &key, row);
+        if (verdict == ROW_NEEDS_REMOVAL) {
+            removal_begin(core, op, &key, row);
+            return;
+        }
+        if (verdict == ROW_OF_NEXT_STEP) {
+            step->next = row_key_encode(&key);
             break;
         }
-        const struct slice mutation = mutation_of(core, sweep, &key, row);
-        if (is_subjects_mark(core, sweep, &key)) {
-            memcpy(&sweep->mark, key.clustering, sizeof(sweep->mark));
-            packed_row_write(&sweep->packed,
-                             &(struct packed_row){TABLE_MARK,
-                                                  slice_of(key.clustering, key.clustering_size),
-                                                  row_erased()});
-            sweep->counts[ERASED_REACTIONS] += mutation.size > 0 ? 1 : 0;
-            continue;
-        }
-        if (mutation.size == 0) {
-            continue;
-        }
-        if (key.table == TABLE_MEMBER && erase->order.scope != ERASE_CONVERSATION &&
-            !id_equal(&erase->left, &key.partition)) {
-            removal_begin(core, op, &key.partition, row);
-            return;
-        }
-        packed_row_write(&sweep->packed,
-                         &(struct packed_row){
-                             key.table, slice_of(key.clustering, key.clustering_size), mutation});
-        sweep->counts[count_of(key.table, mutation)]++;
     }
     mutations_write(core, op);
 }
 
 static void chunk_received(struct core *core, struct op *op, const struct event *event)
 {
-    struct sweep *sweep = op->request;
-    const struct slice chunk = event->read_done.packed;
-    const size_t size = chunk.size + ((size_t)event->read_done.row_count + 1) * ROW_SLACK_BYTES;
-    uint8_t *buffer = effects_allocate(&core->effects, size + erasure_mutation_bytes(chunk));
-    if (event->read_done.error != COLUMBA_OK || buffer == NULL) {
-        step_fail(core, op);
-        return;
+    if (event->read_done.error != COLUMBA_OK) {
+        step_fail(core, op, event->read_done.error);
+    } else {
+        chunk_sweep(core, op, event->read_done.packed, event->read_done.row_count);
     }
-    sweep->packed = writer_of(buffer, size);
-    sweep->scratch = buffer + size;
-    chunk_sweep(core, op, chunk);
 }
 
-void erase_sweep_step(struct core *core, struct op *op, const struct key_bytes *end)
+static void chunk_request(struct core *core, struct op *op, const struct erase_sweep *sweep)
 {
     const struct read_query query = {.space = SPACE_ROWS,
-                                     .begin = key_slice(&core->erase.next),
-                                     .end = key_slice(end),
+                                     .begin = key_slice(&sweep->next),
+                                     .end = key_slice(&sweep->end),
                                      .is_chunk = true,
                                      .limit_rows = CHUNK_ROWS_MAX,
                                      .limit_bytes = CHUNK_BYTES_MAX};
-    struct sweep *sweep = op_allocate(op, sizeof(*sweep));
-    if (sweep == NULL || !effects_read(&core->effects, op_reference(op), &query)) {
-        step_fail(core, op);
+    op->read_done = chunk_received;
+    if (!effects_read(&core->effects, op_reference(op), &query)) {
+        step_fail(core, op, ERR_NO_MEMORY);
+    }
+}
+
+/* Gives the page's rows their whole keys, which makes it a chunk. */
+static void page_received(struct core *core, struct op *op)
+{
+    struct step *step = op->request;
+    if (op->status.error != COLUMBA_OK) {
+        step_finish(core, op);
         return;
     }
-    sweep->next = *end;
-    op->request = sweep;
-    op->read_done = chunk_received;
+    const size_t size = op->read->packed.size + (CHUNK_ROWS_MAX * KEY_PREFIX_BYTES);
+    uint8_t *buffer = effects_allocate(&core->effects, size);
+    if (buffer == NULL) {
+        step_fail(core, op, ERR_NO_MEMORY);
+        return;
+    }
+    struct writer chunk = writer_of(buffer, size);
+    struct key_bytes key = step->sweep->next;
+    struct packed_reader reader;
+    struct packed_row row;
+    uint32_t count = 0;
+    packed_reader_init(&reader, op->read->packed);
+    for (; packed_reader_next(&reader, &row); count++) {
+        key.size = (uint8_t)(KEY_PREFIX_BYTES + row.clustering.size);
+        memcpy(key.bytes + KEY_PREFIX_BYTES, row.clustering.data, row.clustering.size);
+        writer_sized(&chunk, key_slice(&key));
+        writer_sized(&chunk, row.row);
+    }
+    if (chunk.failed || (op->read->more && count == 0)) {
+        step_fail(core, op, ERR_BAD_ANSWER);
+        return;
+    }
+    if (op->read->more) {
+        key.bytes[key.size] = 0;
+        key.size++;
+        step->next = key;
+    }
+    chunk_sweep(core, op, writer_done(&chunk), count);
+}
+
+static struct slice clustering_in(const struct key_bytes *key)
+{
+    COLUMBA_ASSERT(key->size >= KEY_PREFIX_BYTES);
+    return slice_of(key->bytes + KEY_PREFIX_BYTES, key->size - KEY_PREFIX_BYTES);
+}
+
+static void page_request(struct core *core, struct op *op, const struct erase_sweep *sweep)
+{
+    const struct row_key key = {.token = bytes_get_u64_be(sweep->next.bytes),
+                                .partition = row_key_partition(key_slice(&sweep->next))};
+    struct partition partition;
+    const bool is_known = partition_of_key(&core->cluster, &key, &partition);
+    COLUMBA_ASSERT(is_known);
+    const struct message_read query = {.table = row_key_table(key_slice(&sweep->next)),
+                                       .begin = clustering_in(&sweep->next),
+                                       .end = clustering_in(&sweep->end),
+                                       .limit_rows = CHUNK_ROWS_MAX,
+                                       .limit_bytes = PAGE_MAX_BYTES,
+                                       .flags = partition.kind == PARTITION_USER ? READ_FOLD : 0};
+    read_start(core, op, &partition, &query, CONSISTENCY_QUORUM, page_received);
+}
+
+void erase_sweep_step(struct core *core, struct op *op, struct erase_sweep *sweep)
+{
+    COLUMBA_ASSERT(sweep->is_busy && !erase_sweep_is_done(sweep));
+    COLUMBA_ASSERT(sweep->mode == SWEEP_BATCH || sweep->set.count == 1);
+    struct step *step = op_allocate(op, sizeof(*step));
+    if (step == NULL) {
+        erase_op_end(core, op, sweep, ERR_NO_MEMORY);
+        return;
+    }
+    step->sweep = sweep;
+    step->next = sweep->end;
+    op->request = step;
+    if (sweep->mode == SWEEP_HIDING) {
+        page_request(core, op, sweep);
+    } else {
+        chunk_request(core, op, sweep);
+    }
 }

@@ -3,6 +3,7 @@
 #include "base/assert.h"
 #include "node/core/coordinator/message_row.h"
 #include "node/store/row/erased.h"
+#include "node/store/row/message_end.h"
 #include "proto/change.h"
 #include "proto/content.h"
 #include "proto/file_rows.h"
@@ -11,6 +12,8 @@
 
 /* The cells that a mutation has beyond those of its row. */
 #define ADDED_BYTES 64u
+/* Testing more for each tombstone of a chunk would hold the core up for milliseconds. */
+#define SENDERS_TESTED_MAX 256u
 
 static const struct slice nothing = {0};
 
@@ -312,6 +315,56 @@ struct slice erasure_mutation(const struct erasures *erasures, const struct row_
     }
     COLUMBA_ASSERT(!out.writer.failed);
     return out.cells > 0 ? row_writer_done(&out) : nothing;
+}
+
+/* A tombstone has no name, but the id in its key is bound to the sender. */
+static bool may_be_of_subject(const struct erasures *erasures, const struct row_key *key)
+{
+    const struct id id = clustering_to_id(key->table, key->clustering);
+    bool is_possible = erasures->count > SENDERS_TESTED_MAX;
+    for (size_t i = 0; !is_possible && i < erasures->count; i++) {
+        is_possible = message_id_is_of_sender(&id, &erasures->all[i].subject);
+    }
+    return is_possible;
+}
+
+static bool message_has_trace(const struct erasures *erasures, const struct row_key *key,
+                              struct slice row)
+{
+    struct row_reader reader;
+    struct cell cell;
+    (void)row_reader_init(&reader, row);
+    while (row_reader_next(&reader, &cell)) {
+        if (cell.column == COLUMN_MESSAGE_DELETED && tombstone_is_of_erasure(&cell)) {
+            return may_be_of_subject(erasures, key);
+        }
+        if (cell.column == COLUMN_MESSAGE_REACTION &&
+            scope_of(erasures, key, cell.subkey.data) != 0) {
+            return true;
+        }
+    }
+    return message_is_left(row) && may_be_of_subject(erasures, key);
+}
+
+bool erasure_has_trace(const struct erasures *erasures, const struct row_key *key, struct slice row)
+{
+    if (scope_of(erasures, key, key->partition.bytes) != 0) {
+        return true;
+    }
+    switch (key->table) {
+    case TABLE_MEMBER:
+    case TABLE_INBOX:
+    case TABLE_FOLLOWED:
+        return scope_of(erasures, key, key->clustering) != 0;
+    case TABLE_MARK:
+        return scope_of(erasures, key, key->clustering + ID_BYTES) != 0;
+    case TABLE_MESSAGE:
+        return message_has_trace(erasures, key, row);
+    case TABLE_CHANGE:
+        return row_is_erased(row) && may_be_of_subject(erasures, key);
+    default:
+        return report_is_covered(erasures, key, nothing); /* by its key alone */
+    }
 }
 
 struct slice erasure_unread_mutation(const struct id *sender, struct slice row, uint8_t *buffer)

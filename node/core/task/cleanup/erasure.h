@@ -20,6 +20,11 @@ struct erasures {
     size_t count;
 };
 
+static inline bool erasure_is_valid(const struct erasure *erasure)
+{
+    return erasure->scope >= ERASE_CONVERSATION && erasure->scope <= ERASE_USER_AND_MESSAGES;
+}
+
 int erasure_compare(const void *a, const void *b);
 /* The widest scope in which it is erased; 0: none. Users and conversations never share an id. */
 uint8_t erasure_scope_of(const struct erasures *erasures, const struct id *subject);
@@ -36,6 +41,10 @@ size_t erasure_mutation_bytes(struct slice row);
 /* Empty: the row has nothing left to erase. Timestamps are at least `stamp`. */
 struct slice erasure_mutation(const struct erasures *erasures, const struct row_key *key,
                               struct slice row, uint64_t stamp, uint8_t *buffer);
+/* Whether the row may be what a mutation of these erasures has left, so that files may still hold
+ * its older versions. */
+bool erasure_has_trace(const struct erasures *erasures, const struct row_key *key,
+                       struct slice row);
 /* Stops another user's inbox row from counting the sender's messages. Empty: it counts none. */
 struct slice erasure_unread_mutation(const struct id *sender, struct slice row, uint8_t *buffer);
 

@@ -16,7 +16,8 @@
 struct compacting {
     const struct rocksdb_setup *setup;
     const struct engine_compact_watch *watch;
-    uint64_t before_bytes; /* that earlier ones have written */
+    const struct upkeep_range *range; /* NULL: all keys */
+    uint64_t before_bytes;            /* that earlier ones have written */
     uint64_t all_bytes;
     bool is_stopped;
 };
@@ -61,8 +62,8 @@ static enum columba_error family_try(struct compacting *compacting, rocksdb_t *d
                                      rocksdb_column_family_handle_t *family)
 {
     char *errptr = NULL;
-    rocksdb_upkeep_compact(database, family, compacting->setup->compaction, goes_on, compacting,
-                           &errptr);
+    rocksdb_upkeep_compact(database, family, compacting->setup->compaction, compacting->range,
+                           goes_on, compacting, &errptr);
     return rocksdb_status_take(errptr, NULL);
 }
 
@@ -85,6 +86,7 @@ static enum columba_error family_compact(struct compacting *compacting, rocksdb_
 
 enum columba_error rocksdb_compact(rocksdb_t *database, const struct rocksdb_setup *setup,
                                    rocksdb_column_family_handle_t *const *families, unsigned count,
+                                   const struct engine_range *range,
                                    const struct engine_compact_watch *watch)
 {
     const struct upkeep_use use = rocksdb_upkeep_use(setup->rows);
@@ -92,6 +94,15 @@ enum columba_error rocksdb_compact(rocksdb_t *database, const struct rocksdb_set
                                     .watch = watch,
                                     .before_bytes = use.asked_bytes,
                                     .all_bytes = use.table_bytes};
+    struct upkeep_range keys;
+    if (range != NULL) {
+        keys = (struct upkeep_range){(const char *)range->begin.data, range->begin.size,
+                                     (const char *)range->end.data, range->end.size,
+                                     !range->is_likely_empty};
+        compacting.range = &keys;
+        families += range->space;
+        count = 1;
+    }
     for (unsigned i = 0; i < count; i++) {
         const enum columba_error error = family_compact(&compacting, database, families[i]);
         if (error != COLUMBA_OK) {

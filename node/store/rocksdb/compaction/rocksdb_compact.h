@@ -11,9 +11,10 @@
 
 #include "node/store/rocksdb/rocksdb_options.h"
 
-/* As engine_table.compact. */
+/* As engine_table.compact_range, or as engine_table.compact if `range` is NULL. */
 enum columba_error rocksdb_compact(rocksdb_t *database, const struct rocksdb_setup *setup,
                                    rocksdb_column_family_handle_t *const *families, unsigned count,
+                                   const struct engine_range *range,
                                    const struct engine_compact_watch *watch);
 
 #endif

@@ -188,6 +188,25 @@ Claims &claims_of(const rocksdb_options_t *options)
     return static_cast<Claims &>(*options->rep.listeners[0]);
 }
 
+/* CompactRange stops at the deepest level that had a key of the range when it began, and an
+ * automatic compaction may move an old version below that meanwhile. So the range gets a key of the
+ * last level. */
+void range_widen(DB &database, ColumnFamilyHandle *family, std::string &begin, std::string &end)
+{
+    ColumnFamilyMetaData space;
+    database.GetColumnFamilyMetaData(family, &space);
+    const std::vector<SstFileMetaData> &tables = space.levels.back().files;
+    for (const SstFileMetaData &table : tables) {
+        if (table.largestkey >= begin) {
+            end = std::max(end, table.smallestkey >= begin ? table.smallestkey : table.largestkey);
+            return;
+        }
+    }
+    if (!tables.empty()) {
+        begin = tables.back().largestkey;
+    }
+}
+
 } // namespace
 
 write_rate *rocksdb_upkeep_limit(rocksdb_options_t *options, uint64_t bytes_per_s)
@@ -269,15 +288,27 @@ void rocksdb_upkeep_step_set(rocksdb_t *database, rocksdb_column_family_handle_t
 }
 
 void rocksdb_upkeep_compact(rocksdb_t *database, rocksdb_column_family_handle_t *family,
-                            const rocksdb_compactoptions_t *options, bool (*goes_on)(void *context),
-                            void *context, char **errptr)
+                            const rocksdb_compactoptions_t *options, const upkeep_range *range,
+                            bool (*goes_on)(void *context), void *context, char **errptr)
 {
     std::atomic<bool> is_stopped(!goes_on(context));
     CompactRangeOptions stoppable = options->rep;
     stoppable.canceled = &is_stopped;
+    std::string begin, end;
+    if (range != nullptr) {
+        stoppable.bottommost_level_compaction = BottommostLevelCompaction::kSkip;
+        begin.assign(range->begin, range->begin_size);
+        end.assign(range->end, range->end_size);
+        if (range->reaches_last_level) {
+            range_widen(*database->rep, family->rep, begin, end);
+        }
+    }
+    const Slice bounds[] = {begin, end};
+    const Slice *first = range == nullptr ? nullptr : &bounds[0];
+    const Slice *last = range == nullptr ? nullptr : &bounds[1];
     /* The call waits to its end, so it has a thread; where none can be had it is made in get(). */
     std::future<Status> call = std::async(
-        [&] { return database->rep->CompactRange(stoppable, family->rep, nullptr, nullptr); });
+        [&] { return database->rep->CompactRange(stoppable, family->rep, first, last); });
     while (call.wait_for(ASK_INTERVAL) == std::future_status::timeout) {
         is_stopped = !goes_on(context) || is_stopped;
     }

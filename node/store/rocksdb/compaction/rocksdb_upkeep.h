@@ -29,10 +29,20 @@ struct upkeep_use {
 /* Not watched: zeros. */
 struct upkeep_use rocksdb_upkeep_use(const rocksdb_options_t *options);
 
-/* As rocksdb_compact_range_cf_opt of all keys, but it tells what went wrong. It asks `goes_on`
- * first and then ten times a second, and ends soon after a no. */
+struct upkeep_range {
+    const char *begin;
+    size_t begin_size;
+    const char *end;
+    size_t end_size;
+    bool reaches_last_level;
+};
+
+/* As rocksdb_compact_range_cf_opt, but it tells what went wrong. It asks `goes_on` first and then
+ * ten times a second, and ends soon after a no. `range` NULL: all keys. With a range, tables of the
+ * last level are rewritten only where something is merged into them. */
 void rocksdb_upkeep_compact(rocksdb_t *database, rocksdb_column_family_handle_t *family,
-                            const rocksdb_compactoptions_t *options, bool (*goes_on)(void *context),
+                            const rocksdb_compactoptions_t *options,
+                            const struct upkeep_range *range, bool (*goes_on)(void *context),
                             void *context, char **errptr);
 
 struct upkeep_table {

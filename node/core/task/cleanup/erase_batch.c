@@ -1,0 +1,449 @@
+#include "node/core/task/cleanup/erase_batch.h"
+
+#include <sys/param.h>
+#include <xxhash.h>
+
+#include "base/assert.h"
+#include "base/sort.h"
+#include "node/core/coordinator/read/read.h"
+#include "node/core/state.h"
+#include "node/core/task/cleanup/erase_progress.h"
+
+/* Polls slow down as a stage lasts, so that waiting adds at most a quarter to it. */
+#define POLL_MIN_MS 100U
+#define POLL_MAX_MS 60000U
+#define SAVE_INTERVAL_MS 2000U
+#define FAILED_PAUSE_MS (10U * 60000U)
+/* The first round erases the data, and the second what the first one's removals have caused. What
+ * outlasts the third is new data under an erased name, which must not hold up the other subjects.
+ */
+#define DIRTY_ROUNDS_MAX 3U
+
+struct tally {
+    struct id after;
+    uint32_t count;
+    bool has_found;
+};
+
+static void step_end(struct core *core, struct op *op, enum columba_error error)
+{
+    erase_op_end(core, op, &core->erase.batch->pass.sweep, error);
+}
+
+/* Versions that move nothing, such as a new keyspace, have the same. */
+static uint64_t ring_hash(const struct topology *topology)
+{
+    uint64_t hash = topology->factors_since;
+    for (uint16_t i = 0; i < topology->node_count; i++) {
+        const struct topology_node *node = &topology->nodes[i];
+        hash += node->since;
+        for (uint32_t token = 0; token < node->token_count; token++) {
+            hash = XXH3_64bits_withSeed(node->host_id.bytes, ID_BYTES, hash + node->tokens[token]);
+        }
+    }
+    return hash;
+}
+
+static bool ring_is_stable(const struct core *core)
+{
+    const struct topology *topology = core->cluster.topology;
+    if (topology->is_changing || topology->is_parting || others_may_be_late(core)) {
+        return false;
+    }
+    return !core->clean.is_begun || core->clean.is_done;
+}
+
+static struct erase_stage round_next(const struct core *core, struct erase_stage stage)
+{
+    stage.round++;
+    stage.ring = ring_hash(core->cluster.topology);
+    stage.phase = PHASE_DRAIN;
+    return stage;
+}
+
+static struct erase_stage stage_next(const struct core *core, struct erase_stage stage,
+                                     bool has_found)
+{
+    COLUMBA_ASSERT(stage.phase != PHASE_IDLE);
+    const bool is_dirty = stage.phase == PHASE_SWEEP && has_found;
+    if (stage.phase == PHASE_COMPACT) {
+        return (struct erase_stage){.batch = stage.batch + 1};
+    }
+    if (is_dirty && stage.dirty_count + 1U < DIRTY_ROUNDS_MAX) {
+        stage.dirty_count++;
+        return round_next(core, stage);
+    }
+    stage.phase++;
+    return stage;
+}
+
+static void stage_written(struct core *core, struct op *op)
+{
+    core->erase.batch->poll_due_ms = 0;
+    core->erase.batch->is_current = false;
+    step_end(core, op, op->status.error);
+}
+
+static void subjects_clear(struct core *core, struct erase_batch *batch)
+{
+    memory_release(core->memory, batch->subjects);
+    batch->subjects = NULL;
+    batch->capacity = 0;
+    batch->last_entry = (struct id){{0}};
+    batch->has_subjects = false;
+    batch->pass.sweep.set = (struct erasures){0};
+}
+
+static void head_adopt(struct core *core, struct erase_batch *batch, const struct erase_head *head)
+{
+    if (head->stage.batch != batch->head.stage.batch) {
+        subjects_clear(core, batch);
+    }
+    if (!erase_stage_equal(&head->stage, &batch->head.stage)) {
+        batch->is_reported = false;
+        batch->drain = (struct erase_drain){0};
+        batch->poll_interval_ms = POLL_MIN_MS;
+    }
+    batch->head = *head;
+    batch->poll_due_ms = core->now_ms + batch->poll_interval_ms;
+    batch->poll_interval_ms = MIN(batch->poll_interval_ms * 5 / 4, POLL_MAX_MS);
+}
+
+static bool round_is_due(const struct core *core, const struct erase_batch *batch)
+{
+    const struct erase_stage *stage = &batch->head.stage;
+    const struct erase_backlog *open = &batch->head.open;
+    if (stage->phase != PHASE_IDLE) {
+        return stage->phase != PHASE_COMPACT && stage->ring != ring_hash(core->cluster.topology);
+    }
+    const bool has_waited = core->unix_ms >= open->since_ms + batch->delay_ms;
+    return open->count > 0 && (open->is_urgent || has_waited);
+}
+
+static void head_received(struct core *core, struct op *op)
+{
+    struct erase_batch *batch = core->erase.batch;
+    struct erase_head head;
+    const enum columba_error error = erasure_head_decode(op, &head);
+    if (error != COLUMBA_OK) {
+        batch->poll_due_ms = core->now_ms + batch->poll_interval_ms;
+        step_end(core, op, error);
+        return;
+    }
+    head_adopt(core, batch, &head);
+    if (round_is_due(core, batch)) {
+        const struct erase_stage next = round_next(core, head.stage);
+        erasure_stage_write(core, op, &next, stage_written);
+        return;
+    }
+    batch->is_current = head.stage.phase != PHASE_IDLE;
+    struct task *task = task_running(&core->tasks, TASK_ERASE_BATCH);
+    if (task != NULL && !batch->is_current) {
+        task_end(&core->tasks, task, core->unix_ms, COLUMBA_OK, NULL);
+    }
+    step_end(core, op, COLUMBA_OK);
+}
+
+static bool subject_add(struct core *core, struct erase_batch *batch, struct erasure subject)
+{
+    struct erasures *set = &batch->pass.sweep.set;
+    if (set->count == batch->capacity) {
+        const size_t capacity = 2 * batch->capacity + 1;
+        struct erasure *grown = memory_allocate(core->memory, capacity * sizeof(*grown));
+        if (grown == NULL) {
+            return false;
+        }
+        if (set->count > 0) {
+            memcpy(grown, batch->subjects, set->count * sizeof(*grown));
+        }
+        memory_release(core->memory, batch->subjects);
+        batch->subjects = grown;
+        batch->capacity = capacity;
+    }
+    batch->subjects[set->count] = subject;
+    *set = (struct erasures){batch->subjects, set->count + 1};
+    return true;
+}
+
+static enum columba_error entries_take(struct core *core, const struct coordinated_read *page)
+{
+    struct erase_batch *batch = core->erase.batch;
+    struct packed_reader reader;
+    struct packed_row row;
+    packed_reader_init(&reader, page->packed);
+    while (packed_reader_next(&reader, &row)) {
+        const struct erasure subject = erasure_entry_decode(row.row);
+        if (!erasure_is_valid(&subject)) {
+            return ERR_CORRUPT;
+        }
+        if (!subject_add(core, batch, subject)) {
+            return ERR_NO_MEMORY;
+        }
+        (void)id_from_slice(row.clustering, &batch->last_entry);
+    }
+    if (!page->more) {
+        sort_heap(batch->subjects, batch->pass.sweep.set.count, sizeof(struct erasure),
+                  erasure_compare);
+        batch->has_subjects = true;
+    }
+    return COLUMBA_OK;
+}
+
+static void entries_received(struct core *core, struct op *op)
+{
+    const enum columba_error error = op->status.error;
+    step_end(core, op, error != COLUMBA_OK ? error : entries_take(core, op->read));
+}
+
+static void reports_count(const struct core *core, struct tally *tally, struct slice packed)
+{
+    struct packed_reader reader;
+    struct packed_row row;
+    packed_reader_init(&reader, packed);
+    while (packed_reader_next(&reader, &row)) {
+        const struct erase_report report = erasure_report_decode(row.row);
+        const bool is_member =
+            topology_node_by_host(core->cluster.topology, &report.host) != TOPOLOGY_NODE_NONE;
+        if (is_member && erase_stage_equal(&report.stage, &core->erase.batch->head.stage)) {
+            tally->count++;
+            tally->has_found |= report.has_found;
+        }
+        (void)id_from_slice(row.clustering, &tally->after);
+    }
+}
+
+/* Every node reads the reports after it has written its own, so the last one finds them all. */
+static void reports_received(struct core *core, struct op *op)
+{
+    struct erase_batch *batch = core->erase.batch;
+    struct tally *tally = op->request;
+    if (op->status.error != COLUMBA_OK) {
+        step_end(core, op, op->status.error);
+        return;
+    }
+    reports_count(core, tally, op->read->packed);
+    if (op->read->more) {
+        erasure_reports_read(core, op, &tally->after, reports_received);
+    } else if (tally->count == core->cluster.topology->node_count) {
+        const struct erase_stage next = stage_next(core, batch->head.stage, tally->has_found);
+        erasure_stage_write(core, op, &next, stage_written);
+    } else {
+        batch->is_reported = true;
+        step_end(core, op, COLUMBA_OK);
+    }
+}
+
+static void report_written(struct core *core, struct op *op)
+{
+    struct tally *tally = op_allocate(op, sizeof(*tally));
+    if (tally == NULL || op->status.error != COLUMBA_OK) {
+        step_end(core, op, tally == NULL ? ERR_NO_MEMORY : op->status.error);
+        return;
+    }
+    op->request = tally;
+    erasure_reports_read(core, op, &tally->after, reports_received);
+}
+
+static void report_write(struct core *core, struct op *op, const struct erase_batch *batch)
+{
+    const struct erase_report report = {batch->head.stage, batch->pass.sweep.has_found,
+                                        *cluster_host_id(&core->cluster, core->config.self)};
+    erasure_report_write(core, op, &report, report_written);
+}
+
+static void round_follow(struct erase_batch *batch)
+{
+    struct erase_stage round = batch->head.stage;
+    round.phase = PHASE_IDLE;
+    if (erase_stage_equal(&round, &batch->round)) {
+        return;
+    }
+    if (round.batch != batch->round.batch) {
+        batch->pass.held.count = 0;
+        memset(batch->pass.sweep.counts, 0, sizeof(batch->pass.sweep.counts));
+    }
+    batch->round = round;
+    batch->pass.state = PASS_NEW;
+    batch->pass.token = 0;
+    batch->pass.sweep.has_found = batch->head.stage.phase != PHASE_DRAIN;
+    batch->compaction = COMPACTION_NONE;
+    batch->compacted_count = 0;
+    batch->save_due_ms = 0;
+}
+
+static void task_update(struct core *core, const struct erase_batch *batch)
+{
+    struct task *task = task_running(&core->tasks, TASK_ERASE_BATCH);
+    if (task == NULL && batch->compaction != COMPACTION_DONE) {
+        task = task_begin(&core->tasks, TASK_ERASE_BATCH, core->unix_ms);
+    }
+    if (task != NULL) {
+        task_advance(task, erase_pass_progress(&batch->pass), ERASE_PROGRESS_TOTAL);
+    }
+}
+
+static void drain_step(struct core *core, struct op *op, struct erase_batch *batch)
+{
+    if (erase_drain_poll(core, &batch->drain)) {
+        report_write(core, op, batch);
+    } else {
+        step_end(core, op, COLUMBA_OK);
+        batch->pass.sweep.due_ms += POLL_MIN_MS;
+    }
+}
+
+static void pass_step(struct core *core, struct op *op, struct erase_batch *batch)
+{
+    erase_pass_step(core, op, &batch->pass);
+    const uint64_t due_ms = batch->pass.state == PASS_DONE ? 0 : core->now_ms + SAVE_INTERVAL_MS;
+    batch->save_due_ms = MIN(batch->save_due_ms, due_ms);
+}
+
+static void stage_step(struct core *core, struct op *op, struct erase_batch *batch)
+{
+    const struct erase_stage *stage = &batch->head.stage;
+    COLUMBA_ASSERT(batch->is_current && stage->phase != PHASE_IDLE);
+    round_follow(batch);
+    task_update(core, batch);
+    if (core->now_ms >= batch->save_due_ms ||
+        batch->pass.sweep.has_found != batch->is_finding_saved) {
+        erase_progress_save(core, op);
+    } else if (stage->phase == PHASE_DRAIN) {
+        drain_step(core, op, batch);
+    } else if (!batch->has_subjects) {
+        erasure_entries_read(core, op, stage->batch, &batch->last_entry, entries_received);
+    } else if (batch->pass.state != PASS_DONE) {
+        pass_step(core, op, batch);
+    } else if (stage->phase == PHASE_COMPACT && batch->compaction == COMPACTION_NONE) {
+        batch->compaction = COMPACTION_DUE;
+        step_end(core, op, COLUMBA_OK);
+    } else {
+        report_write(core, op, batch);
+    }
+}
+
+static bool is_with_shell(const struct erase_batch *batch)
+{
+    return batch->compaction == COMPACTION_DUE || batch->compaction == COMPACTION_RUNNING;
+}
+
+static bool has_work(const struct erase_batch *batch)
+{
+    return batch->is_current && !batch->is_reported;
+}
+
+uint64_t erase_batch_due_ms(const struct core *core)
+{
+    const struct erase_batch *batch = core->erase.batch;
+    if (batch == NULL) {
+        return UINT64_MAX;
+    }
+    const uint64_t free_ms = MAX(erase_sweep_due_ms(&batch->pass.sweep), batch->paused_until_ms);
+    if (is_with_shell(batch)) {
+        return MAX(free_ms, batch->save_due_ms);
+    }
+    return has_work(batch) ? free_ms : MAX(free_ms, batch->poll_due_ms);
+}
+
+/* Names a node that is down, and heeds an abort. */
+static void task_watch(struct core *core, struct erase_batch *batch)
+{
+    const struct topology *topology = core->cluster.topology;
+    struct task *task = task_running(&core->tasks, TASK_ERASE_BATCH);
+    if (task == NULL || is_with_shell(batch)) {
+        return;
+    }
+    task->awaited = slice_of(NULL, 0);
+    for (uint16_t i = 0; i < topology->node_count; i++) {
+        if (!cluster_is_alive(&core->cluster, core->cluster.handles[i])) {
+            task->awaited = topology->nodes[i].name;
+        }
+    }
+    if (task->is_aborted) {
+        task_end(&core->tasks, task, core->unix_ms, ERR_CANCELLED, "it resumes in ten minutes");
+        batch->paused_until_ms = core->now_ms + FAILED_PAUSE_MS;
+    }
+}
+
+static void step_begin(struct core *core, struct op *op, struct erase_batch *batch)
+{
+    if (is_with_shell(batch)) {
+        erase_progress_save(core, op);
+    } else if (core->now_ms >= batch->poll_due_ms) {
+        erasure_head_read(core, op, NULL, head_received);
+    } else if (!batch->is_loaded) {
+        erase_progress_load(core, op);
+    } else {
+        stage_step(core, op, batch);
+    }
+}
+
+void erase_batch_tick(struct core *core)
+{
+    struct erase_batch *batch = core->erase.batch;
+    if (batch == NULL) {
+        return;
+    }
+    if (core->is_rebuilding) {
+        erase_progress_discard(core);
+    }
+    task_watch(core, batch);
+    if (core->now_ms < erase_batch_due_ms(core)) {
+        return;
+    }
+    if (!erase_pass_may_run(core) || !ring_is_stable(core) || !erasure_queue_has_quorum(core)) {
+        batch->pass.sweep.due_ms = core->now_ms + ERASE_PAUSE_MS;
+        return;
+    }
+    struct op *op = erase_op_begin(core, &batch->pass.sweep);
+    if (op != NULL) {
+        step_begin(core, op, batch);
+    }
+}
+
+struct erase_batch *erase_batch_configure(struct core *core, uint64_t delay_ms,
+                                          uint64_t bytes_per_s)
+{
+    struct erase_batch *batch = core->erase.batch;
+    if (batch == NULL) {
+        batch = memory_allocate_zero(core->memory, sizeof(*batch));
+        if (batch == NULL) {
+            return NULL;
+        }
+        const bool resumes = task_running(&core->tasks, TASK_ERASE_BATCH) != NULL;
+        batch->pass.sweep.mode = SWEEP_BATCH;
+        batch->poll_interval_ms = resumes ? POLL_MIN_MS : POLL_MAX_MS;
+        batch->poll_due_ms = core->now_ms + batch->poll_interval_ms;
+        core->erase.batch = batch;
+    }
+    batch->delay_ms = delay_ms;
+    batch->pass.sweep.bytes_per_s = bytes_per_s;
+    /* A short delay is of no use unless the nodes look as often. */
+    batch->poll_due_ms = MIN(batch->poll_due_ms, core->now_ms + MAX(delay_ms, 1000U));
+    return batch;
+}
+
+void erase_batch_compacted(struct core *core, enum columba_error error)
+{
+    struct erase_batch *batch = core->erase.batch;
+    COLUMBA_ASSERT(batch->compaction == COMPACTION_RUNNING);
+    batch->compaction = error == COLUMBA_OK ? COMPACTION_DONE : COMPACTION_NONE;
+    batch->paused_until_ms = error == COLUMBA_OK ? 0 : core->now_ms + FAILED_PAUSE_MS;
+    batch->save_due_ms = 0;
+}
+
+void erase_batch_wake(struct core *core)
+{
+    struct erase_batch *batch = core->erase.batch;
+    batch->paused_until_ms = 0;
+    batch->poll_due_ms = 0;
+    batch->poll_interval_ms = POLL_MIN_MS;
+}
+
+void erase_batch_destroy(struct core *core)
+{
+    if (core->erase.batch != NULL) {
+        memory_release(core->memory, core->erase.batch->subjects);
+        memory_release(core->memory, core->erase.batch);
+    }
+}

@@ -1,0 +1,62 @@
+/*
+ * A node's part in erasing a batch of the queue (erasure_queue.h). Every node polls the stage, does
+ * it, and reports. A node that then finds the reports of all nodes advances the stage.
+ *
+ *   IDLE      the batch is open, until its oldest erasure has waited for the delay
+ *   DRAIN     the set is frozen; older hints and fan-outs are delivered (erase_drain.h)
+ *   SWEEP     one paced pass (erase_pass.h); if any node finds something, DRAIN follows again
+ *   COMPACT   the shell records the batch for restores, and compacts what held the data
+ *
+ * A round of DRAIN and SWEEP counts only within one stable ring, because a row could otherwise move
+ * from a node that has not swept it to one that has. A node that has lost its progress in a round
+ * reports a finding for the same reason.
+ */
+#ifndef COLUMBA_NODE_CORE_TASK_ERASE_BATCH_H
+#define COLUMBA_NODE_CORE_TASK_ERASE_BATCH_H
+
+#include "node/core/task/cleanup/erase_drain.h"
+#include "node/core/task/cleanup/erase_pass.h"
+#include "node/core/task/cleanup/erasure_queue.h"
+
+enum batch_compaction { COMPACTION_NONE, COMPACTION_DUE, COMPACTION_RUNNING, COMPACTION_DONE };
+
+struct erase_batch {
+    uint64_t delay_ms;
+    struct erase_head head;
+    bool is_current; /* the head's stage is one for this node to do */
+    bool is_reported;
+    uint64_t poll_due_ms;
+    uint64_t poll_interval_ms;
+    uint64_t paused_until_ms; /* after its task has failed or was aborted */
+    struct erase_drain drain;
+
+    struct erasure *subjects; /* pass.sweep.set */
+    size_t capacity;
+    struct id last_entry;
+    bool has_subjects; /* all of them */
+
+    /* Saved (erase_progress.h). */
+    struct erase_stage round; /* in PHASE_IDLE */
+    struct erase_pass pass;
+    /* The shell moves it from DUE to RUNNING. The head and the pass do not change in these two. */
+    enum batch_compaction compaction;
+    uint32_t compacted_count; /* of pass.held; set by the shell */
+
+    bool is_loaded;
+    bool is_finding_saved;
+    uint64_t save_due_ms;
+};
+
+/* A core takes part from the first call on, which needs ERASURE_QUEUE_SINCE. NULL: no memory. */
+struct erase_batch *erase_batch_configure(struct core *core, uint64_t delay_ms,
+                                          uint64_t bytes_per_s);
+/* The shell has ended the task. After an error it is due again later. */
+void erase_batch_compacted(struct core *core, enum columba_error error);
+/* Polls the stage now, and ends a pause. */
+void erase_batch_wake(struct core *core);
+
+void erase_batch_tick(struct core *core);
+uint64_t erase_batch_due_ms(const struct core *core);
+void erase_batch_destroy(struct core *core);
+
+#endif

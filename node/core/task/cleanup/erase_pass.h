@@ -1,0 +1,28 @@
+/* One sweep (erase_sweep.h) of all of this node's rows in the subjects' keyspaces. */
+#ifndef COLUMBA_NODE_CORE_TASK_ERASE_PASS_H
+#define COLUMBA_NODE_CORE_TASK_ERASE_PASS_H
+
+#include "node/core/task/cleanup/erase_sweep.h"
+
+#define ERASE_PROGRESS_TOTAL 1000u
+
+enum pass_state { PASS_NEW, PASS_MATERIALISING, PASS_SWEEPING, PASS_DONE };
+
+struct erase_pass {
+    struct erase_sweep sweep;
+    struct token_ranges held;
+    enum pass_state state;
+    uint64_t token; /* a PASS_NEW begins here; afterwards, all before it is swept */
+    uint32_t events_end;
+};
+
+bool erase_pass_may_run(const struct core *core);
+/* Ends the operation, which is from erase_op_begin. */
+void erase_pass_step(struct core *core, struct op *op, struct erase_pass *pass);
+/* Within the current keyspace, up to ERASE_PROGRESS_TOTAL. */
+uint64_t erase_pass_progress(const struct erase_pass *pass);
+/* Reads a row of LOCAL_META for op->read_done. False: no memory. */
+bool erase_saved_request(struct core *core, struct op *op, const char *name);
+struct reader erase_saved_reader(const struct event *event);
+
+#endif

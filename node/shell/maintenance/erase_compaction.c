@@ -1,0 +1,140 @@
+#include "node/shell/maintenance/erase_compaction.h"
+
+#include <inttypes.h>
+#include <stdio.h>
+
+#include "base/assert.h"
+#include "node/core/machine/keyspace_tokens.h"
+#include "node/shell/node.h"
+#include "ring/placement.h"
+
+/* Each compaction also rewrites neighbouring tables on every level, so it is cheaper to include a
+ * gap of this many memtables than to begin another one. */
+#define GAP_MEMTABLES_MAX 4U
+/* Ranges are joined up to this size, because a restart repeats the compaction that it interrupts.
+ */
+#define JOINED_MAX_BYTES (UINT64_C(64) << 30)
+
+static bool compaction_continues(void *context, uint64_t bytes, uint64_t all_bytes)
+{
+    (void)bytes;
+    (void)all_bytes;
+    return job_advance(context, ERASE_PROGRESS_TOTAL - 1, ERASE_PROGRESS_TOTAL);
+}
+
+static enum columba_error range_compact(struct job *job, const struct engine_range *range)
+{
+    struct engine *engine = job->node->engine;
+    const struct engine_compact_watch watch = {job, compaction_continues};
+    return engine->table->compact_range(engine, range, &watch);
+}
+
+static enum columba_error span_compact(struct job *job, struct token_span span, bool is_dropped)
+{
+    const struct key_bytes begin = tokens_begin_key(span.first);
+    const struct key_bytes end = tokens_end_key(span.last);
+    return range_compact(
+        job, &(struct engine_range){SPACE_ROWS, key_slice(&begin), key_slice(&end), is_dropped});
+}
+
+static uint64_t span_bytes(struct engine *engine, uint64_t first, uint64_t last)
+{
+    const struct key_bytes begin = tokens_begin_key(first);
+    const struct key_bytes end = tokens_end_key(last);
+    COLUMBA_ASSERT(first <= last);
+    return engine->table->range_bytes(engine, key_slice(&begin), key_slice(&end));
+}
+
+static bool should_join(const struct node *node, struct token_span span, struct token_span next)
+{
+    const uint64_t gap_bytes = span_bytes(node->engine, span.last, next.first);
+    return gap_bytes <= GAP_MEMTABLES_MAX * node->config->memtable_bytes &&
+           span_bytes(node->engine, span.first, next.last) <= JOINED_MAX_BYTES;
+}
+
+static enum columba_error held_compact(struct job *job, const struct token_ranges *held,
+                                       _Atomic uint32_t *done_count)
+{
+    for (uint32_t next = atomic_load(done_count); next < held->count;) {
+        struct token_span span = held->all[next];
+        for (next++; next < held->count && should_join(job->node, span, held->all[next]); next++) {
+            span.last = held->all[next].last;
+        }
+        const enum columba_error error = span_compact(job, span, false);
+        if (error != COLUMBA_OK) {
+            return error;
+        }
+        atomic_store(done_count, next);
+    }
+    return COLUMBA_OK;
+}
+
+static enum columba_error unowned_compact(struct job *job, uint16_t keyspace)
+{
+    const uint64_t last = token_keyspace_last(keyspace);
+    uint64_t unowned_from = token_keyspace_first(keyspace);
+    enum columba_error error = COLUMBA_OK;
+    for (uint64_t token = unowned_from; error == COLUMBA_OK;) {
+        const struct ring_range range = placement_range_at(job->node->topology, token);
+        const bool is_owned = replica_set_position(range.replicas, job->node->self) >= 0;
+        if (is_owned && unowned_from < token) {
+            error = span_compact(job, (struct token_span){unowned_from, token - 1}, true);
+        }
+        if (range.up_to >= last) {
+            return is_owned ? error
+                            : span_compact(job, (struct token_span){unowned_from, last}, true);
+        }
+        token = range.up_to + 1;
+        unowned_from = is_owned ? token : unowned_from;
+    }
+    return error;
+}
+
+static bool has_keyspace(const struct erasures *set, uint16_t keyspace)
+{
+    for (size_t i = 0; i < set->count; i++) {
+        if (id_keyspace(&set->all[i].subject) == keyspace) {
+            return true;
+        }
+    }
+    return false;
+}
+
+static enum columba_error removed_compact(struct job *job, const struct erasures *set)
+{
+    static const uint8_t hints[] = {LOCAL_HINT, LOCAL_HINT + 1};
+    const struct topology *topology = job->node->topology;
+    enum columba_error error =
+        range_compact(job, &(struct engine_range){SPACE_LOCAL, slice_of(hints, 1),
+                                                  slice_of(hints + 1, 1), false});
+    for (uint16_t i = 0; error == COLUMBA_OK && i < topology->keyspace_count; i++) {
+        if (has_keyspace(set, topology->keyspaces[i].number)) {
+            error = unowned_compact(job, topology->keyspaces[i].number);
+        }
+    }
+    return error;
+}
+
+enum columba_error erase_compact(struct job *job, const struct erase_pass *pass,
+                                 _Atomic uint32_t *done_count)
+{
+    const bool has_files = job->node->engine->table->compact_range != NULL;
+    enum columba_error error = job_flush(job);
+    if (error == COLUMBA_OK && has_files) {
+        error = held_compact(job, &pass->held, done_count);
+    }
+    if (error == COLUMBA_OK && has_files) {
+        error = removed_compact(job, &pass->sweep.set);
+    }
+    (void)job_advance(job, error == COLUMBA_OK ? ERASE_PROGRESS_TOTAL : 0, ERASE_PROGRESS_TOTAL);
+    uint64_t rows = 0;
+    for (unsigned i = 0; i < ERASE_COUNT_KINDS; i++) {
+        rows += pass->sweep.counts[i];
+    }
+    snprintf(job->text, sizeof(job->text), "%" PRIu64 " rows erased; compaction: %.100s", rows,
+             error_text(error));
+    if (error == ERR_DISK_FULL) {
+        job_say_disk_full(job);
+    }
+    return error;
+}
