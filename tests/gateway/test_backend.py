@@ -189,6 +189,19 @@ class Keyspace(Case):
                                ("Erase", {"conversation": "a", "withMessages": True})]:
             self.assert_error(server.ask(method, url=self.url, **fields), 400, "invalid_argument")
 
+    def check_background_erasure(self, **order: object) -> None:
+        def state() -> str:
+            return server.call("GetErasure", url=self.url, **order)["state"]
+
+        self.assert_error(server.ask("SubmitErasure", **order), 403, "permission_denied", "operator")
+        self.assert_error(server.ask("SubmitErasure", url=self.url), 400, "invalid_argument")
+        self.assertEqual(state(), "ERASURE_STATE_NONE")
+        server.call("SubmitErasure", url=self.url, **order)
+        self.assertEqual(list(paged("ListConversations", "conversations", url=self.url)), [])
+        self.assertEqual(state(), "ERASURE_STATE_PENDING")
+        run("columbactl", "erase", "sweep")
+        self.assertEqual(state(), "ERASURE_STATE_COMPLETE")
+
     def test_an_erasure_reaches_every_node_and_the_stream(self) -> None:
         eventually(lambda: self.followed() == {"from ann", "from cy"})
         self.assert_error(server.ask("Erase", user="cy"), 403, "permission_denied", "operator")
@@ -199,6 +212,7 @@ class Keyspace(Case):
         self.erase(conversation="direct:ann,ben", cursor=finished)  # which is another order's
         self.assertEqual(list(paged("ListConversations", "conversations", url=self.url)),
                          ["direct:ann,cy"])
+        self.check_background_erasure(conversation="direct:ann,cy")
         run(CLUSTER_SCRIPT, "stop", "3")
         self.addCleanup(run, CLUSTER_SCRIPT, "start", "3")
         order = {"user": "cy", "withMessages": True, "cursor": finished}

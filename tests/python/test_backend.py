@@ -133,6 +133,17 @@ def test_records_and_erasure_in_a_keyspace(cluster: Cluster) -> None:
         assert [*client.list_users(), *client.list_conversations()] == ["ann", "a"]
         assert [message.sender for message in client.history("a")] == ["(erased)"]
 
+        assert client.erasure_state(user="ann") == "none"
+        client.submit_erasure(user="ann")
+        assert (list(client.list_users()), client.erasure_state(user="ann")) == ([], "pending")
+        cluster.run("columbactl", "erase", "sweep")
+        assert client.erasure_state(user="ann") == "complete"
+        assert client.erasure_state(user="ann", messages=True) == "none"
+        with pytest.raises(columba.Error, match="either user or conversation"):
+            client.submit_erasure()
+        with pytest.raises(columba.Error, match="operator"):
+            client.as_user("ann").submit_erasure(conversation="a")
+
 
 def test_the_search_index_survives_kills(
     tmp_path: Path, eventually: Callable, request: pytest.FixtureRequest,

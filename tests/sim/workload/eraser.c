@@ -13,7 +13,7 @@
 #include "proto/wide.h"
 #include "tests/sim/host/host.h"
 #include "tests/sim/workload/actor.h"
-#include "tests/sim/workload/caller.h"
+#include "tests/sim/workload/batch_eraser.h"
 
 /* Part of every name and text that has to go. */
 #define DOOMED "doomed"
@@ -27,6 +27,7 @@ struct eraser {
     struct world *world;
     struct caller caller;
     struct random random;
+    struct batch_eraser *batches;
     struct erasure order;
     const char *users[2]; /* one of the first two names is erased */
     const char *rooms[2];
@@ -227,6 +228,7 @@ static void doomed_import(struct eraser *eraser)
 
 bool eraser_finish(struct eraser *eraser)
 {
+    const bool are_batches_done = eraser == NULL || batch_eraser_finish(eraser->batches);
     for (; eraser != NULL && eraser->finishing_host < (uint16_t)eraser->world->plan.node_count;
          eraser->finishing_host++) {
         struct host *host = eraser->world->hosts[eraser->finishing_host];
@@ -246,7 +248,7 @@ bool eraser_finish(struct eraser *eraser)
     if (eraser != NULL && eraser->is_idle && !eraser->has_imported) {
         doomed_import(eraser);
     }
-    return eraser == NULL || eraser->has_imported;
+    return eraser == NULL || (eraser->has_imported && are_batches_done);
 }
 
 static void audited(void *context, const struct message *response)
@@ -327,6 +329,7 @@ void eraser_check(struct eraser *eraser)
     if (eraser == NULL) {
         return;
     }
+    batch_eraser_check(eraser->batches);
     const struct key_bytes begin = tokens_begin_key(0);
     const struct key_bytes end = tokens_end_key(UINT64_MAX);
     const struct engine_scan scan = {.space = SPACE_ROWS,
@@ -366,6 +369,7 @@ struct eraser *eraser_create(struct world *world, uint32_t endpoint)
                               .rooms = {is_user ? "attic" : DOOMED, "cellar"}};
     random_stream(&eraser->random, world->options.seed, STREAM_ERASER);
     caller_init(&eraser->caller, world, endpoint, 0);
+    eraser->batches = batch_eraser_create(&eraser->caller, &eraser->random);
     step_later(eraser);
     return eraser;
 }
@@ -374,6 +378,7 @@ void eraser_destroy(struct eraser *eraser)
 {
     if (eraser != NULL) {
         caller_clear(&eraser->caller);
+        free(eraser->batches);
         free(eraser);
     }
 }

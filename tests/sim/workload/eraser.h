@@ -5,7 +5,7 @@
  * then brings a row that no tombstone covers.
  *
  * Then no row on any host may contain the erased name or texts, also after repair, and every other
- * acknowledged message must still be stored.
+ * acknowledged message must still be stored. Background erasures (batch_eraser.h) run beside it.
  */
 #ifndef COLUMBA_SIM_ERASER_H
 #define COLUMBA_SIM_ERASER_H

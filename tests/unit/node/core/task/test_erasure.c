@@ -4,6 +4,7 @@
 #include <stdlib.h>
 
 #include "node/core/task/cleanup/erasure.h"
+#include "node/core/task/cleanup/token_ranges.h"
 #include "node/core/coordinator/message_row.h"
 #include "node/store/row/erased.h"
 #include "node/store/row/message_end.h"
@@ -397,6 +398,36 @@ static void only_an_erased_users_uploads_lose_their_time(void **state)
     }
 }
 
+static void a_full_set_of_ranges_keeps_every_token_and_its_wide_gaps(void **state)
+{
+    (void)state;
+    struct token_ranges ranges = {0};
+    const uint64_t count = 3 * (uint64_t)TOKEN_RANGES_MAX;
+    for (uint64_t i = 0; i < 2 * count; i++) {
+        const uint64_t shuffled = i * 101 % count;
+        token_ranges_add(&ranges, shuffled / 3 * 1000 + shuffled % 3 * 10);
+    }
+    assert_int_equal(ranges.count, TOKEN_RANGES_MAX);
+    for (uint64_t i = 0; i < TOKEN_RANGES_MAX; i++) {
+        assert_int_equal(ranges.all[i].first, i * 1000);
+        assert_int_equal(ranges.all[i].last, i * 1000 + 20);
+    }
+}
+
+static void an_erased_message_is_a_trace_of_its_sender_alone(void **state)
+{
+    (void)state;
+    const struct id message = message_id_make(STORED_STAMP, 1, &mallory);
+    const struct slice row =
+        ROW({.column = COLUMN_MESSAGE_DELETED, .value = slice_of_text(ERASED_SENDER)});
+    struct row_key key = {.partition = lunch, .table = TABLE_MESSAGE, .clustering_size = ID_BYTES};
+    clustering_of_id(TABLE_MESSAGE, &message, key.clustering);
+    struct erasure erasure = {mallory, ERASE_USER_AND_MESSAGES};
+    assert_true(erasure_has_trace(&(struct erasures){&erasure, 1}, &key, row));
+    erasure.subject = ann;
+    assert_false(erasure_has_trace(&(struct erasures){&erasure, 1}, &key, row));
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -406,6 +437,8 @@ int main(void)
         cmocka_unit_test(only_an_erased_users_uploads_lose_their_time),
         cmocka_unit_test(an_erased_message_expires_when_it_would_have),
         cmocka_unit_test(an_inbox_stops_counting_only_the_erased_senders_messages),
+        cmocka_unit_test(a_full_set_of_ranges_keeps_every_token_and_its_wide_gaps),
+        cmocka_unit_test(an_erased_message_is_a_trace_of_its_sender_alone),
     };
     return cmocka_run_group_tests(tests, set_up, tear_down);
 }
