@@ -95,8 +95,6 @@
       "Delay before a slow read is retried speculatively on one more replica. If the other replica is slow too, as under overload, the delay grows to at most five times this value.") \
     X(DURATION, takeover_delay_ms, "takeover_delay", "5s", 100, 3600000, "",                        \
       "If a message's coordinator fails before it has delivered the message, a replica finishes the delivery. The first replica waits this long before it does so, the second twice as long, and so on. After the connection to a node is lost, the delay is 200 ms instead.") \
-    X(DURATION, erasure_delay_ms, "erasure_delay", "1h", 0, 30 * CONFIG_DAY_MS, "",                 \
-      "How long the oldest background erasure waits for others, before one sweep serves them all. Each sweep reads all data of their keyspaces, so raise it on large nodes. The shortest delay of any node applies.") \
     X(DURATION, hint_window_ms, "hints.window", "3h", 0, 30 * CONFIG_DAY_MS, "",                     \
       "How long hints are stored for a node that misses writes. After that, read repair and anti-entropy repair bring it up to date. 0: hinted handoff is disabled.") \
     X(BYTES, hint_bytes_max, "hints.node_max", "1GiB", 1 * MIB, 1024 * CONFIG_GIB, "",              \
@@ -148,6 +146,8 @@
     X(NUMBER, reader_threads, "reader_threads", "8", 1, 64, "",                                     \
       "Threads for reads that have to wait for the disk. Repair, streaming and cleanup have up to " \
       "four more, at a lower priority.")                                                            \
+    X(DURATION, erasure_delay_ms, "erasure_delay", "1h", 0, 30 * CONFIG_DAY_MS, "",                 \
+      "How long the oldest background erasure waits for others, before one sweep serves them all. Each sweep reads all data of their keyspaces, so raise it on large nodes. The shortest delay of any node applies.") \
     X(NUMBER, fanout_members_max, "fanout_members_max", "1024", 1, FANOUT_GROUP_MAX, "",            \
       "A conversation with more members than this is a large conversation (channel): its messages are not copied to each member's event log.") \
     X(TEXT, push_command, "push_command", "", 0, 4096, "",                                          \

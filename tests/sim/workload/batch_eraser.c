@@ -20,7 +20,7 @@
 #define ARCHIVE "archive"
 #define STEP_US 200000U
 #define DELAY_MS 2000U
-#define FAULTY_BYTES_PER_S (64U * KIB)
+#define SLOW_BYTES_PER_S (64U * KIB)
 
 enum script { MAKE_ARCHIVE, MAKE_ROOM, SEND, IMPORT, SUBMIT };
 
@@ -152,15 +152,26 @@ static void answer_take(struct batch_eraser *eraser, const struct erase_request 
     }
 }
 
+/* Restores and ring changes follow a calm, and are to find some hosts in the middle of a pass. */
+static bool is_held_back(const struct batch_eraser *eraser, const struct host *host,
+                         const struct erase_batch *batch)
+{
+    if (!eraser->world->is_calm || eraser->is_finishing || eraser->world->options.seed % 3 == 0) {
+        return false;
+    }
+    return host->index % 2 == 0 && batch->head.stage.phase == PHASE_SWEEP;
+}
+
 /* True: the host has nothing left to do. */
 static bool shell_play(struct batch_eraser *eraser, struct host *host)
 {
     struct erase *erase = erase_of(host->core);
     struct erase_batch *batch = erase_batch_configure(
-        host->core, DELAY_MS, eraser->world->is_calm ? 0 : FAULTY_BYTES_PER_S);
+        host->core, DELAY_MS, eraser->is_finishing ? 0 : SLOW_BYTES_PER_S);
     if (batch == NULL) {
         return false;
     }
+    batch->paused_until_ms = is_held_back(eraser, host, batch) ? UINT64_MAX : 0;
     if (batch->compaction == COMPACTION_DUE) {
         batch->compaction = COMPACTION_RUNNING;
         erase_batch_compacted(host->core, COLUMBA_OK);
