@@ -13,7 +13,7 @@
 #include "proto/wide.h"
 #include "tests/sim/host/host.h"
 #include "tests/sim/workload/actor.h"
-#include "tests/sim/workload/batch_eraser.h"
+#include "tests/sim/faults/batch_eraser.h"
 
 /* Part of every name and text that has to go. */
 #define DOOMED "doomed"

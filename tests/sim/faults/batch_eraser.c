@@ -1,4 +1,4 @@
-#include "tests/sim/workload/batch_eraser.h"
+#include "tests/sim/faults/batch_eraser.h"
 
 #include <stdio.h>
 #include <stdlib.h>
