@@ -17,7 +17,8 @@ set(library_parts columba_client_core columba_mls columba_trust columba_proto co
 # For unit tests, which reach what the library does not export.
 columba_library(columba_client
     FOLDERS calls calls/login files runtime
-        secure secure/attachments secure/device_lists secure/groups secure/messages secure/reports
+        secure secure/attachments secure/device_lists secure/groups secure/messages secure/recovery
+        secure/reports
         store store/archive store/chat store/database store/lists store/queue
         platform/linux platform/native platform/posix tunnel
     LIBS ${library_parts} columba_api)
@@ -172,7 +173,7 @@ if(COLUMBA_TESTS)
         target_link_options(test_store_timed PRIVATE -Wl,--wrap=${name})
     endforeach()
     foreach(name sodium_memzero crypto_sign_seed_keypair crypto_sign_ed25519_sk_to_curve25519
-            crypto_kdf_derive_from_key archive_file_key recovery_key_to_text file_block_open
+            crypto_kdf_derive_from_key archive_file_keys recovery_key_to_text file_block_open
             file_block_seal) # test_store_timed_secrets.c
         target_link_options(test_store_timed PRIVATE -Wl,--wrap=${name})
     endforeach()

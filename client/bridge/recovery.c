@@ -11,7 +11,9 @@ static void key_render(struct bridge_call *call, const struct input *input)
         (enum columba_error)columba_archive_key(call->bridge->store, key);
     if (code != COLUMBA_OK) {
         bridge_fail(call, code,
-                    code == ERR_NOT_FOUND ? "the device has no archive: create or join one" : NULL);
+                    code == ERR_NOT_FOUND
+                        ? "the device has no archive, or does not keep the recovery key"
+                        : NULL);
         return;
     }
     output_text(&call->result, "recoveryKey", key);
@@ -37,6 +39,12 @@ static void archive_sync(struct bridge_call *call, const struct input *input)
     bridge_await(call, columba_archive_sync(call->bridge->store, NULL), NULL);
 }
 
+static void key_forget(struct bridge_call *call, const struct input *input)
+{
+    (void)input;
+    bridge_await(call, columba_archive_forget_key(call->bridge->store, NULL), NULL);
+}
+
 static void archive_share(struct bridge_call *call, const struct input *input)
 {
     bridge_await(call, columba_archive_share(call->bridge->store, input->device.text, NULL), NULL);
@@ -56,6 +64,7 @@ static void archive_delete(struct bridge_call *call, const struct input *input)
 
 const struct bridge_method bridge_recovery[] = {
     {"archiveKey", "", key_render},
+    {"forgetArchiveKey", "", key_forget},
     {"createArchive", "", archive_begin},
     {"syncArchive", "", archive_sync},
     {"shareArchive", "device", archive_share},

@@ -265,6 +265,8 @@ void render_status(struct output *output, const struct columba_bridge *bridge)
     render_error(output, "error", status.error.code, status.error.text);
     output_open(output, "archive", '{');
     output_bool(output, "exists", archive.has_archive);
+    output_bool(output, "current", archive.is_current);
+    output_bool(output, "keepsKey", archive.keeps_key);
     output_bool(output, "loading", archive.is_loading);
     output_number(output, "loaded", archive.loaded);
     output_number(output, "unsaved", archive.unsaved);

@@ -489,7 +489,8 @@ COLUMBA_API enum columba_error_code columba_store_block(struct columba_store *st
 
 /* A store that has an archive saves the encrypted messages that it has opened or sent to the nodes,
  * sealed under a recovery key which they never see: by itself, every ten seconds, with their edits,
- * reactions and deletions. Whoever has the key reads them all (docs/how-to/encryption.md).
+ * reactions and deletions. Whoever has the key reads them all, and also what was sent to the device
+ * after it was lost (docs/how-to/encryption.md). The key stays valid when devices are removed.
  *
  * These calls need a store with the device's keys (INVALID), and go one at a time (IN_USE). They
  * take as long as they take: `call` is for each question to the nodes, whose errors are theirs, as
@@ -505,11 +506,14 @@ COLUMBA_API enum columba_error_code columba_store_block(struct columba_store *st
 COLUMBA_API struct columba_future *columba_archive_create(struct columba_store *store,
                                                           const struct columba_call *call);
 /* The recovery key, for the user to write down: COLUMBA_RECOVERY_KEY_TEXT_BYTES, which the caller
- * wipes. NOT_FOUND: the store has no archive. */
+ * wipes. NOT_FOUND: the store has no archive, or does not keep its key. */
 COLUMBA_API enum columba_error_code columba_archive_key(struct columba_store *store, char *out_key);
+/* Erases the recovery key from the store, which goes on saving and sharing without it. Once it is
+ * removed, such a device cannot read what is saved later. Needs no node. NOT_FOUND: no archive. */
+COLUMBA_API struct columba_future *columba_archive_forget_key(struct columba_store *store,
+                                                              const struct columba_call *call);
 /* Done when all that the store has now is saved. NOT_FOUND: it has no archive; WRONG_KEY: that was
- * deleted; NOT_ALLOWED: a device of the user was put out since it was created, so it can only be
- * loaded: create a new one; TOO_LARGE: a message was left out. */
+ * deleted; TOO_LARGE: a message was left out. */
 COLUMBA_API struct columba_future *columba_archive_sync(struct columba_store *store,
                                                         const struct columba_call *call);
 /* The same, and then leaves the key for another device of the user, which has a day to join.
@@ -541,7 +545,9 @@ struct columba_archive_status {
     /* Of the last call, or of what the store did by itself: tell the user unless it is retryable.
      */
     struct columba_error_info error;
-    uint64_t reserved[4]; /* for later versions */
+    bool is_current;      /* the recovery key restores all that this device has, or is sent */
+    bool keeps_key;       /* columba_archive_key has it */
+    uint64_t reserved[3]; /* for later versions */
 };
 
 COLUMBA_API void columba_archive_status_get(struct columba_store *store,

@@ -74,6 +74,8 @@
  *   store_session.c   for a store: the session that it reads, and notices for its application
  *   own_text.c   for a store: what the device sent before there was one
  *   handover.c   a secret for another device of the user
+ *
+ * recovery/ has the snapshots that a lost device leaves, and how another one reads with them.
  */
 #ifndef COLUMBA_CLIENT_SECURE_DEVICE_H
 #define COLUMBA_CLIENT_SECURE_DEVICE_H
@@ -179,6 +181,8 @@ struct task {
 typedef void (*answer_step)(struct device *device, const struct answer *answer);
 
 typedef void (*bytes_step)(struct device *device, struct slice bytes);
+/* False: it was not accepted, or the task is over. */
+typedef bool (*welcome_step)(struct device *device, struct slice welcome);
 typedef struct ask (*series_question)(struct device *device, size_t index);
 typedef void (*series_step)(struct device *device, size_t index, const struct answer *answer);
 
@@ -292,6 +296,11 @@ struct device {
     struct slice *places; /* keys of changes that may count */
     size_t place_count;
     size_t place;
+    struct slice invitee; /* the credential whose welcomes these are */
+    welcome_step welcomed;
+
+    struct snapshot *snapshot;   /* escrow.c */
+    struct mls_identity *reader; /* replay.c: whose group the draft is */
 
     /* people.c: */
     const struct identity *speaks_as; /* to the nodes; NULL: nobody is certified here */
@@ -536,6 +545,12 @@ void parts_sweep(struct device *device, uint64_t epoch, answer_step swept);
 /* Finds the group of the task's conversation: here, or by a welcome. device->group is NULL where
  * there is none for us; one that removed us can still read what was sent before. */
 void group_find(struct device *device, task_step found);
+/* Offers `take` a device's welcomes from that epoch on, until it accepts one. Then device->found.
+ */
+void welcomes_find(struct device *device, struct slice credential, uint64_t from,
+                   welcome_step take);
+/* Applies a commit to a group that is in no file. */
+enum mls_error group_copy_advance(struct mls_group *copy, struct slice commit);
 /* Sets `places` and `cursor` by a page whose keys end with those of changes, behind so many bytes.
  * False: the task has failed. */
 bool places_take(struct device *device, const struct columba_row_page *page, size_t before_bytes);

@@ -99,6 +99,12 @@ static const char *const migrations[] = {
            "ALTER TABLE texts ADD COLUMN proof BLOB;"
            /* known.c: device lists that a reset has replaced. */
            "CREATE TABLE replaced (name BLOB NOT NULL, roster BLOB NOT NULL)",
+    /* escrow.c. `snapshots` has each group's last renewal, and as owner 0 that of the packages. */
+    [15] = "ALTER TABLE owner ADD COLUMN escrow BLOB;"
+           "ALTER TABLE owner ADD COLUMN sequence INTEGER NOT NULL DEFAULT 0;"
+           "ALTER TABLE packages ADD COLUMN is_escrowed INTEGER NOT NULL DEFAULT 0;"
+           "CREATE TABLE snapshots (owner INTEGER PRIMARY KEY, sequence INTEGER NOT NULL,"
+           " at_s INTEGER NOT NULL, newest BLOB)",
 };
 
 static const struct file_format format = {

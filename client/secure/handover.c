@@ -16,16 +16,26 @@
 /* Time to walk to the other device; who steals one later finds nothing. */
 #define LIFETIME_S (24u * 3600u)
 
+static void secret_derive(const struct device *device, uint8_t *out)
+{
+    uint8_t public[crypto_sign_PUBLICKEYBYTES], signing[crypto_sign_SECRETKEYBYTES];
+    crypto_sign_seed_keypair(public, signing, mls_identity_seed(device->identity).data);
+    crypto_sign_ed25519_sk_to_curve25519(out, signing);
+    sodium_memzero(signing, sizeof(signing));
+}
+
+void handover_secret(const struct columba_secure *secure, uint8_t *out)
+{
+    secret_derive(secure->device, out);
+}
+
 /* Of our key and another device's, both as X25519. */
 static bool shared_derive(const struct device *device, struct slice other, uint8_t *out)
 {
-    uint8_t public[crypto_sign_PUBLICKEYBYTES], signing[crypto_sign_SECRETKEYBYTES];
-    uint8_t secret[crypto_box_SECRETKEYBYTES];
-    crypto_sign_seed_keypair(public, signing, mls_identity_seed(device->identity).data);
-    crypto_sign_ed25519_sk_to_curve25519(secret, signing);
+    uint8_t public[crypto_box_PUBLICKEYBYTES], secret[crypto_box_SECRETKEYBYTES];
+    secret_derive(device, secret);
     bool is_good = crypto_sign_ed25519_pk_to_curve25519(public, other.data) == 0 &&
                    crypto_box_beforenm(out, public, secret) == 0;
-    sodium_memzero(signing, sizeof(signing));
     sodium_memzero(secret, sizeof(secret));
     return is_good;
 }
@@ -60,12 +70,35 @@ static uint64_t generation_of(const struct roster *roster)
     return begun_ms << 16 | (came - roster->device_count);
 }
 
+static void devices_fill(struct device *device, const struct roster *roster)
+{
+    struct own_devices *out = container_of(device_task(device), struct job, task)->context;
+    if (out == NULL) {
+        return;
+    }
+    out->count = 0;
+    out->generation = generation_of(roster);
+    out->is_listed = device->is_listed;
+    memcpy(out->hash, roster->hash, sizeof(out->hash));
+    for (size_t i = 0; i < roster->device_count; i++) {
+        uint8_t *key = out->keys[out->count];
+        if (crypto_sign_ed25519_pk_to_curve25519(key, roster->devices[i].key.data) != 0) {
+            continue;
+        }
+        out->count++;
+        if (slice_equal(roster->devices[i].name, slice_of_text(out->name))) {
+            memcpy(out->named_key, key, sizeof(out->named_key));
+        }
+    }
+}
+
 static void generation_entered(struct device *device)
 {
     struct known own;
     if (known_read(device, slice_of_text(device->user), &own)) {
         if (future_of(device) != NULL) {
             future_of(device)->stamp = generation_of(&own.roster);
+            devices_fill(device, &own.roster);
         }
         task_finish(device);
     }
@@ -194,9 +227,27 @@ static void take_begin(struct device *device)
 
 /* ---- calls ---- */
 
-static void handover_done(struct task *task, const struct columba_error_info *error)
+void job_finish(struct task *task, const struct columba_error_info *error)
 {
     job_end(container_of(task, struct job, task), error);
+}
+
+struct columba_future *job_call(struct columba_secure *secure, task_step step,
+                                void (*done)(struct task *, const struct columba_error_info *),
+                                void *context, const struct columba_call *call)
+{
+    struct columba_future *future = call_begin_own(secure->client, call);
+    if (call_is_begun(future)) {
+        struct job *job = job_new(secure, step, done);
+        if (job != NULL) {
+            job->context = context;
+            job_wait(future, job);
+            job_begin(job);
+        } else {
+            job_refuse(job, future);
+        }
+    }
+    return call_end(future);
 }
 
 static bool job_fill(struct job *job, const char *device, const char *text)
@@ -214,7 +265,7 @@ static struct columba_future *handover_call(struct columba_secure *secure, task_
 {
     struct columba_future *future = call_begin_own(secure->client, call);
     if (call_is_begun(future)) {
-        struct job *job = job_new(secure, step, handover_done);
+        struct job *job = job_new(secure, step, job_finish);
         if (job != NULL && job_fill(job, device, text)) {
             job_wait(future, job);
             job_begin(job);
@@ -228,7 +279,13 @@ static struct columba_future *handover_call(struct columba_secure *secure, task_
 struct columba_future *handover_generation(struct columba_secure *secure,
                                            const struct columba_call *call)
 {
-    return handover_call(secure, generation_begin, "", "", call);
+    return handover_devices(secure, NULL, call);
+}
+
+struct columba_future *handover_devices(struct columba_secure *secure, struct own_devices *out,
+                                        const struct columba_call *call)
+{
+    return job_call(secure, generation_begin, job_finish, out, call);
 }
 
 struct columba_future *handover_give(struct columba_secure *secure, const char *device,

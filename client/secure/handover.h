@@ -3,8 +3,26 @@
 #define COLUMBA_CLIENT_SECURE_HANDOVER_H
 
 #include "client/runtime/library.h"
+#include "client/secure/device_lists/roster.h"
 
-#define HANDOVER_MAX_BYTES 128u
+#define HANDOVER_MAX_BYTES 384u
+
+/* The user's device list. Its keys are X25519. */
+struct own_devices {
+    char name[COLUMBA_NAME_MAX_BYTES + 1]; /* the caller may set this … */
+    uint8_t named_key[ROSTER_KEY_BYTES]; /* … to get this; untouched if there is no such device */
+    uint8_t keys[ROSTER_DEVICES_MAX][ROSTER_KEY_BYTES];
+    size_t count;
+    uint8_t hash[ROSTER_HASH_BYTES];
+    uint64_t generation; /* as of handover_generation */
+    bool is_listed;      /* this device is */
+};
+
+/* `out` lives as long as the future. */
+struct columba_future *handover_devices(struct columba_secure *secure, struct own_devices *out,
+                                        const struct columba_call *call);
+/* This device's secret X25519 key, which the caller wipes. */
+void handover_secret(const struct columba_secure *secure, uint8_t *out);
 
 /* future->stamp: a number that changes whenever a device of the user is put out, and only then. */
 struct columba_future *handover_generation(struct columba_secure *secure,

@@ -55,6 +55,7 @@ struct job {
     struct columba_future *future; /* NULL: nobody waits for it */
     uint64_t page;        /* of a message: the session's page that it came with, by its number */
     struct slice *opened; /* of secure_open_content */
+    void *context;        /* of job_call; valid only while there is a future */
     bool is_begun;
     uint32_t moves;       /* of a late message */
     uint64_t moved_to_ms; /* from the last TOO_LATE */
@@ -82,7 +83,15 @@ void job_end(struct job *job, const struct columba_error_info *error);
 /* The job is not, and neither is the future: for want of memory, as one sentence. */
 void job_refuse(struct job *job, struct columba_future *future);
 
+/* handover.c: a call that is one job, and the `done` that just ends it. */
+struct columba_future *job_call(struct columba_secure *secure, task_step step,
+                                void (*done)(struct task *, const struct columba_error_info *),
+                                void *context, const struct columba_call *call);
+void job_finish(struct task *task, const struct columba_error_info *error);
+
 /* question.c: */
+/* As ask.renews_time. */
+void time_renew(struct columba_secure *secure);
 void questions_init(struct columba_secure *secure);
 void questions_clear(struct columba_secure *secure);
 /* Asks what the device wants to know, unless that is on its way. */

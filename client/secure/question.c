@@ -70,7 +70,7 @@ static struct columba_future *ask_call(struct columba_client *client, const stru
 
 /* Work for a thousand devices that ran out of time would begin anew, use up more of their key
  * packages, and run out again. So it has time for as long as it gets on. */
-static void time_renew(struct columba_secure *secure)
+void time_renew(struct columba_secure *secure)
 {
     const struct job *job = container_of(device_task(secure->device), struct job, task);
     uint64_t deadline_ms = library_now(secure->client) + secure->client->timeout_ms;

@@ -113,6 +113,8 @@ void draft_drop(struct device *device)
 void task_release(struct device *device)
 {
     draft_drop(device);
+    mls_identity_destroy(device->reader);
+    device->reader = NULL;
     mls_commit_bundle_clear(&device->bundle);
     device->step = (struct trail_step){.key = {0}};
     free(device->gathered);

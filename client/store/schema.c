@@ -146,6 +146,15 @@ static const char *const migrations[] = {
            " PRIMARY KEY (event, name)) WITHOUT ROWID;"
            "CREATE TRIGGER story_trimmed AFTER DELETE ON story"
            " BEGIN DELETE FROM story_user WHERE event = old.number; END",
+    /* archive_file.h and missed.h. `key` is empty once it is forgotten. */
+    [12] = "ALTER TABLE archive ADD COLUMN shared BLOB;"
+           "ALTER TABLE archive ADD COLUMN secret BLOB;"
+           "ALTER TABLE archive ADD COLUMN recovery INTEGER NOT NULL DEFAULT 0;"
+           "ALTER TABLE conversation ADD COLUMN gathered_ms INTEGER NOT NULL DEFAULT 0;"
+           "CREATE TABLE entry_key (id BLOB PRIMARY KEY, key BLOB NOT NULL);"
+           "CREATE TABLE missed (conversation BLOB NOT NULL, position BLOB NOT NULL,"
+           " sealed BLOB NOT NULL, detail INTEGER NOT NULL, is_wanted INTEGER NOT NULL,"
+           " PRIMARY KEY (conversation, position))",
 };
 
 const struct file_format schema_format = {

@@ -2,7 +2,7 @@
 #include <sodium.h>
 
 #include "base/assert.h"
-#include "client/store/archive/archive_entry.h"
+#include "tests/unit/client/store/first_entries.h"
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);
 
@@ -14,13 +14,13 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
     struct arena arena;
     COLUMBA_ASSERT(sodium_init() >= 0);
     arena_init(&arena, memory_system(), 16u * MIB);
-    COLUMBA_ASSERT(archive_entry_open(&key, slice_of_text("place"), bytes, &arena, &entry) !=
+    COLUMBA_ASSERT(first_entry_open(&key, slice_of_text("place"), bytes, &arena, &entry) !=
                    COLUMBA_OK);
     if (archive_entry_decode(bytes, &arena, &entry) == COLUMBA_OK) {
-        const struct id place = archive_entry_place(&key, &entry);
-        const struct slice sealed = archive_entry_seal(&key, &entry, &arena);
-        COLUMBA_ASSERT(archive_entry_open(&key, slice_of(place.bytes, ID_BYTES), sealed, &arena,
-                                          &again) == COLUMBA_OK);
+        const struct id place = first_entry_place(&key, &entry);
+        const struct slice sealed = first_entry_seal(&key, &entry, &arena);
+        COLUMBA_ASSERT(first_entry_open(&key, slice_of(place.bytes, ID_BYTES), sealed, &arena,
+                                        &again) == COLUMBA_OK);
         COLUMBA_ASSERT(slice_equal(entry.row.content, again.row.content));
     }
     arena_clear(&arena);

@@ -6,7 +6,7 @@
 #include "base/cursor.h"
 #include "client/files/attachment.h"
 #include "client/secure/device_lists/roster.h"
-#include "client/store/archive/archive_entry.h"
+#include "tests/unit/client/store/first_entries.h"
 #include "client/store/database/file_key.h"
 #include "tests/fuzz/seed.h"
 #include "tests/unit/support/trust_cast.h"
@@ -30,7 +30,7 @@ static void seeds_of_archives(void)
     writer_sized(&writer, name);
     writer_sized(&writer, row_encode(&entry.row, &arena));
     seed("archive_entry", writer_done(&writer));
-    seed("archive_entry", archive_entry_seal(&(struct recovery_key){{1}}, &entry, &arena));
+    seed("archive_entry", first_entry_seal(&(struct recovery_key){{1}}, &entry, &arena));
     arena_clear(&arena);
 }
 

@@ -68,7 +68,11 @@ def test_a_second_device_and_the_archive(cluster, eventually):
     phone, max_ = cluster.device("lee", "phone"), cluster.device("max")
     max_.send("earlier", to_user="lee")
     conversation = phone.receive(60).conversation
+    assert not phone.archive_is_current()
     key = phone.create_archive()
+    phone.forget_archive_key()
+    phone.sync_archive()
+    eventually(phone.archive_is_current)
     laptop = cluster.device("lee", "laptop")
     assert not laptop.person().linked
     phone.link("laptop", laptop.person().digits)

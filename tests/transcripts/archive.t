@@ -20,7 +20,7 @@ The recovery key is printed when it is made, and again when it is asked for.
   columba: keep this recovery key away from your devices: anyone who has it can read your history, and it cannot be re-created
   $ command columba archive key ann | cmp - key
   $ columba archive key ann --format json | sed "s/$(<key)/<the key>/"
-  {"archive":true,"loaded":0,"unsaved":0,"recovery_key":"<the key>"}
+  {"archive":true,"loaded":0,"unsaved":0,"current":true,"recovery_key":"<the key>"}
   $ columba archive sync ann
   messages loaded: 0, still to be saved: 0
 
@@ -54,7 +54,15 @@ A linked one needs no key, once it is shared with it.
   $ columba archive share ann tablet
   messages loaded: 0, still to be saved: 0
   $ columba archive join ann -d tablet --format json
-  {"archive":true,"loaded":3,"unsaved":0}
+  {"archive":true,"loaded":3,"unsaved":0,"current":true}
+
+A device goes on saving after it has erased the key.
+
+  $ quietly columba archive forget-key ann --device new --store new; new key
+  ! columba: *new: it does not keep the recovery key: if that is lost, create a new archive (glob)
+  [2]
+  $ new sync
+  messages loaded: 3, still to be saved: 0
 
 A search finds messages that have all words, the newest first; what was not encrypted among others
 that are says so.
@@ -104,7 +112,7 @@ An earlier archive is deleted by its key, the present one without.
   ! columba: saving to the archive: WRONG_KEY: the user has no archive with this recovery key: it is mistyped, or the archive was deleted
   [2]
   $ columba archive delete ann --format json
-  {"archive":false,"loaded":0,"unsaved":0}
+  {"archive":false,"loaded":0,"unsaved":0,"current":false}
   $ columba archive delete ann
   ! columba: deleting the archive: NOT_FOUND: this device has no archive: create or join one
   [2]
@@ -114,7 +122,7 @@ An archive is not made with a key of one's own, which would be found out when it
 
   $ columba archive create ann --recovery-key-file key
   ! columba: --recovery-key-file applies only to recover, join and delete
-  ! usage: columba archive create|key|sync|join|recover|delete USER
+  ! usage: columba archive create|key|forget-key|sync|join|recover|delete USER
   !        columba archive share USER DEVICE
   !        columba --help lists commands and options
   [1]

@@ -324,11 +324,12 @@ const struct tool_command command_table[] = {
         .name = "archive",
         .run = archive_command,
         .summary = "keep encrypted chat history for your other devices",
-        .usage = "create|key|sync|join|recover|delete USER\n"
+        .usage = "create|key|forget-key|sync|join|recover|delete USER\n"
                  "share USER DEVICE",
         .text = "Manages an encrypted copy of the history of 'columba chat', stored on the nodes.\n"
                 "'create' starts an archive and prints its recovery key; 'key' prints that key "
-                "again. 'sync' uploads the messages that the archive lacks. 'share' gives a linked "
+                "again, until 'forget-key' erases it from the device. "
+                "'sync' uploads the messages that the archive lacks. 'share' gives a linked "
                 "device access, and 'join' loads the archive there. 'recover' loads it with the "
                 "recovery key. 'delete' deletes it.",
         .examples = "columba archive create ann",

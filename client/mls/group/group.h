@@ -25,6 +25,7 @@ struct mls_identity {
     struct mls_buffer basic_identity;
     uint16_t supported[MLS_SUPPORTED_MAX]; /* extensions beside the default ones */
     size_t supported_count;
+    bool is_reader; /* support.h */
 };
 
 struct mls_key_package {

@@ -1,5 +1,7 @@
 #include <sodium.h>
 
+#include "base/assert.h"
+#include "client/mls/group/support.h"
 #include "client/mls/tree/extension.h"
 #include "client/mls/group/group.h"
 
@@ -54,6 +56,21 @@ enum mls_error mls_identity_create(const struct mls_environment *environment, ui
     enum mls_error error = mls_identity_load(&filled, suite_id, basic_identity,
                                              slice_of(seed, suite->signature_seed_bytes), out);
     sodium_memzero(seed, sizeof(seed));
+    return error;
+}
+
+enum mls_error mls_identity_create_reader(const struct mls_identity *like,
+                                          struct slice basic_identity, struct slice signature_key,
+                                          struct mls_identity **out)
+{
+    COLUMBA_ASSERT(signature_key.size == like->suite->signature_public_bytes);
+    const enum mls_error error =
+        mls_identity_create(&like->environment, like->suite->id, basic_identity, out);
+    if (error == MLS_OK) {
+        memcpy((*out)->public_key, signature_key.data, signature_key.size);
+        (*out)->environment.now_s = NULL;
+        (*out)->is_reader = true;
+    }
     return error;
 }
 

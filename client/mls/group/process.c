@@ -170,7 +170,9 @@ static enum mls_error open_sealed(struct incoming *in, const struct mls_private_
     if (!mls_group_find_signer(group, in->epoch, sender.leaf, &credential)) {
         return MLS_ERR_NOT_A_MEMBER;
     }
-    if (sender.leaf == in->epoch->own_leaf) {
+    const bool reads_own =
+        group->identity->is_reader && view->content_type == MLS_CONTENT_APPLICATION;
+    if (sender.leaf == in->epoch->own_leaf && !reads_own) {
         return own_message(view->content_type);
     }
     if (!group->environment.policy.takes_removed_senders &&

@@ -41,7 +41,8 @@ set(host_wasm files/wasm platform/wasm bridge)
 set(host_windows ${native} platform/windows bridge)
 set(host_macos ${native} platform/posix platform/apple bridge)
 set(folders core runtime calls calls/login files ${host_${SYSTEM}}
-    secure secure/attachments secure/device_lists secure/groups secure/messages secure/reports
+    secure secure/attachments secure/device_lists secure/groups secure/messages secure/recovery
+    secure/reports
     store store/archive store/chat store/database store/lists store/queue)
 list(TRANSFORM folders PREPEND client/)
 columba_part(columba_mls STATIC

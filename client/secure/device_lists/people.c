@@ -3,6 +3,7 @@
 
 #include "client/secure/device.h"
 #include "client/secure/device_lists/known.h"
+#include "client/secure/recovery/escrow.h"
 #include "client/secure/refusal.h"
 
 /* A register of the user's own: proto/sharing.h. Its name has the user's id, as names of users may
@@ -340,7 +341,9 @@ static void unlink_entered(struct device *device)
     }
     struct slice name = slice_of_text(device_task(device)->members[0]);
     const struct roster_act *listed = roster_find(&known.roster, name);
-    if (listed != NULL) {
+    /* Nobody encrypts for a user without devices. So the last one stays, for its snapshots. */
+    const bool stays = known.roster.device_count == 1 && escrow_is_complete(device);
+    if (listed != NULL && !stays) {
         act_offer(device, &known.roster, ROSTER_REMOVE, name, listed->key, task_finish);
     } else if (was_ever_in(&known.roster, name)) {
         task_finish(device);

@@ -9,6 +9,7 @@
 #include "client/secure/device.h"
 #include "client/secure/file.h"
 #include "client/secure/device_lists/known.h"
+#include "client/secure/recovery/escrow.h"
 #include "client/secure/refusal.h"
 #include "client/secure/groups/trail.h"
 
@@ -115,16 +116,16 @@ static void info_written(struct device *device, struct slice info)
                                              .value = welcome.data,
                                              .value_bytes = welcome.size,
                                              .lifetime_s = WELCOME_LIFETIME_S};
-    device_ask(device,
-               &(struct ask){.type = ASK_PUT,
-                             .of.write = {.table = "mls changes",
-                                          .partition = device->conversation.bytes,
-                                          .partition_bytes = ID_BYTES,
-                                          .row = key,
-                                          .row_bytes = CHANGE_KEY_BYTES,
-                                          .columns = columns,
-                                          .column_count = welcome.size > 0 ? 3 : 2}},
-               change_put);
+    escrow_then_ask(device, (device->draft != NULL ? device->draft : device->group)->mls,
+                    &(struct ask){.type = ASK_PUT,
+                                  .of.write = {.table = "mls changes",
+                                               .partition = device->conversation.bytes,
+                                               .partition_bytes = ID_BYTES,
+                                               .row = key,
+                                               .row_bytes = CHANGE_KEY_BYTES,
+                                               .columns = columns,
+                                               .column_count = welcome.size > 0 ? 3 : 2}},
+                    change_put);
 }
 
 static void welcome_written(struct device *device, struct slice welcome)

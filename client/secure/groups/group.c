@@ -80,7 +80,7 @@ static bool welcome_take(struct device *device, struct slice welcome)
 
 static void welcome_read(struct device *device, struct slice welcome)
 {
-    if (welcome_take(device, welcome)) {
+    if (device->welcomed(device, welcome)) {
         device->found(device);
     } else if (!device->is_over) {
         place_skip(device);
@@ -163,8 +163,8 @@ static void welcomes_scan(struct device *device)
     device_ask(device,
                &(struct ask){.type = ASK_SCAN,
                              .of.range = {.table = "mls welcomes",
-                                          .partition = device->credential,
-                                          .partition_bytes = device->credential_size,
+                                          .partition = device->invitee.data,
+                                          .partition_bytes = device->invitee.size,
                                           .from = device->from,
                                           .from_bytes = sizeof(device->from),
                                           .to = device->to,
@@ -175,17 +175,25 @@ static void welcomes_scan(struct device *device)
                welcomes_told);
 }
 
-/* The oldest one that can be taken: whoever was let in, removed and let in again reads all that was
- * sent while it was in. Of a group that has removed us only what came later invites us anew. */
-static void welcomes_look(struct device *device)
+void welcomes_find(struct device *device, struct slice credential, uint64_t from, welcome_step take)
 {
-    uint64_t from = device->group == NULL ? 0 : mls_group_epoch(device->group->mls);
+    device->invitee = credential;
+    device->welcomed = take;
     memcpy(device->from, device->conversation.bytes, ID_BYTES);
     memcpy(device->to, device->conversation.bytes, ID_BYTES);
     bytes_put_u64_be(device->from + ID_BYTES, from);
     bytes_put_u64_be(device->to + ID_BYTES, UINT64_MAX);
     device->cursor = slice_of(NULL, 0);
     welcomes_scan(device);
+}
+
+/* The oldest one that can be taken: whoever was let in, removed and let in again reads all that was
+ * sent while it was in. Of a group that has removed us only what came later invites us anew. */
+static void welcomes_look(struct device *device)
+{
+    uint64_t from = device->group == NULL ? 0 : mls_group_epoch(device->group->mls);
+    welcomes_find(device, slice_of(device->credential, device->credential_size), from,
+                  welcome_take);
 }
 
 /* Of a group that has removed us only what came before it is readable, and a new one takes its
@@ -427,14 +435,11 @@ static void trial_end(struct device *device, enum mls_error error)
     }
 }
 
-/* Of what lies behind a commit that shuts us out the copy can tell nothing. */
-static void trial_read(struct device *device, struct slice commit)
+enum mls_error group_copy_advance(struct mls_group *copy, struct slice commit)
 {
-    struct mls_group *copy = device->draft->mls;
     struct mls_event event;
     if (!sealed_is(commit, MLS_IS_COMMIT)) {
-        trial_end(device, MLS_ERR_FUTURE_EPOCH);
-        return;
+        return MLS_ERR_FUTURE_EPOCH;
     }
     rules_set(copy);
     enum mls_error error = mls_group_process(copy, commit, &event);
@@ -443,6 +448,14 @@ static void trial_read(struct device *device, struct slice commit)
     if (error == MLS_OK) {
         error = mls_group_merge(copy, is_own ? MLS_STAGED_OWN : MLS_STAGED_RECEIVED);
     }
+    return error;
+}
+
+/* Of what lies behind a commit that shuts us out the copy can tell nothing. */
+static void trial_read(struct device *device, struct slice commit)
+{
+    struct mls_group *copy = device->draft->mls;
+    const enum mls_error error = group_copy_advance(copy, commit);
     if (error == MLS_OK && mls_group_is_active(copy)) {
         trial_next(device);
     } else {

@@ -5,6 +5,7 @@
 #include "client/secure/device.h"
 #include "client/secure/file.h"
 #include "client/secure/device_lists/known.h"
+#include "client/secure/recovery/escrow.h"
 #include "client/secure/refusal.h"
 #include "client/secure/groups/trail.h"
 
@@ -85,17 +86,17 @@ static void batch_publish(struct device *device, uint64_t batch)
     }
     bytes_put_u64_be(row, batch);
     device->claim = batch;
-    device_ask(device,
-               &(struct ask){.type = ASK_PUT,
-                             .of.write = {.table = "mls packages",
-                                          .partition = device->credential,
-                                          .partition_bytes = device->credential_size,
-                                          .row = row,
-                                          .row_bytes = 8,
-                                          .columns = columns,
-                                          .column_count = BATCH,
-                                          .replaces = true}},
-               batch_published);
+    escrow_then_ask(device, NULL,
+                    &(struct ask){.type = ASK_PUT,
+                                  .of.write = {.table = "mls packages",
+                                               .partition = device->credential,
+                                               .partition_bytes = device->credential_size,
+                                               .row = row,
+                                               .row_bytes = 8,
+                                               .columns = columns,
+                                               .column_count = BATCH,
+                                               .replaces = true}},
+                    batch_published);
 }
 
 static void claims_told(struct device *device, const struct answer *answer)
@@ -164,16 +165,16 @@ static void package_publish(struct device *device)
         .name = "device", .value = device->name, .value_bytes = strlen(device->name)};
     columns[1] = (struct columba_row_column){
         .name = "package", .value = message.data, .value_bytes = message.size};
-    device_ask(device,
-               &(struct ask){.type = ASK_PUT,
-                             .of.write = {.table = "mls devices",
-                                          .partition = device->user,
-                                          .partition_bytes = strlen(device->user),
-                                          .row = row.data,
-                                          .row_bytes = row.size,
-                                          .columns = columns,
-                                          .column_count = 2}},
-               device_published);
+    escrow_then_ask(device, NULL,
+                    &(struct ask){.type = ASK_PUT,
+                                  .of.write = {.table = "mls devices",
+                                               .partition = device->user,
+                                               .partition_bytes = strlen(device->user),
+                                               .row = row.data,
+                                               .row_bytes = row.size,
+                                               .columns = columns,
+                                               .column_count = 2}},
+                    device_published);
 }
 
 static void file_checked(struct device *device)

@@ -10,183 +10,17 @@
 #include <stdio.h>
 #include <stdlib.h>
 
-#include "client/secure/handover.h"
-#include "client/store/archive/archive_file.h"
+#include "client/secure/job.h"
+#include "client/store/archive/archive_run.h"
 
 #define TABLE "mls history"
-#define FORMAT "1"
+#define FORMAT "2"
+/* While all entries have the first entry key, every release can read and write the archive. */
+#define FORMAT_UNROTATED "1"
 #define HEAD "" /* its one zero byte comes before all places */
-/* Under way at once: enough to share the nodes' syncs, too few to hold up a chat. */
-#define WRITES_MAX 32u
-/* One transaction, during which nothing else happens. */
-#define PAGE_ROWS 200u
 /* A run asks for the head and the user's devices: not for every message. */
 #define LOOK_FIRST_MS 1000u
 #define LOOK_EACH_MS 10000u
-
-typedef void (*archive_step)(struct archive *archive);
-typedef void (*archive_heard)(struct archive *archive, const struct columba_future *answer);
-
-struct archive {
-    struct columba_store *store;
-    struct alarm alarm;
-    struct arena arena;              /* of one entry */
-    struct columba_error_info error; /* of the last run */
-    struct run {
-        const archive_step *steps;     /* that are left; NULL: there is no run */
-        struct columba_future *future; /* NULL: nobody waits */
-        struct columba_call call;
-        struct columba_future *asking[WRITES_MAX];
-        size_t asking_count;
-        archive_heard heard; /* the last of their answers */
-        struct recovery_key key;
-        uint8_t partition[COLUMBA_NAME_MAX_BYTES + 1 + ID_BYTES];
-        char device[COLUMBA_NAME_MAX_BYTES + 1]; /* to share with */
-        uint64_t saved;                          /* unsaved messages, by number: up to here … */
-        uint64_t last;                           /* … of these */
-        uint64_t too_large;
-    } run;
-};
-
-/* ---- runs ---- */
-
-static void run_drop(struct archive *archive)
-{
-    for (size_t i = 0; i < archive->run.asking_count; i++) {
-        columba_future_destroy(archive->run.asking[i]);
-    }
-    sodium_memzero(&archive->run, sizeof(archive->run));
-    arena_clear(&archive->arena);
-}
-
-static void run_end(struct archive *archive, const struct columba_error_info *error)
-{
-    struct columba_future *future = archive->run.future;
-    archive->error = *error;
-    run_drop(archive);
-    store_changed(archive->store);
-    if (future != NULL) {
-        future->left = NULL;
-        future->error = archive->error;
-        future_done(future);
-    }
-}
-
-static void run_fail(struct archive *archive, enum columba_error code, const char *text)
-{
-    struct columba_error_info error;
-    error_fill(&error, code, "%s", text);
-    run_end(archive, &error);
-}
-
-static void run_done(struct archive *archive)
-{
-    run_end(archive, &(struct columba_error_info){.code = COLUMBA_ERROR_OK});
-}
-
-static void run_next(struct archive *archive)
-{
-    (*archive->run.steps++)(archive);
-}
-
-static void went_well(struct archive *archive, const struct columba_future *answer)
-{
-    (void)answer;
-    run_next(archive);
-}
-
-static void answered(struct columba_future *answer, void *user)
-{
-    struct archive *archive = user;
-    struct run *run = &archive->run;
-    for (size_t i = 0; i < run->asking_count; i++) {
-        if (run->asking[i] == answer) {
-            run->asking[i] = run->asking[--run->asking_count];
-        }
-    }
-    /* A message that fits into no row must not hold up those behind it. */
-    bool is_skipped = answer->error.code == COLUMBA_ERROR_TOO_LARGE && run->saved > 0;
-    run->too_large += is_skipped;
-    if (answer->client == NULL) {
-        /* The client was destroyed, and all futures have ended. */
-    } else if (answer->error.code != COLUMBA_ERROR_OK && !is_skipped) {
-        run_end(archive, &answer->error);
-    } else if (run->asking_count == 0) {
-        run->heard(archive, answer);
-    }
-    columba_future_destroy(answer);
-}
-
-/* False: the run has failed. */
-static bool run_ask(struct archive *archive, struct columba_future *question, archive_heard heard)
-{
-    if (question == NULL) {
-        run_fail(archive, ERR_NO_MEMORY, error_text(ERR_NO_MEMORY));
-        return false;
-    }
-    archive->run.asking[archive->run.asking_count++] = question;
-    archive->run.heard = heard;
-    columba_future_set_callback(question, answered, archive);
-    return true;
-}
-
-static struct database *file_begin(struct archive *archive, enum database_use use)
-{
-    database_begin(&archive->store->database, use);
-    return &archive->store->database;
-}
-
-/* False: the run has failed. */
-static bool file_end(struct archive *archive)
-{
-    struct database *database = &archive->store->database;
-    if (database_end(database) != COLUMBA_OK) {
-        run_fail(archive, database->error, database->text);
-        return false;
-    }
-    return true;
-}
-
-/* ---- rows ---- */
-
-static struct columba_row_range range_of(struct archive *archive)
-{
-    const struct id id = recovery_key_partition(&archive->run.key);
-    size_t size = strlen(archive->store->user) + 1;
-    memcpy(archive->run.partition, archive->store->user, size);
-    memcpy(archive->run.partition + size, id.bytes, ID_BYTES);
-    return (struct columba_row_range){
-        .table = TABLE, .partition = archive->run.partition, .partition_bytes = size + ID_BYTES};
-}
-
-static struct columba_row_write write_of(struct archive *archive, struct slice row)
-{
-    const struct columba_row_range range = range_of(archive);
-    return (struct columba_row_write){.table = TABLE,
-                                      .partition = range.partition,
-                                      .partition_bytes = range.partition_bytes,
-                                      .row = row.data,
-                                      .row_bytes = row.size};
-}
-
-/* A long text and its edit are more than one column takes. */
-static struct columba_future *value_put(struct archive *archive, struct slice row,
-                                        struct slice value, uint32_t lifetime_s)
-{
-    size_t first =
-        value.size < COLUMBA_ROW_VALUE_MAX_BYTES ? value.size : COLUMBA_ROW_VALUE_MAX_BYTES;
-    const struct columba_row_column columns[] = {
-        {.name = "1", .value = value.data, .value_bytes = first, .lifetime_s = lifetime_s},
-        {.name = "2",
-         .value = value.data + first,
-         .value_bytes = value.size - first,
-         .lifetime_s = lifetime_s}};
-    struct columba_row_write write = write_of(archive, row);
-    write.columns = columns;
-    write.column_count = first < value.size ? 2 : 1;
-    write.replaces = true;
-    return columba_row_put(archive->store->client, &write, &archive->run.call);
-}
 
 /* ERR_CORRUPT: more than two columns take. No row can use up the arena, and so stop a load. */
 static enum columba_error value_take(const struct columba_row *row, struct arena *arena,
@@ -215,8 +49,8 @@ static enum columba_error value_take(const struct columba_row *row, struct arena
 
 static void key_read(struct archive *archive)
 {
-    bool has_key = archive_file_key(file_begin(archive, DATABASE_READ), &archive->run.key);
-    if (!file_end(archive)) {
+    bool has_key = archive_file_keys(run_file_begin(archive, DATABASE_READ), &archive->run.keys);
+    if (!run_file_end(archive)) {
         return;
     }
     if (has_key) {
@@ -228,7 +62,8 @@ static void key_read(struct archive *archive)
 
 static void key_parse(struct archive *archive, const char *text)
 {
-    if (recovery_key_from_text(text, &archive->run.key)) {
+    if (recovery_key_from_text(text, &archive->run.keys.recovery)) {
+        archive_keys_derive(&archive->run.keys);
         run_next(archive);
     } else {
         run_fail(archive, ERR_INVALID, "not a recovery key: expected 64 digits, 0-9 and a-f");
@@ -237,7 +72,8 @@ static void key_parse(struct archive *archive, const char *text)
 
 static void key_made(struct archive *archive, const struct columba_future *answer)
 {
-    recovery_key_make(answer->stamp, &archive->run.key);
+    recovery_key_make(answer->stamp, &archive->run.keys.recovery);
+    archive_keys_derive(&archive->run.keys);
     run_next(archive);
 }
 
@@ -248,7 +84,15 @@ static void key_make(struct archive *archive)
 
 static void key_taken(struct archive *archive, const struct columba_future *answer)
 {
-    key_parse(archive, answer->secret);
+    struct shared_keys *shared = &archive->run.keys.shared;
+    const size_t digits = strlen(answer->secret);
+    if (digits == 2 * sizeof(*shared) &&
+        sodium_hex2bin((uint8_t *)shared, sizeof(*shared), answer->secret, digits, NULL, NULL,
+                       NULL) == 0) {
+        run_next(archive);
+    } else {
+        key_parse(archive, answer->secret);
+    }
 }
 
 static void key_take(struct archive *archive)
@@ -259,25 +103,31 @@ static void key_take(struct archive *archive)
 static void key_give(struct archive *archive)
 {
     struct run *run = &archive->run;
-    char text[COLUMBA_RECOVERY_KEY_TEXT_BYTES];
-    recovery_key_to_text(&run->key, text);
-    run_ask(archive, handover_give(archive->store->secure, run->device, text, &run->call),
-            went_well);
+    char text[2 * sizeof(run->keys.shared) + 1];
+    _Static_assert(sizeof(text) <= HANDOVER_MAX_BYTES, "the keys are handed over whole");
+    if (archive_keys_have_recovery(&run->keys)) {
+        recovery_key_to_text(&run->keys.recovery, text);
+    } else {
+        sodium_bin2hex(text, sizeof(text), (const uint8_t *)&run->keys.shared,
+                       sizeof(run->keys.shared));
+    }
+    run_ask(archive, handover_give(archive->store->secure, run->devices.name, text, &run->call),
+            run_resume);
     sodium_memzero(text, sizeof(text));
 }
 
 /* Else the device would stop saving to the archive in use, and forget its key. */
 static void key_weigh(struct archive *archive, bool takes_equal)
 {
-    const struct recovery_key *given = &archive->run.key;
-    struct recovery_key ours;
-    bool is_refused = archive_file_key(file_begin(archive, DATABASE_READ), &ours) &&
-                      sodium_memcmp(&ours, given, sizeof(ours)) != 0 &&
-                      (recovery_key_generation(&ours) == recovery_key_generation(given)
+    const struct archive_keys *given = &archive->run.keys;
+    struct archive_keys ours;
+    bool is_refused = archive_file_keys(run_file_begin(archive, DATABASE_READ), &ours) &&
+                      sodium_memcmp(&ours.shared, &given->shared, sizeof(ours.shared)) != 0 &&
+                      (archive_keys_generation(&ours) == archive_keys_generation(given)
                            ? !takes_equal
-                           : recovery_key_generation(&ours) > recovery_key_generation(given));
+                           : archive_keys_generation(&ours) > archive_keys_generation(given));
     sodium_memzero(&ours, sizeof(ours));
-    if (!file_end(archive)) {
+    if (!run_file_end(archive)) {
         return;
     }
     if (is_refused) {
@@ -301,44 +151,102 @@ static void shared_compare(struct archive *archive)
     key_weigh(archive, true);
 }
 
-/* A new archive is loaded like any other, which finds nothing. */
-static void key_keep(struct archive *archive)
+/* `change`: escrow_set or escrow_unset. False: the run has failed. */
+static bool escrow_apply(struct archive *archive,
+                         enum columba_error (*change)(struct device *, const struct escrow *))
 {
-    struct database *database = file_begin(archive, DATABASE_MAKE_SURE);
-    archive_file_adopt(database, &archive->run.key);
+    struct device *device = archive->store->secure->device;
+    const enum columba_error error = change(device, &archive->run.keys.shared.escrow);
+    if (error != COLUMBA_OK) {
+        run_fail(archive, error, device->database.text);
+    }
+    return error == COLUMBA_OK;
+}
+
+/* A new archive is loaded like any other, which finds nothing. */
+static void key_adopt(struct archive *archive, bool recovers)
+{
+    struct database *database = run_file_begin(archive, DATABASE_MAKE_SURE);
+    archive_file_adopt(database, &archive->run.keys);
     archive_file_load_begin(database);
-    if (file_end(archive)) {
-        alarm_set(archive->store->client, &archive->alarm, LOOK_FIRST_MS);
+    if (recovers) {
+        archive_file_recovery_set(database, RECOVERY_BEGUN);
+    }
+    if (!run_file_end(archive)) {
+        return;
+    }
+    memset(archive->published, 0, sizeof(archive->published));
+    alarm_set(archive->store->client, &archive->alarm, LOOK_FIRST_MS);
+    if (escrow_apply(archive, escrow_set)) {
         run_next(archive);
     }
+}
+
+static void key_keep(struct archive *archive)
+{
+    key_adopt(archive, false);
+}
+
+static void key_keep_to_recover(struct archive *archive)
+{
+    key_adopt(archive, true);
 }
 
 static void key_forget(struct archive *archive)
 {
-    archive_file_forget(file_begin(archive, DATABASE_MAKE_SURE), &archive->run.key);
-    if (file_end(archive)) {
+    archive_file_forget(run_file_begin(archive, DATABASE_MAKE_SURE), &archive->run.keys);
+    if (run_file_end(archive)) {
         run_next(archive);
     }
 }
 
-static void key_judged(struct archive *archive, const struct columba_future *answer)
+static void recovery_key_erase(struct archive *archive)
 {
-    if (answer->stamp == recovery_key_generation(&archive->run.key)) {
+    archive_file_forget_key(run_file_begin(archive, DATABASE_MAKE_SURE), &archive->run.keys);
+    if (run_file_end(archive)) {
         run_next(archive);
-    } else {
-        run_fail(archive, ERR_NOT_ALLOWED,
-                 "saving to this archive has stopped, because a removed device may have its key: "
-                 "create a new archive");
     }
+}
+
+static void keys_fetch(struct archive *archive)
+{
+    entry_keys_fetch(archive, run_next);
 }
 
 /* The answer holds for what was here before the question. */
 static void key_judge(struct archive *archive)
 {
-    archive->run.last = archive_file_state(file_begin(archive, DATABASE_READ)).last_unsaved;
-    if (file_end(archive)) {
-        run_ask(archive, handover_generation(archive->store->secure, &archive->run.call),
-                key_judged);
+    archive->run.last = archive_file_state(run_file_begin(archive, DATABASE_READ)).last_unsaved;
+    if (run_file_end(archive)) {
+        run_ask(archive,
+                handover_devices(archive->store->secure, &archive->run.devices, &archive->run.call),
+                run_resume);
+    }
+}
+
+/* ---- steps: snapshots ---- */
+
+/* Before saving, so that each message is either saved or can be decrypted from a snapshot. */
+static void snapshots_add(struct archive *archive)
+{
+    if (escrow_apply(archive, escrow_set)) {
+        run_ask(archive, escrow_update(archive->store->secure, false, &archive->run.call),
+                run_resume);
+    }
+}
+
+static void snapshots_renew(struct archive *archive)
+{
+    run_ask(archive, escrow_update(archive->store->secure, true, &archive->run.call), run_resume);
+}
+
+static void snapshots_delete(struct archive *archive)
+{
+    const struct columba_row_range range = run_range(archive, ESCROW_TABLE);
+    if (escrow_apply(archive, escrow_unset)) {
+        run_ask(archive,
+                columba_row_delete_range(archive->store->client, &range, &archive->run.call),
+                run_resume);
     }
 }
 
@@ -349,8 +257,27 @@ static void key_judge(struct archive *archive)
 
 static void head_put(struct archive *archive)
 {
-    run_ask(archive, value_put(archive, slice_of(HEAD, sizeof(HEAD)), slice_of_text(FORMAT), 0),
-            went_well);
+    const char *format = archive->run.is_rotated ? FORMAT : FORMAT_UNROTATED;
+    run_ask(archive,
+            run_put(archive, TABLE, slice_of(HEAD, sizeof(HEAD)), slice_of_text(format), 0),
+            run_resume);
+}
+
+/* Else a release without entry keys would report the entries as altered. */
+static void head_raise(struct archive *archive)
+{
+    struct run *run = &archive->run;
+    if (run->is_rotated || run->devices.generation == archive_keys_generation(&run->keys)) {
+        run_next(archive);
+        return;
+    }
+    if (archive_keys_have_recovery(&run->keys)) {
+        library_log(
+            archive->store->client, COLUMBA_LOG_WARNING,
+            "a removed device may have the recovery key: if it was stolen, create a new archive");
+    }
+    run->is_rotated = true;
+    head_put(archive);
 }
 
 static void head_told(struct archive *archive, const struct columba_future *answer)
@@ -358,10 +285,15 @@ static void head_told(struct archive *archive, const struct columba_future *answ
     const struct columba_row_page *page = columba_future_rows(answer);
     struct slice format = {NULL, 0};
     if (page->row_count == 0 || page->rows[0].row_bytes != sizeof(HEAD)) {
-        run_fail(archive, ERR_WRONG_KEY, NO_ARCHIVE_TEXT);
+        if (escrow_apply(archive, escrow_unset)) {
+            run_fail(archive, ERR_WRONG_KEY, NO_ARCHIVE_TEXT);
+        }
     } else if (value_take(page->rows, &archive->arena, &format) == ERR_NO_MEMORY) {
         run_fail(archive, ERR_NO_MEMORY, error_text(ERR_NO_MEMORY));
-    } else if (!slice_equal(format, slice_of_text(FORMAT))) {
+    } else if (slice_equal(format, slice_of_text(FORMAT))) {
+        archive->run.is_rotated = true;
+        run_next(archive);
+    } else if (!slice_equal(format, slice_of_text(FORMAT_UNROTATED))) {
         run_fail(archive, ERR_NEWER_FORMAT,
                  "a newer version of this library created the archive: upgrade the library");
     } else {
@@ -371,7 +303,7 @@ static void head_told(struct archive *archive, const struct columba_future *answ
 
 static void first_ask(struct archive *archive, archive_heard heard)
 {
-    struct columba_row_range range = range_of(archive);
+    struct columba_row_range range = run_range(archive, TABLE);
     range.limit = 1;
     run_ask(archive, columba_row_scan(archive->store->client, &range, &archive->run.call), heard);
 }
@@ -399,9 +331,9 @@ static void rest_check(struct archive *archive)
 
 static void rows_delete(struct archive *archive)
 {
-    const struct columba_row_range range = range_of(archive);
+    const struct columba_row_range range = run_range(archive, TABLE);
     run_ask(archive, columba_row_delete_range(archive->store->client, &range, &archive->run.call),
-            went_well);
+            run_resume);
 }
 
 /* ---- steps: loading ---- */
@@ -418,14 +350,17 @@ static enum columba_error entry_take(struct archive *archive, const struct colum
     if (error != COLUMBA_OK) {
         return error;
     }
-    return archive_entry_open(&archive->run.key, slice_of(row->row, row->row_bytes), value,
-                              &archive->arena, out_entry);
+    struct entry_key *key = &archive->run.entry_key;
+    *key = archive->run.keys.shared.first;
+    archive_file_entry_key_find(&archive->store->database, value, key);
+    return archive_entry_open(key, slice_of(row->row, row->row_bytes), value, &archive->arena,
+                              out_entry);
 }
 
 static void page_told(struct archive *archive, const struct columba_future *answer)
 {
     const struct columba_row_page *page = columba_future_rows(answer);
-    struct database *database = file_begin(archive, DATABASE_WRITE);
+    struct database *database = run_file_begin(archive, DATABASE_WRITE);
     struct archive_entry entry;
     uint64_t loaded = 0, refused = 0;
     for (size_t i = 0; i < page->row_count; i++) {
@@ -440,24 +375,34 @@ static void page_told(struct archive *archive, const struct columba_future *answ
             refused += row->row_bytes != sizeof(HEAD);
         }
     }
-    archive_file_loaded(database, slice_of(page->next, page->next_bytes), loaded, refused);
-    if (file_end(archive)) {
-        store_changed(archive->store);
+    /* Another device may begin to use a new entry key at any time. */
+    const bool needs_keys = refused > 0 && !archive->run.has_fresh_keys;
+    archive->run.has_fresh_keys = needs_keys;
+    if (!needs_keys) {
+        archive_file_loaded(database, slice_of(page->next, page->next_bytes), loaded, refused);
+    }
+    if (!run_file_end(archive)) {
+        return;
+    }
+    store_changed(archive->store);
+    if (needs_keys) {
+        entry_keys_fetch(archive, load);
+    } else {
         load(archive);
     }
 }
 
 static void load(struct archive *archive)
 {
-    const struct archive_state state = archive_file_state(file_begin(archive, DATABASE_READ));
-    if (!file_end(archive)) {
+    const struct archive_state state = archive_file_state(run_file_begin(archive, DATABASE_READ));
+    if (!run_file_end(archive)) {
         return;
     }
     if (!state.is_loading) {
         run_next(archive);
         return;
     }
-    struct columba_row_range range = range_of(archive);
+    struct columba_row_range range = run_range(archive, TABLE);
     range.limit = PAGE_ROWS;
     range.cursor = state.cursor_bytes > 0 ? state.cursor : NULL;
     range.cursor_bytes = state.cursor_bytes;
@@ -467,8 +412,8 @@ static void load(struct archive *archive)
 
 static void load_done(struct archive *archive)
 {
-    uint64_t refused = archive_file_state(file_begin(archive, DATABASE_READ)).refused;
-    if (!file_end(archive)) {
+    uint64_t refused = archive_file_state(run_file_begin(archive, DATABASE_READ)).refused;
+    if (!run_file_end(archive)) {
         return;
     }
     if (refused > 0) {
@@ -486,22 +431,23 @@ static void save(struct archive *archive);
 
 static struct columba_future *unsaved_write(struct archive *archive, const struct unsaved *unsaved)
 {
-    const struct id place = archive_entry_place(&archive->run.key, &unsaved->entry);
+    const struct id place = archive_entry_place(&archive->run.keys, &unsaved->entry);
     const struct slice row = slice_of(place.bytes, ID_BYTES);
     if (unsaved->action == UNSAVED_DELETE) {
-        const struct columba_row_write write = write_of(archive, row);
+        const struct columba_row_write write = run_write(archive, TABLE, row);
         return columba_row_delete(archive->store->client, &write, &archive->run.call);
     }
     arena_reset(&archive->arena);
-    struct slice sealed = archive_entry_seal(&archive->run.key, &unsaved->entry, &archive->arena);
-    return sealed.size == 0 ? NULL : value_put(archive, row, sealed, unsaved->lifetime_s);
+    struct slice sealed = archive_entry_seal(&archive->run.keys, &archive->run.entry_key,
+                                             &unsaved->entry, &archive->arena);
+    return sealed.size == 0 ? NULL : run_put(archive, TABLE, row, sealed, unsaved->lifetime_s);
 }
 
 /* False: the run has failed. */
 static bool saved_note(struct archive *archive)
 {
-    archive_file_saved(file_begin(archive, DATABASE_WRITE), archive->run.saved);
-    return file_end(archive);
+    archive_file_saved(run_file_begin(archive, DATABASE_WRITE), archive->run.saved);
+    return run_file_end(archive);
 }
 
 static void written(struct archive *archive, const struct columba_future *answer)
@@ -517,11 +463,12 @@ static void save(struct archive *archive)
     struct run *run = &archive->run;
     struct unsaved unsaved;
     while (run->asking_count < WRITES_MAX && run->saved < run->last) {
-        file_begin(archive, DATABASE_READ);
+        run_file_begin(archive, DATABASE_READ);
         bool is_there = archive_file_unsaved(archive->store, run->saved, run->last, &unsaved);
         run->saved = is_there ? unsaved.number : run->last;
-        if (!file_end(archive) || (is_there && unsaved.action != UNSAVED_NOTHING &&
-                                   !run_ask(archive, unsaved_write(archive, &unsaved), written))) {
+        if (!run_file_end(archive) ||
+            (is_there && unsaved.action != UNSAVED_NOTHING &&
+             !run_ask(archive, unsaved_write(archive, &unsaved), written))) {
             return;
         }
     }
@@ -540,27 +487,48 @@ static void save(struct archive *archive)
 
 /* A key that is given takes the place of the first step. */
 static const archive_step creating[] = {key_make, head_put, key_keep, run_done};
-static const archive_step joining[] = {key_take, head_check, shared_compare,
-                                       key_keep, load,       load_done};
-static const archive_step recovering[] = {NULL, head_check, key_compare, key_keep, load, load_done};
-static const archive_step syncing[] = {key_read, head_check, load, key_judge, save, run_done};
-static const archive_step sharing[] = {key_read, head_check, key_judge, save, key_give, run_done};
-static const archive_step deleting[] = {key_read, rows_delete, key_forget, run_done};
-static const archive_step deleting_by_key[] = {NULL, rest_check, rows_delete, key_forget, run_done};
+static const archive_step joining[] = {key_take,      head_check, shared_compare, key_keep,
+                                       snapshots_add, load,       load_done};
+static const archive_step recovering[] = {
+    NULL,          head_check, key_compare,     key_keep_to_recover,
+    snapshots_add, load,       archive_recover, load_done};
+#define SAVING key_judge, entry_key_publish, head_raise, save
+static const archive_step syncing[] = {key_read,        head_check, snapshots_add,   load,
+                                       archive_recover, SAVING,     snapshots_renew, run_done};
+static const archive_step sharing[] = {key_read,   head_check,      snapshots_add, SAVING,
+                                       keys_fetch, entry_keys_give, key_give,      run_done};
+static const archive_step forgetting[] = {key_read, recovery_key_erase, run_done};
+static const archive_step deleting[] = {key_read, snapshots_delete, rows_delete, key_forget,
+                                        run_done};
+static const archive_step deleting_by_key[] = {NULL,        rest_check, snapshots_delete,
+                                               rows_delete, key_forget, run_done};
 
 /* ---- by itself ---- */
+
+static bool is_current(const struct columba_store *store, const struct archive_state *state)
+{
+    if (!state->has_key || store->secure == NULL) {
+        return false;
+    }
+    if (state->is_loading || state->last_unsaved > 0 || state->recovery == RECOVERY_BEGUN) {
+        return false;
+    }
+    return escrow_is_complete(store->secure->device);
+}
 
 /* Not while it catches up: it would save texts of whose deletion it is about to hear. */
 static void archive_look(struct alarm *alarm)
 {
     struct archive *archive = container_of(alarm, struct archive, alarm);
     struct columba_store *store = archive->store;
-    const struct archive_state state = archive_file_state(file_begin(archive, DATABASE_READ));
+    const struct archive_state state = archive_file_state(run_file_begin(archive, DATABASE_READ));
     if (database_end(&store->database) != COLUMBA_OK || state.has_key) {
         alarm_set(store->client, alarm, LOOK_EACH_MS);
     }
+    const bool has_work =
+        state.has_key && (state.recovery != RECOVERY_NONE || !is_current(store, &state));
     if (archive->run.steps == NULL && store->follower.is_complete && !store->is_stopped &&
-        (state.is_loading || state.last_unsaved > 0)) {
+        has_work) {
         archive->run.steps = syncing;
         run_next(archive);
     }
@@ -571,7 +539,7 @@ struct archive *archive_create(struct columba_store *store)
     struct archive *archive = calloc(1, sizeof(*archive));
     if (archive != NULL) {
         archive->store = store;
-        arena_init(&archive->arena, memory_system(), STORE_ARENA_MAX_BYTES);
+        arena_init(&archive->arena, memory_wiped(), STORE_ARENA_MAX_BYTES);
         alarm_init(&archive->alarm, archive_look);
     }
     return archive;
@@ -667,6 +635,12 @@ struct columba_future *columba_archive_sync(struct columba_store *store,
     return archive_call(store, syncing, NULL, call);
 }
 
+struct columba_future *columba_archive_forget_key(struct columba_store *store,
+                                                  const struct columba_call *call)
+{
+    return archive_call(store, forgetting, NULL, call);
+}
+
 struct columba_future *columba_archive_delete(struct columba_store *store, const char *recovery_key,
                                               const struct columba_call *call)
 {
@@ -681,7 +655,7 @@ struct columba_future *columba_archive_share(struct columba_store *store, const 
     struct slice name;
     if (call_is_begun(future) && call_name(future, "device", device, &name) &&
         run_begin(store, future, sharing, call)) {
-        memcpy(store->archive->run.device, name.data, name.size);
+        memcpy(store->archive->run.devices.name, name.data, name.size);
         run_next(store->archive);
     }
     return call_end(future);
@@ -689,16 +663,19 @@ struct columba_future *columba_archive_share(struct columba_store *store, const 
 
 enum columba_error_code columba_archive_key(struct columba_store *store, char *out_key)
 {
-    struct recovery_key key;
+    struct archive_keys key;
     if (store == NULL || out_key == NULL || !library_is_own(store->client)) {
         return COLUMBA_ERROR_INVALID;
     }
-    if (!archive_file_key(file_begin(store->archive, DATABASE_READ), &key)) {
+    if (!archive_file_keys(run_file_begin(store->archive, DATABASE_READ), &key)) {
         database_fail(&store->database, ERR_NOT_FOUND, "it has no archive: create or join one");
+    } else if (!archive_keys_have_recovery(&key)) {
+        database_fail(&store->database, ERR_NOT_FOUND,
+                      "it does not keep the recovery key: if that is lost, create a new archive");
     }
     enum columba_error error = database_end(&store->database);
     if (error == COLUMBA_OK) {
-        recovery_key_to_text(&key, out_key);
+        recovery_key_to_text(&key.recovery, out_key);
     }
     snprintf(store->error, sizeof(store->error), "%.*s", (int)sizeof(store->error) - 1,
              store->database.text);
@@ -712,15 +689,18 @@ void columba_archive_status_get(struct columba_store *store,
     if (store == NULL || out_status == NULL || !library_is_own(store->client)) {
         return;
     }
-    struct database *database = file_begin(store->archive, DATABASE_READ);
+    struct database *database = run_file_begin(store->archive, DATABASE_READ);
     const struct archive_state state = archive_file_state(database);
     *out_status = (struct columba_archive_status){.has_archive = state.has_key,
                                                   .is_loading = state.is_loading,
                                                   .loaded = state.loaded,
                                                   .refused = state.refused,
                                                   .unsaved = archive_file_unsaved_count(database),
-                                                  .error = store->archive->error};
+                                                  .error = store->archive->error,
+                                                  .keeps_key = state.has_recovery_key};
     if (database_end(database) != COLUMBA_OK) {
         error_fill(&out_status->error, database->error, "%s", database->text);
+    } else {
+        out_status->is_current = is_current(store, &state);
     }
 }

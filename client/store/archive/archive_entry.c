@@ -15,7 +15,7 @@
 /* Most texts of a chat look alike. */
 #define PADDING_BYTES 256u
 
-enum purpose { FOR_PARTITION = 1, FOR_PLACES, FOR_VALUES };
+enum purpose { FOR_PARTITION = 1, FOR_PLACES, FOR_VALUES, FOR_WRAPPING, FOR_SECRET };
 
 static void derive(const struct recovery_key *key, enum purpose purpose, uint8_t *out, size_t size)
 {
@@ -57,23 +57,42 @@ struct id recovery_key_partition(const struct recovery_key *key)
     return id;
 }
 
-struct id archive_entry_place(const struct recovery_key *key, const struct archive_entry *entry)
+void archive_keys_derive(struct archive_keys *keys)
+{
+    const struct recovery_key *key = &keys->recovery;
+    struct shared_keys *shared = &keys->shared;
+    *shared = (struct shared_keys){.escrow.partition = recovery_key_partition(key)};
+    bytes_put_u64_be(shared->generation, recovery_key_generation(key));
+    derive(key, FOR_PLACES, shared->places, sizeof(shared->places));
+    derive(key, FOR_VALUES, shared->first.bytes, sizeof(shared->first.bytes));
+    derive(key, FOR_WRAPPING, shared->escrow.wrapping, sizeof(shared->escrow.wrapping));
+    derive(key, FOR_SECRET, keys->secret, sizeof(keys->secret));
+    crypto_scalarmult_base(shared->escrow.recipient, keys->secret);
+}
+
+uint64_t archive_keys_generation(const struct archive_keys *keys)
+{
+    return bytes_get_u64_be(keys->shared.generation);
+}
+
+bool archive_keys_have_recovery(const struct archive_keys *keys)
+{
+    return !sodium_is_zero(keys->recovery.bytes, RECOVERY_KEY_BYTES);
+}
+
+struct id archive_entry_place(const struct archive_keys *keys, const struct archive_entry *entry)
 {
     const struct id both[] = {entry->conversation, entry->row.message};
-    uint8_t secret[crypto_generichash_KEYBYTES];
     struct id place;
-    derive(key, FOR_PLACES, secret, sizeof(secret));
-    crypto_generichash(place.bytes, ID_BYTES, (const uint8_t *)both, sizeof(both), secret,
-                       sizeof(secret));
-    sodium_memzero(secret, sizeof(secret));
+    crypto_generichash(place.bytes, ID_BYTES, (const uint8_t *)both, sizeof(both),
+                       keys->shared.places, sizeof(keys->shared.places));
     return place;
 }
 
-struct slice archive_entry_seal(const struct recovery_key *key, const struct archive_entry *entry,
-                                struct arena *arena)
+struct slice archive_entry_seal(const struct archive_keys *keys, const struct entry_key *key,
+                                const struct archive_entry *entry, struct arena *arena)
 {
-    uint8_t secret[crypto_aead_xchacha20poly1305_ietf_KEYBYTES];
-    const struct id place = archive_entry_place(key, entry);
+    const struct id place = archive_entry_place(keys, entry);
     const struct slice row = row_encode(&entry->row, arena), name = slice_of_text(entry->name);
     size_t size = ID_BYTES + LENGTHS_MAX_BYTES + name.size + row.size;
     size += PADDING_BYTES - size % PADDING_BYTES;
@@ -87,10 +106,11 @@ struct slice archive_entry_seal(const struct recovery_key *key, const struct arc
     writer_sized(&writer, name);
     writer_sized(&writer, row);
     randombytes_buf(sealed, NONCE_BYTES);
-    derive(key, FOR_VALUES, secret, sizeof(secret));
+    if (!sodium_is_zero(key->id, sizeof(key->id))) {
+        memcpy(sealed, key->id, sizeof(key->id));
+    }
     crypto_aead_xchacha20poly1305_ietf_encrypt(text, NULL, text, size, place.bytes, ID_BYTES, NULL,
-                                               sealed, secret);
-    sodium_memzero(secret, sizeof(secret));
+                                               sealed, key->bytes);
     return slice_of(sealed, SEAL_BYTES + size);
 }
 
@@ -117,20 +137,17 @@ enum columba_error archive_entry_decode(struct slice plain, struct arena *arena,
     return COLUMBA_OK;
 }
 
-enum columba_error archive_entry_open(const struct recovery_key *key, struct slice place,
+enum columba_error archive_entry_open(const struct entry_key *key, struct slice place,
                                       struct slice sealed, struct arena *arena,
                                       struct archive_entry *out)
 {
-    uint8_t secret[crypto_aead_xchacha20poly1305_ietf_KEYBYTES];
     uint8_t *text = sealed.size <= SEAL_BYTES ? NULL : arena_allocate(arena, sealed.size);
     if (text == NULL) {
         return sealed.size > SEAL_BYTES ? ERR_NO_MEMORY : ERR_CORRUPT;
     }
-    derive(key, FOR_VALUES, secret, sizeof(secret));
     bool is_open = crypto_aead_xchacha20poly1305_ietf_decrypt(
                        text, NULL, NULL, sealed.data + NONCE_BYTES, sealed.size - NONCE_BYTES,
-                       place.data, place.size, sealed.data, secret) == 0;
-    sodium_memzero(secret, sizeof(secret));
+                       place.data, place.size, sealed.data, key->bytes) == 0;
     return is_open ? archive_entry_decode(slice_of(text, sealed.size - SEAL_BYTES), arena, out)
                    : ERR_CORRUPT;
 }

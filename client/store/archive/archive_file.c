@@ -10,11 +10,14 @@ struct archive_state archive_file_state(struct database *database)
     struct archive_state state = {.has_key = false};
     sqlite3_stmt *row = database_ask(database,
                                      "SELECT is_loading, cursor, loaded, refused,"
-                                     " (SELECT max(number) FROM unsaved) FROM archive",
+                                     " (SELECT max(number) FROM unsaved), recovery, length(key)"
+                                     " FROM archive",
                                      NO_VALUES);
     if (database_row(database, row)) {
         struct slice cursor = column_bytes(row, 1);
         state = (struct archive_state){.has_key = true,
+                                       .has_recovery_key = column_number(row, 6) > 0,
+                                       .recovery = column_number(row, 5),
                                        .is_loading = column_number(row, 0) != 0,
                                        .loaded = column_number(row, 2),
                                        .refused = column_number(row, 3),
@@ -40,40 +43,123 @@ uint64_t archive_file_unsaved_count(struct database *database)
 
 /* ---- the key ---- */
 
-bool archive_file_key(struct database *database, struct recovery_key *out_key)
+static bool column_copy(sqlite3_stmt *row, int column, void *out, size_t size)
 {
-    sqlite3_stmt *row = database_ask(database, "SELECT key FROM archive", NO_VALUES);
-    bool is_there = database_row(database, row) && column_bytes(row, 0).size == RECOVERY_KEY_BYTES;
-    if (is_there) {
-        memcpy(out_key->bytes, column_bytes(row, 0).data, RECOVERY_KEY_BYTES);
+    const struct slice bytes = column_bytes(row, column);
+    if (bytes.size == size) {
+        memcpy(out, bytes.data, size);
+    }
+    return bytes.size == size;
+}
+
+bool archive_file_keys(struct database *database, struct archive_keys *out_keys)
+{
+    sqlite3_stmt *row =
+        database_ask(database, "SELECT key, shared, secret FROM archive", NO_VALUES);
+    bool is_there = database_row(database, row);
+    memset(out_keys, 0, sizeof(*out_keys));
+    if (is_there && column_copy(row, 0, &out_keys->recovery, RECOVERY_KEY_BYTES)) {
+        archive_keys_derive(out_keys);
+    } else if (is_there) {
+        is_there = column_copy(row, 1, &out_keys->shared, sizeof(out_keys->shared));
+        column_copy(row, 2, out_keys->secret, sizeof(out_keys->secret));
     }
     database_enough(row);
     return is_there;
 }
 
-static bool is_ours(struct database *database, const struct recovery_key *key)
+static bool is_ours(struct database *database, const struct archive_keys *keys)
 {
-    struct recovery_key ours;
-    bool is = archive_file_key(database, &ours) && sodium_memcmp(&ours, key, sizeof(ours)) == 0;
+    struct archive_keys ours;
+    bool is = archive_file_keys(database, &ours) &&
+              sodium_memcmp(&ours.shared, &keys->shared, sizeof(ours.shared)) == 0;
     sodium_memzero(&ours, sizeof(ours));
     return is;
 }
 
-void archive_file_adopt(struct database *database, const struct recovery_key *key)
+static void archive_drop(struct database *database)
 {
-    if (!is_ours(database, key)) {
-        database_do(database, "REPLACE INTO archive (only, key) VALUES (1, ?1)",
-                    VALUES(of_bytes(slice_of(key->bytes, RECOVERY_KEY_BYTES))));
+    database_do_once(database, "DELETE FROM archive; DELETE FROM entry_key");
+    archive_file_recovery_set(database, RECOVERY_NONE);
+}
+
+void archive_file_adopt(struct database *database, const struct archive_keys *keys)
+{
+    if (!is_ours(database, keys)) {
+        archive_drop(database);
+        database_do(database, "INSERT INTO archive (only, key, shared) VALUES (1, x'', ?1)",
+                    VALUES(of_bytes(slice_of(&keys->shared, sizeof(keys->shared)))));
         database_do_once(database, "REPLACE INTO unsaved (conversation, id) SELECT conversation, id"
                                    " FROM message WHERE is_sealed AND state IN (0, 3)");
     }
+    if (archive_keys_have_recovery(keys)) {
+        database_do(database, "UPDATE archive SET key = ?1",
+                    VALUES(of_bytes(slice_of(keys->recovery.bytes, RECOVERY_KEY_BYTES))));
+    }
 }
 
-void archive_file_forget(struct database *database, const struct recovery_key *key)
+void archive_file_forget(struct database *database, const struct archive_keys *keys)
 {
-    if (is_ours(database, key)) {
-        database_do_once(database, "DELETE FROM archive; DELETE FROM unsaved");
+    if (is_ours(database, keys)) {
+        archive_drop(database);
+        database_do_once(database, "DELETE FROM unsaved");
     }
+}
+
+void archive_file_forget_key(struct database *database, const struct archive_keys *keys)
+{
+    database_do(
+        database,
+        "UPDATE archive SET key = x'', shared = ?1, secret = CASE WHEN recovery THEN ?2 END",
+        VALUES(of_bytes(slice_of(&keys->shared, sizeof(keys->shared))),
+               of_bytes(slice_of(keys->secret, sizeof(keys->secret)))));
+}
+
+void archive_file_recovery_set(struct database *database, uint64_t recovery)
+{
+    database_do(database, "UPDATE archive SET recovery = ?1", VALUES(of_number(recovery)));
+    if (recovery == RECOVERY_NONE) {
+        database_do_once(database, "UPDATE archive SET secret = NULL; DELETE FROM missed;"
+                                   "UPDATE conversation SET gathered_ms = 0 WHERE gathered_ms");
+    }
+}
+
+/* ---- entry keys ---- */
+
+void archive_file_entry_key_add(struct database *database, const struct entry_key *key)
+{
+    database_do(database, "INSERT OR IGNORE INTO entry_key VALUES (?1, ?2)",
+                VALUES(of_bytes(slice_of(key->id, sizeof(key->id))),
+                       of_bytes(slice_of(key, sizeof(*key)))));
+}
+
+void archive_file_entry_key_find(struct database *database, struct slice entry,
+                                 struct entry_key *out_key)
+{
+    if (entry.size < ENTRY_KEY_ID_BYTES) {
+        return;
+    }
+    sqlite3_stmt *row = database_ask(database, "SELECT key FROM entry_key WHERE id = ?1",
+                                     VALUES(of_bytes(slice_of(entry.data, ENTRY_KEY_ID_BYTES))));
+    if (database_row(database, row)) {
+        column_copy(row, 0, out_key, sizeof(*out_key));
+    }
+    database_enough(row);
+}
+
+bool archive_file_entry_key_next(struct database *database, uint64_t *number,
+                                 struct entry_key *out_key)
+{
+    sqlite3_stmt *row = database_ask(
+        database, "SELECT key, rowid FROM entry_key WHERE rowid > ?1 ORDER BY rowid LIMIT 1",
+        VALUES(of_number(*number)));
+    const bool is_there =
+        database_row(database, row) && column_copy(row, 0, out_key, sizeof(*out_key));
+    if (is_there) {
+        *number = column_number(row, 1);
+    }
+    database_enough(row);
+    return is_there;
 }
 
 /* ---- loading ---- */

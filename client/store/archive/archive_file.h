@@ -9,8 +9,13 @@
 #include "client/store/archive/archive_entry.h"
 #include "client/store/internal.h"
 
+/* Which round of archive_recovery.c comes next. A larger value is the last one's time, in ms. */
+enum { RECOVERY_NONE, RECOVERY_BEGUN, RECOVERY_UNLISTED };
+
 struct archive_state {
     bool has_key;
+    bool has_recovery_key;
+    uint64_t recovery;
     bool is_loading;
     uint8_t cursor[2 * COLUMBA_ROW_KEY_MAX_BYTES];
     size_t cursor_bytes;
@@ -22,11 +27,23 @@ struct archive_state {
 struct archive_state archive_file_state(struct database *database);
 uint64_t archive_file_unsaved_count(struct database *database);
 /* False: there is none. */
-bool archive_file_key(struct database *database, struct recovery_key *out_key);
+bool archive_file_keys(struct database *database, struct archive_keys *out_keys);
 /* The store's archive from now on. If it is another one it lacks all that is here. */
-void archive_file_adopt(struct database *database, const struct recovery_key *key);
+void archive_file_adopt(struct database *database, const struct archive_keys *keys);
 /* If it is the store's. */
-void archive_file_forget(struct database *database, const struct recovery_key *key);
+void archive_file_forget(struct database *database, const struct archive_keys *keys);
+
+/* Erases the recovery key. The secret key that follows from it stays until a recovery has ended. */
+void archive_file_forget_key(struct database *database, const struct archive_keys *keys);
+void archive_file_recovery_set(struct database *database, uint64_t recovery);
+
+void archive_file_entry_key_add(struct database *database, const struct entry_key *key);
+/* The one that an entry names, if the store has it. */
+void archive_file_entry_key_find(struct database *database, struct slice entry,
+                                 struct entry_key *out_key);
+/* The first behind `*number`, which it advances. False: none. */
+bool archive_file_entry_key_next(struct database *database, uint64_t *number,
+                                 struct entry_key *out_key);
 
 /* From the start, unless one was broken off. */
 void archive_file_load_begin(struct database *database);

@@ -16,10 +16,11 @@ export const EVICTION_WARNING = "This browser may delete your keys and messages 
 const LINK_CODE = /^(.+?)\s+((?:\d\s*){30})$/;
 const LINK_POLL_MS = 1500;
 const HISTORY_ATTEMPTS = 40;
-// There is no backup, it was deleted, or a removed device may know its key.
-const NEEDS_NEW_BACKUP = ["NOT_FOUND", "WRONG_KEY", "NOT_ALLOWED"];
+// There is no backup, or another device has deleted it.
+const NO_BACKUP = ["NOT_FOUND", "WRONG_KEY"];
 const WRONG_CODE = "That code is wrong. Check the name and the digits.";
 const WRONG_RECOVERY_KEY = "That recovery key does not fit any backup of yours.";
+const RECOVERY_ERRORS = { INVALID: WRONG_RECOVERY_KEY, WRONG_KEY: WRONG_RECOVERY_KEY, NOT_FOUND: WRONG_RECOVERY_KEY };
 
 const pause = () => new Promise((resolve) => setTimeout(resolve, LINK_POLL_MS));
 
@@ -52,18 +53,70 @@ export function useLinking(device: Device | undefined): Person | undefined {
   return me;
 }
 
-/** Brings the backup up to date, or replaces it, and returns its recovery key. */
-async function backUp(device: Device): Promise<string> {
+/** Brings the backup up to date. False: there is none. */
+async function syncBackup(device: Device): Promise<boolean> {
   try {
     await device.syncArchive();
+    return true;
   } catch (error) {
-    if (!(error instanceof DeviceError && NEEDS_NEW_BACKUP.includes(error.code))) throw error;
-    const old = (await device.status()).archive.exists && error.code === "NOT_ALLOWED" && (await device.archiveKey());
-    await device.createArchive();
-    await device.syncArchive();
-    if (old) await device.deleteArchive(old);
+    if (error instanceof DeviceError && NO_BACKUP.includes(error.code)) return false;
+    throw error;
   }
-  return (await device.archiveKey()).recoveryKey;
+}
+
+/** Makes a backup if there is none. Its key is shown once and erased, so that a stolen browser does not have it. */
+async function backUp(device: Device, showKey: (key: string) => void): Promise<void> {
+  if (!(await syncBackup(device))) await device.createArchive();
+  if (!(await device.status()).archive.keepsKey) return;
+  showKey((await device.archiveKey()).recoveryKey);
+  await device.forgetArchiveKey();
+}
+
+async function restore(device: Device, key: string): Promise<void> {
+  if ((await device.status()).archive.exists && !(await syncBackup(device))) await device.deleteArchive();
+  await device.joinArchive({ recoveryKey: key.trim() });
+  await device.forgetArchiveKey();
+}
+
+function backupState({ exists, current, loading, error }: Status["archive"]): string {
+  if (!exists) return "This browser has no backup.";
+  if (current) return "Your backup is up to date.";
+  if (error?.code === "WRONG_KEY") return "The backup has stopped, because another device has replaced its key.";
+  if (error && !error.retryable) return `The backup has stopped. ${explain(error)}`;
+  return loading ? "Your history is being restored." : "Your latest messages are not backed up yet.";
+}
+
+function Backup({ archive, shownKey, showKey }: { archive: Status["archive"]; shownKey: string; showKey: (key: string) => void }): JSX.Element {
+  const { device, online } = useApp();
+  const persistent = useIsPersistent();
+  const exists = archive.current || (archive.exists && archive.error?.code !== "WRONG_KEY");
+  const replaces = exists && !archive.keepsKey;
+  const submit = async () => {
+    if (replaces) {
+      if (!confirm("Replace the recovery key? The old one stops working. Enter the new one on your other devices.")) return;
+      if (await syncBackup(device)) await device.deleteArchive();
+    }
+    await backUp(device, showKey);
+  };
+  return (
+    <>
+      <Form submit={submit}>
+        <h2>Encrypted backup</h2>
+        <p id="backup-state" role="status">{backupState(archive)}</p>
+        {!persistent && !exists && <p class="hint">{EVICTION_WARNING}</p>}
+        <p class="hint">The recovery key restores your messages if you lose all devices. It is shown only once: note it, and keep it secret.</p>
+        {shownKey
+          ? <code id="recovery-key">{shownKey}</code>
+          : <button id="back-up" disabled={!online}>{replaces ? "Replace the key" : "Back up and show the key"}</button>}
+      </Form>
+      {!exists && (
+        <Form submit={({ key = "" }: Fields) => restore(device, key)} errors={RECOVERY_ERRORS}>
+          <label>Or enter your recovery key <input name="key" autocomplete="off" required /></label>
+          <button id="restore" disabled={!online}>Restore</button>
+        </Form>
+      )}
+    </>
+  );
 }
 
 export function LinkScreen({ digits }: { digits: string }): JSX.Element {
@@ -71,7 +124,7 @@ export function LinkScreen({ digits }: { digits: string }): JSX.Element {
   const startOver = async ({ key = "" }: Fields) => {
     const loss = key.trim() ? "" : " Without a recovery key, you lose your earlier messages.";
     if (!confirm(`Sign out all your other devices?${loss} Your contacts will be notified.`)) return;
-    if (key.trim()) await device.joinArchive({ recoveryKey: key.trim() });
+    if (key.trim()) await restore(device, key);
     await device.resetDevices();
   };
   return (
@@ -82,7 +135,7 @@ export function LinkScreen({ digits }: { digits: string }): JSX.Element {
         <p id="link-safari">Did you use the chat in Safari? That counts as another device: enter the code there to keep your messages.</p>
       )}
       <code id="link-code"><span>{device.name}</span>{"\n"}<span>{digits}</span></code>
-      <Form submit={startOver} errors={{ INVALID: WRONG_RECOVERY_KEY, WRONG_KEY: WRONG_RECOVERY_KEY, NOT_FOUND: WRONG_RECOVERY_KEY }}>
+      <Form submit={startOver} errors={RECOVERY_ERRORS}>
         <h2>No other device?</h2>
         <label>Recovery key <input name="key" autocomplete="off" placeholder="Optional: restores your history" /></label>
         <button id="start-over">Use only this browser</button>
@@ -111,8 +164,6 @@ export function DevicesDialog({ archive }: { archive?: Status["archive"] }): JSX
   const { device, online, signOut } = useApp();
   const [devices, setDevices] = useState<Person["devices"]>([]);
   const [recoveryKey, setRecoveryKey] = useState("");
-  const persistent = useIsPersistent();
-  const stopped = archive?.exists && !archive.error?.retryable && archive.error;
   const load = async () => setDevices((await device.person()).devices);
   useEffect(() => void (online && load().catch(console.warn)), [online]);
   const link = async ({ code = "", history }: Fields) => {
@@ -121,7 +172,7 @@ export function DevicesDialog({ archive }: { archive?: Status["archive"] }): JSX
     await device.link({ device: name, digits });
     await load();
     if (!history) return;
-    setRecoveryKey(await backUp(device));
+    await backUp(device, setRecoveryKey);
     await device.shareArchive({ device: name });
   };
   return (
@@ -133,15 +184,7 @@ export function DevicesDialog({ archive }: { archive?: Status["archive"] }): JSX
         <label class="row"><input name="history" type="checkbox" defaultChecked /> Back up my history and share it</label>
         <button class="primary" disabled={!online}>Link</button>
       </Form>
-      <Form submit={() => backUp(device).then(setRecoveryKey)}>
-        <h2>Encrypted backup</h2>
-        {!persistent && <p class="hint">{EVICTION_WARNING}</p>}
-        <p class="hint">The recovery key restores your history if you lose all devices. Keep it secret.</p>
-        {stopped && <p class="error">The backup has stopped. {NEEDS_NEW_BACKUP.includes(stopped.code) ? "Make a new one." : explain(stopped)}</p>}
-        {recoveryKey && !stopped
-          ? <code id="recovery-key">{recoveryKey}</code>
-          : <button id="back-up" disabled={!online}>Back up and show the key</button>}
-      </Form>
+      {archive && <Backup archive={archive} shownKey={recoveryKey} showKey={setRecoveryKey} />}
       <div class="row ends">
         <button id="switch" onClick={() => switchTo()}>Use another account</button>
         <button id="sign-out" class="danger" onClick={signOut}>Sign out</button>

@@ -156,15 +156,14 @@ def link_and_remove_a_device(alice, bob, laptop):
     bob.mentions("dialog button", "The numbers match")
     bob.click("#close")
 
-    old_key = alice.read("#recovery-key")
+    key = alice.read("#recovery-key")
     alice.confirm(".device button", "Remove")
     laptop.mentions(".notice", "This device was removed")
     alice.shows(".device small", ["This browser"])
     alice.click("#close")
     alice.click("#devices")
-    alice.click("#back-up")
-    key = alice.read("#recovery-key")
-    assert key != old_key
+    alice.shows("#backup-state", ["Your backup is up to date."])
+    alice.shows("#back-up", ["Replace the key"])
     return key
 
 

@@ -257,6 +257,8 @@ class DeviceTest {
         phone.shareArchive("laptop")
         laptop.joinArchive()
         assertEquals(key, laptop.archiveKey())
+        laptop.forgetArchiveKey()
+        assertFalse(runCatching { laptop.archiveKey() }.isSuccess)
         laptop.awaitMessage(chat) { it.text == "before the laptop" }
         assertEquals(setOf("phone", "laptop"), phone.devices().map { it.name }.toSet())
         assertFalse(ivy.person("hal").verified)

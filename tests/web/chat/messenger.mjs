@@ -429,8 +429,11 @@ await runSteps(browser, {
 
   async "the screens for a second device"() {
     await tab.click("#devices");
+    await tab.mentions("#backup-state", "no backup");
+    await tab.audit("no-backup");
     await tab.click("#back-up");
     await tab.mentions("#recovery-key", "");
+    await tab.mentions("#backup-state", "up to date");
     await tab.audit("devices");
     await tab.shows("#eviction-tip", []);
     const second = await Tab.open(await browser.createBrowserContext(), site, DESKTOP);

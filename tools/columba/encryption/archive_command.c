@@ -1,8 +1,9 @@
 /*
- * archive create|key|sync|join|recover|delete USER, archive share USER DEVICE
+ * archive create|key|forget-key|sync|join|recover|delete USER, archive share USER DEVICE
  *     [--device DEVICE] [--store FILE] [--recovery-key-file FILE]
  *
- *   {"archive": whether the device has one, "loaded", "unsaved"; of create and key "recovery_key"}
+ *   {"archive": whether the device has one, "loaded", "unsaved", "current"; of create and key
+ *    "recovery_key"}
  *
  * On the store of `chat`, which is brought up to date first.
  */
@@ -50,6 +51,11 @@ static bool key_run(struct archiving *it)
         return false;
     }
     return true;
+}
+
+static bool forget_run(struct archiving *it)
+{
+    return finish(it, columba_archive_forget_key(it->store, NULL), "erasing the key of");
 }
 
 static bool sync_run(struct archiving *it)
@@ -101,9 +107,9 @@ static const struct action {
     size_t arguments;
     bool (*run)(struct archiving *it);
 } actions[] = {
-    {"create", 2, create_run}, {"key", 2, key_run},   {"sync", 2, sync_run},
-    {"share", 3, share_run},   {"join", 2, join_run}, {"recover", 2, recover_run},
-    {"delete", 2, delete_run},
+    {"create", 2, create_run}, {"key", 2, key_run},           {"sync", 2, sync_run},
+    {"share", 3, share_run},   {"join", 2, join_run},         {"recover", 2, recover_run},
+    {"delete", 2, delete_run}, {"forget-key", 2, forget_run},
 };
 
 static const struct action *action_find(const struct tool *tool)
@@ -146,8 +152,9 @@ static void result_print(struct archiving *it)
     columba_archive_status_get(it->store, &status);
     if (it->tool->is_json) {
         tool_print_json(it->tool,
-                        json_pack("{s:b, s:I, s:I, s:s*}", "archive", status.has_archive, "loaded",
-                                  (json_int_t)status.loaded, "unsaved", (json_int_t)status.unsaved,
+                        json_pack("{s:b, s:I, s:I, s:b, s:s*}", "archive", status.has_archive,
+                                  "loaded", (json_int_t)status.loaded, "unsaved",
+                                  (json_int_t)status.unsaved, "current", status.is_current,
                                   "recovery_key", it->shown[0] ? it->shown : NULL));
     } else if (it->shown[0]) {
         printf("%s\n", it->shown);
@@ -173,8 +180,9 @@ static enum tool_exit archive(struct archiving *it)
     if (!tool_connect(it->tool, &result)) {
         return result;
     }
-    if (!secret_read(it->tool, &it->recovery) || !files_open(it) ||
-        (action->run != key_run && !catch_up(it)) || !action->run(it)) {
+    const bool is_local = action->run == key_run || action->run == forget_run;
+    if (!secret_read(it->tool, &it->recovery) || !files_open(it) || (!is_local && !catch_up(it)) ||
+        !action->run(it)) {
         return TOOL_FAILED;
     }
     result_print(it);

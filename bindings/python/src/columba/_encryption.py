@@ -88,6 +88,23 @@ class Encryption(Account):
         return to_str(key)
 
     @operation
+    async def forget_archive_key(self) -> None:
+        """Erases the recovery key from this device, which goes on saving."""
+        await self._finish(lib.columba_archive_forget_key(self._store, self._call))
+
+    @operation
+    async def sync_archive(self) -> None:
+        """Waits until the archive has everything that this device has."""
+        await self._finish(lib.columba_archive_sync(self._store, self._call))
+
+    @operation
+    async def archive_is_current(self) -> bool:
+        """Whether the recovery key restores everything that this device has, or is sent."""
+        status = ffi.new("struct columba_archive_status *")
+        lib.columba_archive_status_get(self._store, status)
+        return bool(status.is_current)
+
+    @operation
     async def join_archive(self, recovery_key: str) -> None:
         """Loads the history that another device of the user has archived."""
         await self._finish(

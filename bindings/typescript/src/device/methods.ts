@@ -43,6 +43,8 @@ export interface OfflineMethods {
   list<Q extends Query>(query: Q, options?: CallOptions): Promise<PageOf<Q>>;
   status: BareCall<Status>;
   archiveKey: BareCall<{ recoveryKey: string }>;
+  /** Erases the recovery key from this device, which goes on saving. `archiveKey` fails afterwards. */
+  forgetArchiveKey: BareCall;
   /** Disconnects, for all tabs. Other calls fail until `resume`. */
   suspend: BareCall;
   resume: BareCall;
@@ -136,5 +138,5 @@ export const METHODS: Record<keyof Methods, Repeat> = {
   connect: "repeatable", flush: "repeatable", members: "repeatable", typing: "repeatable", receipts: "repeatable",
   presence: "repeatable", devices: "repeatable", person: "repeatable", compare: "repeatable", syncArchive: "repeatable",
   bans: "repeatable", profiles: "repeatable", settings: "repeatable", contacts: "repeatable", files: "repeatable",
-  evidence: "repeatable",
+  evidence: "repeatable", forgetArchiveKey: "repeatable",
 };

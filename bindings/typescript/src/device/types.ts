@@ -52,7 +52,17 @@ export interface Status {
   /** Those that were given up: `retry` or `cancel` them. */
   failed: number;
   error?: Problem;
-  archive: { exists: boolean; loading: boolean; loaded: number; unsaved: number; error?: Problem };
+  archive: {
+    exists: boolean;
+    loading: boolean;
+    loaded: number;
+    unsaved: number;
+    /** The recovery key restores everything that this device has, or is sent. */
+    current?: boolean;
+    /** The recovery key is on this device: see `forgetArchiveKey`. */
+    keepsKey?: boolean;
+    error?: Problem;
+  };
 }
 
 export interface Notice {

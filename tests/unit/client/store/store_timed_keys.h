@@ -7,7 +7,7 @@
 #include <sodium.h>
 
 #include "client/mls/crypto/secret_heap.h"
-#include "client/store/archive/archive_entry.h"
+#include "tests/unit/client/store/first_entries.h"
 #include "client/store/archive/archive_file.h"
 #include "client/store/internal.h"
 #include "columba_secure.h"
@@ -128,10 +128,9 @@ static inline struct id entry_saves(const char *name, struct id message)
                                   .row = fake_history_row(row_at_node(&message))};
     strcpy(entry.name, name);
     assert_true(recovery_key_from_text(key, &parsed));
-    const struct id place = archive_entry_place(&parsed, &entry);
+    const struct id place = first_entry_place(&parsed, &entry);
     arena_init(&arena, memory_system(), MIB);
-    row_saves(&parsed, slice_of(place.bytes, ID_BYTES),
-              archive_entry_seal(&parsed, &entry, &arena));
+    row_saves(&parsed, slice_of(place.bytes, ID_BYTES), first_entry_seal(&parsed, &entry, &arena));
     arena_clear(&arena);
     return message;
 }

@@ -3,7 +3,7 @@
  */
 #include "tests/unit/client/support/secrecy_world.h"
 
-#include "client/store/archive/archive_entry.h"
+#include "tests/unit/client/store/first_entries.h"
 
 /* As a device that was put out can, with the key that it had. */
 static void thief_saves(const char *key_text, const struct archive_entry *entry)
@@ -12,10 +12,10 @@ static void thief_saves(const char *key_text, const struct archive_entry *entry)
     struct arena arena;
     uint8_t partition[sizeof("alice") + ID_BYTES] = "alice";
     assert_true(recovery_key_from_text(key_text, &key));
-    const struct id own = recovery_key_partition(&key), place = archive_entry_place(&key, entry);
+    const struct id own = recovery_key_partition(&key), place = first_entry_place(&key, entry);
     memcpy(partition + sizeof("alice"), own.bytes, ID_BYTES);
     arena_init(&arena, memory_system(), MIB);
-    const struct slice sealed = archive_entry_seal(&key, entry, &arena);
+    const struct slice sealed = first_entry_seal(&key, entry, &arena);
     const struct columba_row_column column = {
         .name = "1", .value = sealed.data, .value_bytes = sealed.size};
     const struct columba_row_write write = {.table = "mls history",

@@ -9,7 +9,7 @@
 #include <cmocka.h>
 #include <sodium.h>
 
-#include "client/store/archive/archive_entry.h"
+#include "tests/unit/client/store/first_entries.h"
 #include "proto/change.h"
 #include "proto/content.h"
 
@@ -186,20 +186,20 @@ static void an_entry_tells_the_nodes_nothing_and_opens_in_its_place_alone(void *
     recovery_key_make(1, &other);
     assert_memory_not_equal(key.bytes, other.bytes, 8);
     assert_memory_not_equal(key.bytes + 16, other.bytes + 16, 8);
-    const struct slice first = archive_entry_seal(&key, &entry, &arena);
-    assert_memory_not_equal(archive_entry_seal(&key, &entry, &arena).data, first.data, first.size);
+    const struct slice first = first_entry_seal(&key, &entry, &arena);
+    assert_memory_not_equal(first_entry_seal(&key, &entry, &arena).data, first.data, first.size);
     entry.row = row_of((struct version){.text = "a text that is a good deal longer"});
-    assert_int_equal(archive_entry_seal(&key, &entry, &arena).size, first.size);
+    assert_int_equal(first_entry_seal(&key, &entry, &arena).size, first.size);
 
     memset(entry.name, 'a', COLUMBA_NAME_MAX_BYTES);
     entry.conversation = id_of_name(ID_CONVERSATION, slice_of_text(entry.name));
-    const struct id id = archive_entry_place(&key, &entry);
+    const struct id id = first_entry_place(&key, &entry);
     const struct slice place = slice_of(id.bytes, ID_BYTES),
-                       sealed = archive_entry_seal(&key, &entry, &arena);
-    assert_int_equal(archive_entry_open(&key, place, sealed, &arena, &opened), COLUMBA_OK);
+                       sealed = first_entry_seal(&key, &entry, &arena);
+    assert_int_equal(first_entry_open(&key, place, sealed, &arena, &opened), COLUMBA_OK);
     assert_string_equal(opened.name, entry.name);
-    assert_int_equal(archive_entry_open(&other, place, sealed, &arena, &opened), ERR_CORRUPT);
-    assert_int_equal(archive_entry_open(&key, place, first, &arena, &opened), ERR_CORRUPT);
+    assert_int_equal(first_entry_open(&other, place, sealed, &arena, &opened), ERR_CORRUPT);
+    assert_int_equal(first_entry_open(&key, place, first, &arena, &opened), ERR_CORRUPT);
 }
 
 static void without_memory_there_is_no_merge_rather_than_one_without_reactions(void **state)
@@ -253,13 +253,13 @@ static void what_was_saved_once_is_found_and_opened_for_ever(void **state)
     struct archive_entry entry = {.conversation = {{2}}, .name = "another", .row.message = {{1}}},
                          opened;
     const struct id partition = recovery_key_partition(&key),
-                    place = archive_entry_place(&key, &entry);
+                    place = first_entry_place(&key, &entry);
     expect_hex(&partition, "7dd2f5f9a89784989f664d62cabfde45");
     expect_hex(&place, "2714edf020265954eb086a7db4b2fa65");
     crypto_kdf_derive_from_key(secret, sizeof(secret), 3, "coluarch", key.bytes);
     for (size_t size = 0; size < sizeof(text) - 1; text[size++] = 'x') {
         entry.row = row_of((struct version){.text = text});
-        const struct slice sealed = archive_entry_seal(&key, &entry, &arena);
+        const struct slice sealed = first_entry_seal(&key, &entry, &arena);
         assert_int_equal(sealed.size % 256, 24 + 16);
         assert_false(sodium_is_zero(sealed.data + 16, 8));
         assert_int_equal(crypto_aead_xchacha20poly1305_ietf_decrypt(
@@ -268,7 +268,7 @@ static void what_was_saved_once_is_found_and_opened_for_ever(void **state)
                          0);
         assert_memory_equal(plain + ID_BYTES, "\7another", 8);
         assert_int_equal(
-            archive_entry_open(&key, slice_of(place.bytes, ID_BYTES), sealed, &arena, &opened),
+            first_entry_open(&key, slice_of(place.bytes, ID_BYTES), sealed, &arena, &opened),
             COLUMBA_OK);
         expect_row(opened.row, (struct version){.text = text});
         assert_string_equal(opened.name, ""); /* it is not that conversation's */
@@ -284,12 +284,12 @@ static void an_entry_is_sealed_whole_or_not_at_all(void **state)
     (void)state;
     const struct recovery_key key = {{1}};
     struct archive_entry entry = {.row = row_of((struct version){.text = "hi"})};
-    const size_t whole = archive_entry_seal(&key, &entry, &arena).size;
+    const size_t whole = first_entry_seal(&key, &entry, &arena).size;
     size_t size = 0;
     for (size_t room = 16; size == 0; room += 16) {
         struct arena small;
         arena_init(&small, memory_system(), room);
-        size = archive_entry_seal(&key, &entry, &small).size;
+        size = first_entry_seal(&key, &entry, &small).size;
         arena_clear(&small);
     }
     assert_int_equal(size, whole);

@@ -364,7 +364,7 @@ static void what_was_altered_is_counted_over_all_pages_and_anew_with_each_join(v
         assert_int_equal(archive_now().loaded, 1);
         assert_int_equal(archive_now().unsaved, 0);
     }
-    head->bytes[head->size - 1]++;
+    head->bytes[head->size - 1] += 2;
     ENDS(columba_archive_join(store, key, NULL), NEWER_FORMAT);
 }
 
@@ -392,7 +392,7 @@ static void another_archive_of_the_same_devices_takes_no_archives_place(void **s
     ENDS(columba_archive_share(NULL, "laptop", NULL), INVALID);
 }
 
-static void a_key_counts_as_a_whole_and_none_is_saved_to_that_claims_to_be_later(void **state)
+static void a_key_counts_as_a_whole_and_a_later_one_replaces_it(void **state)
 {
     (void)state;
     char text[sizeof(key)];
@@ -407,7 +407,6 @@ static void a_key_counts_as_a_whole_and_none_is_saved_to_that_claims_to_be_later
         assert_int_equal(end_of(columba_archive_join(store, text, NULL)),
                          is_later ? COLUMBA_ERROR_OK : COLUMBA_ERROR_IN_USE);
     }
-    ENDS(columba_archive_sync(store, NULL), NOT_ALLOWED);
 }
 
 static void an_entry_brings_back_no_text_whose_deletion_the_device_has_seen(void **state)
@@ -643,7 +642,7 @@ int test_store_timed_archive(void)
         ARCHIVE_TEST(an_entry_that_is_older_than_the_message_is_saved_anew),
         ARCHIVE_TEST(what_was_altered_is_counted_over_all_pages_and_anew_with_each_join),
         ARCHIVE_TEST(another_archive_of_the_same_devices_takes_no_archives_place),
-        ARCHIVE_TEST(a_key_counts_as_a_whole_and_none_is_saved_to_that_claims_to_be_later),
+        ARCHIVE_TEST(a_key_counts_as_a_whole_and_a_later_one_replaces_it),
         ARCHIVE_TEST(an_entry_brings_back_no_text_whose_deletion_the_device_has_seen),
         ARCHIVE_TEST(each_message_that_is_hidden_stays_so_and_its_twin_elsewhere_is_loaded),
         ARCHIVE_TEST(a_place_in_the_archive_is_as_long_as_a_cursor_may_be),

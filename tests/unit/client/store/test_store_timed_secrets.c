@@ -65,10 +65,10 @@ AROUND(int, crypto_kdf_derive_from_key, uint8_t *out, size_t size, uint64_t numb
     return __real_crypto_kdf_derive_from_key(out, size, number, context, root);
 }
 
-AROUND(bool, archive_file_key, struct database *database, struct recovery_key *out)
+AROUND(bool, archive_file_keys, struct database *database, struct archive_keys *out)
 {
     secret_note(out, sizeof(*out), __func__);
-    return __real_archive_file_key(database, out);
+    return __real_archive_file_keys(database, out);
 }
 
 AROUND(void, recovery_key_to_text, const struct recovery_key *recovery, char *out)
@@ -130,7 +130,7 @@ static void an_archives_counts_go_on_however_high_they_are_and_half_a_key_is_non
     ENDS(columba_archive_join(store, key, NULL), CORRUPT);
     assert_true(archive_now().loaded == (UINT64_C(1) << 33) + 1 &&
                 archive_now().refused == UINT64_C(1) << 34);
-    file_gets("UPDATE archive SET key = zeroblob(31)");
+    file_gets("UPDATE archive SET key = zeroblob(31), shared = NULL");
     strcpy(key, "as it was");
     assert_int_equal(columba_archive_key(store, key), COLUMBA_ERROR_NOT_FOUND);
     file_gets("UPDATE archive SET key = zeroblob(33)");
@@ -170,7 +170,7 @@ static void a_shared_key_takes_the_place_of_an_equal_one_if_its_archive_is_there
     assert_false(archive_now().has_archive);
 }
 
-static void no_archive_is_shared_that_is_gone_or_given_up_nor_beside_another_call(void **state)
+static void no_archive_is_shared_that_is_gone_nor_beside_another_call(void **state)
 {
     (void)state;
     char name[COLUMBA_NAME_MAX_BYTES + 1] = "";
@@ -186,7 +186,7 @@ static void no_archive_is_shared_that_is_gone_or_given_up_nor_beside_another_cal
     ENDS(first, NOT_FOUND);
     assert_string_equal(archive_now().error.text, "alice has no device pad: link it first");
     ENDS(columba_secure_reset(world.open.secure, NULL), OK);
-    ENDS(columba_archive_share(store, "phone", NULL), NOT_ALLOWED);
+    ENDS(columba_archive_share(store, "phone", NULL), OK);
     head->size = 0;
     ENDS(columba_archive_share(store, "phone", NULL), WRONG_KEY);
 }
@@ -561,7 +561,7 @@ int test_store_timed_secrets(void)
         ARCHIVE_TEST(an_archives_counts_go_on_however_high_they_are_and_half_a_key_is_none),
         ARCHIVE_TEST(what_is_too_short_for_an_entry_is_refused_and_stops_no_load),
         ARCHIVE_TEST(a_shared_key_takes_the_place_of_an_equal_one_if_its_archive_is_there),
-        ARCHIVE_TEST(no_archive_is_shared_that_is_gone_or_given_up_nor_beside_another_call),
+        ARCHIVE_TEST(no_archive_is_shared_that_is_gone_nor_beside_another_call),
         ARCHIVE_TEST(an_entry_vouches_for_a_deletion_and_a_text_that_the_nodes_had_shown),
         ARCHIVE_TEST(a_look_that_fails_is_followed_by_another_and_leaves_a_call_alone),
         ARCHIVE_TEST(the_longest_name_is_sealed_for_saved_and_loaded),

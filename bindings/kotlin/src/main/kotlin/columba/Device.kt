@@ -440,6 +440,9 @@ class Device private constructor(options: DeviceOptions, deviceName: String?, fi
 
     suspend fun archiveKey(): String = call("archiveKey").field("recoveryKey")
 
+    /** Erases the recovery key from this device, which goes on saving. [archiveKey] fails afterwards. */
+    suspend fun forgetArchiveKey() = perform("forgetArchiveKey")
+
     /** Waits until all history is saved. */
     suspend fun syncArchive() = perform("syncArchive")
 

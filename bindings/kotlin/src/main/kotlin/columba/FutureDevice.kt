@@ -214,6 +214,8 @@ class FutureDevice(val device: Device) : AutoCloseable by device {
 
     fun archiveKey() = start { device.archiveKey() }
 
+    fun forgetArchiveKey() = start { device.forgetArchiveKey() }
+
     fun syncArchive() = start { device.syncArchive() }
 
     fun shareArchive(name: String) = start { device.shareArchive(name) }

@@ -68,6 +68,10 @@ data class ArchiveStatus(
     val loaded: Long,
     val unsaved: Long,
     val error: Failure? = null,
+    /** The recovery key restores everything that this device has, or is sent. */
+    val current: Boolean = false,
+    /** The recovery key is on this device: see [Device.forgetArchiveKey]. */
+    val keepsKey: Boolean = false,
 )
 
 /** Other users' messages are [RECEIVED]. [DELIVERED] and [READ] mean by all other members. */

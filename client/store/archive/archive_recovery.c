@@ -1,0 +1,383 @@
+/*
+ * After the user has entered the recovery key: reading what was sent to their other devices and
+ * never reached the archive.
+ *
+ * A *round* gathers the ciphertexts that the store lacks from each conversation's history
+ * (missed.h), and replays every snapshot of the other devices over them (escrow.h). Senders encrypt
+ * for this device only once it is listed, so there are three rounds: at once, when it is listed,
+ * and after a grace period for senders that had not noticed. Each call of sync adds one. A round
+ * that is dropped begins again, without the histories and texts that it had finished.
+ */
+#include "base/assert.h"
+#include "base/bytes.h"
+#include "client/mls/crypto/codec.h"
+#include "client/secure/device_lists/known.h"
+#include "client/secure/job.h"
+#include "client/store/archive/archive_run.h"
+
+/* Senders cache a device list for half as long. */
+#define GRACE_MS (UINT64_C(2) * KNOWN_FRESH_S * 1000)
+/* A later round reads this much history again, for messages that arrived after newer ones. */
+#define OVERLAP_MS (UINT64_C(24) * 3600 * 1000)
+
+static void snapshot_ask(struct archive *archive);
+
+/* Sets the replay's conversation, and where its history is read from. False: that was the last one,
+ * and the run has gone on with the next snapshot; or the run has failed. */
+static bool conversation_next(struct archive *archive)
+{
+    struct recovery_round *round = &archive->run.round;
+    struct database *database = run_file_begin(archive, DATABASE_READ);
+    sqlite3_stmt *row = database_ask(database,
+                                     "SELECT number, id, gathered_ms FROM conversation WHERE "
+                                     "number > ?1 ORDER BY number LIMIT 1",
+                                     VALUES(of_number(round->conversation)));
+    round->conversation = 0;
+    if (database_row(database, row)) {
+        round->conversation = column_number(row, 0);
+        round->missed.replay.conversation = column_id(row, 1);
+        round->read = (struct message_history_read){.conversation = column_id(row, 1),
+                                                    .limit = PAGE_ROWS,
+                                                    .reader = archive->store->user_id,
+                                                    .consistency = COLUMBA_CONSISTENCY_QUORUM};
+        /* An id begins with its time, in 48 bits. */
+        bytes_put_u64_be(round->read.after.bytes, column_number(row, 2) << 16);
+    }
+    database_enough(row);
+    if (!run_file_end(archive)) {
+        return false;
+    }
+    if (round->conversation == 0) {
+        snapshot_ask(archive);
+        return false;
+    }
+    return true;
+}
+
+/* ---- gathering ciphertexts ---- */
+
+/* A conversation that is encrypted stays so. Plain ones, which may be huge, thus cost one page. */
+static void page_note(struct archive *archive, const struct message_history *page)
+{
+    struct recovery_round *round = &archive->run.round;
+    bool has_plain = false;
+    bool has_encrypted = false;
+    for (uint32_t i = 0; i < page->row_count; i++) {
+        const enum secrecy secrecy = secrecy_of(&page->rows[i], false);
+        has_plain |= secrecy == SECRECY_PLAIN;
+        has_encrypted |= secrecy == SECRECY_ENCRYPTED;
+        missed_note(archive->store, &round->read.conversation, &page->rows[i]);
+    }
+    round->has_more = page->more && (has_encrypted || !has_plain);
+    round->read.before = page->next;
+    if (!round->has_more) {
+        database_do(
+            &archive->store->database, "UPDATE conversation SET gathered_ms = ?2 WHERE number = ?1",
+            VALUES(of_number(round->conversation), of_number(round->begun_ms - OVERLAP_MS)));
+    }
+}
+
+/* Inside the answer: its rows go when this returns. */
+static void history_read(struct part *part, const struct message *answer)
+{
+    struct archive *archive = part->future->state;
+    const enum columba_error code = part->request.error.code;
+    archive->run.round.has_more = false;
+    if (code == ERR_NOT_A_MEMBER || code == ERR_UNKNOWN_CONVERSATION) {
+        future_done(part->future);
+        return;
+    }
+    if (!call_part_ok(part)) {
+        return;
+    }
+    struct database *database = run_file_begin(archive, DATABASE_WRITE);
+    page_note(archive, &answer->history);
+    if (database_end(database) == COLUMBA_OK) {
+        future_done(part->future);
+    } else {
+        future_refuse(part->future, database->error, "%s", database->text);
+    }
+}
+
+static void history_ask(struct archive *archive, const struct columba_future *previous)
+{
+    (void)previous;
+    struct recovery_round *round = &archive->run.round;
+    if (!round->has_more && !conversation_next(archive)) {
+        return;
+    }
+    struct columba_future *future =
+        call_begin(archive->store->client, &archive->run.call, history_read);
+    if (call_is_begun(future)) {
+        struct part *part = &future->first;
+        future->state = archive;
+        part->request = (struct client_request){.node = CLIENT_NODE_ANY};
+        part->request.message.type = MESSAGE_HISTORY_READ;
+        part->request.message.history_read = round->read;
+        call_route(part, PARTITION_CONVERSATION, &round->read.conversation);
+        call_submit(future, part);
+    }
+    run_ask(archive, call_end(future), history_ask);
+}
+
+static void inbox_ask(struct archive *archive, const struct columba_inbox_cursor *cursor);
+
+static void inbox_told(struct archive *archive, const struct columba_future *answer)
+{
+    const struct columba_inbox_page *page = columba_future_inbox(answer);
+    struct database *database = run_file_begin(archive, DATABASE_WRITE);
+    for (size_t i = 0; i < page->count; i++) {
+        const struct id conversation = id_in(&page->entries[i].conversation);
+        conversation_know(database, &conversation, page->entries[i].name);
+    }
+    if (!run_file_end(archive)) {
+        return;
+    }
+    if (page->more) {
+        inbox_ask(archive, &page->next);
+    } else {
+        history_ask(archive, NULL);
+    }
+}
+
+/* A new store may not have read the inbox yet. */
+static void inbox_ask(struct archive *archive, const struct columba_inbox_cursor *cursor)
+{
+    const struct columba_inbox_read read = {
+        .user = archive->store->user, .cursor = cursor, .limit = PAGE_ROWS};
+    run_ask(archive, columba_inbox(archive->store->client, &read, &archive->run.call), inbox_told);
+}
+
+/* ---- replaying snapshots ---- */
+
+static void replay_ask(struct archive *archive);
+
+static void replayed(struct archive *archive, const struct columba_future *answer)
+{
+    (void)answer;
+    const struct missed *missed = &archive->run.round.missed;
+    if (missed->error != COLUMBA_OK) {
+        run_fail(archive, missed->error, error_text(missed->error));
+    } else if (missed->replay.group.size > 0) {
+        snapshot_ask(archive);
+    } else {
+        replay_ask(archive);
+    }
+}
+
+/* Key packages may have got a welcome to any conversation. */
+static void replay_ask(struct archive *archive)
+{
+    struct missed *missed = &archive->run.round.missed;
+    if (missed->replay.group.size > 0 || conversation_next(archive)) {
+        missed_rewind(missed, archive->store);
+        run_ask(archive, replay_begin(archive->store->secure, &missed->replay, &archive->run.call),
+                replayed);
+    }
+}
+
+/* One that does not open was cut off while it was written, so its secrets were never used. */
+static void snapshot_open(struct archive *archive)
+{
+    const struct archive_keys *keys = &archive->run.keys;
+    struct recovery_round *round = &archive->run.round;
+    struct replay *replay = &round->missed.replay;
+    struct reader plain = reader_of(
+        box_unwrap(keys->shared.escrow.wrapping, keys->secret, round->box.data, round->box.size));
+    replay->conversation = reader_id(&plain);
+    replay->credential = mls_read_vector(&plain);
+    if (plain.failed ||
+        !slice_equal(credential_user(replay->credential), slice_of_text(archive->store->user))) {
+        snapshot_ask(archive);
+        return;
+    }
+    replay->group = reader_bytes(&plain, reader_left(&plain));
+    if (id_is_zero(&replay->conversation)) {
+        mls_write_bytes(&round->packages, replay->group);
+        replay->group.size = 0;
+    } else {
+        round->has_groups = true;
+    }
+    replay->key = slice_of(round->row.device, sizeof(round->row.device));
+    replay->packages = mls_buffer_done(&round->packages);
+    replay->arena = &archive->arena;
+    replay_ask(archive);
+}
+
+static void part_take(struct archive *archive, struct slice part)
+{
+    struct recovery_round *round = &archive->run.round;
+    const unsigned index = bytes_get_u16_be(round->row.part);
+    if (index == 0) {
+        mls_buffer_clear(&round->box);
+    }
+    mls_write_bytes(&round->box, part);
+    if (index + 1 == bytes_get_u16_be(round->row.parts) && !round->box.failed) {
+        snapshot_open(archive);
+    } else {
+        snapshot_ask(archive);
+    }
+}
+
+static void round_end(struct archive *archive)
+{
+    const struct run *run = &archive->run;
+    struct database *database = run_file_begin(archive, DATABASE_WRITE);
+    uint64_t recovery = run->round.recovery;
+    if (run->round.is_last || !run->round.is_gathered) {
+        recovery = RECOVERY_NONE;
+    } else if (!run->devices.is_listed) {
+        recovery = RECOVERY_UNLISTED;
+    } else if (recovery <= RECOVERY_UNLISTED) {
+        recovery = run->round.begun_ms + GRACE_MS;
+    }
+    archive_file_recovery_set(database, recovery);
+    if (run_file_end(archive)) {
+        run_next(archive);
+    }
+}
+
+/* Makes the next snapshot_ask pass over the rest of the device's rows. */
+static void device_skip(struct snapshot_row *row)
+{
+    memset(row->tag, 0xff, sizeof(row->tag));
+}
+
+static bool is_listed(const struct own_devices *devices, const uint8_t *signature_key)
+{
+    uint8_t key[BOX_KEY_BYTES];
+    if (crypto_sign_ed25519_pk_to_curve25519(key, signature_key) != 0) {
+        return false;
+    }
+    for (size_t i = 0; i < devices->count; i++) {
+        if (memcmp(devices->keys[i], key, sizeof(key)) == 0) {
+            return true;
+        }
+    }
+    return false;
+}
+
+static void device_purged(struct archive *archive, const struct columba_future *answer)
+{
+    (void)answer;
+    snapshot_ask(archive);
+}
+
+/* A removed device's snapshots go once the archive has everything that they open. */
+static void device_purge(struct archive *archive)
+{
+    struct recovery_round *round = &archive->run.round;
+    COLUMBA_ASSERT(round->is_last);
+    round->has_groups = false;
+    const uint64_t unsaved = archive_file_unsaved_count(run_file_begin(archive, DATABASE_READ));
+    if (!run_file_end(archive)) {
+        return;
+    }
+    if (unsaved > 0 || is_listed(&archive->run.devices, round->row.device)) {
+        snapshot_ask(archive);
+        return;
+    }
+    device_skip(&round->row);
+    struct columba_row_range range = run_range(archive, ESCROW_TABLE);
+    range.from = &round->row;
+    range.from_bytes = offsetof(struct snapshot_row, tag);
+    range.to = &round->row;
+    range.to_bytes = sizeof(round->row);
+    run_ask(archive, columba_row_delete_range(archive->store->client, &range, &archive->run.call),
+            device_purged);
+}
+
+static void snapshot_scan(struct archive *archive, struct slice cursor);
+
+static void snapshot_told(struct archive *archive, const struct columba_future *answer)
+{
+    const struct columba_row_page *page = columba_future_rows(answer);
+    const struct slice own = mls_identity_signature_key(archive->store->secure->device->identity);
+    struct recovery_round *round = &archive->run.round;
+    const bool has_row = page->row_count > 0 && page->rows[0].row_bytes == sizeof(round->row);
+    const struct snapshot_row *row = has_row ? page->rows[0].row : NULL;
+    if (!has_row && page->more) {
+        snapshot_scan(archive, slice_of(page->next, page->next_bytes));
+        return;
+    }
+    if (!has_row || memcmp(row->device, round->row.device, sizeof(row->device)) != 0) {
+        mls_buffer_clear(&round->packages);
+        if (round->is_last && round->has_groups) {
+            device_purge(archive);
+            return;
+        }
+    }
+    if (!has_row) {
+        round_end(archive);
+    } else if (memcmp(row->device, own.data, own.size) == 0) {
+        round->row = *row;
+        device_skip(&round->row);
+        snapshot_ask(archive);
+    } else if (!round->is_gathered) {
+        round->is_gathered = true;
+        inbox_ask(archive, NULL);
+    } else {
+        round->row = *row;
+        part_take(archive, column_of(&page->rows[0], ESCROW_COLUMN));
+    }
+}
+
+static void snapshot_scan(struct archive *archive, struct slice cursor)
+{
+    uint8_t after[sizeof(struct snapshot_row) + 1] = {0};
+    memcpy(after, &archive->run.round.row, sizeof(struct snapshot_row));
+    struct columba_row_range range = run_range(archive, ESCROW_TABLE);
+    range.from = after;
+    range.from_bytes = sizeof(after);
+    range.cursor = cursor.data;
+    range.cursor_bytes = cursor.size;
+    range.limit = 1;
+    run_ask(archive, columba_row_scan(archive->store->client, &range, &archive->run.call),
+            snapshot_told);
+}
+
+static void snapshot_ask(struct archive *archive)
+{
+    const struct recovery_round *round = &archive->run.round;
+    if (round->box.failed || round->packages.failed) {
+        run_fail(archive, ERR_NO_MEMORY, error_text(ERR_NO_MEMORY));
+    } else {
+        snapshot_scan(archive, slice_of(NULL, 0));
+    }
+}
+
+/* ---- rounds ---- */
+
+static void devices_told(struct archive *archive, const struct columba_future *answer)
+{
+    (void)answer;
+    struct run *run = &archive->run;
+    struct recovery_round *round = &run->round;
+    round->begun_ms = client_unix_ms(archive->store->client->core);
+    round->is_last = round->recovery > RECOVERY_UNLISTED && round->begun_ms >= round->recovery;
+    round->row.kind = ESCROW_SNAPSHOT;
+    round->box = mls_buffer_of(memory_system());
+    round->packages = mls_buffer_of(memory_system());
+    const bool is_newly_listed = round->recovery == RECOVERY_UNLISTED && run->devices.is_listed;
+    if (run->future != NULL || round->recovery == RECOVERY_BEGUN || is_newly_listed ||
+        round->is_last) {
+        entry_keys_fetch(archive, snapshot_ask); /* none were left for it while it was unlisted */
+    } else {
+        run_next(archive);
+    }
+}
+
+void archive_recover(struct archive *archive)
+{
+    struct run *run = &archive->run;
+    run->round.recovery = archive_file_state(run_file_begin(archive, DATABASE_READ)).recovery;
+    if (!run_file_end(archive)) {
+        return;
+    }
+    if (run->round.recovery == RECOVERY_NONE) {
+        run_next(archive);
+    } else {
+        run_ask(archive, handover_devices(archive->store->secure, &run->devices, &run->call),
+                devices_told);
+    }
+}

@@ -1,0 +1,97 @@
+/*
+ * A run: one archive call, or the store's own work, as a list of steps. A step ends with run_next,
+ * at once or after the answers to its questions, or it fails the run.
+ */
+#ifndef COLUMBA_CLIENT_STORE_ARCHIVE_RUN_H
+#define COLUMBA_CLIENT_STORE_ARCHIVE_RUN_H
+
+#include "client/secure/handover.h"
+#include "client/store/archive/archive_file.h"
+#include "client/store/archive/missed.h"
+
+/* In flight at once: enough to share the nodes' syncs, too few to hold up a chat. */
+#define WRITES_MAX 32u
+/* One transaction, during which nothing else happens. */
+#define PAGE_ROWS 200u
+
+typedef void (*archive_step)(struct archive *archive);
+typedef void (*archive_heard)(struct archive *archive, const struct columba_future *answer);
+
+/* archive_recovery.c */
+struct recovery_round {
+    struct missed missed;
+    struct snapshot_row row; /* that was read last */
+    struct mls_buffer box;
+    struct mls_buffer packages;
+    uint64_t conversation; /* by its number in the store */
+    uint64_t begun_ms;
+    struct message_history_read read;
+    bool has_more; /* of that conversation's history */
+    bool is_gathered;
+    bool is_last;
+    bool has_groups;   /* the device of `row` has */
+    uint64_t recovery; /* archive_state.recovery, when it began */
+};
+
+struct archive {
+    struct columba_store *store;
+    struct alarm alarm;
+    struct arena arena;              /* of one entry */
+    struct columba_error_info error; /* of the last run */
+    /* The hash of the device list whose devices have this device's entry key. */
+    uint8_t published[ROSTER_HASH_BYTES];
+    struct run {
+        const archive_step *steps;     /* that are left; NULL: there is no run */
+        struct columba_future *future; /* NULL: nobody waits */
+        struct columba_call call;
+        struct columba_future *asking[WRITES_MAX + 1];
+        size_t asking_count;
+        archive_heard heard; /* the last of their answers */
+        struct archive_keys keys;
+        struct entry_key entry_key; /* for what this run saves */
+        struct own_devices devices;
+        uint8_t partition[COLUMBA_NAME_MAX_BYTES + 1 + ID_BYTES];
+        uint64_t saved; /* unsaved messages, by number: up to here … */
+        uint64_t last;  /* … of these */
+        uint64_t too_large;
+        bool is_rotated;      /* the head says so */
+        bool has_fresh_keys;  /* they were fetched for the page that is being loaded */
+        archive_step fetched; /* entry_keys_fetch */
+        uint64_t given;       /* entry_keys_give: up to this number */
+        struct recovery_round round;
+    } run;
+};
+
+void run_drop(struct archive *archive);
+void run_fail(struct archive *archive, enum columba_error code, const char *text);
+void run_done(struct archive *archive);
+void run_next(struct archive *archive);
+/* run_next, as an archive_heard. */
+void run_resume(struct archive *archive, const struct columba_future *answer);
+/* False: the run has failed. */
+bool run_ask(struct archive *archive, struct columba_future *question, archive_heard heard);
+struct database *run_file_begin(struct archive *archive, enum database_use use);
+/* False: the run has failed. */
+bool run_file_end(struct archive *archive);
+
+/* The archive's partition of a table. */
+struct columba_row_range run_range(struct archive *archive, const char *table);
+struct columba_row_write run_write(struct archive *archive, const char *table, struct slice row);
+struct columba_future *run_put(struct archive *archive, const char *table, struct slice row,
+                               struct slice value, uint32_t lifetime_s);
+
+/* ---- entry_keys.c ---- */
+
+/* Steps, after run.devices was read. Sets run.entry_key, and gives it to all who may have it. */
+void entry_key_publish(struct archive *archive);
+/* Gives every entry key that the store has to the device that the run names. */
+void entry_keys_give(struct archive *archive);
+/* Adds to the store the entry keys that were left for it. */
+void entry_keys_fetch(struct archive *archive, archive_step fetched);
+
+/* ---- archive_recovery.c ---- */
+
+/* A step: decrypts what was sent to the user's lost devices, if a round of that is due. */
+void archive_recover(struct archive *archive);
+
+#endif

@@ -1,0 +1,210 @@
+#include "client/store/archive/missed.h"
+
+#include "base/assert.h"
+#include "base/bytes.h"
+#include "client/store/row.h"
+#include "proto/content.h"
+
+/* A ratchet skips at most MLS_FORWARD_MAX keys. So a replay also decrypts one in so many of the
+ * messages that the store has, at random: a longer gap has a probability below 1e-13. */
+#define STEPPING_STONE_EACH 64u
+
+static bool is_stepping_stone(const struct missed_position *position)
+{
+    return position->kind == TEXT_MESSAGE && position->tag[0] % STEPPING_STONE_EACH == 0;
+}
+
+/* Into the store's scratch memory. False: the store does not have its text. */
+static bool opened_find(struct columba_store *store, const struct id *conversation,
+                        const struct id *message, struct message_history_row *out_row)
+{
+    struct post post;
+    if (!post_find(store, conversation, message, &post) ||
+        !post_row(store, &post, &store->scratch, out_row)) {
+        return false;
+    }
+    return post.is_sealed && row_is_opened(out_row);
+}
+
+/* ---- noting ---- */
+
+struct note {
+    const struct id *conversation;
+    struct missed_position position;
+    uint64_t detail;
+    bool is_wanted;
+};
+
+static void sealed_note(struct database *database, struct note *note, struct slice sealed)
+{
+    struct missed_position *position = &note->position;
+    struct mls_message_view view;
+    if (!sealed_is(sealed, MLS_IS_APPLICATION) || mls_peek(sealed, &view) != MLS_OK) {
+        return;
+    }
+    COLUMBA_ASSERT(sealed.size >= sizeof(position->tag));
+    bytes_put_u64_be(position->epoch, view.epoch);
+    memcpy(position->tag, sealed.data + sealed.size - sizeof(position->tag), sizeof(position->tag));
+    if (note->is_wanted || is_stepping_stone(position)) {
+        database_do(database, "REPLACE INTO missed VALUES (?1, ?2, ?3, ?4, ?5)",
+                    VALUES(of_id(note->conversation),
+                           of_bytes(slice_of(position, sizeof(*position))), of_bytes(sealed),
+                           of_number(note->detail), of_number(note->is_wanted)));
+    }
+}
+
+static struct content content_of(struct slice bytes)
+{
+    struct content content;
+    return content_decode(bytes, &content) == COLUMBA_OK ? content : (struct content){.type = 0};
+}
+
+void missed_note(struct columba_store *store, const struct id *conversation,
+                 const struct message_history_row *row)
+{
+    struct database *database = &store->database;
+    struct message_history_row here;
+    struct mark_reader marks;
+    struct mark mark;
+    const bool has_text = opened_find(store, conversation, &row->message, &here);
+    if (has_text && row->is_deleted) {
+        post_put(store, conversation, row, ROW_OF_NODES);
+    }
+    struct note note = {.conversation = conversation,
+                        .position = {.kind = TEXT_MESSAGE, .message = row->message},
+                        .detail = row->lifetime_s,
+                        .is_wanted = !has_text};
+    sealed_note(database, &note, content_of(row->content).body);
+    note.is_wanted = true;
+    note.position.kind = TEXT_EDIT;
+    note.detail = row->edit_number;
+    sealed_note(database, &note, content_of(row->edited).body);
+    note.position.kind = TEXT_REACTION;
+    mark_reader_init(&marks, row->marks);
+    while (mark_next(&marks, &mark)) {
+        sealed_note(database, &note, mark.value);
+    }
+}
+
+/* ---- replaying ---- */
+
+static bool missed_next(struct replay *replay, uint64_t first_epoch)
+{
+    struct missed *missed = container_of(replay, struct missed, replay);
+    struct missed_position *position = &missed->position;
+    struct database *database = &missed->store->database;
+    if (missed->error != COLUMBA_OK) {
+        return false;
+    }
+    if (bytes_get_u64_be(position->epoch) < first_epoch) {
+        memset(position, 0, sizeof(*position));
+        bytes_put_u64_be(position->epoch, first_epoch);
+    }
+    const struct missed_position after = *position;
+    database_begin(database, DATABASE_READ);
+    sqlite3_stmt *row = database_ask(
+        database,
+        "SELECT position, sealed, detail, is_wanted FROM missed"
+        " WHERE conversation = ?1 AND position > ?2 ORDER BY position LIMIT 1",
+        VALUES(of_id(&replay->conversation), of_bytes(slice_of(&after, sizeof(after)))));
+    if (database_row(database, row) && column_bytes(row, 0).size == sizeof(*position)) {
+        memcpy(position, column_bytes(row, 0).data, sizeof(*position));
+        missed->detail = column_number(row, 2);
+        missed->is_wanted = column_number(row, 3) != 0;
+        replay->epoch = bytes_get_u64_be(position->epoch);
+        replay->kind = position->kind;
+        replay->message = position->message;
+        if (arena_copy(replay->arena, column_bytes(row, 1), &replay->sealed) != 0) {
+            database_fail(database, ERR_NO_MEMORY, error_text(ERR_NO_MEMORY));
+        }
+    }
+    database_enough(row);
+    missed->error = database_end(database);
+    return missed->error == COLUMBA_OK && replay->sealed.size > 0;
+}
+
+/* As for a message that a session brings: event.c has the reasons for this and the next. */
+static uint32_t lifetime_of(const struct missed *missed)
+{
+    const uint32_t sealed_s = missed->replay.retention_s;
+    const bool is_shorter = missed->detail > 0 && (sealed_s == 0 || missed->detail < sealed_s);
+    return is_shorter && secure_allows_moderation(missed->store->secure) ? (uint32_t)missed->detail
+                                                                         : sealed_s;
+}
+
+static struct slice text_of(const struct missed *missed)
+{
+    const struct slice text = missed->replay.text;
+    if (content_of(text).type != CONTENT_TYPE_SYSTEM) {
+        return text;
+    }
+    uint8_t *copy = arena_allocate(missed->replay.arena, text.size);
+    if (copy == NULL) {
+        database_fail(&missed->store->database, ERR_NO_MEMORY, error_text(ERR_NO_MEMORY));
+        return text;
+    }
+    memcpy(copy, text.data, text.size);
+    copy[CONTENT_TYPE_AT] = CONTENT_TYPE_TEXT;
+    return slice_of(copy, text.size);
+}
+
+/* False: it is a change whose message the store lacks, so far. */
+static bool text_keep(const struct missed *missed)
+{
+    const struct replay *replay = &missed->replay;
+    const struct slice sender = slice_of_text(replay->sender);
+    const struct id user = id_of_name(ID_USER, sender);
+    uint8_t room[MARK_HEAD_MAX_BYTES + ID_BYTES + COLUMBA_REACTION_MAX_BYTES];
+    struct writer marks = writer_of(room, sizeof(room));
+    struct message_history_row here = {.is_deleted = false};
+    const bool has_text =
+        opened_find(missed->store, &replay->conversation, &replay->message, &here);
+    if (has_text == (replay->kind == TEXT_MESSAGE)) {
+        return has_text;
+    }
+    struct message_history_row row = {.message = replay->message, .pinned_by = here.pinned_by};
+    if (replay->kind == TEXT_MESSAGE) {
+        row.content = text_of(missed);
+        row.proof = replay->proof;
+        row.lifetime_s = lifetime_of(missed);
+    } else if (replay->kind == TEXT_EDIT && slice_equal(content_of(here.content).sender, sender)) {
+        row.edited = text_of(missed);
+        row.edit_proof = replay->proof;
+        row.edit_number = missed->detail;
+    } else if (replay->kind == TEXT_REACTION && replay->text.size <= COLUMBA_REACTION_MAX_BYTES) {
+        mark_write(&(struct mark){.kind = MARK_REACTION,
+                                  .key = slice_of(user.bytes, ID_BYTES),
+                                  .value = replay->text},
+                   &marks);
+        row.marks = writer_done(&marks);
+    }
+    post_put(missed->store, &replay->conversation, &row, ROW_OPENED);
+    conversation_touch(&missed->store->database, &replay->conversation);
+    return true;
+}
+
+static void missed_opened(struct replay *replay)
+{
+    struct missed *missed = container_of(replay, struct missed, replay);
+    struct database *database = &missed->store->database;
+    database_begin(database, DATABASE_WRITE);
+    if (missed->is_wanted && text_keep(missed)) {
+        database_do(
+            database,
+            is_stepping_stone(&missed->position)
+                ? "UPDATE missed SET is_wanted = 0 WHERE conversation = ?1 AND position = ?2"
+                : "DELETE FROM missed WHERE conversation = ?1 AND position = ?2",
+            VALUES(of_id(&replay->conversation),
+                   of_bytes(slice_of(&missed->position, sizeof(missed->position)))));
+    }
+    missed->error = database_end(database);
+    store_changed(missed->store);
+}
+
+void missed_rewind(struct missed *missed, struct columba_store *store)
+{
+    missed->store = store;
+    missed->replay.next = missed_next;
+    missed->replay.opened = missed_opened;
+    memset(&missed->position, 0, sizeof(missed->position));
+}

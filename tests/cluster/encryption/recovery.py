@@ -1,0 +1,123 @@
+"""recovery.py BRIDGE RELEASED_BRIDGE FOLDER: see recovery."""
+
+import subprocess
+import sys
+
+from bridge_device import Device, until
+
+BRIDGE, RELEASED, WORK = sys.argv[1:]
+host = Device(RELEASED, WORK, "host")
+sent: set[str] = set()
+
+
+def deliver(text: str, *readers: Device) -> int:
+    number = host.say("club", text)
+    sent.add(text)
+    until(lambda: all(text in reader.texts("club") for reader in readers))
+    return number
+
+
+def linked(sponsor: Device, bridge: str = BRIDGE) -> Device:
+    device = Device(bridge, WORK, "ann")
+    sponsor.link(device)
+    sponsor.share(device)
+    assert device.texts("club") == sent
+    return device
+
+
+def recovered() -> Device:
+    device = Device(BRIDGE, WORK, "ann")
+    device("joinArchive", recoveryKey=key)
+    assert device.texts("club") == sent, device.texts("club") ^ sent
+    return device
+
+
+def find(device: Device, text: str) -> dict:
+    return next(each for each in device.messages("club") if each["text"] == text)
+
+
+print("- an archive of 0.4.0 is shared by both releases, and goes on after a removal")
+phone = Device(RELEASED, WORK, "ann")
+host("createConversation", conversation="club", members=["ann"])
+first = deliver("saved by the release", phone)
+key = phone("createArchive")["recoveryKey"]
+laptop = linked(phone)
+deliver("saved by this version", laptop)
+tablet = linked(laptop, RELEASED)
+laptop("unlink", device=laptop.name)
+laptop.close()
+deliver("after the sign-out", phone)
+assert phone.error_of("syncArchive") == "NOT_ALLOWED"
+phone.close()
+phone.bridge = BRIDGE
+phone.open()
+until(lambda: phone("status")["archive"]["current"])
+assert phone("archiveKey")["recoveryKey"] == key
+assert tablet.error_of("syncArchive") == "NEWER_FORMAT"
+tablet.close()
+
+print("- a device shares the archive without the recovery key")
+phone("forgetArchiveKey")
+laptop = linked(phone)
+for each in (phone, laptop):
+    assert each.error_of("archiveKey") == "NOT_FOUND"
+    assert not each("status")["archive"]["keepsKey"]
+
+print("- the reset removes it, and it cannot load what is saved later")
+phone("resetDevices")
+deliver("not for the laptop", phone)
+phone("syncArchive")
+laptop.sql("archive", "UPDATE archive SET is_loading = 1")
+laptop("syncArchive")
+assert laptop.texts("club") == sent - {"not for the laptop"}
+assert laptop.sql("archive", "SELECT refused FROM archive") == [(1,)]
+laptop.close()
+
+print("- the only device commits, writes and is lost before it saves")
+deliver("hidden", phone)
+phone("delete", number=find(phone, "hidden")["number"], forMe=True)
+sent.remove("hidden")
+phone("flush")
+phone("syncArchive")
+Device(BRIDGE, WORK, "ben").close()
+phone("addMembers", conversation="club", members=["ben"])
+phone.say("club", "last words")
+sent.add("last words")
+phone.close()
+for turn in range(10):  # more epochs than a device keeps keys for
+    deliver(f"epoch {turn}")
+    host("addMembers" if turn % 2 else "removeMembers", conversation="club", members=["ben"])
+host("edit", number=first, text="edited")
+host("react", number=first, reaction="!")
+sent ^= {"saved by the release", "edited"}
+host("createConversation", conversation="new", members=["ann"])
+host.say("new", "welcome")
+phone = recovered()
+assert phone.texts("new") == {"welcome"}
+assert [each["text"] for each in find(phone, "edited")["reactions"]] == ["!"]
+phone("report", number=find(phone, "epoch 9")["number"])
+reports = subprocess.check_output(["columba", "--format", "json", "reports"], text=True)
+assert '"verified":true' in reports, reports
+
+print("- what is sent between the recovery and the reset arrives too")
+phone("forgetArchiveKey")
+deliver("in between")
+phone("resetDevices")
+phone("syncArchive")
+assert phone.texts("club") == sent
+phone.age()
+phone("syncArchive")
+assert phone.sql("archive", "SELECT key, secret, recovery FROM archive") == [(b"", None, 0)]
+
+print("- the last device signs out")
+phone("unlink", device=phone.name)
+phone.close()
+deliver("after the last sign-out")
+phone = recovered()
+
+print("- a deleted archive is not current")
+phone("syncArchive")
+assert phone("status")["archive"]["current"]
+recovered()("deleteArchive")
+assert phone.error_of("syncArchive") == "WRONG_KEY"
+assert not phone("status")["archive"]["current"]
