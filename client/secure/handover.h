@@ -33,6 +33,10 @@ struct columba_future *handover_give(struct columba_secure *secure, const char *
 /* future->secret: what one of the user's devices has left for this one. */
 struct columba_future *handover_take(struct columba_secure *secure,
                                      const struct columba_call *call);
+/* recovery/escrow.h: writes the snapshots that are missing, and with `renews` those that are old.
+ */
+struct columba_future *escrow_update(struct columba_secure *secure, bool renews,
+                                     const struct columba_call *call);
 /* future->message: `up_to` if a device of the user has signed that clearing; otherwise zero. */
 struct columba_future *secure_clearing_check(struct columba_secure *secure,
                                              const char *conversation, const struct id *up_to);

@@ -343,7 +343,9 @@ static void unlink_entered(struct device *device)
     const struct roster_act *listed = roster_find(&known.roster, name);
     /* Nobody encrypts for a user without devices. So the last one stays, for its snapshots. */
     const bool stays = known.roster.device_count == 1 && escrow_is_complete(device);
-    if (listed != NULL && !stays) {
+    if (device->database.error != COLUMBA_OK) {
+        task_fail(device, device->database.error, "%s", device->database.text);
+    } else if (listed != NULL && !stays) {
         act_offer(device, &known.roster, ROSTER_REMOVE, name, listed->key, task_finish);
     } else if (was_ever_in(&known.roster, name)) {
         task_finish(device);

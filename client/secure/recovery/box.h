@@ -8,11 +8,19 @@
 
 #include <sodium.h>
 
+#include "base/id.h"
 #include "base/slice.h"
 
 #define BOX_KEY_BYTES 32u
 #define BOX_OVERHEAD_BYTES                                                                         \
     (crypto_secretbox_NONCEBYTES + crypto_secretbox_MACBYTES + crypto_box_SEALBYTES)
+
+/* Where an archive's boxes go, and the recovery key as their recipient. It is stored as it is. */
+struct escrow {
+    struct id partition;
+    uint8_t wrapping[BOX_KEY_BYTES];
+    uint8_t recipient[BOX_KEY_BYTES];
+};
 
 /* `out` takes BOX_OVERHEAD_BYTES more than `plain`. False: `recipient` is no X25519 key. */
 bool box_wrap(const uint8_t *wrapping, const uint8_t *recipient, struct slice plain, uint8_t *out);

@@ -4,6 +4,7 @@
 #include "base/bytes.h"
 #include "client/mls/crypto/codec.h"
 #include "client/secure/file.h"
+#include "client/secure/handover.h"
 #include "client/secure/job.h"
 
 #define RENEW_EACH_S (UINT64_C(24) * 3600)
@@ -67,12 +68,15 @@ static void packages_append(struct database *database, struct mls_buffer *out)
     }
 }
 
-static void group_append(const struct mls_group *group, struct mls_buffer *out)
+/* False: the task has failed. */
+static bool group_append(struct device *device, const struct mls_group *group,
+                         struct mls_buffer *out)
 {
     struct mls_buffer saved;
-    out->failed |= mls_group_save(group, &saved) != MLS_OK;
+    const enum mls_error error = mls_group_save(group, &saved);
     mls_write_bytes(out, mls_buffer_done(&saved));
     mls_buffer_clear(&saved);
+    return task_is_well(device, error, "saving the group");
 }
 
 /* Inside a transaction. */
@@ -144,8 +148,9 @@ static bool snapshot_write(struct device *device, const struct mls_group *group,
     }
     mls_write_bytes(&plain, slice_of(snapshot->conversation.bytes, ID_BYTES));
     mls_write_vector(&plain, slice_of(device->credential, device->credential_size));
-    if (group != NULL) {
-        group_append(group, &plain); /* it reads the file, in transactions of its own */
+    if (group != NULL && !group_append(device, group, &plain)) {
+        mls_buffer_clear(&plain);
+        return false;
     }
     database_begin(&device->database, DATABASE_MAKE_SURE);
     if (group == NULL) {

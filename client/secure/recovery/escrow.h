@@ -18,7 +18,6 @@
 #ifndef COLUMBA_CLIENT_SECURE_RECOVERY_ESCROW_H
 #define COLUMBA_CLIENT_SECURE_RECOVERY_ESCROW_H
 
-#include "client/include/columba_secure.h"
 #include "client/secure/device.h"
 #include "client/secure/recovery/box.h"
 
@@ -37,25 +36,16 @@ struct snapshot_row {
     uint8_t parts[2];
 };
 
-/* Where snapshots go, and for whom. It is stored as it is. */
-struct escrow {
-    struct id partition;
-    uint8_t wrapping[BOX_KEY_BYTES];
-    uint8_t recipient[BOX_KEY_BYTES];
-};
-
 /* These three need no task. The device writes to this escrow from now on. */
 enum columba_error escrow_set(struct device *device, const struct escrow *escrow);
 /* It stops, if it was writing to this one. */
 enum columba_error escrow_unset(struct device *device, const struct escrow *escrow);
-/* Whether the snapshots cover everything that is sent to the device. */
+/* Whether the snapshots cover everything that is sent to the device. False too after an error,
+ * which device->database has. */
 bool escrow_is_complete(struct device *device);
 
 /* As device_ask, for a question that makes a secret of `group` usable; NULL: of a key package. */
 void escrow_then_ask(struct device *device, const struct mls_group *group, const struct ask *ask,
                      answer_step heard);
-/* Writes the snapshots that are missing, and with `renews` those that are due for renewal. */
-struct columba_future *escrow_update(struct columba_secure *secure, bool renews,
-                                     const struct columba_call *call);
 
 #endif

@@ -13,7 +13,7 @@
 #define COLUMBA_CLIENT_STORE_ARCHIVE_ENTRY_H
 
 #include "client/include/columba_store.h"
-#include "client/secure/recovery/escrow.h"
+#include "client/secure/recovery/box.h"
 #include "client/store/row.h"
 
 #define RECOVERY_KEY_BYTES 32u

@@ -6,6 +6,7 @@
 #define COLUMBA_CLIENT_STORE_ARCHIVE_RUN_H
 
 #include "client/secure/handover.h"
+#include "client/secure/recovery/escrow.h"
 #include "client/store/archive/archive_file.h"
 #include "client/store/archive/missed.h"
 

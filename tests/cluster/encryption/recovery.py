@@ -1,6 +1,5 @@
 """recovery.py BRIDGE RELEASED_BRIDGE FOLDER: see recovery."""
 
-import subprocess
 import sys
 
 from bridge_device import Device, until
@@ -78,12 +77,17 @@ deliver("hidden", phone)
 phone("delete", number=find(phone, "hidden")["number"], forMe=True)
 sent.remove("hidden")
 phone("flush")
-phone("syncArchive")
-Device(BRIDGE, WORK, "ben").close()
+phone.sql("packages", "INSERT INTO packages VALUES (x'00', zeroblob(150000), 0, 0)")
+for _ in range(2):  # only snapshots of several parts remain
+    phone.age()
+    phone("syncArchive")
+ben = Device(BRIDGE, WORK, "ben")
 phone("addMembers", conversation="club", members=["ben"])
 phone.say("club", "last words")
 sent.add("last words")
 phone.close()
+deliver("reportable", ben)
+evidence = ben("evidence", number=find(ben, "reportable")["number"])
 for turn in range(10):  # more epochs than a device keeps keys for
     deliver(f"epoch {turn}")
     host("addMembers" if turn % 2 else "removeMembers", conversation="club", members=["ben"])
@@ -95,9 +99,7 @@ host.say("new", "welcome")
 phone = recovered()
 assert phone.texts("new") == {"welcome"}
 assert [each["text"] for each in find(phone, "edited")["reactions"]] == ["!"]
-phone("report", number=find(phone, "epoch 9")["number"])
-reports = subprocess.check_output(["columba", "--format", "json", "reports"], text=True)
-assert '"verified":true' in reports, reports
+assert phone("evidence", number=find(phone, "reportable")["number"]) == evidence
 
 print("- what is sent between the recovery and the reset arrives too")
 phone("forgetArchiveKey")

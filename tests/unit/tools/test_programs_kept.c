@@ -145,7 +145,7 @@ static void an_archive_is_recovered_by_a_key_that_is_typed_and_not_without_one(v
     inside.is_terminal = true;
     inside.typed = (const char *[]){key, NULL};
     ended(command("archive recover alice -d b --format json"), 0,
-          "{`archive`:true,`loaded`:0,`unsaved`:0}");
+          "{`archive`:true,`loaded`:0,`unsaved`:0,`current`:true}");
     assert_string_equal(inside.err, "Recovery key: ");
     node->refused_type = MESSAGE_SYNC;
     fake_refuse(node, (struct message_status){.error = ERR_UNLINKED});

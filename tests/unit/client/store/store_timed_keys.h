@@ -8,6 +8,7 @@
 
 #include "client/mls/crypto/secret_heap.h"
 #include "tests/unit/client/store/first_entries.h"
+#include "client/secure/handover.h"
 #include "client/store/archive/archive_file.h"
 #include "client/store/internal.h"
 #include "columba_secure.h"
@@ -98,6 +99,12 @@ static inline void archive_begins(void)
     ENDS(columba_archive_create(store, NULL), OK);
     OK(columba_archive_key(store, key));
     assert_int_equal(ground.syncs, 1); /* the user is shown the key now */
+}
+
+/* Ahead of the next run, so that all its writes are entries. */
+static inline void snapshots_are_written(void)
+{
+    ENDS(escrow_update(world.open.secure, false, NULL), OK);
 }
 
 /* As another device would, where archive_entry.h says. */

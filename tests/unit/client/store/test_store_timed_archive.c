@@ -222,6 +222,7 @@ static void a_message_that_fits_into_no_row_holds_up_no_other(void **state)
     (void)state;
     archive_begins();
     alice_says("one");
+    snapshots_are_written();
     world.refusals[MESSAGE_WIDE_WRITE].error = ERR_TOO_LARGE;
     ENDS(columba_archive_sync(store, NULL), TOO_LARGE);
     assert_int_equal(archive_now().unsaved, 0);
@@ -244,6 +245,7 @@ static void only_what_is_encrypted_and_has_left_is_saved_and_not_while_catching_
     alice_says("failed");
     assert_false(archive_now().has_archive);
     archive_begins();
+    snapshots_are_written();
     alice_says("failed too");
     says("bob", "plain");
     device_closes();
@@ -292,9 +294,9 @@ static void what_is_loaded_is_counted_and_listed_and_saved_with_its_name(void **
     limits_seen[0] = 0;
     reads_left = 4; /* of the second entry */
     ENDS(columba_archive_join(store, key, NULL), FORBIDDEN);
-    ENDS(columba_archive_join(store, key, NULL), OK);
     assert_int_equal(limits_seen[0], 1); /* the head */
     assert_in_range(limits_seen[1], 2, PAGE_MAX_ROWS - 1);
+    ENDS(columba_archive_join(store, key, NULL), OK);
     assert_int_equal(archive_now().loaded, 2);
     world.script = NULL;
     archive_begins();
@@ -450,6 +452,7 @@ static void what_changes_while_it_is_saved_is_saved_again(void **state)
     (void)state;
     archive_begins();
     const uint64_t number = alice_says("one");
+    snapshots_are_written();
     world.held_type = MESSAGE_WIDE_WRITE;
     struct columba_future *saving = columba_archive_sync(store, NULL);
     settle();
@@ -478,6 +481,66 @@ static void a_place_in_the_archive_is_as_long_as_a_cursor_may_be(void **state)
         ground.is_spared = false;
         assert_int_equal(archive_now().error.code, more ? COLUMBA_ERROR_CORRUPT : COLUMBA_ERROR_OK);
     }
+}
+
+/* ---- snapshots ---- */
+
+static size_t snapshot_count(void)
+{
+    struct recovery_key parsed;
+    uint8_t partition[sizeof("alice") + ID_BYTES] = "alice";
+    assert_true(recovery_key_from_text(key, &parsed));
+    const struct id own = recovery_key_partition(&parsed);
+    memcpy(partition + sizeof("alice"), own.bytes, ID_BYTES);
+    const struct columba_row_range range = {.table = "mls history keys",
+                                            .partition = partition,
+                                            .partition_bytes = sizeof(partition),
+                                            .from = "s",
+                                            .from_bytes = 1};
+    struct columba_future *scan = columba_row_scan(client, &range, NULL);
+    settle();
+    const size_t count = columba_future_rows(scan)->row_count;
+    columba_future_destroy(scan);
+    return count;
+}
+
+static void two_days_of_snapshots_are_kept_until_the_archive_is_deleted(void **state)
+{
+    (void)state;
+    alice_says("first");
+    archive_begins();
+    for (unsigned day = 0; day < 4; day++) {
+        alice_says("news");
+        ENDS(columba_archive_sync(store, NULL), OK);
+        assert_int_equal(snapshot_count(), day == 0 ? 2 : 4); /* the group and the key packages */
+        device_closes();
+        ground.now_ms += 25 * 60 * MINUTE;
+        device_opens();
+        pass(MINUTE);
+    }
+    ENDS(columba_archive_delete(store, NULL, NULL), OK);
+    assert_int_equal(snapshot_count(), 0);
+}
+
+static void a_lost_devices_snapshots_go_some_time_after_it_is_removed(void **state)
+{
+    (void)state;
+    alice_says("first");
+    archive_begins();
+    ENDS(columba_archive_sync(store, NULL), OK);
+    device_closes();
+    columba_secure_close(world.open.secure);
+    files_remove("alice.keys");
+    files_remove("alice");
+    world.open.secure = keys_of("alice");
+    device_opens();
+    ENDS(columba_archive_join(store, key, NULL), OK);
+    pass(3 * MINUTE);
+    ENDS(columba_secure_reset(world.open.secure, NULL), OK);
+    pass(MINUTE);
+    assert_int_equal(snapshot_count(), 3);
+    pass(2 * MINUTE);
+    assert_int_equal(snapshot_count(), 1);
 }
 
 /* ---- calls ---- */
@@ -544,6 +607,7 @@ static void a_call_without_memory_says_so_and_can_be_repeated(void **state)
     ENDS(columba_archive_join(store, key, NULL), OK);
     for (unsigned nth = 1; ground.allocations_left == 0; nth++) {
         archive_begins();
+        snapshots_are_written();
         asked(MESSAGE_WIDE_WRITE);
         ground.allocations_left = nth;
         const enum columba_error_code code = end_of(columba_archive_sync(store, NULL));
@@ -647,6 +711,8 @@ int test_store_timed_archive(void)
         ARCHIVE_TEST(each_message_that_is_hidden_stays_so_and_its_twin_elsewhere_is_loaded),
         ARCHIVE_TEST(a_place_in_the_archive_is_as_long_as_a_cursor_may_be),
         ARCHIVE_TEST(an_archive_is_deleted_by_its_key_also_where_its_head_is_gone),
+        ARCHIVE_TEST(two_days_of_snapshots_are_kept_until_the_archive_is_deleted),
+        ARCHIVE_TEST(a_lost_devices_snapshots_go_some_time_after_it_is_removed),
         ARCHIVE_TEST(calls_go_one_at_a_time_and_say_what_is_wrong),
         ARCHIVE_TEST(a_call_without_memory_says_so_and_can_be_repeated),
         ARCHIVE_TEST(no_memory_for_an_entry_is_not_taken_for_damage),

@@ -178,6 +178,7 @@ static void many_messages_are_saved_some_at_a_time_and_count_as_saved_when_all_o
 {
     (void)state;
     archive_begins();
+    snapshots_are_written();
     for (unsigned i = 0; i < 34; i++) {
         is_opened_here(text_by("bob", "x"));
     }
@@ -210,6 +211,7 @@ static void what_is_over_or_has_no_text_here_is_not_saved_and_holds_up_nothing(v
     over.created_at_ms = ground.now_ms - MINUTE;
     over.lifetime_s = 1;
     archive_begins();
+    snapshots_are_written();
     asked(MESSAGE_WIDE_WRITE);
     for (unsigned texts = 0; texts < 2; texts++) {
         is_opened_here(texts ? noise : over);

@@ -24,7 +24,8 @@ static size_t secret_count;
 static void secret_forget(const void *at, size_t size)
 {
     for (size_t i = secret_count; i-- > 0;) {
-        if (secrets[i].at == at && secrets[i].size <= size) {
+        if ((uintptr_t)secrets[i].at >= (uintptr_t)at &&
+            (uintptr_t)secrets[i].at + secrets[i].size <= (uintptr_t)at + size) {
             secrets[i] = secrets[--secret_count];
         }
     }
