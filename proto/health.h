@@ -38,7 +38,7 @@
 #define HEALTH_PUSH_BACKLOG_S 15
 /* Longer than a gateway's failover, or its longest pause between attempts. */
 #define HEALTH_WEBHOOK_BACKLOG_S 60
-/* The compare-and-set value in which gateways keep "caught_up_ms" (gateway/webhooks/lease.h). */
+/* The compare-and-set value in which gateways keep "caught_up_ms" (gateway/webhooks/progress.h). */
 #define HEALTH_WEBHOOK_VALUE "columba.webhooks"
 
 /* X(kind, severity, action). Scripts match on the kinds. Advice is about how the cluster is set

@@ -50,9 +50,6 @@ COLUMBA_API struct columba_future *columba_erase(struct columba_client *client,
 COLUMBA_API const struct columba_erase_progress *columba_future_erase(
     const struct columba_future *future);
 
-#define COLUMBA_ERASE_SIZED_H
-#include "columba_sized.h"
-
 enum columba_erase_state {
     COLUMBA_ERASE_NONE = 0,    /* no submission has succeeded */
     COLUMBA_ERASE_PENDING = 1, /* hidden, but not yet swept and compacted on every node */
@@ -71,6 +68,9 @@ COLUMBA_API struct columba_future *columba_erase_status(struct columba_client *c
 /* The result of these two; otherwise COLUMBA_ERASE_NONE. */
 COLUMBA_API enum columba_erase_state columba_future_erase_state(
     const struct columba_future *future);
+
+#define COLUMBA_ERASE_SIZED_H
+#include "columba_sized.h"
 
 #ifdef __cplusplus
 }

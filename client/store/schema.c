@@ -145,9 +145,9 @@ static const char *const migrations[] = {
            "CREATE TABLE story_user (event INTEGER NOT NULL, name TEXT NOT NULL,"
            " PRIMARY KEY (event, name)) WITHOUT ROWID;"
            "CREATE TRIGGER story_trimmed AFTER DELETE ON story"
-           " BEGIN DELETE FROM story_user WHERE event = old.number; END",
-    /* archive_file.h and missed.h. `key` is empty once it is forgotten. */
-    [12] = "ALTER TABLE archive ADD COLUMN shared BLOB;"
+           " BEGIN DELETE FROM story_user WHERE event = old.number; END;"
+           /* archive_file.h and missed.h. `key` is empty once it is forgotten. */
+           "ALTER TABLE archive ADD COLUMN shared BLOB;"
            "ALTER TABLE archive ADD COLUMN secret BLOB;"
            "ALTER TABLE archive ADD COLUMN recovery INTEGER NOT NULL DEFAULT 0;"
            "ALTER TABLE conversation ADD COLUMN gathered_ms INTEGER NOT NULL DEFAULT 0;"

@@ -29,7 +29,7 @@ static enum columba_error range_compact(struct job *job, const struct engine_ran
     return engine->table->compact_range(engine, range, &watch);
 }
 
-static enum columba_error span_compact(struct job *job, struct token_span span, bool is_dropped)
+static enum columba_error span_compact(struct job *job, struct token_interval span, bool is_dropped)
 {
     const struct key_bytes begin = tokens_begin_key(span.first);
     const struct key_bytes end = tokens_end_key(span.last);
@@ -45,7 +45,8 @@ static uint64_t span_bytes(struct engine *engine, uint64_t first, uint64_t last)
     return engine->table->range_bytes(engine, key_slice(&begin), key_slice(&end));
 }
 
-static bool should_join(const struct node *node, struct token_span span, struct token_span next)
+static bool should_join(const struct node *node, struct token_interval span,
+                        struct token_interval next)
 {
     const uint64_t gap_bytes = span_bytes(node->engine, span.last, next.first);
     return gap_bytes <= GAP_MEMTABLES_MAX * node->config->memtable_bytes &&
@@ -56,7 +57,7 @@ static enum columba_error held_compact(struct job *job, const struct token_range
                                        _Atomic uint32_t *done_count)
 {
     for (uint32_t next = atomic_load(done_count); next < held->count;) {
-        struct token_span span = held->all[next];
+        struct token_interval span = held->all[next];
         for (next++; next < held->count && should_join(job->node, span, held->all[next]); next++) {
             span.last = held->all[next].last;
         }
@@ -78,11 +79,11 @@ static enum columba_error unowned_compact(struct job *job, uint16_t keyspace)
         const struct ring_range range = placement_range_at(job->node->topology, token);
         const bool is_owned = replica_set_position(range.replicas, job->node->self) >= 0;
         if (is_owned && unowned_from < token) {
-            error = span_compact(job, (struct token_span){unowned_from, token - 1}, true);
+            error = span_compact(job, (struct token_interval){unowned_from, token - 1}, true);
         }
         if (range.up_to >= last) {
             return is_owned ? error
-                            : span_compact(job, (struct token_span){unowned_from, last}, true);
+                            : span_compact(job, (struct token_interval){unowned_from, last}, true);
         }
         token = range.up_to + 1;
         unowned_from = is_owned ? token : unowned_from;

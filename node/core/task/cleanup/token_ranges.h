@@ -9,7 +9,7 @@
 
 struct token_ranges {
     uint32_t count;
-    struct token_span {
+    struct token_interval {
         uint64_t first;
         uint64_t last;
     } all[TOKEN_RANGES_MAX + 1]; /* ascending and disjoint; the last is scratch space */
