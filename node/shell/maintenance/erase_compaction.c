@@ -29,20 +29,21 @@ static enum columba_error range_compact(struct job *job, const struct engine_ran
     return engine->table->compact_range(engine, range, &watch);
 }
 
-static enum columba_error span_compact(struct job *job, struct token_interval span, bool is_dropped)
-{
-    const struct key_bytes begin = tokens_begin_key(span.first);
-    const struct key_bytes end = tokens_end_key(span.last);
-    return range_compact(
-        job, &(struct engine_range){SPACE_ROWS, key_slice(&begin), key_slice(&end), is_dropped});
-}
-
 static uint64_t span_bytes(struct engine *engine, uint64_t first, uint64_t last)
 {
     const struct key_bytes begin = tokens_begin_key(first);
     const struct key_bytes end = tokens_end_key(last);
     COLUMBA_ASSERT(first <= last);
     return engine->table->range_bytes(engine, key_slice(&begin), key_slice(&end));
+}
+
+static enum columba_error span_compact(struct job *job, struct token_interval span, bool is_dropped)
+{
+    const struct key_bytes begin = tokens_begin_key(span.first);
+    const struct key_bytes end = tokens_end_key(span.last);
+    const bool is_empty = is_dropped && span_bytes(job->node->engine, span.first, span.last) == 0;
+    return range_compact(
+        job, &(struct engine_range){SPACE_ROWS, key_slice(&begin), key_slice(&end), is_empty});
 }
 
 static bool should_join(const struct node *node, struct token_interval span,
@@ -77,7 +78,8 @@ static enum columba_error unowned_compact(struct job *job, uint16_t keyspace)
     enum columba_error error = COLUMBA_OK;
     for (uint64_t token = unowned_from; error == COLUMBA_OK;) {
         const struct ring_range range = placement_range_at(job->node->topology, token);
-        const bool is_owned = replica_set_position(range.replicas, job->node->self) >= 0;
+        const bool is_owned = placement_is_used(job->node->topology, token) &&
+                              replica_set_position(range.replicas, job->node->self) >= 0;
         if (is_owned && unowned_from < token) {
             error = span_compact(job, (struct token_interval){unowned_from, token - 1}, true);
         }
@@ -91,26 +93,26 @@ static enum columba_error unowned_compact(struct job *job, uint16_t keyspace)
     return error;
 }
 
-static bool has_keyspace(const struct erasures *set, uint16_t keyspace)
+static bool is_first_of_keyspace(const struct erasures *set, size_t index)
 {
-    for (size_t i = 0; i < set->count; i++) {
-        if (id_keyspace(&set->all[i].subject) == keyspace) {
-            return true;
+    for (size_t i = index; i > 0; i--) {
+        if (id_keyspace(&set->all[i - 1].subject) == id_keyspace(&set->all[index].subject)) {
+            return false;
         }
     }
-    return false;
+    return true;
 }
 
+/* Also of a keyspace that has been dropped since, and so is owned by nobody. */
 static enum columba_error removed_compact(struct job *job, const struct erasures *set)
 {
     static const uint8_t hints[] = {LOCAL_HINT, LOCAL_HINT + 1};
-    const struct topology *topology = job->node->topology;
     enum columba_error error =
         range_compact(job, &(struct engine_range){SPACE_LOCAL, slice_of(hints, 1),
                                                   slice_of(hints + 1, 1), false});
-    for (uint16_t i = 0; error == COLUMBA_OK && i < topology->keyspace_count; i++) {
-        if (has_keyspace(set, topology->keyspaces[i].number)) {
-            error = unowned_compact(job, topology->keyspaces[i].number);
+    for (size_t i = 0; error == COLUMBA_OK && i < set->count; i++) {
+        if (is_first_of_keyspace(set, i)) {
+            error = unowned_compact(job, id_keyspace(&set->all[i].subject));
         }
     }
     return error;

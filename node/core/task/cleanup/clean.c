@@ -11,6 +11,8 @@
 /* An entry of the outbox may wait for a node that is gone, and so for the next change. */
 #define OUTBOX_PATIENCE_MS 30000u
 #define OUTBOX_LOOK_MS 100u
+/* A drop can uncover deleted rows for a while. Older releases would restore those from a backup. */
+#define TABLE_DROPS_SINCE 22u
 
 void clean_begin(struct core *core)
 {
@@ -126,7 +128,8 @@ static void keys_found(struct core *core, struct op *op, const struct event *eve
     uint64_t rows = 0;
     bool is_done = event->read_done.error == COLUMBA_OK && core->mode == NODE_SERVING &&
                    batch_has_room(&core->batch);
-    const bool may_drop_tables = !is_at_hints(core) && !core->clean.are_tables_dropped;
+    const bool may_drop_tables =
+        !is_at_hints(core) && !core->clean.are_tables_dropped && core->format >= TABLE_DROPS_SINCE;
     if (is_done && event->read_done.more && may_drop_tables) {
         tables_drop(core, op, *last);
         return;
@@ -301,7 +304,8 @@ void clean_tick(struct core *core)
 {
     struct clean *clean = &core->clean;
     const struct cluster *cluster = &core->cluster;
-    if (!clean->is_begun || waits_for_outbox(core)) {
+    /* A stop that finds work in flight counts as a crash. */
+    if (!clean->is_begun || core->streaming.is_held || waits_for_outbox(core)) {
         return;
     }
     core->cluster.has_let_go = true;

@@ -110,6 +110,9 @@ static void step_begin(struct core *core, struct op *op, struct task *task)
     } else if (erase->pass.state != PASS_DONE) {
         task_advance(task, erase_pass_progress(&erase->pass), ERASE_PROGRESS_TOTAL);
         erase_pass_step(core, op, &erase->pass);
+    } else if (core->clean.is_begun && !core->clean.is_done) {
+        /* Cleanup may drop a table of tombstones, and compaction would then keep the text. */
+        erase_op_end(core, op, sweep, ERR_OVERLOADED);
     } else {
         erase->state = sweep->has_found ? ERASE_SWEEPING : ERASE_SWEPT;
         pass_restart(erase);

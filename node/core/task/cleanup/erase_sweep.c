@@ -31,7 +31,8 @@ struct step {
 struct op *erase_op_begin(struct core *core, struct erase_sweep *sweep)
 {
     COLUMBA_ASSERT(!sweep->is_busy);
-    struct op *op = op_begin_coordinated(core);
+    const bool is_held = core->streaming.is_held && sweep->mode != SWEEP_HIDING;
+    struct op *op = is_held ? NULL : op_begin_coordinated(core);
     sweep->due_ms = core->now_ms + ERASE_PAUSE_MS;
     if (op != NULL) {
         op->reserve = RESERVE_FOR_REMOVAL;

@@ -12,6 +12,8 @@
 
 #define FAILURES_MAX 3U
 #define RETRY_MS 1000U
+/* A row that cannot be repaired must not keep its range scanning all the time. */
+#define REST_FACTOR 9U
 /* A peer's report of a backlog slows the lane for this long. */
 #define BUSY_MS 1000U
 /* Writes in flight can make all rows of a chunk seem to differ. A peer that names more invents
@@ -77,6 +79,10 @@ static void worker_finish(struct core *core, struct scrub_worker *worker)
     } else if (!is_repaired) {
         pass->retry_ms = worker->lane == LANE_ORDER ? retry_ms(core)
                                                     : core->now_ms + core->config.repair_pause_ms;
+        if (worker->lane == LANE_ROUTINE && worker->has_skipped) {
+            const uint64_t rest_ms = REST_FACTOR * (core->now_ms - worker->saved_ms);
+            pass->retry_ms += MIN(rest_ms, core->config.scrub_interval_ms / 4);
+        }
     } else if (worker->present == scrub_range_all(worker->range)) {
         pass_complete(core, worker);
     } else {
@@ -99,6 +105,7 @@ static void checkpoint_set(struct core *core, struct scrub_worker *worker)
         worker->lane == LANE_DOUBT || worker->present == scrub_range_all(worker->range);
     if (covers_all && !worker->has_skipped) {
         worker->pass->cursor = worker->checkpoint;
+        worker->saved_ms = core->now_ms;
         core->repair.scrub->has_unsaved = true;
     }
 }
@@ -310,6 +317,7 @@ struct scrub_worker *scrub_worker_create(struct core *core, enum scrub_lane_kind
         pass = &worker->doubt;
     }
     worker->lane = lane;
+    worker->saved_ms = core->now_ms;
     worker->range = range;
     worker->pass = pass;
     worker->present = present;
