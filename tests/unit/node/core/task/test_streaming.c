@@ -1013,6 +1013,10 @@ static void a_source_that_restarts_leaves_nothing_to_comparisons(void **state)
     (void)state;
     half_is_streamed();
     race_core(world, LOST)->streaming.credit_rows += 10000000;
+    race_wait(world, 50);
+    while (race_core(world, LOST)->streaming.spans.counts[SPAN_REQUESTED] > 0) {
+        race_deliver(world, 0); /* so that it dies with requests for hashes */
+    }
     race_restart(world, 1, true, 0);
     race_gossip(world, LOST, 1, false);
     for (unsigned i = 0; i < 200; i++) {

@@ -35,12 +35,10 @@ static struct key_bytes key_of(uint64_t token)
         &(struct row_key){.token = token, .table = TABLE_MESSAGE, .clustering_size = ID_BYTES});
 }
 
-/* A row for each token, in the last level. */
-static struct engine *store_make(uint64_t table_bytes)
+static void every_other_row_write(struct engine *engine, uint32_t first)
 {
-    struct engine *engine = opened_with(table_bytes);
     struct engine_batch *batch = engine->table->batch_create(engine);
-    for (uint32_t i = 0; i < ROWS; i++) {
+    for (uint32_t i = first; i < ROWS; i += 2) {
         uint8_t value[VALUE_BYTES];
         uint8_t buffer[2 * VALUE_BYTES];
         struct row_writer row;
@@ -53,6 +51,15 @@ static struct engine *store_make(uint64_t table_bytes)
     }
     assert_int_equal(engine->table->commit(engine, batch, true), COLUMBA_OK);
     engine->table->batch_destroy(batch);
+    assert_int_equal(engine->table->flush(engine), COLUMBA_OK);
+}
+
+/* A row for each token, in the last level. A single flush could move there without being split. */
+static struct engine *store_make(uint64_t table_bytes)
+{
+    struct engine *engine = opened_with(table_bytes);
+    every_other_row_write(engine, 0);
+    every_other_row_write(engine, 1);
     assert_int_equal(engine->table->compact(engine, NULL), COLUMBA_OK);
     return engine;
 }
