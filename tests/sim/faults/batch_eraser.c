@@ -166,8 +166,8 @@ static bool is_held_back(const struct batch_eraser *eraser, const struct host *h
 static bool shell_play(struct batch_eraser *eraser, struct host *host)
 {
     struct erase *erase = erase_of(host->core);
-    struct erase_batch *batch = erase_batch_configure(
-        host->core, DELAY_MS, eraser->is_finishing ? 0 : SLOW_BYTES_PER_S);
+    struct erase_batch *batch =
+        erase_batch_configure(host->core, DELAY_MS, eraser->is_finishing ? 0 : SLOW_BYTES_PER_S);
     if (batch == NULL) {
         return false;
     }
