@@ -321,11 +321,11 @@ static const char *compaction_ends; /* what RocksDB says of the first space */
 /* Of 12 bytes it writes 10. */
 WRAP(void, rocksdb_upkeep_compact,
      (rocksdb_t * database, rocksdb_column_family_handle_t *family,
-      const rocksdb_compactoptions_t *options, bool (*goes_on)(void *), void *context,
-      char **errptr))
+      const rocksdb_compactoptions_t *options, const struct upkeep_range *range,
+      bool (*goes_on)(void *), void *context, char **errptr))
 {
     if (database != NULL) {
-        __real_rocksdb_upkeep_compact(database, family, options, goes_on, context, errptr);
+        __real_rocksdb_upkeep_compact(database, family, options, range, goes_on, context, errptr);
         return;
     }
     for (use.claimed_bytes = 12; use.claimed_bytes > 2;
@@ -359,7 +359,7 @@ static void one_that_is_asked_for_grows_with_its_work_and_is_cancelled_only_if_i
         text[0] = '\0';
         compaction_ends = cases[i].ends;
         assert_int_equal(
-            rocksdb_compact(NULL, &no_database, families, 2,
+            rocksdb_compact(NULL, &no_database, families, 2, NULL,
                             &(struct engine_compact_watch){&cases[i].stop_at, written_note}),
             cases[i].error);
         assert_string_equal(text, cases[i].told);
