@@ -50,10 +50,18 @@ static void archive_share(struct bridge_call *call, const struct input *input)
     bridge_await(call, columba_archive_share(call->bridge->store, input->device.text, NULL), NULL);
 }
 
+/* No snapshot opens what the device read before it joined. After a failure the store tries again.
+ */
+static void joined_save(struct bridge_call *call, const struct input *input)
+{
+    call->handles_failure = true;
+    archive_sync(call, input);
+}
+
 static void archive_join(struct bridge_call *call, const struct input *input)
 {
     bridge_await(call, columba_archive_join(call->bridge->store, input->recovery_key.text, NULL),
-                 NULL);
+                 joined_save);
 }
 
 static void archive_delete(struct bridge_call *call, const struct input *input)

@@ -494,14 +494,23 @@ static void own_claimed(struct device *device)
     commit_make(device, group_updated);
 }
 
+/* The commit also removes other users' unlisted devices. It must add their new ones with it,
+ * because senders look for missing devices only among the users who still have one in the group. */
 static void update_entered(struct device *device)
 {
-    const char *user = device->user;
-    struct names own;
+    struct names doubtful, users, lacking;
     if (!group_is_ours(device)) {
         group_updated(device);
-    } else if (known_lacking(device, &(struct names){.names = &user, .count = 1}, &own)) {
-        packages_claim(device, own.names, own.count, own_claimed);
+        return;
+    }
+    if (!known_doubtful(device, &doubtful) || !names_begin(device, doubtful.count + 1, &users)) {
+        return;
+    }
+    memcpy(users.names, doubtful.names, doubtful.count * sizeof(users.names[0]));
+    users.count = doubtful.count;
+    names_add(device, &users, slice_of_text(device->user));
+    if (!device->is_over && known_lacking(device, &users, &lacking)) {
+        packages_claim(device, lacking.names, lacking.count, own_claimed);
     }
 }
 

@@ -62,11 +62,13 @@ static bool proposals_note(struct device *device, enum mls_staged_kind kind)
     struct mls_proposal_view view;
     size_t index = 0;
     bool adds = false;
+    bool removes = false;
     database_begin(&device->database, DATABASE_WRITE);
     while (mls_group_next_staged_proposal(device->group->mls, kind, &index, &view)) {
         adds = adds || view.kind == MLS_PROPOSE_ADD;
         if (view.kind == MLS_PROPOSE_REMOVE && view.sender != MLS_FROM_NEW_MEMBER &&
             view.leaf != mls_group_own_leaf(device->group->mls)) {
+            removes = true;
             database_do(
                 &device->database, "INSERT OR IGNORE INTO removed VALUES (?1, ?2, ?3, ?4, 0)",
                 VALUES(of_id(&device->conversation), of_bytes(view.credential.signature_key),
@@ -74,7 +76,8 @@ static bool proposals_note(struct device *device, enum mls_staged_kind kind)
                        of_bytes(view.credential.identity)));
         }
     }
-    if (kind == MLS_STAGED_RECEIVED && (unvouched_mark_staged(device) || adds)) {
+    /* After a removal, a member who has reset their devices may have none in the group. */
+    if (kind == MLS_STAGED_RECEIVED && (unvouched_mark_staged(device) || adds || removes)) {
         growth_note(device);
     }
     return task_file_end(device);

@@ -1,6 +1,7 @@
 """recovery.py BRIDGE RELEASED_BRIDGE FOLDER: see recovery."""
 
 import sys
+from functools import partial
 
 from bridge_device import Device, until
 
@@ -116,6 +117,22 @@ phone("unlink", device=phone.name)
 phone.close()
 deliver("after the last sign-out")
 phone = recovered()
+
+print("- a bystander's commit after a reset does not leave the user out, in either release")
+for bystander, sender in ((ben, host), (host, ben)):
+    name = f"with {bystander.user}"
+    sender("createConversation", conversation=name, members=["ann", bystander.user])
+    sender.say(name, "before")
+    until(partial(bystander.texts, name), {"before"})
+    phone.close()
+    phone = Device(BRIDGE, WORK, "ann")
+    phone("resetDevices")
+    bystander.close()
+    bystander.open()
+    until(lambda: bystander("compare", conversation=name)["epoch"] > 1)  # noqa: B023
+    sender.say(name, "after")
+    until(partial(phone.texts, name), {"after"})
+phone("joinArchive", recoveryKey=key)
 
 print("- a deleted archive is not current")
 phone("syncArchive")

@@ -49,6 +49,7 @@ class Model:
         return self.random.choice([*user.devices, self.host])
 
     def expect(self, group: str, text: str) -> None:
+        print(f"  {text} in {group}, to", *(member.name for member in self.groups[group]))
         for member in self.groups[group]:
             member.expected.add((group, text))
 

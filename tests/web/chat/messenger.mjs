@@ -441,5 +441,16 @@ await runSteps(browser, {
     await second.type("[name=password]", "password\n");
     await second.mentions("#link-code", "browser-");
     await second.audit("link");
+
+    await tab.click("#close");
+    await tab.click("#devices");
+    await tab.click("#back-up", "Replace the key");
+    await tab.mentions("#recovery-key", "");
+    const [key] = await tab.texts("#recovery-key");
+    await second.click("#start-over");
+    await second.click("#devices");
+    await second.type("dialog [name=key]", `${key}\n`);
+    await second.mentions("#backup-state", "up to date");
+    await second.shows("#back-up", ["Replace the key"]);
   },
 });

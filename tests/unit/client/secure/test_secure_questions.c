@@ -161,7 +161,7 @@ static void what_is_asked_as_devices_come_and_go(void **state)
     ASKS(to_say(bob), "1 version 1 2 1 setbacks version members roster SEND counts!");
     ASKS(to(ann, people_unlink, "laptop"), "roster roster!");
     ASKS(to(ann, members_update, ""), "2 1 setbacks roster changes! 2!");
-    ASKS(to_say(bob), "2 version 2 3 2 setbacks version roster devices* SEND counts!");
+    ASKS(to_say(bob), "2 version 2 3 2 setbacks version members roster devices* SEND counts!");
     ASKS(to(ann, alerts_write, ""), "inbox changes* 2? 3!");
     ASKS(to(bob, alerts_write, ""), "inbox changes* 2? 3? 3!");
     ASKS(to_say(bob), "3 version 3 roster+ version members changes! 3! SEND counts!");
