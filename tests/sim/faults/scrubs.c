@@ -118,7 +118,7 @@ static void canary_check(const struct world *world, struct canary *canary)
         }
         return;
     }
-    for (uint16_t i = 0; i < world->plan.node_count; i++) {
+    for (uint32_t i = 0; i < world->plan.node_count; i++) {
         if (world->hosts[i]->core != NULL) {
             claim_check(world->hosts[i], canary);
         }
@@ -132,7 +132,7 @@ static void poll_due(void *context, uint64_t unused)
     if (world->is_over) {
         return;
     }
-    for (uint16_t i = 0; i < world->plan.node_count; i++) {
+    for (uint32_t i = 0; i < world->plan.node_count; i++) {
         scrubs->latest_ms = MAX(scrubs->latest_ms, host_unix_ms(world->hosts[i]));
         if (world->hosts[i]->core != NULL) {
             scrub_format_set(world->hosts[i]->core, world->hosts[i]->disk->formats.active);
@@ -189,7 +189,7 @@ void scrubs_hurry(struct world *world)
 {
     world->scrubs->hurried_ms = true_unix_ms(world);
     world->plan.core.scrub_interval_ms = world->plan.core.repair_pause_ms;
-    for (uint16_t i = 0; i < world->plan.node_count; i++) {
+    for (uint32_t i = 0; i < world->plan.node_count; i++) {
         if (world->hosts[i]->core != NULL) {
             world->hosts[i]->core->config.scrub_interval_ms = world->plan.core.scrub_interval_ms;
         }
@@ -198,9 +198,9 @@ void scrubs_hurry(struct world *world)
 
 bool scrubs_are_finished(const struct world *world)
 {
-    for (uint16_t i = 0; i < world->plan.node_count; i++) {
+    for (uint32_t i = 0; i < world->plan.node_count; i++) {
         const struct core *core = world->hosts[i]->core;
-        if (world_is_lost(world, i) || !core->repair.uses_scrub ||
+        if (world_is_lost(world, (uint16_t)i) || !core->repair.uses_scrub ||
             core->repair.scrub->range_count == 0) {
             continue;
         }

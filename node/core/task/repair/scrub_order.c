@@ -26,7 +26,9 @@ static void tokens_order(struct core *core, uint64_t first, uint64_t last, uint6
         struct scrub_range *range = &scrub->ranges[i];
         const bool overlaps = range->first <= last && first <= range->last;
         if (overlaps && range->replicas->count > 1) {
-            pass_widen(&range->order, MAX(first, range->first), MIN(last, range->last), tables);
+            /* A range that was never compared is due with all its tables anyway. */
+            pass_widen(&range->order, MAX(first, range->first), MIN(last, range->last),
+                       range->through_ms == 0 ? 0 : tables);
         }
     }
 }
