@@ -267,6 +267,8 @@ void render_status(struct output *output, const struct columba_bridge *bridge)
     output_bool(output, "exists", archive.has_archive);
     output_bool(output, "current", archive.is_current);
     output_bool(output, "keepsKey", archive.keeps_key);
+    output_bool(output, "recovering", archive.is_recovering);
+    output_bool(output, "keyExposed", archive.is_key_exposed);
     output_bool(output, "loading", archive.is_loading);
     output_number(output, "loaded", archive.loaded);
     output_number(output, "unsaved", archive.unsaved);

@@ -509,11 +509,13 @@ COLUMBA_API struct columba_future *columba_archive_create(struct columba_store *
  * wipes. NOT_FOUND: the store has no archive, or does not keep its key. */
 COLUMBA_API enum columba_error_code columba_archive_key(struct columba_store *store, char *out_key);
 /* Erases the recovery key from the store, which goes on saving and sharing without it. Once it is
- * removed, such a device cannot read what is saved later. Needs no node. NOT_FOUND: no archive. */
+ * removed, such a device cannot read what is saved later, unless its status was still
+ * `is_recovering`. Needs no node. NOT_FOUND: no archive. */
 COLUMBA_API struct columba_future *columba_archive_forget_key(struct columba_store *store,
                                                               const struct columba_call *call);
 /* Done when all that the store has now is saved. NOT_FOUND: it has no archive; WRONG_KEY: that was
- * deleted; TOO_LARGE: a message was left out. */
+ * deleted; NOT_ALLOWED: it had stopped under a release before 0.5.0, because a device was removed:
+ * create a new one; TOO_LARGE: a message was left out. */
 COLUMBA_API struct columba_future *columba_archive_sync(struct columba_store *store,
                                                         const struct columba_call *call);
 /* The same, and then leaves the key for another device of the user, which has a day to join.
@@ -547,6 +549,8 @@ struct columba_archive_status {
     struct columba_error_info error;
     bool is_current;      /* the recovery key restores all that this device has, or is sent */
     bool keeps_key;       /* columba_archive_key has it */
+    bool is_recovering;   /* it keeps a key that reads as much as the recovery key */
+    bool is_key_exposed;  /* a device was removed that may have kept the recovery key */
     uint64_t reserved[3]; /* for later versions */
 };
 

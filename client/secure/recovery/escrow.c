@@ -48,6 +48,11 @@ enum columba_error escrow_unset(struct device *device, const struct escrow *escr
     return escrow_change(device, "UPDATE owner SET escrow = NULL WHERE escrow = ?1", escrow);
 }
 
+enum columba_error escrow_unset_other(struct device *device, const struct escrow *escrow)
+{
+    return escrow_change(device, "UPDATE owner SET escrow = NULL WHERE escrow != ?1", escrow);
+}
+
 /* The key packages are written after the groups, and cover every group that comes later. */
 bool escrow_is_complete(struct device *device)
 {
@@ -185,6 +190,11 @@ static void written_begin(struct device *device)
 static void ask_resume(struct device *device)
 {
     written_begin(device);
+    /* Only a renewal deletes this snapshot, so the group needs one even without a new text. */
+    database_do(&device->database,
+                "UPDATE snapshots SET newest = x'' WHERE owner IN"
+                " (SELECT number FROM groups WHERE conversation = ?1)",
+                VALUES(of_id(&device->snapshot->conversation)));
     if (task_file_end(device)) {
         device_ask(device, &device->snapshot->ask, device->snapshot->heard);
     }

@@ -36,10 +36,12 @@ struct snapshot_row {
     uint8_t parts[2];
 };
 
-/* These three need no task. The device writes to this escrow from now on. */
+/* These four need no task. The device writes to this escrow from now on. */
 enum columba_error escrow_set(struct device *device, const struct escrow *escrow);
 /* It stops, if it was writing to this one. */
 enum columba_error escrow_unset(struct device *device, const struct escrow *escrow);
+/* It stops, if it was writing to another one. */
+enum columba_error escrow_unset_other(struct device *device, const struct escrow *escrow);
 /* Whether the snapshots cover everything that is sent to the device. False too after an error,
  * which device->database has. */
 bool escrow_is_complete(struct device *device);

@@ -172,6 +172,11 @@ static void welcome_find(struct device *device)
 
 static void commit_read(struct device *device, struct slice commit)
 {
+    struct replay *replay = replay_of(device);
+    if (replay == NULL) {
+        return;
+    }
+    replay->is_incomplete |= commit.size == 0;
     struct mls_group *group = device->draft->mls;
     const enum mls_error error = group_copy_advance(group, commit);
     if (lacks_memory(device, error)) {
@@ -222,8 +227,8 @@ static bool text_deliver(struct device *device, struct replay *replay)
 static void sender_looked(struct device *device)
 {
     struct replay *replay = replay_of(device);
-    if (replay != NULL) {
-        text_deliver(device, replay);
+    if (replay != NULL && !text_deliver(device, replay) && !device->is_over) {
+        replay->is_incomplete = true;
     }
     if (!device->is_over) {
         replay_continue(device);
@@ -286,7 +291,7 @@ static void replay_continue(struct device *device)
 }
 
 /* False: the task is over. */
-static bool snapshot_load(struct device *device, const struct replay *replay)
+static bool snapshot_load(struct device *device, struct replay *replay)
 {
     struct mls_group *group = NULL;
     enum mls_error error = mls_identity_create_reader(device->identity, replay->credential,
@@ -297,7 +302,17 @@ static bool snapshot_load(struct device *device, const struct replay *replay)
     if (lacks_memory(device, error)) {
         return false;
     }
+    replay->is_incomplete |= error != MLS_OK;
     return group == NULL || group_adopt(device, group);
+}
+
+static void shut_out(struct device *device)
+{
+    struct replay *replay = replay_of(device);
+    if (replay != NULL) {
+        replay->is_incomplete = true;
+        task_finish(device);
+    }
 }
 
 static void task_begin(struct device *device)
@@ -312,7 +327,7 @@ static void task_begin(struct device *device)
         return;
     }
     task->body = credential;
-    task->shut_out = task_finish;
+    task->shut_out = shut_out;
     replay->sealed.size = 0;
     device->conversation = replay->conversation;
     device->draft = member_group_new(device, 0);
@@ -325,4 +340,46 @@ struct columba_future *replay_begin(struct columba_secure *secure, struct replay
                                     const struct columba_call *call)
 {
     return job_call(secure, task_begin, job_finish, replay, call);
+}
+
+/* ---- deletions ---- */
+
+static void deletion_begin(struct device *device)
+{
+    struct task *task = device_task(device);
+    struct job *job = container_of(task, struct job, task);
+    if (job->future == NULL) {
+        task_finish(device);
+        return;
+    }
+    const struct deletion_check *check = job->context;
+    device->conversation = check->conversation;
+    task->conversation_id = check->conversation;
+    task->message = id_out(&check->message);
+    task->from = job_copy(job, slice_of_text(check->sender));
+    task->told_name = job_copy(job, slice_of_text(check->name));
+    task->shut_out = task_finish;
+    if (task->from == NULL || task->told_name == NULL) {
+        task_fail(device, ERR_NO_MEMORY, "%s", error_text(ERR_NO_MEMORY));
+    } else {
+        deletion_read(device);
+    }
+}
+
+static void deletion_checked(struct task *task, const struct columba_error_info *error)
+{
+    struct job *job = container_of(task, struct job, task);
+    if (job->future != NULL && task->is_proven) {
+        struct deletion_check *check = job->context;
+        check->is_signed = true;
+        check->is_moderated = strcmp(task->from, check->sender) != 0;
+    }
+    job_end(job, error);
+}
+
+struct columba_future *deletion_check_begin(struct columba_secure *secure,
+                                            struct deletion_check *check,
+                                            const struct columba_call *call)
+{
+    return job_call(secure, deletion_begin, deletion_checked, check, call);
 }

@@ -35,9 +35,26 @@ struct replay {
     struct slice text;
     struct slice proof;
     uint32_t retention_s;
+
+    /* Set, and never cleared, if another replay of the snapshot might decrypt more. */
+    bool is_incomplete;
 };
 
 struct columba_future *replay_begin(struct columba_secure *secure, struct replay *replay,
                                     const struct columba_call *call);
+
+/* Whether a deletion is signed, by the rules of a session. The caller's, as a replay is. */
+struct deletion_check {
+    struct id conversation;
+    char name[COLUMBA_NAME_MAX_BYTES + 1]; /* "": not known */
+    struct id message;
+    char sender[COLUMBA_NAME_MAX_BYTES + 1];
+    bool is_signed;
+    bool is_moderated;
+};
+
+struct columba_future *deletion_check_begin(struct columba_secure *secure,
+                                            struct deletion_check *check,
+                                            const struct columba_call *call);
 
 #endif

@@ -151,7 +151,7 @@ static void shared_compare(struct archive *archive)
     key_weigh(archive, true);
 }
 
-/* `change`: escrow_set or escrow_unset. False: the run has failed. */
+/* `change`: a function of escrow.h. False: the run has failed. */
 static bool escrow_apply(struct archive *archive,
                          enum columba_error (*change)(struct device *, const struct escrow *))
 {
@@ -164,10 +164,11 @@ static bool escrow_apply(struct archive *archive,
 }
 
 /* A new archive is loaded like any other, which finds nothing. */
-static void key_adopt(struct archive *archive, bool recovers)
+static void key_adopt(struct archive *archive, enum archive_trust trust, bool recovers)
 {
     struct database *database = run_file_begin(archive, DATABASE_MAKE_SURE);
     archive_file_adopt(database, &archive->run.keys);
+    archive_file_trust_raise(database, trust);
     archive_file_load_begin(database);
     if (recovers) {
         archive_file_recovery_set(database, RECOVERY_BEGUN);
@@ -177,19 +178,24 @@ static void key_adopt(struct archive *archive, bool recovers)
     }
     memset(archive->published, 0, sizeof(archive->published));
     alarm_set(archive->store->client, &archive->alarm, LOOK_FIRST_MS);
-    if (escrow_apply(archive, escrow_set)) {
+    if (escrow_apply(archive, trust == TRUST_GRANTED ? escrow_set : escrow_unset_other)) {
         run_next(archive);
     }
 }
 
 static void key_keep(struct archive *archive)
 {
-    key_adopt(archive, false);
+    key_adopt(archive, TRUST_JOINED, false);
+}
+
+static void key_keep_new(struct archive *archive)
+{
+    key_adopt(archive, TRUST_GRANTED, false);
 }
 
 static void key_keep_to_recover(struct archive *archive)
 {
-    key_adopt(archive, true);
+    key_adopt(archive, TRUST_JOINED, true);
 }
 
 static void key_forget(struct archive *archive)
@@ -216,6 +222,12 @@ static void keys_fetch(struct archive *archive)
 /* The answer holds for what was here before the question. */
 static void key_judge(struct archive *archive)
 {
+    if (archive->run.is_stopped) {
+        run_fail(archive, ERR_NOT_ALLOWED,
+                 "saving to this archive has stopped, because a removed device may have its key: "
+                 "create a new archive");
+        return;
+    }
     archive->run.last = archive_file_state(run_file_begin(archive, DATABASE_READ)).last_unsaved;
     if (run_file_end(archive)) {
         run_ask(archive,
@@ -224,12 +236,84 @@ static void key_judge(struct archive *archive)
     }
 }
 
+/* ---- steps: whether it has stopped ---- */
+
+/* False: the run has failed. */
+static bool exposure_note(struct archive *archive)
+{
+    database_do_once(run_file_begin(archive, DATABASE_WRITE),
+                     "UPDATE archive SET is_exposed = 1 WHERE NOT is_exposed");
+    return run_file_end(archive);
+}
+
+static void trust_grant(struct archive *archive)
+{
+    archive_file_trust_raise(run_file_begin(archive, DATABASE_WRITE), TRUST_GRANTED);
+    if (run_file_end(archive)) {
+        run_next(archive);
+    }
+}
+
+static void trust_deny(struct archive *archive)
+{
+    archive->run.is_stopped = true;
+    if (exposure_note(archive)) {
+        run_next(archive);
+    }
+}
+
+static void escrow_told(struct archive *archive, const struct columba_future *answer)
+{
+    const struct columba_row_page *page = columba_future_rows(answer);
+    if (page->row_count > 0 || page->more) {
+        trust_grant(archive);
+    } else {
+        trust_deny(archive);
+    }
+}
+
+static void generation_told(struct archive *archive, const struct columba_future *answer)
+{
+    const enum archive_trust trust =
+        archive_file_state(run_file_begin(archive, DATABASE_READ)).trust;
+    if (!run_file_end(archive)) {
+        return;
+    }
+    if (answer->stamp == archive_keys_generation(&archive->run.keys)) {
+        trust_grant(archive);
+    } else if (trust == TRUST_INHERITED) {
+        trust_deny(archive);
+    } else {
+        struct columba_row_range range = run_range(archive, ESCROW_TABLE);
+        range.limit = 1;
+        run_ask(archive, columba_row_scan(archive->store->client, &range, &archive->run.call),
+                escrow_told);
+    }
+}
+
+static void trust_check(struct archive *archive)
+{
+    const enum archive_trust trust =
+        archive_file_state(run_file_begin(archive, DATABASE_READ)).trust;
+    if (!run_file_end(archive)) {
+        return;
+    }
+    if (trust == TRUST_GRANTED) {
+        run_next(archive);
+    } else {
+        run_ask(archive, handover_generation(archive->store->secure, &archive->run.call),
+                generation_told);
+    }
+}
+
 /* ---- steps: snapshots ---- */
 
 /* Before saving, so that each message is either saved or can be decrypted from a snapshot. */
 static void snapshots_add(struct archive *archive)
 {
-    if (escrow_apply(archive, escrow_set)) {
+    if (archive->run.is_stopped) {
+        run_next(archive);
+    } else if (escrow_apply(archive, escrow_set)) {
         run_ask(archive, escrow_update(archive->store->secure, false, &archive->run.call),
                 run_resume);
     }
@@ -267,7 +351,11 @@ static void head_put(struct archive *archive)
 static void head_raise(struct archive *archive)
 {
     struct run *run = &archive->run;
-    if (run->is_rotated || run->devices.generation == archive_keys_generation(&run->keys)) {
+    const bool has_removal = run->devices.generation != archive_keys_generation(&run->keys);
+    if (has_removal && !exposure_note(archive)) {
+        return;
+    }
+    if (run->is_rotated || !has_removal) {
         run_next(archive);
         return;
     }
@@ -446,7 +534,11 @@ static struct columba_future *unsaved_write(struct archive *archive, const struc
 /* False: the run has failed. */
 static bool saved_note(struct archive *archive)
 {
-    archive_file_saved(run_file_begin(archive, DATABASE_WRITE), archive->run.saved);
+    struct database *database = run_file_begin(archive, DATABASE_WRITE);
+    archive_file_saved(database, archive->run.saved);
+    if (archive->run.too_large > 0) {
+        database_do_once(database, "UPDATE archive SET has_skipped = 1");
+    }
     return run_file_end(archive);
 }
 
@@ -485,18 +577,33 @@ static void save(struct archive *archive)
     }
 }
 
-/* A key that is given takes the place of the first step. */
-static const archive_step creating[] = {key_make, head_put, key_keep, run_done};
-static const archive_step joining[] = {key_take,      head_check, shared_compare, key_keep,
-                                       snapshots_add, load,       load_done};
-static const archive_step recovering[] = {
-    NULL,          head_check, key_compare,     key_keep_to_recover,
-    snapshots_add, load,       archive_recover, load_done};
 #define SAVING key_judge, entry_key_publish, head_raise, save
-static const archive_step syncing[] = {key_read,        head_check, snapshots_add,   load,
-                                       archive_recover, SAVING,     snapshots_renew, run_done};
-static const archive_step sharing[] = {key_read,   head_check,      snapshots_add, SAVING,
-                                       keys_fetch, entry_keys_give, key_give,      run_done};
+
+/* After a first save, so that a recovery that keeps failing does not stop the backup. */
+static void recovery_continue(struct archive *archive)
+{
+    static const archive_step steps[] = {archive_recover, SAVING, snapshots_renew, run_done};
+    if (archive_file_state(run_file_begin(archive, DATABASE_READ)).recovery != RECOVERY_NONE) {
+        archive->run.steps = steps;
+    }
+    if (run_file_end(archive)) {
+        run_next(archive);
+    }
+}
+
+/* A key that is given takes the place of the first step. */
+static const archive_step creating[] = {key_make, head_put, key_keep_new, run_done};
+static const archive_step joining[] = {key_take,    head_check,    shared_compare, key_keep,
+                                       trust_check, snapshots_add, load,           load_done};
+static const archive_step recovering[] = {
+    NULL, head_check,      key_compare, key_keep_to_recover, trust_check, snapshots_add,
+    load, archive_recover, load_done};
+static const archive_step syncing[] = {key_read, head_check, trust_check,       snapshots_add,
+                                       load,     SAVING,     recovery_continue, snapshots_renew,
+                                       run_done};
+static const archive_step sharing[] = {key_read,        head_check, trust_check,
+                                       snapshots_add,   SAVING,     keys_fetch,
+                                       entry_keys_give, key_give,   run_done};
 static const archive_step forgetting[] = {key_read, recovery_key_erase, run_done};
 static const archive_step deleting[] = {key_read, snapshots_delete, rows_delete, key_forget,
                                         run_done};
@@ -505,9 +612,9 @@ static const archive_step deleting_by_key[] = {NULL,        rest_check, snapshot
 
 /* ---- by itself ---- */
 
-static bool is_current(const struct columba_store *store, const struct archive_state *state)
+static bool has_caught_up(const struct columba_store *store, const struct archive_state *state)
 {
-    if (!state->has_key || store->secure == NULL) {
+    if (state->trust != TRUST_GRANTED || store->secure == NULL) {
         return false;
     }
     if (state->is_loading || state->last_unsaved > 0 || state->recovery == RECOVERY_BEGUN) {
@@ -526,7 +633,7 @@ static void archive_look(struct alarm *alarm)
         alarm_set(store->client, alarm, LOOK_EACH_MS);
     }
     const bool has_work =
-        state.has_key && (state.recovery != RECOVERY_NONE || !is_current(store, &state));
+        state.has_key && (state.recovery != RECOVERY_NONE || !has_caught_up(store, &state));
     if (archive->run.steps == NULL && store->follower.is_complete && !store->is_stopped &&
         has_work) {
         archive->run.steps = syncing;
@@ -697,10 +804,12 @@ void columba_archive_status_get(struct columba_store *store,
                                                   .refused = state.refused,
                                                   .unsaved = archive_file_unsaved_count(database),
                                                   .error = store->archive->error,
-                                                  .keeps_key = state.has_recovery_key};
+                                                  .keeps_key = state.has_recovery_key,
+                                                  .is_recovering = state.recovery != RECOVERY_NONE,
+                                                  .is_key_exposed = state.is_exposed};
     if (database_end(database) != COLUMBA_OK) {
         error_fill(&out_status->error, database->error, "%s", database->text);
-    } else {
-        out_status->is_current = is_current(store, &state);
+    } else if (state.refused == 0 && !state.has_skipped) {
+        out_status->is_current = has_caught_up(store, &state);
     }
 }

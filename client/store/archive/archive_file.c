@@ -10,14 +10,17 @@ struct archive_state archive_file_state(struct database *database)
     struct archive_state state = {.has_key = false};
     sqlite3_stmt *row = database_ask(database,
                                      "SELECT is_loading, cursor, loaded, refused,"
-                                     " (SELECT max(number) FROM unsaved), recovery, length(key)"
-                                     " FROM archive",
+                                     " (SELECT max(number) FROM unsaved), recovery, length(key),"
+                                     " trust, is_exposed, has_skipped FROM archive",
                                      NO_VALUES);
     if (database_row(database, row)) {
         struct slice cursor = column_bytes(row, 1);
         state = (struct archive_state){.has_key = true,
                                        .has_recovery_key = column_number(row, 6) > 0,
                                        .recovery = column_number(row, 5),
+                                       .trust = (enum archive_trust)column_number(row, 7),
+                                       .is_exposed = column_number(row, 8) != 0,
+                                       .has_skipped = column_number(row, 9) != 0,
                                        .is_loading = column_number(row, 0) != 0,
                                        .loaded = column_number(row, 2),
                                        .refused = column_number(row, 3),
@@ -98,6 +101,12 @@ void archive_file_adopt(struct database *database, const struct archive_keys *ke
     }
 }
 
+void archive_file_trust_raise(struct database *database, enum archive_trust trust)
+{
+    database_do(database, "UPDATE archive SET trust = ?1 WHERE trust < ?1",
+                VALUES(of_number(trust)));
+}
+
 void archive_file_forget(struct database *database, const struct archive_keys *keys)
 {
     if (is_ours(database, keys)) {
@@ -120,6 +129,7 @@ void archive_file_recovery_set(struct database *database, uint64_t recovery)
     database_do(database, "UPDATE archive SET recovery = ?1", VALUES(of_number(recovery)));
     if (recovery == RECOVERY_NONE) {
         database_do_once(database, "UPDATE archive SET secret = NULL; DELETE FROM missed;"
+                                   "DELETE FROM missed_deletion;"
                                    "UPDATE conversation SET gathered_ms = 0 WHERE gathered_ms");
     }
 }

@@ -12,9 +12,20 @@
 /* Which round of archive_recovery.c comes next. A larger value is the last one's time, in ms. */
 enum { RECOVERY_NONE, RECOVERY_BEGUN, RECOVERY_UNLISTED };
 
+/* Whether the device may write to the archive. Releases before 0.5.0 stop at a removal, and their
+ * users rely on that to keep a stolen device out, which always has the recovery key. */
+enum archive_trust {
+    TRUST_INHERITED, /* from such a release: only if no device has been removed */
+    TRUST_JOINED,    /* also if a later release has written to it */
+    TRUST_GRANTED,
+};
+
 struct archive_state {
     bool has_key;
     bool has_recovery_key;
+    enum archive_trust trust;
+    bool is_exposed;  /* a device was removed after the key was made */
+    bool has_skipped; /* a message that was too large */
     uint64_t recovery;
     bool is_loading;
     uint8_t cursor[2 * COLUMBA_ROW_KEY_MAX_BYTES];
@@ -30,6 +41,7 @@ uint64_t archive_file_unsaved_count(struct database *database);
 bool archive_file_keys(struct database *database, struct archive_keys *out_keys);
 /* The store's archive from now on. If it is another one it lacks all that is here. */
 void archive_file_adopt(struct database *database, const struct archive_keys *keys);
+void archive_file_trust_raise(struct database *database, enum archive_trust trust);
 /* If it is the store's. */
 void archive_file_forget(struct database *database, const struct archive_keys *keys);
 

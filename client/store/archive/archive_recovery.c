@@ -19,8 +19,43 @@
 #define GRACE_MS (UINT64_C(2) * KNOWN_FRESH_S * 1000)
 /* A later round reads this much history again, for messages that arrived after newer ones. */
 #define OVERLAP_MS (UINT64_C(24) * 3600 * 1000)
+/* With more, the nodes are taken to be out of reach, and the round ends. */
+#define RETRYABLE_ERRORS_MAX 8u
+/* The last round is repeated until its texts are saved. The secret key stays as long. */
+#define PURGE_RETRIES_MAX 3u
 
 static void snapshot_ask(struct archive *archive);
+static void replay_ask(struct archive *archive);
+
+/* An error in one conversation must not cost the others. `heard` begins with error_note. */
+static void conversation_ask(struct archive *archive, struct columba_future *question,
+                             archive_heard heard)
+{
+    struct recovery_round *round = &archive->run.round;
+    round->survives_error = round->retryable_errors < RETRYABLE_ERRORS_MAX;
+    run_ask(archive, question, heard);
+}
+
+static void error_note(struct recovery_round *round, const struct columba_future *answer)
+{
+    if (answer->error.code != COLUMBA_ERROR_OK) {
+        round->error = answer->error;
+        round->retryable_errors += answer->error.retryable;
+        round->has_more = false;
+    }
+}
+
+static void history_begin(struct archive *archive, uint64_t from_ms, bool is_encrypted)
+{
+    struct recovery_round *round = &archive->run.round;
+    round->is_encrypted = is_encrypted;
+    round->read = (struct message_history_read){.conversation = round->missed.replay.conversation,
+                                                .limit = PAGE_ROWS,
+                                                .reader = archive->store->user_id,
+                                                .consistency = COLUMBA_CONSISTENCY_QUORUM};
+    /* An id begins with its time, in 48 bits. */
+    bytes_put_u64_be(round->read.after.bytes, from_ms << 16);
+}
 
 /* Sets the replay's conversation, and where its history is read from. False: that was the last one,
  * and the run has gone on with the next snapshot; or the run has failed. */
@@ -28,20 +63,18 @@ static bool conversation_next(struct archive *archive)
 {
     struct recovery_round *round = &archive->run.round;
     struct database *database = run_file_begin(archive, DATABASE_READ);
-    sqlite3_stmt *row = database_ask(database,
-                                     "SELECT number, id, gathered_ms FROM conversation WHERE "
-                                     "number > ?1 ORDER BY number LIMIT 1",
-                                     VALUES(of_number(round->conversation)));
+    sqlite3_stmt *row =
+        database_ask(database,
+                     "SELECT number, id, gathered_ms, gathered_ms OR evidence OR secrecy = ?2 OR "
+                     "encryption >= ?3"
+                     " FROM conversation WHERE number > ?1 ORDER BY number LIMIT 1",
+                     VALUES(of_number(round->conversation), of_number(SECRECY_ENCRYPTED),
+                            of_number(ENCRYPTION_END_TO_END)));
     round->conversation = 0;
     if (database_row(database, row)) {
         round->conversation = column_number(row, 0);
         round->missed.replay.conversation = column_id(row, 1);
-        round->read = (struct message_history_read){.conversation = column_id(row, 1),
-                                                    .limit = PAGE_ROWS,
-                                                    .reader = archive->store->user_id,
-                                                    .consistency = COLUMBA_CONSISTENCY_QUORUM};
-        /* An id begins with its time, in 48 bits. */
-        bytes_put_u64_be(round->read.after.bytes, column_number(row, 2) << 16);
+        history_begin(archive, column_number(row, 2), column_number(row, 3) != 0);
     }
     database_enough(row);
     if (!run_file_end(archive)) {
@@ -56,24 +89,23 @@ static bool conversation_next(struct archive *archive)
 
 /* ---- gathering ciphertexts ---- */
 
-/* A conversation that is encrypted stays so. Plain ones, which may be huge, thus cost one page. */
+/* Plain conversations may be huge. Without a sign of encryption, they cost one page. */
 static void page_note(struct archive *archive, const struct message_history *page)
 {
     struct recovery_round *round = &archive->run.round;
     bool has_plain = false;
-    bool has_encrypted = false;
     for (uint32_t i = 0; i < page->row_count; i++) {
         const enum secrecy secrecy = secrecy_of(&page->rows[i], false);
         has_plain |= secrecy == SECRECY_PLAIN;
-        has_encrypted |= secrecy == SECRECY_ENCRYPTED;
+        round->is_encrypted |= secrecy == SECRECY_ENCRYPTED;
         missed_note(archive->store, &round->read.conversation, &page->rows[i]);
     }
-    round->has_more = page->more && (has_encrypted || !has_plain);
+    round->has_more = page->more && (round->is_encrypted || !has_plain);
     round->read.before = page->next;
-    if (!round->has_more) {
+    if (!page->more) {
         database_do(
-            &archive->store->database, "UPDATE conversation SET gathered_ms = ?2 WHERE number = ?1",
-            VALUES(of_number(round->conversation), of_number(round->begun_ms - OVERLAP_MS)));
+            &archive->store->database, "UPDATE conversation SET gathered_ms = ?2 WHERE id = ?1",
+            VALUES(of_id(&round->read.conversation), of_number(round->begun_ms - OVERLAP_MS)));
     }
 }
 
@@ -101,8 +133,14 @@ static void history_read(struct part *part, const struct message *answer)
 
 static void history_ask(struct archive *archive, const struct columba_future *previous)
 {
-    (void)previous;
     struct recovery_round *round = &archive->run.round;
+    if (previous != NULL) {
+        error_note(round, previous);
+    }
+    if (!round->has_more && round->is_for_snapshot) {
+        replay_ask(archive);
+        return;
+    }
     if (!round->has_more && !conversation_next(archive)) {
         return;
     }
@@ -117,7 +155,7 @@ static void history_ask(struct archive *archive, const struct columba_future *pr
         call_route(part, PARTITION_CONVERSATION, &round->read.conversation);
         call_submit(future, part);
     }
-    run_ask(archive, call_end(future), history_ask);
+    conversation_ask(archive, call_end(future), history_ask);
 }
 
 static void inbox_ask(struct archive *archive, const struct columba_inbox_cursor *cursor);
@@ -150,11 +188,9 @@ static void inbox_ask(struct archive *archive, const struct columba_inbox_cursor
 
 /* ---- replaying snapshots ---- */
 
-static void replay_ask(struct archive *archive);
-
 static void replayed(struct archive *archive, const struct columba_future *answer)
 {
-    (void)answer;
+    error_note(&archive->run.round, answer);
     const struct missed *missed = &archive->run.round.missed;
     if (missed->error != COLUMBA_OK) {
         run_fail(archive, missed->error, error_text(missed->error));
@@ -171,8 +207,26 @@ static void replay_ask(struct archive *archive)
     struct missed *missed = &archive->run.round.missed;
     if (missed->replay.group.size > 0 || conversation_next(archive)) {
         missed_rewind(missed, archive->store);
-        run_ask(archive, replay_begin(archive->store->secure, &missed->replay, &archive->run.call),
-                replayed);
+        conversation_ask(archive,
+                         replay_begin(archive->store->secure, &missed->replay, &archive->run.call),
+                         replayed);
+    }
+}
+
+/* Its conversation is encrypted, even if the newest page of its history looked plain. */
+static void group_replay(struct archive *archive)
+{
+    struct recovery_round *round = &archive->run.round;
+    struct database *database = run_file_begin(archive, DATABASE_READ);
+    sqlite3_stmt *row =
+        database_ask(database, "SELECT 1 FROM conversation WHERE id = ?1 AND gathered_ms = 0",
+                     VALUES(of_id(&round->missed.replay.conversation)));
+    round->has_more = database_row(database, row);
+    database_enough(row);
+    if (run_file_end(archive)) {
+        round->is_for_snapshot = true;
+        history_begin(archive, 0, true);
+        history_ask(archive, NULL);
     }
 }
 
@@ -201,7 +255,11 @@ static void snapshot_open(struct archive *archive)
     replay->key = slice_of(round->row.device, sizeof(round->row.device));
     replay->packages = mls_buffer_done(&round->packages);
     replay->arena = &archive->arena;
-    replay_ask(archive);
+    if (replay->group.size > 0) {
+        group_replay(archive);
+    } else {
+        replay_ask(archive);
+    }
 }
 
 static void part_take(struct archive *archive, struct slice part)
@@ -222,9 +280,16 @@ static void part_take(struct archive *archive, struct slice part)
 static void round_end(struct archive *archive)
 {
     const struct run *run = &archive->run;
+    if (run->round.error.code != COLUMBA_ERROR_OK) {
+        run_fail(archive, (enum columba_error)run->round.error.code, run->round.error.text);
+        return;
+    }
     struct database *database = run_file_begin(archive, DATABASE_WRITE);
     uint64_t recovery = run->round.recovery;
-    if (run->round.is_last || !run->round.is_gathered) {
+    if (run->round.is_purge_deferred && archive->purge_retries < PURGE_RETRIES_MAX) {
+        archive->purge_retries++;
+    } else if (run->round.is_last || !run->round.is_gathered) {
+        archive->purge_retries = 0;
         recovery = RECOVERY_NONE;
     } else if (!run->devices.is_listed) {
         recovery = RECOVERY_UNLISTED;
@@ -234,6 +299,42 @@ static void round_end(struct archive *archive)
     archive_file_recovery_set(database, recovery);
     if (run_file_end(archive)) {
         run_next(archive);
+    }
+}
+
+static void deletion_ask(struct archive *archive);
+
+static void deletion_told(struct archive *archive, const struct columba_future *answer)
+{
+    struct recovery_round *round = &archive->run.round;
+    error_note(round, answer);
+    if (round->deletion.check.is_signed) {
+        run_file_begin(archive, DATABASE_WRITE);
+        missed_deletion_apply(archive->store, &round->deletion);
+        if (!run_file_end(archive)) {
+            return;
+        }
+        store_changed(archive->store);
+    }
+    deletion_ask(archive);
+}
+
+/* The archive still has the texts that were deleted after the loss. */
+static void deletion_ask(struct archive *archive)
+{
+    struct missed_deletion *deletion = &archive->run.round.deletion;
+    run_file_begin(archive, DATABASE_READ);
+    const bool has_next = missed_deletion_next(archive->store, deletion);
+    if (!run_file_end(archive)) {
+        return;
+    }
+    if (has_next) {
+        conversation_ask(
+            archive,
+            deletion_check_begin(archive->store->secure, &deletion->check, &archive->run.call),
+            deletion_told);
+    } else {
+        round_end(archive);
     }
 }
 
@@ -269,11 +370,18 @@ static void device_purge(struct archive *archive)
     struct recovery_round *round = &archive->run.round;
     COLUMBA_ASSERT(round->is_last);
     round->has_groups = false;
-    const uint64_t unsaved = archive_file_unsaved_count(run_file_begin(archive, DATABASE_READ));
+    const struct archive_state state = archive_file_state(run_file_begin(archive, DATABASE_READ));
     if (!run_file_end(archive)) {
         return;
     }
-    if (unsaved > 0 || is_listed(&archive->run.devices, round->row.device)) {
+    const bool may_open_more = round->missed.replay.is_incomplete ||
+                               round->error.code != COLUMBA_ERROR_OK || state.has_skipped;
+    if (may_open_more || is_listed(&archive->run.devices, round->row.device)) {
+        snapshot_ask(archive);
+        return;
+    }
+    if (state.last_unsaved > 0) {
+        round->is_purge_deferred = true;
         snapshot_ask(archive);
         return;
     }
@@ -306,9 +414,10 @@ static void snapshot_told(struct archive *archive, const struct columba_future *
             device_purge(archive);
             return;
         }
+        round->missed.replay.is_incomplete = false;
     }
     if (!has_row) {
-        round_end(archive);
+        deletion_ask(archive);
     } else if (memcmp(row->device, own.data, own.size) == 0) {
         round->row = *row;
         device_skip(&round->row);

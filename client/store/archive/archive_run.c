@@ -59,6 +59,8 @@ static void answered(struct columba_future *answer, void *user)
     /* A message that fits into no row must not hold up those behind it. */
     bool is_skipped = answer->error.code == COLUMBA_ERROR_TOO_LARGE && run->saved > 0;
     run->too_large += is_skipped;
+    is_skipped |= run->round.survives_error;
+    run->round.survives_error = false;
     if (answer->client == NULL) {
         /* The client was destroyed, and all futures have ended. */
     } else if (answer->error.code != COLUMBA_ERROR_OK && !is_skipped) {

@@ -27,7 +27,14 @@ struct recovery_round {
     uint64_t conversation; /* by its number in the store */
     uint64_t begun_ms;
     struct message_history_read read;
-    bool has_more; /* of that conversation's history */
+    bool has_more;        /* of that conversation's history */
+    bool is_encrypted;    /* there is a sign that it is */
+    bool is_for_snapshot; /* only that history is read, for the snapshot that is open */
+    bool survives_error;  /* of the question in flight */
+    bool is_purge_deferred;
+    unsigned retryable_errors;
+    struct columba_error_info error; /* of the last conversation that failed */
+    struct missed_deletion deletion;
     bool is_gathered;
     bool is_last;
     bool has_groups;   /* the device of `row` has */
@@ -41,6 +48,7 @@ struct archive {
     struct columba_error_info error; /* of the last run */
     /* The hash of the device list whose devices have this device's entry key. */
     uint8_t published[ROSTER_HASH_BYTES];
+    unsigned purge_retries;
     struct run {
         const archive_step *steps;     /* that are left; NULL: there is no run */
         struct columba_future *future; /* NULL: nobody waits */
@@ -55,6 +63,7 @@ struct archive {
         uint64_t saved; /* unsaved messages, by number: up to here … */
         uint64_t last;  /* … of these */
         uint64_t too_large;
+        bool is_stopped;      /* see enum archive_trust */
         bool is_rotated;      /* the head says so */
         bool has_fresh_keys;  /* they were fetched for the page that is being loaded */
         archive_step fetched; /* entry_keys_fetch */

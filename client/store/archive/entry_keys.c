@@ -84,7 +84,9 @@ void entry_key_publish(struct archive *archive)
         run_fail(archive, ERR_CORRUPT, "the archive key cannot be read: create a new archive");
         return;
     }
-    for (size_t i = 0; i < run->devices.count; i++) {
+    /* A list without this device may be that of a thief. */
+    const size_t count = run->devices.is_listed ? run->devices.count : 0;
+    for (size_t i = 0; i < count; i++) {
         if (!key_put(archive, &run->entry_key, run->devices.keys[i], key_published)) {
             return;
         }
@@ -102,6 +104,10 @@ static void key_given(struct archive *archive, const struct columba_future *answ
 void entry_keys_give(struct archive *archive)
 {
     struct run *run = &archive->run;
+    if (!run->devices.is_listed) {
+        run_next(archive);
+        return;
+    }
     const bool has_more = archive_file_entry_key_next(run_file_begin(archive, DATABASE_READ),
                                                       &run->given, &run->entry_key);
     if (!run_file_end(archive)) {

@@ -1,5 +1,7 @@
 #include "client/store/archive/missed.h"
 
+#include <stdio.h>
+
 #include "base/assert.h"
 #include "base/bytes.h"
 #include "client/store/row.h"
@@ -67,8 +69,13 @@ void missed_note(struct columba_store *store, const struct id *conversation,
     struct mark_reader marks;
     struct mark mark;
     const bool has_text = opened_find(store, conversation, &row->message, &here);
-    if (has_text && row->is_deleted) {
-        post_put(store, conversation, row, ROW_OF_NODES);
+    if (row->is_deleted) {
+        database_do(database, "REPLACE INTO missed_deletion VALUES (?1, ?2, ?3)",
+                    VALUES(of_id(conversation), of_id(&row->message), of_number(has_text)));
+        if (has_text) {
+            post_put(store, conversation, row, ROW_OF_NODES);
+        }
+        return;
     }
     struct note note = {.conversation = conversation,
                         .position = {.kind = TEXT_MESSAGE, .message = row->message},
@@ -84,6 +91,61 @@ void missed_note(struct columba_store *store, const struct id *conversation,
     while (mark_next(&marks, &mark)) {
         sealed_note(database, &note, mark.value);
     }
+}
+
+/* ---- deletions ---- */
+
+bool missed_deletion_next(struct columba_store *store, struct missed_deletion *deletion)
+{
+    struct deletion_check *check = &deletion->check;
+    struct message_history_row here;
+    sqlite3_stmt *row =
+        database_ask(&store->database,
+                     "SELECT d.rowid, d.conversation, d.id, c.name FROM missed_deletion AS d"
+                     " LEFT JOIN conversation AS c ON c.id = d.conversation"
+                     " WHERE d.rowid > ?1 AND is_unchecked ORDER BY d.rowid",
+                     VALUES(of_number(deletion->number)));
+    while (database_row(&store->database, row)) {
+        deletion->number = column_number(row, 0);
+        *check = (struct deletion_check){.conversation = column_id(row, 1),
+                                         .message = column_id(row, 2)};
+        if (!opened_find(store, &check->conversation, &check->message, &here)) {
+            continue;
+        }
+        const struct slice sender = content_of(here.content).sender;
+        if (!here.is_deleted && sender.size > 0) {
+            const char *name = (const char *)sqlite3_column_text(row, 3);
+            snprintf(check->name, sizeof(check->name), "%s", name != NULL ? name : "");
+            snprintf(check->sender, sizeof(check->sender), "%.*s", (int)sender.size,
+                     (const char *)sender.data);
+            database_enough(row);
+            return true;
+        }
+    }
+    return false;
+}
+
+void missed_deletion_apply(struct columba_store *store, const struct missed_deletion *deletion)
+{
+    const struct deletion_check *check = &deletion->check;
+    COLUMBA_ASSERT(check->is_signed);
+    const struct message_history_row row = {.message = check->message,
+                                            .is_deleted = true,
+                                            .is_moderated = check->is_moderated,
+                                            .deleted_sender = slice_of_text(check->sender)};
+    post_put(store, &check->conversation, &row, ROW_OPENED);
+    conversation_touch(&store->database, &check->conversation);
+}
+
+static bool is_reported_deleted(const struct missed *missed)
+{
+    struct database *database = &missed->store->database;
+    sqlite3_stmt *row =
+        database_ask(database, "SELECT 1 FROM missed_deletion WHERE conversation = ?1 AND id = ?2",
+                     VALUES(of_id(&missed->replay.conversation), of_id(&missed->replay.message)));
+    const bool is_reported = database_row(database, row);
+    database_enough(row);
+    return is_reported;
 }
 
 /* ---- replaying ---- */
@@ -159,6 +221,10 @@ static bool text_keep(const struct missed *missed)
     struct message_history_row here = {.is_deleted = false};
     const bool has_text =
         opened_find(missed->store, &replay->conversation, &replay->message, &here);
+    /* This needs no signature: the nodes could as well have withheld the ciphertext. */
+    if (here.is_deleted || is_reported_deleted(missed)) {
+        return true;
+    }
     if (has_text == (replay->kind == TEXT_MESSAGE)) {
         return has_text;
     }

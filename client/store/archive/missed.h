@@ -32,4 +32,14 @@ void missed_note(struct columba_store *store, const struct id *conversation,
 /* Prepares missed->replay to read its conversation from the start, into the store. */
 void missed_rewind(struct missed *missed, struct columba_store *store);
 
+/* The nodes report it of a message whose text the store has. */
+struct missed_deletion {
+    uint64_t number;
+    struct deletion_check check;
+};
+
+/* These two inside a transaction. The next one after `deletion`; false: there is none. */
+bool missed_deletion_next(struct columba_store *store, struct missed_deletion *deletion);
+void missed_deletion_apply(struct columba_store *store, const struct missed_deletion *deletion);
+
 #endif

@@ -6,9 +6,9 @@
  * there is more than the application wants to keep; and what the index for the search still has of
  * texts that are gone.
  *
- * It is done in small steps, so that no dispatch takes long. What has still to be sent stays, and
- * so do the newest message of each conversation and what a list shows. Where something was taken
- * out, nothing is taken as whole any more: shown again, it is fetched again.
+ * It is done in small steps, so that no dispatch takes long. What has still to be sent or archived
+ * stays, and so do the newest message of each conversation and what a list shows. Where something
+ * was taken out, nothing is taken as whole any more: shown again, it is fetched again.
  */
 
 #define STEP_MESSAGES 100u
@@ -79,6 +79,8 @@ static bool removable_take(struct columba_store *store, const struct id *convers
                                   "SELECT" POST_COLUMNS "FROM message WHERE conversation = ?1"
                                   " AND id <= ?2 AND state IN (0, 3) AND NOT EXISTS"
                                   " (SELECT 1 FROM change WHERE post = message.number)"
+                                  " AND NOT EXISTS (SELECT 1 FROM unsaved AS u"
+                                  " WHERE u.conversation = ?1 AND u.id = message.id)"
                                   " ORDER BY id LIMIT 1",
                                   VALUES(of_id(conversation), of_id(up_to))),
                      &store->scratch, out_post);

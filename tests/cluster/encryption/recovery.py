@@ -1,5 +1,6 @@
 """recovery.py BRIDGE RELEASED_BRIDGE FOLDER: see recovery."""
 
+import subprocess
 import sys
 from functools import partial
 
@@ -36,6 +37,57 @@ def find(device: Device, text: str) -> dict:
     return next(each for each in device.messages("club") if each["text"] == text)
 
 
+def upgrade(device: Device) -> None:
+    device.close()
+    device.bridge = BRIDGE
+    device.open()
+
+
+print("- both releases write and read in a group that is set to encrypted")
+old = Device(RELEASED, WORK, "cat")
+new = Device(BRIDGE, WORK, "cat")
+old.link(new)
+new("createConversation", conversation="mixed", members=["host"], encryption="encrypted")
+for each in (host, new, old):
+    each.say("mixed", each.name)
+for each in (host, new, old):
+    until(partial(each.texts, "mixed"), {host.name, new.name, old.name})
+
+print("- an archive that 0.4.0 has stopped stays so, also for a device that loads it")
+key = old("createArchive")["recoveryKey"]
+old("syncArchive")
+old("resetDevices")
+upgrade(old)
+old.say("mixed", "not for the thief")
+for each in (old, new, old):
+    each.error_of("syncArchive")
+    each("joinArchive", recoveryKey=key)
+    assert each.error_of("syncArchive") == "NOT_ALLOWED"
+    status = each("status")["archive"]
+    assert (status["current"], status["keyExposed"]) == (False, True)
+    assert each.sql("snapshots", "SELECT escrow, sequence FROM owner") == [(None, 0)]
+assert "not for the thief" not in new.texts("mixed")
+old("createArchive")
+old("syncArchive")
+assert not old("status")["archive"]["keyExposed"]
+new.close()
+
+print("- a device that another one's reset has removed gives that one no entry key")
+old("forgetArchiveKey")
+new = Device(BRIDGE, WORK, "cat")
+old.link(new)
+old.share(new)
+new("resetDevices")
+old.sql("archive", "REPLACE INTO unsaved (conversation, id)"
+                   " SELECT conversation, id FROM message WHERE is_sealed")
+old("syncArchive")
+new.sql("archive", "UPDATE archive SET is_loading = 1")
+new("syncArchive")
+assert not new("status")["archive"]["current"]
+assert new.sql("archive", "SELECT refused FROM archive") == [(4,)]
+old.close()
+new.close()
+
 print("- an archive of 0.4.0 is shared by both releases, and goes on after a removal")
 phone = Device(RELEASED, WORK, "ann")
 host("createConversation", conversation="club", members=["ann"])
@@ -44,14 +96,13 @@ key = phone("createArchive")["recoveryKey"]
 laptop = linked(phone)
 deliver("saved by this version", laptop)
 tablet = linked(laptop, RELEASED)
+upgrade(phone)
+phone("syncArchive")
 laptop("unlink", device=laptop.name)
 laptop.close()
 deliver("after the sign-out", phone)
-assert phone.error_of("syncArchive") == "NOT_ALLOWED"
-phone.close()
-phone.bridge = BRIDGE
-phone.open()
-until(lambda: phone("status")["archive"]["current"])
+phone("syncArchive")
+assert phone("status")["archive"]["keyExposed"]
 assert phone("archiveKey")["recoveryKey"] == key
 assert tablet.error_of("syncArchive") == "NEWER_FORMAT"
 tablet.close()
@@ -74,6 +125,11 @@ assert laptop.sql("archive", "SELECT refused FROM archive") == [(1,)]
 laptop.close()
 
 print("- the only device commits, writes and is lost before it saves")
+host("createConversation", conversation="news", members=["ann"])
+host.say("news", "read")
+until(partial(phone.texts, "news"), {"read"})
+phone("delete", number=phone.messages("news")[0]["number"], forMe=True)  # no sign of encryption
+regretted = deliver("regretted", phone)
 deliver("hidden", phone)
 phone("delete", number=find(phone, "hidden")["number"], forMe=True)
 sent.remove("hidden")
@@ -92,18 +148,26 @@ evidence = ben("evidence", number=find(ben, "reportable")["number"])
 for turn in range(10):  # more epochs than a device keeps keys for
     deliver(f"epoch {turn}")
     host("addMembers" if turn % 2 else "removeMembers", conversation="club", members=["ben"])
+host("delete", number=regretted)
+sent.remove("regretted")
 host("edit", number=first, text="edited")
 host("react", number=first, reaction="!")
 sent ^= {"saved by the release", "edited"}
 host("createConversation", conversation="new", members=["ann"])
 host.say("new", "welcome")
+host.say("news", "buried")
+for _ in range(200):  # a page
+    subprocess.run(["columba", "send", "--from", "host", "--to", "news", "announcement"],
+                   check=True, stdout=subprocess.DEVNULL)
 phone = recovered()
+assert phone("list", kind="search", text="buried")["items"]
 assert phone.texts("new") == {"welcome"}
 assert [each["text"] for each in find(phone, "edited")["reactions"]] == ["!"]
 assert phone("evidence", number=find(phone, "reportable")["number"]) == evidence
 
 print("- what is sent between the recovery and the reset arrives too")
 phone("forgetArchiveKey")
+assert phone("status")["archive"]["recovering"]
 deliver("in between")
 phone("resetDevices")
 phone("syncArchive")
@@ -111,6 +175,7 @@ assert phone.texts("club") == sent
 phone.age()
 phone("syncArchive")
 assert phone.sql("archive", "SELECT key, secret, recovery FROM archive") == [(b"", None, 0)]
+assert not phone("status")["archive"]["recovering"]
 
 print("- the last device signs out")
 phone("unlink", device=phone.name)

@@ -1,5 +1,6 @@
 """recovery_model.py BRIDGE RELEASED_BRIDGE FOLDER CLUSTER SEED STEPS: see recovery_model."""
 
+import os
 import random
 import subprocess
 import sys
@@ -9,6 +10,15 @@ from bridge_device import Device
 
 BRIDGE, RELEASED, WORK, CLUSTER = sys.argv[1:5]
 SEED, STEPS = map(int, sys.argv[5:])
+# The release runs without what it lacks, so that it gets as far as the verdict.
+IS_RELEASE = os.path.samefile(BRIDGE, RELEASED)
+ENCRYPTED = {} if IS_RELEASE else {"encryption": "encrypted"}
+
+
+def succeeds(caller: Device, method: str, **arguments: object) -> bool:
+    error = caller.error_of(method, **arguments)
+    assert IS_RELEASE or not error, f"{method}: {error}"
+    return not error
 
 
 @dataclass
@@ -18,6 +28,7 @@ class User:
     devices: list[Device] = field(default_factory=list)
     # What was sent to the user, as (conversation, text).
     expected: set[tuple[str, str]] = field(default_factory=set)
+    deleted: set[tuple[str, str]] = field(default_factory=set)
 
 
 class Model:
@@ -28,6 +39,7 @@ class Model:
         self.step = 0
         self.dead_node = ""
         self.groups: dict[str, list[User]] = {}
+        self.host_messages: list[tuple[str, str, int]] = []
         # The host is in every group, and stays on the released library.
         self.host = Device(RELEASED, WORK, "host")
         self.users = [User(name) for name in ("ann", "ben", "cat")]
@@ -55,7 +67,9 @@ class Model:
 
     def say(self, device: Device, group: str) -> None:
         text = self.text()
-        device.say(group, text)
+        number = device.say(group, text)
+        if device is self.host:
+            self.host_messages.append((group, text, number))
         self.expect(group, text)
 
     def create(self, user: User) -> None:
@@ -65,7 +79,7 @@ class Model:
         self.groups[name] = [each for each in self.users
                              if each is user or self.random.random() < 0.7]
         members = ["host", *(each.name for each in self.groups[name])]
-        user.devices[0]("createConversation", conversation=name, members=members)
+        user.devices[0]("createConversation", conversation=name, members=members, **ENCRYPTED)
         self.say(self.writer(user), name)
 
     def write(self, user: User) -> None:
@@ -83,6 +97,18 @@ class Model:
                 device("edit", number=number, text=text)
                 self.expect(group, text)
             device("flush")
+
+    def delete_older(self, _: User) -> None:
+        """By the host, because the signature of a device that is removed later does not count."""
+        if not self.host_messages:
+            return
+        group, text, number = self.host_messages.pop(self.random.randrange(len(self.host_messages)))
+        self.host("delete", number=number)
+        self.host("flush")
+        for user in self.users:
+            user.expected.discard((group, text))
+        for user in self.groups[group]:
+            user.deleted.add((group, text))
 
     def write_plain(self, user: User, group: str | None = None) -> None:
         """The text may be encrypted or rejected, but must not reach a node as it is."""
@@ -112,8 +138,7 @@ class Model:
             device = Device(BRIDGE, WORK, user.name)
             sponsor.link(device)
             user.devices.append(device)
-            # Only the messages are judged, so that a release gets as far as the end.
-            if not sponsor.error_of("shareArchive", device=device.name):
+            if succeeds(sponsor, "shareArchive", device=device.name):
                 device("joinArchive")
 
     def unlink(self, user: User) -> None:
@@ -144,11 +169,11 @@ class Model:
 
     def sync(self, user: User) -> None:
         for device in user.devices:
-            device.error_of("syncArchive")
+            succeeds(device, "syncArchive")
 
     def forget_key(self, user: User) -> None:
         for device in user.devices:
-            device.error_of("forgetArchiveKey")
+            succeeds(device, "forgetArchiveKey")
 
     def pass_day(self, user: User) -> None:
         self.sync(user)
@@ -165,7 +190,7 @@ class Model:
     def run(self) -> None:
         """Deals from a deck, so that even a short run has every action."""
         deck = [self.create, self.write_plain, self.leave, self.sign_out, self.lose, self.sync,
-                self.forget_key, self.kill_or_start,
+                self.forget_key, self.kill_or_start, self.delete_older,
                 *[self.join, self.unlink, self.change, self.pass_day] * 2,
                 *[self.link, self.recover] * 4, *[self.write] * 8]
         actions = []
@@ -178,11 +203,13 @@ class Model:
 
     def missing(self, user: User) -> list[tuple[str, str]]:
         self.lose(user)
+        self.delete_older(user)
         self.write(user)
         device = Device(BRIDGE, WORK, user.name)
         device("joinArchive", recoveryKey=user.key)
         read = {(group, text) for group in self.groups for text in device.texts(group)}
         print(f"{user.name} reads {len(user.expected & read)} of {len(user.expected)} messages")
+        assert IS_RELEASE or not user.deleted & read, f"deleted, but read: {user.deleted & read}"
         return sorted(user.expected - read)
 
 

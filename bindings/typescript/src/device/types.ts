@@ -61,6 +61,10 @@ export interface Status {
     current?: boolean;
     /** The recovery key is on this device: see `forgetArchiveKey`. */
     keepsKey?: boolean;
+    /** Until the recovery ends, this device keeps a key that reads as much as the recovery key. */
+    recovering?: boolean;
+    /** A device was removed that may have kept the recovery key. If it was stolen, replace the key. */
+    keyExposed?: boolean;
     error?: Problem;
   };
 }

@@ -228,6 +228,7 @@ static void a_message_that_fits_into_no_row_holds_up_no_other(void **state)
     assert_int_equal(archive_now().unsaved, 0);
     world.refusals[MESSAGE_WIDE_WRITE].error = COLUMBA_OK;
     ENDS(columba_archive_sync(store, NULL), OK);
+    assert_false(archive_now().is_current);
     /* The key for another device is no message. */
     alice_says("two");
     world.script = takes_only_entries;
@@ -522,18 +523,62 @@ static void two_days_of_snapshots_are_kept_until_the_archive_is_deleted(void **s
     assert_int_equal(snapshot_count(), 0);
 }
 
-static void a_lost_devices_snapshots_go_some_time_after_it_is_removed(void **state)
+static void device_is_replaced(void)
 {
-    (void)state;
-    alice_says("first");
-    archive_begins();
-    ENDS(columba_archive_sync(store, NULL), OK);
     device_closes();
     columba_secure_close(world.open.secure);
     files_remove("alice.keys");
     files_remove("alice");
     world.open.secure = keys_of("alice");
     device_opens();
+}
+
+static void a_failing_recovery_neither_stops_saving_nor_purges(void **state)
+{
+    (void)state;
+    alice_says("first");
+    archive_begins();
+    ENDS(columba_archive_sync(store, NULL), OK);
+    device_is_replaced();
+    ENDS(columba_secure_reset(world.open.secure, NULL), OK);
+    ENDS(columba_archive_join(store, key, NULL), OK);
+    world.refusals[MESSAGE_HISTORY_READ].error = ERR_FORBIDDEN;
+    pass(3 * MINUTE);
+    file_do("REPLACE INTO unsaved (conversation, id) SELECT conversation, id FROM message WHERE "
+            "is_sealed");
+    assert_int_equal(archive_now().unsaved, 1);
+    ENDS(columba_archive_sync(store, NULL), FORBIDDEN);
+    assert_int_equal(archive_now().unsaved, 0);
+    assert_int_equal(snapshot_count(), 3);
+    world.refusals[MESSAGE_HISTORY_READ].error = COLUMBA_OK;
+    ENDS(columba_archive_sync(store, NULL), OK);
+    assert_int_equal(snapshot_count(), 1);
+}
+
+static void a_message_is_not_trimmed_before_it_is_saved(void **state)
+{
+    (void)state;
+    archive_begins();
+    alice_says("older");
+    alice_says("newer");
+    device_closes();
+    world.refusals[MESSAGE_WIDE_WRITE].error = ERR_FORBIDDEN;
+    world.open.keep_messages = 1;
+    device_opens_unseen();
+    pass(20 * SECOND);
+    assert_int_equal(found("older"), 1);
+    world.refusals[MESSAGE_WIDE_WRITE].error = COLUMBA_OK;
+    pass(30 * SECOND);
+    assert_int_equal(found("older"), 0);
+}
+
+static void a_lost_devices_snapshots_go_some_time_after_it_is_removed(void **state)
+{
+    (void)state;
+    alice_says("first");
+    archive_begins();
+    ENDS(columba_archive_sync(store, NULL), OK);
+    device_is_replaced();
     ENDS(columba_archive_join(store, key, NULL), OK);
     pass(3 * MINUTE);
     ENDS(columba_secure_reset(world.open.secure, NULL), OK);
@@ -713,6 +758,8 @@ int test_store_timed_archive(void)
         ARCHIVE_TEST(an_archive_is_deleted_by_its_key_also_where_its_head_is_gone),
         ARCHIVE_TEST(two_days_of_snapshots_are_kept_until_the_archive_is_deleted),
         ARCHIVE_TEST(a_lost_devices_snapshots_go_some_time_after_it_is_removed),
+        ARCHIVE_TEST(a_failing_recovery_neither_stops_saving_nor_purges),
+        ARCHIVE_TEST(a_message_is_not_trimmed_before_it_is_saved),
         ARCHIVE_TEST(calls_go_one_at_a_time_and_say_what_is_wrong),
         ARCHIVE_TEST(a_call_without_memory_says_so_and_can_be_repeated),
         ARCHIVE_TEST(no_memory_for_an_entry_is_not_taken_for_damage),

@@ -72,6 +72,10 @@ data class ArchiveStatus(
     val current: Boolean = false,
     /** The recovery key is on this device: see [Device.forgetArchiveKey]. */
     val keepsKey: Boolean = false,
+    /** Until the recovery ends, this device keeps a key that reads as much as the recovery key. */
+    val recovering: Boolean = false,
+    /** A device was removed that may have kept the recovery key. If it was stolen, replace the key. */
+    val keyExposed: Boolean = false,
 )
 
 /** Other users' messages are [RECEIVED]. [DELIVERED] and [READ] mean by all other members. */
