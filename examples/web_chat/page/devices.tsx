@@ -16,8 +16,9 @@ export const EVICTION_WARNING = "This browser may delete your keys and messages 
 const LINK_CODE = /^(.+?)\s+((?:\d\s*){30})$/;
 const LINK_POLL_MS = 1500;
 const HISTORY_ATTEMPTS = 40;
-// There is no backup, or another device has deleted it.
-const NO_BACKUP = ["NOT_FOUND", "WRONG_KEY"];
+// There is no backup, another device has deleted it, or an earlier release has stopped it.
+const NO_BACKUP = ["NOT_FOUND", "WRONG_KEY", "NOT_ALLOWED"];
+const KEY_EXPOSED = "A device that was removed may have kept the recovery key. If it was lost or stolen, replace the key.";
 const WRONG_CODE = "That code is wrong. Check the name and the digits.";
 const WRONG_RECOVERY_KEY = "That recovery key does not fit any backup of yours.";
 const RECOVERY_ERRORS = { INVALID: WRONG_RECOVERY_KEY, WRONG_KEY: WRONG_RECOVERY_KEY, NOT_FOUND: WRONG_RECOVERY_KEY };
@@ -64,26 +65,48 @@ async function syncBackup(device: Device): Promise<boolean> {
   }
 }
 
+const ignoring = (...codes: string[]) => (error: unknown) => {
+  if (!(error instanceof DeviceError && codes.includes(error.code))) throw error;
+};
+
+/** Loads the old backup first, because other devices may have saved what this one lacks. */
+async function replaceBackup(device: Device): Promise<void> {
+  const old = (await device.status()).archive.keepsKey ? await device.archiveKey() : undefined;
+  if (old) {
+    await device.joinArchive(old).catch(ignoring("CORRUPT", "WRONG_KEY"));
+  } else if (await syncBackup(device)) {
+    // Without its key, a backup can be loaded only by sharing, and deleted only while it is in use.
+    await device.shareArchive({ device: device.name });
+    await device.joinArchive().catch(ignoring("CORRUPT"));
+    await device.deleteArchive();
+  }
+  await device.createArchive();
+  if (old) await device.deleteArchive(old).catch(ignoring("WRONG_KEY"));
+}
+
 /** Makes a backup if there is none. Its key is shown once and erased, so that a stolen browser does not have it. */
 async function backUp(device: Device, showKey: (key: string) => void): Promise<void> {
-  if (!(await syncBackup(device))) await device.createArchive();
+  if (!(await syncBackup(device))) await replaceBackup(device);
   if (!(await device.status()).archive.keepsKey) return;
   showKey((await device.archiveKey()).recoveryKey);
   await device.forgetArchiveKey();
 }
 
 async function restore(device: Device, key: string): Promise<void> {
-  if ((await device.status()).archive.exists && !(await syncBackup(device))) await device.deleteArchive();
+  const hasStopped = async () => (await device.status()).archive.error?.code === "NOT_ALLOWED";
+  if ((await device.status()).archive.exists && !(await syncBackup(device)) && !(await hasStopped())) await device.deleteArchive();
   await device.joinArchive({ recoveryKey: key.trim() });
-  await device.forgetArchiveKey();
+  // Replacing a stopped backup needs its key.
+  if (!(await hasStopped())) await device.forgetArchiveKey();
 }
 
 function backupState({ exists, current, loading, error }: Status["archive"]): string {
   if (!exists) return "This browser has no backup.";
+  if (!current && error?.code === "WRONG_KEY") return "The backup has stopped, because another device has replaced its key.";
+  if (!current && error?.code === "NOT_ALLOWED") return "The backup has stopped, because a device was removed. Make a new one.";
+  if (error && !error.retryable) return `The backup has a problem. ${explain(error)}`;
   if (current) return "Your backup is up to date.";
-  if (error?.code === "WRONG_KEY") return "The backup has stopped, because another device has replaced its key.";
-  if (error && !error.retryable) return `The backup has stopped. ${explain(error)}`;
-  return loading ? "Your history is being restored." : "Your latest messages are not backed up yet.";
+  return loading ? "Your history is being restored." : "Some messages are not backed up yet.";
 }
 
 function Backup({ archive, shownKey, showKey }: { archive: Status["archive"]; shownKey: string; showKey: (key: string) => void }): JSX.Element {
@@ -94,7 +117,7 @@ function Backup({ archive, shownKey, showKey }: { archive: Status["archive"]; sh
   const submit = async () => {
     if (replaces) {
       if (!confirm("Replace the recovery key? The old one stops working. Enter the new one on your other devices.")) return;
-      if (await syncBackup(device)) await device.deleteArchive();
+      await replaceBackup(device);
     }
     await backUp(device, showKey);
   };
@@ -103,6 +126,7 @@ function Backup({ archive, shownKey, showKey }: { archive: Status["archive"]; sh
       <Form submit={submit}>
         <h2>Encrypted backup</h2>
         <p id="backup-state" role="status">{backupState(archive)}</p>
+        {exists && archive.keyExposed && <p id="key-exposed" class="hint">{KEY_EXPOSED}</p>}
         {!persistent && !exists && <p class="hint">{EVICTION_WARNING}</p>}
         <p class="hint">The recovery key restores your messages if you lose all devices. It is shown only once: note it, and keep it secret.</p>
         {shownKey
