@@ -74,6 +74,8 @@ new.close()
 
 print("- a device that another one's reset has removed gives that one no entry key")
 old("forgetArchiveKey")
+old.share(old)  # how the web chat loads the archive again
+assert old("status")["archive"]["loaded"] == 4
 new = Device(BRIDGE, WORK, "cat")
 old.link(new)
 old.share(new)
