@@ -295,8 +295,8 @@ struct message_repair_note {
 #define REPAIR_NOTE_FIELDS(F)                                                                      \
     F(U64, epoch)                                                                                  \
     F(U64, crashed_start)                                                                          \
-    F(BOOL, is_rebuilding) F(BOOL, is_disabled) F(BOOL, holds_hints) F(BYTES, doubts)              \
-        F(BYTES, times)
+    F(BOOL, is_rebuilding)                                                                         \
+    F(BOOL, is_disabled) F(BOOL, holds_hints) F(BYTES, doubts) F(BYTES, times)
 
 /* What do the logs of all users of a range of tokens hold? Both must be replicas of all of it. */
 struct message_logs_read {

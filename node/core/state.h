@@ -59,7 +59,7 @@ enum node_mode {
 struct core {
     struct memory *memory;
     struct core_config config;
-    uint8_t mode; /* enum node_mode */
+    uint8_t mode;    /* enum node_mode */
     uint16_t format; /* the active cluster format (core_format_set) */
     uint64_t now_ms;
     uint64_t started_ms;
