@@ -37,8 +37,7 @@ uint64_t reader_varint(struct reader *reader)
     return long_varint(reader);
 }
 
-/* Runs for every cell of every row. */
-__attribute__((flatten)) struct slice reader_sized(struct reader *reader)
+__attribute__((flatten, noinline)) static struct slice long_sized(struct reader *reader)
 {
     uint64_t size = reader_varint(reader);
     if (size > reader_left(reader)) {
@@ -46,6 +45,19 @@ __attribute__((flatten)) struct slice reader_sized(struct reader *reader)
         return slice_of(NULL, 0);
     }
     return reader_bytes(reader, (size_t)size);
+}
+
+/* Runs for every cell of every row. A length of one byte needs no call and no saved register. */
+struct slice reader_sized(struct reader *reader)
+{
+    const uint8_t *at = reader->at;
+    const size_t left = reader_left(reader);
+    if (left == 0 || at[0] >= 0x80 || at[0] >= left) {
+        return long_sized(reader);
+    }
+    const size_t size = at[0];
+    reader->at = at + 1 + size;
+    return slice_of(at + 1, size);
 }
 
 void writer_varint(struct writer *writer, uint64_t value)

@@ -110,7 +110,8 @@ static void put_number(struct tail *tail, unsigned number, uint64_t value)
     }
 }
 
-static void put_sized(struct tail *tail, unsigned number, const void *bytes, size_t size)
+__attribute__((always_inline)) static inline void put_sized(struct tail *tail, unsigned number,
+                                                            const void *bytes, size_t size)
 {
     put_bytes(tail, bytes, size);
     put_varint(tail, size);
@@ -159,7 +160,8 @@ static enum columba_error put_array(struct tail *tail, unsigned number,
 
 /* Most of what nodes tell each other is ids, so they have a way of their own: in two words, of
  * which the first is without what `mask` lacks. */
-static void put_id(struct tail *tail, unsigned number, const uint8_t *place, uint64_t mask)
+__attribute__((always_inline)) static inline void put_id(struct tail *tail, unsigned number,
+                                                         const uint8_t *place, uint64_t mask)
 {
     const uint64_t first = u64_at(place) & mask;
     const uint64_t second = u64_at(place + sizeof first);
@@ -177,8 +179,8 @@ static void put_id(struct tail *tail, unsigned number, const uint8_t *place, uin
 }
 
 /* What is zero or empty is left out. */
-static enum columba_error put_field(struct tail *tail, unsigned number,
-                                    const struct shape_field *field, const uint8_t *in)
+__attribute__((always_inline)) static inline enum columba_error put_field(
+    struct tail *tail, unsigned number, const struct shape_field *field, const uint8_t *in)
 {
     const uint8_t *place = in + field->offset;
     struct slice bytes;
