@@ -193,7 +193,8 @@ class Keyspace(Case):
         def state() -> str:
             return server.call("GetErasure", url=self.url, **order)["state"]
 
-        self.assert_error(server.ask("SubmitErasure", **order), 403, "permission_denied", "operator")
+        self.assert_error(server.ask("SubmitErasure", **order), 403, "permission_denied",
+                          "operator")
         self.assert_error(server.ask("SubmitErasure", url=self.url), 400, "invalid_argument")
         self.assertEqual(state(), "ERASURE_STATE_NONE")
         server.call("SubmitErasure", url=self.url, **order)
