@@ -159,6 +159,7 @@ static void write_ended(struct core *core, struct op *op)
 /* False: it failed, and the operation is over, or it is made anew. */
 static bool act_answer(struct core *core, struct op *op)
 {
+    op->act->is_stored = op->status.error == COLUMBA_OK;
     enum columba_error error = op->status.error;
     COLUMBA_ASSERT(op->act->version != 0); /* act_write refuses it else */
     write_ended(core, op);

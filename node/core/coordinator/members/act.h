@@ -93,6 +93,7 @@ struct act {
 
     uint64_t version;
     bool is_told;
+    bool is_stored;   /* after a later error, the replicas' outboxes finish the fan-out */
     bool was_channel; /* or is a new one: of it those are told whom the act brought in */
     uint8_t tries;
     struct latch_claim turn; /* among those that are judged anew */

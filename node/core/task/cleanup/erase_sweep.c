@@ -95,7 +95,7 @@ static void removal_ended(struct core *core, struct op *op)
 {
     const struct step *step = container_of(op->act, struct step, removal);
     const enum columba_error error = op->status.error;
-    const bool has_left = error == COLUMBA_OK || error == ERR_INVALID ||
+    const bool has_left = op->act->is_stored || error == COLUMBA_OK || error == ERR_INVALID ||
                           error == ERR_NOT_A_MEMBER || error == ERR_UNKNOWN_CONVERSATION;
     if (has_left) {
         step->sweep->left = op->act->conversation;
