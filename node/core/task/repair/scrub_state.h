@@ -79,7 +79,7 @@ struct scrub_worker {
     uint32_t failures; /* since the checkpoint */
     uint32_t in_vain;  /* repairs in this chunk that found no difference */
     uint64_t due_ms;
-    uint64_t saved_ms; /* when the pass's cursor last moved: later work is repeated on a retry */
+    uint64_t unsaved_bytes; /* read since the pass's cursor last moved: a retry repeats them */
     uint64_t hash_key;
     uint64_t unix_ms;
     struct key_bytes checkpoint; /* where it resumes after a failure */

@@ -80,7 +80,8 @@ static void worker_finish(struct core *core, struct scrub_worker *worker)
         pass->retry_ms = worker->lane == LANE_ORDER ? retry_ms(core)
                                                     : core->now_ms + core->config.repair_pause_ms;
         if (worker->lane == LANE_ROUTINE && worker->has_skipped) {
-            const uint64_t rest_ms = REST_FACTOR * (core->now_ms - worker->saved_ms);
+            const uint64_t rest_ms = worker->unsaved_bytes * REST_FACTOR * 1000 /
+                                     MAX(core->config.repair_bytes_per_s, 1);
             pass->retry_ms += MIN(rest_ms, core->config.scrub_interval_ms / 4);
         }
     } else if (worker->present == scrub_range_all(worker->range)) {
@@ -105,7 +106,7 @@ static void checkpoint_set(struct core *core, struct scrub_worker *worker)
         worker->lane == LANE_DOUBT || worker->present == scrub_range_all(worker->range);
     if (covers_all && !worker->has_skipped) {
         worker->pass->cursor = worker->checkpoint;
-        worker->saved_ms = core->now_ms;
+        worker->unsaved_bytes = 0;
         core->repair.scrub->has_unsaved = true;
     }
 }
@@ -151,12 +152,13 @@ static void step_fail(struct core *core, struct op *op)
     step_end(core, op);
 }
 
-static void bytes_charge(struct core *core, const struct scrub_worker *worker, uint64_t bytes)
+static void bytes_charge(struct core *core, struct scrub_worker *worker, uint64_t bytes)
 {
     struct scrub_lane *lane = &core->repair.scrub->lanes[worker->lane];
     lane->debt_bytes += worker->lane == LANE_DOUBT ? MAX(bytes, SEEK_BYTES) : bytes;
     if (worker->lane == LANE_ROUTINE) {
         worker->range->pass_bytes += bytes;
+        worker->unsaved_bytes += bytes;
         core->counters.scrub_bytes += bytes;
     }
 }
@@ -317,7 +319,7 @@ struct scrub_worker *scrub_worker_create(struct core *core, enum scrub_lane_kind
         pass = &worker->doubt;
     }
     worker->lane = lane;
-    worker->saved_ms = core->now_ms;
+    worker->unsaved_bytes = 0;
     worker->range = range;
     worker->pass = pass;
     worker->present = present;
