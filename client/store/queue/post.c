@@ -94,10 +94,11 @@ static struct id id_to_open(const struct columba_store *store, const struct post
 
 /* What is encrypted for devices has a text if this one has read it. */
 static void sealed_show(const struct columba_store *store, const struct post *post,
-                        struct columba_message *message)
+                        const struct message_history_row *row, struct columba_message *message)
 {
     if (message->type == COLUMBA_TYPE_SECURE && message->problem == COLUMBA_ERROR_OK) {
-        message->is_encrypted = true;
+        /* The type may be that of an edit, which the nodes can add to a plain message. */
+        message->is_encrypted = secrecy_of(row, false) == SECRECY_ENCRYPTED;
         message->media_url = ""; /* it stands outside the ciphertext */
         message->body = "";
         message->body_bytes = 0;
@@ -125,7 +126,7 @@ bool post_open(struct columba_store *store, struct columba_future *page, const s
         !call_message_fill(page, &post->conversation, &row, &out->message)) {
         return false;
     }
-    sealed_show(store, post, &out->message);
+    sealed_show(store, post, &row, &out->message);
     if (post_is_waiting(&post->id)) {
         out->message.id = (struct columba_id){{0}};
     } else if (post->is_sealed) { /* the content of a moved message has its first id's time */
