@@ -7,6 +7,8 @@
 #include "base/list.h"
 #include "node/core/core.h"
 #include "node/core/machine/tasks.h"
+#include "node/core/task/repair/scrub.h"
+#include "node/core/task/repair/scrub_row.h"
 #include "node/store/engine/engine.h"
 #include "node/store/engine/id_bound.h"
 #include "ring/topology.h"
@@ -308,6 +310,11 @@ static void core_begin(struct stage *stage, uint16_t node)
     COLUMBA_ASSERT(player->core != NULL);
     error = tasks_load(core_tasks(player->core), player->engine, 0);
     COLUMBA_ASSERT(error == COLUMBA_OK);
+    if (stage->limits.scrubs) {
+        scrub_format_set(player->core, SCRUB_SINCE);
+        error = scrub_load(player->core, player->engine, (struct scrub_start){0});
+        COLUMBA_ASSERT(error == COLUMBA_OK);
+    }
 }
 
 static void *player_allocate(struct memory *memory, size_t size)
