@@ -578,11 +578,11 @@ static void save(struct archive *archive)
 }
 
 #define SAVING key_judge, entry_key_publish, head_raise, save
+#define CREATING key_make, head_put, key_keep_new, run_done
 
-/* After a first save, so that a recovery that keeps failing does not stop the backup. */
-static void recovery_continue(struct archive *archive)
+/* During a recovery, `steps` take the place of the run's remaining ones. */
+static void recovery_branch(struct archive *archive, const archive_step *steps)
 {
-    static const archive_step steps[] = {archive_recover, SAVING, snapshots_renew, run_done};
     if (archive_file_state(run_file_begin(archive, DATABASE_READ)).recovery != RECOVERY_NONE) {
         archive->run.steps = steps;
     }
@@ -591,8 +591,22 @@ static void recovery_continue(struct archive *archive)
     }
 }
 
+/* After a first save, so that a recovery that keeps failing does not stop the backup. */
+static void recovery_continue(struct archive *archive)
+{
+    static const archive_step steps[] = {archive_recover, SAVING, snapshots_renew, run_done};
+    recovery_branch(archive, steps);
+}
+
+/* A new archive ends the recovery, and only the old one's snapshots open what it still lacks. */
+static void recovery_finish(struct archive *archive)
+{
+    static const archive_step steps[] = {key_read, load, archive_recover, CREATING};
+    recovery_branch(archive, steps);
+}
+
 /* A key that is given takes the place of the first step. */
-static const archive_step creating[] = {key_make, head_put, key_keep_new, run_done};
+static const archive_step creating[] = {recovery_finish, CREATING};
 static const archive_step joining[] = {key_take,    head_check,    shared_compare, key_keep,
                                        trust_check, snapshots_add, load,           load_done};
 static const archive_step recovering[] = {

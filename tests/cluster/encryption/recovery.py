@@ -185,6 +185,13 @@ phone.close()
 deliver("after the last sign-out")
 phone = recovered()
 
+print("- a key that is replaced right after the reset restores what was sent before the reset")
+deliver("before the new key")
+phone("resetDevices")
+key = phone("createArchive")["recoveryKey"]
+phone.close()
+phone = recovered()
+
 print("- a bystander's commit after a reset does not leave the user out, in either release")
 for bystander, sender in ((ben, host), (host, ben)):
     name = f"with {bystander.user}"
