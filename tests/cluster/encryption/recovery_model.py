@@ -132,6 +132,14 @@ class Model:
             user.devices[0]("leave", conversation=group)
             self.groups[group].remove(user)
 
+    def remove(self, user: User) -> None:
+        """Unlike leaving, this also happens to a user without devices."""
+        if group := self.group_of(user):
+            columba = ["columba", "--timeout", "60000"]
+            subprocess.run([*columba, "members", "remove", group, user.name], check=True,
+                           stdout=subprocess.DEVNULL)
+            self.groups[group].remove(user)
+
     def link(self, user: User) -> None:
         if 0 < len(user.devices) < 3:
             sponsor = self.random.choice(user.devices)
@@ -187,17 +195,28 @@ class Model:
         subprocess.run([CLUSTER, verb, node], check=True, stdout=subprocess.DEVNULL)
         self.dead_node = "" if self.dead_node else node
 
+    def users_for(self, action: str) -> list[User]:
+        """Those to whom the action applies."""
+        def applies(user: User) -> bool:
+            count = len(user.devices)
+            memberships = [user in members for members in self.groups.values()]
+            return {"join": not all(memberships), "leave": count > 0 and any(memberships),
+                    "remove": any(memberships), "link": 0 < count < 3, "unlink": count > 1,
+                    "sign_out": count > 0, "lose": count > 0,
+                    "recover": count == 0}.get(action, True)
+        return [user for user in self.users if applies(user)]
+
     def run(self) -> None:
         """Deals from a deck, so that even a short run has every action."""
         deck = [self.create, self.write_plain, self.leave, self.sign_out, self.lose, self.sync,
-                self.forget_key, self.kill_or_start, self.delete_older,
+                self.forget_key, self.kill_or_start, self.delete_older, self.remove,
                 *[self.join, self.unlink, self.change, self.pass_day] * 2,
                 *[self.link, self.recover] * 4, *[self.write] * 8]
         actions = []
         while len(actions) < STEPS:
             actions += self.random.sample(deck, len(deck))
         for action in actions[:STEPS]:
-            user = self.random.choice(self.users)
+            user = self.random.choice(self.users_for(action.__name__) or self.users)
             print(f"{self.step}: {action.__name__} {user.name} ({len(user.devices)} devices)")
             action(user)
 
