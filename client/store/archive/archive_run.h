@@ -92,7 +92,8 @@ struct columba_future *run_put(struct archive *archive, const char *table, struc
 
 /* ---- entry_keys.c ---- */
 
-/* Steps, after run.devices was read. Sets run.entry_key, and gives it to all who may have it. */
+/* Steps, after run.devices was read. Sets run.entry_key, and gives it to all who may have it.
+ * On a removed device it ends a run that nobody waits for. */
 void entry_key_publish(struct archive *archive);
 /* Gives every entry key that the store has to the device that the run names. */
 void entry_keys_give(struct archive *archive);

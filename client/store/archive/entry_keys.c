@@ -70,6 +70,15 @@ void entry_key_publish(struct archive *archive)
         run_next(archive);
         return;
     }
+    const uint64_t recovery = archive_file_state(run_file_begin(archive, DATABASE_READ)).recovery;
+    if (!run_file_end(archive)) {
+        return;
+    }
+    /* A removed device would overwrite entries with ones that the listed devices cannot open. */
+    if (!run->devices.is_listed && run->future == NULL && recovery == RECOVERY_NONE) {
+        run_done(archive);
+        return;
+    }
     key_derive(archive);
     if (memcmp(archive->published, run->devices.hash, sizeof(archive->published)) == 0) {
         run_next(archive);

@@ -2,6 +2,7 @@
 
 import subprocess
 import sys
+import time
 from functools import partial
 
 from bridge_device import Device, until
@@ -35,6 +36,12 @@ def recovered() -> Device:
 
 def find(device: Device, text: str) -> dict:
     return next(each for each in device.messages("club") if each["text"] == text)
+
+
+def pass_first_save() -> None:
+    """A store tries a second after it opens or joins, and no event tells of that."""
+    end = time.monotonic() + 3
+    until(lambda: time.monotonic() > end)
 
 
 def upgrade(device: Device) -> None:
@@ -82,6 +89,9 @@ old.share(new)
 new("resetDevices")
 old.sql("archive", "REPLACE INTO unsaved (conversation, id)"
                    " SELECT conversation, id FROM message WHERE is_sealed")
+pass_first_save()
+new.share(new)  # so far, the removed device has overwritten no entry
+assert new("status")["archive"]["loaded"] == 4
 old("syncArchive")
 new.sql("archive", "UPDATE archive SET is_loading = 1")
 new("syncArchive")
@@ -187,6 +197,7 @@ phone = recovered()
 
 print("- a key that is replaced right after the reset restores what was sent before the reset")
 deliver("before the new key")
+pass_first_save()  # which would otherwise repeat the recovery
 phone("resetDevices")
 key = phone("createArchive")["recoveryKey"]
 phone.close()
