@@ -1,5 +1,6 @@
 """The time that upkeep takes on a node of any size. docs/reference/sizing.md explains it."""
 
+import math
 from typing import NamedTuple
 
 from .command import Failure
@@ -35,11 +36,14 @@ class Rates(NamedTuple):
         )
 
 
-def largest(results: list[Result], task: str, scenario: str) -> Result:
+def closest(results: list[Result], body_bytes: float, task: str, scenario: str) -> Result:
+    """The largest store among those whose bodies are closest to that size."""
     found = [each for each in results if each.task == task and each.stored_bytes and each.seconds]
     if not found:
         raise Failure(f"the results lack '{task}': run bench/upkeep with --scenarios {scenario}")
-    return max(found, key=lambda each: each.stored_bytes)
+    return min(
+        found, key=lambda each: (abs(math.log(each.body_bytes / body_bytes)), -each.stored_bytes)
+    )
 
 
 def rates_of(
@@ -49,12 +53,13 @@ def rates_of(
         # Smaller bodies mean more rows in the same bytes.
         return result.seconds / result.stored_bytes * max(1, result.body_bytes / body_bytes)
 
-    scrub, restore = largest(results, "scrub", "scrub"), largest(results, "restore", "backup")
+    scrub = closest(results, body_bytes, "scrub", "scrub")
+    restore = closest(results, body_bytes, "restore", "backup")
     download = restore.read_bytes / restore.stored_bytes / backup_bytes_per_s
     return Rates(
         scrub=rate(scrub),
         paced_scrub=scrub.read_bytes / scrub.nodes / scrub.stored_bytes / REPAIR_BYTES_PER_S,
-        erasure=rate(largest(results, "erasures", "erasure")),
-        rebuild=rate(largest(results, "rebuild", "rebuild")),
+        erasure=rate(closest(results, body_bytes, "erasures", "erasure")),
+        rebuild=rate(closest(results, body_bytes, "rebuild", "rebuild")),
         restore=max(rate(restore), download) * max(1, replication / restore.nodes),
     )

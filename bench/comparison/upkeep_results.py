@@ -46,7 +46,8 @@ class Result(NamedTuple):
 
 def is_valid(result: Result) -> bool:
     has_numbers = all(isinstance(each, int | float) and 0 <= each < math.inf for each in result[4:])
-    return has_numbers and result.task in TITLES and result.scale in SCALES and result.nodes > 0
+    is_known = result.task in TITLES and result.scale in SCALES
+    return has_numbers and is_known and result.nodes > 0 and result.body_bytes > 0
 
 
 def load(path: Path) -> list[Result]:
@@ -60,8 +61,8 @@ def load(path: Path) -> list[Result]:
 
 
 def save(results: list[Result], path: Path) -> None:
-    """Of two results for the same task and scale, it keeps the later."""
-    latest = {([*TITLES].index(result.task), result.scale): result for result in results}
+    """Of two results for the same body size, task and scale, it keeps the later."""
+    latest = {(each.body_bytes, [*TITLES].index(each.task), each.scale): each for each in results}
     lines = ",\n".join(json.dumps(latest[key]._asdict()) for key in sorted(latest))
     draft = path.with_name(path.name + ".new")
     draft.write_text(f"[\n{lines}\n]\n")
@@ -101,7 +102,8 @@ def ratios(results: list[Result]) -> list[list[str]]:
     return rows
 
 
-def report(results: list[Result]) -> str:
+def section(results: list[Result]) -> str:
+    """For one size of bodies."""
     rows = [
         [
             title_of(result),
@@ -115,14 +117,16 @@ def report(results: list[Result]) -> str:
         for result in results
     ]
     head = ["Task", "Nodes and data", "Read", "Written", "Frames", "Peak memory", "Time"]
-    parts = [table(head, rows)]
+    parts = [f"With bodies of {results[0].body_bytes:,} bytes:", table(head, rows)]
     if compared := ratios(results):
         parts.append(table(["Comparison", "Ratio"], compared))
-    methods = {
-        f"Measured with build {each.build} and bodies of {each.body_bytes:,} bytes, "
-        f"on {each.machine}."
-        for each in results
-    }
+    return "\n\n".join(parts)
+
+
+def report(results: list[Result]) -> str:
+    sizes = sorted({each.body_bytes for each in results})
+    parts = [section([each for each in results if each.body_bytes == size]) for size in sizes]
+    methods = {f"Measured with build {each.build}, on {each.machine}." for each in results}
     return "\n\n".join([*parts, "\n".join(sorted(methods))])
 
 
