@@ -225,6 +225,11 @@ static void backlogs_examine(const struct health *health, const json_t *info)
         health_report(health, HEALTH_backup_retention, "warns that backup %s",
                       text != NULL ? text : "retention has failed");
     }
+    if (number(info, "risk", "erasure_failed") > 0) {
+        const char *text = json_string_value(field(info, "risk", "erasure_failure"));
+        health_report(health, HEALTH_erasure_failed, "cannot complete background erasures: %s",
+                      text != NULL ? text : "see 'columbactl tasks list'");
+    }
 }
 
 static void load_examine(const struct health *health, const json_t *info)

@@ -72,6 +72,7 @@
     X(backup_old, WARNING, "Run 'columbactl backup', and check the job that should.") \
     X(backup_unverified, WARNING, "Run 'columbactl backup verify', and check the job that should.") \
     X(backup_retention, WARNING, "Check the permissions and lifecycle rules of backup_directory, then run 'columbactl backup'.") \
+    X(erasure_failed, WARNING, "Correct the cause, then run 'columbactl erase sweep'.") \
     X(ring_changing, WARNING, "Follow it with 'columbactl topology wait'.") \
     X(upgrade_pending, WARNING, "'columbactl upgrade status' names the next step.") \
     X(few_replicas, ADVICE, "With three nodes or more, raise the replication with 'columbactl alter' or 'keyspace alter'.") \

@@ -54,6 +54,8 @@ static const struct metric optional_metrics[] = {
     {"risk", "backup_failed", 1, "backup_failed", "1 if the node's last backup failed"},
     {"risk", "backup_warnings", 1, "backup_warnings",
      "1 if the newest backup could not remove old ones, or met a lifecycle rule"},
+    {"risk", "erasure_failed", 1, "erasure_failed",
+     "1 if the node's last attempt to complete background erasures failed"},
     {"risk", "upgrade_pending", 1, "upgrade_pending",
      "1 while the cluster uses an older format than this node supports"},
     {"engine", "disk_total_bytes", 1, "disk_size_bytes", "size of the node's disk"},

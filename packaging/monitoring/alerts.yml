@@ -180,6 +180,14 @@ groups:
           summary: "The certificate of {{ $labels.node }} expires within 14 days."
           runbook_url: file:///usr/share/doc/columba-node/runbook.md#certificate-expiry
 
+      - alert: ColumbaErasureFailed
+        expr: columba_erasure_failed > 0
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.node }} cannot complete background erasures."
+          runbook_url: file:///usr/share/doc/columba-node/runbook.md#failed-erasure
+
       - alert: ColumbaBackupFailed
         expr: columba_backup_failed > 0
         for: 5m

@@ -411,6 +411,20 @@ tests:
 
   - interval: 15s
     input_series:
+      - {series: 'columba_erasure_failed{node="a"}', values: 1+0x70}
+      - {series: 'columba_erasure_failed{node="b"}', values: 0+0x70}
+    alert_rule_test:
+      - {alertname: ColumbaErasureFailed, eval_time: 0s, exp_alerts: []}
+      - alertname: ColumbaErasureFailed
+        eval_time: 6m
+        exp_alerts:
+          - exp_labels: {node: a, severity: warning}
+            exp_annotations:
+              summary: a cannot complete background erasures.
+              runbook_url: file:///usr/share/doc/columba-node/runbook.md#failed-erasure
+
+  - interval: 15s
+    input_series:
       - {series: 'columba_backup_failed{node="a"}', values: 1+0x70}
       - {series: 'columba_backup_failed{node="b"}', values: 0+0x70}
     alert_rule_test:

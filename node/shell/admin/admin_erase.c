@@ -36,7 +36,9 @@ static void batch_finished(struct job *job)
 {
     struct node *node = job->node;
     erase_batch_compacted(node->core, job->error);
-    if (job->error != COLUMBA_OK && job->error != ERR_CANCELLED) {
+    if (job->error == COLUMBA_OK) {
+        node->erase.batch_problem[0] = '\0';
+    } else if (job->error != ERR_CANCELLED) {
         memcpy(node->erase.batch_problem, job->text, TASK_TEXT_BYTES);
         log_error(node->log, "erasure_failed", "%s; the node retries in ten minutes", job->text);
     }
@@ -69,7 +71,6 @@ static void batch_poll(struct node *node, struct erase_batch *batch)
     }
     if (job_start(node, TASK_ERASE_BATCH, batch_finish, batch, NULL, batch_finished) != NULL) {
         batch->compaction = COMPACTION_RUNNING;
-        node->erase.batch_problem[0] = '\0';
     }
 }
 

@@ -113,11 +113,13 @@ json_t *risk_report(struct risk *risk, struct node *node)
     risk_tick(risk, node);
     const bool has_warning = *risk->backup_warning != '\0';
     const bool has_failed = risk->backup_failed_ms > risk->backup_ms;
+    const struct slice erasure_failure = slice_of_text(node->erase.batch_problem);
     return json_pack(
-        "{s:i, s:i, s:i, s:i, s:i, s:o, s:I, s:o, s:o*, s:i, s:o*, s:i, s:o*, s:i}", "ranges",
-        ranges.total, "ranges_under_replicated", ranges.under_replicated, "ranges_at_risk",
-        ranges.at_risk, "ranges_unavailable", ranges.unavailable, "peers_unreachable", unreachable,
-        "peers_down", down, "repair_age_ms", repair_age_ms(risk, node), "backup_age_ms",
+        "{s:i, s:i, s:i, s:i, s:i, s:o, s:I, s:o, s:o*, s:i, s:o*, s:i, s:o*, s:i, s:o*, s:i}",
+        "ranges", ranges.total, "ranges_under_replicated", ranges.under_replicated,
+        "ranges_at_risk", ranges.at_risk, "ranges_unavailable", ranges.unavailable,
+        "peers_unreachable", unreachable, "peers_down", down, "repair_age_ms",
+        repair_age_ms(risk, node), "backup_age_ms",
         risk->backup_ms == 0 ? json_null()
                              : json_integer(age_ms(node->turn.unix_ms, risk->backup_ms)),
         "backup_verified_age_ms",
@@ -125,6 +127,8 @@ json_t *risk_report(struct risk *risk, struct node *node)
         "backup_warnings", has_warning, "backup_warning",
         has_warning ? report_text(slice_of_text(risk->backup_warning)) : NULL, "backup_failed",
         has_failed, "backup_failure",
-        has_failed ? report_text(slice_of_text(risk->backup_failure)) : NULL, "upgrade_pending",
+        has_failed ? report_text(slice_of_text(risk->backup_failure)) : NULL, "erasure_failed",
+        erasure_failure.size > 0, "erasure_failure",
+        erasure_failure.size > 0 ? report_text(erasure_failure) : NULL, "upgrade_pending",
         formats->active < formats->supported);
 }

@@ -48,6 +48,7 @@ json_t *symptoms_report(struct node *node)
     json_object_del(json_object_get(info, "engine"), "directory");    /* problems need no token */
     json_object_del(json_object_get(info, "risk"), "backup_failure"); /* it may have a path too */
     json_object_del(json_object_get(info, "risk"), "backup_warning");
+    json_object_del(json_object_get(info, "risk"), "erasure_failure");
     json_t *findings = findings_of(node, info);
     overview_problems_word(findings);
     json_t *report =

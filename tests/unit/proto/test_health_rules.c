@@ -53,6 +53,7 @@ static const struct rule {
      "backup_age_seconds or columba_uptime_seconds) > " TEXT(HEALTH_BACKUP_HOURS) " * 3600"},
     {"backup_failed", "risk", "backup_failed", 0, 1, "backup_failed > 0\n"},
     {"backup_retention", "risk", "backup_warnings", 0, 1, "backup_warnings > 0\n"},
+    {"erasure_failed", "risk", "erasure_failed", 0, 1, "erasure_failed > 0\n"},
     {"memory_low", "risk", "memory_missing_bytes", 0, 1, "memory_missing_bytes > 0\n"},
     {"hot_conversation", "traffic", "top_conversation_per_s", 49, 50,
      "conversation_rate >= " TEXT(HEALTH_HOT_PER_S) " and columba_top_conversation_ratio >= " TEXT(
