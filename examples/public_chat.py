@@ -113,6 +113,8 @@ async def hook(request: web.Request) -> web.Response:
     data = event["data"]
     if event["type"] == "report.created":
         print("a report is waiting:", data["id"], flush=True)
+    elif word := BANNED_WORDS.search(data.get("text", "") + " " + data.get("media_url", "")):
+        return web.json_response({"allow": False, "reason": f"'{word[0]}' is not allowed here"})
     return web.json_response({"allow": True})
 
 
