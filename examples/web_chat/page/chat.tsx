@@ -125,8 +125,7 @@ function EncryptionChoice({ entry: { name: conversation, encrypted, encryption, 
   const [insists, setInsists] = useState(false);
   const allow = async () => confirm("The servers will be able to read what you write here.") && device.allowPlain({ conversation, allowed: true });
   const looksPlain = !encryption && !insists && !newest?.encrypted && messages.some(({ deleted, type }) => !deleted && type !== SYSTEM_TYPE) &&
-    messages.every((message) => !message.encrypted);
-  if (messages.some(({ story }) => story?.kind === "earlier")) return null;
+    messages.every((message) => !message.encrypted && message.story?.kind !== "earlier");
   if (!encrypted || !(looksPlain || encryption === "plain")) return null;
   return (
     <div id="choice">

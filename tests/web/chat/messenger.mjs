@@ -306,6 +306,19 @@ await runSteps(browser, {
     await tab.shows(STORED, ["Hello lobby"]);
   },
 
+  async "a newcomer can write in a channel that was set to plain after somebody's ciphertext"() {
+    await ben.createConversation({ conversation: "market", members: ["cat"], title: "Market" });
+    await deliver(ben, { to: "market", text: "encrypted by default" });
+    await call("ben", "UpdateConversation", { conversation: "market", encryption: "ENCRYPTION_PLAIN" });
+    await call("ben", "AddMembers", { conversation: "market", members: ["ann"] });
+    await tab.click(".entry", "Market");
+    await tab.mentions(".story", "Earlier messages");
+    await tab.shows("textarea, #choice button", ["Write unencrypted"]);
+    await tab.click("#plain");
+    await tab.type("textarea", "Hello market\n");
+    await tab.shows(STORED, ["Hello market"]);
+  },
+
   async "an open channel is written to in plain text, but only once the user has chosen that"() {
     const crowd = Array.from({ length: 40 }, (_, i) => `user${i}`);
     await call("ann", "SetContact", { user: "bot", rule: "CONTACT_RULE_ASKS" });
