@@ -175,6 +175,17 @@ def test_a_group_shows_its_story(device, room, eventually):
     assert not any(each.story for each in cy.history(room))
 
 
+def test_a_deleted_message_is_not_an_earlier_one(device, room):
+    ann, ben = device("ann"), device("ben")
+    ann.create_conversation(room, [ben.user], encryption="plain")
+    numbers = [say(ann, room, text) for text in "ab"]
+    ann.delete(numbers[0])
+    ann.flush()
+    ann.update_conversation(room, encryption="encrypted")
+    say(ann, room, "c")
+    assert [row for row in story(ann, room) if " " not in row] == ["", "b", "c"]
+
+
 def test_a_file_leaves_with_its_last_message(device, room, tmp_path, eventually):
     def cached():
         with closing(sqlite3.connect(f"file:{tmp_path}/ben/store?mode=ro", uri=True)) as store:

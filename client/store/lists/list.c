@@ -291,10 +291,12 @@ static void mark_hole(struct view *view)
     "SELECT" POST_COLUMNS "FROM message WHERE conversation = ?1"                                   \
     " AND is_hidden = 0 AND gone_ms NOT BETWEEN 1 AND ?3"
 
-/* A ciphertext that came only as history, or a tombstone among such: post.c has the forms. */
+/* A ciphertext that came only as history, or a tombstone before such: post.c has the forms. */
 #define IS_EARLIER(row)                                                                            \
-    " (" row ".incoming = 0 AND " row ".form BETWEEN 1 AND coalesce((SELECT 2 FROM conversation"   \
-    " WHERE id = ?1 AND evidence > 0 AND encryption != 1), 1)) "
+    " (" row ".incoming = 0 AND (" row ".form = 1 OR " row ".form = 2"                             \
+    " AND EXISTS (SELECT 1 FROM conversation WHERE id = ?1 AND evidence > 0 AND encryption != 1)"  \
+    " AND " row ".id < coalesce((SELECT c.id FROM message AS c WHERE c.conversation = ?1"          \
+    " AND c.form = 1 AND c.incoming = 0 ORDER BY c.id DESC LIMIT 1), x''))) "
 /* The same with the story, whose rows have no bytes. The newest of a run of earlier messages stands
  * for all. */
 /* clang-format off */
