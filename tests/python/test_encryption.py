@@ -234,3 +234,19 @@ def test_an_erased_user_leaves_devices_that_opt_in(cluster, device, room, eventu
         assert "eve" not in " ".join(story(reader, places[name]))
     eventually(lambda: story(keeper, room)[-1] == "left")
     assert texts(keeper, room) == ["forget me"]
+
+
+def test_an_erasure_reaches_a_left_group(cluster, device, room, eventually, tmp_path):
+    eve, ben = device("eve"), device("ben", allow_moderation=True)
+    eve.create_conversation(room, [ben.user])
+    say(eve, room, "forget me")
+    assert ben.receive(60).text == "forget me"
+    eve.remove_members(room, [ben.user])
+    cluster.client().create_conversation(f"{room} silent", [eve.user, ben.user])
+    cluster.client().as_user(ben.user).send("anyone?", to=f"{room} silent")
+    eventually(lambda: eve.search("anyone"))
+    assert ben.search("forget")
+    ben.close()  # until the nodes no longer know the name
+    cluster.client().erase_user(eve.user, messages=True)
+    with columba.Device(ben.user, tmp_path / "ben", allow_moderation=True) as ben:
+        eventually(lambda: not ben.search("forget"))
