@@ -76,7 +76,6 @@ void host_start(struct host *host)
     host->core_memory.fail_permille = 0;
     struct core_config config = host->world->plan.core;
     config.self = host->index;
-    config.compares_clocks = host->world->plan.node_count > 1;
     config.is_rebuilding = host->disk->is_rebuilding;
     config.start_count = host->disk->start_count;
     enum columba_error error = id_bound_get(host->engine, memory_system(), &config.ids_bound_ms);
@@ -88,6 +87,7 @@ void host_start(struct host *host)
     config.log_incarnation = log_incarnation_of(&host->disk->identity);
     config.seed = random_next(&host->random);
     const struct topology *topology = rings_begin(host, &config);
+    config.compares_clocks = topology->node_count > 1;
     config.is_unsettled = host->disk->settled < topology->version;
     host->core = core_create(&host->core_memory.memory, &config, topology);
     COLUMBA_ASSERT(host->core != NULL);
