@@ -10,6 +10,7 @@
 #include "node/core/task/cleanup/erase_request.h"
 #include "node/store/row/row.h"
 #include "proto/content.h"
+#include "tests/sim/faults/rings.h"
 #include "tests/sim/host/host.h"
 #include "tests/sim/workload/actor.h"
 
@@ -156,7 +157,11 @@ static void answer_take(struct batch_eraser *eraser, const struct erase_request 
 static bool is_held_back(const struct batch_eraser *eraser, const struct host *host,
                          const struct erase_batch *batch)
 {
-    if (!eraser->world->is_calm || eraser->is_finishing || eraser->world->options.seed % 3 == 0) {
+    const struct world *world = eraser->world;
+    if (eraser->is_finishing || world->options.seed % 3 == 0) {
+        return false;
+    }
+    if (!world->is_calm && rings_are_at_rest(world)) {
         return false;
     }
     return host->index % 2 == 0 && batch->head.stage.phase == PHASE_SWEEP;
