@@ -65,7 +65,7 @@
  * are Unix milliseconds. Text handed in is NUL-terminated; bodies have a length.
  *
  * Structs. Set what is not used to zero. Those that calls take begin with their size: leave it 0,
- * and the headers fill it in; those that come back, and those in arrays, have
+ * and the headers fill it in, except in columba_call_as; those that come back or are in arrays have
  * room in reserve. So a program goes on working with later versions of the library, and an older
  * library refuses (INVALID) what it does not know instead of passing it over. NULL where something
  * is needed is INVALID as well, never a crash; getters of NULL return NULL, 0 or INVALID.
