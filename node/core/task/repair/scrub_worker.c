@@ -9,6 +9,7 @@
 #include "node/core/replica/compare.h"
 #include "node/core/state.h"
 #include "node/core/task/repair/mend.h"
+#include "node/core/task/repair/scrub_pace.h"
 
 #define FAILURES_MAX 3U
 #define RETRY_MS 1000U
@@ -42,6 +43,14 @@ static bool has_lost_replica(const struct core *core, const struct scrub_worker 
 static uint64_t retry_ms(const struct core *core)
 {
     return core->now_ms + MIN(core->config.repair_pause_ms, RETRY_MS);
+}
+
+static uint64_t rest_ms(const struct core *core, const struct scrub_worker *worker)
+{
+    const uint64_t rate = worker->lane == LANE_ORDER ? scrub_rate(core, LANE_ORDER)
+                                                     : MAX(core->config.repair_bytes_per_s, 1);
+    return MIN(worker->unsaved_bytes * REST_FACTOR * 1000 / rate,
+               core->config.scrub_interval_ms / 4);
 }
 
 /* ---- the end of a pass ---- */
@@ -79,10 +88,8 @@ static void worker_finish(struct core *core, struct scrub_worker *worker)
     } else if (!is_repaired) {
         pass->retry_ms = worker->lane == LANE_ORDER ? retry_ms(core)
                                                     : core->now_ms + core->config.repair_pause_ms;
-        if (worker->lane == LANE_ROUTINE && worker->has_skipped) {
-            const uint64_t rest_ms = worker->unsaved_bytes * REST_FACTOR * 1000 /
-                                     MAX(core->config.repair_bytes_per_s, 1);
-            pass->retry_ms += MIN(rest_ms, core->config.scrub_interval_ms / 4);
+        if (worker->has_skipped) {
+            pass->retry_ms += rest_ms(core, worker);
         }
     } else if (worker->present == scrub_range_all(worker->range)) {
         pass_complete(core, worker);
@@ -156,9 +163,9 @@ static void bytes_charge(struct core *core, struct scrub_worker *worker, uint64_
 {
     struct scrub_lane *lane = &core->repair.scrub->lanes[worker->lane];
     lane->debt_bytes += worker->lane == LANE_DOUBT ? MAX(bytes, SEEK_BYTES) : bytes;
+    worker->unsaved_bytes += bytes;
     if (worker->lane == LANE_ROUTINE) {
         worker->range->pass_bytes += bytes;
-        worker->unsaved_bytes += bytes;
         core->counters.scrub_bytes += bytes;
     }
 }

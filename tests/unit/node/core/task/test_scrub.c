@@ -315,6 +315,27 @@ static void a_row_that_cannot_be_repaired_holds_back_the_time_but_no_other_row(v
     assert_true(through_ms(first) > 0);
 }
 
+static void disk_full_set(uint16_t node, bool is_full)
+{
+    race_step(world, node, &(struct event){.type = EVENT_DISK, .disk.is_full = is_full});
+}
+
+static void an_operators_repair_rests_while_a_replicas_disk_is_full(void **state)
+{
+    (void)state;
+    rows_store(first, 5, 1);
+    disk_full_set(third, true);
+    core_of(first)->config.repair_bytes_per_s = 10000; /* a pass takes about a second */
+    repair_order(core_of(first), 0, 0, 0);
+    const struct task *task = task_running(&core_of(first)->tasks, TASK_REPAIR);
+    run(30 * DELAY_MS);
+    assert_in_range(race_looked(world) - STORED, STORED, 5 * STORED);
+    disk_full_set(third, false);
+    run(20 * DELAY_MS);
+    assert_int_equal(task->state, TASK_DONE);
+    assert_true(has(third, key_of(5)));
+}
+
 static void assert_scrubbed_again(void)
 {
     const uint64_t now_ms = race_unix_ms(world);
@@ -469,6 +490,7 @@ int main(void)
         TEST(an_operators_repair_resumes_and_counts_as_a_scrub, scrubbed),
         TEST(a_partial_repair_advances_no_time, scrubbed),
         TEST(a_row_that_cannot_be_repaired_holds_back_the_time_but_no_other_row, unscrubbed),
+        TEST(an_operators_repair_rests_while_a_replicas_disk_is_full, scrubbed),
         TEST(a_replica_that_may_have_lost_rows_voids_the_time, scrubbed),
         TEST(a_rebuilding_node_discards_its_saved_times, scrubbed),
         TEST(a_wrong_clock_voids_the_saved_time, scrubbed),
