@@ -2,6 +2,7 @@
 
 #include <stdio.h>
 
+#include "node/core/task/repair/scrub_report.h"
 #include "node/shell/maintenance/copying.h"
 #include "node/shell/node.h"
 #include "node/shell/report/report.h"
@@ -59,7 +60,8 @@ void risk_tick(struct risk *risk, struct node *node)
     struct core_counters counters;
     core_counters_get(node->core, &counters);
     pushes_tick(risk, node);
-    if (counters.comparisons_left == 0 && node->config->repair_bytes_per_s > 0) {
+    const bool is_up_to_date = counters.comparisons_left == 0 || scrub_keeps_up(node->core);
+    if (is_up_to_date && node->config->repair_bytes_per_s > 0) {
         risk->repair_idle_ms = node_now_ms(node);
     }
     const struct task *tasks = core_tasks(node->core)->tasks;

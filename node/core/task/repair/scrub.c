@@ -90,6 +90,9 @@ static bool doubt_take(struct core *core, struct token_span *out_span)
     struct token_spans *spans = &core->repair.doubts->spans;
     const uint32_t index = token_spans_find(spans, core->cluster.self, scrub->doubt_token);
     const bool is_found = index < spans->count && spans->all[index].node == core->cluster.self;
+    if (scrub->doubt_token == 0) {
+        scrub->has_doubt_failed = false;
+    }
     if (is_found) {
         struct token_span span = spans->all[index];
         span.first = MAX(span.first, scrub->doubt_token);

@@ -103,6 +103,7 @@ struct scrub {
     struct scrub_lane lanes[SCRUB_LANES];
     uint64_t doubt_token;   /* the sweep through this node's doubts continues here */
     uint64_t doubts_due_ms; /* 0: there are none */
+    bool has_doubt_failed;  /* since the last sweep began */
     uint64_t disk_bytes;
     uint64_t scrubbed_bytes; /* the sum of the ranges' `bytes` */
     uint64_t poll_ms;

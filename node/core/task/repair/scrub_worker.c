@@ -84,6 +84,7 @@ static void worker_finish(struct core *core, struct scrub_worker *worker)
     if (worker->lane == LANE_DOUBT) {
         if (!is_repaired) {
             doubts_add(core, core->cluster.self, scrub_pass_token(pass), pass->last);
+            core->repair.scrub->has_doubt_failed = true;
         }
     } else if (!is_repaired) {
         pass->retry_ms = worker->lane == LANE_ORDER ? retry_ms(core)

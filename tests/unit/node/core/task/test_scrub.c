@@ -336,6 +336,34 @@ static void an_operators_repair_rests_while_a_replicas_disk_is_full(void **state
     assert_true(has(third, key_of(5)));
 }
 
+/* A doubt in every step, so that there is always a backlog. */
+static bool keeps_up_with_doubts(uint32_t ms)
+{
+    bool keeps_up = false;
+    for (uint32_t passed_ms = 0; passed_ms < ms; passed_ms += STEP_MS) {
+        doubts_add(core_of(first), first, token, token);
+        keeps_up |= scrub_keeps_up(core_of(first));
+        run(STEP_MS);
+    }
+    return keeps_up;
+}
+
+static void repair_is_not_behind_while_doubts_only_wait_for_their_pause(void **state)
+{
+    (void)state;
+    keeps_up_with_doubts(3 * DELAY_MS);
+    assert_true(keeps_up_with_doubts(5 * DELAY_MS));
+    rows_store(first, 5, 1);
+    disk_full_set(third, true);
+    keeps_up_with_doubts(5 * DELAY_MS);
+    assert_false(keeps_up_with_doubts(10 * DELAY_MS));
+    disk_full_set(third, false);
+    assert_true(keeps_up_with_doubts(10 * DELAY_MS));
+    reachable_set(third, false);
+    keeps_up_with_doubts(5 * DELAY_MS);
+    assert_false(keeps_up_with_doubts(10 * DELAY_MS));
+}
+
 static void assert_scrubbed_again(void)
 {
     const uint64_t now_ms = race_unix_ms(world);
@@ -491,6 +519,7 @@ int main(void)
         TEST(a_partial_repair_advances_no_time, scrubbed),
         TEST(a_row_that_cannot_be_repaired_holds_back_the_time_but_no_other_row, unscrubbed),
         TEST(an_operators_repair_rests_while_a_replicas_disk_is_full, scrubbed),
+        TEST(repair_is_not_behind_while_doubts_only_wait_for_their_pause, scrubbed),
         TEST(a_replica_that_may_have_lost_rows_voids_the_time, scrubbed),
         TEST(a_rebuilding_node_discards_its_saved_times, scrubbed),
         TEST(a_wrong_clock_voids_the_saved_time, scrubbed),
