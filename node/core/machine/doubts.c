@@ -27,7 +27,8 @@ void doubts_add(struct core *core, uint16_t node, uint64_t first, uint64_t last)
 {
     COLUMBA_ASSERT(node < core->cluster.peer_count);
     struct doubts *doubts = core->repair.doubts;
-    if (core->config.repair_bytes_per_s == 0 ||
+    /* A lone node runs no scrub, so nothing would ever remove its doubts. */
+    if (core->config.repair_bytes_per_s == 0 || core->cluster.topology->node_count == 1 ||
         core->cluster.peers[node].position == POSITION_NONE) {
         return;
     }
