@@ -17,6 +17,8 @@
 #define SLOW_COMMIT_MEAN_US 10000u
 #define REPAIR_PAUSE_MS 2000u
 #define SCRUB_INTERVAL_MS 10000u
+/* Lower seeds are named by tests and known bugs, and must stay the runs that they are. */
+#define SCRUB_FIRST_SEED 100000000u
 #define DOUBLES_MAX_PERMILLE 30u
 #define READS_FAIL_MAX_PERMILLE 60u
 #define GARBAGE_ROUND_MS 10000u
@@ -274,6 +276,15 @@ static void plan_several(struct world *world)
     }
 }
 
+/* A finalized cluster scrubs. One that is not finalized compares pair by pair. */
+static void plan_scrub(struct world *world)
+{
+    const uint64_t seed = world->options.seed;
+    if (world->plan.has_repair && seed >= SCRUB_FIRST_SEED && seed / 8 % 4 != 0) {
+        world->options.extras |= UINT64_C(1) << EXTRA_SCRUB;
+    }
+}
+
 void world_plan_draw(struct world *world)
 {
     struct world_plan *plan = &world->plan;
@@ -345,6 +356,7 @@ void world_plan_draw(struct world *world)
         plan->core.log_retention_ms = SHORT_LOGS_MS;
     }
     plan->core.change_retention_ms = world_has(world, EXTRA_STREAM) ? UINT32_MAX : 0;
+    plan_scrub(world);
     plan_short_hints(world);
     plan_pests(world);
     plan_circle(world);

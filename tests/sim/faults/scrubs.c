@@ -15,6 +15,9 @@
 #define POLL_US 500000U
 #define CANARIES_MAX 256U
 #define STREAM_SCRUBS 70U
+/* A pass then takes seconds, so that faults find it unfinished. */
+#define SLOW_BYTES_PER_S (UINT64_C(4) * KIB)
+#define ORDER_PERMILLE 30U
 
 struct canary {
     struct key_bytes key;
@@ -125,6 +128,20 @@ static void canary_check(const struct world *world, struct canary *canary)
     }
 }
 
+static void passes_prolong(struct scrubs *scrubs, struct host *host)
+{
+    struct core *core = host->core;
+    const bool is_slow = !host->world->is_calm && !repair_is_awaited(core);
+    core->config.repair_bytes_per_s =
+        is_slow ? SLOW_BYTES_PER_S : host->world->plan.core.repair_bytes_per_s;
+    if (is_slow && host->state == HOST_UP && random_chance(&scrubs->random, ORDER_PERMILLE) &&
+        task_running(&core->tasks, TASK_REPAIR) == NULL) {
+        trace_note(&host->world->trace, "host %u: an operator begins a repair", host->index);
+        repair_order(core, 0, 0, 0);
+        host_turn_soon(host);
+    }
+}
+
 static void poll_due(void *context, uint64_t unused)
 {
     struct world *world = context;
@@ -134,8 +151,12 @@ static void poll_due(void *context, uint64_t unused)
     }
     for (uint32_t i = 0; i < world->plan.node_count; i++) {
         scrubs->latest_ms = MAX(scrubs->latest_ms, host_unix_ms(world->hosts[i]));
-        if (world->hosts[i]->core != NULL) {
-            scrub_format_set(world->hosts[i]->core, world->hosts[i]->disk->formats.active);
+        if (world->hosts[i]->core == NULL) {
+            continue;
+        }
+        scrub_format_set(world->hosts[i]->core, world->hosts[i]->disk->formats.active);
+        if (world->options.seed / 2 % 2 == 1) {
+            passes_prolong(scrubs, world->hosts[i]);
         }
     }
     struct host *host = world->hosts[random_under(&scrubs->random, world->plan.node_count)];
@@ -161,6 +182,19 @@ struct scrubs *scrubs_create(struct world *world)
     return scrubs;
 }
 
+static void progress_trace(const struct host *host)
+{
+    const struct scrub *scrub = host->core->repair.scrub;
+    uint32_t times = 0;
+    uint32_t passes = 0;
+    for (uint32_t i = 0; i < scrub->range_count; i++) {
+        times += scrub->ranges[i].through_ms != 0;
+        passes += scrub->ranges[i].routine.begun_ms != 0 || scrub->ranges[i].order.begun_ms != 0;
+    }
+    trace_note(&host->world->trace, "host %u keeps the times of %u ranges, and resumes %u passes",
+               host->index, times, passes);
+}
+
 void scrubs_host_load(struct host *host)
 {
     if (world_has(host->world, EXTRA_SCRUB)) {
@@ -169,6 +203,7 @@ void scrubs_host_load(struct host *host)
         const enum columba_error error =
             scrub_load(host->core, host->engine, (struct scrub_start){0});
         COLUMBA_ASSERT(error == COLUMBA_OK);
+        progress_trace(host);
     }
 }
 

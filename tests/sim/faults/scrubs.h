@@ -3,7 +3,8 @@
  *
  * During the faults, rows are planted on single replicas, where only a comparison can find them.
  * Whenever a host claims that a range is repaired through a later time, every replica must have the
- * row. That must hold through crashes, restores and ring changes.
+ * row. That must hold through crashes, restores and ring changes. In half the seeds, passes are
+ * slow enough to be interrupted, and an operator orders repairs.
  */
 #ifndef COLUMBA_SIM_SCRUBS_H
 #define COLUMBA_SIM_SCRUBS_H
