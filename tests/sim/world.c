@@ -631,11 +631,11 @@ static void run_reactions(struct world *world)
     }
 }
 
-/* Hints and doubts alone must have spread the messages. One scrub must then do the rest. */
+/* A scrub that races with purging can copy a row back to some replicas, until the next round. */
 static void run_scrub(struct world *world)
 {
     const uint64_t end_us = world_now_us(world) + AUDIT_MAX_US;
-    replicas_compare_messages(world);
+    scrubs_purging_set(world, false);
     scrubs_hurry(world);
     while (!scrubs_are_finished(world)) {
         if (world_now_us(world) >= end_us) {
@@ -661,16 +661,24 @@ static void run_repair(struct world *world)
     if (!is_repaired(world)) {
         findings_add(&world->findings, "the replicas go on comparing");
     }
+    /* Hints and doubts alone must have spread the messages. The scrub must then do the rest. */
+    if (world->scrubs != NULL) {
+        replicas_compare_messages(world);
+        scrubs_hurry(world);
+    }
+    run_reactions(world);
     if (world->scrubs != NULL) {
         run_scrub(world);
     }
-    run_reactions(world);
     /* Garbage does not leave all replicas in the same instant. */
     while (world_now_us(world) - world->collected_us < COLLECTION_US &&
            world_now_us(world) < end_us) {
         run_until(world, world->collected_us + COLLECTION_US);
     }
     replicas_compare_all(world);
+    if (world->scrubs != NULL) {
+        scrubs_purging_set(world, true);
+    }
 }
 
 static uint64_t pushes_dropped(const struct world *world)

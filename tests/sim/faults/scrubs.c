@@ -231,6 +231,16 @@ void scrubs_hurry(struct world *world)
     }
 }
 
+void scrubs_purging_set(struct world *world, bool is_enabled)
+{
+    for (uint32_t i = 0; i < world->plan.node_count; i++) {
+        if (world->hosts[i]->core != NULL) {
+            world->hosts[i]->core->config.garbage_round_ms =
+                is_enabled ? world->plan.core.garbage_round_ms : 0;
+        }
+    }
+}
+
 bool scrubs_are_finished(const struct world *world)
 {
     for (uint32_t i = 0; i < world->plan.node_count; i++) {

@@ -21,6 +21,7 @@ void scrubs_host_load(struct host *host);
 void scrubs_host_close(struct host *host);
 /* Makes every range due, and from now on keeps the scrub running. */
 void scrubs_hurry(struct world *world);
+void scrubs_purging_set(struct world *world, bool is_enabled);
 /* Whether every replica knows of a scrub that began after scrubs_hurry. */
 bool scrubs_are_finished(const struct world *world);
 
