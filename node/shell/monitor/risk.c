@@ -2,7 +2,7 @@
 
 #include <stdio.h>
 
-#include "node/core/task/repair/scrub_report.h"
+#include "node/core/task/repair/scrub.h"
 #include "node/shell/maintenance/copying.h"
 #include "node/shell/node.h"
 #include "node/shell/report/report.h"

@@ -30,5 +30,8 @@ void scrub_disk_bytes_set(struct core *core, uint64_t bytes);
 /* Nothing is in flight, and the node will coordinate nothing more. True: the next tick records the
  * graceful stop, and the shell must commit that. */
 bool scrub_close(struct core *core);
+/* Every range has been compared, and every doubt but those that wait for their pause. A busy node
+ * always has some of those. */
+bool scrub_keeps_up(const struct core *core);
 
 #endif

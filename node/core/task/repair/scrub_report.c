@@ -51,32 +51,6 @@ uint64_t scrub_age_ms(const struct core *core)
     return core->unix_ms - oldest_ms;
 }
 
-static bool doubts_only_pause(const struct core *core)
-{
-    const struct scrub *scrub = core->repair.scrub;
-    for (unsigned i = 0; i < SCRUB_WORKERS; i++) {
-        if (scrub->lanes[LANE_DOUBT].workers[i] != NULL) {
-            return false;
-        }
-    }
-    for (uint16_t node = 0; node < core->cluster.peer_count; node++) {
-        if (core->cluster.peers[node].state != PEER_UP &&
-            token_spans_count(&core->repair.doubts->spans, node) > 0) {
-            return false;
-        }
-    }
-    const bool is_pausing = scrub->doubts_due_ms == 0 || core->now_ms < scrub->doubts_due_ms;
-    return is_pausing && !scrub->has_doubt_failed;
-}
-
-bool scrub_keeps_up(const struct core *core)
-{
-    if (!core->repair.uses_scrub || repair_is_awaited(core)) {
-        return false;
-    }
-    return doubts_only_pause(core) && scrub_through_ms(core, 0, UINT64_MAX) != 0;
-}
-
 static uint32_t segments_between(uint64_t first, uint64_t last)
 {
     COLUMBA_ASSERT(first <= last);

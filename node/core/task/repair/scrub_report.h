@@ -12,9 +12,6 @@ uint64_t scrub_through_ms(const struct core *core, uint64_t first, uint64_t last
 bool scrub_is_confirmed(const struct core *core, uint64_t first, uint64_t last);
 /* The longest time for which a range has not been scrubbed. */
 uint64_t scrub_age_ms(const struct core *core);
-/* Every range has been compared, and every doubt but those that wait for their pause. A busy node
- * always has some of those. */
-bool scrub_keeps_up(const struct core *core);
 
 /* In repair segments. */
 struct scrub_backlog {
