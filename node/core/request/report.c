@@ -33,6 +33,10 @@
 /* What a packed row has beside its chunk. */
 #define ROW_ENVELOPE_BYTES 256U
 
+/* Of an id's 42 free bits. The stamp's counter precedes them, so that a node's reports of one
+ * millisecond keep their order. */
+#define ID_RANDOM_BITS 26U
+
 struct reporting {
     struct stored_report report;
     struct id conversation;
@@ -84,7 +88,8 @@ static struct slice rows_pack(struct core *core, struct op *op, const struct sto
                              .user = id_of_name(ID_USER, report->user),
                              .conversation = id_of_name(ID_CONVERSATION, report->conversation)};
     const uint64_t random = XXH3_64bits_withSeed(&stamp, sizeof(stamp), core->config.seed);
-    key.report = message_id_make(hlc_unix_ms(stamp), random, &key.reporter);
+    const uint64_t free_bits = stamp << ID_RANDOM_BITS | random >> (64 - ID_RANDOM_BITS);
+    key.report = message_id_make(hlc_unix_ms(stamp), free_bits, &key.reporter);
     COLUMBA_ASSERT(!whole.failed && key.chunk_count <= REPORT_CHUNKS_MAX);
     for (; key.chunk < key.chunk_count; key.chunk++) {
         const size_t left = reader_left(&rest);

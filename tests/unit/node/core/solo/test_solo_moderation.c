@@ -2,6 +2,7 @@
 #include "solo.h"
 
 #include "proto/encryption.h"
+#include "proto/report.h"
 
 #define CLUB conversation_of("club")
 
@@ -262,6 +263,26 @@ static void details_are_accepted_up_to_their_limits(void **state)
     assert_details(NOTHING, slice_of("a\0b\0a\0c", 8), ERR_INVALID);
 }
 
+static void reports_of_one_millisecond_are_listed_in_their_order(void **state)
+{
+    (void)state;
+    conversation_make("club", "ann", "eve", NULL);
+    const struct id club = CLUB;
+    const struct id reports = report_partition(id_keyspace(&club));
+    struct id newest = {{0}};
+    for (unsigned i = 0; i < 8; i++) {
+        assert_asked(
+            MESSAGE(REPORT, .report = {CLUB, TEXT("club"), TEXT("ann"), .user = TEXT("eve")}),
+            COLUMBA_OK);
+        const struct message *page =
+            ask(MESSAGE(WIDE_READ, .wide_read = {reports, .backwards = true, .limit = 1}));
+        assert_int_equal(error_of(page), COLUMBA_OK);
+        const uint8_t *last = page->wide_page.rows[0].key.data;
+        assert_true(memcmp(last, newest.bytes, ID_BYTES) > 0);
+        memcpy(newest.bytes, last, ID_BYTES);
+    }
+}
+
 int test_solo_moderation(void)
 {
     const struct CMUnitTest tests[] = {
@@ -276,6 +297,7 @@ int test_solo_moderation(void)
         TEST(the_encryption_setting_waits_for_its_format),
         TEST(a_setting_that_another_node_has_changed_decides),
         TEST(details_are_accepted_up_to_their_limits),
+        TEST(reports_of_one_millisecond_are_listed_in_their_order),
     };
     return cmocka_run_group_tests_name("moderation", tests, NULL, NULL);
 }
