@@ -53,6 +53,7 @@
     X(corruption, CRITICAL, "Run 'columbactl verify' and check its disk.") \
     X(certificate_expired, CRITICAL, "Run 'columbactl keys rotate node NAME' and install the new file before you restart any node.") \
     X(no_response, WARNING, "Run this command again. If it persists, check the node's load and the route to it.") \
+    X(slow_node, WARNING, "Check its CPU limit, swapping, disk and network. Reads avoid it meanwhile, so stop no other node.") \
     X(drained, WARNING, "Restart it.") \
     X(rebuilding, WARNING, "Stop no other node until it is finished; see 'columbactl tasks list'.") \
     X(disk_low, WARNING, "Delete old snapshots, enlarge the disk or add nodes.") \

@@ -253,6 +253,8 @@ uint32_t core_unfolded(const struct core *core);
 const struct core_config *core_config_of(const struct core *core);
 void core_counters_get(const struct core *core, struct core_counters *out_counters);
 void core_hinted_get(const struct core *core, uint16_t node, struct hinted *out_hinted);
+/* Reads have had to avoid this replica for several seconds. */
+bool core_peer_is_slow(const struct core *core, uint16_t node);
 bool core_hints_are_paused(const struct core *core);
 /* All replicas have what any of them had by then, of tokens `first` to `last`. Unix time; 0: not
  * known. */

@@ -42,6 +42,25 @@ static void state_examine(struct doctor *doctor, const json_t *node)
     }
 }
 
+/* A node that is frozen most of the time cannot notice that, so the others are asked. */
+static void speed_examine(struct doctor *doctor)
+{
+    const char *name;
+    const json_t *witness;
+    json_object_foreach(doctor->survey->nodes, name, witness)
+    {
+        const json_t *slow = survey_field(witness, "info.risk.peers_slow");
+        for (size_t i = 0; i < json_array_size(slow); i++) {
+            const char *named = json_string_value(json_array_get(slow, i));
+            if (named != NULL && strcmp(named, doctor->health.node) == 0) {
+                health_report(&doctor->health, HEALTH_slow_node,
+                              "answers the reads of %s late or not at all", name);
+                return;
+            }
+        }
+    }
+}
+
 /* ---- the cluster ---- */
 
 /* False if the data centre has a single rack, which is the default of those who name none. */
@@ -195,6 +214,7 @@ static void nodes_examine(struct doctor *doctor)
     json_object_foreach(doctor->survey->nodes, doctor->health.node, node)
     {
         state_examine(doctor, node);
+        speed_examine(doctor);
         const json_t *info = json_object_get(node, "info");
         health_member_examine(&doctor->health, json_object_get(info, "node"), info);
         health_info_examine(&doctor->health, info, (double)time(NULL));

@@ -25,10 +25,13 @@ enum peer_state {
 #define POSITION_NONE UINT16_MAX
 
 struct peer {
-    uint8_t state;     /* enum peer_state */
-    bool is_heard;     /* of, dead or alive, since this node started */
-    uint16_t position; /* in the topology in force; POSITION_NONE: it is not part of it */
-    uint64_t read_ms;  /* how long it takes to answer a read: a moving average, of about eight */
+    uint8_t state;       /* enum peer_state */
+    bool is_heard;       /* of, dead or alive, since this node started */
+    uint16_t position;   /* in the topology in force; POSITION_NONE: it is not part of it */
+    uint64_t read_ms;    /* how long it takes to answer a read: a moving average, of about eight */
+    uint32_t late_reads; /* since its last response of any kind */
+    uint64_t slow_since_ms; /* coordinator/read/slow_replicas.h */
+    uint64_t slow_until_ms;
     /* Per mille of its pages that lacked a fingerprint which another replica had: a moving average.
      */
     uint32_t fingerprints_lacking;

@@ -203,6 +203,9 @@ void answer_deliver_by(struct core *core, uint16_t node, uint16_t by, op_ref ref
 void answer_deliver(struct core *core, uint16_t node, op_ref reference,
                     const struct message *message)
 {
+    if (node < core->cluster.peer_count) {
+        core->cluster.peers[node].late_reads = 0;
+    }
     answer_deliver_by(core, node, node, reference, message);
 }
 

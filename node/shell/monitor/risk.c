@@ -100,6 +100,17 @@ static json_int_t repair_age_ms(const struct risk *risk, const struct node *node
     return backlog < round ? backlog : round;
 }
 
+static json_t *slow_peers(const struct node *node)
+{
+    json_t *slow = json_array();
+    for (uint16_t i = 0; i < node->topology->node_count; i++) {
+        if (report_is_up(node, i) && core_peer_is_slow(node->core, i)) {
+            json_array_append_new(slow, report_text(node->topology->nodes[i].name));
+        }
+    }
+    return slow;
+}
+
 json_t *risk_report(struct risk *risk, struct node *node)
 {
     const struct range_health ranges = risk_ranges(node);
@@ -117,11 +128,11 @@ json_t *risk_report(struct risk *risk, struct node *node)
     const bool has_failed = risk->backup_failed_ms > risk->backup_ms;
     const struct slice erasure_failure = slice_of_text(node->erase.batch_problem);
     return json_pack(
-        "{s:i, s:i, s:i, s:i, s:i, s:o, s:I, s:o, s:o*, s:i, s:o*, s:i, s:o*, s:i, s:o*, s:i}",
+        "{s:i, s:i, s:i, s:i, s:i, s:o, s:o, s:I, s:o, s:o*, s:i, s:o*, s:i, s:o*, s:i, s:o*, s:i}",
         "ranges", ranges.total, "ranges_under_replicated", ranges.under_replicated,
         "ranges_at_risk", ranges.at_risk, "ranges_unavailable", ranges.unavailable,
-        "peers_unreachable", unreachable, "peers_down", down, "repair_age_ms",
-        repair_age_ms(risk, node), "backup_age_ms",
+        "peers_unreachable", unreachable, "peers_down", down, "peers_slow", slow_peers(node),
+        "repair_age_ms", repair_age_ms(risk, node), "backup_age_ms",
         risk->backup_ms == 0 ? json_null()
                              : json_integer(age_ms(node->turn.unix_ms, risk->backup_ms)),
         "backup_verified_age_ms",

@@ -7,6 +7,7 @@
 #include "node/core/coordinator/read/read_agreement.h"
 #include "node/core/coordinator/read/read_merge.h"
 #include "node/core/coordinator/read/read_preference.h"
+#include "node/core/coordinator/read/slow_replicas.h"
 #include "node/core/coordinator/write.h"
 #include "node/core/machine/clock.h"
 #include "node/core/machine/peer_status.h"
@@ -160,6 +161,16 @@ static bool race_is_early(const struct core *core, const struct coordinated_read
     return waited_ms < RACE_MEAN_FACTOR * core->cluster.peers[node].read_ms;
 }
 
+/* False: no replica is left. */
+static bool read_race(struct core *core, struct coordinated_read *read)
+{
+    const int another = read_another(core, read);
+    if (another >= 0) {
+        slow_replicas_note(core, read, (unsigned)another);
+    }
+    return read_ask_another(core, read->op);
+}
+
 static void read_stalls(struct core *core, struct op *op);
 
 void read_speculate(struct core *core)
@@ -172,7 +183,7 @@ void read_speculate(struct core *core)
             return;
         }
         list_remove(&read->awaiting);
-        if (!read->ballots && (race_is_early(core, read) || read_ask_another(core, read->op))) {
+        if (!read->ballots && (race_is_early(core, read) || read_race(core, read))) {
             read_watch(core, read);
         } else {
             read_stalls(core, read->op);

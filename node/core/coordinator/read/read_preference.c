@@ -1,6 +1,7 @@
 #include "node/core/coordinator/read/read_preference.h"
 
 #include "base/assert.h"
+#include "node/core/coordinator/read/slow_replicas.h"
 #include "node/core/state.h"
 
 #define ROTATION_CONVERSATIONS_MAX 1024u
@@ -26,28 +27,40 @@ static int read_own_position(const struct core *core, const struct op *op)
     return is_spare && !op->hands_on && reads_are_sticky(core) ? -1 : self;
 }
 
+/* Lower ranks are asked first. A slow replica is still nearer than another data centre. */
+enum { RANK_SLOW = 1, RANK_REMOTE = 2, RANK_UNREACHABLE = 4 };
+
+static unsigned rank_of(const struct core *core, uint16_t node)
+{
+    const struct cluster *cluster = &core->cluster;
+    unsigned rank = slow_replica_is_avoided(core, node) ? RANK_SLOW : 0U;
+    rank += cluster_datacenter_of(cluster, node) != cluster_datacenter(cluster) ? RANK_REMOTE : 0U;
+    rank += cluster->peers[node].state != PEER_UP ? RANK_UNREACHABLE : 0U;
+    return rank;
+}
+
 unsigned read_preference(const struct core *core, const struct op *op, uint8_t *out_preference)
 {
     const struct partition *partition = &op->read->partition;
-    const struct cluster *cluster = &core->cluster;
-    unsigned replicas = partition->replicas->settled;
-    unsigned count = 0;
+    const unsigned replicas = partition->replicas->settled;
     const unsigned rotation = reads_are_sticky(core) ? 0 : op->index;
+    unsigned ranks[REPLICAS_MAX];
+    unsigned count = 0;
     int self = read_own_position(core, op);
+    if (!op->hands_on && slow_replica_is_avoided(core, core->config.self)) {
+        self = -1;
+    }
     if (self >= 0 && (unsigned)self < replicas) {
         out_preference[count++] = (uint8_t)self;
     }
-    const int farthest = cluster->topology->datacenter_count == 1 ? 1 : 3;
-    for (int distance = 0; distance <= farthest; distance++) {
+    for (unsigned i = 0; i < replicas; i++) {
+        ranks[i] = rank_of(core, partition_node(&core->cluster, partition, i));
+    }
+    for (unsigned rank = 0; count < replicas; rank++) {
+        COLUMBA_ASSERT(rank <= RANK_SLOW + RANK_REMOTE + RANK_UNREACHABLE);
         for (unsigned i = 0; i < replicas; i++) {
-            unsigned position = (i + rotation) % replicas;
-            uint16_t node = partition_node(cluster, partition, position);
-            int its = (cluster->peers[node].state == PEER_UP ? 0 : farthest / 2 + 1) +
-                      (farthest == 1 ||
-                               cluster_datacenter_of(cluster, node) == cluster_datacenter(cluster)
-                           ? 0
-                           : 1);
-            if ((int)position != self && its == distance) {
+            const unsigned position = (i + rotation) % replicas;
+            if ((int)position != self && ranks[position] == rank) {
                 out_preference[count++] = (uint8_t)position;
             }
         }

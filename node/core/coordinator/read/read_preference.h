@@ -4,8 +4,9 @@
 
 #include "node/core/coordinator/read/read.h"
 
-/* Usually this node first, then reachable ones, of this data centre before others, and last those
- * that still receive the range. Writes their positions, and returns how many there are. */
+/* Usually this node first, then reachable ones, of this data centre before others, fast ones before
+ * slow ones, and last those that still receive the range. Writes their positions, and returns how
+ * many there are. */
 unsigned read_preference(const struct core *core, const struct op *op, uint8_t *out_preference);
 
 #endif

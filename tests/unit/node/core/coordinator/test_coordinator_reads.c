@@ -2,6 +2,7 @@
 #include "coordinator_world.h"
 
 #include "node/core/coordinator/read/read.h"
+#include "node/core/coordinator/read/slow_replicas.h"
 #include "proto/happening.h"
 #include "proto/wide.h"
 
@@ -54,6 +55,44 @@ static void a_replica_to_which_there_is_no_connection_is_asked_last(void **state
         event.peer.connected = true;
         stage_tell(world.stage, N1, &event);
     }
+}
+
+/* Reads that differ in their limit are not shared, and the other replicas take turns. */
+static unsigned replicas_asked_by_some_reads(void)
+{
+    for (uint32_t limit = 1; limit <= 8; limit++) {
+        struct message read = history_of("club");
+        read.history_read.limit = limit;
+        post(N1, read);
+    }
+    asked_nodes = 0;
+    stage_wait(world.stage, 1);
+    const unsigned asked = asked_nodes;
+    stage_wait(world.stage, settings.speculative_read_ms + 1);
+    return asked;
+}
+
+static void a_frozen_replica_is_avoided_and_reported_until_it_recovers(void **state)
+{
+    (void)state;
+    const unsigned both = 1u << N2 | 1u << N3;
+    club_begin();
+    done(N1, sending("club", "ann", "hello"));
+    world.meddle = notes_reads;
+    stage_node_hold(world.stage, N2);
+    for (unsigned round = 0; round < 3; round++) {
+        assert_false(core_peer_is_slow(stage_core(world.stage, N1), N2));
+        assert_int_equal(replicas_asked_by_some_reads(), both);
+        assert_int_equal(replicas_asked_by_some_reads(), 1u << N3);
+        stage_wait(world.stage, SLOW_REPLICA_AVOID_MS);
+    }
+    assert_true(core_peer_is_slow(stage_core(world.stage, N1), N2));
+    assert_false(core_peer_is_slow(stage_core(world.stage, N1), N3));
+    stage_node_release(world.stage, N2);
+    stage_wait(world.stage, SLOW_REPLICA_AVOID_MS);
+    assert_int_equal(replicas_asked_by_some_reads(), both);
+    assert_int_equal(replicas_asked_by_some_reads(), both);
+    assert_false(core_peer_is_slow(stage_core(world.stage, N1), N2));
 }
 
 static void who_asks_for_a_conversations_row_has_no_member_read(void **state)
@@ -720,6 +759,7 @@ int test_coordinator_reads(void)
 {
     const struct CMUnitTest tests[] = {
         WORLD_TEST(a_replica_to_which_there_is_no_connection_is_asked_last),
+        WORLD_TEST(a_frozen_replica_is_avoided_and_reported_until_it_recovers),
         WORLD_TEST(who_asks_for_a_conversations_row_has_no_member_read),
         WORLD_TEST(no_two_digests_are_asked_for_under_one_key),
         WORLD_TEST(replicas_are_told_by_which_time_messages_are_over),
