@@ -13,6 +13,7 @@ void client_config_defaults(struct client_config *out_config)
         .attempt_timeout_ms = ATTEMPT_TIMEOUT_DEFAULT_MS,
         .connections_per_node = 1,
         .requests_max = REQUESTS_DEFAULT,
+        .hedges = true,
     };
 }
 
@@ -53,6 +54,7 @@ struct client *client_create(struct memory *memory, const struct client_config *
     client->free_slot = SLOT_NONE;
     client->connections_due_ms = UINT64_MAX;
     nodes_clock_init(&client->clock);
+    latency_init(&client->latency);
     heap_init(&client->due, memory);
     list_init(&client->waiting);
     list_init(&client->completed);
@@ -218,8 +220,7 @@ static bool mark_take(struct connection *connection, enum connection_mark mark)
     return was_set;
 }
 
-static bool queued_take(struct client *client, struct connection *connection,
-                        struct client_effect *out)
+static bool queued_take(struct connection *connection, struct client_effect *out)
 {
     if (list_is_empty(&connection->queued)) {
         return false;
@@ -230,7 +231,7 @@ static bool queued_take(struct client *client, struct connection *connection,
     list_append(&connection->sent, link);
     request->state = REQUEST_SENT;
     out->type = CLIENT_EFFECT_SEND;
-    out->send.request_id = (uint64_t)client->slots[request->slot].attempt << 32 | request->slot;
+    out->send.request_id = (uint64_t)request->attempt << 32 | request->slot;
     out->send.message = &request->message;
     out->send.request = request;
     return true;
@@ -258,7 +259,7 @@ static bool connection_effect(struct client *client, struct connection *connecti
         out->send.message = is_ping ? ping(client) : hello(client);
         return true;
     }
-    return connection->state == CONNECTION_READY && queued_take(client, connection, out);
+    return connection->state == CONNECTION_READY && queued_take(connection, out);
 }
 
 static bool news_effect(struct client *client, struct client_effect *out)

@@ -79,9 +79,10 @@ struct client_config {
     uint64_t seed;         /* for jitter and message ids: has to differ between clients */
     /* The contacts are load balancers or gateways, perhaps over a slow link. */
     bool is_single_address;
+    bool hedges; /* avoids slow nodes, and repeats a late request on another replica */
 };
 
-/* Timeout 10 s, attempt 2.5 s, 1 connection, 16,384 requests. */
+/* Timeout 10 s, attempt 2.5 s, 1 connection, 16,384 requests, hedging. */
 void client_config_defaults(struct client_config *out_config);
 
 /* What the caller is told when a request ends. */
@@ -96,6 +97,15 @@ struct client_error {
 };
 
 #define CLIENT_NODE_ANY UINT32_MAX
+
+/* The first attempt of a hedged request, whose response still counts. */
+struct client_rival {
+    bool is_open;
+    uint32_t connection;
+    uint32_t generation; /* of that connection */
+    uint32_t attempt;
+    uint64_t asked_ms;
+};
 
 /*
  * A request, embedded in whatever the shell keeps for it. Set the first group to zero or what the
@@ -124,6 +134,8 @@ struct client_request {
     uint64_t deadline_ms;
     struct heap_node due;
     uint32_t slot;
+    uint32_t attempt; /* its number in the slot */
+    struct client_rival rival;
     uint32_t connection;
     uint32_t last_node;
     uint32_t counted_at; /* the node among whose requests this one is; CLIENT_NODE_ANY: none */
@@ -132,6 +144,7 @@ struct client_request {
     uint16_t clock_ahead_attempts;
     uint8_t state;
     bool may_be_applied;
+    bool was_hedged;
     const struct message *answer;
     struct client_error error; /* of the last attempt; final when it completes */
 };

@@ -80,7 +80,9 @@ static void connection_ended(struct client *client, struct connection *connectio
     const bool was_planned = connection->retire_by_ms != 0;
     connection_move(connection, CONNECTION_IDLE);
     connection->retire_by_ms = 0;
+    connection->generation++;
     connection->silent = false;
+    connection->is_stalled = false;
     connection->is_probed = false;
     connection->marks &= MARK_CLOSE;
     connection->failures++;
@@ -320,6 +322,11 @@ void client_received(struct client *client, uint32_t number, uint64_t request_id
     const uint64_t stamp = hlc_of_frame(clock);
     connection->heard_ms = client->now_ms;
     connection->is_probed = false;
+    if (connection->is_stalled) {
+        connection->is_stalled = false;
+        latency_record_stall(&connection->node->latency, client->now_ms,
+                             client->now_ms - connection->stalled_since_ms);
+    }
     if (connection->state == CONNECTION_READY && !has_wrong_clock(message)) {
         time_heard(client, connection->node, request_asked_ms(client, connection, request_id),
                    hlc_unix_ms(stamp));
@@ -363,6 +370,19 @@ static void poll_look(struct client *client, struct connection *connection)
         connection->is_probed = true;
         connection_mark(client, connection, MARK_PING);
         link_due(client, connection, client->now_ms + quiet_ms);
+    }
+}
+
+/* Hedged requests have left the connection, so no timeout of theirs would find it silent. */
+static void stall_look(struct client *client, struct connection *connection)
+{
+    if (!connection->is_stalled) {
+        return;
+    }
+    if (client->now_ms - connection->stalled_since_ms >= client->config.attempt_timeout_ms) {
+        connection_mark_silent(client, connection);
+    } else {
+        connection_watch(client, connection);
     }
 }
 
@@ -416,6 +436,7 @@ static void connection_due(struct client *client, struct connection *connection)
         }
         if (!connection->silent) {
             poll_look(client, connection);
+            stall_look(client, connection);
             break;
         }
         if (client->now_ms - connection->silent_since_ms >= silence_max_ms(client, connection)) {

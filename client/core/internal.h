@@ -6,10 +6,12 @@
  *   client.c      create and destroy, ids, the order in which effects leave
  *   connection.c  the life of a connection: connect, handshake, silence, backoff
  *   request.c     the life of a request: attempts, retries, its end
+ *   hedge.c       when a late request is repeated on another replica
  *   routing.c     which connection a request takes
  *   node.c        which nodes there are: contacts first, then what a WELCOME tells
  *   link.c        what anybody may want of a connection: to exist, to be marked
  *   nodes_clock.c the nodes' time: a vote of each, their median, stamps
+ *   latency.c     response times, and the budget of hedges
  *   answer.c      whether an answer can be one to its question
  *   chance.c      random numbers from the seed
  *
@@ -21,6 +23,7 @@
 
 #include "base/sm.h"
 #include "client/core/client.h"
+#include "client/core/latency.h"
 #include "client/core/nodes_clock.h"
 #include "client/core/text.h"
 #include "ring/placement.h"
@@ -67,6 +70,8 @@
  * and the coordinator decides the latency. */
 #define NODE_BUSY_FACTOR 2u
 #define NODE_BUSY_REQUESTS 8u
+/* A write is hedged when its node has ignored a PING for this long. */
+#define HEDGE_STALL_MS 150u
 #define NODES_ENTRIES_MAX (CLIENT_CONTACTS_MAX + NODES_MAX)
 /* With no connection at all, so many nodes are tried at once. */
 #define WANTED_AT_ONCE_MAX 32u
@@ -100,17 +105,20 @@ struct connection {
     uint64_t heard_ms;
     uint32_t protocol_max; /* the newest that the node knows */
     uint64_t silent_since_ms;
+    uint64_t stalled_since_ms;
     uint64_t slow_until_ms;
     uint64_t retire_by_ms; /* not 0: it takes no new requests, and is replaced by then */
     uint64_t redial_after_ms;
     uint32_t doublings; /* of its time limits, until slow_until_ms */
     uint32_t number;
-    uint32_t failures; /* in a row */
-    uint8_t state;     /* enum connection_state */
+    uint32_t generation; /* counts its closes */
+    uint32_t failures;   /* in a row */
+    uint8_t state;       /* enum connection_state */
     uint8_t marks;
     bool wanted;
     bool silent;
-    bool is_probed; /* a PING has left for a long poll, and nothing was heard since */
+    bool is_stalled; /* a request is late, a PING has left, and nothing was heard since */
+    bool is_probed;  /* a PING has left for a long poll, and nothing was heard since */
 };
 
 enum node_news { NODE_NEWS_NONE, NODE_NEWS_UP, NODE_NEWS_DOWN };
@@ -128,6 +136,7 @@ struct client_node {
     enum node_news news;
     struct list news_link;
     struct clock_vote vote;
+    struct node_latency latency;
     uint64_t avoid_until_ms;
     uint32_t requests; /* routed to it and not answered */
     enum columba_error last_error;
@@ -175,6 +184,7 @@ struct client {
 
     uint64_t now_ms;
     struct nodes_clock clock;
+    struct latency latency;
     struct id last_message;
     uint64_t random_state;
 
@@ -243,6 +253,7 @@ void connection_start(struct client *client, struct connection *connection);
 void connection_want(struct client *client, struct connection *connection);
 void connection_mark(struct client *client, struct connection *connection, uint8_t mark);
 void connection_mark_silent(struct client *client, struct connection *connection);
+void connection_mark_stalled(struct client *client, struct connection *connection);
 /* A long poll is on it: it is looked at when it has been quiet for connection_quiet_ms. */
 void connection_watch(struct client *client, struct connection *connection);
 uint32_t connection_quiet_ms(const struct client *client);
@@ -277,8 +288,20 @@ bool requests_are_polls(const struct connection *connection);
 void requests_move_polls(struct client *client, struct connection *connection);
 void requests_tick(struct client *client);
 
+/* hedge.c */
+/* When to call hedge_consider for the attempt in flight; UINT64_MAX: never. */
+uint64_t hedge_due_ms(const struct client *client, const struct client_request *request);
+/* The request is late. Returns where to repeat it, which has been paid for, or NULL. */
+struct connection *hedge_consider(struct client *client, const struct client_request *request);
+/* The node has served an attempt that began then. */
+void hedge_record(struct client *client, const struct client_request *request,
+                  struct client_node *node, uint64_t asked_ms);
+
 /* routing.c: NULL if none is ready; says which ones are wanted. */
 struct connection *routing_pick(struct client *client, const struct client_request *request);
+/* Another replica in the client's data centre that is not slow. NULL: none is connected yet. */
+struct connection *routing_pick_other(struct client *client, const struct client_request *request,
+                                      const struct client_node *slow);
 /* Connects to some nodes more. False: there is none that has not failed. */
 bool routing_want_more(struct client *client);
 

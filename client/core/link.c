@@ -103,6 +103,17 @@ void connection_mark_silent(struct client *client, struct connection *connection
     link_due(client, connection, client->now_ms);
 }
 
+void connection_mark_stalled(struct client *client, struct connection *connection)
+{
+    if (connection->is_stalled) {
+        return;
+    }
+    connection->is_stalled = true;
+    connection->stalled_since_ms = client->now_ms;
+    connection_mark(client, connection, MARK_PING);
+    connection_watch(client, connection);
+}
+
 /* Half an attempt of quiet, then as long for the PING: a frozen node costs a long poll what it
  * costs any other request. */
 uint32_t connection_quiet_ms(const struct client *client)

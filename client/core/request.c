@@ -8,6 +8,9 @@
  * from there an answer ends it (DONE), or a failure that passes leads to another attempt, at once
  * or after BACKOFF. While it is not DONE it holds a slot; its place in the heap is the time of its
  * deadline, of the end of its attempt or of its backoff, whichever comes first.
+ *
+ * A hedged request has two attempts in flight: the newer one as above, and its rival. The first
+ * success ends it. An error ends only that attempt, so the caller sees the error of the last one.
  */
 
 static bool is_write(const struct client_request *request)
@@ -132,6 +135,9 @@ static void request_succeed(struct client *client, struct client_request *reques
 /* The last error tells more than that time is over, where there was one. */
 static void request_expire(struct client *client, struct client_request *request)
 {
+    if (request->rival.is_open && is_write(request)) {
+        request->may_be_applied = true;
+    }
     if (request->error.code == COLUMBA_OK) {
         if (request->state == REQUEST_WAITING) {
             struct text text = error_set(request, ERR_NO_NODE);
@@ -162,13 +168,23 @@ static uint32_t attempt_timeout_ms(const struct client *client,
                                            : client->config.attempt_timeout_ms;
 }
 
+static uint64_t attempt_end_ms(const struct client *client, const struct client_request *request)
+{
+    if (request->no_attempt_timeout) {
+        return request->deadline_ms;
+    }
+    return earlier(request->deadline_ms, request->asked_ms + attempt_timeout_ms(client, request));
+}
+
+static void attempt_watch(struct client *client, struct client_request *request)
+{
+    heap_insert(&client->due, &request->due,
+                earlier(attempt_end_ms(client, request), hedge_due_ms(client, request)));
+}
+
 static void request_queue(struct client *client, struct client_request *request,
                           struct connection *connection)
 {
-    uint64_t due_ms = request->deadline_ms;
-    if (!request->no_attempt_timeout) {
-        due_ms = earlier(due_ms, client->now_ms + attempt_timeout_ms(client, request));
-    }
     request->state = REQUEST_QUEUED;
     request->connection = connection->number;
     if (!request->waits) {
@@ -177,15 +193,43 @@ static void request_queue(struct client *client, struct client_request *request,
     } else {
         connection_watch(client, connection);
     }
-    client->slots[request->slot].attempt++;
+    request->attempt = ++client->slots[request->slot].attempt;
     request->asked_ms = client->now_ms;
-    heap_insert(&client->due, &request->due, due_ms);
+    attempt_watch(client, request);
     list_append(&connection->queued, &request->link);
     connection_mark(client, connection, 0);
 }
 
+/* The newer attempt has failed, and is on no list. True: the request waits for its rival again. */
+static bool rival_resume(struct client *client, struct client_request *request)
+{
+    if (!request->rival.is_open) {
+        return false;
+    }
+    request->rival.is_open = false;
+    struct connection *connection = connection_of(client, request->rival.connection);
+    if (connection->generation != request->rival.generation) {
+        request->may_be_applied = request->may_be_applied || is_write(request);
+        return false;
+    }
+    COLUMBA_ASSERT(connection->state == CONNECTION_READY);
+    node_leave(client, request);
+    request->state = REQUEST_SENT;
+    request->connection = connection->number;
+    request->attempt = request->rival.attempt;
+    request->asked_ms = request->rival.asked_ms;
+    request->counted_at = connection->node->index;
+    connection->node->requests++;
+    list_append(&connection->sent, &request->link);
+    attempt_watch(client, request);
+    return true;
+}
+
 void request_route(struct client *client, struct client_request *request)
 {
+    if (rival_resume(client, request)) {
+        return;
+    }
     node_leave(client, request);
     if (client->is_suspended) {
         struct text text = error_set(request, ERR_NO_NODE);
@@ -265,6 +309,9 @@ static bool is_about_one_node(enum columba_error error)
 /* Decides what an error means for the request. It has been sent and is on no list. */
 static void request_failed(struct client *client, struct client_request *request)
 {
+    if (rival_resume(client, request)) {
+        return;
+    }
     attempt_count(client, request);
     bool at_once = request->attempts <= RETRY_AT_ONCE_MAX;
     const bool redials = request->node == CLIENT_NODE_ANY &&
@@ -380,6 +427,25 @@ static void request_attempt_over(struct client *client, struct client_request *r
     }
 }
 
+static void request_late(struct client *client, struct client_request *request)
+{
+    struct connection *other = hedge_consider(client, request);
+    if (other == NULL) {
+        attempt_watch(client, request);
+        return;
+    }
+    request->was_hedged = true;
+    request->rival =
+        (struct client_rival){.is_open = true,
+                              .connection = request->connection,
+                              .generation = connection_of(client, request->connection)->generation,
+                              .attempt = request->attempt,
+                              .asked_ms = request->asked_ms};
+    list_remove(&request->link);
+    node_leave(client, request);
+    request_queue(client, request, other);
+}
+
 bool requests_have_poll(const struct connection *connection)
 {
     list_for_each(link, &connection->sent)
@@ -453,10 +519,42 @@ static struct client_request *request_find(const struct client *client, uint64_t
         return NULL;
     }
     const struct client_slot *slot = &client->slots[index];
-    bool is_current = slot->request != NULL && slot->attempt == (uint32_t)(request_id >> 32) &&
-                      slot->request->state == REQUEST_SENT &&
-                      slot->request->connection == connection->number;
+    bool is_current =
+        slot->request != NULL && slot->request->attempt == (uint32_t)(request_id >> 32) &&
+        slot->request->state == REQUEST_SENT && slot->request->connection == connection->number;
     return is_current ? slot->request : NULL;
+}
+
+static struct client_request *rival_find(const struct client *client, uint64_t request_id,
+                                         const struct connection *connection)
+{
+    const uint32_t index = (uint32_t)request_id;
+    struct client_request *request =
+        index < client->slot_count ? client->slots[index].request : NULL;
+    if (request == NULL || !request->rival.is_open) {
+        return NULL;
+    }
+    const bool is_rival = request->rival.attempt == (uint32_t)(request_id >> 32) &&
+                          request->rival.connection == connection->number;
+    return is_rival ? request : NULL;
+}
+
+/* An invalid response counts like an error, since the other attempt can still bring a good one. */
+static void rival_answered(struct client *client, const struct connection *connection,
+                           struct client_request *request, const struct message *message)
+{
+    COLUMBA_ASSERT(request->state == REQUEST_SENT || request->state == REQUEST_QUEUED);
+    request->rival.is_open = false;
+    if (message->type == MESSAGE_STATUS && message->status.error != COLUMBA_OK) {
+        request->may_be_applied = request->may_be_applied || message->status.outcome_unknown ||
+                                  message->status.error == ERR_OUTCOME_UNKNOWN;
+    } else if (answer_problem(&request->message, message) != NULL) {
+        request->may_be_applied = request->may_be_applied || is_write(request);
+    } else {
+        hedge_record(client, request, connection->node, request->rival.asked_ms);
+        request->connection = connection->number;
+        request_succeed(client, request, message);
+    }
 }
 
 uint64_t request_asked_ms(const struct client *client, const struct connection *connection,
@@ -475,7 +573,12 @@ static bool shows_clock_right(const struct client_request *served, const struct 
 bool request_answered(struct client *client, struct connection *connection, uint64_t request_id,
                       const struct message *message, struct text *out_problem)
 {
-    struct client_request *request = request_find(client, request_id, connection);
+    struct client_request *request = rival_find(client, request_id, connection);
+    if (request != NULL) {
+        rival_answered(client, connection, request, message);
+        return true;
+    }
+    request = request_find(client, request_id, connection);
     if (request == NULL) {
         return true; /* of an attempt that was given up, or of a request that was cancelled */
     }
@@ -491,6 +594,7 @@ bool request_answered(struct client *client, struct connection *connection, uint
     }
     struct clock_vote *vote = &connection->node->vote;
     vote->is_void = vote->is_void && !shows_clock_right(request, vote);
+    hedge_record(client, request, connection->node, request->asked_ms);
     request_succeed(client, request, message);
     return true;
 }
@@ -511,6 +615,8 @@ void client_submit(struct client *client, struct client_request *request)
     request->unavailable_attempts = 0;
     request->clock_ahead_attempts = 0;
     request->may_be_applied = false;
+    request->was_hedged = false;
+    request->rival.is_open = false;
     request->answer = NULL;
     error_set(request, COLUMBA_OK);
     if (!slot_take(client, request)) {
@@ -587,6 +693,8 @@ static void request_due(struct client *client, struct client_request *request)
         request_expire(client, request);
     } else if (request->state == REQUEST_BACKOFF) {
         request_route(client, request);
+    } else if (client->now_ms < attempt_end_ms(client, request)) {
+        request_late(client, request);
     } else if (!attempt_extend(client, request)) {
         request_attempt_over(client, request);
     }

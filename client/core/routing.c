@@ -73,6 +73,12 @@ static bool is_there(const struct client *client, const struct client_node *node
     return (topology->nodes[node->topology_index].datacenter == client->home) == at_home;
 }
 
+static bool is_slow(const struct client *client, const struct connection *connection)
+{
+    return connection->is_stalled ||
+           latency_is_slow(&client->latency, &connection->node->latency, client->now_ms);
+}
+
 /* Another replica that is as good, while the chosen one is busy. */
 static void choose_less_busy(struct choice *choice, struct client *client,
                              const struct client_request *request,
@@ -83,7 +89,8 @@ static void choose_less_busy(struct choice *choice, struct client *client,
         struct connection *connection = NULL;
         if (index < client->node_count && is_there(client, client->nodes[index], at_home) &&
             is_busy(choice->connection->node, client->nodes[index]) &&
-            node_fitness(client, request, client->nodes[index], &connection) == FIT_WELL) {
+            node_fitness(client, request, client->nodes[index], &connection) == FIT_WELL &&
+            !is_slow(client, connection)) {
             choice->connection = connection;
         }
     }
@@ -96,6 +103,45 @@ static const struct replica_set *replicas_of(const struct client *client,
     id_keyspace_set(&partition, client->keyspace);
     uint64_t token = token_of_partition(request->partition_kind, &partition);
     return placement_replicas(client->topology, token);
+}
+
+struct connection *routing_pick_other(struct client *client, const struct client_request *request,
+                                      const struct client_node *slow)
+{
+    const struct replica_set *replicas = replicas_of(client, request);
+    struct connection *best = NULL;
+    struct client_node *unconnected = NULL;
+    for (unsigned i = 0; i < replicas->settled; i++) {
+        const uint32_t index = client->node_of_topology[replicas->node[i]];
+        struct client_node *node = index < client->node_count ? client->nodes[index] : NULL;
+        struct connection *connection = NULL;
+        if (node == NULL || node == slow || !is_there(client, node, true)) {
+            continue;
+        }
+        const enum fitness fitness = node_fitness(client, request, node, &connection);
+        if (fitness == FIT_NONE && unconnected == NULL && node->connections[0].failures == 0) {
+            unconnected = node;
+        } else if (fitness == FIT_WELL && !is_slow(client, connection) &&
+                   (best == NULL || is_busy(best->node, node))) {
+            best = connection;
+        }
+    }
+    if (best == NULL && unconnected != NULL) {
+        node_want(client, unconnected);
+    }
+    return best;
+}
+
+static void choose_faster(struct choice *choice, struct client *client,
+                          const struct client_request *request)
+{
+    if (!is_slow(client, choice->connection)) {
+        return;
+    }
+    struct connection *other = routing_pick_other(client, request, choice->connection->node);
+    if (other != NULL) {
+        choice->connection = other;
+    }
 }
 
 /* Replicas in ring order. The first one that is not connected is wanted: it would be better. */
@@ -113,6 +159,7 @@ static void choose_replica(struct choice *choice, struct client *client,
         if (choice_offer(choice, client, request, node)) {
             if (!request->waits) {
                 choose_less_busy(choice, client, request, replicas, at_home);
+                choose_faster(choice, client, request);
             }
             return;
         }

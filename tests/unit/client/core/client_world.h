@@ -160,6 +160,7 @@ static inline struct client_config world_config(const struct client_contact *con
     config.contacts = contacts;
     config.contact_count = count;
     config.seed = 42;
+    config.hedges = false; /* test_client_hedge.c turns it on */
     return config;
 }
 

@@ -1,0 +1,85 @@
+#include "base/assert.h"
+#include "client/core/internal.h"
+#include "proto/request.h"
+
+/* A late request is reconsidered at growing intervals, up to this one. */
+#define HEDGE_LOOK_MAX_MS 100U
+
+/* Requests with a time of their own, such as polls and imports, say nothing about a node. */
+static bool is_timed(const struct client *client, const struct client_request *request)
+{
+    const struct request_kind *kind = request_kind_of(request->message.type);
+    if (!client->config.hedges || client->config.is_single_address || kind == NULL) {
+        return false;
+    }
+    if (request->waits || request->no_attempt_timeout || request->attempt_timeout_ms > 0) {
+        return false;
+    }
+    if (kind->class == REQUEST_CLASS_BULK || kind->type == MESSAGE_RECORDS_READ) {
+        return false;
+    }
+    return request->has_partition && request->node == CLIENT_NODE_ANY;
+}
+
+/* A write costs every replica a commit, and may call the backend, so it is repeated only if its
+ * node has stopped. Other writes are left out, because a late copy could undo a later call. */
+static bool is_worth_hedging(const struct client *client, const struct client_request *request,
+                             const struct connection *connection)
+{
+    switch (request->message.type) {
+    case MESSAGE_SEND:
+    case MESSAGE_MARK_READ:
+    case MESSAGE_MARK_DELIVERED:
+        return connection->is_stalled &&
+               client->now_ms - connection->stalled_since_ms >= HEDGE_STALL_MS;
+    case MESSAGE_SYNC:
+    case MESSAGE_TYPING:
+    case MESSAGE_REGISTER_READ: /* two rounds would contend with each other */
+        return false;
+    default:
+        return request_kind_of(request->message.type)->class == REQUEST_CLASS_READ;
+    }
+}
+
+uint64_t hedge_due_ms(const struct client *client, const struct client_request *request)
+{
+    const uint32_t late_ms = latency_late_ms(&client->latency);
+    if (late_ms == 0 || !is_timed(client, request)) {
+        return UINT64_MAX;
+    }
+    const uint64_t waited_ms = client->now_ms - request->asked_ms;
+    if (waited_ms < late_ms) {
+        return request->asked_ms + late_ms;
+    }
+    return client->now_ms + (waited_ms < HEDGE_LOOK_MAX_MS ? waited_ms : HEDGE_LOOK_MAX_MS);
+}
+
+struct connection *hedge_consider(struct client *client, const struct client_request *request)
+{
+    COLUMBA_ASSERT(is_timed(client, request));
+    struct connection *connection = connection_of(client, request->connection);
+    if (request->state != REQUEST_SENT) {
+        return NULL;
+    }
+    if (client->now_ms - connection->heard_ms >= latency_late_ms(&client->latency)) {
+        connection_mark_stalled(client, connection);
+    }
+    if (request->was_hedged || request->not_idempotent ||
+        !is_worth_hedging(client, request, connection)) {
+        return NULL;
+    }
+    struct connection *other = routing_pick_other(client, request, connection->node);
+    if (other == NULL) {
+        return NULL;
+    }
+    return latency_spend_hedge(&client->latency) ? other : NULL;
+}
+
+void hedge_record(struct client *client, const struct client_request *request,
+                  struct client_node *node, uint64_t asked_ms)
+{
+    COLUMBA_ASSERT(asked_ms <= client->now_ms);
+    if (is_timed(client, request)) {
+        latency_record(&client->latency, &node->latency, client->now_ms, client->now_ms - asked_ms);
+    }
+}
