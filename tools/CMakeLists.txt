@@ -4,7 +4,7 @@ add_subdirectory(convert)
 
 # The programs of the command line, on top of the shared library as any other program.
 columba_library(columba_tool
-    FOLDERS common dates import import/table
+    FOLDERS common dates import import/alignment import/table
     SOURCES ${CMAKE_CURRENT_BINARY_DIR}/locale_table.c
     LIBS libcolumba columba_base columba_popt PkgConfig::JANSSON PkgConfig::ZLIB PkgConfig::XXHASH
          PkgConfig::SQLITE ${CMAKE_DL_LIBS})
@@ -54,7 +54,7 @@ columba_unit_test(chat_formats LIBS columba_tool ${COLUMBA_FAULTY_CALLS} -Wl,--w
 columba_fuzz_target(chat_log LIBS columba_tool)
 columba_fuzz_target(timestamp LIBS columba_tool)
 columba_unit_test(date_text LIBS columba_tool PkgConfig::ICU)
-foreach(noun chat_csv chat_exports chat_members chat_parts)
+foreach(noun chat_csv chat_exports chat_inventory chat_members chat_parts)
     columba_unit_test(${noun} LIBS columba_tool
         SOURCES ${CMAKE_SOURCE_DIR}/tests/unit/support/leftovers.c)
 endforeach()

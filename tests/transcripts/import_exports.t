@@ -49,12 +49,14 @@ Archives, also through a pipe and in an ASCII locale. Other files in them are no
   1 messages in 1 conversations with 1 members; 0 bad lines, 0 conversations failed; nothing was written (--dry-run)
     Zo\xc3\xab (esc)
       can read: Joy
-  ! columba: chat.zip: 1 text files are not in the whatsapp format and were skipped, such as list.txt
+  ! columba: chat.zip: 1 text files are not in the whatsapp format and were skipped, such as export/list.txt
+  ! columba: chat.zip: 1 files belong to no imported message and were skipped, such as export/IMG-1.jpg
   $ cat chat.tgz | check -
   1 messages in 1 conversations with 1 members; 0 bad lines, 0 conversations failed; nothing was written (--dry-run)
     Zo\xc3\xab (esc)
       can read: Joy
-  ! columba: -: 1 text files are not in the whatsapp format and were skipped, such as list.txt
+  ! columba: -: 1 text files are not in the whatsapp format and were skipped, such as export/list.txt
+  ! columba: -: 1 files belong to no imported message and were skipped, such as export/IMG-1.jpg
   $ check Joy.txt.xz
   1 messages in 1 conversations with 1 members; 0 bad lines, 0 conversations failed; nothing was written (--dry-run)
     Joy

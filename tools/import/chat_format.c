@@ -2,6 +2,7 @@
 
 #include <stdlib.h>
 
+#include "tools/import/chat_inventory.h"
 #include "tools/import/chat_presence.h"
 #include "tools/import/input.h"
 
@@ -129,6 +130,23 @@ static enum format_id format_of_file(struct chat_reading *reading, const struct 
                : format_of_text(reading, head, is_guessed);
 }
 
+/* A file that cannot be read is in no format. It fails the reading later, if it is a log. */
+static bool is_in_format(struct chat_reading *reading, const struct input_file *file,
+                         const char *name)
+{
+    char head[HEAD_BYTES + 1];
+    char problem[BYTE_SOURCE_PROBLEM_BYTES];
+    const enum format_id id = format_named(name);
+    const ssize_t size = input_file_matches(file, formats[id].files)
+                             ? byte_source_head(file, head, HEAD_BYTES, problem)
+                             : -1;
+    if (size < 0) {
+        return false;
+    }
+    head[size] = '\0';
+    return format_of_text(reading, head, false) == id;
+}
+
 static bool is_json_table(struct chat_reading *reading)
 {
     const struct input *input = reading->input;
@@ -151,6 +169,7 @@ static enum format_id format_detect(struct chat_reading *reading)
     for (enum format_id id = WHATSAPP; input->is_collection && id >= SLACK; id--) {
         for (size_t i = 0; i < input->count; i++) {
             if (input_file_matches(&input->files[i], formats[id].landmark) &&
+                !chat_slack_is_upload(input, &input->files[i]) &&
                 (id == SLACK || format_of_file(reading, &input->files[i]) == id)) {
                 return id;
             }
@@ -169,16 +188,12 @@ static void files_select(struct chat_reading *reading, struct input *input, enum
     for (size_t i = 0; i < input->count; i++) {
         const struct input_file file = input->files[i];
         if (input_file_matches(&file, formats[id].files) &&
+            (id != SLACK || chat_slack_reads(input, &file)) &&
             (!formats[id].has_attachments || input_file_matches(&file, formats[id].landmark) ||
              format_of_file(reading, &input->files[i]) == id)) {
             input->files[i] = input->files[kept];
             input->files[kept++] = file;
         }
-    }
-    if (kept > 0 && kept < input->count) {
-        chat_reading_note(
-            reading, "%zu text files are not in the %s format and were skipped, such as %s",
-            input->count - kept, formats[id].name, input_file_name(&input->files[kept]));
     }
     while (input->count > kept) {
         free((void *)input->files[--input->count].path);
@@ -199,44 +214,14 @@ static void json_keys_report(struct chat_reading *reading)
     chat_json_table_advise(reading, head);
 }
 
-static bool input_read(struct chat_reading *reading, struct input *input)
+static bool files_read(struct chat_reading *reading, enum format_id id)
 {
-    const char *name = reading->options->format;
-    enum format_id id = name ? format_named(name) : format_detect(reading);
-    if (name && id == JSONL && is_json_table(reading)) {
-        id = JSON_TABLE;
-    }
-    if (input->skipped_others > 0 && id != UNKNOWN && !formats[id].has_attachments) {
-        chat_reading_note(reading,
-                          "%zu files are not named like chat logs and were skipped, such as %s",
-                          input->skipped_others, input->skipped_name);
-    }
-    if (input->skipped_archives > 0) {
-        chat_reading_note(
-            reading, "%zu archives inside it were skipped: import each one that holds messages",
-            input->skipped_archives);
-    }
-    if (id != UNKNOWN && input->is_collection) {
-        files_select(reading, input, id);
-    }
-    if (id == UNKNOWN || input->count == 0 || reading->log->has_failed) {
-        return chat_reading_fail(reading,
-                                 "found no %s log here; export Telegram as JSON, and save a "
-                                 "spreadsheet as CSV",
-                                 name ? name : "chat");
-    }
-    reading->log->format = formats[id].name;
-    reading->log->unit = formats[id].unit;
-    if (formats[id].has_attachments) {
-        reading->log->files = input->members;
-        input->members = NULL;
-    }
     if (formats[id].reads_all_files) {
         return formats[id].read(reading);
     }
     bool is_read = true;
-    for (size_t i = 0; is_read && i < input->count; i++) {
-        reading->file = &input->files[i];
+    for (size_t i = 0; is_read && i < reading->input->count; i++) {
+        reading->file = &reading->input->files[i];
         is_read = formats[id].read(reading);
     }
     if (is_read && id == JSONL && reading->log->total_messages == 0 &&
@@ -244,6 +229,50 @@ static bool input_read(struct chat_reading *reading, struct input *input)
         json_keys_report(reading);
     }
     return is_read;
+}
+
+static void unused_files_report(struct chat_reading *reading)
+{
+    reading->file = NULL;
+    if (reading->input->is_collection) {
+        chat_unused_files_report(reading);
+    }
+}
+
+static bool input_read(struct chat_reading *reading, struct input *input)
+{
+    const char *name = reading->options->format;
+    if (input->is_collection && (!name || formats[format_named(name)].has_attachments) &&
+        !chat_attachments_exclude(reading, input, is_in_format)) {
+        return false;
+    }
+    enum format_id id = name ? format_named(name) : format_detect(reading);
+    if (name && id == JSONL && is_json_table(reading)) {
+        id = JSON_TABLE;
+    }
+    if (id != UNKNOWN && input->is_collection) {
+        files_select(reading, input, id);
+    }
+    if (id == UNKNOWN || input->count == 0 || reading->log->has_failed) {
+        unused_files_report(reading);
+        return chat_reading_fail(reading,
+                                 "found no %s log here; export Telegram as JSON, and save a "
+                                 "spreadsheet as CSV",
+                                 name ? name : "chat");
+    }
+    reading->log->format = formats[id].name;
+    reading->log->unit = formats[id].unit;
+    reading->log->has_several_files = input->count > 1;
+    reading->log->is_named_by_option = reading->options->conversation != NULL;
+    if (formats[id].has_attachments && input->listing && input->listing->is_archive &&
+        input->settings.media_max_bytes > 0) {
+        reading->log->files = input->listing;
+    }
+    if (!files_read(reading, id)) {
+        return false;
+    }
+    unused_files_report(reading);
+    return true;
 }
 
 bool chat_format_read(struct chat_reading *reading)
@@ -264,6 +293,9 @@ bool chat_format_read(struct chat_reading *reading)
     reading->presence = reading->claims = NULL;
     reading->input = NULL;
     reading->file = NULL;
+    if (input.listing == reading->log->files) {
+        input.listing = NULL; /* the log has taken it over */
+    }
     input_close(&input);
     return is_read && !reading->log->has_failed;
 }

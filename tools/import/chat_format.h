@@ -14,6 +14,7 @@
 #define COLUMBA_CLIENT_TOOLS_CHAT_FORMAT_H
 
 #include "tools/import/chat_reading.h"
+#include "tools/import/input.h"
 
 bool chat_format_exists(const char *name);
 /* Reads options->path to its end. False: it cannot be read, or no memory (said). */
@@ -28,6 +29,15 @@ bool chat_irc_read(struct chat_reading *reading);
 bool chat_csv_read(struct chat_reading *reading);
 bool chat_json_table_read(struct chat_reading *reading);
 bool chat_slack_read(struct chat_reading *reading);
+
+/* Calls `visit` for each file of the export that a line of reading->file names. */
+bool chat_whatsapp_files_visit(struct chat_reading *reading,
+                               void (*visit)(void *user, struct export_file *file), void *user);
+
+/* Whether the file lies where tools that download a Slack export's files put them. */
+bool chat_slack_is_upload(const struct input *input, const struct input_file *file);
+/* Whether it is one of Slack's lists, or a day's messages. */
+bool chat_slack_reads(const struct input *input, const struct input_file *file);
 
 /* Whether a line near the start of a file shows the format. */
 bool chat_csv_recognises(const char *line);

@@ -150,14 +150,50 @@ static bool is_repeated(const struct chat_message *messages, size_t count,
     return false;
 }
 
+static bool is_same_line(const struct chat_message *a, const struct chat_message *b)
+{
+    if (a->sender != b->sender || a->hash != b->hash || a->has_own_id || b->has_own_id) {
+        return false;
+    }
+    if (a->source_id && b->source_id && (a->may_be_uploaded || b->may_be_uploaded)) {
+        return strcmp(a->source_id, b->source_id) == 0;
+    }
+    return chat_message_has_text(a, XXH3_64bits(b->text, b->text_bytes)) &&
+           strcmp(a->source_id ? a->source_id : "", b->source_id ? b->source_id : "") == 0 &&
+           (a->may_be_medium ||
+            strcmp(a->media_url ? a->media_url : "", b->media_url ? b->media_url : "") == 0);
+}
+
+/* Two overlapping exports may lie in one folder. A line stands for one of each other file. */
+static bool overlap_merge(struct chat_message *messages, size_t count,
+                          const struct chat_message *line)
+{
+    for (size_t back = 1; back <= count && back <= REPEAT_DISTANCE_MAX &&
+                          messages[count - back].ts_ms == line->ts_ms;
+         back++) {
+        struct chat_message *earlier = &messages[count - back];
+        if (earlier->log_number != line->log_number && is_same_line(earlier, line)) {
+            if (line->file != 0 || earlier->file == 0) {
+                *earlier = *line;
+            }
+            earlier->log_number = line->log_number;
+            return true;
+        }
+    }
+    return false;
+}
+
 /* An export tool that retries a token range writes its rows twice. */
 static void drop_repeated_rows(struct chat_reading *reading, struct chat_conversation *conversation)
 {
     struct chat_message *messages = conversation->messages;
     size_t count = 0;
     for (size_t i = 0; i < conversation->message_count; i++) {
-        if (is_repeated(messages, count, &messages[i])) {
+        if (reading->log->is_table && is_repeated(messages, count, &messages[i])) {
             chat_reading_leave_out(reading, messages[i].line, "a repeated row");
+        } else if (!reading->log->is_table && overlap_merge(messages, count, &messages[i])) {
+            chat_reading_leave_out(reading, messages[i].line,
+                                   "a message that another file has too");
         } else {
             messages[count++] = messages[i];
         }
@@ -183,6 +219,24 @@ uint64_t chat_id_bits(const struct columba_id *id)
     return (uint64_t)(bytes[6] & 0x0fu) << 38 | (uint64_t)bytes[7] << 30 |
            (uint64_t)(bytes[8] & 0x3fu) << 24 | (uint64_t)bytes[9] << 16 |
            (uint64_t)bytes[10] << 8 | bytes[11];
+}
+
+uint32_t chat_id_hash(const struct columba_id *id)
+{
+    return (uint32_t)chat_id_bits(id) & ((1u << CHAT_HASH_BITS) - 1);
+}
+
+uint32_t chat_hash(struct slice what, const char *sender)
+{
+    return (uint32_t)(XXH3_64bits_withSeed(what.size > 0 ? what.data : (const uint8_t *)"",
+                                           what.size, XXH3_64bits(sender, strlen(sender))) >>
+                      (64u - CHAT_HASH_BITS));
+}
+
+bool chat_message_has_text(const struct chat_message *message, uint64_t text_hash)
+{
+    return text_hash == XXH3_64bits(message->text, message->text_bytes) ||
+           text_hash == message->legacy_text_hash || text_hash == message->other_text_hash;
 }
 
 void chat_message_make_id(struct chat_message *message)
@@ -373,6 +427,7 @@ static void settings_add(struct chat_settings *settings, const struct chat_setti
     settings->kind = said->kind ? said->kind : settings->kind;
     settings->history = said->history ? said->history : settings->history;
     settings->title = said->title ? said->title : settings->title;
+    settings->former_name = said->former_name ? said->former_name : settings->former_name;
     settings->is_name_guessed |= said->is_name_guessed;
 }
 
@@ -398,6 +453,8 @@ bool chat_drafts_assemble(struct chat_reading *reading)
                                log->conversations[i].unordered_line);
         if (log->is_table) {
             rows_order_by_id(&log->conversations[i]);
+        }
+        if (log->is_table || log->has_several_files) {
             drop_repeated_rows(reading, &log->conversations[i]);
         }
         if (!number_messages(reading, &log->conversations[i])) {
@@ -412,6 +469,25 @@ bool chat_url_is_of_upload(const char *url)
 {
     struct columba_attachment about;
     return columba_attachment_of(url, &about) == COLUMBA_ERROR_OK;
+}
+
+static bool has_mentions(const struct columba_envelope *envelope)
+{
+    return envelope->mention_count > 0 || envelope->mentions_everybody;
+}
+
+static const char *medium_difference(const struct chat_message *expected,
+                                     const struct columba_message *got)
+{
+    const bool lacks_url = expected->may_lack_url && !got->media_url[0];
+    if (got->type != expected->type && !(lacks_url && got->type == COLUMBA_TYPE_TEXT)) {
+        return "another type";
+    }
+    if (strcmp(got->media_url, expected->media_url ? expected->media_url : "") != 0 && !lacks_url &&
+        !(expected->may_be_uploaded && chat_url_is_of_upload(got->media_url))) {
+        return "another media URL";
+    }
+    return NULL;
 }
 
 const char *chat_message_difference(const struct chat_message *expected,
@@ -429,28 +505,25 @@ const char *chat_message_difference(const struct chat_message *expected,
     if (got->created_at_ms != expected->ts_ms) {
         return "another time";
     }
-    if (!slice_equal(slice_of(got->body, got->body_bytes),
-                     slice_of(expected->text, expected->text_bytes)) &&
-        XXH3_64bits(got->body, got->body_bytes) != expected->legacy_text_hash) {
+    const uint64_t text_hash = XXH3_64bits(got->body, got->body_bytes);
+    if (!chat_message_has_text(expected, text_hash)) {
         return "another text";
     }
-    if (got->type != expected->type) {
-        return "another type";
-    }
-    if (strcmp(got->media_url, expected->media_url ? expected->media_url : "") != 0 &&
-        (got->media_url[0] || !expected->may_lack_url) &&
-        !(expected->may_be_uploaded && chat_url_is_of_upload(got->media_url))) {
-        return "another media URL";
+    /* With the other text, only one of the two imports had the file. */
+    const char *medium =
+        text_hash == expected->other_text_hash ? NULL : medium_difference(expected, got);
+    if (medium) {
+        return medium;
     }
     struct columba_envelope envelope =
         expected->envelope ? *expected->envelope : (struct columba_envelope){0};
     if (expected->lacks_parent) { /* a longer file may have had it */
         envelope.reply_to = got->envelope->reply_to;
     }
-    if (expected->may_lack_mentions && got->envelope->mention_count == 0 &&
-        !got->envelope->mentions_everybody) {
-        envelope.mention_count = 0;
-        envelope.mentions_everybody = false;
+    if (expected->may_lack_mentions && (!has_mentions(got->envelope) || !has_mentions(&envelope))) {
+        envelope.mentions = got->envelope->mentions;
+        envelope.mention_count = got->envelope->mention_count;
+        envelope.mentions_everybody = got->envelope->mentions_everybody;
     }
     if (!envelope_is_same(got->envelope, &envelope)) {
         return "another reply, mention, lifetime or medium";

@@ -32,6 +32,7 @@
 #include <jansson.h>
 
 #include "base/arena.h"
+#include "base/slice.h"
 #include "tools/dates/date_order.h"
 #include "tools/import/byte_source.h"
 #include "tools/import/export_files.h"
@@ -55,6 +56,7 @@ struct chat_message {
     uint64_t ts_ms;
     uint64_t line;
     uint64_t legacy_text_hash; /* of the entry's legacy_text; 0: it has none */
+    uint64_t other_text_hash;  /* with or without WhatsApp's marker, as `text` is not; 0: none */
     struct columba_id id;
     uint32_t text_bytes;
     uint32_t sender_number;
@@ -63,6 +65,7 @@ struct chat_message {
     uint32_t place;       /* among those of its time */
     uint32_t retention_s; /* of the conversation that it was exported from; 0: none */
     uint32_t file;        /* in the log's `files`, counted from 1; 0: it brings none along */
+    uint32_t log_number;  /* of the input's file that it is from */
     uint8_t type;
     bool has_own_id;         /* Columba's: it stays */
     bool has_foreign_id;     /* its hash is of that, not of its text */
@@ -72,9 +75,12 @@ struct chat_message {
     bool lacks_upload;       /* it has a `file`, but is stored with only the name of that */
     bool has_stored_columns; /* chat_columns.h */
     bool is_ciphertext;      /* the source system encrypted it */
-    bool may_lack_url;       /* where 0.2.0 stored it, which counts as equal */
+    bool may_lack_url;       /* stored without it, also as text, which counts as equal */
     bool may_be_uploaded;    /* the URL of a stored file counts as equal to its media URL */
-    bool may_lack_mentions;  /* where 0.3.0 stored it, which counts as equal */
+    bool may_lack_mentions;  /* here or where it is stored, which counts as equal */
+    bool may_be_medium;      /* WhatsApp: another export may have another text for it */
+    bool is_paired;          /* with a stored medium, by sender and time alone */
+    bool is_renamed;         /* its sender is the stored one, not the export's */
     bool lacks_parent;       /* source_reply_to is not in the file */
 };
 
@@ -92,7 +98,8 @@ struct chat_settings {
     enum columba_kind kind;
     enum columba_history_from history;
     const char *title;
-    bool is_name_guessed; /* another chat can have it too */
+    const char *former_name; /* that earlier releases give it */
+    bool is_name_guessed;    /* another chat can have it too */
 };
 
 struct chat_conversation {
@@ -128,11 +135,16 @@ struct chat_log {
     const char *unit;        /* what lines are here: "line", "message" */
     uint64_t total_messages; /* including duplicates */
     uint64_t bad_lines;
+    uint64_t unused_files;
+    bool has_several_files;
+    bool is_named_by_option;
     bool is_table; /* its rows have no order, and their ids are kept as columns */
     bool has_replies;
     bool has_failed;
     struct export_files *files;     /* may be NULL */
     json_t *profiles;               /* user: {"display_name", "avatar"}; may be NULL */
+    json_t *users;                  /* Telegram's, id: name; may be NULL */
+    json_t *renames;                /* what is known of names that are stored otherwise */
     struct chat_parts *parts;       /* NULL: it is all in memory */
     struct disk_table *earlier_ids; /* of this conversation's earlier parts; may be NULL */
 };
@@ -207,6 +219,11 @@ void chat_log_clear(struct chat_log *log);
 uint32_t chat_place_step(size_t count);
 /* The place and hash in an id. */
 uint64_t chat_id_bits(const struct columba_id *id);
+uint32_t chat_id_hash(const struct columba_id *id);
+/* The hash for an id. `what`: the message's id in the source system, or else its text. */
+uint32_t chat_hash(struct slice what, const char *sender);
+/* Whether a text with this XXH3 hash is the message's, in any form that an import stores. */
+bool chat_message_has_text(const struct chat_message *message, uint64_t text_hash);
 /* Gives a message the id of its time and place. */
 void chat_message_make_id(struct chat_message *message);
 /* Messages in the order of ids, after places have changed. */

@@ -44,7 +44,8 @@ static const char *typed_name_problem(struct chat_reading *reading, const char *
     }
     if (reading->checked_file != reading->file) {
         reading->checked_file = reading->file;
-        reading->shares_folder = shares_folder(reading);
+        reading->shares_folder =
+            shares_folder(reading) || input_entry(reading->input, reading->file)->shares_folder;
     }
     if (reading->shares_folder) {
         return "a file in a folder of several chats (give each its own)";
@@ -81,7 +82,8 @@ static enum export_search file_search(struct chat_reading *reading, const char *
         return EXPORT_MISSING;
     }
     /* A log can hold chats that this one's members must not read. */
-    if (name[0] == '/' ||
+    const struct export_file *listed = input_find_beside(input, reading->file, name);
+    if (name[0] == '/' || (listed != NULL && listed->is_whatsapp_log) ||
         bsearch(path, input->files, input->count, sizeof(input->files[0]), path_compare) != NULL) {
         return EXPORT_OUTSIDE;
     }
@@ -118,11 +120,23 @@ static const char *file_take(struct chat_reading *reading, struct chat_message *
     return NULL;
 }
 
+void chat_media_account(const struct chat_reading *reading, const char *path)
+{
+    struct export_file *listed = input_find_beside(reading->input, reading->file, path);
+    if (listed != NULL) {
+        listed->is_used = true;
+    }
+}
+
 bool chat_media_find(struct chat_reading *reading, enum chat_media media,
                      struct chat_message *message)
 {
     const char *problem = NULL;
-    message->may_be_uploaded = media == CHAT_MEDIA_PATH || media == CHAT_MEDIA_TYPED_NAME;
+    const bool is_named = media == CHAT_MEDIA_PATH || media == CHAT_MEDIA_TYPED_NAME;
+    message->may_be_uploaded = is_named || media == CHAT_MEDIA_OMITTED;
+    if (is_named && message->media_url != NULL) {
+        chat_media_account(reading, message->media_url);
+    }
     if (media == CHAT_MEDIA_URL || reading->options->files == CHAT_FILES_IGNORED) {
         return true;
     }

@@ -9,6 +9,8 @@
 
 #include "tools/import/chat_reading.h"
 
+/* Notes that a message names this file, so that it is not reported as unused too. */
+void chat_media_account(const struct chat_reading *reading, const char *path);
 /* Sets message->file from its media_url. False: no memory (reported). */
 bool chat_media_find(struct chat_reading *reading, enum chat_media media,
                      struct chat_message *message);

@@ -218,6 +218,48 @@ int chat_names_find_similar(const struct name_index *names, const char *out_pair
     return result;
 }
 
+void chat_mentions_add_id(struct chat_mentions *mentions, const struct columba_id *id)
+{
+    size_t at = 0;
+    while (at < mentions->count && memcmp(&mentions->users[at], id, sizeof(*id)) < 0) {
+        at++;
+    }
+    if (at < mentions->count && memcmp(&mentions->users[at], id, sizeof(*id)) == 0) {
+        return;
+    }
+    if (mentions->count == COLUMBA_MENTIONS_MAX) {
+        mentions->has_too_many = true;
+        return;
+    }
+    memmove(&mentions->users[at + 1], &mentions->users[at], (mentions->count - at) * sizeof(*id));
+    mentions->users[at] = *id;
+    mentions->count++;
+}
+
+void chat_mentions_add(struct chat_mentions *mentions, const char *name)
+{
+    char user[COLUMBA_NAME_MAX_BYTES + 1];
+    if (mentions && chat_name_normalize(name, user)) {
+        const struct columba_id id = columba_user_id(user);
+        chat_mentions_add_id(mentions, &id);
+    }
+}
+
+void chat_mentions_attach(struct chat_reading *reading, const struct chat_mentions *mentions,
+                          struct columba_envelope *envelope, struct chat_entry *entry)
+{
+    if (mentions->has_too_many) {
+        chat_reading_leave_out(reading, entry->line, "a mention after a message's first 64");
+    }
+    if (mentions->count > 0 || mentions->has_everybody) {
+        *envelope = (struct columba_envelope){.mentions = mentions->users,
+                                              .mention_count = mentions->count,
+                                              .mentions_everybody = mentions->has_everybody};
+        entry->envelope = envelope;
+        entry->may_lack_mentions = true;
+    }
+}
+
 struct file_kind {
     const char *ending;
     uint8_t type;

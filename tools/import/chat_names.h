@@ -33,6 +33,21 @@ bool chat_conversation_name(struct chat_reading *reading, char *out_name);
 /* Finds two names that differ only in letter case, width, or spaces and periods around them. 1:
  * found; 0: there are none; -1: no memory. */
 int chat_names_find_similar(const struct name_index *names, const char *out_pair[2]);
+
+struct chat_mentions {
+    struct columba_id users[COLUMBA_MENTIONS_MAX]; /* ascending */
+    size_t count;
+    bool has_everybody;
+    bool has_too_many;
+};
+
+/* Ignores what is no user's name. `mentions` may be NULL. */
+void chat_mentions_add(struct chat_mentions *mentions, const char *name);
+void chat_mentions_add_id(struct chat_mentions *mentions, const struct columba_id *id);
+/* Gives the entry these mentions, if there are any. Both must outlive it. */
+void chat_mentions_attach(struct chat_reading *reading, const struct chat_mentions *mentions,
+                          struct columba_envelope *envelope, struct chat_entry *entry);
+
 /* The kind of a file by the ending of its name. */
 uint8_t chat_type_of_file(const char *name);
 /* The same as a media type, such as "image/png". */

@@ -236,7 +236,7 @@ static void reading_clear(struct chat_reading *reading)
 
 bool chat_log_read(struct chat_log *log, const struct chat_log_options *options)
 {
-    *log = (struct chat_log){.unit = "line"};
+    *log = (struct chat_log){.unit = "line", .renames = json_object()};
     struct chat_reading reading = {.log = log, .options = options};
     chat_drafts_reset(&reading);
     bool is_read = chat_format_read(&reading);
@@ -283,5 +283,7 @@ void chat_log_clear(struct chat_log *log)
     log_free(log);
     export_files_destroy(log->files);
     json_decref(log->profiles);
+    json_decref(log->users);
+    json_decref(log->renames);
     *log = (struct chat_log){0};
 }

@@ -13,6 +13,7 @@
 #include "tools/common/progress.h"
 #include "tools/import/chat_media.h"
 #include "tools/import/chat_spool.h"
+#include "tools/import/input.h"
 
 static const char *const type_names[] = {
     [COLUMBA_TYPE_TEXT] = "text",     [COLUMBA_TYPE_IMAGE] = "image",
@@ -156,11 +157,7 @@ static bool own_id(struct slice id, const char *sender, struct columba_id *out_i
 
 static uint32_t hash_of(const struct chat_entry *entry, struct slice text, const char *name)
 {
-    XXH64_hash_t sender = XXH3_64bits(name, strlen(name));
-    struct slice what = entry->id.size > 0 ? entry->id : text;
-    return (uint32_t)(XXH3_64bits_withSeed(what.size > 0 ? what.data : (const uint8_t *)"",
-                                           what.size, sender) >>
-                      (64u - CHAT_HASH_BITS));
+    return chat_hash(entry->id.size > 0 ? entry->id : text, name);
 }
 
 bool chat_reading_decode(struct chat_reading *reading, uint64_t line, struct slice *text,
@@ -209,8 +206,15 @@ static bool entry_add(struct chat_reading *reading, const char *conversation,
     char id[COLUMBA_NAME_MAX_BYTES + 1];
     char parent[sizeof(id)];
     char type[sizeof(id)];
-    message.text = (const char *)entry->text.data;
-    message.text_bytes = (uint32_t)entry->text.size;
+    const struct slice text = entry->stores_caption ? entry->caption : entry->text;
+    message.text = (const char *)text.data;
+    message.text_bytes = (uint32_t)text.size;
+    if (entry->caption.data) {
+        const struct slice other = entry->stores_caption ? entry->text : entry->caption;
+        message.other_text_hash = XXH3_64bits(other.data, other.size);
+    }
+    message.log_number = reading->file ? (uint32_t)(reading->file - reading->input->files) : 0;
+    message.may_be_medium = entry->may_be_medium;
     message.media_url = terminated(entry->media_url, url, sizeof(url));
     message.source_id = terminated(entry->id, id, sizeof(id));
     message.source_reply_to = terminated(entry->reply_to, parent, sizeof(parent));
@@ -359,10 +363,11 @@ bool chat_reading_created(struct chat_reading *reading, struct slice conversatio
 {
     char name[COLUMBA_NAME_MAX_BYTES + 1];
     char title[COLUMBA_NAME_MAX_BYTES + 1];
-    struct chat_draft_created draft = {
-        .created_at_ms = heading->created_at_ms,
-        .members_are_all = heading->members_are_all,
-        .settings = {.kind = heading->kind, .history = heading->history}};
+    struct chat_draft_created draft = {.created_at_ms = heading->created_at_ms,
+                                       .members_are_all = heading->members_are_all,
+                                       .settings = {.kind = heading->kind,
+                                                    .history = heading->history,
+                                                    .former_name = heading->former_name}};
     if (!take_name(reading, line, "conversation", conversation, name)) {
         return true;
     }

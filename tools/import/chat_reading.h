@@ -32,6 +32,7 @@ struct chat_entry {
     struct slice sender;
     struct slice text;
     struct slice legacy_text; /* as 0.1.0 stores it, which counts as equal; data NULL: `text` */
+    struct slice caption;     /* `text` without what may be WhatsApp's marker; data NULL: none */
     struct slice media_url;   /* size 0: none */
     struct slice id;          /* what it was called where it comes from; size 0: nothing */
     struct slice reply_to;    /* the `id` of the message that it answers; size 0: none */
@@ -41,7 +42,9 @@ struct chat_entry {
     uint8_t type; /* 0: text */
     enum chat_media media;
     bool is_ciphertext;
-    bool may_lack_url; /* these two as in struct chat_message */
+    bool stores_caption; /* in place of `text`, which still makes the id */
+    bool may_be_medium;  /* these three as in struct chat_message */
+    bool may_lack_url;
     bool may_lack_mentions;
     bool may_be_seconds; /* ts_ms is a number that somebody's script wrote */
     uint32_t retention_s;
@@ -55,6 +58,7 @@ struct chat_heading {
     enum columba_kind kind;
     enum columba_history_from history;
     struct slice title;
+    const char *former_name; /* as in struct chat_settings */
 };
 
 /* Things of one kind that are left out are told once, with their number. */

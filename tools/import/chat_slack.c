@@ -39,6 +39,7 @@ struct slack {
     struct chat_reading *reading;
     json_t *names;    /* id: name, of users and channels */
     json_t *channels; /* path of the folder: conversation */
+    json_t *by_id;    /* those paths that have the id of a channel with a name */
     json_t *listed;   /* conversations that have a list of members */
     bool has_guests;  /* senders from another workspace */
     bool has_details; /* of users, which profiles do not get */
@@ -189,6 +190,13 @@ static bool name_channel(struct slack *slack, json_t *channel)
         name_of_members(slack, members, slack->conversation);
     }
     json_object_set_new_nocheck(slack->channels, folder, json_string(slack->conversation));
+    /* Some exports name a channel's folder by its id. */
+    snprintf(folder, sizeof(folder), "%.*s%s", folder_bytes(slack), slack->reading->file->path,
+             text_of(channel, "id"));
+    if (name[0] && text_of(channel, "id")[0] && !json_object_get(slack->channels, folder)) {
+        json_object_set_new_nocheck(slack->channels, folder, json_string(slack->conversation));
+        json_object_set_new_nocheck(slack->by_id, folder, json_true());
+    }
     return take_name(slack, channel);
 }
 
@@ -213,8 +221,13 @@ static bool take_members(struct slack *slack, json_t *channel)
         if (json_object_set_new_nocheck(slack->listed, slack->conversation, json_true()) != 0) {
             return chat_reading_fail(slack->reading, "out of memory");
         }
-        is_good = chat_reading_created(slack->reading, slice_of_text(slack->conversation),
-                                       &(struct chat_heading){.members_are_all = true}, 0);
+        /* By their number, two members would make it a direct conversation. */
+        const bool is_small = text_of(channel, "name")[0] && json_array_size(members) <= 2;
+        const struct chat_heading heading = {.members_are_all = true,
+                                             .kind = is_small ? COLUMBA_KIND_GROUP
+                                                              : COLUMBA_KIND_BY_MEMBERS};
+        is_good =
+            chat_reading_created(slack->reading, slice_of_text(slack->conversation), &heading, 0);
     }
     json_array_foreach(members, i, member)
     {
@@ -326,7 +339,9 @@ static void take_file(struct slack *slack, const json_t *message, struct chat_en
     url = url[0] ? url : text_of(file, "permalink");
     entry->media_url = slice_of_text(url);
     entry->media = url[0] ? CHAT_MEDIA_LINK : CHAT_MEDIA_OMITTED;
-    if (url[0] && entry->type == COLUMBA_TYPE_TEXT) {
+    /* A file that was deleted, or that the workspace's plan hides, has only an id and a mode. */
+    entry->may_lack_url = !url[0];
+    if ((url[0] || text_of(file, "mode")[0]) && entry->type == COLUMBA_TYPE_TEXT) {
         entry->type = chat_type_of_file(text_of(file, "name"));
     }
     for (size_t i = 1; i < json_array_size(files); i++) {
@@ -351,7 +366,7 @@ static bool take_message(struct slack *slack, json_t *message)
         chat_reading_leave_out(reading, entry.line, "the record of an edit or a deletion");
         return true;
     }
-    struct slack_mentions mentions = {.count = 0};
+    struct chat_mentions mentions = {.count = 0};
     /* "@ann has joined the channel" mentions nobody. */
     char *text = slack_text_create(slack->names, message, false,
                                    entry.type == COLUMBA_TYPE_SYSTEM ? NULL : &mentions);
@@ -366,14 +381,8 @@ static bool take_message(struct slack *slack, json_t *message)
     if (json_object_get(message, "reactions")) {
         chat_reading_leave_out(reading, entry.line, "\"reactions\"");
     }
-    if (mentions.has_too_many) {
-        chat_reading_leave_out(reading, entry.line, "a mention after a message's first 64");
-    }
-    const struct columba_envelope envelope = {.mentions = mentions.users,
-                                              .mention_count = mentions.count,
-                                              .mentions_everybody = mentions.has_everybody};
-    entry.envelope = mentions.count > 0 || mentions.has_everybody ? &envelope : NULL;
-    entry.may_lack_mentions = entry.envelope != NULL;
+    struct columba_envelope envelope;
+    chat_mentions_attach(reading, &mentions, &envelope, &entry);
     entry.conversation = slice_of_text(slack->conversation);
     entry.sender = slice_of_text(sender);
     entry.text = slice_of_text(text);
@@ -391,8 +400,8 @@ static bool take_message(struct slack *slack, json_t *message)
 /* ---- folders -----------------------------------------------------------------------------------
  */
 
-/* Sets slack->conversation for the current file. */
-static void name_day(struct slack *slack)
+/* Sets slack->conversation for the current file. False: no memory. */
+static bool name_day(struct slack *slack)
 {
     char folder[PATH_MAX];
     snprintf(folder, sizeof(folder), "%.*s", folder_bytes(slack) - 1, slack->reading->file->path);
@@ -402,6 +411,15 @@ static void name_day(struct slack *slack)
     } else {
         name_of_folder(slack, folder, slack->conversation);
     }
+    if (!json_object_get(slack->by_id, folder)) {
+        return true;
+    }
+    /* 0.4.0 makes a conversation of such a folder. */
+    char former[NAME_BYTES];
+    json_object_del(slack->by_id, folder);
+    name_of_folder(slack, folder, former);
+    return chat_reading_created(slack->reading, slice_of_text(slack->conversation),
+                                &(struct chat_heading){.former_name = former}, 0);
 }
 
 static bool take_files(struct slack *slack, const char *pattern,
@@ -412,30 +430,22 @@ static bool take_files(struct slack *slack, const char *pattern,
     for (size_t i = 0; goes_on && i < reading->input->count; i++) {
         reading->file = &reading->input->files[i];
         if (input_file_matches(reading->file, pattern)) {
-            name_day(slack);
-            goes_on = take_list(slack, take);
+            goes_on = name_day(slack) && take_list(slack, take);
         }
     }
     reading->file = NULL;
     return goes_on;
 }
 
-static void tell_other_files(struct chat_reading *reading)
+bool chat_slack_is_upload(const struct input *input, const struct input_file *file)
 {
-    const struct input_file *example = NULL;
-    size_t count = 0;
-    for (size_t i = 0; i < reading->input->count; i++) {
-        if (!input_file_matches(&reading->input->files[i],
-                                "@(" USER_LISTS "|" CHANNEL_LISTS "|" DAYS ")")) {
-            example = &reading->input->files[i];
-            count++;
-        }
-    }
-    if (example) {
-        chat_reading_note(reading,
-                          "%zu files that are not a day's messages were skipped, such as %s", count,
-                          input_file_name(example));
-    }
+    return fnmatch("?(*/)__uploads/*", input_relative_path(input, file->path), FNM_EXTMATCH) == 0;
+}
+
+bool chat_slack_reads(const struct input *input, const struct input_file *file)
+{
+    return input_file_matches(file, "@(" USER_LISTS "|" CHANNEL_LISTS "|" DAYS ")") &&
+           !chat_slack_is_upload(input, file);
 }
 
 bool chat_slack_read(struct chat_reading *reading)
@@ -443,10 +453,10 @@ bool chat_slack_read(struct chat_reading *reading)
     struct slack slack = {.reading = reading,
                           .names = json_object(),
                           .channels = json_object(),
+                          .by_id = json_object(),
                           .listed = json_object()};
     bool is_read;
     if (reading->input->is_collection) {
-        tell_other_files(reading);
         is_read =
             take_files(&slack, USER_LISTS, take_user) &&
             take_files(&slack, CHANNEL_LISTS, take_members) &&
@@ -465,6 +475,7 @@ bool chat_slack_read(struct chat_reading *reading)
     }
     json_decref(slack.names);
     json_decref(slack.channels);
+    json_decref(slack.by_id);
     json_decref(slack.listed);
     return is_read;
 }

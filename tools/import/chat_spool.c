@@ -94,6 +94,7 @@ void chat_record_decode(struct slice bytes, struct chat_record *out_record)
     } else {
         get_struct(&reader, &out_record->created);
         out_record->created.settings.title = get(&reader);
+        out_record->created.settings.former_name = get(&reader);
     }
     COLUMBA_ASSERT(reader_is_done(&reader));
 }
@@ -143,6 +144,7 @@ static void drafts_write(struct chat_spool *spool, const struct chat_reading *re
         record_begin(spool, RECORD_CREATED, NULL);
         put(&spool->record, created, sizeof(*created));
         put_text(&spool->record, created->settings.title);
+        put_text(&spool->record, created->settings.former_name);
         record_end(spool, conversations[created->conversation]);
     }
 }

@@ -11,12 +11,15 @@
  * Service messages are of type system, their text is the action with its title or members.
  * Older exports tell local times only.
  */
+#include <fnmatch.h>
 #include <inttypes.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
+#include "base/name.h"
 #include "tools/import/chat_format.h"
+#include "tools/import/chat_media.h"
 #include "tools/import/chat_names.h"
 #include "tools/import/chat_presence.h"
 #include "tools/import/json_walk.h"
@@ -35,6 +38,9 @@ struct telegram {
     char *text;      /* of one message, put together */
     size_t text_bytes;
     json_t *senders; /* of this chat, by the name without id: {name with id: true} */
+    char other_field[CHAT_LEFT_OUT_BYTES]; /* how fields without a note of their own are reported */
+    bool is_survey;                        /* it only collects the users' names */
+    bool is_surveyed;
 };
 
 /* "Ann (user7)", or the one of the two that there is. */
@@ -174,30 +180,173 @@ static uint8_t media_type(const json_t *message, const char **out_file)
     return strcmp(kind, "sticker") == 0 ? COLUMBA_TYPE_IMAGE : chat_type_of_file(*out_file);
 }
 
+static bool is_among(const char *key, const char *const *keys)
+{
+    while (*keys && strcmp(*keys, key) != 0) {
+        keys++;
+    }
+    return *keys != NULL;
+}
+
 static void tell_left_out(struct telegram *telegram, const json_t *message)
 {
-    static const char *const kinds[] = {
-        "reactions",           "poll",           "location_information",
-        "contact_information", "forwarded_from", "reply_to_peer_id",
-        "inline_bot_buttons"};
-    for (size_t i = 0; i < sizeof(kinds) / sizeof(kinds[0]); i++) {
-        if (json_object_get(message, kinds[i])) {
-            char what[CHAT_LEFT_OUT_BYTES];
-            snprintf(what, sizeof(what), "\"%s\"", kinds[i]);
+    /* These are stored, or describe the text or the file that is. */
+    static const char *const used[] = {"id",
+                                       "type",
+                                       "date",
+                                       "date_unixtime",
+                                       "from",
+                                       "from_id",
+                                       "actor",
+                                       "actor_id",
+                                       "action",
+                                       "title",
+                                       "members",
+                                       "text",
+                                       "text_entities",
+                                       "reply_to_message_id",
+                                       "photo",
+                                       "file",
+                                       "file_name",
+                                       "media_type",
+                                       "mime_type",
+                                       "sticker_emoji",
+                                       "width",
+                                       "height",
+                                       "duration_seconds",
+                                       "photo_file_size",
+                                       "file_size",
+                                       "thumbnail_file_size",
+                                       "forwarded_from_id",
+                                       "edited_unixtime",
+                                       NULL};
+    static const char *const named[] = {"reactions",
+                                        "poll",
+                                        "location_information",
+                                        "contact_information",
+                                        "forwarded_from",
+                                        "reply_to_peer_id",
+                                        "inline_bot_buttons",
+                                        "thumbnail",
+                                        "rich_message",
+                                        NULL};
+    const char *key;
+    const json_t *unused;
+    json_object_foreach((json_t *)message, key, unused)
+    {
+        char what[CHAT_LEFT_OUT_BYTES];
+        if (is_among(key, named)) {
+            snprintf(what, sizeof(what), "\"%s\"", key);
             chat_reading_leave_out(telegram->reading, telegram->number, what);
+        } else if (!is_among(key, used)) {
+            if (!telegram->other_field[0]) {
+                snprintf(telegram->other_field, sizeof(telegram->other_field),
+                         "another field, such as \"%.32s\",", key);
+            }
+            chat_reading_leave_out(telegram->reading, telegram->number, telegram->other_field);
         }
+    }
+    if (text_of(message, "thumbnail")[0]) {
+        chat_media_account(telegram->reading, text_of(message, "thumbnail"));
     }
 }
 
-/* Older exports have a number where newer ones have "user7". */
-static void sender_of(const json_t *message, bool is_service, char *out_name)
+/* Older exports have a number where newer ones have "user7". A user has one name in all files of
+ * the input. False: no memory (reported). */
+static bool sender_of(struct telegram *telegram, const json_t *message, bool is_service,
+                      char *out_name)
 {
     const char *key = is_service ? "actor_id" : "from_id";
-    const json_t *id = json_object_get(message, key);
+    const json_t *value = json_object_get(message, key);
+    json_t *users = telegram->reading->log->users;
     char number[32];
-    snprintf(number, sizeof(number), "user%" JSON_INTEGER_FORMAT, json_integer_value(id));
-    name_with_id(text_of(message, is_service ? "actor" : "from"),
-                 json_is_integer(id) ? number : text_of(message, key), out_name);
+    char normal[NAME_BYTES];
+    snprintf(number, sizeof(number), "user%" JSON_INTEGER_FORMAT, json_integer_value(value));
+    const char *id = json_is_integer(value) ? number : text_of(message, key);
+    if (text_of(users, id)[0]) {
+        snprintf(out_name, NAME_BYTES, "%s", text_of(users, id));
+        return true;
+    }
+    name_with_id(text_of(message, is_service ? "actor" : "from"), id, out_name);
+    if (!id[0] || !chat_name_normalize(out_name, normal)) {
+        return true;
+    }
+    memcpy(out_name, normal, strlen(normal) + 1);
+    return json_object_set_new_nocheck(users, id, json_string_nocheck(normal)) == 0 ||
+           chat_reading_fail(telegram->reading, "out of memory");
+}
+
+static bool take_object(struct telegram *telegram, unsigned depth);
+
+/* Reads the file once more, for the names of users who write only after they are mentioned. Damage
+ * is reported when the messages reach it. False: no memory (reported). */
+static bool users_survey(struct telegram *telegram)
+{
+    struct telegram *survey = calloc(1, sizeof(*survey));
+    if (!survey) {
+        return chat_reading_fail(telegram->reading, "out of memory");
+    }
+    telegram->is_surveyed = true;
+    survey->reading = telegram->reading;
+    survey->is_survey = true;
+    if (json_walk_open(&survey->walk, telegram->reading->file)) {
+        take_object(survey, 0);
+    }
+    if (survey->walk.has_failed && !survey->walk.is_invalid) {
+        chat_reading_fail(telegram->reading, "%s", survey->walk.source.problem);
+    }
+    json_walk_close(&survey->walk);
+    free(survey);
+    return !telegram->reading->log->has_failed;
+}
+
+/* The export has the names of its senders only, and no "@name" of anybody. False: failed. */
+static bool mentions_collect(struct telegram *telegram, const json_t *text,
+                             struct chat_mentions *mentions, struct chat_entry *entry)
+{
+    const json_t *users = telegram->reading->log->users;
+    size_t i;
+    const json_t *part;
+    json_array_foreach(text, i, part)
+    {
+        char id[32];
+        if (strcmp(text_of(part, "type"), "mention") == 0) {
+            chat_reading_leave_out(telegram->reading, entry->line, "the user behind an @name");
+        }
+        if (strcmp(text_of(part, "type"), "mention_name") != 0) {
+            continue;
+        }
+        snprintf(id, sizeof(id), "user%" JSON_INTEGER_FORMAT,
+                 json_integer_value(json_object_get(part, "user_id")));
+        if (!text_of(users, id)[0] && !telegram->is_surveyed && !users_survey(telegram)) {
+            return false;
+        }
+        if (!text_of(users, id)[0]) {
+            chat_reading_leave_out(telegram->reading, entry->line,
+                                   "a mention of a user who never writes");
+        }
+        chat_mentions_add(mentions, text_of(users, id));
+        entry->may_lack_mentions = true;
+    }
+    return true;
+}
+
+/* A service message has a file if it sets or suggests a photo. */
+static void file_take(const json_t *message, bool is_service, struct chat_entry *entry)
+{
+    const char *file = "";
+    entry->type = media_type(message, &file);
+    if (is_service) {
+        entry->type = COLUMBA_TYPE_SYSTEM;
+        file = fnmatch("*_photo", text_of(message, "action"), 0) == 0 ? file : "";
+    }
+    /* "(File not included. …)" stands where the export was made without media. */
+    const bool is_omitted = file[0] == '(';
+    entry->media_url = slice_of_text(is_omitted ? text_of(message, "file_name") : file);
+    if (file[0]) {
+        entry->media = is_omitted ? CHAT_MEDIA_OMITTED : CHAT_MEDIA_PATH;
+        entry->may_lack_url = true;
+    }
 }
 
 /* Service messages name members without their ids. So all of one name leave, and none of several
@@ -243,8 +392,12 @@ static bool take_message(struct telegram *telegram, const json_t *message)
     char sender[NAME_BYTES];
     char id[32];
     char parent[sizeof(id)];
-    const char *file = "";
+    struct chat_mentions mentions = {.count = 0};
+    struct columba_envelope envelope;
     struct chat_entry entry = {.line = ++telegram->number};
+    if (!sender_of(telegram, message, is_service, sender) || telegram->is_survey) {
+        return !reading->log->has_failed;
+    }
     if (strcmp(text_of(message, "type"), "unsupported") == 0) {
         chat_reading_leave_out(reading, entry.line, "a message that Telegram could not export");
         return true;
@@ -255,7 +408,6 @@ static bool take_message(struct telegram *telegram, const json_t *message)
     }
     telegram->last_ms = entry.ts_ms;
     reading->has_local_times |= !json_object_get(message, "date_unixtime");
-    sender_of(message, is_service, sender);
     const json_t *text = json_object_get(message, is_service ? "action" : "text");
     bool has_text = text_collect(telegram, text);
     size_t own_bytes = telegram->text_bytes;
@@ -270,13 +422,11 @@ static bool take_message(struct telegram *telegram, const json_t *message)
     entry.legacy_text = slice_of(telegram->text, own_bytes);
     entry.id = slice_of_text(id);
     entry.reply_to = parent_of(message, parent, sizeof(parent));
-    entry.type = is_service ? COLUMBA_TYPE_SYSTEM : media_type(message, &file);
-    /* "(File not included. …)" stands where the export was made without media. */
-    entry.may_lack_url = file[0] == '(';
-    entry.media_url = slice_of_text(entry.may_lack_url ? text_of(message, "file_name") : file);
-    if (file[0]) {
-        entry.media = entry.may_lack_url ? CHAT_MEDIA_OMITTED : CHAT_MEDIA_PATH;
+    file_take(message, is_service, &entry);
+    if (!mentions_collect(telegram, text, &mentions, &entry)) {
+        return false;
     }
+    chat_mentions_attach(reading, &mentions, &envelope, &entry);
     tell_left_out(telegram, message);
     char shown[NAME_BYTES];
     chat_name_clean(slice_of_text(text_of(message, is_service ? "actor" : "from")), shown);
@@ -312,8 +462,6 @@ static bool take_messages(struct telegram *telegram)
     return !telegram->walk.has_failed;
 }
 
-static bool take_object(struct telegram *telegram, unsigned depth);
-
 static bool take_list(struct telegram *telegram, unsigned depth)
 {
     bool is_first = true;
@@ -333,6 +481,7 @@ struct heading {
     char name[NAME_BYTES];
     char type[32];
     char id[32];
+    bool is_used; /* the messages have been read */
 };
 
 /* A name that was asked for is taken as it is, unless the file is a list of chats. */
@@ -347,15 +496,35 @@ static void name_chat(struct telegram *telegram, const struct heading *heading, 
     name_with_id(name[0] || id[0] ? name : "telegram", id, telegram->chat);
 }
 
+/* By its members alone, a group in which two have written would be a direct conversation. */
+static bool settings_take(struct telegram *telegram, const struct heading *heading)
+{
+    char title[NAME_BYTES];
+    struct chat_heading settings = {.kind = COLUMBA_KIND_GROUP};
+    if (fnmatch("*_channel", heading->type, 0) == 0) {
+        settings.kind = COLUMBA_KIND_BROADCAST;
+    } else if (fnmatch("*group", heading->type, 0) != 0) {
+        return true;
+    }
+    chat_name_clean(slice_of_text(heading->name), title);
+    settings.title = slice_of_text(title_problem(slice_of_text(title)) ? "" : title);
+    return chat_reading_created(telegram->reading, slice_of_text(telegram->chat), &settings, 0);
+}
+
 /* A private chat has the other side's name and id, in everybody's export. */
 static bool chat_read(struct telegram *telegram, const struct heading *heading)
 {
     const uint64_t taken = telegram->reading->log->total_messages;
     const bool is_private = strcmp(heading->type, "personal_chat") == 0 ||
                             strcmp(heading->type, "bot_chat") == 0 || !heading->id[0];
-    return take_messages(telegram) &&
-           (!is_private || telegram->reading->log->total_messages == taken ||
-            chat_name_claim_for_file(telegram->reading, telegram->chat));
+    if (!take_messages(telegram)) {
+        return false;
+    }
+    if (telegram->reading->log->total_messages == taken) {
+        return true;
+    }
+    return settings_take(telegram, heading) &&
+           (!is_private || chat_name_claim_for_file(telegram->reading, telegram->chat));
 }
 
 static bool take_member(struct telegram *telegram, const char *key, struct heading *heading)
@@ -364,13 +533,18 @@ static bool take_member(struct telegram *telegram, const char *key, struct headi
     if (!value) {
         return false;
     }
-    if (strcmp(key, "name") == 0 && json_is_string(value)) {
+    if (strcmp(key, "name") == 0 && heading->is_used && !telegram->is_survey) {
+        chat_reading_leave_out(telegram->reading, telegram->number,
+                               "a chat's \"name\" that follows its \"messages\"");
+    } else if (strcmp(key, "name") == 0 && json_is_string(value)) {
         snprintf(heading->name, sizeof(heading->name), "%s", json_string_value(value));
     } else if (strcmp(key, "type") == 0 && json_is_string(value)) {
         snprintf(heading->type, sizeof(heading->type), "%s", json_string_value(value));
     } else if (strcmp(key, "id") == 0 && json_is_integer(value)) {
         snprintf(heading->id, sizeof(heading->id), "%" JSON_INTEGER_FORMAT,
                  json_integer_value(value));
+    } else if (json_array_size(value) + json_object_size(value) > 0 && !telegram->is_survey) {
+        chat_reading_note(telegram->reading, "the section \"%.64s\" was skipped", key);
     }
     json_decref(value);
     return true;
@@ -388,6 +562,7 @@ static bool take_object(struct telegram *telegram, unsigned depth)
         if (strcmp(name, "messages") == 0) {
             name_chat(telegram, &heading, depth > 0);
             is_good = chat_read(telegram, &heading);
+            heading.is_used = true;
         } else if (depth == 0 && (strcmp(name, "chats") == 0 || strcmp(name, "left_chats") == 0)) {
             is_good = take_object(telegram, depth + 1);
         } else if (depth == 1 && strcmp(name, "list") == 0) {
@@ -408,7 +583,12 @@ bool chat_telegram_read(struct chat_reading *reading)
     }
     telegram->reading = reading;
     telegram->senders = json_object();
+    reading->log->users = reading->log->users ? reading->log->users : json_object();
     bool is_read = json_walk_open(&telegram->walk, reading->file) && take_object(telegram, 0);
+    if (is_read && json_walk_peek(&telegram->walk) >= 0) {
+        chat_reading_bad(reading, 0, "text follows the document in line %" PRIu64,
+                         telegram->walk.line);
+    }
     if (telegram->walk.has_failed) {
         chat_reading_fail(reading, "%s", telegram->walk.source.problem);
     } else if (is_read && telegram->number == 0) {

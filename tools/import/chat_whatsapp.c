@@ -14,7 +14,6 @@
  * the first message cannot be pasted, so a line that is older than it counts as quoted.
  */
 #include <ctype.h>
-#include <fnmatch.h>
 #include <inttypes.h>
 #include <stdlib.h>
 #include <string.h>
@@ -24,11 +23,13 @@
 #include "tools/import/chat_names.h"
 #include "tools/import/chat_presence.h"
 #include "tools/import/line_reader.h"
+#include "tools/import/whatsapp_marker.h"
 
 #define NAME_BYTES (COLUMBA_NAME_MAX_BYTES + 1)
-#define FILE_NAME_BYTES 256
-/* iOS puts it before words of its own, and before the stamp too where they stand for a medium. */
-#define OWN_MARK "\u200e"
+#define OWN_MARK WHATSAPP_OWN_MARK
+/* Around the name in a mention. */
+#define MENTION_BEGIN "@\u2068"
+#define MENTION_END "\u2069"
 /* In place of every space, in a chat that was copied from a web page. */
 #define NBSP "\u00a0"
 
@@ -56,6 +57,10 @@ struct whatsapp {
     struct whatsapp_head head;      /* the last one */
     struct text_buffer text;        /* of its message, so far */
     struct text_buffer converted;
+    struct text_buffer caption;
+    struct whatsapp_folder folder;
+    void (*visit_file)(void *user, struct export_file *file); /* in chat_whatsapp_files_visit */
+    void *user;
     int64_t last_ms; /* of the last one that was handed over */
     int64_t newest_ms;
     int64_t first_ms;
@@ -72,20 +77,6 @@ struct whatsapp {
 
 /* ---- stamps ------------------------------------------------------------------------------------
  */
-
-/* Behind marks of direction, a byte order mark, and spaces of any width. */
-static const char *skip_marks(const char *text)
-{
-    static const char *const marks[] = {"\u200e", "\u200f", "\u202a", "\u202c",
-                                        "\ufeff", "\u202f", "\u00a0", " "};
-    for (size_t i = 0; i < sizeof(marks) / sizeof(marks[0]);) {
-        size_t size = strlen(marks[i]);
-        bool is_there = strncmp(text, marks[i], size) == 0;
-        text += is_there ? size : 0;
-        i = is_there ? 0 : i + 1;
-    }
-    return text;
-}
 
 static size_t count_quotes(const char *text)
 {
@@ -120,6 +111,13 @@ static void sender_find(struct whatsapp_head *head)
     const char *colon = strstr(text, ": ");
     colon = strchr(text, ' ') ? colon : strstr(text, ":" NBSP);
     size_t size = strlen(text);
+    /* In Chinese, iOS has its mark in place of the space. */
+    const char *marked = head->style == STYLE_IOS ? strstr(text, ":" OWN_MARK) : NULL;
+    if (marked && (!colon || marked < colon) && !is_quoted(text, marked)) {
+        head->name_end = (size_t)(marked - text);
+        head->body = head->name_end + 1;
+        return;
+    }
     if (!colon && size > 1 && text[size - 1] == ':') {
         colon = &text[size - 1]; /* an empty message */
     }
@@ -142,7 +140,7 @@ static enum date_parse_result head_parse(const char *line, enum whatsapp_style k
                 {" – ", STYLE_ANDROID},
                 {NBSP "-" NBSP, STYLE_ANDROID},
                 {": ", STYLE_OLD_IOS}};
-    const char *stamp = skip_marks(line);
+    const char *stamp = whatsapp_skip_marks(line);
     bool is_bracketed = *stamp == '[';
     head->may_be_notice =
         is_bracketed && !memmem(line, (size_t)(stamp - line), OWN_MARK, strlen(OWN_MARK));
@@ -176,56 +174,12 @@ bool chat_whatsapp_recognises(const char *line)
 /* ---- what is handed over -----------------------------------------------------------------------
  */
 
-/* iOS: "<attached: 1-PHOTO.jpg>". In other languages, the mark tells it from typed text. */
-static const char *ios_file(const char *body)
-{
-    const char *bracket = strstr(body, OWN_MARK "<");
-    bracket = bracket ? bracket : strstr(body, "<attached: ");
-    const char *colon = bracket ? strpbrk(bracket, ":>\n") : NULL;
-    return colon && *colon == ':' ? skip_marks(colon + 1) : NULL;
-}
-
-/* Android: "NAME (file attached)". In other languages, NAME must be one that WhatsApp makes, be
- * marked, or be repeated in the next line. Returns its size; 0: there is no file. */
-static size_t android_file_bytes(const char *name, bool is_marked)
-{
-    size_t line_bytes = strcspn(name, "\n");
-    const char *note = memrchr(name, '(', line_bytes);
-    const char *dot = note ? memrchr(name, '.', (size_t)(note - name)) : NULL;
-    if (!dot || dot == name || dot + strcspn(dot, " ") + 1 != note) {
-        return 0;
-    }
-    bool is_file =
-        is_marked || fnmatch("(file attached)*", note, 0) == 0 ||
-        (fnmatch("[A-Z][A-Z][A-Z]-*", name, 0) == 0 && strchr(name, ' ') + 1 == note) ||
-        (name[line_bytes] && strncmp(name + line_bytes + 1, name, (size_t)(dot - name)) == 0);
-    return is_file ? (size_t)(note - 1 - name) : 0;
-}
-
-static bool find_file(const char *body, char *out_name)
-{
-    const char *in_brackets = ios_file(body);
-    const char *name = in_brackets ? in_brackets : skip_marks(body);
-    size_t size = in_brackets
-                      ? strcspn(name, ">\n")
-                      : android_file_bytes(name, strncmp(body, OWN_MARK, strlen(OWN_MARK)) == 0);
-    while (size > 0 && name[size - 1] == ' ') {
-        size--;
-    }
-    if ((size == 0 && !in_brackets) || size >= FILE_NAME_BYTES) {
-        return false;
-    }
-    memcpy(out_name, name, size);
-    out_name[size] = '\0';
-    return true;
-}
-
 /* A place and a file are marked as notices are, but somebody has sent them. */
 static bool is_notice(const struct whatsapp_head *head)
 {
     const char *body = head->text + head->body;
     return head->may_be_notice && strncmp(body, OWN_MARK, strlen(OWN_MARK)) == 0 &&
-           !ios_file(body) && !strstr(body, "://");
+           !whatsapp_has_ios_marker(body) && !strstr(body, "://");
 }
 
 /* Blank lines at the end of the file are an editor's. */
@@ -233,7 +187,7 @@ static struct slice without_blank_lines(const char *text)
 {
     const char *end = text + strlen(text);
     for (const char *last; (last = memrchr(text, '\n', (size_t)(end - text))) != NULL &&
-                           skip_marks(last + 1) == end;) {
+                           whatsapp_skip_marks(last + 1) == end;) {
         end = last;
     }
     return slice_of(text, (size_t)(end - text));
@@ -423,13 +377,48 @@ static bool entry_take(struct whatsapp *chat, const struct chat_entry *entry)
            presence_note(chat, (const char *)entry->sender.data, presence, entry->ts_ms);
 }
 
+/* `body` goes on to the end of the entry's text, or further. False: no memory (reported). */
+static bool file_take(struct whatsapp *chat, const char *body, struct whatsapp_marker *marker,
+                      struct chat_entry *entry)
+{
+    *marker = whatsapp_marker_find(&chat->folder, body);
+    entry->may_be_medium = marker->has_name || whatsapp_may_be_medium(body);
+    if (marker->has_name) {
+        entry->type = chat_type_of_file(marker->name);
+        entry->media_url = slice_of_text(marker->name);
+        entry->media = CHAT_MEDIA_TYPED_NAME;
+        entry->may_lack_url = true;
+    }
+    if (marker->end == 0) {
+        return true;
+    }
+    if (!whatsapp_marker_remove(marker, entry->text, &chat->caption)) {
+        return chat_reading_fail(chat->reading, "out of memory");
+    }
+    entry->caption = slice_of(chat->caption.bytes, chat->caption.size);
+    entry->stores_caption = marker->is_confirmed;
+    return true;
+}
+
+static void mentions_find(const char *body, struct chat_mentions *mentions)
+{
+    for (const char *at = body; (at = strstr(at, MENTION_BEGIN)) != NULL;) {
+        char name[NAME_BYTES];
+        at += strlen(MENTION_BEGIN);
+        const char *end = memmem(at, strnlen(at, NAME_BYTES), MENTION_END, strlen(MENTION_END));
+        if (end) {
+            chat_name_clean(slice_of(at, (size_t)(end - at)), name);
+            chat_mentions_add(mentions, name);
+        }
+    }
+}
+
 /* Ends the current message, if there is one. False: failed (said). */
 static bool hand_over(struct whatsapp *chat)
 {
     struct chat_reading *reading = chat->reading;
     struct whatsapp_head *head = &chat->head;
     char sender[NAME_BYTES];
-    char file[FILE_NAME_BYTES];
     int64_t local_s;
     if (!chat->is_in_message) {
         return true;
@@ -454,12 +443,12 @@ static bool hand_over(struct whatsapp *chat)
     entry.legacy_text =
         head->legacy_end ? slice_of(entry.text.data, head->legacy_end - head->body) : entry.text;
     entry.text = chat->is_at_end ? without_blank_lines(head->text + head->body) : entry.text;
-    if (find_file(head->text + head->body, file)) {
-        entry.type = chat_type_of_file(file);
-        entry.media_url = slice_of_text(file);
-        entry.media = CHAT_MEDIA_TYPED_NAME;
-    }
-    return entry_take(chat, &entry);
+    struct whatsapp_marker marker;
+    struct chat_mentions mentions = {.count = 0};
+    struct columba_envelope envelope;
+    mentions_find(head->text + head->body, &mentions);
+    chat_mentions_attach(reading, &mentions, &envelope, &entry);
+    return file_take(chat, head->text + head->body, &marker, &entry) && entry_take(chat, &entry);
 }
 
 /* ---- lines -------------------------------------------------------------------------------------
@@ -562,7 +551,7 @@ static bool take_line(struct whatsapp *chat, uint64_t number, const char *line)
         return text_add(chat, "\n") && line_add(chat, line);
     }
     bool goes_on = hand_over(chat);
-    if (!line || *skip_marks(line) != '\0') {
+    if (!line || *whatsapp_skip_marks(line) != '\0') {
         chat_reading_bad(chat->reading, number,
                          line ? "not the start of a WhatsApp message"
                               : "longer than 2 MiB, too long for a message");
@@ -610,9 +599,42 @@ static bool read_lines(struct whatsapp *chat,
     return !chat->reading->log->has_failed;
 }
 
+static bool line_files_visit(struct whatsapp *chat, uint64_t number, const char *line)
+{
+    struct whatsapp_head head = {.line = number};
+    if (line) {
+        const bool is_head = head_parse(line, STYLE_NONE, &head) == DATE_PARSED;
+        const char *body = is_head ? head.text + head.body : line;
+        /* Only iOS has markers below a message's first line. */
+        const bool may_name = is_head || whatsapp_has_ios_marker(line);
+        struct export_file *file = may_name ? whatsapp_marker_find(&chat->folder, body).file : NULL;
+        if (file) {
+            chat->visit_file(chat->user, file);
+        }
+    }
+    return true;
+}
+
+bool chat_whatsapp_files_visit(struct chat_reading *reading,
+                               void (*visit)(void *user, struct export_file *file), void *user)
+{
+    /* The encoding is reported when the messages are read. */
+    struct whatsapp chat = {.reading = reading,
+                            .folder = {.input = reading->input, .log = reading->file},
+                            .visit_file = visit,
+                            .user = user,
+                            .has_unknown_encoding = true};
+    const uint64_t converted_line = reading->converted_line;
+    const bool is_read = read_lines(&chat, line_files_visit);
+    reading->converted_line = converted_line;
+    free(chat.converted.bytes);
+    return is_read;
+}
+
 bool chat_whatsapp_read(struct chat_reading *reading)
 {
     struct whatsapp chat = {.reading = reading,
+                            .folder = {.input = reading->input, .log = reading->file},
                             .admissions = json_object(),
                             .dates = {.now_s = (int64_t)(reading->options->now_ms / 1000)},
                             .order = reading->options->date_order};
@@ -627,6 +649,7 @@ bool chat_whatsapp_read(struct chat_reading *reading)
     reading->has_local_times = true;
     json_decref(chat.admissions);
     free(chat.text.bytes);
+    free(chat.caption.bytes);
     free(chat.converted.bytes);
     return is_read;
 }

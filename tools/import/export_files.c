@@ -58,7 +58,7 @@ bool export_files_add(struct export_files *files, const char *path, uint64_t off
     if (copy == NULL) {
         return false;
     }
-    files->all[files->count] = (struct export_file){copy, offset, bytes};
+    files->all[files->count] = (struct export_file){.path = copy, .offset = offset, .bytes = bytes};
     files->count++;
     return true;
 }
@@ -128,8 +128,7 @@ static int member_compare(const void *left, const void *right)
 }
 
 /* Finds the last member of that name, which is the one that unpacking would keep. */
-static enum export_search archive_search(struct export_files *files, const char *path,
-                                         uint32_t *out_number)
+struct export_file *export_files_lookup(struct export_files *files, const char *path)
 {
     if (!files->is_sorted && files->count > 1) {
         qsort(files->all, files->count, sizeof(files->all[0]), member_compare);
@@ -144,10 +143,17 @@ static enum export_search archive_search(struct export_files *files, const char 
             high = middle;
         }
     }
-    if (low == 0 || strcmp(files->all[low - 1].path, path) != 0) {
-        return EXPORT_MISSING;
+    return low > 0 && strcmp(files->all[low - 1].path, path) == 0 ? &files->all[low - 1] : NULL;
+}
+
+static enum export_search archive_search(struct export_files *files, const char *path,
+                                         uint32_t *out_number)
+{
+    const struct export_file *file = export_files_lookup(files, path);
+    if (file == NULL || file->is_link) {
+        return file == NULL ? EXPORT_MISSING : EXPORT_OUTSIDE;
     }
-    *out_number = (uint32_t)low;
+    *out_number = (uint32_t)(file - files->all) + 1;
     return EXPORT_FOUND;
 }
 

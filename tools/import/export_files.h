@@ -17,6 +17,12 @@ struct export_file {
     char *path;      /* below the export's root */
     uint64_t offset; /* of an archive's member, in the temporary file */
     uint64_t bytes;
+    bool is_link; /* in an archive, which has no bytes for it */
+    /* What chat_inventory.h has found: */
+    bool is_used; /* as a log, or by a message */
+    bool is_attachment;
+    bool is_whatsapp_log; /* so it is never uploaded */
+    bool shares_folder;   /* with a log that is not read, but has files there */
 };
 
 struct export_files {
@@ -40,10 +46,12 @@ enum export_search {
 struct export_files *export_files_create(int fd, bool is_archive);
 /* Accepts NULL. */
 void export_files_destroy(struct export_files *files);
-/* Adds an archive's member, before the first search. False: no memory. */
+/* Lists a file, before the first lookup. False: no memory. */
 bool export_files_add(struct export_files *files, const char *path, uint64_t offset,
                       uint64_t bytes);
-/* `out_number` counts from 1. */
+/* The listed file of this path. NULL: there is none. */
+struct export_file *export_files_lookup(struct export_files *files, const char *path);
+/* For an upload. An archive has been listed, and a folder is not. `out_number` counts from 1. */
 enum export_search export_files_find(struct export_files *files, const char *path,
                                      uint32_t *out_number);
 const struct export_file *export_files_get(const struct export_files *files, uint32_t number);

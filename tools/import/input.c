@@ -10,8 +10,10 @@
 #include <string.h>
 #include <strings.h>
 #include <sys/stat.h>
+#include <uninorm.h>
 #include <unistd.h>
 
+#include "base/assert.h"
 #include "tools/import/archive_reader.h"
 
 #define COPY_BYTES (64u << 10)
@@ -48,23 +50,53 @@ bool input_file_matches(const struct input_file *file, const char *pattern)
 }
 
 /* cqlsh numbers its files "messages.csv.1". */
-static bool may_hold_messages(const char *path)
+bool input_may_hold_messages(const char *path)
 {
     return input_file_matches(
         &(struct input_file){.path = path},
         "[!.]*.@(json|jsonl|ndjson|txt|log|weechatlog|csv|tsv|csv.[0-9]*)" INPUT_ROTATED);
 }
 
-static void skipped_count(struct input *input, const char *path)
+const char *input_relative_path(const struct input *input, const char *path)
 {
-    const struct input_file file = {.path = path};
-    if (input_file_matches(&file, "[!.]*.@(zip|7z|tar|tgz|xz|zst|bz2)")) {
-        input->skipped_archives++;
-    } else if (!input_file_matches(&file, "@(.*|*.@(jpg|jpeg|png|gif|webp|mp3|mp4|ogg|pdf))")) {
-        input->skipped_others++;
-        snprintf(input->skipped_name, sizeof(input->skipped_name), "%.255s",
-                 input_file_name(&file));
+    path += input->root_bytes;
+    return path + (path[0] == '/' && path[-1] != '/');
+}
+
+struct export_file *input_entry(const struct input *input, const struct input_file *file)
+{
+    struct export_file *entry =
+        export_files_lookup(input->listing, input_relative_path(input, file->path));
+    COLUMBA_ASSERT(entry != NULL);
+    return entry;
+}
+
+struct export_file *input_find_beside(const struct input *input, const struct input_file *log,
+                                      const char *path)
+{
+    char whole[PATH_MAX];
+    uint8_t decomposed[PATH_MAX];
+    size_t size = sizeof(decomposed);
+    if (!input->is_collection) {
+        return NULL;
     }
+    const char *folder = input_relative_path(input, log->path);
+    const int folder_bytes = (int)(input_file_name(log) - folder);
+    if (snprintf(whole, sizeof(whole), "%.*s%s", folder_bytes, folder, path) >= PATH_MAX) {
+        return NULL;
+    }
+    struct export_file *entry = export_files_lookup(input->listing, whole);
+    if (entry) {
+        return entry;
+    }
+    /* As export_files_find does, for names that macOS has stored. */
+    uint8_t *normal =
+        u8_normalize(UNINORM_NFD, (const uint8_t *)whole, strlen(whole) + 1, decomposed, &size);
+    if (normal != decomposed) {
+        free(normal);
+        return NULL;
+    }
+    return export_files_lookup(input->listing, (const char *)decomposed);
 }
 
 static bool name_count(struct input *input, size_t files_before, size_t path_bytes)
@@ -99,6 +131,27 @@ static bool file_add(struct input *input, struct input_file file)
     return true;
 }
 
+/* Takes `fd` over. */
+static bool listing_create(struct input *input, int fd, bool is_archive)
+{
+    if (fd < 0) {
+        return fail(input, strerror(errno));
+    }
+    input->listing = export_files_create(fd, is_archive);
+    return input->listing || fail(input, "out of memory");
+}
+
+/* Logs count toward the limits when they are added to `files`. */
+static bool listing_add(struct input *input, const char *path, bool is_log, uint64_t offset)
+{
+    const char *name = input_relative_path(input, path);
+    if (!is_log && !name_count(input, input->listing->count - input->count, strlen(name) + 1)) {
+        return false;
+    }
+    return export_files_add(input->listing, name, offset, input->scratch_bytes - offset) ||
+           fail(input, "out of memory");
+}
+
 static int is_visible(const struct dirent *entry)
 {
     return entry->d_name[0] != '.';
@@ -120,10 +173,10 @@ static bool folder_add(struct input *input, const char *folder, int depth)
             is_ok = is_ok && fail_at(input, path);
         } else if (S_ISDIR(status.st_mode)) {
             is_ok = is_ok && folder_add(input, path, depth + 1);
-        } else if (S_ISREG(status.st_mode) && may_hold_messages(path)) {
-            is_ok = is_ok && file_add(input, (struct input_file){.path = path});
-        } else {
-            skipped_count(input, path);
+        } else if (is_ok) {
+            const bool is_log = S_ISREG(status.st_mode) && input_may_hold_messages(path);
+            is_ok = listing_add(input, path, is_log, 0) &&
+                    (!is_log || file_add(input, (struct input_file){.path = path}));
         }
     }
     free(entries);
@@ -200,25 +253,19 @@ static bool member_copy(struct input *input, struct archive_reader *archive, uin
 }
 
 /* Any member can be a message's file, also one that is named like a log. */
-static bool member_add(struct input *input, struct archive_reader *archive, const char *path,
-                       const char *name)
+static bool member_add(struct input *input, struct archive_reader *archive, const char *path)
 {
     const uint64_t offset = input->scratch_bytes;
-    const bool is_log = !input->is_collection || may_hold_messages(path);
-    const bool is_kept = input->members != NULL && !archive->is_link;
-    if (!is_log) {
-        skipped_count(input, path);
-    }
+    const bool is_log = !input->is_collection || input_may_hold_messages(path);
+    const bool is_kept = input->settings.media_max_bytes > 0 && !archive->is_link;
     if ((is_log || is_kept) &&
         !member_copy(input, archive, is_log ? UINT64_MAX : input->settings.media_max_bytes)) {
         return false;
     }
-    if (is_kept && !is_log && !name_count(input, input->members->count, strlen(name) + 1)) {
+    if (!listing_add(input, path, is_log, offset)) {
         return false;
     }
-    if (is_kept && !export_files_add(input->members, name, offset, input->scratch_bytes - offset)) {
-        return fail(input, "out of memory");
-    }
+    input->listing->all[input->listing->count - 1].is_link = archive->is_link;
     return !is_log || file_add(input, scratch_range(input, path, offset));
 }
 
@@ -233,22 +280,14 @@ static bool members_add(struct input *input, struct archive_reader *archive, con
             PATH_MAX) {
             return fail(input, "a name in the archive is too long");
         }
-        if (archive->is_link && may_hold_messages(member)) {
+        if (archive->is_link && input_may_hold_messages(member)) {
             snprintf(input->problem, sizeof(input->problem),
                      "%.180s is a link: unpack the archive, and import the folder", name);
             return false;
         }
-        is_ok = member_add(input, archive, member, name);
+        is_ok = member_add(input, archive, member);
     }
     return is_ok;
-}
-
-static bool members_list_create(struct input *input)
-{
-    if (input->settings.media_max_bytes > 0) {
-        input->members = export_files_create(fcntl(input->scratch_fd, F_DUPFD_CLOEXEC, 0), true);
-    }
-    return input->settings.media_max_bytes == 0 || input->members || fail(input, "out of memory");
 }
 
 static bool archive_add(struct input *input, const struct input_file *file)
@@ -264,7 +303,8 @@ static bool archive_add(struct input *input, const struct input_file *file)
         return fail(input, strerror(errno));
     }
     input->is_collection = true;
-    bool is_ok = scratch_create(input) && members_list_create(input) &&
+    bool is_ok = scratch_create(input) &&
+                 listing_create(input, fcntl(input->scratch_fd, F_DUPFD_CLOEXEC, 0), true) &&
                  archive_reader_open(&archive, fd, &input->settings) &&
                  members_add(input, &archive, file->path);
     if (archive.problem[0]) {
@@ -314,14 +354,15 @@ static void old_versions_drop(struct input *input)
 bool input_open(struct input *input, const char *path, struct input_settings settings)
 {
     struct stat status = {0};
-    *input = (struct input){.settings = settings, .scratch_fd = -1};
+    *input = (struct input){.settings = settings, .root_bytes = strlen(path), .scratch_fd = -1};
     if (strcmp(path, "-") != 0 && stat(path, &status) != 0) {
         return fail(input, strerror(errno));
     }
     bool is_ok;
     if (S_ISDIR(status.st_mode)) {
         input->is_collection = true;
-        is_ok = folder_add(input, path, 0);
+        is_ok = listing_create(input, open(path, O_PATH | O_DIRECTORY | O_CLOEXEC), false) &&
+                folder_add(input, path, 0);
     } else if (S_ISREG(status.st_mode)) {
         is_ok = file_or_archive_add(input, (struct input_file){.path = path});
     } else {
@@ -341,7 +382,7 @@ void input_close(struct input *input)
         free((void *)input->files[i].path);
     }
     free(input->files);
-    export_files_destroy(input->members);
+    export_files_destroy(input->listing);
     if (input->scratch_fd >= 0) {
         close(input->scratch_fd);
     }

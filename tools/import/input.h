@@ -22,12 +22,11 @@ struct input {
     size_t count;
     size_t capacity;
     size_t names_bytes;
-    size_t skipped_archives;
-    size_t skipped_others; /* neither hidden nor media */
-    char skipped_name[256];
     bool is_collection; /* a folder or an archive */
     struct input_settings settings;
-    struct export_files *members; /* of an archive, with media_max_bytes; otherwise NULL */
+    size_t root_bytes; /* of the path that was opened */
+    /* All files of a collection. An archive's have their bytes only with media_max_bytes. */
+    struct export_files *listing;
     int scratch_fd;
     uint64_t scratch_bytes;
     char problem[BYTE_SOURCE_PROBLEM_BYTES];
@@ -37,6 +36,15 @@ struct input {
 bool input_open(struct input *input, const char *path, struct input_settings settings);
 void input_close(struct input *input);
 
+/* Below the collection's root. */
+const char *input_relative_path(const struct input *input, const char *path);
+/* The listing's entry for one of a collection's `files`. */
+struct export_file *input_entry(const struct input *input, const struct input_file *file);
+/* The entry for a path from the log's folder. NULL: there is none, or this is no collection. */
+struct export_file *input_find_beside(const struct input *input, const struct input_file *log,
+                                      const char *path);
+/* Whether a file is named as logs are. */
+bool input_may_hold_messages(const char *path);
 /* The last component of the file's path. */
 const char *input_file_name(const struct input_file *file);
 /* Whether that matches an extended shell pattern, ignoring letter case and a final ".gz". */

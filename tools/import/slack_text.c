@@ -3,8 +3,6 @@
 #include <stdio.h>
 #include <stdlib.h>
 
-#include "tools/import/chat_names.h"
-
 /* Block Kit nests lists, elements and texts less deeply. */
 #define DEPTH_MAX 12
 
@@ -13,7 +11,7 @@ struct rendering {
     const char *text; /* of the message itself, which blocks often repeat */
     FILE *out;
     bool is_legacy;
-    struct slack_mentions *mentions; /* NULL: references here mention nobody */
+    struct chat_mentions *mentions; /* NULL: references here mention nobody */
 };
 
 void slack_name(const json_t *names, const char *id, char *out_name)
@@ -34,29 +32,6 @@ static size_t take_character(const char *text, char *out_character)
     }
     *out_character = *text;
     return 1;
-}
-
-static void mention_add(struct slack_mentions *mentions, const char *name)
-{
-    char user[COLUMBA_NAME_MAX_BYTES + 1];
-    if (!mentions || !chat_name_normalize(name, user)) {
-        return;
-    }
-    const struct columba_id id = columba_user_id(user);
-    size_t at = 0;
-    while (at < mentions->count && memcmp(&mentions->users[at], &id, sizeof(id)) < 0) {
-        at++;
-    }
-    if (at < mentions->count && memcmp(&mentions->users[at], &id, sizeof(id)) == 0) {
-        return;
-    }
-    if (mentions->count == COLUMBA_MENTIONS_MAX) {
-        mentions->has_too_many = true;
-        return;
-    }
-    memmove(&mentions->users[at + 1], &mentions->users[at], (mentions->count - at) * sizeof(id));
-    mentions->users[at] = id;
-    mentions->count++;
 }
 
 static bool is_everybody(const char *reference)
@@ -89,7 +64,7 @@ static void put_reference(const struct rendering *rendering, const char *begin, 
         char name[COLUMBA_NAME_MAX_BYTES + 1];
         slack_name(rendering->names, reference + 1, name);
         fprintf(out, "%c%s", reference[0], reference[0] == '#' && label && label[0] ? label : name);
-        mention_add(reference[0] == '@' ? rendering->mentions : NULL, name);
+        chat_mentions_add(reference[0] == '@' ? rendering->mentions : NULL, name);
     } else if (reference[0] == '!') {
         fprintf(out, "@%s", label ? label + (label[0] == '@') : reference + 1);
         if (rendering->mentions && is_everybody(reference)) {
@@ -155,7 +130,7 @@ static bool put_part(const struct rendering *rendering, const json_t *part, int 
 }
 
 char *slack_text_create(const json_t *names, const json_t *message, bool is_legacy,
-                        struct slack_mentions *mentions)
+                        struct chat_mentions *mentions)
 {
     const json_t *blocks = is_legacy ? NULL : json_object_get(message, "blocks");
     const char *own = json_string_value(json_object_get(message, "text"));

@@ -8,20 +8,13 @@
 #include <jansson.h>
 #include <stdbool.h>
 
-#include <columba.h>
-
-struct slack_mentions {
-    struct columba_id users[COLUMBA_MENTIONS_MAX]; /* ascending */
-    size_t count;
-    bool has_everybody; /* @channel, @here or @everyone */
-    bool has_too_many;
-};
+#include "tools/import/chat_names.h"
 
 /* Writes up to COLUMBA_NAME_MAX_BYTES + 1 bytes; the id itself if it is unknown. */
 void slack_name(const json_t *names, const char *id, char *out_name);
 /* The caller frees it. NULL: out of memory. `is_legacy`: as 0.1.0 stores it, without blocks,
  * attachments and the names of unlabelled channels. Adds to `mentions`, which may be NULL. */
 char *slack_text_create(const json_t *names, const json_t *message, bool is_legacy,
-                        struct slack_mentions *mentions);
+                        struct chat_mentions *mentions);
 
 #endif

@@ -1,8 +1,8 @@
 /*
  * import FILE: {"messages", "conversations", "members", "bad_lines", "failed", "differing"}, and
  * "dry_run" where nothing was to be written, and "names" of the first conversations then, or where
- * they were made of another program's file; "files" and "profiles" where there were any. A dry run
- * adds "readers" (import_readers.h).
+ * they were made of another program's file; "files", "profiles" and "unused_files" where there were
+ * any. A dry run adds "readers" (import_readers.h).
  *
  * For each part of the file (chat_log.h), one step after the other, each with many calls under way:
  *   0. what is stored already at the times of the file (chat_alignment.h)
@@ -29,13 +29,13 @@
 
 #include "proto/change.h"
 #include "proto/pair.h"
-#include "tools/import/chat_alignment.h"
 #include "tools/import/chat_columns.h"
 #include "tools/import/chat_log.h"
 #include "tools/import/chat_options.h"
 #include "tools/columba/columba_commands.h"
 #include "tools/common/flight.h"
 #include "tools/columba/import_export/import_files.h"
+#include "tools/columba/import_export/import_names.h"
 #include "tools/columba/import_export/import_profiles.h"
 #include "tools/columba/import_export/import_readers.h"
 #include "tools/columba/import_export/live_import.h"
@@ -574,6 +574,10 @@ static void print_outcome(struct import *import, size_t failed, bool is_dry)
         if (import->profiles > 0) {
             json_object_set_new(outcome, "profiles", json_integer((json_int_t)import->profiles));
         }
+        if (import->log.unused_files > 0) {
+            json_object_set_new(outcome, "unused_files",
+                                json_integer((json_int_t)import->log.unused_files));
+        }
         if (is_dry) {
             json_object_set_new(outcome, "dry_run", json_true());
         }
@@ -672,7 +676,7 @@ static bool import_part(struct import *import)
         tool_say(import->tool, "out of memory");
         return false;
     }
-    if (!chat_align(&import->log, import->tool, &import->flight)) {
+    if (!import_align(&import->log, import->tool, &import->flight)) {
         return false;
     }
     count_part(import);

@@ -13,11 +13,11 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "tools/import/chat_alignment.h"
 #include "tools/import/chat_columns.h"
 #include "tools/import/chat_log.h"
 #include "tools/import/chat_options.h"
 #include "tools/columba/columba_commands.h"
+#include "tools/columba/import_export/import_names.h"
 #include "tools/common/flight.h"
 #include "tools/common/progress.h"
 
@@ -210,7 +210,7 @@ static void read_conversations(struct verify *verify)
 static bool verify_part(struct verify *verify)
 {
     struct chat_log *log = &verify->log;
-    if (!verify->is_aborted && !chat_align(log, verify->tool, &verify->flight)) {
+    if (!verify->is_aborted && !import_align(log, verify->tool, &verify->flight)) {
         return false;
     }
     if (verify->conversations == 0) {

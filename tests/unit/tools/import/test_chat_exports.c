@@ -79,7 +79,7 @@ static void workspaces_of_an_organisation_stay_apart(void **state)
     assert_true(read_log(NULL, "grid/", (struct chat_log_options){0}));
     has(0, "east/all", "a@1:#all|");
     has(1, "west/all", "a@1:y|");
-    assert_true(chat.bad_lines == 0 && was_said("such as canvas.json"));
+    assert_true(chat.bad_lines == 0 && was_said("such as teams/west/all/canvas.json"));
 }
 
 static void telegram_keeps_details_and_replies(void **state)

@@ -466,7 +466,7 @@ static void what_has_days_or_members_in_slack_is_a_conversation(void **state)
         outcome(),
         "[g] 00:00:00 c: @Ann A|[idle] [quiet] [c, Ann A, U2] 00:00:00 c: @Ann A|"
         "[N] 00:00:00 c: @Ann A|[other] 00:00:00 c: @Ann A|"
-        "n 0 1 text files are not in the slack format and were skipped, such as 1.txt\n");
+        "n 0 1 text files are not in the slack format and were skipped, such as idle/1.txt\n");
     assert_true(chat.conversations[1].member_count == 1 && chat.conversations[2].member_count == 2);
     assert_int_equal(chat.conversations[0].member_count, 3);
     assert_string_equal(chat.conversations[0].members[0].name, "Ann A");

@@ -237,7 +237,7 @@ static void two_peoples_chats_with_a_third_stay_apart(void **state)
     write_file("irc/a/c.log-20240502", "2024-05-01 09:00 <c> x");
     write_file("irc/a/c.old", "2024-05-01 09:00 <d> x");
     members_are("irc", (struct chat_log_options){0}, "c: a c;");
-    assert_true(was_said("skipped, such as c.old"));
+    assert_true(was_said("skipped, such as a/c.old"));
     write_file("irc/b/c.log.1", "2024-05-01 09:00 <b> x");
     assert_false(read_log(NULL, "irc", (struct chat_log_options){0}));
     assert_true(was_said("--conversation"));

@@ -8,7 +8,7 @@
 #include <cmocka.h>
 
 #include "base/random.h"
-#include "tools/import/chat_places.h"
+#include "tools/import/alignment/chat_places.h"
 
 #define LINES_MAX 1024u
 

@@ -16,5 +16,8 @@
 
 /* False: the cluster could not be asked (said). */
 bool chat_align(struct chat_log *log, struct tool *tool, struct flight *flight);
+/* Reports, once, that a user of the export is stored under another name. False: no memory. */
+bool chat_rename_note(struct chat_log *log, struct tool *tool, const char *exported,
+                      const char *stored);
 
 #endif

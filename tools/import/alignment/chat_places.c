@@ -1,12 +1,14 @@
-#include "tools/import/chat_places.h"
+#include "tools/import/alignment/chat_places.h"
 
 #include <stdlib.h>
 #include <string.h>
 #include <xxhash.h>
 
 #include "base/assert.h"
+#include "tools/import/whatsapp_marker.h"
 
-#define HASH_MASK ((1u << CHAT_HASH_BITS) - 1)
+/* Stored messages of one time among which media are paired: keeps the work linear. */
+#define PAIRED_MAX 1000u
 #define NONE SIZE_MAX
 
 /* A stored message among those of its hash. */
@@ -30,10 +32,15 @@ struct chat_stored chat_stored_of(const struct columba_message *message)
 {
     bool has_text =
         message->problem == COLUMBA_ERROR_OK && !message->is_deleted && message->edit_number == 0;
-    return (struct chat_stored){.id = message->id,
-                                .text_hash =
-                                    has_text ? XXH3_64bits(message->body, message->body_bytes) : 0,
-                                .has_text = has_text};
+    bool is_file = !message->is_deleted && message->type != COLUMBA_TYPE_TEXT;
+    return (struct chat_stored){
+        .id = message->id,
+        .is_file = is_file,
+        .may_be_medium =
+            is_file || message->is_deleted || (has_text && whatsapp_may_be_medium(message->body)),
+        .has_upload = is_file && message->media_url && chat_url_is_of_upload(message->media_url),
+        .text_hash = has_text ? XXH3_64bits(message->body, message->body_bytes) : 0,
+        .has_text = has_text};
 }
 
 static uint32_t place_of(const struct chat_stamp *stamp, size_t stored)
@@ -78,8 +85,8 @@ static void candidates_gather(struct placing *placing)
     const struct chat_stamp *stamp = placing->stamp;
     for (size_t i = 0; i < stamp->stored_count; i++) {
         if (!placing->is_taken[i]) {
-            placing->candidates[placing->candidate_count++] = (struct candidate){
-                .hash = (uint32_t)chat_id_bits(&stamp->stored[i].id) & HASH_MASK, .stored = i};
+            placing->candidates[placing->candidate_count++] =
+                (struct candidate){.hash = chat_id_hash(&stamp->stored[i].id), .stored = i};
         }
     }
     qsort(placing->candidates, placing->candidate_count, sizeof(struct candidate), candidate_order);
@@ -100,15 +107,19 @@ static size_t candidate_at(const struct placing *placing, struct candidate wante
     return low;
 }
 
-/* An id tells its sender. Hashes are short, so where texts can be compared they are. */
-static bool is_same(const struct chat_message *message, const struct chat_stored *stored)
+/* An id tells its sender. */
+static bool is_same_sender(const struct chat_message *message, const struct chat_stored *stored)
 {
     struct columba_id id =
         columba_message_id_make(message->ts_ms, chat_id_bits(&stored->id), message->sender);
-    return stored_order(&id, stored) == 0 &&
-           (message->has_foreign_id || !stored->has_text ||
-            stored->text_hash == message->legacy_text_hash ||
-            stored->text_hash == XXH3_64bits(message->text, message->text_bytes));
+    return stored_order(&id, stored) == 0;
+}
+
+/* Hashes are short, so where texts can be compared they are. */
+static bool is_same(const struct chat_message *message, const struct chat_stored *stored)
+{
+    return is_same_sender(message, stored) && (message->has_foreign_id || !stored->has_text ||
+                                               chat_message_has_text(message, stored->text_hash));
 }
 
 /* The first stored message from `from` on that is this line and no other one; NONE. */
@@ -123,6 +134,15 @@ static size_t equal_find(const struct placing *placing, const struct chat_messag
         }
     }
     return NONE;
+}
+
+static void meet(struct placing *placing, size_t line, size_t stored)
+{
+    struct chat_message *message = &placing->stamp->messages[line];
+    placing->met[line] = stored;
+    placing->is_taken[stored] = true;
+    message->place = place_of(placing->stamp, stored);
+    message->id = placing->stamp->stored[stored].id;
 }
 
 /* Of equal ones that behind the line before it, if there is one. */
@@ -143,11 +163,31 @@ static void meet_by_text(struct placing *placing)
             met = met == NONE && from > 0 ? equal_find(placing, message, message->hash, 0) : met;
         }
         if (met != NONE) {
-            placing->met[i] = met;
-            placing->is_taken[met] = true;
-            message->place = place_of(stamp, met);
-            message->id = stamp->stored[met].id;
+            meet(placing, i, met);
             from = met + 1;
+        }
+    }
+}
+
+/* One of the two must certainly be a file, so that no two texts are taken for one. */
+static bool is_pair(const struct chat_message *message, const struct chat_stored *stored)
+{
+    return stored->may_be_medium && (stored->is_file || message->type != COLUMBA_TYPE_TEXT) &&
+           is_same_sender(message, stored);
+}
+
+static void meet_by_medium(struct placing *placing)
+{
+    const struct chat_stamp *stamp = placing->stamp;
+    for (size_t i = 0; i < stamp->count && stamp->stored_count <= PAIRED_MAX; i++) {
+        struct chat_message *message = &stamp->messages[i];
+        for (size_t stored = 0;
+             message->may_be_medium && placing->met[i] == NONE && stored < stamp->stored_count;
+             stored++) {
+            if (!placing->is_taken[stored] && is_pair(message, &stamp->stored[stored])) {
+                meet(placing, i, stored);
+                message->is_paired = true;
+            }
         }
     }
 }
@@ -242,6 +282,7 @@ bool chat_places_find(const struct chat_stamp *stamp, size_t *out_displaced)
         meet_by_id(&placing);
         candidates_gather(&placing);
         meet_by_text(&placing);
+        meet_by_medium(&placing);
         *out_displaced = runs_put(&placing);
     }
     free(placing.candidates);

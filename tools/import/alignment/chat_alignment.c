@@ -1,12 +1,13 @@
-#include "tools/import/chat_alignment.h"
+#include "tools/import/alignment/chat_alignment.h"
 
-#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
-#include <xxhash.h>
 
 #include "tools/import/chat_columns.h"
-#include "tools/import/chat_places.h"
+#include "tools/import/chat_options.h"
+#include "tools/import/alignment/chat_places.h"
+#include "tools/import/alignment/chat_renames.h"
+#include "tools/import/text_repair.h"
 #include "tools/common/progress.h"
 
 #define BITS_ALL ((UINT64_C(1) << 42) - 1)
@@ -14,9 +15,10 @@
 struct alignment {
     struct tool *tool;
     struct flight *flight;
-    struct arena *arena; /* the log's */
+    struct chat_log *log;
     uint64_t done;
     size_t displaced;
+    size_t paired;
     bool has_bar; /* a log in parts has one bar for everything */
     bool has_failed;
 };
@@ -54,7 +56,7 @@ static int stored_compare(const void *id, const void *stored)
 }
 
 /* A message that has just taken a stored one's id is normally sent again, and the nodes compare the
- * two. They would find a difference in the URL of an upload, or in mentions that 0.3.0 left out. */
+ * two. They would find a difference in a file or in mentions, which depend on the import. */
 static void presence_note(const struct chat_stamp *stamp, struct chat_message *message)
 {
     const struct chat_stored *stored =
@@ -63,9 +65,13 @@ static void presence_note(const struct chat_stamp *stamp, struct chat_message *m
         return;
     }
     message->is_present = true;
-    message->is_stored |= (message->may_be_uploaded || message->may_lack_mentions) &&
-                          stored->has_text && !stored->has_other_key &&
-                          stored->text_hash == XXH3_64bits(message->text, message->text_bytes);
+    const bool may_differ =
+        message->may_be_uploaded || message->may_lack_mentions || message->other_text_hash != 0;
+    const bool is_equal =
+        may_differ && stored->has_text && chat_message_has_text(message, stored->text_hash);
+    message->is_stored |= (is_equal || message->is_paired) && !stored->has_other_key;
+    message->lacks_upload =
+        message->is_stored && message->file != 0 && stored->has_text && !stored->has_upload;
 }
 
 /* All that is stored at its time is known. */
@@ -87,6 +93,7 @@ static bool stamp_pass(struct walk *walk)
     }
     for (size_t i = 0; stamp.stored_count > 0 && i < stamp.count; i++) {
         presence_note(&stamp, &stamp.messages[i]);
+        walk->alignment->paired += stamp.messages[i].is_paired;
     }
     walk->alignment->displaced += displaced;
     walk->stored_count = 0;
@@ -129,7 +136,7 @@ static int message_order(const void *id, const void *message)
 /* The import that uploaded the file may have stopped before it tied the file to its message. */
 static void upload_adopt(struct alignment *alignment, struct chat_message *message, const char *url)
 {
-    char *kept = arena_allocate(alignment->arena, strlen(url) + 1);
+    char *kept = arena_allocate(&alignment->log->arena, strlen(url) + 1);
     if (!kept) {
         out_of_memory(alignment);
         return;
@@ -150,11 +157,21 @@ static void sameness_note(const struct walk *walk, const struct columba_message 
     if (!message) {
         return;
     }
-    walk->conversation->has_stored_message = true;
+    /* Strangers can write the same words in the same minute. */
+    walk->conversation->has_stored_message |= !message->is_renamed || message->has_foreign_id;
     message->is_present = true;
     message->has_stored_columns = stored->is_deleted || chat_columns_match(message, stored);
     struct chat_message expected = *message;
     expected.lacks_parent = message->source_reply_to != NULL; /* the link depends on the file */
+    if (message->may_be_uploaded) { /* an export may have the file, its name or neither */
+        expected.type = stored->type;
+        expected.media_url = stored->media_url;
+    }
+    struct columba_envelope envelope = {0};
+    if (message->may_lack_mentions && message->envelope) { /* their users may have been renamed */
+        envelope.reply_to = message->envelope->reply_to;
+        expected.envelope = &envelope;
+    }
     /* Nodes report a message that is stored without the key's encryption. */
     message->is_stored = chat_message_difference(&expected, stored) == NULL &&
                          (stored->edit_number > 0 || stored->type == COLUMBA_TYPE_SECURE ||
@@ -168,13 +185,50 @@ static void sameness_note(const struct walk *walk, const struct columba_message 
     }
 }
 
+bool chat_rename_note(struct chat_log *log, struct tool *tool, const char *exported,
+                      const char *stored)
+{
+    json_t *reported = json_child(log->renames, "reported");
+    if (json_object_get(reported, exported)) {
+        return true;
+    }
+    if (json_object_size(reported) < CHAT_PROBLEMS_SHOWN) {
+        tool_warn(tool, "the sender '%s' is already stored as '%s'", exported, stored);
+    } else if (json_object_size(reported) == CHAT_PROBLEMS_SHOWN) {
+        tool_warn(tool, "… more senders are already stored under other names");
+    }
+    return json_object_set_new_nocheck(reported, exported, json_true()) == 0;
+}
+
+/* For a stored message of the stamp that the walk is at. */
+static bool sender_adopt(struct walk *walk, const struct columba_message *stored)
+{
+    struct alignment *alignment = walk->alignment;
+    struct chat_log *log = alignment->log;
+    struct chat_message *message = chat_renamed_find(log, walk->conversation, walk->next, stored);
+    if (!message) {
+        return true;
+    }
+    const char *sender = chat_log_keep_name(log, stored->from);
+    if (!sender || !chat_rename_note(log, alignment->tool, message->sender, sender) ||
+        json_object_set_new_nocheck(json_child(log->renames, "senders"), message->sender,
+                                    json_string_nocheck(sender)) != 0) {
+        return out_of_memory(alignment);
+    }
+    chat_message_rename(message, sender, chat_id_hash(&stored->id));
+    return true;
+}
+
 static bool page_take(struct walk *walk, const struct columba_history_page *page)
 {
     for (size_t i = 0; i < page->count; i++) {
         const struct columba_message *message = &page->messages[i];
         uint64_t ts_ms = columba_message_id_unix_ms(&message->id);
-        if (!stamps_pass_before(walk, ts_ms) ||
-            (time_at(walk, walk->next) == ts_ms && !stored_keep(walk, message))) {
+        if (!stamps_pass_before(walk, ts_ms)) {
+            return false;
+        }
+        if (time_at(walk, walk->next) == ts_ms &&
+            (!stored_keep(walk, message) || !sender_adopt(walk, message))) {
             return false;
         }
         sameness_note(walk, message);
@@ -240,58 +294,10 @@ static void page_landed(struct flight *flight, struct columba_future *future, vo
     walk_end(walk);
 }
 
-/* 0.1.0 names Slack's direct conversations "ann, ben", in the export's order. Where that one
- * exists, the history continues there. False: failed (said). */
-static bool legacy_name_adopt(struct chat_log *log, struct tool *tool,
-                              struct chat_conversation *conversation)
-{
-    const char *other = NULL;
-    for (size_t i = 0; i < conversation->member_count; i++) {
-        const struct chat_member *member = &conversation->members[i];
-        other = member->has_left || member->name == conversation->owner ? other : member->name;
-    }
-    char name[COLUMBA_NAME_MAX_BYTES + 1];
-    int size = other ? snprintf(name, sizeof(name), "%s, %s", conversation->owner, other) : 0;
-    if (size <= 0 || (size_t)size >= sizeof(name)) {
-        return true;
-    }
-    struct columba_future *future = columba_conversation_get(tool->client, name, NULL);
-    bool is_absent = future && columba_future_wait(future) == COLUMBA_ERROR_UNKNOWN_CONVERSATION;
-    bool exists = !is_absent && tool_wait(tool, future, "looking for %s", name);
-    columba_future_destroy(future);
-    if (!exists) {
-        return is_absent;
-    }
-    char *kept = arena_allocate(&log->arena, (size_t)size + 1);
-    if (!kept) {
-        tool_say(tool, "out of memory");
-        return false;
-    }
-    conversation->name = memcpy(kept, name, (size_t)size + 1);
-    return true;
-}
-
-static bool legacy_names_adopt(struct chat_log *log, struct tool *tool)
-{
-    for (size_t i = 0; i < log->conversation_count; i++) {
-        struct chat_conversation *conversation = &log->conversations[i];
-        bool is_slack_direct = conversation->members_are_all && conversation->owner &&
-                               strcmp(log->format, "slack") == 0 &&
-                               strncmp(conversation->name, "direct:", strlen("direct:")) == 0;
-        if (is_slack_direct && !legacy_name_adopt(log, tool, conversation)) {
-            return false;
-        }
-    }
-    return true;
-}
-
 bool chat_align(struct chat_log *log, struct tool *tool, struct flight *flight)
 {
     struct alignment alignment = {
-        .tool = tool, .flight = flight, .arena = &log->arena, .has_bar = !log->parts};
-    if (!legacy_names_adopt(log, tool)) {
-        return false;
-    }
+        .tool = tool, .flight = flight, .log = log, .has_bar = !log->parts};
     if (alignment.has_bar) {
         progress_begin("stored already", log->conversation_count);
     }
@@ -321,6 +327,12 @@ bool chat_align(struct chat_log *log, struct tool *tool, struct flight *flight)
                  "%zu messages do not fit between stored messages with the same time: they are "
                  "placed next to those, not in the file's order",
                  alignment.displaced);
+    }
+    if (alignment.paired > 0) {
+        tool_warn(tool,
+                  "%zu photos or files count as already stored, because their sender has one at "
+                  "the same time that another export named differently or omitted",
+                  alignment.paired);
     }
     return !alignment.has_failed;
 }

@@ -5,6 +5,10 @@
  * many are stored ones as there are. So no message is made twice, whatever a file leaves out. The
  * others are new: each run of them goes in front of the stored line that follows it in the file,
  * and behind all that is stored where none follows.
+ *
+ * WhatsApp has no ids, and each export writes a photo differently: under another number, in another
+ * language, or as omitted. So a medium that meets nothing is paired with a stored one of its sender
+ * that nothing has met.
  */
 #ifndef COLUMBA_CLIENT_TOOLS_CHAT_PLACES_H
 #define COLUMBA_CLIENT_TOOLS_CHAT_PLACES_H
@@ -17,6 +21,9 @@ struct chat_stored {
     uint64_t text_hash;
     bool has_text;      /* as it was sent: not edited, deleted, or sealed with another key */
     bool has_other_key; /* than the import, or only one of them has a key */
+    bool is_file;
+    bool may_be_medium;
+    bool has_upload;
 };
 
 struct chat_stamp {

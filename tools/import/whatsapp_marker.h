@@ -1,0 +1,50 @@
+/*
+ * The marker that WhatsApp writes into a message in place of its file:
+ *
+ *     caption <attached: 00000003-PHOTO.jpg>     iOS; the name may also come before the words
+ *     2017-03-15-PHOTO-00000003.jpg <attached>   older iOS
+ *     IMG-20240315-WA0001.jpg (file attached)    Android; the caption follows in the next line
+ *
+ * The words differ by language, so a marker is recognised by naming a file of the export. Without
+ * that file, only the forms that hardly anybody types count, and they stay in the text.
+ */
+#ifndef COLUMBA_TOOLS_IMPORT_WHATSAPP_MARKER_H
+#define COLUMBA_TOOLS_IMPORT_WHATSAPP_MARKER_H
+
+#include "tools/import/input.h"
+#include "tools/import/text_repair.h"
+
+/* iOS puts it before words of its own, and before the stamp too where they stand for a medium. */
+#define WHATSAPP_OWN_MARK "\u200e"
+#define WHATSAPP_FILE_NAME_BYTES 256
+
+/* Where one log's files are. */
+struct whatsapp_folder {
+    const struct input *input;
+    const struct input_file *log;
+    uint64_t words_hash; /* of its first marker; 0: it has had none */
+};
+
+struct whatsapp_marker {
+    /* What may be a marker, in bytes of the message. It does not depend on the export's files. */
+    size_t begin;
+    size_t end; /* 0: nothing */
+    bool has_name;
+    char name[WHATSAPP_FILE_NAME_BYTES];
+    struct export_file *file; /* of that name; NULL: the export lacks it */
+    bool is_confirmed;        /* by that file, so it can be removed from the text */
+};
+
+/* `folder` may be NULL. */
+struct whatsapp_marker whatsapp_marker_find(struct whatsapp_folder *folder, const char *body);
+/* Replaces the buffer's contents with the text around the marker. False: no memory. */
+bool whatsapp_marker_remove(const struct whatsapp_marker *marker, struct slice body,
+                            struct text_buffer *caption);
+/* Whether the text has a marker of iOS. */
+bool whatsapp_has_ios_marker(const char *body);
+/* Whether the text may stand for a file, also for one that was not exported: "<Media omitted>". */
+bool whatsapp_may_be_medium(const char *body);
+/* Skips marks of direction, a byte order mark, and spaces of any width. */
+const char *whatsapp_skip_marks(const char *text);
+
+#endif
