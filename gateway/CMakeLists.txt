@@ -60,7 +60,7 @@ if(COLUMBA_TESTS AND COLUMBA_ROCKSDB)
     add_test(NAME cluster_gateway_costs COMMAND ${PROJECT_SOURCE_DIR}/tests/gateway/costs)
     set_tests_properties(cluster_gateway_costs PROPERTIES LABELS "cluster;once"
         ENVIRONMENT COLUMBA_BUILD_DIR=${PROJECT_BINARY_DIR})
-    foreach(name send_check webhooks)
+    foreach(name outbound send_check webhooks)
         add_test(NAME cluster_${name} COMMAND ${PROJECT_SOURCE_DIR}/tests/hooks/run ${name})
         set_tests_properties(cluster_${name} PROPERTIES LABELS "cluster;once" COST 30
             FIXTURES_REQUIRED relay ENVIRONMENT COLUMBA_BUILD_DIR=${PROJECT_BINARY_DIR})

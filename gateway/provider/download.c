@@ -5,6 +5,7 @@
 #include <string.h>
 
 #include "base/assert.h"
+#include "base/http/policy.h"
 
 #define TIMEOUT_MS 10000L
 
@@ -61,7 +62,6 @@ static CURLcode transfer(CURL *curl, struct download *download)
 {
     curl_easy_setopt(curl, CURLOPT_URL, download->url);
     curl_easy_setopt(curl, CURLOPT_USERAGENT, "columba-gateway");
-    curl_easy_setopt(curl, CURLOPT_NOSIGNAL, 1L);
     curl_easy_setopt(curl, CURLOPT_TIMEOUT_MS, TIMEOUT_MS);
     curl_easy_setopt(curl, CURLOPT_ERRORBUFFER, download->problem);
     curl_easy_setopt(curl, CURLOPT_WRITEFUNCTION, on_data);
@@ -69,14 +69,15 @@ static CURLcode transfer(CURL *curl, struct download *download)
     curl_easy_setopt(curl, CURLOPT_NOPROGRESS, 0L);
     curl_easy_setopt(curl, CURLOPT_XFERINFOFUNCTION, on_progress);
     curl_easy_setopt(curl, CURLOPT_XFERINFODATA, download);
-    if (is_loopback(download->url)) {
-        curl_easy_setopt(curl, CURLOPT_PROXY, "");
+    struct http_policy policy = HTTP_POLICY_LINKED(HTTP_AUTHORITIES_ENVIRONMENT);
+    if (!http_policy_apply(&policy, curl, download->ca_file)) {
+        return CURLE_FAILED_INIT;
     }
-    if (download->ca_file != NULL) {
-        curl_easy_setopt(curl, CURLOPT_CAINFO, download->ca_file);
-        curl_easy_setopt(curl, CURLOPT_CAPATH, NULL);
-    }
-    return curl_easy_perform(curl);
+    CURLcode result;
+    do {
+        result = curl_easy_perform(curl);
+    } while (http_policy_retry(&policy, curl, result));
+    return result;
 }
 
 void download_run(struct download *download)

@@ -12,7 +12,7 @@
 
 struct download {
     const char *url;
-    const char *ca_file;                  /* NULL: the system's authorities */
+    const char *ca_file;                  /* NULL: as base/http/policy.h says */
     atomic_bool is_cancelled;             /* from any thread; takes effect within about a second */
     char problem[DOWNLOAD_PROBLEM_BYTES]; /* empty: it succeeded */
     size_t body_bytes;

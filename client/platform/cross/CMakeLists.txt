@@ -36,7 +36,7 @@ function(columba_part name kind)
     target_link_libraries(${name} PUBLIC columba_options)
 endfunction()
 
-set(native ../base/s3 tunnel platform/native platform/threaded)
+set(native ../base/http ../base/s3 tunnel platform/native platform/threaded)
 set(host_wasm files/wasm platform/wasm bridge)
 set(host_windows ${native} platform/windows bridge)
 set(host_macos ${native} platform/posix platform/apple bridge)

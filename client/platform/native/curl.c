@@ -39,31 +39,6 @@ bool curl_load(struct curl *curl)
 
 #endif
 
-bool curl_trust_only(const struct curl *curl, CURL *easy, const char *ca_file)
-{
-#ifdef _WIN32
-    /* Schannel would demand a revocation list, which a private authority rarely publishes. */
-    const CURLcode result =
-        curl->easy_setopt(easy, CURLOPT_SSL_OPTIONS, (long)CURLSSLOPT_REVOKE_BEST_EFFORT);
-#else
-    const CURLcode result = curl->easy_setopt(easy, CURLOPT_CAPATH, NULL);
-#endif
-    return (result == CURLE_OK || result == CURLE_NOT_BUILT_IN) &&
-           curl->easy_setopt(easy, CURLOPT_CAINFO, ca_file) == CURLE_OK;
-}
-
-const char *curl_omit_ca_folder(const struct curl *curl, CURL *easy)
-{
-    char *bundle = NULL;
-    char *folder = NULL;
-    (void)curl->easy_getinfo(easy, CURLINFO_CAINFO, &bundle);
-    (void)curl->easy_getinfo(easy, CURLINFO_CAPATH, &folder);
-    if (bundle == NULL || folder == NULL) {
-        return NULL;
-    }
-    return curl->easy_setopt(easy, CURLOPT_CAPATH, NULL) == CURLE_OK ? folder : NULL;
-}
-
 void curl_socket_watch(struct poller *sockets, curl_socket_t fd, int what)
 {
     const uint32_t events =

@@ -41,11 +41,6 @@ struct curl {
 
 /* False: the system has no libcurl, or one that lacks a function. */
 bool curl_load(struct curl *curl);
-/* Trusts the authorities in this PEM file, instead of the system's. */
-bool curl_trust_only(const struct curl *curl, CURL *easy, const char *ca_file);
-/* A multi handle parses the system's bundle of authorities only once, unless their folder is set
- * too, as in Debian's build. Returns the folder that this has unset, a static text; NULL: none. */
-const char *curl_omit_ca_folder(const struct curl *curl, CURL *easy);
 /* Does for an inner poller what CURLMOPT_SOCKETFUNCTION asks for. */
 void curl_socket_watch(struct poller *sockets, curl_socket_t fd, int what);
 /* Lets libcurl handle those sockets that are ready, and its timeouts. */

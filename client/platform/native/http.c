@@ -10,6 +10,7 @@
 #include <stdlib.h>
 
 #include "base/assert.h"
+#include "base/http/policy.h"
 #include "base/s3/response.h"
 #include "base/s3/signature.h"
 #include "client/platform/native/curl.h"
@@ -35,7 +36,7 @@ struct http_pool {
     struct list running;
     unsigned running_count;
     unsigned http_count;
-    bool needs_ca_folder; /* the system's bundle alone has failed to verify a server */
+    enum http_authorities authorities; /* those of the last request */
 };
 
 struct http {
@@ -46,7 +47,7 @@ struct http {
     struct s3_headers signature;
     char url[HTTP_URL_MAX_BYTES + NAME_ROOM_BYTES];
     size_t name_at;
-    const char *omitted_ca_folder;
+    struct http_policy policy;
     void *user;
 
     /* The request under way: */
@@ -143,28 +144,16 @@ static void failure_describe(const struct http *http, CURLcode result,
     }
 }
 
-/* A private authority may be only in the system's folder. The handshake has failed, so the server
- * has not seen the request. */
-static void request_repeat_with_ca_folder(struct http *http)
-{
-    struct http_pool *pool = http->pool;
-    COLUMBA_ASSERT(http->omitted_ca_folder != NULL);
-    request_withdraw(http);
-    pool->needs_ca_folder = true;
-    http->is_prepared =
-        pool->curl.easy_setopt(http->easy, CURLOPT_CAPATH, http->omitted_ca_folder) == CURLE_OK;
-    http->omitted_ca_folder = NULL;
-    list_append(&pool->waiting, &http->link);
-}
-
 static void request_end(struct http *http, CURLcode result)
 {
     struct columba_error_info error = {.code = COLUMBA_ERROR_OK};
     curl_off_t said = 0;
-    if (result == CURLE_PEER_FAILED_VERIFICATION && http->omitted_ca_folder != NULL) {
-        request_repeat_with_ca_folder(http);
+    if (http_policy_retry(&http->policy, http->easy, result)) {
+        request_withdraw(http);
+        list_append(&http->pool->waiting, &http->link);
         return;
     }
+    http->pool->authorities = http->policy.authorities;
     if (result != CURLE_OK) {
         failure_describe(http, result, &error);
     } else if (http->s3_response != NULL) {
@@ -326,8 +315,8 @@ void http_ask_s3(struct http *http, enum http_method method, const char *name, u
     http->s3_response = out_response;
     const bool is_signed = s3_sign(signer, method_names[method], http->url, sent, &http->signature);
     headers_link(http);
-    http->is_prepared &=
-        is_signed && SET(PROXY, "") && SET(HEADERFUNCTION, header_take) && SET(HEADERDATA, http);
+    http->is_prepared &= is_signed && http_policy_bypass_proxy(&http->policy, http->easy) &&
+                         SET(HEADERFUNCTION, header_take) && SET(HEADERDATA, http);
 }
 
 /* ---- create, destroy ---- */
@@ -340,16 +329,15 @@ static bool easy_make(struct http *http, const struct columba_endpoint *server)
              server->authorization != NULL ? server->authorization : "");
     headers_link(http);
     http->easy = curl->easy_init();
-    if (http->easy != NULL && server->ca_file == NULL && !http->pool->needs_ca_folder) {
-        http->omitted_ca_folder = curl_omit_ca_folder(curl, http->easy);
-    }
-    return http->easy != NULL && SET(NOSIGNAL, 1L) && SET(FOLLOWLOCATION, 0L) &&
+    http->policy = (struct http_policy){.set = curl->easy_setopt,
+                                        .get = curl->easy_getinfo,
+                                        .authorities = http->pool->authorities};
+    return http->easy != NULL && http_policy_apply(&http->policy, http->easy, server->ca_file) &&
            SET(HTTPHEADER, http->headers) && SET(WRITEFUNCTION, body_take) &&
            SET(WRITEDATA, http) &&
            SET(QUICK_EXIT, 1L) /* who gives up does not wait for a name server */ &&
            SET(CONNECTTIMEOUT_MS, timeout_ms) && SET(LOW_SPEED_LIMIT, SLOWEST_BYTES_PER_S) &&
-           SET(LOW_SPEED_TIME, (timeout_ms + 999) / 1000) &&
-           (server->ca_file == NULL || curl_trust_only(curl, http->easy, server->ca_file));
+           SET(LOW_SPEED_TIME, (timeout_ms + 999) / 1000);
 }
 
 struct http *http_create(struct columba_client *client, const struct columba_endpoint *server,

@@ -10,6 +10,7 @@
 #include <unistd.h>
 
 #include "base/assert.h"
+#include "base/http/policy.h"
 #include "base/s3/signature.h"
 #include "base/wall_clock.h"
 #include "node/shell/config/config.h"
@@ -186,7 +187,6 @@ static void options_set(struct transfer *transfer)
         snprintf(range, sizeof range, "%" PRIu64 "-", transfer->delivered);
         curl_easy_setopt(curl, CURLOPT_RANGE, range);
     }
-    curl_easy_setopt(curl, CURLOPT_NOSIGNAL, 1L);
     curl_easy_setopt(curl, CURLOPT_CONNECTTIMEOUT, CONNECT_TIMEOUT_S);
     curl_easy_setopt(curl, CURLOPT_LOW_SPEED_LIMIT, 1L);
     curl_easy_setopt(curl, CURLOPT_LOW_SPEED_TIME, STALL_TIMEOUT_S);
@@ -199,6 +199,21 @@ static void options_set(struct transfer *transfer)
     curl_easy_setopt(curl, CURLOPT_XFERINFOFUNCTION, progress_tick);
     curl_easy_setopt(curl, CURLOPT_XFERINFODATA, transfer->s3);
     curl_easy_setopt(curl, CURLOPT_NOPROGRESS, 0L);
+}
+
+static CURLcode policy_perform(struct s3 *s3)
+{
+    struct http_policy policy = HTTP_POLICY_LINKED(s3->authorities);
+    if (!http_policy_apply(&policy, s3->curl, NULL) ||
+        !http_policy_bypass_proxy(&policy, s3->curl)) {
+        return CURLE_OUT_OF_MEMORY;
+    }
+    CURLcode code;
+    do {
+        code = curl_easy_perform(s3->curl);
+    } while (http_policy_retry(&policy, s3->curl, code));
+    s3->authorities = policy.authorities;
+    return code;
 }
 
 static CURLcode signed_perform(struct transfer *transfer, const char *url,
@@ -217,11 +232,9 @@ static CURLcode signed_perform(struct transfer *transfer, const char *url,
         list[i] =
             (struct curl_slist){headers.lines[i], i + 1 < headers.count ? &list[i + 1] : NULL};
     }
-    const bool is_set =
-        is_signed && curl_easy_setopt(curl, CURLOPT_HTTPHEADER, list) == CURLE_OK &&
-        curl_easy_setopt(curl, CURLOPT_CUSTOMREQUEST, request->method) == CURLE_OK &&
-        curl_easy_setopt(curl, CURLOPT_PROXY, "") == CURLE_OK;
-    const CURLcode code = is_set ? curl_easy_perform(curl) : CURLE_OUT_OF_MEMORY;
+    const bool is_set = is_signed && curl_easy_setopt(curl, CURLOPT_HTTPHEADER, list) == CURLE_OK &&
+                        curl_easy_setopt(curl, CURLOPT_CUSTOMREQUEST, request->method) == CURLE_OK;
+    const CURLcode code = is_set ? policy_perform(transfer->s3) : CURLE_OUT_OF_MEMORY;
     sodium_memzero(&headers, sizeof headers);
     return code;
 }
@@ -267,7 +280,8 @@ static enum s3_outcome transfer_attempt(struct transfer *transfer)
     if (code == CURLE_OK) {
         return response_judge(s3, &transfer->request->head);
     }
-    snprintf(s3->problem, sizeof s3->problem, "backup_s3_endpoint: %s", curl_easy_strerror(code));
+    snprintf(s3->problem, sizeof s3->problem, "backup_s3_endpoint: %s%s", curl_easy_strerror(code),
+             http_policy_advice(code));
     const bool is_final = transfer->local_errno != 0 || code == CURLE_URL_MALFORMAT ||
                           code == CURLE_PEER_FAILED_VERIFICATION;
     return is_final ? S3_FAILED : S3_RETRY;

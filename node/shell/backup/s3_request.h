@@ -24,6 +24,7 @@ struct s3 {
     bool (*pace)(void *context, uint64_t bytes);
     void *context;
     void *curl;
+    unsigned authorities; /* enum http_authorities, of the last request */
     /* Later requests then fail at once, so an outage never passes for a few missing objects. */
     bool has_failed;
     bool is_cancelled;

@@ -121,6 +121,8 @@ static void files_allow(int rules, const struct config *config, const char *conf
         folder_allow(rules, config->backup_s3_credentials, READS);
         target_allow(rules, config->backup_s3_credentials);
     }
+    const char *authorities = getenv("SSL_CERT_FILE");
+    path_allow(rules, authorities == NULL ? "" : authorities, LANDLOCK_ACCESS_FS_READ_FILE);
     target_allow(rules, "/etc/resolv.conf");
     target_allow(rules, "/etc/hosts");
     folder_allow(rules, config->audit_log,

@@ -1,39 +1,22 @@
-/* push_url: one POST for each batch of lines, on a thread of libuv's pool. */
-#include <curl/curl.h>
+/* push_url: one POST for each batch of lines. */
 #include <jansson.h>
 
 #include "base/assert.h"
 #include "node/shell/node.h"
-#include "proto/webhook/signature.h"
+#include "outbound/poster.h"
 
-/* Enough for every position of a batch, each on an indented line of its own. */
-#define RESPONSE_MAX_BYTES ((size_t)16 * PUSHER_BATCH_LINES)
+_Static_assert(POSTER_RESPONSE_MAX_BYTES >= 16 * PUSHER_BATCH_LINES,
+               "every position of a batch fits, each on an indented line of its own");
+
 /* A service may serve one connection at a time. The other nodes then wait for this one's, so it
  * must end long before their requests time out. */
 #define CONNECTION_KEPT_MS 2000u
 
-struct response {
-    size_t size;
-    char bytes[RESPONSE_MAX_BYTES];
-};
-
-/* The rest of a longer response is discarded; its status still counts. */
-static size_t response_append(char *bytes, size_t size, size_t count, void *context)
-{
-    struct response *response = context;
-    COLUMBA_ASSERT(size == 1 && response->size <= RESPONSE_MAX_BYTES);
-    const size_t free_bytes = RESPONSE_MAX_BYTES - response->size;
-    const size_t kept = count < free_bytes ? count : free_bytes;
-    memcpy(response->bytes + response->size, bytes, kept);
-    response->size += kept;
-    return count;
-}
-
 /* A service may respond with anything, so whatever has another shape is ignored. */
-static void unregistered_read(struct push_call *call, const struct response *response)
+static void unregistered_read(struct push_call *call, struct slice response)
 {
     COLUMBA_ASSERT(call->line_count <= PUSHER_BATCH_LINES);
-    json_t *json = json_loadb(response->bytes, response->size, 0, NULL);
+    json_t *json = json_loadb((const char *)response.data, response.size, 0, NULL);
     const json_t *positions = json_object_get(json, "unregistered");
     for (size_t i = 0; i < json_array_size(positions); i++) {
         const json_t *item = json_array_get(positions, i);
@@ -63,98 +46,83 @@ static enum push_blame blame_of(const struct push_call *call, long status)
     return status == 500 ? PUSH_BLAME_UNKNOWN : PUSH_BLAME_SERVICE;
 }
 
-/* The id is a hash of the body, so a repeated request keeps it. False: no memory. */
-static bool headers_sign(struct curl_slist *headers, const struct push_call *call)
+static void status_read(struct push_call *call, const struct poster_outcome *outcome)
 {
-    const char *secret = call->node->config->push_secret;
-    if (*secret == '\0') {
-        return true;
-    }
-    const struct slice body = slice_of(call->body, call->body_bytes);
-    const struct id hash = id_of_bytes(body);
-    return webhook_sign(headers, secret, &hash, body);
-}
-
-static void post(struct push_call *call, CURL *curl, struct curl_slist *headers)
-{
-    long status = 0;
-    struct response response = {0};
-    curl_easy_setopt(curl, CURLOPT_URL, call->node->config->push_url);
-    curl_easy_setopt(curl, CURLOPT_PROTOCOLS_STR, "http,https");
-    curl_easy_setopt(curl, CURLOPT_HTTPHEADER, headers);
-    curl_easy_setopt(curl, CURLOPT_POSTFIELDSIZE_LARGE, (curl_off_t)call->body_bytes);
-    curl_easy_setopt(curl, CURLOPT_POSTFIELDS, call->body);
-    curl_easy_setopt(curl, CURLOPT_WRITEFUNCTION, response_append);
-    curl_easy_setopt(curl, CURLOPT_WRITEDATA, &response);
-    curl_easy_setopt(curl, CURLOPT_TIMEOUT_MS, (long)PUSHER_TIMEOUT_MS);
-    curl_easy_setopt(curl, CURLOPT_NOSIGNAL, 1L);
-    CURLcode failed = curl_easy_perform(curl);
-    curl_easy_getinfo(curl, CURLINFO_RESPONSE_CODE, &status);
-    if (failed != CURLE_OK) {
-        snprintf(call->problem, sizeof call->problem, "%s", curl_easy_strerror(failed));
-    } else if (status / 100 != 2) {
-        snprintf(call->problem, sizeof call->problem, "it answered with HTTP status %ld", status);
-        curl_off_t after_s = 0;
-        curl_easy_getinfo(curl, CURLINFO_RETRY_AFTER, &after_s);
-        after_s = after_s < PUSHER_RETRY_AFTER_MAX_S ? after_s : PUSHER_RETRY_AFTER_MAX_S;
-        call->retry_after_ms = after_s > 0 ? 1000 * (uint64_t)after_s : 0;
-        call->blame = after_s > 0 ? PUSH_BLAME_SERVICE : blame_of(call, status);
-    } else {
-        unregistered_read(call, &response);
-    }
-}
-
-static void post_run(uv_work_t *work)
-{
-    struct pusher *pusher = &((struct node *)work->data)->pusher;
-    struct push_call *call = &pusher->call;
-    if (pusher->curl == NULL) {
-        pusher->curl = curl_easy_init();
-    }
-    struct curl_slist *headers =
-        curl_slist_append(NULL, call->is_json ? "Content-Type: application/json"
-                                              : "Content-Type: application/x-ndjson");
-    if (pusher->curl == NULL || headers == NULL || !headers_sign(headers, call)) {
-        snprintf(call->problem, sizeof call->problem, "out of memory");
-    } else {
-        post(call, pusher->curl, headers);
-        curl_easy_reset(pusher->curl); /* forgets the call's pointers, and keeps the connection */
-    }
-    curl_slist_free_all(headers);
+    snprintf(call->problem, sizeof call->problem, "it answered with HTTP status %ld",
+             outcome->status);
+    const uint64_t after_s = outcome->retry_after_s < PUSHER_RETRY_AFTER_MAX_S
+                                 ? outcome->retry_after_s
+                                 : PUSHER_RETRY_AFTER_MAX_S;
+    call->retry_after_ms = 1000 * after_s;
+    call->blame = after_s > 0 ? PUSH_BLAME_SERVICE : blame_of(call, outcome->status);
 }
 
 static void connection_expire(uv_timer_t *timer)
 {
-    struct pusher *pusher = container_of(timer, struct pusher, curl_timer);
-    curl_easy_cleanup(pusher->curl);
-    pusher->curl = NULL;
+    struct pusher *pusher = container_of(timer, struct pusher, connection_timer);
+    poster_destroy(pusher->poster);
+    pusher->poster = NULL;
 }
 
-static void connection_expiry_schedule(struct pusher *pusher, uint64_t now_ms)
+static void call_end(struct node *node)
 {
-    COLUMBA_ASSERT(!uv_is_active((uv_handle_t *)&pusher->curl_timer));
-    if (pusher->is_closing || now_ms >= pusher->curl_expires_ms) {
-        connection_expire(&pusher->curl_timer);
+    struct pusher *pusher = &node->pusher;
+    uv_timer_t *timer = &pusher->connection_timer;
+    const uint64_t now_ms = uv_now(&node->loop);
+    COLUMBA_ASSERT(!uv_is_active((uv_handle_t *)timer));
+    if (pusher->is_closing || now_ms >= pusher->connection_expires_ms) {
+        connection_expire(timer);
     } else {
-        uv_timer_start(&pusher->curl_timer, connection_expire, pusher->curl_expires_ms - now_ms, 0);
+        uv_timer_start(timer, connection_expire, pusher->connection_expires_ms - now_ms, 0);
     }
+    pusher->call.done(node, pusher->call.problem[0] == '\0' ? NULL : pusher->call.problem);
 }
 
-static void post_done(uv_work_t *work, int status)
+static void on_response(void *context, uint64_t tag, const char *problem, struct slice response)
 {
-    struct node *node = work->data;
+    struct node *node = context;
     struct push_call *call = &node->pusher.call;
-    (void)status;
-    connection_expiry_schedule(&node->pusher, uv_now(&node->loop));
-    call->done(node, call->problem[0] == '\0' ? NULL : call->problem);
+    const struct poster_outcome outcome = poster_outcome(node->pusher.poster);
+    (void)tag;
+    if (problem == NULL) {
+        unregistered_read(call, response);
+    } else if (outcome.is_complete) {
+        status_read(call, &outcome);
+    } else {
+        snprintf(call->problem, sizeof call->problem, "%s", problem);
+    }
+    call_end(node);
 }
 
 void push_url_post(struct node *node)
 {
-    uv_timer_stop(&node->pusher.curl_timer);
-    if (node->pusher.curl == NULL) {
-        node->pusher.curl_expires_ms = uv_now(&node->loop) + CONNECTION_KEPT_MS;
+    struct pusher *pusher = &node->pusher;
+    struct push_call *call = &pusher->call;
+    uv_timer_stop(&pusher->connection_timer);
+    if (pusher->poster == NULL) {
+        const struct poster_config config = {.url = node->config->push_url,
+                                             .secret = node->config->push_secret,
+                                             .timeout_ms = PUSHER_TIMEOUT_MS,
+                                             .calls_max = 1,
+                                             .is_lines = !call->is_json,
+                                             .done = on_response,
+                                             .context = node};
+        pusher->poster = poster_create(&node->loop, &config);
+        pusher->connection_expires_ms = uv_now(&node->loop) + CONNECTION_KEPT_MS;
     }
-    node->pusher.work.data = node;
-    uv_queue_work(&node->loop, &node->pusher.work, post_run, post_done);
+    /* A hash of the body, so a repeated request keeps its id. */
+    const struct id id = id_of_bytes(slice_of(call->body, call->body_bytes));
+    if (pusher->poster == NULL || !poster_post(pusher->poster, &id, call->body, 0)) {
+        snprintf(call->problem, sizeof call->problem, "out of memory");
+        call_end(node);
+    }
+}
+
+void push_url_stop(struct node *node)
+{
+    uv_timer_t *timer = &node->pusher.connection_timer;
+    if (uv_is_active((uv_handle_t *)timer)) {
+        connection_expire(timer);
+    }
+    uv_close((uv_handle_t *)timer, NULL);
 }

@@ -1,6 +1,5 @@
 #include "node/shell/push/pusher.h"
 
-#include <curl/curl.h>
 #include <jansson.h>
 #include <stdlib.h>
 
@@ -487,11 +486,8 @@ void pusher_open(struct node *node)
     uv_timer_init(&node->loop, &pusher->timer);
     uv_timer_init(&node->loop, &pusher->patience);
     pusher->timer.data = pusher->patience.data = node;
-    uv_timer_init(&node->loop, &pusher->curl_timer);
+    uv_timer_init(&node->loop, &pusher->connection_timer);
     pusher->is_open = true;
-    if (*node->config->push_url != '\0') {
-        curl_global_init(CURL_GLOBAL_DEFAULT); /* not safe on the thread that calls */
-    }
 }
 
 void pusher_close(struct node *node)
@@ -505,14 +501,13 @@ void pusher_close(struct node *node)
     uv_close((uv_handle_t *)&pusher->timer, NULL);
     uv_close((uv_handle_t *)&pusher->held_timer, NULL);
     uv_close((uv_handle_t *)&pusher->patience, NULL);
-    uv_close((uv_handle_t *)&pusher->curl_timer, NULL);
+    push_url_stop(node);
 }
 
 void pusher_clear(struct node *node)
 {
     struct pusher *pusher = &node->pusher;
     free(pusher->call.body);
-    curl_easy_cleanup(pusher->curl);
     if (!pusher->is_open) {
         return;
     }

@@ -100,10 +100,9 @@ struct pusher {
     uv_write_t write;
     uv_timer_t patience;
     /* push_url */
-    uv_work_t work;
-    void *curl; /* a CURL, which keeps the connection between calls; or NULL */
-    uint64_t curl_expires_ms;
-    uv_timer_t curl_timer; /* runs only between calls */
+    struct poster *poster; /* keeps the connection between calls; or NULL */
+    uint64_t connection_expires_ms;
+    uv_timer_t connection_timer; /* runs only between calls */
 };
 
 void pusher_open(struct node *node);
@@ -119,5 +118,7 @@ bool pusher_erase(struct node *node, const struct erasures *erasures, size_t *gi
 void push_command_run(struct node *node);
 void push_command_stop(struct node *node);
 void push_url_post(struct node *node);
+/* A call in flight may finish. */
+void push_url_stop(struct node *node);
 
 #endif

@@ -51,6 +51,7 @@ static void tell(void *user, const struct columba_error_info *error, size_t byte
 static void server_begin(void)
 {
     setenv("no_proxy", "*", 1);
+    unsetenv("SSL_CERT_FILE");
     listening = fake_prepare(FAKE_WELL);
     client = client_to(1, NULL);
     snprintf(url, sizeof(url), "http://127.0.0.1:%u/files/", listening->port);
@@ -577,16 +578,24 @@ static void the_systems_ca_folder_is_tried_once_the_bundle_has_failed(void **sta
     }
     assert_true(told.code == COLUMBA_ERROR_OK && told_bytes == 2);
 
-    /* Later requests begin with the folder, unless they name their own authority. */
+    /* Later requests begin with the folder. One that names its own authority is not repeated. */
     const char *const ca_files[] = {NULL, "ours"};
-    made_up = CURLE_PEER_FAILED_VERIFICATION;
     for (size_t i = 0; i < 2; i++) {
         http_destroy(http);
         guards = 0;
         http = http_create(client, &(struct columba_endpoint){.url = url, .ca_file = ca_files[i]},
                            &told, &told);
-        assert_int_equal(answered(HTTP_GET, 200, ""), COLUMBA_ERROR_UNTRUSTED);
-        assert_int_equal(guards & 24, ca_files[i] == NULL ? 0 : 8);
+        assert_int_equal(guards & 24, ca_files[i] == NULL ? 16 : 8);
+        made_up = CURLE_PEER_FAILED_VERIFICATION;
+        close(asked(HTTP_GET));
+        if (ca_files[i] == NULL) {
+            close(accepted(HTTP_GET));
+        }
+        while (!is_told) {
+            columba_dispatch(client, -1);
+        }
+        assert_int_equal(told.code, COLUMBA_ERROR_UNTRUSTED);
+        assert_int_equal(guards & 24, ca_files[i] == NULL ? 24 : 8);
     }
     made_up = CURLE_OK;
     server_end();

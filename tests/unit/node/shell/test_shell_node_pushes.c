@@ -31,7 +31,8 @@ CURLcode __wrap_curl_easy_setopt(CURL *curl, CURLoption option, ...)
         const long number = va_arg(arguments, long);
         curl_timeout_ms = option == CURLOPT_TIMEOUT_MS ? number : curl_timeout_ms;
         curl_is_without_signals = option == CURLOPT_NOSIGNAL ? number : curl_is_without_signals;
-        curl_others += option != CURLOPT_TIMEOUT_MS && option != CURLOPT_NOSIGNAL;
+        curl_others += option != CURLOPT_TIMEOUT_MS && option != CURLOPT_NOSIGNAL &&
+                       option != CURLOPT_QUICK_EXIT && option != CURLOPT_CA_CACHE_TIMEOUT;
         code = __real_curl_easy_setopt(curl, option, number);
     } else if (option < CURLOPTTYPE_OFF_T) {
         code = __real_curl_easy_setopt(curl, option, va_arg(arguments, void *));
