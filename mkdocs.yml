@@ -37,6 +37,7 @@ nav:
       - how-to/devices.md
       - how-to/notifications.md
       - how-to/webhooks.md
+      - how-to/send-check.md
       - how-to/gateway.md
       - how-to/login.md
       - how-to/tunnel.md

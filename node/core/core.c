@@ -26,7 +26,7 @@
 #include "node/core/replica/relay.h"
 #include "node/core/replica/session/signal.h"
 #include "node/core/replica/write.h"
-#include "node/core/coordinator/messages/backend_check.h"
+#include "node/core/coordinator/members/backend_check.h"
 #include "node/core/request/device_set.h"
 #include "node/core/request/table.h"
 #include "node/core/state.h"

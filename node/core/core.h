@@ -126,7 +126,7 @@ struct core_config {
     bool is_unsettled;  /* core_settle is to come: others may work by an older topology yet */
     bool wakes_devices; /* there is a push service: EFFECT_PUSH is carried out */
     bool notes_acts;    /* EFFECT_NOTE is */
-    bool checks_sends;  /* EFFECT_CHECK is */
+    uint8_t checks;     /* EFFECT_CHECK is, for each enum check_kind whose bit is set */
     uint64_t seed;      /* for jitter */
     /* Where the first rounds of repair and trimming begin. They take days on a large store, so with
      * a fixed place, restarts would keep them from ever reaching the end of the ring. */

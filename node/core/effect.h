@@ -53,14 +53,36 @@ struct push_target {
     uint64_t registered; /* the write timestamp of the token */
 };
 
-/* A user's message or edit that waits for the backend's verdict. */
+enum check_kind {
+    CHECK_SEND,
+    CHECK_EDIT,
+    CHECK_REACTION,
+    CHECK_COLUMN,
+    CHECK_CONVERSATION,
+    CHECK_PROFILE,
+};
+
+struct check_detail {
+    bool is_set; /* false: the request leaves it as it is */
+    struct slice value;
+};
+
+/* What a user wants to write, while it waits for the backend's verdict. */
 struct check_subject {
     uint64_t check_id;
-    struct id conversation;
-    struct id message;
+    enum check_kind kind;
+    struct id partition; /* the conversation, or the user of a profile */
     struct slice conversation_name;
-    struct slice content; /* proto/content.h; valid */
-    bool is_edit;
+    struct slice user; /* name; a send or an edit has it in its content */
+    /* Of a send, an edit, a reaction or a column. */
+    struct id message;
+    struct slice content; /* valid: proto/content.h, or a mark of proto/change.h */
+    struct slice column;
+    /* Of a conversation or a profile. */
+    bool is_new;
+    struct check_detail title; /* or display name */
+    struct check_detail avatar;
+    struct check_detail fields; /* base/details.h */
 };
 
 struct effect {

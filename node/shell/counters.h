@@ -44,8 +44,8 @@
     X(pushes_rejected, "notifications dropped because the push service rejected them")             \
     X(push_tokens_unregistered, "notifications whose token the push service reported as dead")     \
     X(pushes_failed, "failed calls to the push service")                                           \
-    X(send_checks, "messages and edits that needed the backend's check")                           \
-    X(send_checks_rejected, "messages and edits that the backend rejected")                        \
+    X(send_checks, "writes of users that needed the backend's check")                              \
+    X(send_checks_rejected, "writes of users that the backend rejected")                           \
     X(send_checks_failed, "checks without a verdict, which send_check_outage decided")             \
     X(requests_draining, "requests rejected with SHUTTING_DOWN")                                   \
     X(requests_abandoned, "requests abandoned without a response")                                 \

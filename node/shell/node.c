@@ -201,7 +201,7 @@ static struct core_config config_for_core(struct node *node)
     }
     made.sessions_max = (uint32_t)config->sessions_max;
     made.compares_clocks = node->cluster.topology->node_count > 1;
-    made.checks_sends = *config->send_check_url != '\0';
+    made.checks = checker_kinds(config);
     made.wakes_devices = *config->push_command != '\0' || *config->push_url != '\0';
     made.pushes_each_device = config->push_silences != 0;
     made.notes_acts = config->audit_members != 0;

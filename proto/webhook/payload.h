@@ -6,11 +6,13 @@
 
 #include "proto/content.h"
 
+/* Takes both references, either of which may be NULL, and returns the object. */
+json_t *payload_set(json_t *object, const char *key, json_t *value);
 /* Invalid bytes become U+FFFD, so that one such byte does not hide a text from a filter. */
 json_t *payload_text(struct slice bytes);
 json_t *payload_id(const struct id *id);
 json_t *payload_time(uint64_t unix_ms);
-/* Of an encrypted message, only who and where. */
+/* The envelope, and the body unless it is encrypted. */
 json_t *payload_message(struct slice conversation, const struct id *id,
                         const struct content *content);
 /* Takes the reference to `data`, which may be NULL. The caller frees the text. */

@@ -14,7 +14,7 @@ NODES = "node1", "node2", "node3"
 
 
 def word_filter(event):
-    return 200, {"allow": "spam" not in event["data"].get("text", ""), "reason": REASON}
+    return 200, {"allow": "spam" not in json.dumps(event["data"]), "reason": REASON}
 
 
 def counter(name):
@@ -37,9 +37,11 @@ class SendCheck(Case):
     def setUp(self):
         self.endpoint.respond = word_filter
         self.ann, self.ben, self.room = self.group()
+        self.endpoint.calls.clear()
 
     def calls(self):
-        return [call for call in self.endpoint.calls if call["data"]["conversation"] == self.room]
+        return [call for call in self.endpoint.calls
+                if call["data"].get("conversation") == self.room]
 
     def texts(self):
         page = self.ben.call("GetHistory", conversation=self.room)
@@ -83,7 +85,9 @@ class SendCheck(Case):
         key.chmod(0o600)
         self.assertEqual(self.columba_send(*self.native(), "--key-file", key, "spam").returncode, 0)
         data = self.calls()[0]["data"]
-        self.assertEqual(set(data), {"keyspace", "conversation", "id", "sender", "is_encrypted"})
+        self.assertEqual(set(data), {
+            "keyspace", "conversation", "id", "sender", "sender_id", "is_encrypted", "created_at",
+            "content_type", "media_url", "reply_to", "mentioned_user_ids", "mentions_everybody"})
         self.assert_has(data, sender=self.ann.name, is_encrypted=True)
 
     def test_neither_an_outsider_nor_a_service_causes_a_call(self):
@@ -118,6 +122,107 @@ class SendCheck(Case):
     def test_a_long_reason_is_cut_between_characters(self):
         self.endpoint.respond = lambda _: (200, {"allow": False, "reason": "€" * 999})
         self.assert_rejected(self.send(text="hi"), "€" * 85)
+
+    def test_a_rejection_is_never_taken_for_an_outage(self):
+        outage_change("reject", "allow")
+        self.addCleanup(outage_change, "allow", "reject")
+        rejections = {
+            "long": (200, {"reason": "x" * 400_000, "allow": False}, "x" * 256),
+            "too long": (200, {"reason": "x" * 2**20, "allow": False}, "1 MiB"),
+            "half an emoji": (200, {"allow": False, "reason": "\ud83d"}, "rejected"),
+            "no JSON number": (200, {"score": float("nan"), "allow": False}, "rejected"),
+            "forbidden": (403, {"allow": False, "reason": REASON}, REASON),
+            "body limit": (413, "too large", "too long"),
+        }
+        for name, (status, body, words) in rejections.items():
+            with self.subTest(name):
+                self.endpoint.respond = lambda _, response=(status, body): response
+                self.assert_error(self.send(text=name), 403, "permission_denied", words)
+        outages = (401, {"allow": False}), (500, {"allow": False}), (403, {"allow": True})
+        failed = counter("send_checks_failed")
+        for response in *outages, (200, {"reason": '"allow": false \ud83d'}):
+            self.endpoint.respond = lambda _, response=response: response
+            self.assertEqual(self.send(text="unchecked").status, 200)
+        self.assertEqual(counter("send_checks_failed"), failed + 4)
+
+    def test_the_backend_sees_whom_a_message_notifies(self):
+        members = self.ben.call("ListMembers", conversation=self.room)["members"]
+        ben = [member["userId"] for member in members if member["user"] == self.ben.name]
+        self.send(text="hi", mentions=[self.ben.name], ttlSeconds=60)
+        self.assert_has(self.calls()[-1]["data"], mentioned_user_ids=ben, lifetime_s=60,
+                        mentions_everybody=False)
+        self.send(text="hi", mentionsEverybody=True)
+        self.assert_has(self.calls()[-1]["data"], mentions_everybody=True)
+
+    def test_a_permission_may_quote_a_long_message(self):
+        self.endpoint.respond = lambda event: (200, {"event": event, "allow": True})
+        response = self.ann.attempt("Send", conversation=self.room, text="\x01" * 65000)
+        self.assertEqual(response.status, 200)
+
+    def assert_checked(self, kind, **data):
+        call = self.endpoint.calls[-1]
+        self.assertEqual((call["type"], call["data"]),
+                         (kind, {"keyspace": "chat", "user": self.ann.name, **data}))
+
+    def assert_unchecked(self, method, **fields):
+        self.endpoint.calls.clear()
+        self.ann.call(method, **fields)
+        self.assertEqual(self.endpoint.calls, [])
+
+    def test_a_reaction_is_checked_also_under_a_used_key(self):
+        message = json.loads(self.send(text="one").body)["messageId"]
+        target = {"conversation": self.room, "messageId": message}
+        retry = {"idempotencyKey": uuid7(), **target}
+        self.ann.call("React", reaction="nice", **retry)
+        self.assert_checked("check.reaction", conversation=self.room, message_id=message,
+                            is_encrypted=False, text="nice")
+        self.assert_unchecked("React", reaction="nice", **retry)
+        for fields in target, retry:
+            self.assert_rejected(self.ann.ask("React", reaction="spam", **fields))
+        self.assertNotIn("spam", str(self.ben.call("GetHistory", conversation=self.room)))
+        self.assert_unchecked("React", reaction="", **target)
+
+    def test_a_column_is_checked(self):
+        message = json.loads(self.send(text="one").body)["messageId"]
+        done = run("columba", *self.native(), "column", "set", "--from", self.ann.name,
+                   "--to", self.room, "--message", message, "label", "spam", check=False)
+        self.assertIn(REASON, done.stderr)
+        self.assert_checked("check.column", conversation=self.room, message_id=message,
+                            is_encrypted=False, name="label", text="spam")
+
+    def test_the_texts_of_a_conversation_are_checked(self):
+        room = unique("room")
+        create = {"conversation": room, "members": [self.ben.name]}
+        self.assert_rejected(self.ann.ask("CreateConversation", conversation=unique("spam")))
+        self.assert_rejected(self.ann.ask("CreateConversation", title="spam", **create))
+        self.ann.call("CreateConversation", title="Club", **create)
+        self.assert_checked("check.conversation", conversation=room, is_new=True, title="Club")
+        self.assert_unchecked("CreateConversation", title="spam", **create)
+        for text in self.spam_details("title"):
+            self.assert_rejected(self.ann.ask("UpdateConversation", conversation=room, **text))
+        self.assert_checked("check.conversation", conversation=room, is_new=False,
+                            fields={"about": "spam"})
+        self.assertNotIn("spam", str(self.ben.call("GetConversation", conversation=room)))
+        self.ann.call("UpdateConversation", conversation=room, title="Garden")
+        self.assertEqual(self.ben.call("GetConversation", conversation=room)["title"], "Garden")
+        for fields in {"title": "Garden"}, {"title": ""}, {"retentionSeconds": 60}:
+            self.assert_unchecked("UpdateConversation", conversation=room, **fields)
+        refused = User("eve").ask("UpdateConversation", conversation=room, title="Mine")
+        self.assertEqual((refused.status, self.endpoint.calls), (403, []))
+
+    def test_a_profile_is_checked(self):
+        self.ann.call("UpdateProfile", displayName="Ann")
+        self.assert_checked("check.profile", display_name="Ann")
+        for text in self.spam_details("displayName"):
+            self.assert_rejected(self.ann.ask("UpdateProfile", **text))
+        profiles = str(self.ben.call("GetProfiles", users=[self.ann.name]))
+        self.assertEqual(("Ann" in profiles, "spam" in profiles), (True, False))
+        for fields in {"displayName": "Ann"}, {"displayName": ""}, {"hidePresence": True}:
+            self.assert_unchecked("UpdateProfile", **fields)
+
+    def spam_details(self, title):
+        return ({title: "spam"}, {"avatar": "https://example.com/spam.png"},
+                {"fields": [{"name": "about", "value": "spam"}]})
 
     def test_the_operator_decides_what_an_outage_does(self):
         outages = self.endpoint.fail, self.endpoint.hang, lambda _: (200, {"allow": "yes"})

@@ -290,6 +290,10 @@ on what each option may be.
   send_check_timeout: 1s  # 1ms to 2s
   send_check_outage: reject  # reject, allow
   send_check_calls: 128  # 1 to 4096
+  send_check_reactions: false  # false, true
+  send_check_columns: false  # false, true
+  send_check_conversations: false  # false, true
+  send_check_profiles: false  # false, true
   limits:
     connections_max: 12000  # 8 to 1000000
     user_connections: 256  # 1 to 1000000

@@ -29,7 +29,7 @@
 #include "node/core/coordinator/write.h"
 #include "node/core/machine/answer.h"
 #include "node/core/machine/clock.h"
-#include "node/core/coordinator/messages/backend_check.h"
+#include "node/core/coordinator/members/backend_check.h"
 #include "node/core/request/begin.h"
 #include "node/core/request/change/change.h"
 #include "node/core/request/table.h"
@@ -233,24 +233,37 @@ static void pins_were_read(struct core *core, struct op *op)
     change_write(core, op);
 }
 
-static void verdict_apply(struct core *core, struct op *op)
+static enum check_kind check_kind_of(const struct change *change)
 {
-    struct change *change = op->request;
-    change->needs_verdict = false;
-    (op->status.error == COLUMBA_OK ? change_write : op_finish)(core, op);
+    if (change->kind == CHANGE_EDIT) {
+        return CHECK_EDIT;
+    }
+    return change->kind == CHANGE_REACTION ? CHECK_REACTION : CHECK_COLUMN;
 }
 
-/* The retry of a stored edit is not checked, and the text that it brings is never written. */
+static void backend_ask(struct core *core, struct op *op)
+{
+    struct change *change = op->request;
+    COLUMBA_ASSERT(change->content.size > 0 && op->status.error == COLUMBA_OK);
+    const struct check_subject subject = {.kind = check_kind_of(change),
+                                          .partition = change->conversation,
+                                          .user = change->actor_name,
+                                          .message = change->message,
+                                          .content = change->content,
+                                          .column = change->key};
+    change->needs_verdict = false;
+    backend_check_require(core, op, &subject, change_write);
+}
+
+/* The retry of a stored edit is not checked, and the text that it brings is never written. The
+ * retry of a reaction or a column does write its text. */
 static void verdict_request(struct core *core, struct op *op)
 {
     const struct change *change = op->request;
-    COLUMBA_ASSERT(change->kind == CHANGE_EDIT && op->status.error == COLUMBA_OK);
-    const struct check_subject subject = {.conversation = change->conversation,
-                                          .message = change->message,
-                                          .content = change->content,
-                                          .is_edit = true};
-    if (change->stamp == 0 || change->stamp > change->stored_stamp) {
-        backend_check_begin(core, op, &subject, verdict_apply);
+    if (change->kind != CHANGE_EDIT) {
+        (slice_equal(change->content, change->stored) ? change_write : backend_ask)(core, op);
+    } else if (change->stamp == 0 || change->stamp > change->stored_stamp) {
+        backend_ask(core, op);
     } else if (change->stamp == change->stored_stamp) {
         change_write(core, op);
     } else {
@@ -545,7 +558,8 @@ void request_change(struct core *core, const struct event *event)
                         .has_old_format = event->request.has_old_format,
                         .asked_ms = event->clock == 0 ? core->unix_ms : hlc_unix_ms(event->clock)};
     change->is_moderator = change_is_backends(change);
-    change->needs_verdict = change->kind == CHANGE_EDIT && backend_check_applies(core, event);
+    change->needs_verdict =
+        request->content.size > 0 && backend_check_applies(core, event, check_kind_of(change));
     if (!op_keep(op, request->actor, &change->actor_name) || !key_keep(op, request, change) ||
         !op_keep(op, request->content, &change->content)) {
         op_refuse(core, op, ERR_NO_MEMORY, NULL);

@@ -6,6 +6,7 @@
 #include "base/details.h"
 #include "base/name.h"
 #include "node/core/coordinator/members/act.h"
+#include "node/core/coordinator/members/backend_check.h"
 #include "node/core/machine/answer.h"
 #include "node/core/request/begin.h"
 #include "node/core/request/table.h"
@@ -85,5 +86,6 @@ void request_conversation_set(struct core *core, const struct event *event)
         return;
     }
     op->act->asked = event->clock;
+    op->act->needs_verdict = backend_check_applies(core, event, CHECK_CONVERSATION);
     act_begin(core, op);
 }

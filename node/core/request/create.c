@@ -7,6 +7,7 @@
 #include "base/name.h"
 #include "node/core/coordinator/levels.h"
 #include "node/core/coordinator/members/act.h"
+#include "node/core/coordinator/members/backend_check.h"
 #include "node/core/coordinator/members/members.h"
 #include "node/core/machine/answer.h"
 #include "node/core/request/begin.h"
@@ -172,6 +173,7 @@ void request_conversation_create(struct core *core, const struct event *event)
     op->act->has_rivals = !id_is_zero(&event->request.user) && !pair_is_named(request->name);
     op->act->has_rivals = op->act->has_rivals || service_claims(core, op);
     op->act->asked = event->clock;
+    op->act->needs_verdict = backend_check_applies(core, event, CHECK_CONVERSATION);
     if (request->created_at_ms != 0 && request->by.size == 0) {
         import_members_begin(core, op);
         return;

@@ -6,6 +6,7 @@
 #include "base/details.h"
 #include "base/name.h"
 #include "node/core/coordinator/levels.h"
+#include "node/core/coordinator/members/backend_check.h"
 #include "node/core/coordinator/read/read_one.h"
 #include "node/core/coordinator/rows/file_check.h"
 #include "node/core/machine/answer.h"
@@ -20,7 +21,48 @@ struct profile_set {
     struct id user;
     struct cell cells[COLUMN_USER_HIDES_PRESENCE];
     unsigned count;
+    bool needs_verdict;
 };
+
+static void stored_ask(struct core *core, struct op *op);
+
+static struct check_detail detail_of(const struct profile_set *set, uint8_t column)
+{
+    for (unsigned i = 0; i < set->count; i++) {
+        if (set->cells[i].column == column) {
+            return (struct check_detail){.is_set = true, .value = set->cells[i].value};
+        }
+    }
+    return (struct check_detail){.is_set = false};
+}
+
+static bool is_new(const struct profile_set *set, struct slice row, uint8_t column)
+{
+    const struct check_detail detail = detail_of(set, column);
+    struct cell stored;
+    const bool is_stored = row_find(row, column, &stored);
+    return backend_check_is_new(&detail, is_stored ? stored.value : slice_of(NULL, 0));
+}
+
+static bool has_new_text(const struct profile_set *set, struct slice row)
+{
+    return is_new(set, row, COLUMN_USER_DISPLAY_NAME) || is_new(set, row, COLUMN_USER_AVATAR) ||
+           is_new(set, row, COLUMN_USER_PROFILE);
+}
+
+/* The row is read again afterwards, because it may change while the backend decides. */
+static void verdict_request(struct core *core, struct op *op)
+{
+    struct profile_set *set = op->request;
+    const struct check_subject subject = {.kind = CHECK_PROFILE,
+                                          .partition = set->user,
+                                          .user = detail_of(set, COLUMN_USER_NAME).value,
+                                          .title = detail_of(set, COLUMN_USER_DISPLAY_NAME),
+                                          .avatar = detail_of(set, COLUMN_USER_AVATAR),
+                                          .fields = detail_of(set, COLUMN_USER_PROFILE)};
+    set->needs_verdict = false;
+    backend_check_require(core, op, &subject, stored_ask);
+}
 
 static void stored_read(struct core *core, struct op *op)
 {
@@ -32,6 +74,10 @@ static void stored_read(struct core *core, struct op *op)
     const struct slice row = read_first_row(op);
     if (row_is_erased(row)) {
         op_refuse(core, op, ERR_NOT_ALLOWED, "this user was erased: use a new name");
+        return;
+    }
+    if (set->needs_verdict && has_new_text(set, row)) {
+        verdict_request(core, op);
         return;
     }
     for (unsigned i = 0; i < set->count; i++) {
@@ -46,6 +92,13 @@ static void stored_read(struct core *core, struct op *op)
         .table = TABLE_USER, .cells = set->cells, .count = set->count};
     const struct partition partition = partition_user(&core->cluster, &set->user);
     fragment_write(core, op, &partition, &write, op_finish);
+}
+
+static void stored_ask(struct core *core, struct op *op)
+{
+    const struct profile_set *set = op->request;
+    read_user_row(core, op, &set->user, TABLE_USER, NULL, level_for_loading(core, op, &set->user),
+                  stored_read);
 }
 
 /* False: no memory. */
@@ -96,7 +149,9 @@ void request_profile_set(struct core *core, const struct event *event)
         return;
     }
     const uint8_t hides = request->hides_presence;
-    ((struct profile_set *)op->request)->user = user;
+    struct profile_set *set = op->request;
+    set->user = user;
+    set->needs_verdict = backend_check_applies(core, event, CHECK_PROFILE);
     if (!cell_add(op, true, COLUMN_USER_NAME, request->user) ||
         !cell_add(op, request->sets_fields, COLUMN_USER_PROFILE, request->fields) ||
         !cell_add(op, request->sets_display_name, COLUMN_USER_DISPLAY_NAME,
@@ -106,6 +161,5 @@ void request_profile_set(struct core *core, const struct event *event)
         op_refuse(core, op, ERR_NO_MEMORY, NULL);
         return;
     }
-    read_user_row(core, op, &user, TABLE_USER, NULL, level_for_loading(core, op, &user),
-                  stored_read);
+    stored_ask(core, op);
 }

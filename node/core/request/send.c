@@ -20,7 +20,7 @@
 #include "node/core/coordinator/write.h"
 #include "node/core/machine/answer.h"
 #include "node/core/machine/clock.h"
-#include "node/core/coordinator/messages/backend_check.h"
+#include "node/core/coordinator/members/backend_check.h"
 #include "node/core/request/begin.h"
 #include "node/core/request/fragment.h"
 #include "node/core/request/send_late.h"
@@ -215,7 +215,8 @@ static void verdict_apply(struct core *core, struct op *op)
 static void verdict_request(struct core *core, struct op *op)
 {
     const struct send *send = op->request;
-    const struct check_subject subject = {.conversation = send->order.conversation,
+    const struct check_subject subject = {.kind = CHECK_SEND,
+                                          .partition = send->order.conversation,
                                           .message = send->order.message,
                                           .content = send->content};
     backend_check_begin(core, op, &subject, verdict_apply);
@@ -321,7 +322,7 @@ void request_send(struct core *core, const struct event *event)
                           .content = request->content,
                           .move_after_ms = request->move_after_ms,
                           .own_lifetime_s = content.lifetime_s};
-    send->needs_verdict = backend_check_applies(core, event);
+    send->needs_verdict = backend_check_applies(core, event, CHECK_SEND);
     if (event->request.has_old_format && request->move_after_ms != 0) {
         send->move_after_ms = SEND_FOLLOWS_MOVES;
     }

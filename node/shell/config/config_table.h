@@ -170,6 +170,14 @@
       "What happens to a message if send_check_url fails or times out. With `reject`, the send fails with UNAVAILABLE and can be retried.") \
     X(NUMBER, send_check_calls_max, "send_check_calls", "128", 1, 4096, "",                         \
       "Maximum calls in flight, and connections, from this node to send_check_url. Further sends fail with OVERLOADED.") \
+    X(CHOICE, send_check_reactions, "send_check_reactions", "false", 0, 0, "false|true",            \
+      "Also send reactions to send_check_url.")                                                     \
+    X(CHOICE, send_check_columns, "send_check_columns", "false", 0, 0, "false|true",                \
+      "Also send the columns that users set on messages to send_check_url.")                        \
+    X(CHOICE, send_check_conversations, "send_check_conversations", "false", 0, 0, "false|true",    \
+      "Also send the name, title, avatar and fields that a user gives a conversation to send_check_url.") \
+    X(CHOICE, send_check_profiles, "send_check_profiles", "false", 0, 0, "false|true",              \
+      "Also send a user's display name, avatar and fields to send_check_url.")                      \
     X(NUMBER, connections_max, "limits.connections_max", "12000", 8, 1000000, "",                   \
       "Maximum client connections; more are rejected. Nodes and operators have separate slots.")    \
     X(NUMBER, user_connections_max, "limits.user_connections", "256", 1, 1000000, "",               \

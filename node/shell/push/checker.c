@@ -2,14 +2,21 @@
 
 #include <stdlib.h>
 
-#include "base/assert.h"
 #include "node/shell/node.h"
-#include "proto/webhook/payload.h"
-#include "outbound/poster.h"
+#include "node/shell/push/check_request.h"
+#include "node/shell/push/check_response.h"
 
-/* A sentence, which fits every client's error text. */
-#define REASON_MAX_BYTES 256U
 #define WARNING_PAUSE_MS 60000U
+
+uint8_t checker_kinds(const struct config *config)
+{
+    unsigned kinds = (1U << CHECK_SEND) | (1U << CHECK_EDIT);
+    kinds |= config->send_check_reactions ? 1U << CHECK_REACTION : 0;
+    kinds |= config->send_check_columns ? 1U << CHECK_COLUMN : 0;
+    kinds |= config->send_check_conversations ? 1U << CHECK_CONVERSATION : 0;
+    kinds |= config->send_check_profiles ? 1U << CHECK_PROFILE : 0;
+    return *config->send_check_url == '\0' ? 0 : (uint8_t)kinds;
+}
 
 static struct check_verdict outage_decide(struct node *node, uint64_t check_id, const char *problem)
 {
@@ -26,56 +33,32 @@ static struct check_verdict outage_decide(struct node *node, uint64_t check_id, 
         .text = slice_of_text(allows ? "" : "the backend could not check the message; try again")};
 }
 
-static struct slice reason_of(const json_t *response)
-{
-    const json_t *reason = json_object_get(response, "reason");
-    struct slice text = slice_of(json_string_value(reason), json_string_length(reason));
-    if (text.size > REASON_MAX_BYTES) {
-        text.size = REASON_MAX_BYTES;
-        while ((text.data[text.size] & 0xc0) == 0x80) { /* inside a character */
-            text.size--;
-        }
-    }
-    return text;
-}
-
 static void on_response(void *context, uint64_t check_id, const char *problem, struct slice body)
 {
     struct node *node = context;
+    const struct poster_outcome outcome = poster_outcome(node->checker.poster);
+    const struct check_response response = check_response_decode(&outcome, body);
     struct event event = {.type = EVENT_CHECKED, .checked = {.check_id = check_id}};
-    json_t *response = json_loadb((const char *)body.data, body.size, JSON_ALLOW_NUL, NULL);
-    const json_t *allow = json_object_get(response, "allow");
-    if (problem == NULL && !json_is_boolean(allow)) {
-        problem = "its response is not JSON with \"allow\": true or false";
-    }
     turn_begin(node);
-    node->checker.is_failing = problem != NULL;
-    if (problem != NULL) {
-        event.checked = outage_decide(node, check_id, problem);
-    } else if (json_is_false(allow)) {
+    node->checker.is_failing = response.decision == CHECK_OUTAGE;
+    if (response.decision == CHECK_OUTAGE) {
+        const char *malformed = "its response is not JSON with \"allow\": true or false";
+        event.checked = outage_decide(node, check_id, problem != NULL ? problem : malformed);
+    } else if (response.decision == CHECK_REJECTED) {
         node->counters.send_checks_rejected++;
         event.checked.error = ERR_REJECTED;
-        event.checked.text = reason_of(response);
+        event.checked.text = slice_of(response.reason, response.reason_bytes);
     }
     turn_event(node, &event);
-    json_decref(response);
 }
 
 /* NULL: no memory, or the keyspace was dropped. */
 static char *body_make(const struct node *node, const struct check_subject *subject)
 {
     const struct topology_keyspace *keyspace =
-        topology_keyspace_by_number(node->topology, id_keyspace(&subject->conversation));
-    struct content content;
-    const enum columba_error error = content_decode(subject->content, &content);
-    COLUMBA_ASSERT(error == COLUMBA_OK); /* the core has validated it */
-    json_t *data = payload_message(subject->conversation_name, &subject->message, &content);
-    if (keyspace == NULL ||
-        json_object_set_new(data, "keyspace", payload_text(keyspace->name)) != 0) {
-        json_decref(data);
-        return NULL;
-    }
-    return payload_encode(subject->is_edit ? "check.edit" : "check.send", node->turn.unix_ms, data);
+        topology_keyspace_by_number(node->topology, id_keyspace(&subject->partition));
+    return keyspace == NULL ? NULL
+                            : check_request_encode(subject, keyspace->name, node->turn.unix_ms);
 }
 
 static bool check_post(struct node *node, const struct check_subject *subject)
@@ -86,6 +69,7 @@ static bool check_post(struct node *node, const struct check_subject *subject)
                                              .secret = node->config->send_check_secret,
                                              .timeout_ms = node->config->send_check_timeout_ms,
                                              .calls_max = node->config->send_check_calls_max,
+                                             .response_max_bytes = CHECK_RESPONSE_MAX_BYTES,
                                              .done = on_response,
                                              .context = node};
         checker->poster = poster_create(&node->loop, &config);

@@ -1,7 +1,7 @@
 /*
  * The checker posts each EFFECT_CHECK to send_check_url, and returns the verdict as EVENT_CHECKED.
  *
- * A call that fails, times out or has no verdict is an outage, which send_check_outage decides. So
+ * A call without a verdict (check_response.h) is an outage, which send_check_outage decides. So
  * is a check beyond send_check_calls while the last call has failed. While the backend works, such
  * a check fails with OVERLOADED instead: a flood must not get past it.
  */
@@ -11,6 +11,7 @@
 #include "node/core/effect.h"
 #include "node/core/event.h"
 
+struct config;
 struct node;
 
 struct checker {
@@ -19,6 +20,8 @@ struct checker {
     uint64_t warn_after_ms;
 };
 
+/* For core_config.checks. */
+uint8_t checker_kinds(const struct config *config);
 /* False: no call was made, and the verdict is in `out_verdict`, with a constant text. */
 bool checker_start(struct node *node, const struct check_subject *subject,
                    struct check_verdict *out_verdict);

@@ -5,6 +5,7 @@
 #include "base/assert.h"
 #include "base/hlc.h"
 #include "base/sort.h"
+#include "node/core/coordinator/members/act_check.h"
 #include "node/core/coordinator/members/act_rows.h"
 #include "node/core/coordinator/members/act_rules.h"
 #include "node/core/coordinator/members/act_tell.h"
@@ -569,6 +570,8 @@ static void act_decide(struct core *core, struct op *op)
         heir_look(core, op, heir_known);
     } else if (may_be_empty(op->act, op->load)) {
         heir_look(core, op, emptiness_known);
+    } else if (op->act->kind == ACT_SET) {
+        act_check(core, op, act_carry_out);
     } else {
         invitations_check(core, op, last_sent_ask);
     }
@@ -702,6 +705,11 @@ static void name_claim(struct core *core, struct op *op)
     maker_claim(core, op, name_claimed);
 }
 
+static void creation_check(struct core *core, struct op *op)
+{
+    act_check(core, op, op->act->has_rivals ? name_claim : act_carry_out);
+}
+
 /* It lay in front of a node that stood still, say. Its asker may have had it done elsewhere, and
  * somebody may have undone that since. Who still wants it asks again. */
 static bool is_overtaken(const struct core *core, const struct op *op)
@@ -736,7 +744,7 @@ static void conversation_loaded(struct core *core, struct op *op)
         }
         rows_ask(core, op);
     } else if (act->creates) {
-        invitations_check(core, op, act->has_rivals ? name_claim : act_carry_out);
+        invitations_check(core, op, creation_check);
     } else {
         op_refuse(core, op, ERR_UNKNOWN_CONVERSATION, NULL);
     }

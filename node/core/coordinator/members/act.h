@@ -76,6 +76,7 @@ struct act {
     struct id blocked_member;
     uint64_t blocked_member_stamp;
     struct act_settings settings;
+    bool needs_verdict; /* of the backend, if it brings a new text: act_check.h */
     /* Nothing but a new version, if the conversation exists: everybody reads the members anew. */
     bool only_confirms;
     /* Of a REMOVE: its one user's messages are erased. It needs cluster format 22. */
