@@ -137,6 +137,5 @@ bool http_policy_retry(struct http_policy *policy, CURL *easy, CURLcode result)
 
 const char *http_policy_advice(CURLcode result)
 {
-    return is_untrusted(result) ? "; for a private authority, set SSL_CERT_FILE to its PEM file"
-                                : "";
+    return is_untrusted(result) ? "; for a private authority, set SSL_CERT_FILE" : "";
 }
