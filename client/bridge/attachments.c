@@ -1,12 +1,7 @@
 /* Methods for encrypted files, which cross the bridge as bytes. */
-#include <stdio.h>
-
 #include "base/assert.h"
-#include "base/utf8.h"
 #include "client/bridge/internal.h"
 #include "client/files/attachment.h"
-
-#define EXTENSION_MAX_BYTES 16
 
 static struct columba_endpoint endpoint_of(const struct input *input)
 {
@@ -27,24 +22,10 @@ static void upload_render(struct bridge_call *call, const struct input *input)
     output_text(&call->result, "mediaUrl", columba_future_secure_file(call->future)->url);
 }
 
-/* Windows and macOS limit a name's characters, so real files exceed the limit in bytes. */
-void bridge_file_name(const char *name, char out[COLUMBA_ATTACHMENT_NAME_MAX_BYTES + 1])
-{
-    const char *dot = strrchr(name, '.');
-    const char *extension = dot != NULL && strlen(dot) <= EXTENSION_MAX_BYTES ? dot : "";
-    const size_t total = strnlen(name, COLUMBA_ATTACHMENT_NAME_MAX_BYTES);
-    COLUMBA_ASSERT(total >= strlen(extension));
-    size_t stem = total - strlen(extension);
-    while (stem > 0 && !utf8_is_valid(slice_of(name, stem))) {
-        stem--;
-    }
-    snprintf(out, total + 1, "%.*s%s", (int)stem, name, extension);
-}
-
 static void upload_begin(struct bridge_call *call, const struct input *input)
 {
     char name[COLUMBA_ATTACHMENT_NAME_MAX_BYTES + 1];
-    bridge_file_name(input->name.text, name);
+    attachment_name_fit(input->name.text, name);
     const struct columba_secure_upload upload = {.size = sizeof(upload),
                                                  .path = name,
                                                  .name = name,

@@ -130,7 +130,4 @@ extern const struct bridge_method bridge_attachments[], bridge_conversations[], 
     bridge_lifecycle[], bridge_lists[], bridge_messages[], bridge_preview[], bridge_profiles[],
     bridge_recovery[];
 
-/* attachments.c: shortens a name that is too long, and keeps its extension. */
-void bridge_file_name(const char *name, char out[COLUMBA_ATTACHMENT_NAME_MAX_BYTES + 1]);
-
 #endif

@@ -12,17 +12,52 @@
 
 #define SCHEME "columba-file:"
 #define QUOTED_MAX_BYTES 80
+#define EXTENSION_MAX_BYTES 16U
+/* The limit of Windows and macOS, which do not count bytes. */
+#define NAME_MAX_CHARACTERS 255U
 
 /* ---- names ---- */
+
+static bool is_continuation(char byte)
+{
+    return ((unsigned char)byte & 0xc0) == 0x80;
+}
 
 /* How much of a text an error quotes, in whole characters. */
 static int quoted_bytes(const char *text)
 {
     size_t size = strnlen(text, QUOTED_MAX_BYTES);
-    while (size > 0 && ((unsigned char)text[size] & 0xc0) == 0x80) {
+    while (size > 0 && is_continuation(text[size])) {
         size--;
     }
     return (int)size;
+}
+
+static size_t characters_count(const char *text)
+{
+    size_t count = 0;
+    for (; *text != '\0'; text++) {
+        count += !is_continuation(*text);
+    }
+    return count;
+}
+
+void attachment_name_fit(const char *name, char out[COLUMBA_ATTACHMENT_NAME_MAX_BYTES + 1])
+{
+    const char *dot = strrchr(name, '.');
+    const char *extension = dot != NULL && strlen(dot) <= EXTENSION_MAX_BYTES ? dot : "";
+    const size_t total = strnlen(name, COLUMBA_ATTACHMENT_NAME_MAX_BYTES);
+    COLUMBA_ASSERT(total >= strlen(extension));
+    size_t stem = total - strlen(extension);
+    while (stem > 0 && is_continuation(name[stem])) {
+        stem--;
+    }
+    snprintf(out, total + 1, "%.*s%s", (int)stem, name, extension);
+    for (char *at = out; *at != '\0'; at++) {
+        if (*at == '\\' || (unsigned char)*at < ' ' || *at == 0x7f) {
+            *at = '_';
+        }
+    }
 }
 
 static const char *file_name_problem(const char *name)
@@ -260,7 +295,11 @@ bool attachment_to_send(struct columba_future *future, const struct columba_secu
 {
     const char *name = attach->name != NULL ? attach->name : path_last(attach->path);
     const char *type = attach->type != NULL ? attach->type : "application/octet-stream";
-    const char *problem = file_name_problem(name);
+    char fitted[COLUMBA_ATTACHMENT_NAME_MAX_BYTES + 1];
+    attachment_name_fit(name, fitted);
+    const bool is_file_name =
+        characters_count(name) <= NAME_MAX_CHARACTERS && strchr(name, '/') == NULL;
+    const char *problem = file_name_problem(is_file_name ? fitted : name);
     if (problem != NULL) {
         future_refuse(future, ERR_INVALID, "the name '%.*s': %s", quoted_bytes(name), name,
                       problem);
@@ -278,7 +317,7 @@ bool attachment_to_send(struct columba_future *future, const struct columba_secu
     out->about.place = attach->directory != NULL      ? COLUMBA_ATTACHMENT_DIRECTORY
                        : attach->endpoint.url != NULL ? COLUMBA_ATTACHMENT_ENDPOINT
                                                       : COLUMBA_ATTACHMENT_NODES;
-    snprintf(out->about.name, sizeof(out->about.name), "%s", name);
+    snprintf(out->about.name, sizeof(out->about.name), "%s", fitted);
     snprintf(out->about.type, sizeof(out->about.type), "%s", type);
     snprintf(out->owner, sizeof(out->owner), "%s", owner);
     return true;

@@ -40,6 +40,9 @@ bool attachment_write(const struct attachment *attachment,
 /* NULL, or what is wrong. */
 const char *attachment_read(const char *url, struct attachment *out);
 
+/* Shortens a name that has too many bytes, and keeps its extension. Backslashes and control
+ * characters, which macOS allows and readers reject, become underscores. */
+void attachment_name_fit(const char *name, char out[COLUMBA_ATTACHMENT_NAME_MAX_BYTES + 1]);
 /* What the readers are told, as far as the call says it. False: the future is refused. */
 bool attachment_to_send(struct columba_future *future, const struct columba_secure_upload *attach,
                         const char *owner, struct attachment *out);

@@ -14,12 +14,14 @@
 
 /* Whatever the nodes accept needs no stated size. */
 #define BODY_UNSIZED_MAX_BYTES COLUMBA_ATTACHMENT_MAX_BYTES
+/* 255 characters, as Windows and macOS allow. The library shortens the name. */
+#define BODY_NAME_MAX_BYTES (255U * 4U)
 
 struct upload_body {
-    struct status *status;                            /* gets the first error */
-    struct form *form;                                /* NULL: the body is the file */
-    bool is_in_file;                                  /* the form's current part */
-    char name[COLUMBA_ATTACHMENT_NAME_MAX_BYTES + 1]; /* "": none */
+    struct status *status;              /* gets the first error */
+    struct form *form;                  /* NULL: the body is the file */
+    bool is_in_file;                    /* the form's current part */
+    char name[BODY_NAME_MAX_BYTES + 1]; /* "": none */
     char *type;
     bool is_described; /* name and type are final */
     bool is_sized;

@@ -208,7 +208,7 @@ static void on_closed(struct http_stream *stream)
 static bool query_read(struct exchange *exchange)
 {
     struct upload *upload = &exchange->upload;
-    char name[COLUMBA_ATTACHMENT_NAME_MAX_BYTES + 1];
+    char name[BODY_NAME_MAX_BYTES + 1];
     char bytes[PARAMETER_BYTES];
     char dry_run[PARAMETER_BYTES];
     if (!exchange_query(exchange, "conversation", upload->conversation,

@@ -51,6 +51,20 @@ class Uploads(test_files.FileCase):
                     file = self.assert_stored(self.request(self.ann, sent, FORM, **query), data)
                     self.assert_has(file, name="a.png", type="image/png")
 
+    def test_every_name_that_windows_or_macos_allows(self) -> None:
+        for name, expected in [
+            ("窯" * 251 + ".pdf", "窯" * 83 + ".pdf"),
+            ("🐦" * 255, "🐦" * 63),
+            ("x" * 255, "x" * 255),
+            ("a\tb.txt", "a_b.txt"),
+        ]:
+            form = part(b"x", f'name="file"; filename="{name}"') + END
+            for body, headers, query in (b"x", {}, {"name": name}), (form, FORM, {}):
+                file = self.assert_stored(self.request(self.ann, body, headers, **query), b"x")
+                self.assertEqual(file["name"], expected)
+        file = self.assert_stored(self.request(self.ann, b"x", name="a\\b\r"), b"x")
+        self.assertEqual(file["name"], "a_b_")
+
     def test_the_forms_of_other_programs(self) -> None:
         photo = CLUSTER.parent / unique("Grüße")
         photo.write_bytes(RANDOM.randbytes(2 * MIB))

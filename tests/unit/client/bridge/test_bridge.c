@@ -9,6 +9,7 @@
 #include <netinet/in.h>
 
 #include "client/bridge/internal.h"
+#include "client/files/attachment.h"
 #include "tests/unit/support/directory.h"
 
 #define OWNER "'user':'ada','device':'phone'"
@@ -182,11 +183,11 @@ static void long_file_names_are_cut_between_characters(void **state)
 {
     char name[COLUMBA_ATTACHMENT_NAME_MAX_BYTES + 1];
     (void)state;
-    bridge_file_name(EIGHTY TEN TEN ".pdf", name);
+    attachment_name_fit(EIGHTY TEN TEN ".pdf", name);
     assert_string_equal(name, EIGHTY "鸽鸽鸽.pdf");
-    bridge_file_name("a." EIGHTY TEN, name);
+    attachment_name_fit("a." EIGHTY TEN, name);
     assert_string_equal(name, "a." EIGHTY "鸽鸽鸽鸽");
-    bridge_file_name("a.tar.gz", name);
+    attachment_name_fit("a.tar.gz", name);
     assert_string_equal(name, "a.tar.gz");
     assert_has(call("upload", "{'name':'" EIGHTY "/" TEN "'}"), "contains a slash");
     const json_t *error = json_object_get(newest("id", last_id), "error");

@@ -404,7 +404,7 @@ static void what_is_not_sent_is_named_with_the_reason(void **state)
     assert_says(ATTACHING(.path = plain), plain, ": No such file");
     assert_says(ATTACHING(.path = folder), folder, " is not a regular file");
     assert_says(ATTACHING(.path = plain, .name = "/b"), "the name '/b'", ": it contains a slash");
-    assert_says(ATTACHING(.path = "a/b\\"), "the name 'b", "");
+    assert_says(ATTACHING(.path = "a/b\\"), "a/b\\", ": No such file");
     assert_says(ATTACHING(.path = ".."), "the name '..'", ": it is not a file name");
     assert_says(ATTACHING(.path = plain, .type = memset(type, 't', 299)), "the type 'ttt", "");
     file_make(0);
