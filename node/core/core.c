@@ -61,6 +61,7 @@ static void request_from_node(struct core *core, const struct message *message, 
         if (message->write.relay_count > 0) {
             replica_relay(core, &message->write, node, to);
         }
+        recounts_note(core, &message->write, node);
         replica_write(core, &message->write, to);
         break;
     case MESSAGE_READ:
@@ -197,6 +198,7 @@ static void time_run(struct core *core)
     change_trim_tick(core);
     erase_tick(core);
     thread_backfill_tick(core);
+    recounts_tick(core);
     fingerprints_tick(core);
 }
 

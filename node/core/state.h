@@ -46,6 +46,7 @@
 #include "node/core/task/streaming/streaming.h"
 #include "node/core/task/delivery/takeover.h"
 #include "node/core/task/cleanup/trim.h"
+#include "node/core/task/recounts.h"
 #include "node/core/task/thread_backfill.h"
 
 /* Says how wrong this node's clock is; more is cut. */
@@ -121,6 +122,7 @@ struct core {
     struct garbage garbage;
     struct erase erase;
     struct thread_backfill thread_backfill;
+    struct recounts recounts;
     uint64_t digest_keys; /* made so far */
     uint64_t settle_ms;   /* Unix time of core_settle */
 

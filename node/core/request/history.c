@@ -19,6 +19,7 @@
 #include "node/core/coordinator/read/read.h"
 #include "node/core/coordinator/read/read_living.h"
 #include "node/core/coordinator/members/reader.h"
+#include "node/core/coordinator/members/reading.h"
 #include "node/core/coordinator/read/shared_read.h"
 #include "node/core/machine/answer.h"
 #include "node/core/machine/clock.h"
@@ -150,21 +151,27 @@ static bool is_short_read(const struct op *op, const struct message_history *pag
 
 static void history_joined(struct core *core, struct op *op);
 
-/* Judges by the decoded rows, because a second pass over their cells would slow every page. */
+/* Judges by the decoded rows, because a second pass over their cells would slow every page. Those
+ * of a former member lack the stored totals. */
 static bool join_begin(struct core *core, struct op *op, const struct message_history *page)
 {
-    const struct message_history_read *asked = &((const struct history *)op->request)->asked;
-    for (uint32_t i = 0; i < page->row_count; i++) {
-        if (page->rows[i].totals.data != NULL) {
-            const struct crowd_join join = {.conversation = asked->conversation,
-                                            .reader = asked->reader,
-                                            .level =
-                                                level_for_reading(core, op, &asked->conversation)};
-            crowd_join(core, op, &join, history_joined);
-            return true;
-        }
+    const struct history *history = op->request;
+    const struct id *conversation = &history->asked.conversation;
+    uint64_t from;
+    uint64_t until;
+    const bool has_left = reading_span(history->reads, &from, &until) && until != UINT64_MAX;
+    bool is_needed = has_left && page->row_count > 0 && crowd_join_is_needed(op);
+    for (uint32_t i = 0; !is_needed && i < page->row_count; i++) {
+        is_needed = page->rows[i].totals.data != NULL;
     }
-    return false;
+    if (is_needed) {
+        const struct crowd_join join = {.conversation = *conversation,
+                                        .reader = history->asked.reader,
+                                        .level = level_for_reading(core, op, conversation),
+                                        .left_stamp = has_left ? until : 0};
+        crowd_join(core, op, &join, history_joined);
+    }
+    return is_needed;
 }
 
 static void history_page_show(struct core *core, struct op *op, bool is_joined)

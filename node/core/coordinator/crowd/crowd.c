@@ -80,6 +80,37 @@ bool crowd_has_ended(const struct id *message, struct slice row, uint64_t unix_m
     return true;
 }
 
+bool crowd_inline_find(struct row_reader *cells, struct slice user, struct cell *out_cell)
+{
+    struct row_reader ahead = *cells;
+    struct cell cell;
+    while (row_reader_next(&ahead, &cell) && cell.column <= COLUMN_MESSAGE_REACTION) {
+        const int order =
+            cell.column == COLUMN_MESSAGE_REACTION ? slice_compare(cell.subkey, user) : -1;
+        if (order == 0) {
+            *out_cell = cell;
+        }
+        if (order >= 0) {
+            return order == 0;
+        }
+        *cells = ahead;
+    }
+    return false;
+}
+
+bool crowd_inline_wins(const struct cell *inline_cell, const struct cell *mark)
+{
+    return inline_cell->timestamp > mark->timestamp ||
+           (inline_cell->timestamp == mark->timestamp && inline_cell->value.size > 0);
+}
+
+uint64_t crowd_totals_until(const struct cell *totals)
+{
+    COLUMBA_ASSERT(totals->value.size >= TOTALS_VERSION_BYTES); /* row_check */
+    const bool is_joined = bytes_get_u64_be(totals->value.data) == UINT64_MAX;
+    return is_joined ? bytes_get_u64_be(totals->value.data + sizeof(uint64_t)) : UINT64_MAX;
+}
+
 struct slice crowd_tally_of(const struct cell *totals)
 {
     COLUMBA_ASSERT(totals->value.size >= TOTALS_VERSION_BYTES); /* row_check */

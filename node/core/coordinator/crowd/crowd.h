@@ -13,7 +13,9 @@
  * Totals are [version 16][tally, proto/tally.h], and the greater value wins. The version is the sum
  * of the timestamps counted, so it grows with every change, whatever the clocks say. Nothing is
  * incremented, so no retry counts twice. Each level is written before it is read: of concurrent
- * reactions, the last to write sees all the others, and its version is the greatest.
+ * reactions, the last to write sees all the others, and its version is the greatest. That holds
+ * within one quorum, so a reaction that arrives from outside it is counted again
+ * (task/recounts.h).
  *
  * MARK and TALLY rows end with their message: records omit them at once, and the next round of
  * task/cleanup/garbage.h removes them.
@@ -41,6 +43,13 @@ void crowd_message_read(struct core *core, struct op *op, const struct id *conve
 struct slice crowd_message_found(const struct op *op);
 /* Is the message deleted, purged, or expired by that time? */
 bool crowd_has_ended(const struct id *message, struct slice row, uint64_t unix_ms);
+/* Advances through a message's row to the user's reaction. Users come in ascending order. */
+bool crowd_inline_find(struct row_reader *cells, struct slice user, struct cell *out_cell);
+/* A user may have a reaction in both rows, if one coordinator did not know that the message is
+ * crowded. An equal timestamp with no value is the removal that came with the MARK row. */
+bool crowd_inline_wins(const struct cell *inline_cell, const struct cell *mark);
+/* A joined row's TOTALS count the reactions before this timestamp. UINT64_MAX: all. */
+uint64_t crowd_totals_until(const struct cell *totals);
 /* The tally of a TOTALS cell. */
 struct slice crowd_tally_of(const struct cell *totals);
 

@@ -13,6 +13,9 @@ struct crowd_join {
     const struct crowd_key *others; /* at most SYNC_EVENTS_MAX */
     uint32_t other_count;
     enum consistency level;
+    /* When the reader left; 0: they have not. TOTALS then counts only earlier reactions, which
+     * takes a scan, so the page ends before its second crowded message. */
+    uint64_t left_stamp;
 };
 
 /* Has the read succeeded, with a crowded message among its rows? */

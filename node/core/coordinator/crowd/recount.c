@@ -18,6 +18,7 @@ struct recount {
     struct id conversation;
     struct crowd_key key;
     struct row_reader inline_cells; /* of the message's row, in step with the MARK rows */
+    struct row_writer removals;     /* of those that a MARK row has replaced */
     uint8_t table;                  /* that is being summed */
     struct {
         uint64_t version_high;
@@ -39,18 +40,23 @@ static void version_add(struct recount *recount, uint64_t high, uint64_t low)
     recount->sum.version_high += high + (recount->sum.version_low < low ? 1 : 0);
 }
 
-/* Some replicas may have stored a reaction in the message's row while the others rejected it. */
-static bool is_also_inline(struct recount *recount, struct slice user, uint64_t stamp)
+static void mark_add(struct recount *recount, struct slice user, const struct cell *mark)
 {
-    struct row_reader ahead = recount->inline_cells;
     struct cell cell;
-    while (row_reader_next(&ahead, &cell) && cell.column <= COLUMN_MESSAGE_REACTION) {
-        if (cell.column == COLUMN_MESSAGE_REACTION && slice_compare(cell.subkey, user) >= 0) {
-            return slice_equal(cell.subkey, user) && cell.value.size > 0 && cell.timestamp >= stamp;
-        }
-        recount->inline_cells = ahead;
+    const bool is_inline = crowd_inline_find(&recount->inline_cells, user, &cell);
+    version_add(recount, 0, mark->timestamp);
+    if (is_inline && crowd_inline_wins(&cell, mark)) {
+        version_add(recount, 0, 1); /* to replace a count that did not know */
+        return;
     }
-    return false;
+    tally_add_mark(&recount->sum.tally, mark->value);
+    /* The write of the caller's own row has removed that user's cell. */
+    const bool is_own = slice_equal(user, slice_of(recount->key.user.bytes, ID_BYTES));
+    if (is_inline && cell.value.size > 0 && !is_own) {
+        cell.value = slice_of(NULL, 0);
+        cell.timestamp = mark->timestamp;
+        row_writer_cell(&recount->removals, &cell);
+    }
 }
 
 static void row_add(struct recount *recount, const struct packed_row *row)
@@ -64,13 +70,7 @@ static void row_add(struct recount *recount, const struct packed_row *row)
         version_add(recount, bytes_get_u64_be(cell.value.data),
                     bytes_get_u64_be(cell.value.data + sizeof(uint64_t)));
     } else if (row_find(row->row, COLUMN_MARK_REACTION, &cell)) {
-        version_add(recount, 0, cell.timestamp);
-        if (is_also_inline(recount, slice_of(row->clustering.data + ID_BYTES, ID_BYTES),
-                           cell.timestamp)) {
-            version_add(recount, 0, 1); /* to replace a count that did not know */
-        } else {
-            tally_add_mark(&recount->sum.tally, cell.value);
-        }
+        mark_add(recount, slice_of(row->clustering.data + ID_BYTES, ID_BYTES), &cell);
     }
 }
 
@@ -124,6 +124,34 @@ static void sum_write(struct core *core, struct op *op)
                 level_writes(core, &partition.id), sum_written);
 }
 
+static void removals_written(struct core *core, struct op *op)
+{
+    (op->status.error == COLUMBA_OK ? sum_write : recount_end)(core, op);
+}
+
+/* As a repair, so that a replica whose row is full accepts it too. */
+static void removals_write(struct core *core, struct op *op)
+{
+    struct recount *recount = op->recount;
+    uint8_t message[ID_BYTES];
+    COLUMBA_ASSERT(!recount->removals.writer.failed);
+    clustering_of_id(TABLE_MESSAGE, &recount->key.message, message);
+    const struct packed_row row = {TABLE_MESSAGE, slice_of(message, ID_BYTES),
+                                   row_writer_done(&recount->removals)};
+    uint8_t *bytes = op_allocate(op, packed_row_size(&row));
+    if (bytes == NULL) {
+        op->status.error = ERR_NO_MEMORY;
+        recount_end(core, op);
+        return;
+    }
+    struct writer packed = writer_of(bytes, packed_row_size(&row));
+    packed_row_write(&packed, &row);
+    const struct message_write write = {.packed = writer_done(&packed), .is_repair = true};
+    const struct partition partition =
+        partition_conversation(&core->cluster, &recount->conversation);
+    write_start(core, op, &partition, &write, level_writes(core, &partition.id), removals_written);
+}
+
 static void page_read(struct core *core, struct op *op)
 {
     struct packed_reader reader;
@@ -140,6 +168,8 @@ static void page_read(struct core *core, struct op *op)
     }
     if (op->read->more) {
         page_ask(core, op, last);
+    } else if (op->recount->table == TABLE_MARK && op->recount->removals.cells > 0) {
+        removals_write(core, op);
     } else {
         sum_write(core, op);
     }
@@ -168,7 +198,8 @@ void crowd_recount(struct core *core, struct op *op, const struct id *conversati
                    const struct crowd_key *key, struct slice message_row, op_next *next)
 {
     struct recount *recount = op_allocate(op, sizeof(*recount));
-    if (recount == NULL) {
+    uint8_t *removals = op_allocate(op, message_row.size + 1);
+    if (recount == NULL || removals == NULL) {
         op->status = (struct message_status){.error = ERR_NO_MEMORY};
         next(core, op);
         return;
@@ -179,6 +210,7 @@ void crowd_recount(struct core *core, struct op *op, const struct id *conversati
     recount->key = *key;
     recount->table = TABLE_MARK;
     (void)row_reader_init(&recount->inline_cells, message_row);
+    row_writer_init(&recount->removals, removals, message_row.size + 1);
     op->recount = recount;
     page_ask(core, op, prefix_of(recount));
 }

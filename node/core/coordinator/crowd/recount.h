@@ -2,6 +2,8 @@
  * Brings a crowded message's totals up to date after a reaction (crowd.h).
  *
  *   MARK rows read -> their TALLY row written -> TALLY rows read -> the message's totals written
+ *
+ * A reaction in the message's row is removed if one of those MARK rows has the user's newer one.
  */
 #ifndef COLUMBA_NODE_CORE_COORDINATOR_RECOUNT_H
 #define COLUMBA_NODE_CORE_COORDINATOR_RECOUNT_H

@@ -3,6 +3,7 @@
 #include "base/assert.h"
 #include "base/bytes.h"
 #include "base/hlc.h"
+#include "node/core/coordinator/crowd/crowd.h"
 #include "node/core/coordinator/members/member_row.h"
 #include "node/core/coordinator/read/read.h"
 #include "node/core/coordinator/members/reading.h"
@@ -31,7 +32,7 @@ static bool cell_is_shown(struct slice windows, const struct cell *cell)
         return !reading_span(windows, &from, &until) || cell->timestamp < until;
     }
     if (cell->column == COLUMN_MESSAGE_TOTALS) {
-        return !reading_span(windows, &from, &until) || until == UINT64_MAX;
+        return !reading_span(windows, &from, &until) || crowd_totals_until(cell) <= until;
     }
     bool is_added = cell->column == COLUMN_MESSAGE_EDITED ||
                     cell->column == COLUMN_MESSAGE_REACTION ||
@@ -150,6 +151,7 @@ bool reader_times_take(struct op *op, const struct id *conversation, struct read
         .conversation = *conversation, .is_known = member.is_known, .is_in = member.is_in};
     out_times->role = member.role;
     out_times->is_blocked = member.is_blocked;
+    out_times->cleared = member.cleared;
     return op_keep(op, member.reads, &out_times->windows);
 }
 

@@ -21,6 +21,7 @@ struct reader_times {
     bool is_blocked;
     uint8_t role;         /* enum member_role */
     struct slice windows; /* coordinator/reading.h */
+    struct id cleared;    /* member_row.h */
 };
 
 /* Looks them up; next with op->status. Then reader_times_take has them. */
