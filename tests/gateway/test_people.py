@@ -80,6 +80,22 @@ class Details(Case):
         ann.call("UnbanMembers", **cy)
         ben.call("AddMembers", **cy)
 
+    def test_no_change_brings_a_cleared_message_back(self) -> None:
+        ann, ben, room = self.group()
+        ben.link()
+        cleared = ann.call("Send", conversation=room, text="insult")
+        ben.call("ClearConversation", conversation=room)
+        ben.event("CLEARED")
+        ann.call("Edit", **cleared, text="worse insult")
+        ann.call("React", **cleared, reaction="!")
+        ann.call("Pin", **cleared)
+        ann.call("Edit", **ann.call("Send", conversation=room, text="sorry"), text="very sorry")
+        ann.call("Send", conversation=room, text="end")
+        events = []
+        eventually(lambda: events.extend(ben.sync().get("events", [])) or "'end'" in str(events))
+        self.assertNotIn("insult", str(events))
+        self.assertIn("EVENT_TYPE_EDITED", str(events))
+
     def test_a_thread_has_pages_and_a_count_and_can_be_cleared(self) -> None:
         ann, ben, room = self.group()
         ben.link()

@@ -119,9 +119,17 @@ static bool message_take(const struct core *core, struct op *op, const struct pa
     if (!is_seen || !message_row_show(&seen, &view, &row)) {
         return true;
     }
+    /* A deletion has no text, and a device may have kept what it had decrypted. */
+    const bool is_cleared = times_are_known(sync, group) && !row.is_deleted &&
+                            id_compare(&row.message, &sync->times.cleared) <= 0;
     for (uint32_t i = sync->wanted; i < sync->item_count; i++) {
         struct sync_item *item = &sync->items[i];
-        if (is_of_group(item, group) && id_equal(&item->subject, &row.message)) {
+        if (!is_of_group(item, group) || !id_equal(&item->subject, &row.message)) {
+            continue;
+        }
+        if (is_cleared && happening_about(item->event.kind) == ABOUT_CHANGE) {
+            item->is_hidden = true;
+        } else {
             item->row = sync->row_count + 1;
             item->row_bytes = is_told ? 0 : row_bytes(&row);
             is_told = true;
@@ -265,7 +273,8 @@ static void rows_take(struct core *core, struct op *op, const struct group *grou
     }
     if (group->table == TABLE_MESSAGE) {
         messages_count(sync, group, packed.size, row_count);
-    } else if (sync->is_channel) {
+    }
+    if (sync->is_channel && (group->table == TABLE_CHANGE || more)) {
         /* A message is judged by times that were read after it: the user may leave in between. */
         sync->times = (struct reader_times){.is_known = false};
     }
