@@ -10,8 +10,8 @@
 enum disk_reserve {
     RESERVE_NONE = 0,
     RESERVE_FOR_RING = 1,    /* agreeing on a topology: adding a node, dropping a keyspace */
-    RESERVE_FOR_REMOVAL = 2, /* tombstones of erasure and cleanup, which compaction must follow */
-    RESERVE_FOR_READS = 3,   /* read repair without which a read would fail; device positions */
+    RESERVE_FOR_REMOVAL = 2, /* tombstones of erasure, cleanup and services; compaction follows */
+    RESERVE_FOR_READS = 3,   /* read repair that a read needs; device positions; users' deletions */
 };
 
 /* The cluster format from which writes name a level. */

@@ -225,6 +225,18 @@ bool file_check_decode(struct slice row, struct file_id *out_key, struct id *out
     return true;
 }
 
+bool file_column_begins_removal(struct slice row, const struct wide_column *column)
+{
+    struct file_id key;
+    struct id author;
+    if (file_check_decode(row, &key, &author)) {
+        return slice_equal(column->name, slice_of_text("deletes")) &&
+               slice_equal(column->value, slice_of("\1", 1));
+    }
+    return row.size == ID_BYTES && column->value.size == ID_BYTES &&
+           slice_equal(column->name, slice_of_text("closing"));
+}
+
 struct slice file_partition_name(const struct file_row *row, uint8_t out[FILE_PARTITION_NAME_BYTES])
 {
     struct writer name = writer_of(out, FILE_PARTITION_NAME_BYTES);

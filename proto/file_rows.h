@@ -19,6 +19,7 @@
 
 #include "base/id.h"
 #include "base/limits.h"
+#include "proto/wide.h"
 
 #define FILE_CHUNKS_TABLE "mls files"
 #define FILE_LEDGER_TABLE "mls ledger"
@@ -101,6 +102,9 @@ bool file_reference_counts(const struct file_id *key, bool is_on_nodes,
 /* False, in both: the row's key is malformed. */
 bool file_reference_decode(struct slice row, struct file_reference *out_reference);
 bool file_check_decode(struct slice row, struct file_id *out_key, struct id *out_author);
+
+/* Whether this is one of the two marks that precede a file's removal: "closing" and "deletes". */
+bool file_column_begins_removal(struct slice row, const struct wide_column *column);
 
 /* The partition's name, as sharing_id takes it. */
 #define FILE_PARTITION_NAME_BYTES (sizeof(FILE_REFERENCES_TABLE) + NAME_MAX_BYTES + 1 + ID_BYTES)

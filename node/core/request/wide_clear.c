@@ -161,6 +161,7 @@ void request_wide_clear(struct core *core, const struct event *event)
     struct clearing *clearing = op->request;
     clearing->partition = partition_of(&core->cluster, PARTITION_WIDE, &request->partition);
     clearing->stamp = request->stamp;
+    op->reserve = (uint8_t)wide_removal_reserve(event);
     if (!op_keep(op, request->from, &clearing->from) || !op_keep(op, request->to, &clearing->to)) {
         op_refuse(core, op, ERR_NO_MEMORY, NULL);
         return;

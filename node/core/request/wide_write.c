@@ -12,6 +12,7 @@
 #include "node/core/request/table.h"
 #include "node/core/request/wide.h"
 #include "node/core/state.h"
+#include "proto/file_rows.h"
 
 struct writing {
     struct id partition;
@@ -25,6 +26,18 @@ static struct slice fragment_make(struct core *core, struct op *op,
     uint64_t stamp = request->stamp != 0 ? request->stamp : hlc_next(&core->hlc, core->unix_ms);
     struct slice row = wide_row_make(request, stamp, &op->arena);
     return row.size == 0 ? row : wide_row_pack(request->key, row, &op->arena);
+}
+
+static bool only_removes(const struct message_wide_write *request)
+{
+    struct reader reader = reader_of(request->columns);
+    struct wide_column column;
+    while (wide_column_next(&reader, &column)) {
+        if (!column.is_removed && !file_column_begins_removal(request->key, &column)) {
+            return false;
+        }
+    }
+    return true;
 }
 
 static void wide_written(struct core *core, struct op *op)
@@ -93,6 +106,7 @@ void request_wide_write(struct core *core, const struct event *event)
         op_refuse(core, op, ERR_NO_MEMORY, NULL);
         return;
     }
+    op->reserve = (uint8_t)(only_removes(request) ? wide_removal_reserve(event) : RESERVE_NONE);
     const struct sharing_place place = {
         .kind = ID_WIDE, .id = request->partition, .name = request->name, .row = request->key};
     shared_write_admit(core, op, event, &place, writer_admitted);
