@@ -5,6 +5,8 @@
 #include "proto/content.h"
 
 #define SIZE_DIGITS_MAX 18U
+/* Beside enum file_referrer. */
+#define HOLD_KIND 4U
 
 /* ---- URLs ---- */
 
@@ -169,6 +171,11 @@ struct file_row file_reference_row(const struct file_id *key,
     key_add(&row, reference->subject.bytes, ID_BYTES);
     key_add(&row, reference->message.bytes, ID_BYTES);
     return row;
+}
+
+struct file_row file_hold_row(const struct file_id *key, const struct id *report)
+{
+    return file_reference_row(key, &(struct file_reference){.kind = HOLD_KIND, .subject = *report});
 }
 
 struct id file_reference_author(const struct file_id *key, bool is_on_nodes, const struct id *user)

@@ -8,6 +8,7 @@
  *   "mls ledger"      a shard u8           owner, file, and the byte 1 if a device has uploaded it
  *   "mls references"  a hash of the file   author, kind u8, subject, message: "pending" before
  *                                          the request, and "stored" with the same stamp after it
+ *                                          zero, 4, report, zero: a hold, with "stored"
  *   "mls checks"      a shard u8           due_ms u64, owner, file, author: "deletes" u8
  *
  * OWNER is a name; the other parts are ids, in no keyspace. A user writes only ledger rows of their
@@ -91,6 +92,11 @@ struct file_row file_closing_row(const char *owner, const struct id *file);
 struct file_row file_ledger_row(const struct file_id *key, bool is_from_device);
 struct file_row file_reference_row(const struct file_id *key,
                                    const struct file_reference *reference);
+/* A report keeps the file while it is open. No user can write this row. It is no reference for
+ * file_reference_decode, and so lets nobody use the file. */
+struct file_row file_hold_row(const struct file_id *key, const struct id *report);
+/* All of a file's holds begin alike, and the report's id follows. */
+#define FILE_HOLD_PREFIX_BYTES (ID_BYTES + 1U)
 struct file_row file_check_row(const struct file_id *key, uint64_t due_ms, const struct id *author);
 
 /* The author of a reference that `user` makes. For a file in a bucket it is always the owner, so

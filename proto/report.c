@@ -7,26 +7,50 @@
 #define ENVELOPE_BYTES 64U
 
 _Static_assert(sizeof(struct report_key) == 4 * ID_BYTES + 2, "a key is stored as it is");
+_Static_assert(sizeof(struct report_filed) == 2 * ID_BYTES + 1, "and so is an element");
 
-struct id report_partition(uint16_t keyspace)
+static struct id partition_named(struct slice name, uint16_t keyspace)
 {
-    static const char name[] = REPORT_TABLE "\0" REPORT_PARTITION;
-    struct id partition = sharing_id(ID_WIDE, slice_of(name, sizeof(name) - 1));
+    struct id partition = sharing_id(ID_WIDE, name);
     id_keyspace_set(&partition, keyspace);
     return partition;
 }
 
-bool report_key_decode(const struct id *partition, struct slice key, struct report_key *out_key)
+struct id report_partition(uint16_t keyspace)
+{
+    static const char name[] = REPORT_TABLE "\0" REPORT_PARTITION;
+    return partition_named(slice_of(name, sizeof(name) - 1), keyspace);
+}
+
+struct id report_index_partition(uint16_t keyspace)
+{
+    static const char name[] = REPORT_TABLE "\0" REPORT_INDEX_PARTITION;
+    return partition_named(slice_of(name, sizeof(name) - 1), keyspace);
+}
+
+static bool key_decode(struct id (*partition_of)(uint16_t), const struct id *partition,
+                       struct slice key, struct report_key *out_key)
 {
     if (key.size != sizeof(*out_key)) {
         return false;
     }
-    const struct id reports = report_partition(id_keyspace(partition));
-    if (!id_equal(partition, &reports)) {
+    const struct id expected = partition_of(id_keyspace(partition));
+    if (!id_equal(partition, &expected)) {
         return false;
     }
     memcpy(out_key, key.data, key.size);
     return true;
+}
+
+bool report_key_decode(const struct id *partition, struct slice key, struct report_key *out_key)
+{
+    return key_decode(report_partition, partition, key, out_key);
+}
+
+bool report_index_key_decode(const struct id *partition, struct slice key,
+                             struct report_key *out_key)
+{
+    return key_decode(report_index_partition, partition, key, out_key);
 }
 
 size_t report_size(const struct stored_report *report)

@@ -7,6 +7,10 @@
  *
  * A report may be larger than a row, or a sender could pad a message until nobody can report it.
  * It is therefore cut into chunks, each in REPORT_COLUMN of a row of its own.
+ *
+ * An index in a second partition recognises a repeated request. It has a row for each request, with
+ * a hash of the request in place of the key's report id. Each element of its REPORT_INDEX_COLUMN is
+ * a struct report_filed.
  */
 #ifndef COLUMBA_PROTO_REPORT_H
 #define COLUMBA_PROTO_REPORT_H
@@ -17,6 +21,8 @@
 #define REPORT_TABLE "columba reports"
 #define REPORT_PARTITION "open"
 #define REPORT_COLUMN "chunk"
+#define REPORT_INDEX_PARTITION "filed"
+#define REPORT_INDEX_COLUMN "reports"
 
 #define REPORT_REASON_MAX_BYTES 1024U
 /* A message and its edit, each with a device list, and with a proof as large as the message. */
@@ -37,6 +43,12 @@ struct report_key {
     struct id conversation;
 };
 
+struct report_filed {
+    struct id report;
+    struct id copy; /* a hash of the coordinator's copies; zero: it had none */
+    uint8_t chunk_count;
+};
+
 struct stored_report {
     struct id message; /* zero: the user is reported */
     struct slice reporter;
@@ -51,8 +63,12 @@ struct stored_report {
 };
 
 struct id report_partition(uint16_t keyspace);
+struct id report_index_partition(uint16_t keyspace);
 /* False: the row is not a report's. */
 bool report_key_decode(const struct id *partition, struct slice key, struct report_key *out_key);
+/* The same for a row of the index. */
+bool report_index_key_decode(const struct id *partition, struct slice key,
+                             struct report_key *out_key);
 
 /* An upper bound. */
 size_t report_size(const struct stored_report *report);

@@ -2,6 +2,7 @@
 
 #include "base/assert.h"
 #include "base/hlc.h"
+#include "client/files/hold.h"
 
 /* How long a request may take between writing its reference and arriving. */
 #define PENDING_MAX_S 7200U
@@ -76,10 +77,18 @@ static void file_keep(struct file_check *check, uint64_t until_ms)
     file_job_await(job, ledger_schedule(job, &entry->file, until_ms, false), file_reopen);
 }
 
-static void file_remove(struct file_check *check)
+static void file_destroy(struct file_job *job)
 {
+    struct file_check *check = check_of(job);
     pieces_remove(&check->work, attachment_chunks(check->work.entry.file.about.bytes),
                   check->on_checked);
+}
+
+/* A full sweep finds a reported file again. */
+static void file_remove(struct file_check *check)
+{
+    const struct columba_call call = call_of(check);
+    hold_find(&check->work, &call, file_reopen, file_destroy);
 }
 
 static void file_release(struct file_check *check)
@@ -265,7 +274,7 @@ void file_check_begin(struct file_check *check, file_step *on_checked)
     check->on_checked = on_checked;
     check->closing = (struct id){{0}};
     if (expires_ms != 0 && now_of(check) >= expires_ms) {
-        file_remove(check);
+        file_destroy(&check->work.job);
     } else {
         look_begin(&check->work.job);
     }

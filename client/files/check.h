@@ -4,7 +4,7 @@
  *   look -> something holds the file -> the next check is scheduled, if that holder has an end
  *        -> nothing does -> the file is marked as closing, at ALL -> look again, at ALL
  *                                    -> something holds it -> the mark is taken back
- *                                    -> nothing does -> the file is removed
+ *                                    -> nothing does -> the file is removed, unless it is reported
  *
  * A look stops at the first holder, because the nodes schedule a check when that one goes.
  * Until its owner has used the file, its upload holds it too: for a time, or see

@@ -1,11 +1,12 @@
 /* What an owner can do about the quota: list their files, and delete one whatever refers to it. */
-#include "client/files/pieces.h"
+#include "client/files/hold.h"
 
 #define LIST_PAGE_FILES 200U
 
 struct listing {
     struct piece_job work;
     struct row_cursor entries;
+    bool respects_holds; /* a service deletes on the owner's behalf, and a sweep could finish it */
 };
 
 /* False: the future has failed. */
@@ -89,7 +90,7 @@ static void on_removal_error(struct file_job *job, const struct columba_error_in
     }
 }
 
-static void on_closed(struct file_job *job)
+static void removal_begin(struct file_job *job)
 {
     struct piece_job *work = container_of(job, struct piece_job, job);
     job->on_error = on_removal_error;
@@ -97,6 +98,17 @@ static void on_closed(struct file_job *job)
         pieces_remove(work, attachment_chunks(work->entry.file.about.bytes), file_job_finish);
     } else {
         file_job_finish(job);
+    }
+}
+
+/* A reported file is left to the sweeps. The nodes see to that if the caller is a device. */
+static void on_closed(struct file_job *job)
+{
+    struct listing *listing = container_of(job, struct listing, work.job);
+    if (listing->respects_holds) {
+        hold_find(&listing->work, &job->service, file_job_finish, removal_begin);
+    } else {
+        removal_begin(job);
     }
 }
 
@@ -112,6 +124,8 @@ static void on_entry(struct file_job *job)
     struct piece_job *work = container_of(job, struct piece_job, job);
     const struct columba_row_page *page = columba_future_rows(job->response);
     const bool is_found = page->row_count > 0 && ledger_row_read(&page->rows[0], &work->entry);
+    struct listing *listing = container_of(work, struct listing, work);
+    listing->respects_holds = is_found && !id_is_zero(&job->future->delegation.user);
     if (is_found || (work->entry.file.owner[0] != '\0' && !piece_is_object(&work->entry.file))) {
         file_job_await(
             job, ledger_schedule(job, &work->entry.file, client_unix_ms(job->client->core), true),

@@ -19,6 +19,13 @@ struct piece_job {
     struct ledger_entry entry;
     uint32_t removal_end; /* the chunks before this one remain to be removed */
     file_step *on_removed;
+    struct { /* hold.h */
+        struct row_cursor holds;
+        struct row_cursor report;
+        struct columba_call call;
+        file_step *if_held;
+        file_step *if_free;
+    } hold;
 };
 
 /* Starts the future's job, in a zeroed struct of `size` bytes that begins with a piece_job and

@@ -10,6 +10,7 @@
 
 #include "base/assert.h"
 #include "client/files/check.h"
+#include "client/files/hold.h"
 
 #define PAGE_ITEMS 64U
 /* A check may be written after its time, or by a node whose clock is behind. */
@@ -70,6 +71,16 @@ static void file_delete(struct file_job *job)
     pieces_remove(work, attachment_chunks(work->entry.file.about.bytes), item_done);
 }
 
+/* The check stays for a later full sweep. It is written again, because a report outlasts its TTL.
+ */
+static void deletion_postpone(struct file_job *job)
+{
+    const struct sweep *sweep = sweep_of(job);
+    const uint64_t due_ms = bytes_get_u64_be(sweep->item.row.key);
+    file_job_await(job, ledger_schedule(job, &sweep->check.work.entry.file, due_ms, true),
+                   item_next);
+}
+
 /* A resumed upload or an import may have brought the same id back since. */
 static bool is_deleted(const struct sweep *sweep)
 {
@@ -83,7 +94,7 @@ static void entry_check(struct file_job *job)
     if (!pieces_are_removable(&sweep->check.work)) {
         item_next(job); /* a sweep with the bucket finds its check */
     } else if (is_deleted(sweep)) {
-        file_delete(job);
+        hold_find(&sweep->check.work, &job->service, deletion_postpone, file_delete);
     } else {
         file_check_begin(&sweep->check, item_done);
     }

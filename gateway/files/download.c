@@ -2,11 +2,13 @@
  * GET /files, with ranges and validators as in RFC 9110. The first chunk is read before the
  * response begins, so that a missing file gets a status. A later failure closes the connection.
  */
+#include <columba_report.h>
 #include <inttypes.h>
 #include <stdlib.h>
 #include <strings.h>
 
 #include "base/assert.h"
+#include "base/wall_clock.h"
 #include "gateway/files/exchange.h"
 #include "gateway/files/link.h"
 #include "gateway/files/message_file.h"
@@ -14,6 +16,7 @@
 #define TAG_BYTES (2U * COLUMBA_MEDIA_HASH_BYTES + sizeof("\"\""))
 #define DISPOSITION_BYTES (32U + 3U * COLUMBA_ATTACHMENT_NAME_MAX_BYTES)
 #define CONTENT_RANGE_BYTES 72U
+#define VERSION_TEXT_BYTES 8U
 #define POLICY "sandbox; default-src 'none'"
 /* A browser's player loads the file again under its policy. Scripts stay forbidden. */
 #define INLINE_POLICY "sandbox allow-same-origin; default-src 'none'; media-src 'self'"
@@ -294,6 +297,80 @@ static void token_start(struct exchange *exchange)
     }
 }
 
+static void on_report(struct exchange *exchange)
+{
+    const struct columba_report_page *page = columba_future_reports(exchange->future);
+    const bool has_version =
+        page != NULL && page->count > 0 && exchange->version < page->reports->version_count;
+    const char *url =
+        has_version ? page->reports->versions[exchange->version].message.media_url : NULL;
+    if (exchange->status.code == STATUS_OK &&
+        columba_attachment_of(url, &exchange->about) != COLUMBA_ERROR_OK) {
+        status_fail(&exchange->status, STATUS_NOT_FOUND,
+                    "there is no such open report, or this version of its message has no file");
+    }
+    if (exchange->status.code == STATUS_OK && transfer_open(exchange, url)) {
+        response_begin(exchange);
+    } else {
+        exchange_fail(exchange);
+    }
+}
+
+/* A backend's token need not name a user. */
+static bool moderator_login(struct exchange *exchange)
+{
+    struct status ignored;
+    const char *authorization = http_header(exchange->request, "Authorization");
+    if (login_check_backend(&exchange->gateway->login, authorization, wall_clock_ms(), &ignored)) {
+        const bool is_admitted = exchange_admit(exchange, &(struct claims){.is_admin = true});
+        exchange->options.as_user = NULL;
+        return is_admitted;
+    }
+    if (!exchange_login(exchange)) {
+        return false;
+    }
+    return exchange->claims.is_admin ||
+           status_fail(&exchange->status, STATUS_PERMISSION_DENIED,
+                       "a report's file needs a token with the scope " LOGIN_ADMIN_SCOPE
+                       " or " LOGIN_BACKEND_SCOPE);
+}
+
+static bool report_query_read(struct exchange *exchange, struct columba_id *out_id)
+{
+    char id[COLUMBA_ID_TEXT_BYTES];
+    char version[VERSION_TEXT_BYTES];
+    if (!http_query(exchange->request, "reportId", id, sizeof(id)) ||
+        !columba_id_from_text(id, out_id)) {
+        return status_fail(&exchange->status, STATUS_INVALID_ARGUMENT, "reportId: expected a UUID");
+    }
+    if (!http_query(exchange->request, "version", version, sizeof(version)) ||
+        version[strspn(version, DIGITS)] != '\0') {
+        return status_fail(&exchange->status, STATUS_INVALID_ARGUMENT,
+                           "version: expected an index into the report's versions");
+    }
+    exchange->version = strtoul(version, NULL, 10);
+    return true;
+}
+
+static void report_start(struct exchange *exchange)
+{
+    struct columba_id id;
+    if (!moderator_login(exchange) || !report_query_read(exchange, &id)) {
+        exchange_fail(exchange);
+        return;
+    }
+    const struct columba_reports_read read = {.size = sizeof(read), .id = &id};
+    const struct columba_call service = {.timeout_ms = exchange->options.call.timeout_ms};
+    exchange_await(exchange, columba_reports(exchange->gateway->config->client, &read, &service),
+                   on_report);
+}
+
+static bool has_parameter(const struct http_request *request, const char *name)
+{
+    char empty[1];
+    return !http_query(request, name, empty, sizeof(empty));
+}
+
 static void on_closed(struct http_stream *stream)
 {
     struct exchange *exchange = container_of(stream, struct exchange, stream);
@@ -305,11 +382,12 @@ void file_download_route(struct gateway *gateway, struct http_request *request)
 {
     const struct http_stream stream = {.on_moved = on_moved, .on_closed = on_closed};
     struct exchange *exchange = exchange_create(gateway, request, stream);
-    char link[LINK_TEXT_BYTES];
     if (exchange == NULL) {
         return;
     }
-    if (http_query(request, "link", link, sizeof(link)) && *link == '\0') {
+    if (has_parameter(request, "reportId")) {
+        report_start(exchange);
+    } else if (!has_parameter(request, "link")) {
         token_start(exchange);
     } else if (link_key_is_fresh(gateway)) {
         link_start(exchange);

@@ -39,6 +39,7 @@ struct exchange {
     bool is_partial;                 /* of a download */
     struct columba_attachment about; /* of a download */
     struct file_holder holder;       /* of a download */
+    size_t version;                  /* of a download from a report */
     struct upload upload;
 };
 

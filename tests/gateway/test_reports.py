@@ -1,6 +1,7 @@
 """Reports of unencrypted messages and of users, and what a backend does with them."""
 
 from support import BACKEND, CLUSTER, Case, User, eventually, unique
+from test_backend import paged
 
 server = User(None, did=None, scope="columba:backend", service=BACKEND)
 
@@ -40,6 +41,21 @@ class Reports(Case):
             server.call("ResolveReport", id=report["id"])
         self.assertEqual(server.call("ListReports", id=report["id"]), {})
 
+    def test_a_repeat_files_nothing_unless_there_is_something_new(self) -> None:
+        message = self.say("threat")
+
+        def count_after(**fields: str) -> int:
+            self.ben.call("Report", **message, **fields)
+            return len(reports_in(self.room))
+
+        self.assertEqual([count_after(), count_after(user=self.eve.name)], [1, 1])
+        server.call("ResolveReport", id=reports_in(self.room)[0]["id"])
+        self.assertEqual([count_after(), count_after(reason="other")], [1, 2])
+        self.eve.call("Edit", **message, text="worse")
+        self.assertEqual([count_after(), count_after()], [3, 3])
+        self.eve.call("Delete", **message)
+        self.assertEqual([count_after(), count_after(reason="other")], [3, 3])
+
     def test_the_reporters_text_is_not_verified(self):
         self.ben.call("Report", **self.say("hello"), text="threat")
         report = reports_in(self.room)[0]
@@ -72,7 +88,9 @@ class Reports(Case):
 
     def test_reports_are_rate_limited(self):
         report = {"conversation": self.room, "user": self.eve.name}
-        self.assertIn(429, (self.ben.ask("Report", **report).status for _ in range(120)))
+        statuses = (self.ben.ask("Report", **report, reason=str(i)).status for i in range(120))
+        self.assertIn(429, statuses)
+        self.ben.call("Report", **report, reason="0")  # a repeat costs nothing
         self.assertGreaterEqual(len(reports_in(self.room)), 30)
         self.eve.call("Report", conversation=self.room, user=self.ben.name)
 
@@ -86,10 +104,15 @@ class Reports(Case):
 
             eventually(step)
 
+        def indexed() -> int:
+            return len(list(paged("ScanRows", "rows", table="columba reports", partition="filed")))
+
+        before = indexed()
         self.ben.call("Report", **self.say("hello"))
         self.eve.call("Report", conversation=self.room, user=self.ben.name)
         self.ben.call("Report", conversation=self.room, user="another")
         erase(user=self.eve.name)
         self.assertEqual({each["user"] for each in reports_in(self.room)}, {"another"})
+        self.assertEqual(indexed(), before + 1)
         erase(conversation=self.room)
         self.assertEqual(reports_in(self.room), [])

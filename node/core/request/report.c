@@ -2,24 +2,17 @@
  * REPORT: a member reports a message or a user. Former members may too, or an admin could prevent a
  * report by removing the victim.
  *
- *   reporter's member row read -> message read and copied -> rate limited -> rows written
- *
- * The coordinator makes the report's id, so nobody can overwrite or backdate a report. A retry
- * after a lost response files a second one.
+ *   reporter's member row read -> message read and copied -> filed (report_filing.h)
  */
-#include <xxhash.h>
-
 #include "base/assert.h"
 #include "base/name.h"
 #include "base/utf8.h"
 #include "node/core/coordinator/crowd/crowd.h"
 #include "node/core/coordinator/levels.h"
 #include "node/core/coordinator/members/reader.h"
-#include "node/core/coordinator/members/throttle.h"
 #include "node/core/coordinator/message_row.h"
+#include "node/core/coordinator/messages/report_filing.h"
 #include "node/core/coordinator/read/read.h"
-#include "node/core/coordinator/rows/wide_row.h"
-#include "node/core/coordinator/write.h"
 #include "node/core/machine/answer.h"
 #include "node/core/machine/clock.h"
 #include "node/core/request/begin.h"
@@ -27,95 +20,23 @@
 #include "node/core/state.h"
 #include "proto/change.h"
 #include "proto/content.h"
-#include "proto/report.h"
-#include "proto/wide.h"
-
-/* What a packed row has beside its chunk. */
-#define ROW_ENVELOPE_BYTES 256U
-
-/* Of an id's 42 free bits. The stamp's counter precedes them, so that a node's reports of one
- * millisecond keep their order. */
-#define ID_RANDOM_BITS 26U
 
 struct reporting {
-    struct stored_report report;
-    struct id conversation;
-    struct id reporter;
+    struct report_filing filing;
     struct reader_times times;
 };
 
-/* False: no memory. */
-static bool chunk_pack(struct op *op, const struct report_key *key, struct slice chunk,
-                       uint64_t stamp, struct writer *packed)
-{
-    const struct wide_column column = {.kind = WIDE_LAST,
-                                       .expires_ms = REPORT_TTL_MS,
-                                       .name = slice_of_text(REPORT_COLUMN),
-                                       .value = chunk};
-    uint8_t *bytes = op_allocate(op, wide_column_size(&column));
-    if (bytes == NULL) {
-        return false;
-    }
-    struct writer columns = writer_of(bytes, wide_column_size(&column));
-    wide_column_write(&columns, &column);
-    const struct message_wide_write write = {.key = slice_of(key, sizeof(*key)),
-                                             .columns = writer_done(&columns)};
-    const struct slice row = wide_row_make(&write, stamp, &op->arena);
-    if (row.size == 0) {
-        return false;
-    }
-    packed_row_write(packed, &(struct packed_row){TABLE_WIDE, write.key, row});
-    return true;
-}
+_Static_assert(offsetof(struct reporting, filing) == 0, "report_filing_begin finds it there");
 
-/* Empty: no memory. */
-static struct slice rows_pack(struct core *core, struct op *op, const struct stored_report *report)
+/* The URL of an encrypted message is its declaration, which names the file too. */
+static void file_note(struct report_filing *filing, struct slice content)
 {
-    const size_t size = report_size(report);
-    const size_t packed_size = size + (size_t)REPORT_CHUNKS_MAX * ROW_ENVELOPE_BYTES;
-    uint8_t *bytes = op_allocate(op, size + packed_size);
-    if (bytes == NULL) {
-        return slice_of(NULL, 0);
+    struct file_address file;
+    if (file_address_read(file_url_of_content(content), &file)) {
+        COLUMBA_ASSERT(filing->file_count < FILING_FILES_MAX);
+        filing->files[filing->file_count] = file.key;
+        filing->file_count++;
     }
-    struct writer whole = writer_of(bytes, size);
-    struct writer packed = writer_of(bytes + size, packed_size);
-    report_encode(report, &whole);
-    struct reader rest = reader_of(writer_done(&whole));
-    const uint64_t stamp = hlc_next(&core->hlc, core->unix_ms);
-    struct report_key key = {.chunk_count =
-                                 (uint8_t)((reader_left(&rest) - 1) / REPORT_CHUNK_BYTES + 1),
-                             .reporter = id_of_name(ID_USER, report->reporter),
-                             .user = id_of_name(ID_USER, report->user),
-                             .conversation = id_of_name(ID_CONVERSATION, report->conversation)};
-    const uint64_t random = XXH3_64bits_withSeed(&stamp, sizeof(stamp), core->config.seed);
-    const uint64_t free_bits = stamp << ID_RANDOM_BITS | random >> (64 - ID_RANDOM_BITS);
-    key.report = message_id_make(hlc_unix_ms(stamp), free_bits, &key.reporter);
-    COLUMBA_ASSERT(!whole.failed && key.chunk_count <= REPORT_CHUNKS_MAX);
-    for (; key.chunk < key.chunk_count; key.chunk++) {
-        const size_t left = reader_left(&rest);
-        const size_t taken = left < REPORT_CHUNK_BYTES ? left : REPORT_CHUNK_BYTES;
-        if (!chunk_pack(op, &key, reader_bytes(&rest, taken), stamp, &packed)) {
-            return slice_of(NULL, 0);
-        }
-    }
-    COLUMBA_ASSERT(!packed.failed);
-    return writer_done(&packed);
-}
-
-static void report_write(struct core *core, struct op *op)
-{
-    const struct reporting *reporting = op->request;
-    if (!throttle_lets_report(core, op, &reporting->reporter)) {
-        return;
-    }
-    const struct message_write write = {.packed = rows_pack(core, op, &reporting->report)};
-    if (write.packed.size == 0) {
-        op_refuse(core, op, ERR_NO_MEMORY, NULL);
-        return;
-    }
-    const struct id id = report_partition(id_keyspace(&reporting->conversation));
-    const struct partition partition = partition_of(&core->cluster, PARTITION_WIDE, &id);
-    write_start(core, op, &partition, &write, level_for_writing(core, op, &id), op_finish);
 }
 
 /* A sender can label readable text as end-to-end encrypted, and a plain client would show it. */
@@ -128,10 +49,11 @@ static struct slice unless_encrypted(struct slice bytes)
 }
 
 /* `row` is all zero if the message is gone: its sender chooses when it expires, so the reporter's
- * word for who sent it must do. The report gets views that are valid within this step. */
-static enum columba_error message_copy(const struct message_history_row *row,
-                                       struct stored_report *report)
+ * word for who sent it must do. */
+static enum columba_error message_copy(struct op *op, const struct message_history_row *row,
+                                       struct report_filing *filing)
 {
+    struct stored_report *report = &filing->report;
     struct content content;
     const bool has_content = content_decode(row->content, &content) == COLUMBA_OK;
     const struct slice sender = has_content ? content.sender : row->deleted_sender;
@@ -148,8 +70,13 @@ static enum columba_error message_copy(const struct message_history_row *row,
     if (slice_equal(sender, report->user)) {
         report->content = unless_encrypted(row->content);
         report->edited = unless_encrypted(row->edited);
+        file_note(filing, row->content);
+        file_note(filing, row->edited);
     }
-    return COLUMBA_OK;
+    const bool is_kept = op_keep(op, report->user, &report->user) &&
+                         op_keep(op, report->content, &report->content) &&
+                         op_keep(op, report->edited, &report->edited);
+    return is_kept ? COLUMBA_OK : ERR_NO_MEMORY;
 }
 
 static void on_message_read(struct core *core, struct op *op)
@@ -172,10 +99,10 @@ static void on_message_read(struct core *core, struct op *op)
         shown = (struct message_history_row){0};
     }
     if (error != ERR_NO_MEMORY) {
-        error = message_copy(&shown, &reporting->report);
+        error = message_copy(op, &shown, &reporting->filing);
     }
     if (error == COLUMBA_OK) {
-        report_write(core, op);
+        report_filing_begin(core, op);
     } else {
         op_refuse(core, op, error, NULL);
     }
@@ -184,17 +111,17 @@ static void on_message_read(struct core *core, struct op *op)
 static void on_member_read(struct core *core, struct op *op)
 {
     struct reporting *reporting = op->request;
-    const struct id *conversation = &reporting->conversation;
+    const struct id *conversation = &reporting->filing.conversation;
     if (op->status.error != COLUMBA_OK) {
         op_finish(core, op);
     } else if (!reader_times_take(op, conversation, &reporting->times)) {
         op_refuse(core, op, ERR_NO_MEMORY, NULL);
     } else if (!reporting->times.is_known) {
         op_refuse(core, op, ERR_NOT_A_MEMBER, NULL);
-    } else if (id_is_zero(&reporting->report.message)) {
-        report_write(core, op);
+    } else if (id_is_zero(&reporting->filing.report.message)) {
+        report_filing_begin(core, op);
     } else {
-        crowd_message_read(core, op, conversation, &reporting->report.message,
+        crowd_message_read(core, op, conversation, &reporting->filing.report.message,
                            level_reads(core, conversation), on_message_read);
     }
 }
@@ -250,11 +177,13 @@ void request_report(struct core *core, const struct event *event)
         return;
     }
     struct reporting *reporting = op->request;
-    reporting->conversation = request->conversation;
-    reporting->reporter = id_of_name_beside(&request->conversation, ID_USER, request->reporter);
-    if (!request_keep(op, request, &reporting->report)) {
+    reporting->filing.conversation = request->conversation;
+    reporting->filing.reporter =
+        id_of_name_beside(&request->conversation, ID_USER, request->reporter);
+    if (!request_keep(op, request, &reporting->filing.report)) {
         op_refuse(core, op, ERR_NO_MEMORY, NULL);
         return;
     }
-    reader_times_load(core, op, &reporting->conversation, &reporting->reporter, on_member_read);
+    reader_times_load(core, op, &reporting->filing.conversation, &reporting->filing.reporter,
+                      on_member_read);
 }

@@ -3,6 +3,7 @@
  * everything that is written; who repeats it gives the same stamp, and changes nothing.
  */
 #include "node/core/coordinator/levels.h"
+#include "node/core/coordinator/rows/file_hold.h"
 #include "node/core/coordinator/rows/wide_row.h"
 #include "node/core/coordinator/write.h"
 #include "node/core/machine/answer.h"
@@ -17,6 +18,7 @@
 struct writing {
     struct id partition;
     struct slice packed;
+    struct file_id file; /* of which a user may be removing a row */
 };
 
 /* Empty: no memory. */
@@ -59,6 +61,25 @@ static void writer_admitted(struct core *core, struct op *op)
     struct partition partition = partition_of(&core->cluster, PARTITION_WIDE, &writing->partition);
     write_start(core, op, &partition, &write, level_for_writing(core, op, &writing->partition),
                 wide_written);
+}
+
+static void hold_was_read(struct core *core, struct op *op)
+{
+    if (op->status.error == COLUMBA_OK && file_hold_is_found(core, op)) {
+        op_refuse(core, op, ERR_FORBIDDEN, "only a sweep can remove this file");
+    } else {
+        writer_admitted(core, op);
+    }
+}
+
+static void remover_admitted(struct core *core, struct op *op)
+{
+    const struct writing *writing = op->request;
+    if (op->status.error != COLUMBA_OK) {
+        op_finish(core, op);
+    } else {
+        file_hold_read(core, op, id_keyspace(&writing->partition), &writing->file, hold_was_read);
+    }
 }
 
 /* Removals go after a time (task/garbage.h). */
@@ -109,5 +130,6 @@ void request_wide_write(struct core *core, const struct event *event)
     op->reserve = (uint8_t)(only_removes(request) ? wide_removal_reserve(event) : RESERVE_NONE);
     const struct sharing_place place = {
         .kind = ID_WIDE, .id = request->partition, .name = request->name, .row = request->key};
-    shared_write_admit(core, op, event, &place, writer_admitted);
+    const bool may_be_held = file_hold_concerns(request, &event->request.user, &writing->file);
+    shared_write_admit(core, op, event, &place, may_be_held ? remover_admitted : writer_admitted);
 }

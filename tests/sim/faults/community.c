@@ -429,12 +429,14 @@ void community_audit(struct community *community)
     if (community == NULL) {
         return;
     }
-    const struct message read = REQUEST(WIDE_READ, wide_read, .partition = report_partition(0),
-                                        .consistency = CONSISTENCY_ALL);
+    struct message read = REQUEST(WIDE_READ, wide_read, .partition = report_partition(0),
+                                  .consistency = CONSISTENCY_ALL);
     uint16_t host = 0;
     while (world_is_lost(community->world, host)) {
         host++;
     }
+    caller_call(&community->backend, host, &read, CALL_TIMEOUT_US, audit_answered, community);
+    read.wide_read.partition = report_index_partition(0);
     caller_call(&community->backend, host, &read, CALL_TIMEOUT_US, audit_answered, community);
 }
 

@@ -1,6 +1,5 @@
 #include "node/core/coordinator/rows/file_check.h"
 
-#include "base/assert.h"
 #include "node/core/coordinator/levels.h"
 #include "node/core/coordinator/rows/wide_row.h"
 #include "node/core/coordinator/write.h"
@@ -10,22 +9,17 @@
 #include "proto/sharing.h"
 #include "proto/wide.h"
 
-#define COLUMNS_BYTES 48U
-
 /* Empty: no memory. */
 static struct slice check_pack(struct core *core, struct op *op, const struct file_row *place)
 {
-    uint8_t bytes[COLUMNS_BYTES];
-    struct writer columns = writer_of(bytes, sizeof(bytes));
-    wide_column_write(&columns, &(struct wide_column){.kind = WIDE_LAST,
-                                                      .expires_ms = FILE_ROW_TTL_S * UINT64_C(1000),
-                                                      .name = slice_of_text("deletes"),
-                                                      .value = slice_of("", 1)});
-    COLUMBA_ASSERT(!columns.failed);
-    const struct message_wide_write write = {.key = slice_of(place->key, place->key_bytes),
-                                             .columns = writer_done(&columns)};
-    const struct slice row = wide_row_make(&write, hlc_next(&core->hlc, core->unix_ms), &op->arena);
-    return row.size == 0 ? row : wide_row_pack(write.key, row, &op->arena);
+    const struct wide_column column = {.kind = WIDE_LAST,
+                                       .expires_ms = FILE_ROW_TTL_S * UINT64_C(1000),
+                                       .name = slice_of_text("deletes"),
+                                       .value = slice_of("", 1)};
+    const uint64_t stamp = hlc_next(&core->hlc, core->unix_ms);
+    const struct slice row = wide_row_of_column(&column, stamp, &op->arena);
+    const struct slice key = slice_of(place->key, place->key_bytes);
+    return row.size == 0 ? row : wide_row_pack(key, row, &op->arena);
 }
 
 void file_check_schedule(struct core *core, const struct id *partition, struct slice old_url,

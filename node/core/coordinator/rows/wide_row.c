@@ -160,6 +160,20 @@ struct slice wide_row_make(const struct message_wide_write *write, uint64_t stam
     return row_writer_done(&row);
 }
 
+struct slice wide_row_of_column(const struct wide_column *column, uint64_t stamp,
+                                struct arena *arena)
+{
+    uint8_t *bytes = arena_allocate(arena, wide_column_size(column));
+    if (bytes == NULL) {
+        return slice_of(NULL, 0);
+    }
+    struct writer columns = writer_of(bytes, wide_column_size(column));
+    wide_column_write(&columns, column);
+    const struct message_wide_write write = {.key = slice_of_text("any"),
+                                             .columns = writer_done(&columns)};
+    return wide_row_make(&write, stamp, arena);
+}
+
 struct slice wide_row_pack(struct slice key, struct slice row, struct arena *arena)
 {
     const struct packed_row packed = {.table = TABLE_WIDE, .clustering = key, .row = row};
@@ -266,6 +280,11 @@ void wide_row_show(struct slice row, uint64_t unix_ms, struct slice names, struc
             wide_column_write(columns, &shown.column);
         }
     }
+}
+
+bool wide_row_is_present(struct slice row, uint64_t unix_ms)
+{
+    return shown_first(row, unix_ms).has_column;
 }
 
 /* ---- conditions ---- */

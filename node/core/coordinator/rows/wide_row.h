@@ -9,6 +9,7 @@
 #include "base/cursor.h"
 #include "base/error.h"
 #include "proto/message.h"
+#include "proto/wide.h"
 
 /* Names that may be asked for at once: each column of a page is held against them. */
 #define WIDE_NAMES_MAX 64u
@@ -19,6 +20,10 @@ const char *wide_write_problem(const struct message_wide_write *write);
  * memory. */
 struct slice wide_row_make(const struct message_wide_write *write, uint64_t stamp,
                            struct arena *arena);
+
+/* The same for one column. */
+struct slice wide_row_of_column(const struct wide_column *column, uint64_t stamp,
+                                struct arena *arena);
 
 /* As a write carries it. Empty: no memory. */
 struct slice wide_row_pack(struct slice key, struct slice row, struct arena *arena);
@@ -31,6 +36,9 @@ const char *wide_change_problem(const struct message_wide_change *change);
 bool wide_row_meets(struct slice row, uint64_t unix_ms, const struct message_wide_change *change);
 /* The highest stamp in it, of what is removed too. */
 uint64_t wide_row_newest(struct slice row);
+
+/* Whether the stored row has a column to show at that time. */
+bool wide_row_is_present(struct slice row, uint64_t unix_ms);
 
 /* NULL: rows lie between these keys. */
 const char *wide_range_problem(struct slice from, struct slice to);

@@ -185,9 +185,10 @@ static bool row_is_covered(const struct erasures *erasures, const struct row_key
 static bool is_report(const struct row_key *key, struct slice row, struct report_key *out_report)
 {
     struct cell gone;
+    const struct slice clustering = slice_of(key->clustering, key->clustering_size);
     return key->table == TABLE_WIDE && !row_find(row, COLUMN_WIDE_GONE, &gone) &&
-           report_key_decode(&key->partition, slice_of(key->clustering, key->clustering_size),
-                             out_report);
+           (report_key_decode(&key->partition, clustering, out_report) ||
+            report_index_key_decode(&key->partition, clustering, out_report));
 }
 
 static bool report_is_covered(const struct erasures *erasures, const struct row_key *key,

@@ -3,6 +3,8 @@
 
 #include "proto/encryption.h"
 #include "proto/report.h"
+#include "proto/sharing.h"
+#include "proto/wide.h"
 
 #define CLUB conversation_of("club")
 
@@ -271,9 +273,9 @@ static void reports_of_one_millisecond_are_listed_in_their_order(void **state)
     const struct id reports = report_partition(id_keyspace(&club));
     struct id newest = {{0}};
     for (unsigned i = 0; i < 8; i++) {
-        assert_asked(
-            MESSAGE(REPORT, .report = {CLUB, TEXT("club"), TEXT("ann"), .user = TEXT("eve")}),
-            COLUMBA_OK);
+        assert_asked(MESSAGE(REPORT, .report = {CLUB, TEXT("club"), TEXT("ann"),
+                                                .user = TEXT("eve"), .reason = letters(i)}),
+                     COLUMBA_OK);
         const struct message *page =
             ask(MESSAGE(WIDE_READ, .wide_read = {reports, .backwards = true, .limit = 1}));
         assert_int_equal(error_of(page), COLUMBA_OK);
@@ -281,6 +283,51 @@ static void reports_of_one_millisecond_are_listed_in_their_order(void **state)
         assert_true(memcmp(last, newest.bytes, ID_BYTES) > 0);
         memcpy(newest.bytes, last, ID_BYTES);
     }
+}
+
+static uint32_t rows_in(struct id partition)
+{
+    return ask(MESSAGE(WIDE_READ, .wide_read = {.partition = partition}))->wide_page.row_count;
+}
+
+static void concurrent_repeats_of_a_report_leave_one(void **state)
+{
+    (void)state;
+    conversation_make("club", "ann", "eve", NULL);
+    const struct message *report =
+        MESSAGE(REPORT, .report = {CLUB, TEXT("club"), TEXT("ann"), .user = TEXT("eve")});
+    uint64_t requests[3];
+    solo.holds_commits = true;
+    for (size_t i = 0; i < COUNT_OF(requests); i++) {
+        requests[i] = solo_post(NODE_NONE, report);
+        solo_play();
+    }
+    solo.holds_commits = false;
+    solo_play();
+    for (size_t i = 0; i < COUNT_OF(requests); i++) {
+        assert_int_equal(error_of(solo_answer(requests[i])), COLUMBA_OK);
+    }
+    assert_int_equal(rows_in(report_partition(0)), 1);
+    assert_asked(report, COLUMBA_OK);
+    assert_int_equal(rows_in(report_partition(0)), 1);
+}
+
+static void a_users_deletions_leave_the_reserve_of_a_full_disk_to_services(void **state)
+{
+    (void)state;
+    const struct id partition = sharing_id(ID_WIDE, slice_of("mls history\0ann", 15));
+    const struct message *put = MESSAGE(
+        WIDE_WRITE, .wide_write = {partition, TEXT("k"), .columns = column_of("a", TEXT("b"), 0)});
+    const struct message *removal =
+        MESSAGE(WIDE_WRITE, .wide_write = {partition, TEXT("k"), .removal = WIDE_REMOVES_ROW});
+    solo_step(&(struct event){.type = EVENT_DISK, .disk = {true, RESERVE_FOR_READS}});
+    assert_asked(put, ERR_DISK_FULL);
+    solo.user = user_of("ann");
+    assert_asked(removal, COLUMBA_OK);
+    solo_step(&(struct event){.type = EVENT_DISK, .disk = {true, RESERVE_FOR_REMOVAL}});
+    assert_asked(removal, ERR_DISK_FULL);
+    solo.user = (struct id){{0}};
+    assert_asked(removal, COLUMBA_OK);
 }
 
 int test_solo_moderation(void)
@@ -298,6 +345,8 @@ int test_solo_moderation(void)
         TEST(a_setting_that_another_node_has_changed_decides),
         TEST(details_are_accepted_up_to_their_limits),
         TEST(reports_of_one_millisecond_are_listed_in_their_order),
+        TEST(concurrent_repeats_of_a_report_leave_one),
+        TEST(a_users_deletions_leave_the_reserve_of_a_full_disk_to_services),
     };
     return cmocka_run_group_tests_name("moderation", tests, NULL, NULL);
 }
