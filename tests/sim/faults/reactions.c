@@ -133,20 +133,33 @@ static void answered(void *context, const struct message *answer)
     }
 }
 
+static struct id id_make(const struct fan *fan)
+{
+    const struct id user = id_of_name(ID_USER, slice_of_text(fan->name));
+    return message_id_make(UNIX_EPOCH_MS + world_now_us(fan->all->world) / MICROSECONDS_PER_MS,
+                           random_next(&fan->all->random), &user);
+}
+
+/* A retry that may have outlived its record succeeds and does nothing (change_is_outlived). */
+static void old_reaction_renew(struct fan *fan)
+{
+    const struct world *world = fan->all->world;
+    struct message_change *change = &fan->request.change;
+    const uint64_t now_ms = UNIX_EPOCH_MS + world_now_us(world) / MICROSECONDS_PER_MS;
+    if (fan->request.type == MESSAGE_CHANGE && change->kind == CHANGE_REACTION &&
+        message_id_unix_ms(&change->change) + world->plan.core.records_kept_ms / 4 < now_ms) {
+        change->change = id_make(fan);
+    }
+}
+
 static void request_send(void *context, uint64_t argument)
 {
     (void)argument;
     struct fan *fan = context;
     struct reactions *all = fan->all;
     const uint16_t host = (uint16_t)random_under(&all->random, all->world->plan.node_count);
+    old_reaction_renew(fan);
     caller_call(&all->caller, host, &fan->request, CALL_TIMEOUT_US, answered, fan);
-}
-
-static struct id id_make(const struct fan *fan)
-{
-    const struct id user = id_of_name(ID_USER, slice_of_text(fan->name));
-    return message_id_make(UNIX_EPOCH_MS + world_now_us(fan->all->world) / MICROSECONDS_PER_MS,
-                           random_next(&fan->all->random), &user);
 }
 
 static struct message change_make(const struct fan *fan, enum change_kind kind, struct slice mark)
