@@ -27,17 +27,24 @@ struct message_records_read {
     uint32_t limit;
     uint32_t consistency;
     bool is_stream; /* records that changed, instead of all */
+    uint64_t part;
+    uint64_t parts; /* of the stream (record_part_of); 0: it is read whole */
 };
 #define RECORDS_READ_FIELDS(F)                                                                     \
-    F(BYTES, position) F(U64, types) F(U32, limit) F(U32, consistency) F(BOOL, is_stream)
+    F(BYTES, position)                                                                             \
+    F(U64, types) F(U32, limit) F(U32, consistency) F(BOOL, is_stream) F(U64, part) F(U64, parts)
 
 struct message_records {
     struct slice packed;
     struct slice position;
     bool more;
     uint32_t nodes_unread; /* of the stream: nodes whose log could not be read */
+    uint64_t reached_ms;   /* of the stream: the position's time; 0 before RECORD_PARTS_SINCE */
+    struct slice imports;  /* a varint for each record: when it was imported, or 0; may be empty */
 };
-#define RECORDS_FIELDS(F) F(BYTES, packed) F(BYTES, position) F(BOOL, more) F(U32, nodes_unread)
+#define RECORDS_FIELDS(F)                                                                          \
+    F(BYTES, packed)                                                                               \
+    F(BYTES, position) F(BOOL, more) F(U32, nodes_unread) F(U64, reached_ms) F(BYTES, imports)
 
 struct message_records_merge {
     struct slice packed;

@@ -66,6 +66,7 @@ struct message_write {
     struct id outbox_sender;
     /* What other replicas hold already: read repair, hints. It is not judged by its time. */
     bool is_repair;
+    bool is_import; /* the change log marks its rows */
     /* Who coordinated it, and the place in that coordinator's log: stored by nobody yet. */
     struct id origin_host;
     uint64_t origin_incarnation;
@@ -95,7 +96,8 @@ struct message_write {
     F(U32, outbox_kind)                                                                            \
     F(U64, membership_version)                                                                     \
     F(IDS, relay, relay_count, REPLICAS_MAX, struct id)                                            \
-    F(U32, reserve)
+    F(U32, reserve)                                                                                \
+    F(BOOL, is_import)
 
 /* Greater than every version: who needs to know loads the members anew. */
 #define MEMBERSHIP_VERSION_UNREAD UINT64_MAX

@@ -19,6 +19,10 @@
 /* A scan's position is a storage key. */
 #define RECORD_SCAN_POSITION_MAX_BYTES 255u
 
+/* The cluster format from which the change stream has parts and marks imports. */
+#define RECORD_PARTS_SINCE 22U
+#define RECORD_PARTS_MAX (UINT64_C(1) << 32)
+
 /* What the bytes of a key or value mean. */
 enum record_form {
     FORM_NONE,
@@ -192,6 +196,12 @@ bool record_next(struct reader *reader, struct record *out_record);
 bool record_field_next(struct reader *reader, struct record_field *out_field);
 void record_encode(struct writer *writer, const struct record *record);
 void record_field_encode(struct writer *writer, const struct record_field *field);
+/* Which of `parts` equal parts of the change stream has an owner's records, in any keyspace. */
+static inline uint64_t record_part_of(const struct id *owner, uint64_t parts)
+{
+    return bytes_get_u32_be(owner->bytes) * parts / RECORD_PARTS_MAX;
+}
+
 /* Of a conversation or a member; otherwise empty. */
 struct slice record_name(const struct record *record);
 /* Orders two `struct record_field`. */

@@ -174,18 +174,21 @@ static const char *conversation_name(struct columba_future *future,
     return NULL;
 }
 
-static void records_fill(struct columba_future *future, struct slice packed,
+static void records_fill(struct columba_future *future, struct slice packed, struct slice imports,
                          struct columba_record_page *page)
 {
     struct columba_record *records = call_allocate(future, RECORDS_MAX, sizeof(*records));
     struct conversation_names names = {.count = 0};
     struct reader reader = reader_of(packed);
+    struct reader import_times = reader_of(imports);
     struct record record;
     page->records = records;
     while (!future->is_done && record_next(&reader, &record)) {
         const char *name = conversation_name(future, &names, &record);
+        const uint64_t imported_at_ms = imports.size == 0 ? 0 : reader_varint(&import_times);
         if (!future->is_done && !record.is_context) {
             record_fill(future, &record, &records[page->count]);
+            records[page->count].imported_at_ms = imported_at_ms;
             records[page->count++].conversation = name;
         }
     }
@@ -198,14 +201,21 @@ static void page_received(struct part *part, const struct message *answer)
         return;
     }
     const struct message_records *response = &answer->records;
+    if (part->request.message.records_read.parts != 0 && response->reached_ms == 0) {
+        future_refuse(future, ERR_NOT_SUPPORTED,
+                      "parts of the change stream need cluster format 22: "
+                      "run `columbactl upgrade finalize`");
+        return;
+    }
     struct columba_record_page page = {
+        .reached_ms = response->reached_ms,
         .more = response->more,
         .nodes_unread = response->nodes_unread,
         .position = position_encode(future, response->position,
                                     part->request.message.records_read.is_stream)};
     const void *packed = page.position == NULL ? NULL : call_copy(future, response->packed);
     if (packed != NULL) {
-        records_fill(future, slice_of(packed, response->packed.size), &page);
+        records_fill(future, slice_of(packed, response->packed.size), response->imports, &page);
     }
     if (!future->is_done) {
         future->result_kind = RESULT_RECORDS;
@@ -226,7 +236,9 @@ static struct columba_future *page_request(struct columba_client *client,
             .records_read = {.types = read.types, /* an older node rejects types that it lacks */
                              .limit = read.limit,
                              .consistency = future->consistency,
-                             .is_stream = is_stream}};
+                             .is_stream = is_stream,
+                             .part = read.part,
+                             .parts = read.parts}};
         if (read.position == NULL ||
             position_decode(future, read.position, &message.records_read)) {
             future->first.request =

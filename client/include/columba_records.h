@@ -55,7 +55,9 @@ struct columba_record {
     /* Derived for readers, and ignored by columba_merge. */
     const char *conversation;              /* name, for the first four types; otherwise NULL */
     const struct columba_message *message; /* NULL: another type, or expired */
-    uint64_t reserved[2];                  /* zero */
+    /* Of columba_changes: when an import wrote the record, if that is among its changes; else 0. */
+    uint64_t imported_at_ms;
+    uint64_t reserved[1]; /* zero */
 };
 
 struct columba_records_read {
@@ -63,6 +65,9 @@ struct columba_records_read {
     const char *position; /* of the previous page; NULL: none */
     uint64_t types;       /* 1 << type for each; 0: all */
     uint32_t limit;       /* 0: COLUMBA_RECORDS_MAX */
+    /* Of columba_changes: only part number `part` of so many, divided by owner. 0: everything. */
+    uint64_t parts;
+    uint64_t part;
 };
 
 struct columba_record_page {
@@ -71,7 +76,8 @@ struct columba_record_page {
     const char *position; /* ASCII; valid on any client of the keyspace */
     bool more;
     uint32_t nodes_unread; /* of columba_changes: nodes whose log could not be read */
-    uint64_t reserved[2];  /* for later versions */
+    uint64_t reached_ms;   /* of columba_changes: about the time of `position`; 0: unknown */
+    uint64_t reserved[1];  /* for later versions */
 };
 
 /* A page of all records. One that exists throughout a scan appears exactly once. */
@@ -79,7 +85,8 @@ COLUMBA_API struct columba_future *columba_scan(struct columba_client *client,
                                                 const struct columba_records_read *read,
                                                 const struct columba_call *call);
 /* A page of the records that changed after the position, each at least once. Without a position it
- * returns the current one. POSITION_EXPIRED; CONFIGURATION if the stream is off. */
+ * returns the current one. POSITION_EXPIRED; CONFIGURATION if the stream is off; NOT_SUPPORTED
+ * for `parts` before cluster format 22. */
 COLUMBA_API struct columba_future *columba_changes(struct columba_client *client,
                                                    const struct columba_records_read *read,
                                                    const struct columba_call *call);

@@ -25,14 +25,15 @@ void batch_clear(struct batch *batch)
     batch->waiters.ring = NULL;
 }
 
-bool batch_write(struct core *core, enum effect_type type, struct slice key, struct slice value)
+static bool batch_add(struct core *core, enum effect_type type, struct slice key,
+                      struct slice value, bool is_import)
 {
     COLUMBA_ASSERT(key.size > 0);
     COLUMBA_ASSERT((value.size == 0) == (type == EFFECT_REMOVE || type == EFFECT_DROP));
     COLUMBA_ASSERT((type != EFFECT_MERGE && type != EFFECT_DROP) ||
                    key.size >= KEY_PREFIX_BYTES); /* a row's */
     if (core->config.change_retention_ms != 0 && type == EFFECT_MERGE &&
-        !change_capture_add(core, key)) {
+        !change_capture_add(core, key, is_import)) {
         return false;
     }
     bool written = effects_write(&core->effects, type, key, value);
@@ -42,6 +43,16 @@ bool batch_write(struct core *core, enum effect_type type, struct slice key, str
         last_writes_note(&core->last_writes, key.data, core->batch.open);
     }
     return written;
+}
+
+bool batch_write(struct core *core, enum effect_type type, struct slice key, struct slice value)
+{
+    return batch_add(core, type, key, value, false);
+}
+
+bool batch_merge(struct core *core, struct slice key, struct slice row, bool is_import)
+{
+    return batch_add(core, EFFECT_MERGE, key, row, is_import);
 }
 
 static bool waiters_grow(struct waiters *waiters, struct memory *memory)

@@ -45,6 +45,8 @@ void batch_clear(struct batch *batch);
 
 /* Into the open batch. False: no memory, nothing was added. */
 bool batch_write(struct core *core, enum effect_type type, struct slice key, struct slice value);
+/* The same for EFFECT_MERGE, of a row that may come from an import. */
+bool batch_merge(struct core *core, struct slice key, struct slice row, bool is_import);
 /* Room for one more waiter? Takes memory if it must. */
 bool batch_has_room(struct batch *batch);
 /* Waits for the open batch; there must be room. waiter->batch is filled in. */

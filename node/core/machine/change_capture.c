@@ -12,7 +12,7 @@ void change_capture_init(struct change_capture *capture, const struct core_confi
                                        .trimmed = config->change_log.has_entries ? 0 : first};
 }
 
-bool change_capture_add(struct core *core, struct slice row_key)
+bool change_capture_add(struct core *core, struct slice row_key, bool is_import)
 {
     if (record_type_find(row_key_table(row_key)) == NULL || key_is_of_device(row_key)) {
         return true;
@@ -23,7 +23,9 @@ bool change_capture_add(struct core *core, struct slice row_key)
         return false;
     }
     struct writer entry = writer_of(buffer, size);
-    writer_u64(&entry, core->unix_ms);
+    /* An older release would take the mark for a time in the future, and never trim the entry. */
+    const bool is_marked = is_import && core->format >= RECORD_PARTS_SINCE;
+    writer_u64(&entry, core->unix_ms | (is_marked ? CHANGE_IS_IMPORT : 0));
     writer_bytes(&entry, row_key);
     const struct key_bytes key = local_sequence_key(LOCAL_CHANGES, core->capture.next++);
     core->batch.has_writes = true;

@@ -184,7 +184,7 @@ static bool rows_gather(struct core *core, const struct message_write *write, ui
             memcpy(key.clustering, row.clustering.data, row.clustering.size);
         }
         struct key_bytes bytes = row_key_encode(&key);
-        if (!batch_write(core, EFFECT_MERGE, key_slice(&bytes), row.row) ||
+        if (!batch_merge(core, key_slice(&bytes), row.row, write->is_import) ||
             !thread_index_add(core, key_slice(&bytes), row.row)) {
             effects_cut(&core->effects, before);
             return false;

@@ -99,6 +99,17 @@ static struct slice fragment_erased(struct core *core, const struct item *item)
     return fragment_small(core, TABLE_MESSAGE, &clustering, &cell, 1);
 }
 
+/* Webhooks follow the write timestamps, and the items are newest first. */
+static void items_stamp(struct core *core, struct import *import, uint64_t membership_version)
+{
+    for (uint32_t i = import->count; i > 0; i--) {
+        struct item *item = &import->items[i - 1];
+        if (!item->is_stored && item->stamp == 0) {
+            item->stamp = clock_stamp_above(core, membership_version);
+        }
+    }
+}
+
 /* What is not stored yet, as one fragment; empty: no memory. */
 static struct slice import_pack(struct core *core, struct import *import,
                                 const struct admission *admission)
@@ -160,7 +171,9 @@ static void import_write(struct core *core, struct op *op)
         import_answer(core, op);
         return;
     }
+    items_stamp(core, import, op->admission->membership_version);
     struct message_write write = {.packed = import_pack(core, import, op->admission),
+                                  .is_import = true,
                                   .membership_version = op->admission->membership_version};
     if (write.packed.size == 0) {
         op_refuse(core, op, ERR_NO_MEMORY, NULL);

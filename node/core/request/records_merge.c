@@ -61,7 +61,7 @@ static void write_done(struct core *core, struct op *part)
 static struct message_write mutation_make(struct core *core, const struct records_merge *merge,
                                           uint32_t first, struct writer packed)
 {
-    struct message_write write = {.is_repair = true};
+    struct message_write write = {.is_repair = true, .is_import = true};
     for (uint32_t i = first; i < merge->written; i++) {
         const struct fetch_key *key = &merge->fetch.keys[i];
         struct packed_row row = {.table = row_key_table(key->key), .row = merge->items[i].row};

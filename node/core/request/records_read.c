@@ -17,6 +17,13 @@ void request_records_read(struct core *core, const struct event *event)
                        "a record type is unknown, or the limit is above 500");
         return;
     }
+    if ((request->parts != 0 || request->part != 0) &&
+        (!request->is_stream || request->part >= request->parts ||
+         request->parts > RECORD_PARTS_MAX)) {
+        request_reject(core, event, ERR_INVALID,
+                       "only the change stream has parts: at most 2^32, numbered from 0");
+        return;
+    }
     struct op *op = request_begin(core, event, request->consistency, sizeof(struct record_page));
     if (op == NULL) {
         return;
@@ -26,6 +33,8 @@ void request_records_read(struct core *core, const struct event *event)
     id_keyspace_set(&in_keyspace, event->request.keyspace);
     page->keyspace = event->request.keyspace;
     page->types = request->types == 0 ? record_types_all() : request->types;
+    page->part = request->part;
+    page->parts = request->parts;
     page->fetch.level = level_for_reading(core, op, &in_keyspace);
     page->fetch.with_messages = true;
     if (!row_fetch_init(op, request->limit == 0 ? RECORDS_MAX : request->limit)) {

@@ -31,7 +31,9 @@ bool change_entry_next(struct reader *reader, struct change_entry *out_entry)
     }
     const struct slice key = reader_sized(reader);
     struct reader value = reader_of(reader_sized(reader));
-    out_entry->unix_ms = reader_u64(&value);
+    const uint64_t head = reader_u64(&value);
+    out_entry->unix_ms = head & ~CHANGE_IS_IMPORT;
+    out_entry->is_import = (head & CHANGE_IS_IMPORT) != 0;
     out_entry->key = reader_bytes(&value, reader_left(&value));
     if (value.failed || !local_sequence_key_decode(LOCAL_CHANGES, key, &out_entry->sequence)) {
         reader->failed = true;

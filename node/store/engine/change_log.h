@@ -2,7 +2,7 @@
  * The change log on disk: the keys of the rows that this replica wrote, in order. It holds no
  * values, so deleted text does not live on in it.
  *
- *   entry  LOCAL_CHANGES, sequence -> [Unix ms u64][row key]
+ *   entry  LOCAL_CHANGES, sequence -> [CHANGE_IS_IMPORT | Unix ms u64][row key]
  *   floor  LOCAL_META "changes"    -> [format u8][sequence u64]
  *
  * The log is complete from its floor on. A floor of 0 means since the store was empty. A start
@@ -17,6 +17,7 @@
 
 #define CHANGE_LOG_FORMAT 1u
 #define CHANGE_FLOOR_BYTES 9u
+#define CHANGE_IS_IMPORT (UINT64_C(1) << 63)
 
 struct change_log_start {
     uint64_t floor;
@@ -26,6 +27,7 @@ struct change_log_start {
 struct change_entry {
     uint64_t sequence;
     uint64_t unix_ms;
+    bool is_import;
     struct slice key;
 };
 

@@ -201,6 +201,7 @@ static void act_write(struct core *core, struct op *op, const struct act_outcome
         return;
     }
     struct message_write write = {.packed = act_pack(core, op, outcome),
+                                  .is_import = act_is_of_the_past(act),
                                   .has_outbox = outbox_kind != 0,
                                   .outbox_kind = outbox_kind,
                                   .outbox_message = act_id_of_version(act->version),

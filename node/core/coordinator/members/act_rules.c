@@ -18,7 +18,7 @@ struct act_subject *act_subject_find(const struct act *act, const struct id *use
 }
 
 /* An import says who was there at some time, and so undoes nobody's going. */
-static bool is_of_the_past(const struct act *act)
+bool act_is_of_the_past(const struct act *act)
 {
     return act->created_at_ms != 0 && act->by.size == 0;
 }
@@ -31,7 +31,7 @@ bool act_changes(const struct act *act, const struct act_subject *subject)
     }
     switch ((enum act_kind)act->kind) {
     case ACT_ADD:
-        return is_of_the_past(act) ? !was->is_known : !was->is_in;
+        return act_is_of_the_past(act) ? !was->is_known : !was->is_in;
     case ACT_REMOVE:
         return was->is_in;
     case ACT_ROLE:
@@ -74,7 +74,7 @@ static struct act_verdict subjects_judge(const struct act *act)
             return verdict(ERR_NOT_ALLOWED, "was erased and cannot rejoin this conversation",
                            subject);
         }
-        if (act->kind == ACT_ADD && subject->was.banned_name.size > 0 && !is_of_the_past(act)) {
+        if (act->kind == ACT_ADD && subject->was.banned_name.size > 0 && !act_is_of_the_past(act)) {
             return verdict(ERR_NOT_ALLOWED, "is banned from this conversation: lift the ban first",
                            subject);
         }

@@ -26,6 +26,8 @@ struct act_verdict {
     bool changes;                    /* false: all of it is so already */
 };
 
+/* Whether it imports members. */
+bool act_is_of_the_past(const struct act *act);
 struct act_verdict act_judge(const struct act *act);
 /* Tells the asker why not, and ends the operation. */
 void act_refuse(struct core *core, struct op *op, const struct act_verdict *verdict);

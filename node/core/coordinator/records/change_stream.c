@@ -1,7 +1,6 @@
 #include "node/core/coordinator/records/change_stream.h"
 
 #include "base/assert.h"
-#include "node/core/coordinator/records/record_row.h"
 #include "node/core/machine/answer.h"
 #include "node/core/state.h"
 
@@ -17,6 +16,7 @@ _Static_assert(ENTRIES_MAX >= NODES_MAX, "every log advances");
 struct log_cursor {
     uint64_t incarnation;
     uint64_t sequence;
+    uint64_t reached_ms; /* the time of the entry at which the cursor stopped */
     bool has_response;
     struct message_keys response;
     struct reader unlisted;
@@ -44,8 +44,8 @@ static bool cursor_advance(const struct record_page *page, struct log_cursor *lo
     while (change_entry_next(&reader, &entry)) {
         COLUMBA_ASSERT(entry.sequence < log->response.end); /* response_is_valid */
         log->sequence = entry.sequence;
-        if (record_key_is_wanted(entry.key, page->keyspace, page->types) &&
-            !row_fetch_has_visited(&page->fetch, entry.key)) {
+        log->reached_ms = entry.unix_ms;
+        if (record_page_wants(page, entry.key) && !row_fetch_has_visited(&page->fetch, entry.key)) {
             return true;
         }
         log->sequence++;
@@ -66,10 +66,12 @@ static bool position_write(struct core *core, struct op *op, struct message_reco
     struct writer writer = writer_of(buffer, size);
     writer_u8(&writer, POSITION_FORMAT);
     writer_u16(&writer, page->keyspace);
+    uint64_t reached_ms = core->unix_ms;
     for (uint16_t i = 0; i < stream->count; i++) {
         struct log_cursor *log = &stream->logs[i];
         if (log->has_response && cursor_advance(page, log)) {
             response->more = true;
+            reached_ms = log->reached_ms < reached_ms ? log->reached_ms : reached_ms;
         }
         writer_id(&writer, &core->cluster.topology->nodes[i].host_id);
         writer_u64(&writer, log->incarnation);
@@ -79,6 +81,7 @@ static bool position_write(struct core *core, struct op *op, struct message_reco
     COLUMBA_ASSERT(!writer.failed && response->position.size == size);
     COLUMBA_ASSERT(stream->responses > 0);
     response->nodes_unread = stream->count - stream->responses;
+    response->reached_ms = core->format >= RECORD_PARTS_SINCE ? reached_ms : 0;
     return true;
 }
 
@@ -105,6 +108,20 @@ static struct log_cursor *oldest_log(struct change_stream *stream)
     return oldest;
 }
 
+/* Also from entries that were not listed, because the position passes those of a visited key. */
+static void imports_note(struct record_page *page, const struct log_cursor *log)
+{
+    struct reader reader = reader_of(log->response.packed);
+    struct change_entry entry;
+    while (log->has_response && change_entry_next(&reader, &entry)) {
+        struct fetch_key *key = entry.is_import ? row_fetch_find(&page->fetch, entry.key) : NULL;
+        if (key != NULL && entry.unix_ms > key->imported_at_ms) {
+            key->imported_at_ms = entry.unix_ms;
+            page->has_imports = true;
+        }
+    }
+}
+
 static void logs_read(struct core *core, struct op *op)
 {
     const struct row_fetch *fetch = op->request;
@@ -122,6 +139,9 @@ static void logs_read(struct core *core, struct op *op)
             op_refuse(core, op, ERR_NO_MEMORY, NULL);
             return;
         }
+    }
+    for (uint16_t i = 0; i < stream->count; i++) {
+        imports_note(op->request, &stream->logs[i]);
     }
     record_page_send(core, op);
 }

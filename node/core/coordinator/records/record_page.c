@@ -4,15 +4,34 @@
 #include "node/core/coordinator/records/record_row.h"
 #include "node/core/machine/answer.h"
 #include "node/core/state.h"
+#include "proto/report.h"
 
 /* The library unpacks a page to several times its size. A single record may be larger. */
 #define RECORD_PAGE_BYTES ((size_t)256 * KIB)
+#define IMPORT_TIME_MAX_BYTES 10U /* a varint */
+
+/* A report is about a conversation that its key does not name, so every part has it. */
+static bool key_is_in_part(const struct record_page *page, struct slice bytes)
+{
+    struct row_key key;
+    struct report_key report;
+    if (!row_key_decode(bytes, &key)) {
+        return false;
+    }
+    const struct slice clustering = slice_of(key.clustering, key.clustering_size);
+    return record_part_of(&key.partition, page->parts) == page->part ||
+           (key.table == TABLE_WIDE && report_key_decode(&key.partition, clustering, &report));
+}
+
+bool record_page_wants(const struct record_page *page, struct slice key)
+{
+    return record_key_is_wanted(key, page->keyspace, page->types) &&
+           (page->parts == 0 || key_is_in_part(page, key));
+}
 
 bool record_page_offer(struct op *op, struct slice key)
 {
-    const struct record_page *page = op->request;
-    return !record_key_is_wanted(key, page->keyspace, page->types) ||
-           row_fetch_add(op, key) != NULL;
+    return !record_page_wants(op->request, key) || row_fetch_add(op, key) != NULL;
 }
 
 /* Reactions in rows of their own are left out once their message has ended. */
@@ -47,6 +66,9 @@ static bool row_append(struct core *core, struct op *op, struct slice row)
         record->is_context = key->is_context;
         page->bytes += RECORD_HEAD_BYTES + record->key.size + record->fields.size;
         page->count++;
+        if (page->has_imports) {
+            writer_varint(&page->imports, key->imported_at_ms);
+        }
     }
     return true;
 }
@@ -70,8 +92,23 @@ static void page_respond(struct core *core, struct op *op)
     }
     COLUMBA_ASSERT(!packed.failed);
     response->records.packed = writer_done(&packed);
+    if (page->has_imports) {
+        COLUMBA_ASSERT(!page->imports.failed);
+        response->records.imports = writer_done(&page->imports);
+    }
     op_reply(core, op, response);
     op_end(core, op);
+}
+
+static bool imports_allocate(struct op *op)
+{
+    struct record_page *page = op->request;
+    const size_t size = (size_t)page->fetch.count * IMPORT_TIME_MAX_BYTES;
+    uint8_t *buffer = op_allocate(op, size);
+    if (buffer != NULL) {
+        page->imports = writer_of(buffer, size);
+    }
+    return buffer != NULL;
 }
 
 void record_page_send(struct core *core, struct op *op)
@@ -80,7 +117,7 @@ void record_page_send(struct core *core, struct op *op)
     op_deadline_clear(op);
     op_phase_next(op);
     page->records = op_allocate(op, (page->fetch.count + 1) * sizeof(*page->records));
-    if (page->records == NULL) {
+    if (page->records == NULL || (page->has_imports && !imports_allocate(op))) {
         op_refuse(core, op, ERR_NO_MEMORY, NULL);
         return;
     }

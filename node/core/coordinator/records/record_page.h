@@ -16,14 +16,19 @@ struct record_page {
     struct row_fetch fetch;
     uint16_t keyspace;
     uint64_t types;
+    uint64_t part;
+    uint64_t parts; /* 0: every owner is wanted */
     void *source;
     /* Fills in all but the records, from fetch.visited. False: no memory. */
     bool (*position_write)(struct core *core, struct op *op, struct message_records *response);
     struct record *records;
     uint32_t count;
     size_t bytes;
+    bool has_imports;
+    struct writer imports; /* as in the response */
 };
 
+bool record_page_wants(const struct record_page *page, struct slice key);
 /* Lists the key if the client wants it. False: no memory. */
 bool record_page_offer(struct op *op, struct slice key);
 /* Reads the listed keys, responds and ends the operation. */

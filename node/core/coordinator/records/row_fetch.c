@@ -80,6 +80,12 @@ struct fetch_key *row_fetch_add(struct op *op, struct slice key)
     return added;
 }
 
+struct fetch_key *row_fetch_find(const struct row_fetch *fetch, struct slice key)
+{
+    const uint32_t slot = *slot_of(fetch, key);
+    return slot == 0 ? NULL : &fetch->keys[slot - 1];
+}
+
 bool row_fetch_has_visited(const struct row_fetch *fetch, struct slice key)
 {
     const uint32_t slot = *slot_of(fetch, key);

@@ -16,8 +16,9 @@
 
 struct fetch_key {
     struct slice key;
-    uint32_t conversation; /* index of the conversation's row; its own if it has none */
-    uint32_t message;      /* of a MARK or TALLY row: index of its message's */
+    uint32_t conversation;   /* index of the conversation's row; its own if it has none */
+    uint32_t message;        /* of a MARK or TALLY row: index of its message's */
+    uint64_t imported_at_ms; /* set by the change stream; 0: not imported */
     bool is_context;
     bool has_ended; /* of a message, set by the visitor */
 };
@@ -53,6 +54,8 @@ struct row_fetch {
 bool row_fetch_init(struct op *op, uint32_t limit);
 /* Copies a valid key unless the list has it. `wanted` must be below `limit`. NULL: no memory. */
 struct fetch_key *row_fetch_add(struct op *op, struct slice key);
+/* NULL: the list lacks the key. */
+struct fetch_key *row_fetch_find(const struct row_fetch *fetch, struct slice key);
 /* Whether the key was added and has been visited. */
 bool row_fetch_has_visited(const struct row_fetch *fetch, struct slice key);
 static inline bool row_fetch_has_progress(const struct row_fetch *fetch)

@@ -5,6 +5,7 @@
 #include "proto/act.h"
 #include "proto/change.h"
 #include "proto/happening.h"
+#include "proto/record.h"
 
 #define TYPE_IMAGE 2u
 #define LIST_UNREAD 1u
@@ -395,6 +396,26 @@ static void the_change_stream_continues_in_a_log_that_was_read_in_part(void **st
     assert_non_null(memmem(page->packed.data, page->packed.size, "dessert", strlen("dessert")));
 }
 
+static void each_record_is_in_one_part_of_the_change_stream(void **state)
+{
+    (void)state;
+    solo_reopen(1, 1);
+    solo.config.change_retention_ms = DAY_MS;
+    solo_start();
+    const struct id lunch = conversation_make("lunch", "ann", NULL);
+    struct message_records_read read = {
+        .position = changes_since(NOTHING)->position, .is_stream = true, .parts = 3};
+    send_text(lunch, "ann", "soup");
+    for (; read.part < read.parts; read.part++) {
+        const struct message_records *page =
+            &ask(MESSAGE(RECORDS_READ, .records_read = read))->records;
+        const bool has_soup = page->packed.size > 0 && memmem(page->packed.data, page->packed.size,
+                                                              "soup", strlen("soup")) != NULL;
+        assert_int_equal(has_soup, read.part == record_part_of(&lunch, read.parts));
+    }
+    assert_asked(MESSAGE(RECORDS_READ, .records_read = read), ERR_INVALID);
+}
+
 /* `before` points into the ids in the order of sending. Returns the rows read from the store. */
 static unsigned page_rows_read(struct id conversation, const struct id *before)
 {
@@ -495,6 +516,7 @@ int test_solo_pages(void)
         TEST(a_short_inbox_comes_from_the_cache_and_a_long_one_by_its_newest),
         TEST(scrolling_back_extends_the_cached_page_once),
         TEST(the_change_stream_continues_in_a_log_that_was_read_in_part),
+        TEST(each_record_is_in_one_part_of_the_change_stream),
         TEST(messages_are_found_by_sender_and_by_the_type_of_their_newest_edit),
         TEST(listed_messages_come_from_a_cached_page_but_load_none),
         TEST(pinned_messages_come_page_by_page),
