@@ -29,8 +29,10 @@ columba_library(columba_tunnel_input SOURCES ${PROJECT_SOURCE_DIR}/client/tunnel
 columba_fuzz_target(tunnel LIBS columba_tunnel_input)
 columba_unit_test(tunnel_relay SOURCES tunnel/relay.c LIBS columba_tunnel_input PkgConfig::UV)
 columba_unit_test(user_listings SOURCES backend/user_listings.c LIBS columba_base)
-columba_unit_test(webhook_rounds
-    SOURCES lease.c webhooks/batch.c webhooks/progress.c webhooks/webhooks.c
+columba_unit_test(webhook_delivery
+    SOURCES lease.c webhooks/backlog.c webhooks/dispatcher.c webhooks/feed.c webhooks/part.c
+            webhooks/progress.c webhooks/webhooks.c
+            ${PROJECT_SOURCE_DIR}/tests/unit/gateway/webhook_world.c
     LIBS columba_api columba_base PkgConfig::JANSSON -Wl,--wrap=clock_gettime)
 
 columba_program(columba-gateway

@@ -339,12 +339,14 @@ static void webhook_options_add(struct option_table *table, struct serve_options
         {"webhook-url", 0, POPT_ARG_STRING, &options->webhook.url, 0,
          "post the keyspace's events to this URL; the nodes need change_retention", "URL"},
         {"webhook-secret", 0, POPT_ARG_STRING, &options->webhook.secret_file, 0,
-         "file with the whsec_ secret that signs them", "FILE"},
+         "file with the whsec_ secret that signs them, or with several during a rotation", "FILE"},
         {"webhook-event", 0, POPT_ARG_ARGV, &options->webhook.events, 0,
          "post only this type, such as message.created, or this group, such as member; repeatable",
          "TYPE"},
         {"webhook-timeout", 0, POPT_ARG_STRING, &options->webhook.timeout, 0,
          "time for that URL to respond (default 15000)", "MS"},
+        {"webhook-calls", 0, POPT_ARG_STRING, &options->webhook.calls, 0,
+         "most requests to that URL at once; fewer are made while it is slow (default 512)", "N"},
         POPT_TABLEEND,
     };
     table_append(table, rows);

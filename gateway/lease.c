@@ -31,23 +31,21 @@ uint64_t lease_number(const json_t *json, const char *key)
 static void value_apply(struct lease *lease, const struct columba_cas_value *value)
 {
     json_t *json = json_loadb(value->value, value->value_bytes, 0, NULL);
-    const bool is_known =
-        value->value == NULL || lease_number(json, "format") == lease->kind->format;
-    const uint64_t holder = lease_number(json, "holder");
+    const uint64_t format = lease_number(json, "format");
+    const bool was_successor = lease->successor == lease->self;
     if (value->revision != lease->revision) {
         lease->revision = value->revision;
         lease->expires_ms = uv_now(lease->loop) + EXPIRE_MS;
     }
-    const bool is_acquired = holder == lease->self && !lease->is_held;
-    if (is_acquired && lease->kind->on_acquired != NULL) {
-        lease->kind->on_acquired(lease);
-    }
-    lease->is_held = holder == lease->self;
-    lease->is_free = is_known && (holder == 0 || uv_now(lease->loop) >= lease->expires_ms);
-    lease->term += !lease->is_held;
-    if (!is_known) {
+    lease->holder = lease_number(json, "holder");
+    lease->successor = lease_number(json, "successor");
+    lease->is_known = value->value == NULL || (format > 0 && format <= lease->kind->format);
+    lease->is_held = lease->holder == lease->self;
+    lease->is_free =
+        lease->is_known && (lease->holder == 0 || uv_now(lease->loop) >= lease->expires_ms);
+    if (!lease->is_known) {
         failure_note(lease, "its format is unknown; upgrade this gateway, or remove the value");
-    } else if (!lease->is_held) {
+    } else if (!lease->is_held || was_successor) {
         lease->kind->load(lease, json);
     }
     json_decref(json);
@@ -69,11 +67,11 @@ static void on_value(struct columba_future *future, void *context)
     }
 }
 
-static void value_write(struct lease *lease, uint64_t holder)
+static void value_write(struct lease *lease, uint64_t holder, uint64_t successor)
 {
     COLUMBA_ASSERT(lease->future == NULL);
-    json_t *json =
-        json_pack("{s:i, s:I}", "format", (int)lease->kind->format, "holder", (json_int_t)holder);
+    json_t *json = json_pack("{s:i, s:I, s:I}", "format", (int)lease->kind->format, "holder",
+                             (json_int_t)holder, "successor", (json_int_t)successor);
     const bool is_whole = json_object_update_new(json, lease->kind->save(lease)) == 0;
     char *text = is_whole ? json_dumps(json, JSON_COMPACT) : NULL;
     json_decref(json);
@@ -104,17 +102,29 @@ void lease_tick(struct lease *lease)
     lease->due_ms = uv_now(lease->loop) + RENEW_MS;
     if (lease->is_held || lease->is_free) {
         lease->is_free = false;
-        value_write(lease, lease->self);
+        value_write(lease, lease->self, lease->is_held ? lease->successor : 0);
     } else {
         lease_read(lease);
     }
+}
+
+void lease_request(struct lease *lease)
+{
+    COLUMBA_ASSERT(!lease->is_held && lease->holder != 0);
+    lease->successor = lease->self;
+    value_write(lease, lease->holder, lease->self);
+}
+
+bool lease_is_current(const struct lease *lease)
+{
+    return lease->is_held && uv_now(lease->loop) < lease->expires_ms;
 }
 
 bool lease_release(struct lease *lease)
 {
     if (lease->future == NULL && lease->is_held) {
         lease->is_held = false;
-        value_write(lease, 0);
+        value_write(lease, lease->successor, 0);
     }
     return lease->future == NULL;
 }

@@ -89,7 +89,9 @@ static void files_print(FILE *out, const struct files *files)
 static void webhooks_print(FILE *out, struct webhook_metrics webhooks)
 {
     single_print(out, PREFIX "webhook_sender", "gauge", webhooks.is_sender,
-                 "1 if this gateway sends the webhooks.");
+                 "1 if this gateway sends webhooks.");
+    single_print(out, PREFIX "webhook_parts", "gauge", webhooks.parts,
+                 "Parts of the change stream that this gateway sends, of 8.");
     single_print(out, PREFIX "webhook_backlog_seconds", "gauge", webhooks.backlog_s,
                  "How far the webhooks are behind.");
     single_print(out, PREFIX "webhook_events_total", "counter", webhooks.delivered,

@@ -8,24 +8,26 @@
 
 #define TIMEOUT_DEFAULT_MS 15000U
 #define TIMEOUT_MAX_MS 60000U
+/* 5,000 events a second to a backend that takes 100 ms. */
+#define CALLS_DEFAULT 512U
+#define CALLS_MAX 4096U
 #define TYPE_NAME(name, text, record) " " text
 
 static bool secret_read(struct tool *tool, const char *path, struct webhook_config *config)
 {
-    uint8_t key[WEBHOOK_KEY_MAX_BYTES];
     FILE *file = fopen(path, "re");
     if (file == NULL) {
         tool_wrong(tool, "--webhook-secret: cannot read the file: %s", strerror(errno));
         return false;
     }
-    size_t size = fread(config->secret, 1, sizeof(config->secret) - 1, file);
+    const size_t size = fread(config->secret, 1, sizeof(config->secret) - 1, file);
     (void)fclose(file);
-    while (size > 0 && strchr(" \r\n", config->secret[size - 1]) != NULL) {
-        size--;
-    }
     config->secret[size] = '\0';
-    if (webhook_secret_decode(config->secret, key) == 0) {
-        tool_wrong(tool, "--webhook-secret: %s must contain " WEBHOOK_SECRET_FORM, path);
+    if (!webhook_secrets_are_valid(config->secret)) {
+        tool_wrong(tool,
+                   "--webhook-secret: %s must contain " WEBHOOK_SECRET_FORM
+                   ". It may have up to %u of them, one a line",
+                   path, WEBHOOK_SECRETS_MAX);
         return false;
     }
     return true;
@@ -48,9 +50,10 @@ static bool types_read(struct tool *tool, char *const *names, struct webhook_con
 bool webhook_options_read(struct tool *tool, const struct webhook_options *options,
                           struct webhook_config *config)
 {
-    *config = (struct webhook_config){.url = options->url, .timeout_ms = TIMEOUT_DEFAULT_MS};
+    *config = (struct webhook_config){
+        .url = options->url, .timeout_ms = TIMEOUT_DEFAULT_MS, .calls_max = CALLS_DEFAULT};
     if (options->url == NULL && options->secret_file == NULL && options->events == NULL &&
-        options->timeout == NULL) {
+        options->timeout == NULL && options->calls == NULL) {
         return true;
     }
     if (options->url == NULL || options->secret_file == NULL) {
@@ -63,6 +66,10 @@ bool webhook_options_read(struct tool *tool, const struct webhook_options *optio
     }
     if (!secret_read(tool, options->secret_file, config) ||
         !types_read(tool, options->events, config)) {
+        return false;
+    }
+    if (options->calls != NULL &&
+        !tool_number(tool, "--webhook-calls", options->calls, 1, CALLS_MAX, &config->calls_max)) {
         return false;
     }
     return options->timeout == NULL || tool_number(tool, "--webhook-timeout", options->timeout, 1,

@@ -10,6 +10,7 @@ struct webhook_options {
     char *secret_file;
     char **events;
     char *timeout;
+    char *calls;
 };
 
 /* False: the usage error was printed. */

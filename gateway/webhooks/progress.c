@@ -1,60 +1,38 @@
 #include "gateway/webhooks/progress.h"
 
 #include "base/wall_clock.h"
-#include "proto/health.h"
+#include "gateway/lease.h"
 
-#define PROGRESS_FORMAT 1
-
-enum progress_state progress_stored_state(const struct progress *progress)
+void progress_copy(struct progress *progress, const struct progress *from)
 {
-    const bool has_position = progress->position[0] != '\0';
-    if (progress->gap_from_ms != 0) {
-        return has_position ? PROGRESS_GAP_CLOSED : PROGRESS_GAP_OPEN;
-    }
-    return has_position ? PROGRESS_FOLLOWING : PROGRESS_NEW;
+    json_incref(from->position);
+    json_decref(progress->position);
+    *progress = *from;
 }
 
-/* NULL: there is no value, and the stream begins now. */
-static void progress_load(struct lease *lease, const json_t *json)
+void progress_decode(struct progress *progress, const json_t *json)
 {
-    struct progress *progress = lease->context;
-    const char *position = json_string_value(json_object_get(json, "position"));
-    (void)snprintf(progress->position, sizeof(progress->position), "%s",
-                   position == NULL ? "" : position);
-    progress->caught_up_ms = json == NULL ? wall_clock_ms() : lease_number(json, "caught_up_ms");
-    progress->floor_ms = lease_number(json, "floor_ms");
-    progress->gap_from_ms = lease_number(json, "gap_from_ms");
-    progress->gap_until_ms = lease_number(json, "gap_until_ms");
-    progress->state = (uint8_t)progress_stored_state(progress);
+    json_t *position = json_object_get(json, "position");
+    const struct progress stored = {
+        .position = json_string_length(position) > 0 ? position : NULL,
+        .caught_up_ms = json == NULL ? wall_clock_ms() : lease_number(json, "caught_up_ms"),
+        .floor_ms = lease_number(json, "floor_ms"),
+        .gap_from_ms = lease_number(json, "gap_from_ms"),
+        .gap_until_ms = lease_number(json, "gap_until_ms")};
+    progress_copy(progress, &stored);
 }
 
-static json_t *progress_save(struct lease *lease)
+void progress_clear(struct progress *progress)
 {
-    const struct progress *progress = lease->context;
-    return json_pack("{s:s, s:I, s:I, s:I, s:I}", "position", progress->position, "caught_up_ms",
+    json_decref(progress->position);
+    progress->position = NULL;
+}
+
+json_t *progress_encode(const struct progress *progress)
+{
+    const char *position = progress->position == NULL ? "" : json_string_value(progress->position);
+    return json_pack("{s:s, s:I, s:I, s:I, s:I}", "position", position, "caught_up_ms",
                      (json_int_t)progress->caught_up_ms, "floor_ms", (json_int_t)progress->floor_ms,
                      "gap_from_ms", (json_int_t)progress->gap_from_ms, "gap_until_ms",
                      (json_int_t)progress->gap_until_ms);
-}
-
-static void on_acquired(struct lease *lease)
-{
-    log_info(lease->log, "webhook_sender", "this gateway now sends the webhooks");
-}
-
-void progress_lease_init(struct lease *lease, struct progress *progress,
-                         struct columba_client *client, uv_loop_t *loop, struct log *log)
-{
-    static const struct lease_kind kind = {.format = PROGRESS_FORMAT,
-                                           .failure_event = "webhook_failed",
-                                           .load = progress_load,
-                                           .save = progress_save,
-                                           .on_acquired = on_acquired};
-    *lease = (struct lease){.kind = &kind,
-                            .name = HEALTH_WEBHOOK_VALUE,
-                            .context = progress,
-                            .client = client,
-                            .loop = loop,
-                            .log = log};
-    lease_init(lease);
 }

@@ -1,34 +1,37 @@
 /*
- * How far the webhooks have got, and the lease that stores it. Each holder sends in order from a
- * saved position, so two that overlap only repeat events.
+ * A place in the change stream before which every event is delivered, or reported as lost.
+ *
+ *   position  gap_from_ms
+ *   NULL      0            new: the next read takes the stream's current position
+ *   set       0            following the stream
+ *   NULL      set          the position was lost: the next read takes the current one
+ *   set       set          there is a position again, and the gap is still to be reported
  */
 #ifndef COLUMBA_GATEWAY_WEBHOOKS_PROGRESS_H
 #define COLUMBA_GATEWAY_WEBHOOKS_PROGRESS_H
 
-#include "gateway/lease.h"
+#include <jansson.h>
+#include <stdint.h>
 
-enum progress_state {
-    PROGRESS_NEW,        /* no position: the next round takes the stream's current one */
-    PROGRESS_FOLLOWING,  /* every event before the position is delivered, or reported as lost */
-    PROGRESS_GAP_OPEN,   /* the position was lost: the next round takes the current one */
-    PROGRESS_GAP_CLOSED, /* there is a position again, and the next round reports the gap */
-};
+/* Of the compare-and-set values. In the first, one position stands for the whole stream. */
+#define PROGRESS_FORMAT_UNDIVIDED 1
+#define PROGRESS_FORMAT 2
 
 /* Times are Unix milliseconds. */
 struct progress {
-    uint8_t state;                              /* enum progress_state */
-    char position[COLUMBA_CAS_VALUE_MAX_BYTES]; /* stored empty in a state without one */
-    uint64_t caught_up_ms;                      /* about the time of that position */
-    uint64_t floor_ms;                          /* older writes are no longer events */
-    uint64_t gap_from_ms;                       /* stored as 0 in a state without a gap */
+    json_t *position;      /* a string, which copies share */
+    uint64_t caught_up_ms; /* about the time of that position */
+    uint64_t floor_ms;     /* older writes are no longer events */
+    uint64_t gap_from_ms;
     uint64_t gap_until_ms;
 };
 
-/* The stored value has no field for the state, which follows from the position and the gap. */
-enum progress_state progress_stored_state(const struct progress *progress);
-
-/* Both are zeroed. */
-void progress_lease_init(struct lease *lease, struct progress *progress,
-                         struct columba_client *client, uv_loop_t *loop, struct log *log);
+/* The target of these three is valid or zeroed. */
+void progress_copy(struct progress *progress, const struct progress *from);
+/* NULL: the stream begins now. */
+void progress_decode(struct progress *progress, const json_t *json);
+void progress_clear(struct progress *progress);
+/* NULL: no memory. */
+json_t *progress_encode(const struct progress *progress);
 
 #endif

@@ -1,301 +1,233 @@
 #include "gateway/webhooks/webhooks.h"
 
 #include <stdlib.h>
-#include <string.h>
 #include <sys/param.h>
 
 #include "base/assert.h"
-#include "base/hlc.h"
-#include "base/limits.h"
-#include "base/list.h"
-#include "base/sm.h"
 #include "base/wall_clock.h"
-#include "gateway/webhooks/events.h"
-#include "gateway/webhooks/progress.h"
+#include "gateway/webhooks/part.h"
+#include "proto/health.h"
 
 /* Every poll contacts all nodes. */
 #define POLL_MS 200U
-#define RETRY_FIRST_MS 1000U
-#define RETRY_MAX_MS 30000U
-/* About 16 MiB of records, which bounds a round's memory and what a crash repeats. */
-#define ROUND_PAGES_MAX 64U
-/* Ample time for a write that only one replica has to reach a quorum, once all nodes are up. */
-#define FLOOR_LAG_MS 600000U
-
-enum round_state {
-    ROUND_IDLE,          /* nothing is in flight, and the batch is empty */
-    ROUND_READING,       /* a page is requested, which will move the round's position */
-    ROUND_READING_AHEAD, /* one more is, only for events that are no newer than the batch's */
-    ROUND_DELIVERING,    /* the batch is being posted */
-};
-
-static const uint16_t round_moves[] = {
-    [ROUND_IDLE] = SM_TO(ROUND_READING),
-    [ROUND_READING] = SM_TO(ROUND_READING) | SM_TO(ROUND_READING_AHEAD) | SM_TO(ROUND_DELIVERING) |
-                      SM_TO(ROUND_IDLE),
-    [ROUND_READING_AHEAD] = SM_TO(ROUND_DELIVERING) | SM_TO(ROUND_IDLE),
-    [ROUND_DELIVERING] = SM_TO(ROUND_IDLE),
-};
-
-static const uint16_t progress_moves[] = {
-    [PROGRESS_NEW] = SM_TO(PROGRESS_FOLLOWING) | SM_TO(PROGRESS_GAP_OPEN),
-    [PROGRESS_FOLLOWING] = SM_TO(PROGRESS_FOLLOWING) | SM_TO(PROGRESS_GAP_OPEN),
-    [PROGRESS_GAP_OPEN] = SM_TO(PROGRESS_GAP_CLOSED) | SM_TO(PROGRESS_GAP_OPEN),
-    [PROGRESS_GAP_CLOSED] = SM_TO(PROGRESS_FOLLOWING) | SM_TO(PROGRESS_GAP_OPEN),
-};
-
-struct round {
-    uint8_t state;     /* enum round_state */
-    uint64_t term;     /* of the lease */
-    uint64_t began_ms; /* Unix time */
-    uint64_t reached_ms;
-    unsigned pages;
-    bool is_at_end;
-    char *position;
-};
 
 struct webhooks {
-    const struct webhook_config *config;
     uv_timer_t timer;
-    struct columba_future *reading;
-    struct round round;
-    uint64_t due_ms;
-    uint64_t retry_ms; /* the pause after the next failure */
-    bool is_complete;  /* every log has been readable since complete_since_ms */
-    uint64_t complete_since_ms;
-    uint64_t failures;
-    uint64_t gaps;
-    struct lease lease;
-    struct progress progress;
-    struct batch batch;
+    struct feed_context context;
+    bool is_draining;
+    bool has_announced; /* that this gateway sends */
+    struct lease root;
+    uint64_t epoch;         /* 0: the stream is undivided. Otherwise the root's revision then. */
+    struct progress origin; /* the root's position; once divided, where the parts began */
+    struct feed *undivided; /* NULL: this gateway does not send the whole stream */
+    bool is_dividing;       /* while the root is written for that */
+    struct part parts[WEBHOOK_PARTS];
 };
 
-static bool progress_has_position(const struct progress *progress)
-{
-    return progress->state == PROGRESS_FOLLOWING || progress->state == PROGRESS_GAP_CLOSED;
-}
+/* ---- the root value ---- */
 
-/* After the fields are set, because the next holder of the lease gets the state from them. */
-static void progress_move(struct progress *progress, enum progress_state state)
+static void undivided_stop(struct webhooks *webhooks)
 {
-    COLUMBA_ASSERT(progress_stored_state(progress) == state);
-    sm_move(&progress->state, progress_moves, state);
-}
-
-static void round_move(struct webhooks *webhooks, enum round_state state)
-{
-    COLUMBA_ASSERT(webhooks->reading == NULL);
-    COLUMBA_ASSERT(webhooks->batch.calls == 0);
-    sm_move(&webhooks->round.state, round_moves, state);
-}
-
-static void round_clear(struct webhooks *webhooks)
-{
-    round_move(webhooks, ROUND_IDLE);
-    free(webhooks->round.position);
-    webhooks->round.position = NULL;
-    batch_reset(&webhooks->batch);
-}
-
-static void round_fail(struct webhooks *webhooks, const char *problem)
-{
-    webhooks->due_ms = uv_now(webhooks->timer.loop) + webhooks->retry_ms;
-    webhooks->failures++;
-    log_warning(webhooks->lease.log, "webhook_failed", "%s; trying again in %u s", problem,
-                (unsigned)(webhooks->retry_ms / 1000));
-    webhooks->retry_ms = MIN(2 * webhooks->retry_ms, RETRY_MAX_MS);
-    round_clear(webhooks);
-}
-
-static void floor_advance(struct webhooks *webhooks)
-{
-    const struct round *round = &webhooks->round;
-    if (!webhooks->is_complete) {
-        webhooks->is_complete = true;
-        webhooks->complete_since_ms = wall_clock_ms();
-    } else if (round->is_at_end && round->began_ms > webhooks->complete_since_ms + FLOOR_LAG_MS) {
-        webhooks->progress.floor_ms = round->began_ms - FLOOR_LAG_MS;
+    if (webhooks->undivided != NULL) {
+        progress_copy(&webhooks->origin, &webhooks->undivided->backlog.saved);
+        feed_destroy(webhooks->undivided);
+        webhooks->undivided = NULL;
     }
 }
 
-static void progress_advance(struct webhooks *webhooks)
+static void root_load(struct lease *lease, const json_t *json)
 {
-    const struct round *round = &webhooks->round;
-    struct progress *progress = &webhooks->progress;
-    COLUMBA_ASSERT(round->term == webhooks->lease.term && round->position != NULL);
-    if (!progress_has_position(progress)) {
-        progress->floor_ms = round->began_ms - FLOOR_LAG_MS;
-        progress->gap_until_ms = wall_clock_ms() + CLOCK_AHEAD_MAX_MS;
-        webhooks->lease.due_ms = 0;
-    }
-    (void)snprintf(progress->position, sizeof(progress->position), "%s", round->position);
-    if (progress->state == PROGRESS_GAP_OPEN) {
-        progress_move(progress, PROGRESS_GAP_CLOSED);
-    } else {
-        progress->gap_from_ms = 0;
-        progress->caught_up_ms = round->is_at_end ? round->began_ms : round->reached_ms;
-        progress_move(progress, PROGRESS_FOLLOWING);
-    }
-    floor_advance(webhooks);
+    struct webhooks *webhooks = lease->context;
+    undivided_stop(webhooks);
+    webhooks->epoch = lease_number(json, "epoch");
+    progress_decode(&webhooks->origin, json);
 }
 
-static void on_delivered(struct batch *batch)
+static uint64_t caught_up_ms_of(const struct webhooks *webhooks)
 {
-    struct webhooks *webhooks = container_of(batch, struct webhooks, batch);
-    COLUMBA_ASSERT(webhooks->round.state == ROUND_DELIVERING);
-    if (batch->problem[0] != '\0' && !batch->is_stopped) {
-        round_fail(webhooks, batch->problem);
+    if (webhooks->undivided != NULL) {
+        return webhooks->undivided->backlog.saved.caught_up_ms;
+    }
+    uint64_t caught_up_ms = UINT64_MAX;
+    for (unsigned i = 0; i < WEBHOOK_PARTS; i++) {
+        const struct part *part = &webhooks->parts[i];
+        const bool has_begun = webhooks->epoch != 0 && part->epoch >= webhooks->epoch;
+        const uint64_t of_part =
+            has_begun ? part_caught_up_ms(part) : webhooks->origin.caught_up_ms;
+        caught_up_ms = MIN(caught_up_ms, of_part);
+    }
+    return caught_up_ms;
+}
+
+/* `columbactl doctor` reads only this value, so it has the time of the part that is last. */
+static json_t *root_save(struct lease *lease)
+{
+    const struct webhooks *webhooks = lease->context;
+    struct progress progress =
+        webhooks->undivided != NULL ? webhooks->undivided->backlog.saved : webhooks->origin;
+    progress.caught_up_ms = caught_up_ms_of(webhooks);
+    const uint64_t epoch = webhooks->is_dividing ? lease->revision + 1 : webhooks->epoch;
+    json_t *json = epoch == 0 ? json_pack("{s:i}", "format", PROGRESS_FORMAT_UNDIVIDED)
+                              : json_pack("{s:I}", "epoch", (json_int_t)epoch);
+    if (json_object_update_new(json, progress_encode(&progress)) != 0) {
+        json_decref(json);
+        return NULL;
+    }
+    return json;
+}
+
+/* A gap is reported first, because every part would report it again. */
+static bool may_divide(const struct feed *undivided)
+{
+    const struct progress *saved = &undivided->backlog.saved;
+    return undivided->is_divisible && saved->position != NULL && saved->gap_from_ms == 0;
+}
+
+/* Releasing the lease loads the value, so this gateway too learns the epoch only if it is stored.
+ */
+static void stream_divide(struct webhooks *webhooks)
+{
+    COLUMBA_ASSERT(webhooks->root.is_held && webhooks->root.future == NULL);
+    undivided_stop(webhooks);
+    webhooks->is_dividing = true;
+    (void)lease_release(&webhooks->root);
+    webhooks->is_dividing = false;
+}
+
+static void root_tick(struct webhooks *webhooks)
+{
+    struct lease *root = &webhooks->root;
+    if (webhooks->undivided != NULL && may_divide(webhooks->undivided) && root->future == NULL) {
+        stream_divide(webhooks);
         return;
     }
-    if (batch->problem[0] == '\0' && webhooks->round.term == webhooks->lease.term) {
-        webhooks->retry_ms = RETRY_FIRST_MS;
-        progress_advance(webhooks);
+    lease_tick(root);
+    if (!lease_is_current(root)) {
+        undivided_stop(webhooks);
+    } else if (webhooks->epoch == 0 && webhooks->undivided == NULL) {
+        webhooks->undivided =
+            feed_create(&webhooks->context, &(struct feed_scope){0}, &webhooks->origin);
     }
-    round_clear(webhooks);
-}
-
-/* The next round takes the current position, and the one after it reports the gap. */
-static void gap_open(struct webhooks *webhooks, const char *reason)
-{
-    struct progress *progress = &webhooks->progress;
-    webhooks->gaps++;
-    log_error(webhooks->lease.log, "webhook_gap",
-              "events are lost, and the backend gets stream.gap: %s", reason);
-    progress->gap_from_ms =
-        MAX(progress->caught_up_ms, CLOCK_AHEAD_MAX_MS + 1) - CLOCK_AHEAD_MAX_MS; /* never 0 */
-    progress->position[0] = '\0';
-    progress_move(progress, PROGRESS_GAP_OPEN);
-    round_clear(webhooks);
-}
-
-static bool round_is_read(const struct round *round)
-{
-    return round->is_at_end || round->pages == ROUND_PAGES_MAX;
-}
-
-/* A message enters the stream when it is created. Its later changes may be seen early. */
-static void reach_note(struct round *round, const struct columba_record *record)
-{
-    if (record->message != NULL) {
-        struct id id;
-        memcpy(id.bytes, record->message->id.bytes, ID_BYTES);
-        const uint64_t created_ms = message_id_unix_ms(&id);
-        round->reached_ms = created_ms > round->reached_ms ? created_ms : round->reached_ms;
+    if (webhooks->undivided != NULL) {
+        feed_tick(webhooks->undivided);
     }
 }
 
-static void page_request(struct webhooks *webhooks);
-
-static void page_add(struct webhooks *webhooks, const struct columba_record_page *page)
+static void on_root_response(struct lease *lease)
 {
-    struct round *round = &webhooks->round;
-    const bool is_ahead = round->state == ROUND_READING_AHEAD;
-    const struct event_filter filter = {.types = webhooks->config->types,
-                                        .first_stamp = hlc_of_unix_ms(webhooks->progress.floor_ms),
-                                        .last_stamp =
-                                            is_ahead ? webhooks->batch.last_stamp : UINT64_MAX};
-    for (size_t i = 0; i < page->count; i++) {
-        events_add_record(&webhooks->batch, &filter, &page->records[i]);
-        if (!is_ahead) {
-            reach_note(round, &page->records[i]);
-        }
-    }
-    if (!is_ahead) {
-        free(round->position);
-        round->position = strdup(page->position);
-        round->pages++;
-        round->is_at_end = !page->more;
-    }
-    if (round->position == NULL) {
-        round_fail(webhooks, "out of memory");
-    } else if (is_ahead || (round_is_read(round) && webhooks->batch.count == 0)) {
-        round_move(webhooks, ROUND_DELIVERING);
-        batch_deliver(&webhooks->batch);
-    } else {
-        page_request(webhooks);
+    const struct webhooks *webhooks = lease->context;
+    if (lease->is_free && !webhooks->is_draining) {
+        lease_tick(lease);
     }
 }
 
-static void on_page(struct columba_future *future, void *context)
+/* ---- sharing the parts ---- */
+
+/* With those that it has requested, and without those that it will hand over. */
+static unsigned parts_count_of(const struct webhooks *webhooks, uint64_t gateway)
 {
-    struct webhooks *webhooks = context;
-    const enum columba_error_code code = columba_future_code(future);
-    COLUMBA_ASSERT(future == webhooks->reading);
-    webhooks->reading = NULL;
-    if (code != COLUMBA_ERROR_OK || columba_future_records(future)->nodes_unread > 0) {
-        webhooks->is_complete = false;
+    unsigned count = 0;
+    for (unsigned i = 0; i < WEBHOOK_PARTS; i++) {
+        const struct lease *lease = &webhooks->parts[i].lease;
+        count += (lease->successor != 0 ? lease->successor : lease->holder) == gateway;
     }
-    if (webhooks->round.term != webhooks->lease.term || webhooks->batch.is_stopped) {
-        round_clear(webhooks);
-    } else if (code == COLUMBA_ERROR_OK) {
-        page_add(webhooks, columba_future_records(future));
-    } else if (code == COLUMBA_ERROR_POSITION_EXPIRED || code == COLUMBA_ERROR_INVALID) {
-        /* INVALID: the position was restored into another keyspace. */
-        gap_open(webhooks, columba_future_error(future)->text);
-    } else {
-        round_fail(webhooks, columba_future_error(future)->text);
-    }
-    columba_future_destroy(future);
+    return count;
 }
 
-static void page_request(struct webhooks *webhooks)
+/* A part moves only to a gateway with at least two fewer, so the moves come to an end. */
+static bool is_overdue(const struct webhooks *webhooks, const struct lease *lease)
 {
-    const struct round *round = &webhooks->round;
-    const struct progress *progress = &webhooks->progress;
-    const char *saved = progress_has_position(progress) ? progress->position : NULL;
-    const struct columba_records_read read = {
-        .position = round->pages > 0 ? round->position : saved,
-        .types = events_record_types(webhooks->config->types)};
-    round_move(webhooks, round_is_read(round) ? ROUND_READING_AHEAD : ROUND_READING);
-    webhooks->reading = columba_changes(webhooks->lease.client, &read, NULL);
-    if (webhooks->reading == NULL) {
-        round_fail(webhooks, "out of memory");
-    } else {
-        columba_future_set_callback(webhooks->reading, on_page, webhooks);
+    return lease->is_known && lease->holder != 0 && lease->successor == 0 &&
+           parts_count_of(webhooks, lease->holder) >= parts_count_of(webhooks, lease->self) + 2;
+}
+
+static void on_part_response(struct lease *lease)
+{
+    const struct webhooks *webhooks = lease->context;
+    if (webhooks->is_draining || webhooks->epoch == 0 || lease->has_failed) {
+        return;
+    }
+    if (lease->is_free) {
+        lease_tick(lease);
+    } else if (is_overdue(webhooks, lease)) {
+        lease_request(lease);
     }
 }
 
-static void round_begin(struct webhooks *webhooks)
+static unsigned parts_sent_count(const struct webhooks *webhooks)
 {
-    const struct progress *progress = &webhooks->progress;
-    COLUMBA_ASSERT(webhooks->batch.count == 0 && webhooks->round.position == NULL);
-    webhooks->round = (struct round){.state = ROUND_IDLE,
-                                     .term = webhooks->lease.term,
-                                     .began_ms = wall_clock_ms(),
-                                     .reached_ms = progress->caught_up_ms};
-    if (progress->state == PROGRESS_GAP_CLOSED) {
-        events_add_gap(&webhooks->batch, progress->gap_from_ms, progress->gap_until_ms);
+    const struct feed *undivided = webhooks->undivided;
+    if (undivided != NULL) {
+        const bool is_final = undivided->backlog.saved.position != NULL && !may_divide(undivided);
+        return is_final ? WEBHOOK_PARTS : 0;
     }
-    page_request(webhooks);
+    unsigned count = 0;
+    for (unsigned i = 0; i < WEBHOOK_PARTS; i++) {
+        count += webhooks->parts[i].main != NULL;
+    }
+    return count;
 }
 
 static void on_tick(uv_timer_t *timer)
 {
     struct webhooks *webhooks = timer->data;
-    lease_tick(&webhooks->lease);
-    if (webhooks->round.term != webhooks->lease.term) {
-        webhooks->is_complete = false;
+    root_tick(webhooks);
+    for (unsigned i = 0; i < WEBHOOK_PARTS; i++) {
+        part_tick(&webhooks->parts[i], webhooks->epoch, &webhooks->origin);
     }
-    if (webhooks->round.state != ROUND_IDLE) {
-        webhooks->batch.is_stopped = webhooks->round.term != webhooks->lease.term;
-    } else if (webhooks->lease.is_held && uv_now(timer->loop) >= webhooks->due_ms) {
-        round_begin(webhooks);
+    dispatcher_tick(webhooks->context.dispatcher);
+    const bool is_sender = parts_sent_count(webhooks) > 0;
+    if (is_sender && !webhooks->has_announced) {
+        log_info(webhooks->context.log, "webhook_sender", "this gateway now sends webhooks");
+    }
+    webhooks->has_announced = is_sender;
+}
+
+static void leases_init(struct webhooks *webhooks)
+{
+    static const struct lease_kind root_kind = {.format = PROGRESS_FORMAT,
+                                                .failure_event = "webhook_failed",
+                                                .load = root_load,
+                                                .save = root_save,
+                                                .on_response = on_root_response};
+    static const struct lease_kind part_kind = {.format = PROGRESS_FORMAT,
+                                                .failure_event = "webhook_failed",
+                                                .load = part_load,
+                                                .save = part_save,
+                                                .on_response = on_part_response};
+    webhooks->root = (struct lease){.kind = &root_kind,
+                                    .name = HEALTH_WEBHOOK_VALUE,
+                                    .context = webhooks,
+                                    .client = webhooks->context.client,
+                                    .loop = webhooks->context.loop,
+                                    .log = webhooks->context.log};
+    lease_init(&webhooks->root);
+    for (unsigned i = 0; i < WEBHOOK_PARTS; i++) {
+        part_init(&webhooks->parts[i], i, &webhooks->context, &part_kind, webhooks);
+        webhooks->parts[i].lease.self = webhooks->root.self; /* so that parts can be counted */
     }
 }
 
 struct webhooks *webhooks_create(const struct webhook_config *config, struct columba_client *client,
                                  uv_loop_t *loop, struct log *log)
 {
-    const struct poster_config endpoint = {
-        .url = config->url, .secret = config->secret, .timeout_ms = config->timeout_ms};
+    const struct poster_config endpoint = {.url = config->url,
+                                           .secret = config->secret,
+                                           .timeout_ms = config->timeout_ms,
+                                           .calls_max = config->calls_max};
     struct webhooks *webhooks = calloc(1, sizeof(*webhooks));
-    if (webhooks == NULL || !batch_init(&webhooks->batch, loop, endpoint, on_delivered)) {
+    struct dispatcher *dispatcher =
+        webhooks == NULL ? NULL : dispatcher_create(loop, endpoint, log);
+    if (dispatcher == NULL) {
         free(webhooks);
         return NULL;
     }
-    webhooks->config = config;
-    webhooks->retry_ms = RETRY_FIRST_MS;
-    progress_lease_init(&webhooks->lease, &webhooks->progress, client, loop, log);
+    webhooks->context = (struct feed_context){.client = client,
+                                              .loop = loop,
+                                              .log = log,
+                                              .dispatcher = dispatcher,
+                                              .types = config->types};
+    leases_init(webhooks);
     uv_timer_init(loop, &webhooks->timer);
     webhooks->timer.data = webhooks;
     uv_timer_start(&webhooks->timer, on_tick, 0, POLL_MS);
@@ -308,8 +240,13 @@ bool webhooks_drain(struct webhooks *webhooks)
         return true;
     }
     uv_timer_stop(&webhooks->timer);
-    webhooks->batch.is_stopped = true;
-    return lease_release(&webhooks->lease);
+    webhooks->is_draining = true;
+    undivided_stop(webhooks);
+    bool has_handed_over = lease_release(&webhooks->root);
+    for (unsigned i = 0; i < WEBHOOK_PARTS; i++) {
+        has_handed_over &= part_drain(&webhooks->parts[i]);
+    }
+    return has_handed_over;
 }
 
 static void on_closed(uv_handle_t *timer)
@@ -319,13 +256,17 @@ static void on_closed(uv_handle_t *timer)
 
 void webhooks_destroy(struct webhooks *webhooks)
 {
-    if (webhooks != NULL) {
-        columba_future_destroy(webhooks->reading);
-        free(webhooks->round.position);
-        lease_clear(&webhooks->lease);
-        batch_clear(&webhooks->batch);
-        uv_close((uv_handle_t *)&webhooks->timer, on_closed);
+    if (webhooks == NULL) {
+        return;
     }
+    for (unsigned i = 0; i < WEBHOOK_PARTS; i++) {
+        part_clear(&webhooks->parts[i]);
+    }
+    undivided_stop(webhooks);
+    progress_clear(&webhooks->origin);
+    lease_clear(&webhooks->root);
+    dispatcher_destroy(webhooks->context.dispatcher);
+    uv_close((uv_handle_t *)&webhooks->timer, on_closed);
 }
 
 struct webhook_metrics webhooks_metrics(const struct webhooks *webhooks)
@@ -333,12 +274,15 @@ struct webhook_metrics webhooks_metrics(const struct webhooks *webhooks)
     if (webhooks == NULL) {
         return (struct webhook_metrics){.is_sender = false};
     }
-    const struct progress *progress = &webhooks->progress;
+    const struct dispatcher_counts calls = dispatcher_counts(webhooks->context.dispatcher);
     const uint64_t now_ms = wall_clock_ms();
-    return (struct webhook_metrics){
-        .is_sender = webhooks->lease.is_held && progress_has_position(progress),
-        .backlog_s = now_ms > progress->caught_up_ms ? (now_ms - progress->caught_up_ms) / 1000 : 0,
-        .delivered = webhooks->batch.delivered_total,
-        .failures = webhooks->failures,
-        .gaps = webhooks->gaps};
+    const uint64_t caught_up_ms = caught_up_ms_of(webhooks);
+    const unsigned parts = parts_sent_count(webhooks);
+    return (struct webhook_metrics){.is_sender = parts > 0,
+                                    .parts = parts,
+                                    .backlog_s =
+                                        now_ms > caught_up_ms ? (now_ms - caught_up_ms) / 1000 : 0,
+                                    .delivered = calls.accepted,
+                                    .failures = calls.failures + webhooks->context.read_failures,
+                                    .gaps = webhooks->context.gaps};
 }

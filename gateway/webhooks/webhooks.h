@@ -1,10 +1,11 @@
 /*
- * Webhooks: the gateway that holds the lease posts the change stream's events, in rounds.
+ * Webhooks: the gateways post the change stream's events, and divide its parts among themselves.
  *
- *   read pages to the stream's end -> read one page ahead -> deliver -> advance the position
+ *   part (a lease) -> feed (reads pages) -> backlog (sorts) -> dispatcher (a queue a conversation)
  *
- * A round that fails leaves the position alone and is read again, so nothing is queued here.
- * docs/internals/design/records.md gives the reasons for the order and the floor.
+ * The root value says where the parts began. Until the cluster format allows parts, its holder
+ * sends the whole stream, and saves the position as gateways of earlier releases read it.
+ * docs/internals/design/records.md gives the reasons.
  */
 #ifndef COLUMBA_GATEWAY_WEBHOOKS_WEBHOOKS_H
 #define COLUMBA_GATEWAY_WEBHOOKS_WEBHOOKS_H
@@ -17,14 +18,16 @@
 struct webhooks;
 
 struct webhook_config {
-    const char *url; /* NULL: no webhooks */
-    char secret[128];
-    uint32_t types; /* events.h */
+    const char *url;  /* NULL: no webhooks */
+    char secret[512]; /* up to WEBHOOK_SECRETS_MAX */
+    uint32_t types;   /* events.h */
     uint64_t timeout_ms;
+    uint64_t calls_max;
 };
 
 struct webhook_metrics {
     bool is_sender;
+    unsigned parts;
     uint64_t backlog_s;
     uint64_t delivered;
     uint64_t failures;

@@ -6,7 +6,7 @@
 
 #include "base/id.h"
 
-/* Appends to a list that is not empty. The secret is valid (secret.h). False: no memory. */
+/* Appends to a non-empty list. `secret` has one or more (secret.h). False: no memory. */
 bool webhook_sign(struct curl_slist *headers, const char *secret, const struct id *id,
                   struct slice body);
 

@@ -48,11 +48,14 @@ class Handler(BaseHTTPRequestHandler):
         except WebhookVerificationError:
             self.server.forged.append(body)
             raise
-        event |= {"webhook_id": self.headers["webhook-id"], "peer": self.client_address}
+        event |= {"webhook_id": self.headers["webhook-id"], "peer": self.client_address,
+                  "signed": (body, dict(self.headers))}
         self.server.calls.append(event)
-        status, response = self.server.respond(event)
+        status, response, *headers = self.server.respond(event)
         text = json.dumps(response).encode()
         self.send_response(status)
+        for header in headers:
+            self.send_header(*header)
         self.send_header("Content-Length", str(len(text)))
         self.end_headers()
         self.wfile.write(text)

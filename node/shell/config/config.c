@@ -415,9 +415,8 @@ static enum columba_error backup_s3_check(struct config_load *load)
 
 static enum columba_error push_secret_check(struct config_load *load)
 {
-    uint8_t key[WEBHOOK_KEY_MAX_BYTES];
     const char *secret = load->config->push_secret;
-    return *secret == '\0' || webhook_secret_decode(secret, key) > 0
+    return *secret == '\0' || webhook_secrets_are_valid(secret)
                ? COLUMBA_OK
                : config_fail(load, load->config->lines[CONFIG_push_secret],
                              "push_secret: expected " WEBHOOK_SECRET_FORM);
@@ -425,7 +424,6 @@ static enum columba_error push_secret_check(struct config_load *load)
 
 static enum columba_error send_check_validate(struct config_load *load)
 {
-    uint8_t key[WEBHOOK_KEY_MAX_BYTES];
     const struct config *config = load->config;
     if (*config->send_check_url == '\0') {
         return COLUMBA_OK;
@@ -434,7 +432,7 @@ static enum columba_error send_check_validate(struct config_load *load)
         return config_fail(load, config->lines[CONFIG_send_check_url],
                            "send_check_url: expected an http:// or https:// URL");
     }
-    return webhook_secret_decode(config->send_check_secret, key) > 0
+    return webhook_secrets_are_valid(config->send_check_secret)
                ? COLUMBA_OK
                : config_fail(load, config->lines[CONFIG_send_check_secret],
                              "send_check_secret: expected " WEBHOOK_SECRET_FORM);
