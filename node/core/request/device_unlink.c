@@ -7,7 +7,7 @@
 #include "base/bytes.h"
 #include "base/cursor.h"
 #include "node/core/coordinator/sync/device_row.h"
-#include "node/core/coordinator/read/read.h"
+#include "node/core/coordinator/read/read_one.h"
 #include "node/core/coordinator/write.h"
 #include "node/core/machine/answer.h"
 #include "node/core/request/begin.h"
@@ -38,6 +38,32 @@ static struct slice unlink_pack(struct core *core, const struct id *device)
     return writer_done(&packed);
 }
 
+static void unlink_write(struct core *core, struct op *op)
+{
+    const struct message_device_unlink *request = op->request;
+    struct message_write write = {.packed = unlink_pack(core, &request->device)};
+    if (write.packed.size == 0) {
+        op_refuse(core, op, ERR_NO_MEMORY, NULL);
+        return;
+    }
+    struct partition user = partition_user(&core->cluster, &request->user);
+    write_start(core, op, &user, &write, cluster_device_level(&core->cluster, &request->user),
+                op_finish);
+}
+
+/* A device that has never opened a session may still get notifications. */
+static void token_read(struct core *core, struct op *op)
+{
+    struct device_token token;
+    if (op->status.error != COLUMBA_OK) {
+        op_finish(core, op);
+    } else if (device_token_find(read_first_row(op), &token)) {
+        unlink_write(core, op);
+    } else {
+        op_refuse(core, op, ERR_NOT_FOUND, "the user has no such device");
+    }
+}
+
 static void device_read(struct core *core, struct op *op)
 {
     const struct message_device_unlink *request = op->request;
@@ -49,19 +75,13 @@ static void device_read(struct core *core, struct op *op)
         return;
     }
     packed_reader_init(&reader, op->read->packed);
-    if (!packed_reader_next(&reader, &packed) || !device_row_show(&packed, &row) ||
-        !device_is_linked(&row)) {
-        op_refuse(core, op, ERR_NOT_FOUND, "the user has no such device");
-        return;
+    if (packed_reader_next(&reader, &packed) && device_row_show(&packed, &row) &&
+        device_is_linked(&row)) {
+        unlink_write(core, op);
+    } else {
+        read_user_row(core, op, &request->user, TABLE_DEVICE, &request->device,
+                      cluster_device_level(&core->cluster, &request->user), token_read);
     }
-    struct message_write write = {.packed = unlink_pack(core, &request->device)};
-    if (write.packed.size == 0) {
-        op_refuse(core, op, ERR_NO_MEMORY, NULL);
-        return;
-    }
-    struct partition user = partition_user(&core->cluster, &request->user);
-    write_start(core, op, &user, &write, cluster_device_level(&core->cluster, &request->user),
-                op_finish);
 }
 
 void request_device_unlink(struct core *core, const struct event *event)

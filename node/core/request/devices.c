@@ -1,10 +1,12 @@
 /*
- * DEVICES_READ: the devices that are linked to a user. PRESENCE_READ: is one of them there?
+ * DEVICES_READ: the devices that are linked to a user, and then those that have only a push token.
+ * PRESENCE_READ: is one of them there?
  *
  * A device that listens writes its row once a minute, and when it ends its session. So a user is
  * online who was heard within DEVICE_AWAY_MS and has not said goodbye since, and was seen last when
  * that row was written: both are a quorum's word, and good to a minute or two.
  */
+#include "base/assert.h"
 #include "node/core/coordinator/members/contact.h"
 #include "node/core/coordinator/read/read_one.h"
 #include "node/core/coordinator/sync/device_row.h"
@@ -18,6 +20,8 @@
 /* Unlinked devices keep their rows, so the linked ones may be on any page. */
 struct listing {
     struct id user;
+    enum table table;  /* that is being read */
+    bool is_continued; /* behind `after` */
     struct id after;
     struct id caller;
     struct id watcher; /* the user who asks for another's presence; zero: none */
@@ -26,6 +30,7 @@ struct listing {
     enum message_type answer;
     struct message_device *devices;
     uint32_t count;
+    uint32_t capacity;
     bool more; /* than an answer takes */
 };
 
@@ -59,19 +64,59 @@ static bool device_take(const struct core *core, struct op *op, const struct pac
 }
 
 /* False: no memory. */
-static bool page_take(const struct core *core, struct op *op)
+static bool token_take(struct op *op, const struct packed_row *packed)
 {
     struct listing *listing = op->request;
+    struct device_token token;
+    id_from_slice(packed->clustering, &listing->after);
+    if (!device_token_find(packed->row, &token)) {
+        return true;
+    }
+    for (uint32_t i = 0; i < listing->count; i++) {
+        if (id_equal(&listing->devices[i].device, &listing->after)) {
+            return true;
+        }
+    }
+    if (listing->count == PAGE_MAX_ROWS) {
+        listing->more = true;
+        return true;
+    }
+    COLUMBA_ASSERT(listing->count < listing->capacity);
+    struct message_device *device = &listing->devices[listing->count++];
+    *device = (struct message_device){.device = listing->after};
+    return op_keep(op, token.device, &device->name);
+}
+
+/* For the page that was read. False: no memory. */
+static bool devices_reserve(struct op *op)
+{
+    struct listing *listing = op->request;
+    const uint32_t wanted = listing->count + op->read->row_count;
+    const uint32_t most = op->read->more || wanted > PAGE_MAX_ROWS ? PAGE_MAX_ROWS : wanted;
+    if (listing->devices != NULL && most <= listing->capacity) {
+        return true;
+    }
+    struct message_device *devices = op_allocate(op, most * sizeof(*devices));
+    if (devices == NULL) {
+        return false;
+    }
+    if (listing->devices != NULL) {
+        memcpy(devices, listing->devices, listing->count * sizeof(*devices));
+    }
+    listing->devices = devices;
+    listing->capacity = most;
+    return true;
+}
+
+/* False: no memory. */
+static bool page_take(const struct core *core, struct op *op)
+{
     struct packed_reader reader;
     struct packed_row row;
-    if (listing->devices == NULL) {
-        uint32_t most = op->read->more ? PAGE_MAX_ROWS : op->read->row_count;
-        listing->devices = op_allocate(op, most * sizeof(*listing->devices));
-    }
-    bool is_taken = listing->devices != NULL;
+    bool is_taken = devices_reserve(op);
     packed_reader_init(&reader, op->read->packed);
     while (is_taken && packed_reader_next(&reader, &row)) {
-        is_taken = device_take(core, op, &row);
+        is_taken = row.table == TABLE_DEVICE ? token_take(op, &row) : device_take(core, op, &row);
     }
     return is_taken;
 }
@@ -107,11 +152,18 @@ static void listing_reply(struct core *core, struct op *op)
     op_end(core, op);
 }
 
+/* Presence needs no tokens, and neither does the check of a caller. */
+static bool lacks_tokens(const struct listing *listing)
+{
+    return listing->table == TABLE_POSITION && listing->answer == MESSAGE_DEVICES &&
+           id_is_zero(&listing->caller) && !listing->more;
+}
+
 static void page_ask(struct core *core, struct op *op);
 
 static void page_read(struct core *core, struct op *op)
 {
-    const struct listing *listing = op->request;
+    struct listing *listing = op->request;
     if (op->status.error != COLUMBA_OK) {
         op_finish(core, op);
     } else if (!page_take(core, op)) {
@@ -122,6 +174,11 @@ static void page_read(struct core *core, struct op *op)
         op_refuse(core, op, ERR_SUSPENDED, NULL);
     } else if (op->read->more &&
                (!listing->more || id_compare(&listing->after, &listing->caller) < 0)) {
+        listing->is_continued = true;
+        page_ask(core, op);
+    } else if (lacks_tokens(listing)) {
+        listing->table = TABLE_DEVICE;
+        listing->is_continued = false;
         page_ask(core, op);
     } else {
         listing_reply(core, op);
@@ -133,8 +190,8 @@ static void page_ask(struct core *core, struct op *op)
     const struct listing *listing = op->request;
     uint8_t begin[ID_BYTES + 1] = {0}; /* with the zero: the first key behind an id */
     struct message_read query = {
-        .table = TABLE_POSITION, .limit_rows = PAGE_MAX_ROWS, .limit_bytes = PAGE_MAX_BYTES};
-    if (listing->devices != NULL) {
+        .table = listing->table, .limit_rows = PAGE_MAX_ROWS, .limit_bytes = PAGE_MAX_BYTES};
+    if (listing->is_continued) {
         memcpy(begin, listing->after.bytes, ID_BYTES);
         query.begin = slice_of(begin, sizeof(begin));
     }
@@ -175,6 +232,7 @@ static void listing_begin(struct core *core, const struct event *event, struct l
     if (op == NULL) {
         return;
     }
+    listing.table = TABLE_POSITION;
     *(struct listing *)op->request = listing;
     if (id_is_zero(&listing.watcher) || id_equal(&listing.watcher, &listing.user)) {
         page_ask(core, op);

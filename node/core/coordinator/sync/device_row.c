@@ -53,3 +53,21 @@ bool device_is_linked(const struct device_row *row)
 {
     return row->confirmed.size > 0 && row->unlinked_ms == 0;
 }
+
+bool device_token_find(struct slice row, struct device_token *out_token)
+{
+    struct cell cell;
+    if (!row_find(row, COLUMN_DEVICE_PUSH, &cell)) {
+        return false;
+    }
+    struct reader reader = reader_of(cell.value);
+    struct device_token found = {.registered = cell.timestamp};
+    found.user = reader_sized(&reader);
+    found.device = reader_sized(&reader);
+    found.token = reader_sized(&reader);
+    if (reader.failed || found.token.size == 0) {
+        return false;
+    }
+    *out_token = found;
+    return true;
+}

@@ -35,4 +35,15 @@ bool device_row_show(const struct packed_row *packed, struct device_row *out_row
 /* Known, and not unlinked. */
 bool device_is_linked(const struct device_row *row);
 
+/* A device's registration for notifications (request/device_set.c). */
+struct device_token {
+    struct slice user; /* names */
+    struct slice device;
+    struct slice token;
+    uint64_t registered; /* the write timestamp */
+};
+
+/* Views into a row of TABLE_DEVICE. False: the device has no token. */
+bool device_token_find(struct slice row, struct device_token *out_token);
+
 #endif

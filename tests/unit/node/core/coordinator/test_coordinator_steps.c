@@ -308,7 +308,7 @@ static struct way of_devices_and_rows(unsigned number)
         {asking(&eve), "position/d followed/d change/d conversation/d+ "
                        "member/d message/d conversation/d+ member/d"},
         {asking(&ben), "position/d followed/d change/d message/d member/d message/d member/d"},
-        {REQUEST(DEVICES_READ, .devices_read.user = BEN), "position/d"},
+        {REQUEST(DEVICES_READ, .devices_read.user = BEN), "position/d device/d"},
         {REQUEST(PRESENCE_READ, .presence_read.user = BEN), "position/d"},
         {REQUEST(DEVICE_UNLINK, .device_unlink = {BEN, asking(&ben).sync.device}),
          "position/d POSITION/d"},

@@ -553,6 +553,34 @@ static void a_device_that_is_unlinked_is_not_listed_and_has_no_token(void **stat
         0);
 }
 
+static void a_device_that_has_only_a_token_is_listed_and_can_be_unlinked(void **state)
+{
+    (void)state;
+    const struct id ann = user_of("ann");
+    const struct message *devices = MESSAGE(DEVICES_READ, .devices_read = {.user = ann});
+    const struct message *unlink =
+        MESSAGE(DEVICE_UNLINK,
+                .device_unlink = {.user = ann, .device = id_of_name(ID_DEVICE, TEXT("pad"))});
+    assert_asked(MESSAGE(SYNC, .sync = {.user = ann,
+                                        .device = id_of_name(ID_DEVICE, TEXT("phone")),
+                                        .session = 1,
+                                        .name = TEXT("phone")}),
+                 COLUMBA_OK);
+    assert_asked(unlink, ERR_NOT_FOUND);
+    const struct message *token =
+        MESSAGE(DEVICE_SET, .device_set = {TEXT("ann"), TEXT("pad"), .push_token = TEXT("token")});
+    assert_asked(token, COLUMBA_OK);
+    const struct message_devices *listed = &ask(devices)->devices;
+    assert_int_equal(listed->row_count, 2);
+    assert_text(listed->rows[0].name, "phone");
+    assert_text(listed->rows[1].name, "pad");
+    assert_true(!listed->rows[1].is_online && listed->rows[1].seen_ms == 0);
+    assert_asked(unlink, COLUMBA_OK);
+    assert_asked(token, COLUMBA_OK);
+    assert_int_equal(ask(devices)->devices.row_count, 1);
+    assert_asked(unlink, ERR_NOT_FOUND);
+}
+
 /* ---- imports ---- */
 
 static const struct message_status *import(struct id conversation,
@@ -694,6 +722,7 @@ int main(void)
         TEST(edits_are_counted),
         TEST(what_a_user_does_in_a_keyspace_stays_there),
         TEST(a_device_that_is_unlinked_is_not_listed_and_has_no_token),
+        TEST(a_device_that_has_only_a_token_is_listed_and_can_be_unlinked),
         TEST(an_id_that_an_import_names_twice_is_one_message),
         TEST(an_import_brings_what_is_new_beside_what_is_stored_otherwise),
         TEST(an_import_has_so_many_messages_and_bytes),
