@@ -84,7 +84,8 @@ columba_unit_test(replica_write LIBS columba_core
         ${CMAKE_SOURCE_DIR}/tests/sim/model/found.c
             ${CMAKE_SOURCE_DIR}/tests/unit/node/core/replica/test_replica_write_ids.c)
 set(solo_sources solo.c ring_cluster.c test_solo_logs.c test_solo_mishaps.c test_solo_outbox.c
-    test_solo_pages.c test_solo_pushes.c test_solo_repair.c test_solo_replica.c test_solo_rows.c
+    test_solo_pages.c test_solo_pushes.c test_solo_rechecks.c
+    test_solo_repair.c test_solo_replica.c test_solo_rows.c
     test_solo_folds.c test_solo_pace.c test_solo_upkeep.c
     solo_hindrance.c test_solo_machine.c test_solo_served.c test_solo_moves.c
     test_solo_runs.c test_solo_sessions.c test_solo_trim.c test_solo_hints.c test_solo_tasks.c

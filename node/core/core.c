@@ -34,6 +34,7 @@
 #include "node/core/task/repair/scrub.h"
 #include "node/core/task/repair/scrub_notes.h"
 #include "node/core/task/peer_change.h"
+#include "node/core/task/delivery/push.h"
 #include "node/core/task/delivery/takeover.h"
 #include "node/core/task/cleanup/change_trim.h"
 #include "node/core/task/cleanup/trim.h"
@@ -236,6 +237,9 @@ void core_step(struct core *core, const struct event *event)
     case EVENT_PUSHED:
         outbox_push_done(core, &event->pushed.conversation, &event->pushed.message,
                          event->pushed.is_done);
+        break;
+    case EVENT_PUSH_RECHECK:
+        push_recheck_begin(core, &event->recheck);
         break;
     case EVENT_UNREGISTERED:
         device_token_clear(core, event);

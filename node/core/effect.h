@@ -47,10 +47,13 @@ struct push_target {
     struct slice device; /* name */
     struct slice token;  /* empty: there are no more devices for this message */
     bool is_urgent;      /* somebody waits for an answer: a conversation of two */
+    bool is_unknown;     /* a recheck without a token: it failed; otherwise nothing is due */
     struct slice conversation_name;
     struct slice sender; /* name; empty: the user was erased */
     uint32_t badge;      /* task/delivery/badge.h */
     uint64_t registered; /* the write timestamp of the token */
+    uint64_t badge_ms;   /* when the count began; of two badges, the later one is right */
+    uint64_t recheck_id; /* not 0: this is the one answer to that EVENT_PUSH_RECHECK */
 };
 
 enum check_kind {

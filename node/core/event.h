@@ -36,6 +36,15 @@ enum event_type {
     EVENT_TICK,    /* nothing but time; due at core_next_deadline_ms */
     EVENT_UNREGISTERED, /* the push service has rejected a device's token permanently */
     EVENT_CHECKED,      /* the answer to an EFFECT_CHECK */
+    EVENT_PUSH_RECHECK, /* is a notification that has waited still due? Answered by EFFECT_PUSH */
+};
+
+struct push_recheck {
+    uint64_t id;            /* not 0 */
+    struct id conversation; /* with its keyspace, like the user */
+    struct id message;
+    struct id user;
+    struct id device;
 };
 
 struct check_verdict {
@@ -97,6 +106,7 @@ struct event {
             uint64_t registered; /* push_target.registered */
         } unregistered;
         struct check_verdict checked;
+        struct push_recheck recheck;
         struct {
             bool is_full; /* the replica takes no more writes; it reads, folds and forgets */
             enum disk_reserve reserve; /* the exceptions, while it is full */

@@ -42,6 +42,8 @@
     X(requests_over_budget, "writes rejected: a user was over a limits.identity_* limit")          \
     X(batch_bytes, "bytes queued behind the current commit (now)")                                 \
     X(pushes_rejected, "notifications dropped because the push service rejected them")             \
+    X(pushes_obsolete, "waiting notifications dropped because they were no longer due")            \
+    X(pushes_collapsed, "waiting notifications replaced by a newer one of their conversation")     \
     X(push_tokens_unregistered, "notifications whose token the push service reported as dead")     \
     X(pushes_failed, "failed calls to the push service")                                           \
     X(send_checks, "writes of users that needed the backend's check")                              \

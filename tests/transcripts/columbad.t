@@ -283,6 +283,7 @@ on what each option may be.
   push_command: ""  # 0 to 4096 bytes
   push_url: ""  # 0 to 4096 bytes
   push_secret: ""  # 0 to 128 bytes
+  push_recheck_url: ""  # 0 to 4096 bytes
   push_format: lines  # lines, json
   push_silences: device  # user, device
   send_check_url: ""  # 0 to 4096 bytes

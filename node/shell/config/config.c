@@ -416,6 +416,12 @@ static enum columba_error backup_s3_check(struct config_load *load)
 static enum columba_error push_secret_check(struct config_load *load)
 {
     const char *secret = load->config->push_secret;
+    const char *recheck_url = load->config->push_recheck_url;
+    if (*recheck_url != '\0' && (*secret == '\0' || !webhook_url_is_valid(recheck_url))) {
+        return config_fail(
+            load, load->config->lines[CONFIG_push_recheck_url],
+            "push_recheck_url: expected an http:// or https:// URL, and push_secret");
+    }
     return *secret == '\0' || webhook_secrets_are_valid(secret)
                ? COLUMBA_OK
                : config_fail(load, load->config->lines[CONFIG_push_secret],

@@ -156,6 +156,8 @@
       "Alternative to push_command: a URL to which the JSON lines are POSTed. A 2xx status means accepted.") \
     X(TEXT, push_secret, "push_secret", "", 0, 128, "",                                             \
       "Signs requests to push_url, following Standard Webhooks: `whsec_` and 24 to 64 random bytes in base64.") \
+    X(TEXT, push_recheck_url, "push_recheck_url", "", 0, 4096, "",                                  \
+      "The relay's `/recheck` URL. The node polls it and rechecks the notifications that have waited there, so that none announces a message that was read or deleted meanwhile. Needs push_secret.") \
     X(CHOICE, push_format, "push_format", "lines", 0, 0, "lines|json",                              \
       "Body of a request to push_url: JSON lines, or one JSON object with the array `notifications`. The Standard Webhooks libraries expect `json`.") \
     X(CHOICE, push_silences, "push_silences", "user", 0, 0, "user|device",                          \

@@ -1,25 +1,10 @@
 #include "node/shell/push/pusher.h"
 
-#include <jansson.h>
 #include <stdlib.h>
 
 #include "base/assert.h"
-#include "base/hlc.h"
 #include "node/shell/node.h"
-
-struct push_line {
-    struct list link;
-    struct id user;
-    struct id device;
-    struct id conversation;
-    struct id message;
-    bool is_end;         /* of the message; else `text` wakes somebody */
-    bool is_cut;         /* at the end: some lines found no room */
-    uint64_t registered; /* push_target.registered */
-    uint32_t tries;      /* how often it was held */
-    uint64_t accepted;   /* the pusher's, when it was first held */
-    char text[];
-};
+#include "node/shell/push/line.h"
 
 static bool line_is_erased(const struct push_line *line, const struct erasure *erasure)
 {
@@ -38,18 +23,21 @@ static void lines_erase(struct pusher *pusher, struct list *lines, const struct 
     {
         struct push_line *line = container_of(link, struct push_line, link);
         if (line_is_erased(line, erasure)) {
-            list_remove(link);
-            pusher->count--;
-            pusher->held_count -= line->tries > 0;
             pusher->suspects = 0; /* it may have been the bad one */
-            free(line);
+            (void)line_drop(pusher, lines, line);
         }
     }
 }
 
+/* A call or a pass refers to lines, so none may move or go. */
+static bool is_busy(const struct pusher *pusher)
+{
+    return pusher->handing > 0 || pusher->backlog.count > 0;
+}
+
 static void erasure_apply(struct pusher *pusher)
 {
-    while (pusher->erasure_count > 0 && pusher->handing == 0) {
+    while (pusher->erasure_count > 0 && !is_busy(pusher)) {
         pusher->erasure_count--;
         lines_erase(pusher, &pusher->lines, &pusher->erasures[pusher->erasure_count]);
         lines_erase(pusher, &pusher->held, &pusher->erasures[pusher->erasure_count]);
@@ -97,6 +85,7 @@ static void lines_taken(struct node *node)
         }
         pusher->count -= line->is_end ? 0 : 1;
         pusher->held_count -= line->tries > 0 ? 1 : 0;
+        node->counters.pushes_collapsed += line->is_covered ? 1 : 0;
         if (line->is_end) {
             turn_event(node, &(struct event){.type = EVENT_PUSHED,
                                              .pushed = {.conversation = line->conversation,
@@ -125,7 +114,7 @@ static void held_are_due(uv_timer_t *timer)
 /* To the front, where they precede the ends of their messages. */
 static void held_release(struct pusher *pusher)
 {
-    if (pusher->handing > 0 || pusher->suspects > 0 ||
+    if (is_busy(pusher) || pusher->suspects > 0 ||
         uv_is_active((uv_handle_t *)&pusher->held_timer)) {
         return;
     }
@@ -186,7 +175,7 @@ static struct push_line *first_handed(struct pusher *pusher)
 {
     COLUMBA_ASSERT(pusher->call.line_count > 0);
     struct list *link = pusher->lines.next;
-    while (container_of(link, struct push_line, link)->is_end) {
+    while (!line_is_sent(container_of(link, struct push_line, link))) {
         link = link->next;
     }
     return container_of(link, struct push_line, link);
@@ -241,7 +230,7 @@ static void tokens_clear(struct node *node)
     struct list *link = node->pusher.lines.next;
     for (uint32_t position = 0; position < call->line_count; link = link->next) {
         const struct push_line *line = container_of(link, struct push_line, link);
-        if (line->is_end) {
+        if (!line_is_sent(line)) {
             continue;
         }
         const bool has_keyspace =
@@ -293,7 +282,7 @@ static void call_done(struct node *node, const char *problem)
 
 static void line_write(struct push_call *call, const struct push_line *line, FILE *body)
 {
-    COLUMBA_ASSERT(!line->is_end && call->line_count < PUSHER_BATCH_LINES);
+    COLUMBA_ASSERT(line_is_sent(line) && call->line_count < PUSHER_BATCH_LINES);
     if (call->is_json) {
         fprintf(body, "%s%s", call->line_count == 0 ? "{\"notifications\":[" : ",", line->text);
     } else {
@@ -309,6 +298,7 @@ static bool call_make(struct node *node)
     struct push_call *call = &pusher->call;
     size_t size = 0;
     uint32_t count = 0;
+    uint32_t covered = 0;
     uint32_t lines_max = pusher->suspects > 0 ? (pusher->suspects + 1) / 2 : PUSHER_BATCH_LINES;
     *call = (struct push_call){.node = node, .done = call_done};
     call->is_json = *node->config->push_command == '\0' && node->config->push_format != 0;
@@ -319,6 +309,13 @@ static bool call_make(struct node *node)
     list_for_each(link, &pusher->lines)
     {
         const struct push_line *line = container_of(link, struct push_line, link);
+        if (line->is_covered) {
+            covered++;
+            continue;
+        }
+        if (line_is_stale(line, pusher->backlog.begun_ms)) {
+            break;
+        }
         lines_max = line->tries > 0 ? 1 : lines_max;
         if (count == PUSHER_BATCH_LINES || (!line->is_end && call->line_count >= lines_max)) {
             break;
@@ -338,21 +335,15 @@ static bool call_make(struct node *node)
         return false;
     }
     call->body_bytes = size;
-    pusher->handing = count;
+    pusher->handing = count + covered;
     return true;
 }
 
-static void hand_over(uv_timer_t *timer)
+static void call_begin(struct node *node)
 {
-    struct node *node = timer->data;
     struct pusher *pusher = &node->pusher;
-    erasure_apply(pusher);
-    held_release(pusher);
-    if (list_is_empty(&pusher->lines) || pusher->handing > 0) {
-        return;
-    }
     if (!call_make(node)) {
-        uv_timer_start(timer, hand_over, PUSHER_WAIT_MAX_MS, 0);
+        uv_timer_start(&pusher->timer, hand_over, PUSHER_WAIT_MAX_MS, 0);
     } else if (pusher->call.body_bytes == 0) {
         call_done(node, NULL); /* nobody is to be woken */
     } else if (*node->config->push_command != '\0') {
@@ -362,114 +353,29 @@ static void hand_over(uv_timer_t *timer)
     }
 }
 
-/* ---- lines ---- */
-
-/* Jansson rejects NULL even with a length of 0. */
-static const char *text_of(struct slice name)
+static void hand_over(uv_timer_t *timer)
 {
-    return name.size == 0 ? "" : (const char *)name.data;
-}
-
-/* NULL: no memory. */
-static struct push_line *line_make(const struct topology *topology,
-                                   const struct push_target *target)
-{
-    char conversation[ID_TEXT_BYTES], message[ID_TEXT_BYTES];
-    struct id named = target->conversation;
-    const struct topology_keyspace *keyspace =
-        topology_keyspace_by_number(topology, id_keyspace(&named));
-    if (keyspace == NULL) {
-        return NULL; /* it was dropped meanwhile */
+    struct node *node = timer->data;
+    struct pusher *pusher = &node->pusher;
+    erasure_apply(pusher);
+    held_release(pusher);
+    if (!list_is_empty(&pusher->lines) && !is_busy(pusher)) {
+        backlog_pass(node, call_begin);
     }
-    id_keyspace_set(&named, 0); /* as clients know it */
-    id_to_text(&named, conversation);
-    id_to_text(&target->message, message);
-    json_t *json =
-        json_pack("{s:s, s:s%, s:s%, s:s%, s:s, s:s, s:s, s:s%, s:s%, s:I, s:I}", "keyspace",
-                  keyspace->name.data, "user", target->user.data, target->user.size, "device",
-                  target->device.data, target->device.size, "token", target->token.data,
-                  target->token.size, "priority", target->is_urgent ? "high" : "normal",
-                  "conversation", conversation, "message", message, "conversation_name",
-                  text_of(target->conversation_name), target->conversation_name.size, "sender",
-                  text_of(target->sender), target->sender.size, "badge", (json_int_t)target->badge,
-                  "registered_ms", (json_int_t)hlc_unix_ms(target->registered));
-    char *text = json == NULL ? NULL : json_dumps(json, JSON_COMPACT);
-    size_t size = text == NULL ? 0 : strlen(text) + 1;
-    struct push_line *line = text == NULL ? NULL : malloc(sizeof(*line) + size);
-    if (line != NULL) {
-        *line = (struct push_line){
-            .user = id_of_name_beside(&target->conversation, ID_USER, target->user),
-            .device = id_of_name(ID_DEVICE, target->device),
-            .conversation = target->conversation,
-            .message = target->message,
-            .registered = target->registered};
-        memcpy(line->text, text, size);
-    }
-    free(text);
-    json_decref(json);
-    return line;
-}
-
-/* Once, however many of its lines are cut: they would take the places of other messages. */
-static void cut_remember(struct pusher *pusher, const struct id *message)
-{
-    for (uint32_t i = 0; i < PUSHER_CUT_MAX; i++) {
-        if (id_equal(&pusher->cut[i], message)) {
-            return;
-        }
-    }
-    for (uint32_t i = 0; i < PUSHER_CUT_MAX && !id_is_zero(&pusher->cut[pusher->cut_next]); i++) {
-        pusher->cut_next = (pusher->cut_next + 1) % PUSHER_CUT_MAX;
-    }
-    pusher->cut[pusher->cut_next] = *message;
-    pusher->cut_next = (pusher->cut_next + 1) % PUSHER_CUT_MAX;
-}
-
-/* True once for all lines that were cut from the message. */
-static bool cut_take(struct pusher *pusher, const struct id *message)
-{
-    bool was_cut = false;
-    for (uint32_t i = 0; i < PUSHER_CUT_MAX; i++) {
-        if (id_equal(&pusher->cut[i], message)) {
-            pusher->cut[i] = (struct id){{0}};
-            was_cut = true;
-        }
-    }
-    return was_cut;
-}
-
-static struct push_line *end_make(struct pusher *pusher, const struct push_target *target)
-{
-    bool was_cut = cut_take(pusher, &target->message);
-    struct push_line *line = malloc(sizeof(*line));
-    if (line != NULL) {
-        *line = (struct push_line){.conversation = target->conversation,
-                                   .message = target->message,
-                                   .is_end = true,
-                                   .is_cut = was_cut};
-    }
-    return line;
 }
 
 void pusher_add(struct node *node, const struct push_target *target)
 {
     struct pusher *pusher = &node->pusher;
-    bool is_end = target->token.size == 0;
-    struct push_line *line = NULL;
-    if (is_end) {
-        line = end_make(pusher, target); /* without memory the core knows it until the next start */
-    } else if (pusher->count < PUSHER_LINES_MAX) {
-        line = line_make(node->topology, target);
-    }
-    if (line == NULL) {
-        if (!is_end) {
-            cut_remember(pusher, &target->message);
-        }
+    if (target->recheck_id != 0) {
+        backlog_rechecked(node, target);
+        relay_link_rechecked(node, target);
         return;
     }
-    pusher->count += is_end ? 0 : 1;
-    list_append(&pusher->lines, &line->link);
-    if (pusher->handing == 0 && !uv_is_active((uv_handle_t *)&pusher->timer)) {
+    if (!line_add(node, target)) {
+        return;
+    }
+    if (!is_busy(pusher) && !uv_is_active((uv_handle_t *)&pusher->timer)) {
         uv_timer_start(&pusher->timer, hand_over, PUSHER_GATHER_MS, 0);
     }
 }
@@ -487,6 +393,8 @@ void pusher_open(struct node *node)
     uv_timer_init(&node->loop, &pusher->patience);
     pusher->timer.data = pusher->patience.data = node;
     uv_timer_init(&node->loop, &pusher->connection_timer);
+    backlog_open(node);
+    relay_link_open(node);
     pusher->is_open = true;
 }
 
@@ -498,6 +406,8 @@ void pusher_close(struct node *node)
     }
     pusher->is_closing = true;
     push_command_stop(node);
+    backlog_close(node);
+    relay_link_close(node);
     uv_close((uv_handle_t *)&pusher->timer, NULL);
     uv_close((uv_handle_t *)&pusher->held_timer, NULL);
     uv_close((uv_handle_t *)&pusher->patience, NULL);

@@ -4,13 +4,13 @@
  *
  *     {"user": "bob", "device": "phone", "token": "…", "priority": "high" | "normal",
  *      "conversation": ID, "message": ID, "conversation_name": "…", "sender": "ann", "badge": 3,
- *      "registered_ms": 1767225600000}
+ *      "registered_ms": 1767225600000, "badge_ms": 1767225900000}
  *
  * push_command: a program of the operator's gets them on its standard input; it has them all when
  * it ends with 0. push_url: they are the body of an HTTP POST (application/x-ndjson), which a
  * status of 2xx ends. Anything else, or no end within PUSHER_TIMEOUT_MS: all of them again, after a
- * second, two, four, … a minute. So each line comes at least once. Bodies of messages are never in
- * them.
+ * second, two, four, … a minute. So each line comes at least once, unless it has waited and is no
+ * longer due, or a newer one stands for it (backlog.h). Bodies of messages are never in them.
  *
  * With `push_format: json` the body is {"notifications": [LINE, …]} instead. In either format, a
  * 2xx response {"unregistered": [0, 3]} names the positions of lines whose tokens are to be
@@ -34,6 +34,8 @@
 #include "base/list.h"
 #include "node/core/effect.h"
 #include "node/core/task/cleanup/erasure.h"
+#include "node/shell/push/backlog.h"
+#include "node/shell/push/relay_link.h"
 
 /* Lines that wait. Beyond it a message is tried again later by the core, which has it on disk. */
 #define PUSHER_LINES_MAX 16384u
@@ -94,6 +96,9 @@ struct pusher {
     uv_timer_t held_timer;
     uint64_t warn_after_ms; /* of the next dropped line */
     struct push_call call;
+    struct backlog backlog;
+    struct relay_link relay_link;
+    uint64_t recheck_last; /* the highest id of a recheck so far */
     /* push_command */
     uv_poll_t ended; /* the runner speaks when the program has */
     uv_pipe_t input;

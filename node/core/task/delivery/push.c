@@ -2,17 +2,19 @@
 
 #include "base/assert.h"
 #include "base/bytes.h"
-#include "base/cursor.h"
 #include "node/core/coordinator/members/contact.h"
 #include "node/core/coordinator/members/fanout.h"
 #include "node/core/coordinator/levels.h"
 #include "node/core/coordinator/members/members.h"
+#include "node/core/coordinator/message_row.h"
 #include "node/core/coordinator/read/read.h"
 #include "node/core/coordinator/read/read_one.h"
+#include "node/core/coordinator/sync/device_row.h"
 #include "node/core/machine/parts.h"
 #include "node/core/machine/suspension.h"
 #include "node/core/state.h"
 #include "node/core/task/delivery/badge.h"
+#include "node/core/task/delivery/seen.h"
 #include "node/store/row/key.h"
 #include "node/store/row/row.h"
 #include "proto/content.h"
@@ -48,7 +50,10 @@ struct push {
     bool may_wait;         /* for confirmations */
     bool has_failed;       /* no memory to say whom to wake */
     bool was_crowded;
+    bool is_urgent;
+    uint64_t arrived; /* seen.h */
     push_ended *ended;
+    struct push_recheck recheck; /* id 0: it is for an entry of the outbox */
 };
 
 struct push_device {
@@ -63,6 +68,8 @@ struct push_member {
     struct id user;
     struct list devices; /* those that are still to be woken */
     uint32_t target_count;
+    struct id position; /* up to which the member has read */
+    uint64_t badge_ms;
     uint32_t awaited; /* replicas that are asked for confirmations */
     bool listens;     /* on a device that has not confirmed the message */
 };
@@ -77,10 +84,35 @@ static void push_end(struct core *core, struct op *op)
     op_end(core, op);
 }
 
+static bool is_recheck(const struct push *push)
+{
+    return push->recheck.id != 0;
+}
+
+static void recheck_answer_none(struct core *core, uint64_t id, bool is_unknown)
+{
+    const struct push_target none = {.recheck_id = id, .is_unknown = is_unknown};
+    (void)effects_push(&core->effects, &none); /* the shell has a timeout */
+}
+
+static void recheck_end(struct core *core, struct op *op, bool has_failed)
+{
+    const struct push *push = op->request;
+    COLUMBA_ASSERT(push->target_count <= 1);
+    if (push->target_count == 0 || has_failed) {
+        recheck_answer_none(core, push->recheck.id, has_failed);
+    }
+    op_end(core, op);
+}
+
 /* All is done again, later. */
 static void push_fail(struct core *core, struct op *op)
 {
     const struct push *push = op->request;
+    if (is_recheck(push)) {
+        recheck_end(core, op, true);
+        return;
+    }
     outbox_push_again(core, &push->conversation, &push->message);
     push_end(core, op);
 }
@@ -90,6 +122,10 @@ static void push_complete(struct core *core, struct op *op)
 {
     const struct push *push = op->request;
     COLUMBA_ASSERT(push->left_count <= op->load->count);
+    if (is_recheck(push)) {
+        recheck_end(core, op, push->has_failed || push->left_count > 0);
+        return;
+    }
     const struct push_target end = {.conversation = push->conversation, .message = push->message};
     if (push->has_failed || !outbox_push_leave(core, &push->conversation, &push->message,
                                                push->left, push->left_count)) {
@@ -149,8 +185,9 @@ static void targets_hand(struct core *core, struct push *push, struct push_membe
         struct push_target *target = &container_of(link, struct push_device, link)->target;
         target->sender = push->sender_name;
         target->badge = badge;
+        target->badge_ms = member->badge_ms;
         push->has_failed = push->has_failed || !effects_push(&core->effects, target);
-        core->counters.pushes++;
+        core->counters.pushes += is_recheck(push) ? 0 : 1;
     }
 }
 
@@ -177,9 +214,15 @@ static void badge_known(struct core *core, struct op *part)
     }
 }
 
+static void badge_ask(struct core *core, struct op *part)
+{
+    struct push_member *member = part->request;
+    member->badge_ms = clock_message_ms(core);
+    badge_read(core, part, &member->user, badge_known);
+}
+
 static void sender_name_read(struct core *core, struct op *part)
 {
-    const struct push_member *member = part->request;
     struct op *op = whole_after_read(core, part);
     struct packed_row row;
     struct cell name;
@@ -191,15 +234,14 @@ static void sender_name_read(struct core *core, struct op *part)
     if (is_named && !op_keep(op, name.value, &push->sender_name)) {
         member_put_off(core, op, part);
     } else {
-        badge_read(core, part, &member->user, badge_known);
+        badge_ask(core, part);
     }
 }
 
 static void member_wake(struct core *core, struct op *part, const struct push *push)
 {
-    const struct push_member *member = part->request;
     if (push->sender_name.size > 0) {
-        badge_read(core, part, &member->user, badge_known);
+        badge_ask(core, part);
         return;
     }
     uint8_t key[1 + ID_BYTES] = {ID_BYTES};
@@ -269,44 +311,66 @@ static bool is_request(const struct op *part)
            cell.value.data[0] != 0;
 }
 
-/* A late message that could not move lies behind a read position although nobody has seen it, and
- * its push is the only notice. So a position counts only if it names this very message. */
-static bool is_read(const struct push *push, struct slice row)
+/* Zero: the member has none, or the push has not waited. */
+static struct id position_of(const struct op *part, const struct push *push)
 {
+    struct id position = {{0}};
     struct cell cell;
-    struct id marker;
-    if (!row_find(row, COLUMN_INBOX_MARKER, &cell) || !id_from_slice(cell.value, &marker)) {
-        return false;
+    if (push->is_delayed && row_find(read_first_row(part), COLUMN_INBOX_MARKER, &cell)) {
+        (void)id_from_slice(cell.value, &position);
     }
-    return id_equal(&marker, &push->message);
+    return position;
 }
 
 static bool is_obsolete(const struct op *part, const struct push *push)
 {
-    struct packed_row row;
     struct cell deleted;
-    if (!push->is_delayed || part->status.error != COLUMBA_OK || !choice_find(part, &row)) {
+    if (!push->is_delayed || part->status.error != COLUMBA_OK) {
         return false;
     }
-    return is_read(push, row.row) || (row_find(row.row, COLUMN_INBOX_DELETED, &deleted) &&
-                                      ids_include(deleted.value, &push->message));
+    const struct id position = position_of(part, push);
+    return id_equal(&position, &push->message) ||
+           (row_find(read_first_row(part), COLUMN_INBOX_DELETED, &deleted) &&
+            ids_include(deleted.value, &push->message));
+}
+
+static void seen_known(struct core *core, struct op *part)
+{
+    const struct push_member *member = part->request;
+    const struct op *op = whole_after_read(core, part);
+    if (op == NULL) {
+        return;
+    }
+    const struct push *push = op->request;
+    if (seen_confirms(part, &member->user, &push->message, &member->position, push->arrived)) {
+        part_end(core, part);
+    } else {
+        member_wake(core, part, push);
+    }
 }
 
 /* What has just come is in the row only when it is folded, which costs more and is seldom needed.
  */
 static void choice_read(struct core *core, struct op *part)
 {
+    struct push_member *member = part->request;
     const struct op *op = part_whole(core, part);
     const struct push *push = op == NULL ? NULL : op->request;
     if (push == NULL || is_request(part) || is_obsolete(part, push)) {
         part_end(core, part);
-    } else if (part->status.error != COLUMBA_OK &&
-               (push->is_delayed || !core->config.ignores_contacts)) {
+        return;
+    }
+    if (part->status.error != COLUMBA_OK && (push->is_delayed || !core->config.ignores_contacts)) {
         member_put_off(core, op, part);
-    } else if (is_muted(core, part)) {
-        inbox_ask(core, part, op->request, READ_FOLD, mention_read);
+        return;
+    }
+    member->position = position_of(part, push);
+    if (is_muted(core, part)) {
+        inbox_ask(core, part, push, READ_FOLD, mention_read);
+    } else if (id_compare(&member->position, &push->message) > 0) {
+        seen_read(core, part, &push->conversation, &push->message, &member->position, seen_known);
     } else {
-        member_wake(core, part, op->request);
+        member_wake(core, part, push);
     }
 }
 
@@ -336,13 +400,13 @@ static void sender_known(struct core *core, struct op *part)
     }
 }
 
-/* In a pair's conversation who is blocked has sent nothing. */
+/* In a pair's conversation who is blocked has sent nothing, but a recheck may follow a block. */
 static void wishes_ask(struct core *core, const struct op *op, struct op *part)
 {
     const struct push *push = op->request;
     COLUMBA_ASSERT(((const struct push_member *)part->request)->target_count > 0);
     const struct id *user = &((const struct push_member *)part->request)->user;
-    if (core->config.ignores_contacts || pair_is_named(op->load->name)) {
+    if (core->config.ignores_contacts || (pair_is_named(op->load->name) && !is_recheck(push))) {
         choice_ask(core, part, push);
     } else {
         contact_read(core, part, user, &push->sender, level_reads(core, user), sender_known);
@@ -440,15 +504,12 @@ static bool device_take(const struct op *op, struct op *part, const struct packe
 {
     const struct push *push = op->request;
     struct push_member *member = part->request;
-    struct cell cell;
-    if (!row_find(row->row, COLUMN_DEVICE_PUSH, &cell)) {
-        return true;
-    }
-    struct reader reader = reader_of(cell.value);
-    const struct slice user = reader_sized(&reader);
-    const struct slice name = reader_sized(&reader);
-    const struct slice token = reader_sized(&reader);
-    if (reader.failed || token.size == 0 || member->target_count == DEVICES_MAX) {
+    struct device_token found;
+    const bool is_asked_for =
+        !is_recheck(push) ||
+        slice_equal(row->clustering, slice_of(push->recheck.device.bytes, ID_BYTES));
+    if (!is_asked_for || !device_token_find(row->row, &found) ||
+        member->target_count == DEVICES_MAX) {
         return true;
     }
     struct push_device *device = op_allocate(part, sizeof(*device));
@@ -459,13 +520,14 @@ static bool device_take(const struct op *op, struct op *part, const struct packe
     device->target = (struct push_target){.conversation = push->conversation,
                                           .conversation_name = push->conversation_name,
                                           .message = push->message,
-                                          .is_urgent = op->load->kind == KIND_DIRECT,
-                                          .registered = cell.timestamp};
+                                          .is_urgent = push->is_urgent,
+                                          .registered = found.registered,
+                                          .recheck_id = push->recheck.id};
     list_append(&member->devices, &device->link);
     member->target_count++;
-    return op_keep(part, user, &device->target.user) &&
-           op_keep(part, name, &device->target.device) &&
-           op_keep(part, token, &device->target.token);
+    return op_keep(part, found.user, &device->target.user) &&
+           op_keep(part, found.device, &device->target.device) &&
+           op_keep(part, found.token, &device->target.token);
 }
 
 static void devices_ask(struct core *core, struct op *part, struct slice after);
@@ -628,10 +690,38 @@ static void mentions_read(struct core *core, struct op *op)
     }
 }
 
-/* It says whom it mentions. */
-static void message_ask(struct core *core, struct op *op)
+/* False: it was deleted, erased or hidden by the user, or it has expired. */
+static bool content_find(const struct core *core, const struct op *op, struct content *out_content)
 {
-    COLUMBA_ASSERT(op->load->is_channel); /* others wake all their members */
+    const struct push *push = op->request;
+    const struct message_view view = {.user = push->recheck.user, .now_ms = clock_message_ms(core)};
+    struct packed_reader reader;
+    struct packed_row row;
+    struct message_history_row shown;
+    packed_reader_init(&reader, op->read->packed);
+    if (!packed_reader_next(&reader, &row) || !message_row_show(&row, &view, &shown)) {
+        return false;
+    }
+    return !shown.is_deleted && content_decode(shown.content, out_content) == COLUMBA_OK;
+}
+
+static void recheck_message_read(struct core *core, struct op *op)
+{
+    struct push *push = op->request;
+    struct content content;
+    if (op->status.error != COLUMBA_OK) {
+        push_fail(core, op);
+    } else if (!content_find(core, op, &content)) {
+        push_complete(core, op);
+    } else {
+        const struct members_choice one = {.among = slice_of(push->recheck.user.bytes, ID_BYTES)};
+        push->sender = id_of_name_beside(&push->conversation, ID_USER, content.sender);
+        members_choose(core, op, &push->conversation, &one, users_loaded);
+    }
+}
+
+static void message_ask(struct core *core, struct op *op, op_next *next)
+{
     const struct push *push = op->request;
     uint8_t key[1 + ID_BYTES] = {ID_BYTES};
     clustering_of_id(TABLE_MESSAGE, &push->message, key + 1);
@@ -640,7 +730,7 @@ static void message_ask(struct core *core, struct op *op)
                                        .limit_rows = 1,
                                        .limit_bytes = ROW_MAX_BYTES};
     struct partition partition = partition_conversation(&core->cluster, &push->conversation);
-    read_start(core, op, &partition, &query, level_reads(core, &push->conversation), mentions_read);
+    read_start(core, op, &partition, &query, level_reads(core, &push->conversation), next);
 }
 
 static void push_members_loaded(struct core *core, struct op *op)
@@ -652,10 +742,13 @@ static void push_members_loaded(struct core *core, struct op *op)
         return;
     }
     push->conversation_name = load->name;
+    push->is_urgent = load->kind == KIND_DIRECT && !load->is_channel;
     if (!load->found) {
         push_complete(core, op);
+    } else if (is_recheck(push)) {
+        message_ask(core, op, recheck_message_read);
     } else if (load->is_channel) {
-        message_ask(core, op);
+        message_ask(core, op, mentions_read);
     } else {
         users_loaded(core, op);
     }
@@ -699,8 +792,35 @@ bool push_begin(struct core *core, const struct outbox_entry *entry, push_ended 
     const uint64_t made_ms = message_id_unix_ms(&entry->message);
     push->is_delayed = entry->tries > 1 || made_ms + REACTION_MS < core->unix_ms;
     push->may_wait = entry->wait == OUTBOX_WAIT_UNUSED;
+    const uint64_t waited_ms = push->may_wait ? 0 : OUTBOX_CONFIRM_MS;
+    push->arrived = hlc_of_unix_ms(clock_message_ms(core) - waited_ms + 1);
     outbox_push_take(core, &push->conversation, &push->message);
     members_load(core, op, &push->conversation, level_reads(core, &push->conversation),
                  push_members_loaded);
     return true;
+}
+
+void push_recheck_begin(struct core *core, const struct push_recheck *recheck)
+{
+    COLUMBA_ASSERT(recheck->id != 0);
+    if (!cluster_has_keyspace(&core->cluster, &recheck->conversation)) {
+        recheck_answer_none(core, recheck->id, false);
+        return;
+    }
+    struct op *op = op_begin_coordinated(core);
+    struct push *push = op == NULL ? NULL : op_allocate(op, sizeof(*push));
+    if (push == NULL) {
+        if (op != NULL) {
+            op_end(core, op);
+        }
+        recheck_answer_none(core, recheck->id, true);
+        return;
+    }
+    *push = (struct push){.conversation = recheck->conversation,
+                          .message = recheck->message,
+                          .is_delayed = true,
+                          .recheck = *recheck};
+    op->request = push;
+    members_load_none(core, op, &push->conversation, level_reads(core, &push->conversation),
+                      push_members_loaded);
 }

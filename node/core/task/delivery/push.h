@@ -14,12 +14,17 @@
  *
  * An open session proves nothing, since a locked phone leaves one behind. It only delays the push
  * once, by OUTBOX_CONFIRM_MS. The entry is forgotten with EVENT_PUSHED, when no member is left.
+ *
+ * A notification may then wait for the push service, in the shell or in the relay. A recheck takes
+ * the same steps again for one device, after reading the message and the user's membership. It
+ * writes nothing, so any node can run it, also when the entry is gone.
  */
 #ifndef COLUMBA_NODE_CORE_TASK_PUSH_H
 #define COLUMBA_NODE_CORE_TASK_PUSH_H
 
 #include <stdbool.h>
 
+#include "node/core/event.h"
 #include "node/core/replica/outbox.h"
 
 /* `was_crowded`: it, or a part of it, found no room here or at a replica. */
@@ -27,5 +32,7 @@ typedef void push_ended(struct core *core, bool was_crowded);
 
 /* False: no room among the operations. */
 bool push_begin(struct core *core, const struct outbox_entry *entry, push_ended *ended);
+/* Answers with one EFFECT_PUSH, unless there is no memory for it. */
+void push_recheck_begin(struct core *core, const struct push_recheck *recheck);
 
 #endif

@@ -43,8 +43,37 @@ CURLcode __wrap_curl_easy_setopt(CURL *curl, CURLoption option, ...)
     return code;
 }
 
+/* In the last byte of a conversation's id: its lines have the token "bad". */
+#define BAD_CONVERSATION 0xbd
+
+/* The letters of messages whose recheck finds nothing due, and of those whose recheck fails. */
+static const char *obsolete, *unknown;
+static unsigned recheck_count;
+
+static struct push_target target_of(char message, const char *token);
+
+/* In front of the core, which knows none of these messages. */
+static void recheck_answer(const struct push_recheck *recheck)
+{
+    const char letter = (char)recheck->message.bytes[0];
+    const bool is_bad = recheck->conversation.bytes[ID_BYTES - 1] == BAD_CONVERSATION;
+    struct push_target answer = target_of(letter, is_bad ? "bad" : "t");
+    answer.conversation = recheck->conversation;
+    answer.badge = 7;
+    answer.recheck_id = recheck->id;
+    answer.is_unknown = strchr(unknown, letter) != NULL;
+    if (answer.is_unknown || strchr(obsolete, letter) != NULL) {
+        answer.token = slice_of_text("");
+    }
+    recheck_count++;
+    pusher_add(node, &answer);
+}
+
 static void end_hear(const struct event *event)
 {
+    if (event->type == EVENT_PUSH_RECHECK) {
+        recheck_answer(&event->recheck);
+    }
     if (event->type == EVENT_PUSHED && event->pushed.message.bytes[0] != PASSING) {
         assert_int_equal(event->pushed.conversation.bytes[0], 0xc0);
         strcat(ends, printed("%c%c", event->pushed.message.bytes[0], "-+"[event->pushed.is_done]));
@@ -89,6 +118,8 @@ static int begin(void **state)
 {
     ends[0] = '\0';
     response = "so.";
+    obsolete = unknown = "";
+    recheck_count = 0;
     runner.socket = service = -1;
     return world_begin(state);
 }
@@ -116,10 +147,13 @@ static struct push_target target_of(char message, const char *token)
                                 .token = slice_of_text(token)};
 }
 
+/* Each in a conversation of its own, so that none stands for another. */
 static void lines_add(char message, unsigned count)
 {
-    const struct push_target target = target_of(message, "t");
+    static uint32_t conversation;
+    struct push_target target = target_of(message, "t");
     for (unsigned i = 0; i < count; i++) {
+        bytes_put_u32_be(target.conversation.bytes + 8, ++conversation);
         pusher_add(node, &target);
     }
 }
@@ -191,6 +225,7 @@ static void lines_gather_and_are_posted_together(void **state)
     urgent.conversation_name = slice_of_text("club");
     urgent.sender = slice_of_text("ann");
     urgent.badge = 3;
+    urgent.badge_ms = 6;
     urgent.registered = hlc_of_unix_ms(5) + 1;
     id_keyspace_set(&dropped.conversation, 9);
     pusher_add(node, &urgent);
@@ -209,7 +244,7 @@ static void lines_gather_and_are_posted_together(void **state)
                          "\"conversation\":\"c0000000-0000-0000-0000-000000000000\","
                          "\"message\":\"61000000-0000-0000-0000-000000000000\","
                          "\"conversation_name\":\"club\",\"sender\":\"ann\",\"badge\":3,"
-                         "\"registered_ms\":5}\n"
+                         "\"registered_ms\":5,\"badge_ms\":6}\n"
                          "{*\"priority\":\"normal\",*\"message\":\"62*}\n");
     assert_int_equal(serve(200), 1);
     UNTIL(strcmp(ends, "a+b+") == 0);
@@ -346,7 +381,8 @@ static void a_message_whose_lines_found_no_room_is_not_done(void **state)
  */
 static void serve_around_bad_line(int status)
 {
-    const struct push_target bad = target_of('b', "bad");
+    struct push_target bad = target_of('b', "bad");
+    bad.conversation.bytes[ID_BYTES - 1] = BAD_CONVERSATION;
     unsigned accepted = 0;
     bad_status = status;
     service_begin();
@@ -486,6 +522,102 @@ static void signed_lines_that_fail_verification_together_are_sent_alone_and_not_
     assert_int_equal(serve(200), 1);
     UNTIL(strcmp(ends, "a+") == 0);
     assert_int_equal(node->counters.pushes_rejected, 0);
+}
+
+/* ---- a backlog ---- */
+
+/* A message for each letter, all in one conversation. */
+static void chat_add(const char *letters)
+{
+    for (; *letters != '\0'; letters++) {
+        const struct push_target target = target_of(*letters, "t");
+        pusher_add(node, &target);
+        end_add(*letters);
+    }
+}
+
+static void outage_begin(void)
+{
+    assert_hands_after(PUSHER_GATHER_MS);
+    serve(503);
+    UNTIL(!is_handing());
+    assert_int_equal(recheck_count, 0);
+}
+
+static void of_a_backlog_only_the_newest_that_is_still_due_leaves(void **state)
+{
+    (void)state;
+    service_begin();
+    held.is_still = true;
+    chat_add("bad");
+    lines_add('x', 1);
+    end_add('x');
+    chat_add("ec");
+    outage_begin();
+    obsolete = "e";
+    assert_hands_after(1000);
+    assert_int_equal(serve(503), 2);
+    assert_like(request, "*\"message\":\"64*\"badge\":7*\n*\"message\":\"78*");
+    UNTIL(!is_handing());
+    assert_string_equal(ends, "");
+
+    obsolete = "dx"; /* what was covered in a failed call is not lost */
+    assert_hands_after(2000);
+    assert_int_equal(serve(200), 1);
+    assert_like(request, "*\"message\":\"63*");
+    UNTIL(strcmp(ends, "b+a+d+x+e+c+") == 0);
+    assert_int_equal(recheck_count, 6);
+    assert_true(node->counters.pushes_obsolete == 3 && node->counters.pushes_collapsed == 2);
+}
+
+static void a_line_that_cannot_be_rechecked_goes_back_and_holds_up_nobody(void **state)
+{
+    (void)state;
+    service_begin();
+    held.is_still = true;
+    chat_add("ab");
+    lines_add('c', 1); /* the core has not finished this message */
+    lines_add('d', 1);
+    end_add('d');
+    outage_begin();
+    unknown = "bc";
+    assert_hands_after(1000);
+    assert_int_equal(serve(200), 1);
+    UNTIL(!is_handing());
+    end_add('c');
+    held_leap(PUSHER_GATHER_MS);
+    assert_string_equal(ends, "a+b-d+c-");
+}
+
+static void a_long_backlog_is_rechecked_one_call_at_a_time(void **state)
+{
+    (void)state;
+    service_begin();
+    held.is_still = true;
+    lines_add('a', 3 * PUSHER_BATCH_LINES);
+    outage_begin();
+    for (unsigned call = 1; call <= 3; call++) {
+        while (!is_handing()) {
+            held_leap(10);
+        }
+        assert_int_equal(recheck_count, call * PUSHER_BATCH_LINES);
+        held_leap(5000); /* a slow service */
+        assert_int_equal(serve(200), PUSHER_BATCH_LINES);
+        UNTIL(!is_handing() || node->pusher.accepted == call);
+    }
+}
+
+static void lines_of_old_messages_collapse_without_a_failure(void **state)
+{
+    (void)state;
+    service_begin();
+    for (char letter = 'a'; letter <= 'c'; letter++) {
+        struct push_target target = target_of(letter, "t");
+        target.badge_ms = message_id_unix_ms(&target.message) + 60000;
+        pusher_add(node, &target);
+    }
+    assert_int_equal(serve(200), 1);
+    assert_like(request, "*\"message\":\"63*");
 }
 
 /* ---- a program ---- */
@@ -697,6 +829,10 @@ int test_shell_node_pushes(void)
         PUSH_TEST(a_rejected_line_is_dropped_and_holds_up_nobody),
         PUSH_TEST(a_line_that_crashes_the_service_is_retried_alone_for_an_hour),
         PUSH_TEST(retry_after_is_obeyed),
+        PUSH_TEST(of_a_backlog_only_the_newest_that_is_still_due_leaves),
+        PUSH_TEST(a_line_that_cannot_be_rechecked_goes_back_and_holds_up_nobody),
+        PUSH_TEST(a_long_backlog_is_rechecked_one_call_at_a_time),
+        PUSH_TEST(lines_of_old_messages_collapse_without_a_failure),
         PUSH_TEST(only_positions_in_an_accepted_batch_are_unregistered),
         PUSH_TEST(batches_share_a_connection_until_the_service_closes_it),
         PUSH_TEST(the_json_format_is_one_object),

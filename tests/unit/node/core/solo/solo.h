@@ -173,6 +173,7 @@ int test_solo_machine(void);
 int test_solo_served(void);
 int test_solo_moves(void);
 int test_solo_pushes(void);
+int test_solo_rechecks(void);
 int test_solo_repair(void);
 int test_solo_mending(void);
 int test_solo_trim(void);

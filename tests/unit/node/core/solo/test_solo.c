@@ -732,9 +732,9 @@ int main(void)
     return cmocka_run_group_tests(tests, NULL, NULL) + test_solo_pages() + test_solo_rows() +
            test_solo_replica() + test_solo_logs() + test_solo_sessions() + test_solo_outbox() +
            test_solo_machine() + test_solo_served() + test_solo_moves() + test_solo_runs() +
-           test_solo_pushes() + test_solo_repair() + test_solo_trim() + test_solo_upkeep() +
-           test_solo_answers() + test_solo_hints() + test_solo_tasks() + test_solo_requests() +
-           test_solo_members() + test_solo_told() + test_solo_threads() + test_solo_moderation() +
-           test_solo_counts() + test_solo_peers() + test_solo_mending() + test_solo_folds() +
-           test_solo_pace() + test_solo_mishaps();
+           test_solo_pushes() + test_solo_rechecks() + test_solo_repair() + test_solo_trim() +
+           test_solo_upkeep() + test_solo_answers() + test_solo_hints() + test_solo_tasks() +
+           test_solo_requests() + test_solo_members() + test_solo_told() + test_solo_threads() +
+           test_solo_moderation() + test_solo_counts() + test_solo_peers() + test_solo_mending() +
+           test_solo_folds() + test_solo_pace() + test_solo_mishaps();
 }

@@ -176,6 +176,18 @@ static void what_is_read_or_deleted_during_the_wait_is_not_pushed(void **state)
     assert_int_equal(solo_counters().outbox_entries, 0);
 }
 
+static void a_burst_that_is_read_during_the_wait_is_not_pushed(void **state)
+{
+    (void)state;
+    const struct id club = club_with_a_listener();
+    send_text(club, "ann", "one");
+    send_text(club, "ann", "two");
+    solo_wait(100);
+    ben_reads(club, send_text(club, "ann", "three"));
+    solo_wait(2 * OUTBOX_CONFIRM_MS);
+    assert_int_equal(solo.woken + solo_counters().outbox_entries, 0);
+}
+
 static void a_message_that_arrives_behind_the_read_position_is_pushed(void **state)
 {
     (void)state;
@@ -958,6 +970,7 @@ int test_solo_pushes(void)
         TEST(devices_are_woken_once_and_forgotten_when_the_service_has_them),
         TEST(only_a_confirmation_spares_the_push),
         TEST(what_is_read_or_deleted_during_the_wait_is_not_pushed),
+        TEST(a_burst_that_is_read_during_the_wait_is_not_pushed),
         TEST(a_message_that_arrives_behind_the_read_position_is_pushed),
         TEST(a_push_follows_a_short_outage_promptly_and_backs_off_in_a_long_one),
         TEST(a_token_belongs_to_the_device_that_registered_it_last),

@@ -311,6 +311,8 @@ static const struct mistake {
     {SMALLEST "http_listen: true\n", "c.yaml:3: http_listen", "`off` or an address"},
     {SMALLEST "commit_sync: true\n", "c.yaml:3: commit_sync", "one of"},
     {SMALLEST "join: [[a]]\n", "c.yaml:3: join", "not a list"},
+    {SMALLEST "push_recheck_url: http://relay/recheck\n", "c.yaml:3: push_recheck_url",
+     "push_secret"},
     {SMALLEST "push_command: |\n  a\n  b\n", "c.yaml:3: push_command", "control characters"},
     {SMALLEST "replication: {dc1: 1}\n", "c.yaml:3: replication: unknown key;", ""},
     {SMALLEST "limits: {name: a}\n", "c.yaml:3: name: unknown key in limits", "keys: connections_"},
