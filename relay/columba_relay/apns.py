@@ -1,31 +1,77 @@
 """The Apple Push Notification service, with a signing key (.p8)."""
 
 import asyncio
+import json
 import re
+import socket
+import ssl
+import time
+from dataclasses import dataclass
 from typing import Any
 
-from aioapns import PRIORITY_HIGH, APNs, NotificationRequest, PushType
-from aioapns.exceptions import MaxAttemptsExceeded
+import httpcore
+import jwt
+from cryptography.hazmat.primitives.asymmetric import ec
 
 from .service import Notification, Outcome, Result, apple_alert, public_fields
 
-# aioapns keeps a little memory for each request until its connection closes, and never renews the
-# connection's receive window, which 1,000 error responses nearly use up.
-REQUESTS_PER_CLIENT = 100_000
-ERRORS_PER_CLIENT = 500
+HOSTS = {"apns": "api.push.apple.com", "apns-sandbox": "api.sandbox.push.apple.com"}
+PORT = 443
+# Apple rejects a token that is older than an hour, or renewed within 20 minutes.
+TOKEN_RENEW_S = 40 * 60
+# Probes keep an idle connection open through NAT gateways, which forget it after a few minutes.
+KEEPALIVE_IDLE_S = 60
+
+
+@dataclass(frozen=True)
+class SigningKey:
+    key: ec.EllipticCurvePrivateKey
+    key_id: str
+    team: str
+
+
+def pool_open(tls: ssl.SSLContext) -> httpcore.AsyncConnectionPool:
+    """One connection that stays open, as Apple asks.
+
+    httpcore uses one stream until the server's settings allow more. APNs allows more only after it
+    has accepted a request.
+    """
+    options = [(socket.SOL_SOCKET, socket.SO_KEEPALIVE, 1)]
+    if hasattr(socket, "TCP_KEEPIDLE"):
+        options.append((socket.IPPROTO_TCP, socket.TCP_KEEPIDLE, KEEPALIVE_IDLE_S))
+    return httpcore.AsyncConnectionPool(
+        ssl_context=tls, http1=False, http2=True, socket_options=options
+    )
+
+
+def result_of(status: int, body: bytes, registered_ms: int) -> Result:
+    if status == 200:
+        return Result(Outcome.SENT)
+    try:
+        error = json.loads(body)
+        cause, died_ms = str(error["reason"]), int(error.get("timestamp", 0))
+    except (ValueError, LookupError, TypeError):
+        cause, died_ms = "", 0
+    reason = f"HTTP {status} {cause}".rstrip()
+    # A 410 says when the token died. A later registration may have revived it.
+    if (status == 410 and 0 < died_ms < registered_ms) or cause == "PayloadTooLarge":
+        return Result(Outcome.DROPPED, reason)
+    if status == 410 or cause == "BadDeviceToken":
+        return Result(Outcome.UNREGISTERED, reason)
+    if cause in ("DeviceTokenNotForTopic", "Forbidden"):
+        return Result(Outcome.REFUSED, reason, is_final=True)
+    return Result(Outcome.REFUSED if cause == "TooManyRequests" else Outcome.UNAVAILABLE, reason)
 
 
 class Apns:
-    def __init__(self, **options: Any) -> None:
-        """The options are those of aioapns.APNs."""
-        self.options = options
-        self.client_replace()
-
-    def client_replace(self) -> None:
-        """The former client finishes its requests, and its connections close once they are idle."""
-        self.client = APNs(max_connection_attempts=1, **self.options)
-        self.requests = 0
-        self.errors = 0
+    def __init__(self, host: str, key: SigningKey, topic: str) -> None:
+        self.host = host
+        self.key = key
+        self.topic = topic
+        self.tls = ssl.create_default_context()
+        self.pool = pool_open(self.tls)
+        self.token = ""
+        self.signed_at = 0
 
     def lane(self, address: str) -> str:
         # It becomes a part of the request's path.
@@ -33,41 +79,38 @@ class Apns:
             raise ValueError("expected a device token in hexadecimal")
         return ""
 
+    def provider_token(self) -> str:
+        now = int(time.time())
+        if abs(now - self.signed_at) >= TOKEN_RENEW_S:
+            claims = {"iss": self.key.team, "iat": now}
+            self.token = jwt.encode(claims, self.key.key, "ES256", {"kid": self.key.key_id})
+            self.signed_at = now
+        return self.token
+
     async def send(self, notification: Notification, ttl_s: int) -> Result:
-        if self.requests >= REQUESTS_PER_CLIENT or self.errors >= ERRORS_PER_CLIENT:
-            self.client_replace()
-        self.requests += 1
-        request = NotificationRequest(
-            device_token=notification.address,
-            message={"aps": apple_alert(notification), **public_fields(notification)},
-            time_to_live=ttl_s,
-            priority=int(PRIORITY_HIGH),
-            push_type=PushType.ALERT,
-        )
-        client = self.client
+        headers: Any = {
+            "authorization": f"bearer {self.provider_token()}",
+            "apns-topic": self.topic,
+            "apns-push-type": "alert",
+            "apns-priority": "10",
+            "apns-expiration": str(int(time.time()) + ttl_s),
+        }
+        payload = {"aps": apple_alert(notification), **public_fields(notification)}
+        url = f"https://{self.host}:{PORT}/3/device/{notification.address}"
+        pool = self.pool
         try:
-            # A cancelled request would break the other requests on its connection.
-            response = await asyncio.shield(client.send_notification(request))
-        except MaxAttemptsExceeded:
-            return Result(Outcome.UNAVAILABLE, "the connection failed")
+            response = await pool.request(
+                "POST", url, headers=headers, content=json.dumps(payload).encode()
+            )
         except asyncio.CancelledError:
-            if client is self.client:
-                self.client_replace()
+            # A timeout. The connection may be dead, and the abandoned stream would count for ever.
+            if pool is self.pool:
+                self.pool = pool_open(self.tls)
+                await pool.aclose()
             raise
-        if response.is_successful:
-            return Result(Outcome.SENT)
-        self.errors += 1
-        reason = f"HTTP {response.status} {response.description}"
-        # A 410 says when the token died. A later registration may have revived it.
-        if response.status == "410" and 0 < (response.timestamp or 0) < notification.registered_ms:
-            return Result(Outcome.DROPPED, reason)
-        if response.status == "410" or response.description == "BadDeviceToken":
-            return Result(Outcome.UNREGISTERED, reason)
-        if response.description in ("DeviceTokenNotForTopic", "TooManyRequests"):
-            return Result(Outcome.REFUSED, reason)
-        if response.description == "ExpiredProviderToken" and client is self.client:
-            self.client_replace()
-        return Result(Outcome.UNAVAILABLE, reason)
+        except httpcore.ConnectError as error:
+            return Result(Outcome.UNAVAILABLE, f"cannot connect to {self.host}: {error}")
+        return result_of(response.status, response.content, notification.registered_ms)
 
     async def close(self) -> None:
-        self.client.pool.close()
+        await self.pool.aclose()

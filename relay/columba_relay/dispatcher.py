@@ -2,6 +2,8 @@
 
 A failure postpones its recipient. When several notifications in a row fail at their first attempt,
 the service is taken to be down: the lane pauses, and then probes with one request at a time.
+
+A notification that has waited is rechecked by the nodes before each attempt.
 """
 
 import asyncio
@@ -12,18 +14,19 @@ import random
 import sqlite3
 import time
 from collections import Counter
-from dataclasses import dataclass, field
+from dataclasses import dataclass, field, replace
 
 from aiohttp import ClientConnectorError
 from google.auth.exceptions import GoogleAuthError
 
-from .queue import Entry, Queue
+from .queue import HELD, Entry, Queue
+from .recheck import RecheckError, Rechecks
 from .service import Notification, Outcome, Result, Service
 
 SERVICES = ("webpush", "fcm", "apns", "apns-sandbox")
 REQUEST_TIMEOUT_S = 20
 # A lane starts with one request in flight and gains one with each response. FCM asks senders to
-# ramp up, and APNs allows one request on a connection until it has accepted the signing key.
+# ramp up.
 WINDOW_MAX = 64
 FAILURES_BEFORE_PAUSE = 5
 PAUSE_MAX_S = 60
@@ -36,10 +39,10 @@ WARNING_INTERVAL_S = 60
 log = logging.getLogger("relay")
 
 
-def backoff_s(failures: int, result: Result) -> float:
+def backoff_s(failures: int, retry_after_s: float = 0) -> float:
     """With jitter, so that the retries of an outage do not arrive together."""
     wait_s = min(2.0 ** min(failures, 30), BACKOFF_MAX_S) * random.uniform(0.75, 1)
-    return max(wait_s, min(result.retry_after_s, RETRY_AFTER_MAX_S))
+    return max(wait_s, min(retry_after_s, RETRY_AFTER_MAX_S))
 
 
 @dataclass
@@ -52,9 +55,12 @@ class Lane:
     paused_until: float = 0
     changed: asyncio.Event = field(default_factory=asyncio.Event)
 
+    def widen(self) -> None:
+        self.window = min(self.window + 1, WINDOW_MAX)
+
     def note(self, entry: Entry, result: Result, now: float) -> None:
         if result.outcome is not Outcome.UNAVAILABLE:
-            self.window = min(self.window + 1, WINDOW_MAX)
+            self.widen()
             self.failures = 0
             self.pauses = 0
             return
@@ -63,7 +69,7 @@ class Lane:
             return  # or a few tokens that always fail would keep the lane paused
         self.failures += 1
         if self.failures >= FAILURES_BEFORE_PAUSE and now >= self.paused_until:
-            self.paused_until = now + min(backoff_s(self.pauses, result), PAUSE_MAX_S)
+            self.paused_until = now + min(backoff_s(self.pauses, result.retry_after_s), PAUSE_MAX_S)
             self.pauses += 1
 
 
@@ -75,6 +81,7 @@ class Dispatcher:
         self.services = services
         self.ttl_s = ttl_s
         self.tasks = tasks
+        self.rechecks = Rechecks()
         self.lanes: dict[str, Lane] = {}
         self.counts: Counter[tuple[str, str]] = Counter()  # by service and result
         self.warned: dict[tuple[str, str], float] = {}
@@ -145,19 +152,46 @@ class Dispatcher:
             if due > now:
                 return due - now
             lane.sending.add(recipient)
-            self.tasks.create_task(self.deliver(lane, self.queue.oldest(recipient)))
+            self.tasks.create_task(self.deliver(lane, self.queue.next(recipient, now)))
         return None
 
     async def deliver(self, lane: Lane, entry: Entry) -> None:
-        result = await self.send(entry)
         try:
-            self.record(lane, entry, result)
+            await self.attempt(lane, entry)
         except sqlite3.OperationalError as error:
             # The entry is still due. Without a wait, the device would get it again and again.
             self.count("", "unrecorded", f"cannot write the queue: {error}")
             await asyncio.sleep(PAUSE_MAX_S)
         lane.sending.remove(entry.recipient)
         lane.changed.set()
+
+    async def attempt(self, lane: Lane, entry: Entry) -> None:
+        try:
+            notification = await self.recheck(entry)
+        except RecheckError as error:
+            self.queue.postpone(entry, time.time() + backoff_s(entry.failures))
+            self.count("", "unchecked", f"cannot recheck a notification: {error}. Will retry")
+            return
+        if notification is None:
+            self.queue.discard(entry, time.time())
+            self.count("", "obsolete")
+            lane.widen()  # or a backlog that was read would be rechecked one at a time
+        else:
+            entry = replace(entry, notification=notification)
+            self.record(lane, entry, await self.send(entry))
+
+    async def recheck(self, entry: Entry) -> Notification | None:
+        """Returns what is to be sent to this token now."""
+        # The nodes know better: a token may have gone back to its former owner.
+        if not (entry.notification.recheck and (entry.is_stale or entry.is_foreign)):
+            return None if entry.is_foreign else entry.notification
+        rechecked = await self.rechecks.ask(entry.notification)
+        if rechecked is None:
+            return None
+        if rechecked.token != entry.notification.token:
+            self.accept([rechecked])
+            return None
+        return self.queue.renew(entry, rechecked)
 
     async def send(self, entry: Entry) -> Result:
         service = self.services.get(entry.notification.service)
@@ -180,10 +214,15 @@ class Dispatcher:
         lane.note(entry, result, now)
         if result.outcome in (Outcome.SENT, Outcome.DROPPED):
             self.queue.remove(entry, now)
+            if entry.covers:
+                self.count("", "collapsed", amount=len(entry.covers))
         elif result.outcome is Outcome.UNREGISTERED:
             self.queue.unregister(entry, now)
+        elif result.is_final:
+            self.queue.postpone(entry, HELD)
+            warning = f"{lane.name} refused a token: {result.reason}. Will retry with other options"
         else:
-            self.queue.postpone(entry, now + backoff_s(entry.failures, result))
+            self.queue.postpone(entry, now + backoff_s(entry.failures, result.retry_after_s))
             warning = f"{lane.name} did not accept a notification: {result.reason}. Will retry"
         self.count(entry.notification.service, result.outcome.name.lower(), warning)
 

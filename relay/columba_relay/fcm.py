@@ -3,6 +3,7 @@
 import asyncio
 import functools
 import json
+import re
 import time
 from typing import Any
 
@@ -18,6 +19,8 @@ LOGIN_TIMEOUT_S = 10
 # FCM asks for these waits where a response has no Retry-After.
 QUOTA_WAIT_S = 60
 OUTAGE_WAIT_S = 10
+# A Firebase installation id. Registration tokens are several times as long.
+INSTALLATION_ID = re.compile(r"[c-f][A-Za-z0-9_-]{21}")
 
 
 def error_code(body: bytes) -> str:
@@ -29,7 +32,7 @@ def error_code(body: bytes) -> str:
             for detail in details
             for violation in detail.get("fieldViolations", [])
         }
-        if fields - {"message.token"}:
+        if fields - {"message.token", "message.fid"}:
             return ""
         return next(
             str(detail["errorCode"]) for detail in details if detail["@type"].endswith(".FcmError")
@@ -40,8 +43,9 @@ def error_code(body: bytes) -> str:
 
 def message_of(notification: Notification, ttl_s: int) -> dict[str, Any]:
     """A data message, so that an Android application can decrypt the text before it shows it."""
+    target = "fid" if INSTALLATION_ID.fullmatch(notification.address) else "token"
     return {
-        "token": notification.address,
+        target: notification.address,
         "data": public_fields(notification),
         "android": {"priority": "HIGH", "ttl": f"{ttl_s}s"},
         "apns": {
@@ -61,7 +65,7 @@ class Fcm:
 
     def lane(self, address: str) -> str:
         if not address:
-            raise ValueError("expected a registration token")
+            raise ValueError("expected an installation id or a registration token")
         return ""
 
     async def access_token(self) -> str:
@@ -86,7 +90,10 @@ class Fcm:
         reason = f"HTTP {response.status} {code}".rstrip()
         if code in ("UNREGISTERED", "INVALID_ARGUMENT"):
             return Result(Outcome.UNREGISTERED, reason)
-        if code in ("SENDER_ID_MISMATCH", "THIRD_PARTY_AUTH_ERROR") or response.status == 400:
+        if code == "SENDER_ID_MISMATCH":
+            return Result(Outcome.REFUSED, reason, is_final=True)
+        # The former is corrected in the Firebase console, not in the relay's options.
+        if code == "THIRD_PARTY_AUTH_ERROR" or response.status == 400:
             return Result(Outcome.REFUSED, reason)
         if response.status == 401:
             if self.credentials.token == token:

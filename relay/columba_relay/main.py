@@ -3,19 +3,20 @@
 import argparse
 import asyncio
 import contextlib
+import hashlib
 import logging
 import os
 import resource
 import signal
 import sqlite3
 import sys
+import time
 from pathlib import Path
 
 from aiohttp import web
 from yarl import URL
 
-from . import fcm, keys
-from .apns import Apns
+from . import apns, fcm, keys
 from .dispatcher import Dispatcher
 from .queue import Queue
 from .server import Server
@@ -68,11 +69,17 @@ def arguments_parse() -> argparse.Namespace:
     add("--apns-key-id", metavar="ID", help="that key's id")
     add("--apns-team", metavar="ID", help="your team's id")
     add("--apns-topic", metavar="ID", help="the application's bundle id")
+    add("--apns-sandbox-key", type=Path, metavar="FILE",
+        help="the key for apns-sandbox: tokens, if --apns-key is valid only in production")
+    add("--apns-sandbox-key-id", metavar="ID", help="that key's id")
 
     options = parser.parse_args()
-    apns = [options.apns_key, options.apns_key_id, options.apns_team, options.apns_topic]
-    if any(apns) and not all(apns):
+    apple = [options.apns_key, options.apns_key_id, options.apns_team, options.apns_topic]
+    sandbox = [options.apns_sandbox_key, options.apns_sandbox_key_id]
+    if any(apple + sandbox) and not all(apple):
         parser.error("APNs needs --apns-key, --apns-key-id, --apns-team and --apns-topic")
+    if any(sandbox) and not all(sandbox):
+        parser.error("give both --apns-sandbox-key and --apns-sandbox-key-id")
     if not (options.contact or options.fcm_key or options.apns_key):
         parser.error("no service is on: give --contact for Web Push, --fcm-key or --apns-key")
     if not 1 <= options.ttl <= TTL_MAX_S:
@@ -99,13 +106,24 @@ def services_open(
         except ValueError:
             raise ValueError(f"{options.fcm_key}: private_key is not a key in PEM") from None
     if options.apns_key:
-        pem = keys.pem_of(keys.p256_load(options.apns_key)).decode()
-        for name in ("apns", "apns-sandbox"):
-            add(name, Apns(
-                key=pem, key_id=options.apns_key_id, team_id=options.apns_team,
-                topic=options.apns_topic, use_sandbox=name == "apns-sandbox",
-            ))
+        for name, path, key_id in [
+            ("apns", options.apns_key, options.apns_key_id),
+            ("apns-sandbox", options.apns_sandbox_key or options.apns_key,
+             options.apns_sandbox_key_id or options.apns_key_id),
+        ]:
+            signing = apns.SigningKey(keys.p256_load(path), key_id, options.apns_team)
+            add(name, apns.Apns(apns.HOSTS[name], signing, options.apns_topic))
     return services
+
+
+def options_digest(options: argparse.Namespace) -> bytes:
+    """Of all that can change the verdict of FCM or APNs on a token."""
+    values = [
+        keys.text_read(value) if isinstance(value, Path) else value
+        for name, value in sorted(vars(options).items())
+        if name.startswith(("apns_", "fcm_")) and value is not None
+    ]
+    return hashlib.sha256(repr(values).encode()).digest()
 
 
 def queue_open(path: Path) -> Queue:
@@ -123,6 +141,7 @@ async def serve(options: argparse.Namespace, cleanup: contextlib.AsyncExitStack)
     cleanup.callback(queue.close)
     secret = keys.secret_load(options.state / "secret")
     services = services_open(options, cleanup)
+    queue.options_set(options_digest(options), time.time())
     async with asyncio.TaskGroup() as tasks:
         server = Server(Dispatcher(queue, services, options.ttl, tasks), secret)
         runner = web.AppRunner(server.application, access_log=None, shutdown_timeout=1)
@@ -160,8 +179,6 @@ async def run(options: argparse.Namespace) -> int:
 def main() -> None:
     options = arguments_parse()
     logging.basicConfig(format="%(asctime)s %(levelname)s %(message)s")
-    # It logs every failed request, which the dispatcher reports once a minute.
-    logging.getLogger("aioapns").setLevel(logging.CRITICAL)
     os.umask(0o077)
     _, files_max = resource.getrlimit(resource.RLIMIT_NOFILE)
     resource.setrlimit(resource.RLIMIT_NOFILE, (files_max, files_max))

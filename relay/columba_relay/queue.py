@@ -1,7 +1,8 @@
 """The notifications that no service has accepted yet, and the tokens that one has rejected.
 
-A recipient is one registration of one token. Its notifications leave in order, so that the last
-badge is the newest. A lane is one server of one service.
+A recipient is one token, so one phone or browser. Its notifications leave one at a time. Its owner
+is the user's device that registered it last, and the queue knows that owner's newest badge. A lane
+is one server of one service.
 """
 
 import dataclasses
@@ -12,52 +13,58 @@ from collections.abc import Iterable
 from dataclasses import dataclass
 from pathlib import Path
 
+from .schema import FORMAT, FORMAT_1, FORMAT_2
 from .service import Notification
 
-FORMAT = 1
-SCHEMA = f"""
-BEGIN;
-CREATE TABLE recipients (
-    recipient BLOB PRIMARY KEY, lane TEXT NOT NULL, due REAL NOT NULL, failures INTEGER NOT NULL
-) WITHOUT ROWID;
-CREATE INDEX recipients_by_due ON recipients (lane, due);
-CREATE TABLE notifications (
-    id INTEGER PRIMARY KEY AUTOINCREMENT, recipient BLOB NOT NULL, message TEXT NOT NULL,
-    expires REAL NOT NULL, line TEXT NOT NULL, UNIQUE (recipient, message)
-);
-CREATE INDEX notifications_in_order ON notifications (recipient, id);
-CREATE INDEX notifications_by_expiry ON notifications (expires);
-CREATE TRIGGER last_notification AFTER DELETE ON notifications
-WHEN NOT EXISTS (SELECT 1 FROM notifications WHERE recipient = old.recipient)
-BEGIN DELETE FROM recipients WHERE recipient = old.recipient; END;
-CREATE TABLE unregistered (recipient BLOB PRIMARY KEY, expires REAL NOT NULL) WITHOUT ROWID;
-CREATE INDEX unregistered_by_expiry ON unregistered (expires);
-PRAGMA user_version = {FORMAT};
-COMMIT;
-"""
 # Bounds what a token that never works can store. No phone shows as many.
 PER_RECIPIENT_MAX = 1000
 # The nodes learn of a dead token at its next notification, which may be long in coming.
 UNREGISTERED_KEEP_S = 90 * 24 * 3600
 # Of one sweep, so that it does not stall the relay.
 EXPIRED_AT_ONCE = 2000
+# For how long a notification may leave as it came. Longer than a healthy service keeps it waiting.
+FRESH_S = 2
+# The due time of a recipient that waits for other options: never, in effect.
+HELD = 1e12
 
 
 @dataclass(frozen=True)
 class Entry:
-    """The oldest notification of a recipient."""
+    """The next notification of a recipient."""
 
     id: int
     recipient: bytes
     failures: int
     expires: float
     notification: Notification
+    is_stale: bool
+    is_foreign: bool  # the token has another owner by now
+    covers: list[int]  # the ids of older ones, for which it stands
+
+
+def digest(*values: object) -> bytes:
+    return hashlib.sha256(json.dumps(values).encode()).digest()[:16]
+
+
+def registration_of(notification: Notification) -> bytes:
+    return digest(notification.keyspace, notification.user, notification.device,
+                  notification.token, notification.registered_ms)
 
 
 def recipient_of(notification: Notification) -> bytes:
-    name = [notification.keyspace, notification.user, notification.device, notification.token,
-            notification.registered_ms]
-    return hashlib.sha256(json.dumps(name).encode()).digest()[:16]
+    # Without the time of registration, nothing tells which of two users has the token now.
+    if notification.registered_ms == 0:
+        return registration_of(notification)
+    return digest(notification.keyspace, notification.token)
+
+
+def owner_of(notification: Notification) -> str:
+    return digest(notification.user, notification.device).hex()
+
+
+def thread_of(notification: Notification) -> str:
+    """With this the column `message` begins. The message's id follows, so it sorts by age."""
+    return digest(notification.user, notification.device, notification.conversation).hex()
 
 
 class Queue:
@@ -68,12 +75,36 @@ class Queue:
         self.db.execute("PRAGMA journal_mode = WAL")
         self.db.execute("PRAGMA secure_delete = ON")
         (version,) = self.db.execute("PRAGMA user_version").fetchone()
-        if version == 0:
-            self.db.executescript(SCHEMA)
-        elif version != FORMAT:
+        if version > FORMAT:
             raise sqlite3.DatabaseError(f"it has format {version}, from a newer relay")
+        if version < 1:
+            self.db.executescript(FORMAT_1)
+        if version < 2:
+            self.migrate()
         # A lost result only repeats a notification, so only `add` waits for the disk.
         self.db.execute("PRAGMA synchronous = NORMAL")
+
+    def migrate(self) -> None:
+        """Keeps every notification as it is: one without `received` is never collapsed."""
+        with self.db:
+            self.db.executescript(FORMAT_2)
+            for (number,) in self.db.execute("SELECT id FROM notifications ORDER BY id").fetchall():
+                lane, due, expires, line = self.db.execute(
+                    """SELECT lane, due, expires, line FROM notifications JOIN recipients
+                    USING (recipient) WHERE id = ?""",
+                    (number,),
+                ).fetchone()
+                self.db.execute("DELETE FROM notifications WHERE id = ?", (number,))
+                self.insert(lane, Notification(**json.loads(line)), due, expires, None)
+
+    def options_set(self, options: bytes, now: float) -> None:
+        """Releases the recipients that were held under other options."""
+        if self.db.execute("SELECT digest FROM options").fetchall() == [(options,)]:
+            return
+        with self.db:
+            self.db.execute("UPDATE recipients SET due = ? WHERE due = ?", (now, HELD))
+            self.db.execute("DELETE FROM options")
+            self.db.execute("INSERT INTO options VALUES (?)", (options,))
 
     def close(self) -> None:
         self.db.close()
@@ -85,21 +116,48 @@ class Queue:
         try:
             with self.db:
                 for lane, notification in batch:
-                    dropped += self.insert(lane, notification, now, expires)
+                    self.insert(lane, notification, now, expires, now)
+                    dropped += self.trim(recipient_of(notification))
         finally:
             self.db.execute("PRAGMA synchronous = NORMAL")
         return dropped
 
-    def insert(self, lane: str, notification: Notification, now: float, expires: float) -> int:
+    def insert(
+        self, lane: str, notification: Notification, due: float, expires: float,
+        received: float | None,
+    ) -> None:
         recipient = recipient_of(notification)
+        self.owner_note(notification, expires)
         self.db.execute(
-            "INSERT OR IGNORE INTO recipients VALUES (?, ?, ?, 0)", (recipient, lane, now)
+            "INSERT OR IGNORE INTO recipients VALUES (?, ?, ?, 0)", (recipient, lane, due)
         )
         self.db.execute(
-            "INSERT OR IGNORE INTO notifications VALUES (NULL, ?, ?, ?, ?)",
-            (recipient, f"{notification.conversation} {notification.message}", expires,
-             json.dumps(dataclasses.asdict(notification))),
+            "INSERT OR IGNORE INTO notifications VALUES (NULL, ?, ?, ?, ?, ?)",
+            (recipient, f"{thread_of(notification)} {notification.message}", expires,
+             json.dumps(dataclasses.asdict(notification)), received),
         )
+
+    def owner_note(self, notification: Notification, expires: float) -> None:
+        """Batches of different nodes arrive in any order, so the nodes' times decide."""
+        recipient = recipient_of(notification)
+        owner, registered_ms = owner_of(notification), notification.registered_ms
+        badge, badge_ms = notification.badge, notification.badge_ms
+        known = self.db.execute("SELECT * FROM owners WHERE recipient = ?", (recipient,)).fetchone()
+        if known is not None:
+            _, known_owner, known_registered_ms, known_badge, known_badge_ms, known_expires = known
+            is_same = owner == known_owner
+            if not is_same and registered_ms < known_registered_ms:
+                return
+            if is_same and 0 < badge_ms < known_badge_ms:
+                badge, badge_ms = known_badge, known_badge_ms
+            registered_ms = max(registered_ms, known_registered_ms)
+            expires = max(expires, known_expires)
+        self.db.execute(
+            "REPLACE INTO owners VALUES (?, ?, ?, ?, ?, ?)",
+            (recipient, owner, registered_ms, badge, badge_ms, expires),
+        )
+
+    def trim(self, recipient: bytes) -> int:
         return self.db.execute(
             """DELETE FROM notifications WHERE id IN (
                 SELECT id FROM notifications WHERE recipient = ? ORDER BY id DESC LIMIT -1 OFFSET ?
@@ -117,21 +175,67 @@ class Queue:
             (lane, limit),
         ).fetchall()
 
-    def oldest(self, recipient: bytes) -> Entry:
-        number, failures, expires, line = self.db.execute(
-            """SELECT id, failures, expires, line FROM notifications JOIN recipients
+    def next(self, recipient: bytes, now: float) -> Entry:
+        """The oldest notification. If that has waited, the newest of its conversation instead."""
+        number, failures, received, message = self.db.execute(
+            """SELECT id, failures, received, message FROM notifications JOIN recipients
             USING (recipient) WHERE recipient = ? ORDER BY id LIMIT 1""",
             (recipient,),
         ).fetchone()
-        return Entry(number, recipient, failures, expires, Notification(**json.loads(line)))
+        is_stale = received is not None and (failures > 0 or abs(now - received) > FRESH_S)
+        covers: list[int] = []
+        if is_stale:
+            thread = message.partition(" ")[0]
+            number, *covers = [other for (other,) in self.db.execute(
+                """SELECT id FROM notifications WHERE recipient = ? AND message BETWEEN ? AND ?
+                ORDER BY message DESC""",
+                (recipient, f"{thread} ", f"{thread}!"),
+            )]
+        expires, line = self.db.execute(
+            "SELECT expires, line FROM notifications WHERE id = ?", (number,)
+        ).fetchone()
+        stored = Notification(**json.loads(line))
+        current = self.updated(stored)
+        notification = stored if current is None or received is None else current
+        return Entry(
+            number, recipient, failures, expires, notification, is_stale, current is None, covers
+        )
+
+    def updated(self, notification: Notification) -> Notification | None:
+        """With its owner's newest badge and registration. None: the token has another owner."""
+        row = self.db.execute(
+            "SELECT registered_ms, badge, badge_ms FROM owners WHERE recipient = ? AND owner = ?",
+            (recipient_of(notification), owner_of(notification)),
+        ).fetchone()
+        if row is None:
+            return None
+        return dataclasses.replace(
+            notification, registered_ms=row[0], badge=row[1], badge_ms=row[2]
+        )
+
+    def renew(self, entry: Entry, rechecked: Notification) -> Notification | None:
+        """Takes the result of a recheck, and returns it as `updated` does."""
+        with self.db:
+            self.owner_note(rechecked, entry.expires)
+        return self.updated(rechecked)
 
     def remove(self, entry: Entry, now: float) -> None:
-        """The recipient's next notification goes behind those of other recipients."""
+        """With those that it covers. The recipient's next one goes behind other recipients'."""
         with self.db:
-            self.db.execute("DELETE FROM notifications WHERE id = ?", (entry.id,))
+            self.db.executemany(
+                "DELETE FROM notifications WHERE id = ?", [(n,) for n in [entry.id, *entry.covers]]
+            )
             self.db.execute(
                 "UPDATE recipients SET due = ?, failures = 0 WHERE recipient = ?",
                 (now, entry.recipient),
+            )
+
+    def discard(self, entry: Entry, now: float) -> None:
+        """Removes an obsolete one alone: an older one of its conversation may still be due."""
+        with self.db:
+            self.db.execute("DELETE FROM notifications WHERE id = ?", (entry.id,))
+            self.db.execute(
+                "UPDATE recipients SET due = ? WHERE recipient = ?", (now, entry.recipient)
             )
 
     def postpone(self, entry: Entry, due: float) -> None:
@@ -143,22 +247,34 @@ class Queue:
 
     def unregister(self, entry: Entry, now: float) -> None:
         with self.db:
-            self.db.execute("DELETE FROM notifications WHERE recipient = ?", (entry.recipient,))
+            # A registration that came during the request may have revived the token.
+            self.db.execute(
+                """DELETE FROM notifications WHERE recipient = :recipient AND NOT EXISTS (
+                    SELECT 1 FROM owners WHERE recipient = :recipient AND registered_ms > :ms
+                )""",
+                {"recipient": entry.recipient, "ms": entry.notification.registered_ms},
+            )
             # Without the time of registration, the record would bar a later registration too.
             if entry.notification.registered_ms != 0:
                 self.db.execute(
                     "REPLACE INTO unregistered VALUES (?, ?)",
-                    (entry.recipient, now + UNREGISTERED_KEEP_S),
+                    (registration_of(entry.notification), now + UNREGISTERED_KEEP_S),
                 )
 
     def is_unregistered(self, notification: Notification) -> bool:
         query = "SELECT 1 FROM unregistered WHERE recipient = ?"
-        return self.db.execute(query, (recipient_of(notification),)).fetchone() is not None
+        return self.db.execute(query, (registration_of(notification),)).fetchone() is not None
 
     def expire(self, now: float) -> int:
         """Returns how many notifications it dropped."""
         with self.db:
             self.db.execute("DELETE FROM unregistered WHERE expires <= ?", (now,))
+            self.db.execute(
+                """DELETE FROM owners WHERE recipient IN (
+                    SELECT recipient FROM owners WHERE expires <= ? LIMIT ?
+                )""",
+                (now, EXPIRED_AT_ONCE),
+            )
             return self.db.execute(
                 """DELETE FROM notifications WHERE id IN (
                     SELECT id FROM notifications WHERE expires <= ? LIMIT ?

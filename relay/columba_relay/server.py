@@ -9,6 +9,7 @@ from aiohttp import web
 from standardwebhooks.webhooks import Webhook, WebhookVerificationError
 
 from .dispatcher import Dispatcher
+from .recheck import RecheckError
 from .service import Notification
 from .webpush import WebPush
 
@@ -38,6 +39,24 @@ def batch_parse(body: bytes, content_type: str) -> list[Notification]:
     return [notification_parse(line) for line in lines]
 
 
+def poll_parse(body: bytes) -> tuple[int, dict[int, Notification | RecheckError | None]]:
+    """Returns how many rechecks the node takes, and its results by id."""
+    results: dict[int, Notification | RecheckError | None] = {}
+    try:
+        poll = json.loads(body)
+        for result in poll["results"]:
+            number = int(result["id"])
+            if "notification" not in result:
+                results[number] = RecheckError("a node could not read its replicas")
+            elif result["notification"] is None:
+                results[number] = None
+            else:
+                results[number] = notification_parse(result["notification"])
+        return max(int(poll["limit"]), 0), results
+    except (LookupError, TypeError):
+        raise ValueError("expected the number limit and the array results") from None
+
+
 class Server:
     def __init__(self, dispatcher: Dispatcher, secret: str) -> None:
         self.dispatcher = dispatcher
@@ -45,12 +64,13 @@ class Server:
         self.application = web.Application(client_max_size=BODY_MAX_BYTES)
         self.application.add_routes([
             web.post("/push", self.push),
+            web.post("/recheck", self.recheck),
             web.get("/vapid-public-key", self.vapid_public_key),
             web.get("/healthz", self.health),
             web.get("/metrics", self.metrics),
         ])
 
-    async def push(self, request: web.Request) -> web.Response:
+    async def signed_body(self, request: web.Request) -> bytes:
         body = await request.read()
         try:
             self.webhook.verify(body, dict(request.headers), json_parse=False)
@@ -58,6 +78,10 @@ class Server:
             text = f"rejected a request: {error}. Check the nodes' push_secret and the clocks"
             self.dispatcher.count("", "unauthorized", text)
             raise web.HTTPUnauthorized(text=text) from None
+        return body
+
+    async def push(self, request: web.Request) -> web.Response:
+        body = await self.signed_body(request)
         try:
             batch = batch_parse(body, request.content_type)
         except ValueError as error:
@@ -68,6 +92,19 @@ class Server:
             # On a 500 the node would look for a bad line. On a 503 it keeps the batch.
             self.dispatcher.count("", "unrecorded", f"cannot write the queue: {error}")
             raise web.HTTPServiceUnavailable(text=f"cannot write the queue: {error}") from None
+
+    async def recheck(self, request: web.Request) -> web.Response:
+        rechecks = self.dispatcher.rechecks
+        try:
+            limit, results = poll_parse(await self.signed_body(request))
+        except ValueError as error:
+            raise web.HTTPBadRequest(text=str(error)) from None
+        for number, result in results.items():
+            rechecks.answer(number, result)
+        await rechecks.wait()
+        # What a node that has stopped meanwhile took would wait for its timeout.
+        is_connected = request.transport is not None and not request.transport.is_closing()
+        return web.json_response({"rechecks": rechecks.take(limit if is_connected else 0)})
 
     async def vapid_public_key(self, request: web.Request) -> web.Response:
         service = self.dispatcher.services.get("webpush")

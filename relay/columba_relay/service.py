@@ -21,6 +21,8 @@ class Notification:
     sender: str
     badge: int
     registered_ms: int = 0  # nodes before 0.4.0 do not send it
+    badge_ms: int = 0  # when the badge was counted; nodes before 0.5.0 do not send it
+    recheck: bool = False  # the nodes poll /recheck
 
     @property
     def service(self) -> str:
@@ -47,6 +49,7 @@ class Result:
     outcome: Outcome
     reason: str = ""
     retry_after_s: float = 0
+    is_final: bool = False  # REFUSED: the service forbids a retry with the same options
 
 
 class Service(Protocol):
@@ -73,11 +76,14 @@ def retry_after_s(header: str | None) -> float:
 
 def public_fields(notification: Notification) -> dict[str, str]:
     """Google and Apple can read the payloads of FCM and APNs, so these hold no names."""
-    return {
+    fields = {
         "conversation": notification.conversation,
         "message": notification.message,
         "badge": str(notification.badge),
     }
+    if notification.badge_ms:
+        fields["badge_ms"] = str(notification.badge_ms)
+    return fields
 
 
 def apple_alert(notification: Notification) -> dict[str, Any]:

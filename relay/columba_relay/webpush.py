@@ -102,6 +102,8 @@ class WebPush:
         origin = self.lane(notification.address)
         endpoint, subscription = subscription_parse(notification.address)
         payload = {field: getattr(notification, field) for field in PAYLOAD_FIELDS}
+        if notification.badge_ms:
+            payload["badge_ms"] = notification.badge_ms
         encrypted = WebPusher(subscription).encode(json.dumps(payload, ensure_ascii=False).encode())
         headers = {
             "Authorization": self.authorization(origin, int(time.time()) // VAPID_RENEW_S),

@@ -3,18 +3,22 @@
 import datetime
 import json
 import re
+import select
 import ssl
 import time
+import uuid
 
 import h2.config
 import h2.connection
+import h2.errors
 import h2.events
+import h2.exceptions
 import h2.settings
 import jwt
 from cryptography import x509
 from cryptography.hazmat.primitives import hashes, serialization
 from cryptography.hazmat.primitives.asymmetric import ec
-from mock_service import Handler, Mock, require
+from mock_service import LATENCY_S, Handler, Mock, require
 
 PRODUCTION = ["api.push.apple.com"]
 SANDBOX = ["api.sandbox.push.apple.com", "api.development.push.apple.com"]
@@ -44,6 +48,9 @@ class ApnsMock(Mock):
         self.key = ec.generate_private_key(ec.SECP256R1())
         self.key_file, self.certificate_file = folder / "AuthKey.p8", folder / "apns.pem"
         self.key_file.write_bytes(pem_of(self.key))
+        self.keys = dict.fromkeys(PRODUCTION + SANDBOX, (KEY_ID, self.key))  # by host
+        self.connections = 0
+        self.resets = 0  # so many of the next requests have their streams reset
         server_key = ec.generate_private_key(ec.SECP256R1())
         self.certificate_file.write_bytes(certificate_of(server_key) + pem_of(server_key))
         self.tls = ssl.SSLContext(ssl.PROTOCOL_TLS_SERVER)
@@ -57,6 +64,7 @@ class ApnsMock(Mock):
 
     def answer(self, headers, body):
         self.seen += repr(headers).encode() + body
+        headers["host"] = headers.get(":authority", headers.get("host")).partition(":")[0]
         try:
             token, payload = self.check(headers, body)
         except (ValueError, LookupError, jwt.PyJWTError) as error:
@@ -78,8 +86,9 @@ class ApnsMock(Mock):
         path = re.fullmatch(r"/3/device/([0-9a-f]+)", headers[":path"])
         require(headers[":method"] == "POST" and path, "the method and the path")
         bearer = headers["authorization"].removeprefix("bearer ")
-        claims = jwt.decode(bearer, self.key.public_key(), ["ES256"], issuer=TEAM)
-        require(jwt.get_unverified_header(bearer)["kid"] == KEY_ID, "kid")
+        key_id, key = self.keys[headers["host"]]
+        claims = jwt.decode(bearer, key.public_key(), ["ES256"], issuer=TEAM)
+        require(jwt.get_unverified_header(bearer)["kid"] == key_id, "kid")
         require(claims["iat"] > time.time() - 3600, "iat")
         require(headers["apns-push-type"] == "alert", "apns-push-type")
         require(headers["apns-priority"] in ("1", "5", "10"), "apns-priority")
@@ -98,12 +107,23 @@ class ApnsHandler(Handler):
             self.http2.local_settings = h2.settings.Settings(False, {STREAMS: 1})
             self.http2.initiate_connection()
             self.requests, self.bearer, self.unsent = {}, None, []
+            self.server.mock.connections += 1
             while data := tls.recv(65536):
-                for event in self.http2.receive_data(data):
+                time.sleep(LATENCY_S)
+                while select.select([tls], [], [], 0)[0] and (more := tls.recv(65536)):
+                    data += more
+                for event in self.events_of(data):
                     self.take(event)
                 while self.unsent and self.http2.outbound_flow_control_window > 100:
                     self.http2.send_data(*self.unsent.pop(0), end_stream=True)
                 tls.sendall(self.http2.data_to_send())
+
+    def events_of(self, data):
+        try:
+            return self.http2.receive_data(data)
+        except h2.exceptions.TooManyStreamsError:
+            self.server.mock.violations.append("more streams than the connection allows")
+            raise
 
     def take(self, event):
         if isinstance(event, h2.events.RequestReceived):
@@ -121,9 +141,12 @@ class ApnsHandler(Handler):
             self.http2.update_settings({STREAMS: 1000})
         elif self.bearer != headers["authorization"]:
             mock.violations.append("TooManyProviderTokenUpdates")
+        if mock.resets > 0:
+            mock.resets -= 1
+            self.http2.reset_stream(stream, h2.errors.ErrorCodes.REFUSED_STREAM)
+            return
         status, error = mock.answer(headers, body)
-        self.http2.send_headers(
-            stream, [(":status", str(status)), ("apns-id", headers["apns-id"])], not error
-        )
+        apns_id = headers.get("apns-id", str(uuid.uuid4()))
+        self.http2.send_headers(stream, [(":status", str(status)), ("apns-id", apns_id)], not error)
         if error:
             self.unsent.append((stream, json.dumps(error, separators=(",", ":")).encode()))

@@ -65,7 +65,8 @@ class FcmHandler(Handler):
         require(self.path == "/v1/projects/chat/messages:send", "the path")
         if self.headers["Authorization"] not in mock.access_tokens:
             return self.respond(401, {}, error_of(401))
-        require(set(message) <= {"token", "data", "notification", "android", "apns"}, "fields")
+        (target,) = set(message) - {"data", "notification", "android", "apns"}
+        require(target in ("token", "fid"), "one target")
         for key, value in message["data"].items():
             require(isinstance(value, str), "the values of data are strings")
             require(not re.match(r"from$|message_type$|google|gcm", key), "a reserved key")
@@ -74,7 +75,7 @@ class FcmHandler(Handler):
         ttl = re.fullmatch(r"(\d+)s", message["android"]["ttl"])
         require(ttl and int(ttl[1]) <= 28 * 24 * 3600, "ttl")
         require(all(isinstance(v, str) for v in message["apns"]["headers"].values()), "headers")
-        token = message["token"]
+        token = message[target]
         mock.attempt(token)
         if mock.failure:
             return self.respond(*mock.failure)

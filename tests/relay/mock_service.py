@@ -6,6 +6,9 @@ import threading
 import time
 from collections import defaultdict
 
+# A round trip. A mock that answers at once never sees requests overlap.
+LATENCY_S = 0.02
+
 
 class Mock:
     """A test sets `failure` to answer every valid request with it, and adds tokens to `dead`."""
@@ -54,6 +57,7 @@ class Handler(http.server.BaseHTTPRequestHandler):
 
     def respond(self, status, headers=None, value=None):
         body = b"" if value is None else json.dumps(value).encode()
+        time.sleep(LATENCY_S)
         self.send_response(status)
         for name, text in {"Content-Length": len(body), **(headers or {})}.items():
             self.send_header(name, str(text))

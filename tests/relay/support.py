@@ -21,6 +21,14 @@ ROOT = Path(__file__).resolve().parents[2]
 HTTP = urllib.request.build_opener(urllib.request.ProxyHandler({}))
 
 
+def line_of(token, badge=1, registered_ms=1000, **changes):
+    """As 0.4.0 writes it, without changes."""
+    return {"keyspace": "chat", "user": "ida", "device": "phone", "token": token,
+            "priority": "high", "conversation": "c", "conversation_name": "hike",
+            "message": f"m{badge}", "sender": "hal", "badge": badge,
+            "registered_ms": registered_ms} | changes
+
+
 class RelayCase(unittest.TestCase):
     def setUp(self):
         self.folder = Path(self.enterContext(tempfile.TemporaryDirectory()))
@@ -87,18 +95,19 @@ class RelayCase(unittest.TestCase):
         path = subscription["endpoint"].removeprefix(mock.url)
         return "webpush:" + json.dumps(subscription | changes), path
 
-    def post(self, body, secret=None):
+    def request(self, path, body, secret=None):
         now = datetime.datetime.now(datetime.UTC)
         headers = {"webhook-id": "id", "webhook-timestamp": str(int(now.timestamp())),
                    "webhook-signature": Webhook(secret or self.secret).sign("id", now, body),
                    "Content-Type": "application/x-ndjson"}
-        request = urllib.request.Request(f"{self.url}/push", body.encode(), headers)
+        request = urllib.request.Request(self.url + path, body.encode(), headers)
         with HTTP.open(request) as response:
-            return json.load(response)["unregistered"]
+            return json.load(response)
 
-    def push(self, tokens, badge=1, registered_ms=1000):
+    def post(self, body, secret=None):
+        return self.request("/push", body, secret)["unregistered"]
+
+    def push(self, tokens, badge=1, registered_ms=1000, **changes):
         """Sends a batch as a node does. Returns the positions of dead tokens."""
-        line = {"keyspace": "chat", "user": "ida", "device": "phone", "priority": "high",
-                "conversation": "c", "conversation_name": "hike", "message": f"m{badge}",
-                "sender": "hal", "badge": badge, "registered_ms": registered_ms}
-        return self.post("".join(json.dumps(line | {"token": token}) + "\n" for token in tokens))
+        lines = [line_of(token, badge, registered_ms, **changes) for token in tokens]
+        return self.post("".join(json.dumps(line) + "\n" for line in lines))

@@ -6,9 +6,13 @@ import socket
 import subprocess
 import urllib.error
 
+from apns_mock import SANDBOX, pem_of
+from cryptography.hazmat.primitives.asymmetric import ec
 from fcm_mock import error_of
 from support import RelayCase
 from webpush_mock import WebPushMock
+
+SERVICES = ("webpush", "fcm", "apns")
 
 
 class Delivery(RelayCase):
@@ -19,21 +23,22 @@ class Delivery(RelayCase):
             [payload["aps"]["badge"] for payload in self.apns.delivered["aa"]],
         ]
 
-    def test_an_outage_and_a_crash_lose_nothing_and_keep_the_order(self):
+    def test_after_an_outage_and_a_crash_each_conversation_is_announced_once(self):
         self.start()
         token, path = self.subscribe()
         self.web.failure = (500,)
         self.fcm.failure = (503, {"Retry-After": 1}, error_of(503, "UNAVAILABLE"))
         self.apns.failure = (503, {"reason": "ServiceUnavailable"})
-        for badge in (1, 2, 2, 3):
-            self.push([token, "fcm:f", "apns:aa"], badge)
-        self.until(lambda: all(mock.attempts for mock in self.mocks))
+        for badge, conversation in [(1, "c"), (2, "d"), (2, "d"), (3, "c")]:
+            self.push([token, "fcm:f", "apns:aa"], badge, conversation=conversation)
+        self.until(lambda: all(self.metric(f'"{s}",result="unavailable') for s in SERVICES))
         self.kill()
         for mock in self.mocks:
             mock.failure = None
         self.start()
         self.drain()
-        self.assertEqual(self.badges(path), [[1, 2, 3]] * 3)
+        self.assertEqual(self.badges(path), [[3, 3]] * 3)
+        self.assertEqual([alert["message"] for alert in self.apns.delivered["aa"]], ["m3", "m2"])
 
     def test_a_silent_or_throttling_service_holds_up_no_other(self):
         other = WebPushMock()
@@ -122,8 +127,50 @@ class Delivery(RelayCase):
         self.fcm.access_tokens.clear()  # revoked before their time
         for badge in (2, 3):
             self.push(["fcm:f"], badge)
-        self.drain()
+            self.drain()
         self.assertEqual([len(self.fcm.delivered["f"]), len(self.fcm.access_tokens)], [3, 1])
+
+    def test_apns_gets_one_connection_and_no_more_streams_than_it_allows(self):
+        self.start()
+        self.push(f"apns:{number:04x}" for number in range(100))
+        self.drain()
+        self.assertEqual([len(self.apns.delivered), self.metric("unavailable")], [100, 0])
+        self.apns.resets = 1
+        self.push(["apns:aa"])
+        self.drain()
+        self.assertEqual([len(self.apns.delivered["aa"]), self.apns.connections], [1, 1])
+
+    def test_a_token_of_another_application_waits_for_other_options(self):
+        wrong = [*self.options, *self.apns.options("com.example.typo")]
+        self.fcm.failure = (403, {}, error_of(403, "SENDER_ID_MISMATCH"))
+        self.start(*wrong)
+        self.push(["apns:aa", "fcm:f"])
+        self.until(lambda: self.metric("refused") == 2)
+        self.kill()
+        self.start(*wrong, "--ttl", "1000")
+        self.push(["apns:aa", "fcm:f"], 2)
+        # This one fails later, so a retry of the others would come before its third attempt.
+        self.web.failure = (500,)
+        token, path = self.subscribe()
+        self.push([token])
+        self.until(lambda: len(self.web.attempts[path]) == 3)
+        self.assertEqual([len(self.apns.attempts["aa"]), len(self.fcm.attempts["f"])], [1, 1])
+        self.kill()
+        self.fcm.failure = None
+        self.start()
+        self.until(lambda: self.apns.delivered["aa"] and self.fcm.delivered["f"])
+
+    def test_the_sandbox_may_have_its_own_key_and_fcm_takes_installation_ids(self):
+        key, installation = ec.generate_private_key(ec.SECP256R1()), "d" + "Ab3_-" * 4 + "z"
+        self.apns.keys |= dict.fromkeys(SANDBOX, ("SANDBOX123", key))
+        (self.folder / "sandbox.p8").write_bytes(pem_of(key))
+        self.start(*self.options, "--apns-sandbox-key", self.folder / "sandbox.p8",
+                   "--apns-sandbox-key-id", "SANDBOX123")
+        self.push(["apns:aa", "apns-sandbox:5a", f"fcm:{installation}", f"fcm:{installation}:APA9"])
+        self.until(lambda: self.metric("results_total") >= 4)
+        self.assertEqual(set(self.apns.delivered), {"aa", "5a"})
+        self.assertIn("fid", self.fcm.delivered[installation][0])
+        self.assertIn("token", self.fcm.delivered[f"{installation}:APA9"][0])
 
     def test_a_full_disk_leaves_the_batch_with_the_node(self):
         self.start()

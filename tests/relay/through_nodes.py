@@ -43,11 +43,27 @@ class Receiver(Handler):
         return self.respond(204)
 
 
-class ThroughNodes(RelayCase):
+class BehindNodes(RelayCase):
     def start_behind_the_nodes(self):
         self.state.mkdir(exist_ok=True)
         (self.state / "secret").write_text(os.environ["PUSH_SECRET"])
         self.start(*self.options, "--listen", urllib.parse.urlsplit(os.environ["PUSH_URL"]).netloc)
+
+
+class ThroughNodes(BehindNodes):
+    def test_a_message_that_is_deleted_while_it_waits_is_not_announced(self):
+        self.start_behind_the_nodes()
+        run("columba", "push-token", "kim", "phone", "apns:cc")
+        self.apns.failure = (503, {"reason": "ServiceUnavailable"})
+        _, second, third = (send("kim") for _ in range(3))
+        self.until(lambda: self.metric("queued") == 3 and self.metric("unavailable"))
+        run("columba", "delete", "--from", "harold", "--to", "direct:harold,kim",
+            "--message", third)
+        self.until(lambda: self.metric("obsolete"))
+        self.apns.failure = None
+        self.drain()
+        (alert,) = self.apns.delivered["cc"]
+        self.assertEqual([alert["message"], alert["badge"]], [second, "2"])
 
     def test_each_service_is_notified_and_dead_tokens_are_forgotten(self):
         self.start_behind_the_nodes()
@@ -63,7 +79,8 @@ class ThroughNodes(RelayCase):
                          ["isadora", "browser", "harold", first, 1])
         self.assertIn(TEXT, run("columba", "fetch", payload["conversation"], payload["message"]))
         self.assertEqual(self.fcm.delivered["f"][0]["data"],
-                         {"conversation": payload["conversation"], "message": first, "badge": "1"})
+                         {"conversation": payload["conversation"], "message": first, "badge": "1",
+                          "badge_ms": str(payload["badge_ms"])})
 
         # The application is installed again while the relay is down, and gets the same token.
         self.kill()

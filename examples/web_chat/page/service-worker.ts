@@ -25,6 +25,9 @@ declare const clients: {
 const CACHE = "columba-web-chat";
 const NETWORK_PATIENCE_MS = 2000;
 
+// Of the badge that is shown. The pushes that waited for an offline browser come in one burst, in any order.
+let badgeMs = 0;
+
 /** The network comes first, so that a new version shows at the next reload. */
 async function respond(event: WorkerEvent, path: string): Promise<Response> {
   const cache = await caches.open(CACHE);
@@ -42,9 +45,11 @@ async function respond(event: WorkerEvent, path: string): Promise<Response> {
 
 /** Every push must show a notification, or the browser ends the subscription. */
 async function notify(push: Push): Promise<void> {
-  const { user, conversation_name: chat, message: id, sender, badge } = push;
-  // First, because the pushes arrive in order but may be decrypted in another.
-  navigator.setAppBadge?.(badge).catch(console.warn);
+  const { user, conversation_name: chat, message: id, sender, badge, badge_ms: countedMs = badgeMs } = push;
+  if (countedMs >= badgeMs) {
+    badgeMs = countedMs;
+    navigator.setAppBadge?.(badge).catch(console.warn);
+  }
   const preview = await loginOf(user)
     .then((login) => login && withToken(login, (token) => readPush(push, { url: login.gateways, token })))
     .catch((error) => void console.warn("cannot read a pushed message:", String(error)));

@@ -23,6 +23,8 @@ export interface Push {
   sender: string;
   /** The number of the user's unread messages. */
   badge: number;
+  /** When `badge` was counted. Pushes can overtake each other, so keep the badge with the highest value. Nodes before 0.5.0 omit it. */
+  badge_ms?: number;
 }
 
 export interface PushOptions extends Pick<DeviceOptions, "url" | "token" | "folder"> {
