@@ -95,7 +95,7 @@ class Apns:
             "apns-priority": "10",
             "apns-expiration": str(int(time.time()) + ttl_s),
         }
-        payload = {"aps": apple_alert(notification), **public_fields(notification)}
+        payload: dict[str, Any] = {"aps": apple_alert(notification), **public_fields(notification)}
         url = f"https://{self.host}:{PORT}/3/device/{notification.address}"
         pool = self.pool
         try:

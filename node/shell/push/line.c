@@ -142,17 +142,17 @@ bool line_renew(struct node *node, struct push_line *line, const struct push_tar
 struct push_line *line_drop(struct pusher *pusher, struct list *lines, struct push_line *line)
 {
     COLUMBA_ASSERT(!line->is_end && pusher->count > 0);
-    struct push_line *next =
-        line->link.next == lines ? NULL : container_of(line->link.next, struct push_line, link);
-    const bool has_successor = !line->is_covered && next != NULL && next->is_covered;
-    if (has_successor) {
+    struct push_line *successor = NULL;
+    if (!line->is_covered && line->link.next != lines) {
+        struct push_line *next = container_of(line->link.next, struct push_line, link);
+        successor = next->is_covered ? next : NULL;
         next->is_covered = false;
     }
     pusher->count--;
     pusher->held_count -= line->tries > 0 ? 1 : 0;
     list_remove(&line->link);
     free(line);
-    return has_successor ? next : NULL;
+    return successor;
 }
 
 /* NULL: the core is still working on the message. */
