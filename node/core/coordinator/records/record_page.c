@@ -13,20 +13,23 @@
 /* A report is about a conversation that its key does not name, so every part has it. */
 static bool key_is_in_part(const struct record_page *page, struct slice bytes)
 {
-    struct row_key key;
+    struct slice clustering;
     struct report_key report;
-    if (!row_key_decode(bytes, &key)) {
+    if (!row_key_clustering(bytes, &clustering)) {
         return false;
     }
-    const struct slice clustering = slice_of(key.clustering, key.clustering_size);
-    return record_part_of(&key.partition, page->parts) == page->part ||
-           (key.table == TABLE_WIDE && report_key_decode(&key.partition, clustering, &report));
+    const struct id partition = row_key_partition(bytes);
+    if (record_part_of(&partition, page->parts) == page->part) {
+        return true;
+    }
+    return row_key_table(bytes) == TABLE_WIDE && report_key_decode(&partition, clustering, &report);
 }
 
+/* The part comes first, because it rejects most keys without decoding them. */
 bool record_page_wants(const struct record_page *page, struct slice key)
 {
-    return record_key_is_wanted(key, page->keyspace, page->types) &&
-           (page->parts == 0 || key_is_in_part(page, key));
+    return (page->parts == 0 || key_is_in_part(page, key)) &&
+           record_key_is_wanted(key, page->keyspace, page->types);
 }
 
 bool record_page_offer(struct op *op, struct slice key)
