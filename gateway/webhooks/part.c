@@ -146,11 +146,14 @@ static void stragglers_park(struct feed *main)
     }
 }
 
-/* It has then delivered all that the main feed has skipped. */
-static bool has_caught_up(const struct feed *parked)
+/* It has then delivered all that the main feed has skipped. In a log that cannot be read, it may
+ * be behind the main feed even at the end of the stream. */
+static bool has_caught_up(const struct feed *parked, const struct feed *main)
 {
-    return parked->is_at_end && !parked->was_outrun && parked->backlog.bytes == 0 &&
-           parked->read.gap_from_ms == 0;
+    const bool covers_every_log =
+        parked->complete_since_ms != 0 || json_equal(parked->read.position, main->read.position);
+    return parked->is_at_end && covers_every_log && !parked->was_outrun &&
+           parked->backlog.bytes == 0 && parked->read.gap_from_ms == 0;
 }
 
 static void feeds_tick(struct feed *main)
@@ -160,7 +163,7 @@ static void feeds_tick(struct feed *main)
     {
         struct feed *parked = container_of(link, struct feed, link);
         /* A main feed that is behind would repeat the conversation's events. */
-        if (main->is_at_end && has_caught_up(parked)) {
+        if (main->is_at_end && has_caught_up(parked, main)) {
             feed_destroy(parked);
         } else {
             feed_tick(parked);

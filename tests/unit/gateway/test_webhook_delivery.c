@@ -82,6 +82,42 @@ static void a_backlog_that_exceeds_the_memory_holds_up_no_other_conversation(voi
     assert_int_equal(world.repeats, 0);
 }
 
+static void busy_park(void)
+{
+    busy->fails = true;
+    for (unsigned i = 0; i < 10; i++) {
+        world_write(BUSY);
+        calm_is_served_promptly();
+    }
+    assert_int_equal(parked_count(), 1);
+}
+
+static void a_parked_conversation_keeps_its_place_in_a_log_that_cannot_be_read(void **state)
+{
+    (void)state;
+    sender_start();
+    busy_park();
+    world.nodes_unread = 1;
+    world.is_log_hidden = true;
+    busy->fails = false;
+    world_run(MINUTE_MS);
+    world.nodes_unread = 0;
+    world.is_log_hidden = false;
+    delivery_await(5 * SECOND_MS);
+}
+
+static void a_parked_conversation_returns_while_a_node_stays_down(void **state)
+{
+    (void)state;
+    sender_start();
+    world.nodes_unread = 1;
+    busy_park();
+    busy->fails = false;
+    delivery_await(MINUTE_MS);
+    world_run(3 * SECOND_MS);
+    assert_int_equal(parked_count(), 0);
+}
+
 static void more_hanging_conversations_than_calls_hold_up_no_other(void **state)
 {
     (void)state;
@@ -392,6 +428,8 @@ int main(void)
     const struct CMUnitTest tests[] = {
         TEST(a_hanging_conversation_holds_up_no_other_even_after_a_crash),
         TEST(a_backlog_that_exceeds_the_memory_holds_up_no_other_conversation),
+        TEST(a_parked_conversation_keeps_its_place_in_a_log_that_cannot_be_read),
+        TEST(a_parked_conversation_returns_while_a_node_stays_down),
         TEST(more_hanging_conversations_than_calls_hold_up_no_other),
         TEST(retries_wait_longer_each_time_or_as_long_as_the_backend_asks),
         TEST(a_prompt_backend_gets_hundreds_of_calls_at_once),

@@ -185,7 +185,8 @@ struct columba_future *columba_cas(struct columba_client *client,
 static void page_fill(struct columba_future *future, const struct columba_records_read *read,
                       unsigned from)
 {
-    const unsigned end = MIN(from + PAGE_ENTRIES, world.log_end);
+    const unsigned readable_end = world.is_log_hidden ? from : world.log_end;
+    const unsigned end = MIN(from + PAGE_ENTRIES, readable_end);
     struct columba_record *records = calloc(end - from + 1, sizeof(*records));
     struct columba_record_page *page = &future->page;
     assert_non_null(records);
@@ -200,7 +201,7 @@ static void page_fill(struct columba_future *future, const struct columba_record
     future->text = (char *)records;
     page->records = records;
     page->position = future->position;
-    page->more = end < world.log_end;
+    page->more = end < readable_end;
     page->nodes_unread = world.nodes_unread;
     if (!world.has_old_format) {
         page->reached_ms = START_MS + (page->more ? world.log[end].logged_ms : world.now_ms);

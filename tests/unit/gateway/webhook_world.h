@@ -54,6 +54,7 @@ struct world {
     bool has_old_format;
     bool is_unavailable;
     unsigned nodes_unread;
+    bool is_log_hidden; /* only an unread node has the entries */
     unsigned pages;
 
     struct conversation conversations[CONVERSATIONS];
