@@ -34,6 +34,7 @@ columba_unit_test(webhook_delivery
             webhooks/progress.c webhooks/webhooks.c
             ${PROJECT_SOURCE_DIR}/tests/unit/gateway/webhook_world.c
     LIBS columba_api columba_base PkgConfig::JANSSON -Wl,--wrap=clock_gettime)
+columba_unit_test(webhook_members SOURCES webhooks/events.c LIBS columba_api columba_webhook)
 
 columba_program(columba-gateway
     FOLDERS . backend files methods tunnel webhooks

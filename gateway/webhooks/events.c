@@ -238,8 +238,9 @@ static void member_events_add(const struct source *source)
     if (joined != 0) {
         member_event_add(source, WEBHOOK_MEMBER_ADDED, joined);
     }
-    /* A change of role that raced the removal does not bring the member back. */
-    if (role > joined && (removed == 0 || role < removed)) {
+    /* Even an older change of role can surface after the removal was delivered, and must not bring
+     * the member back. */
+    if (role > joined && removed == 0) {
         member_event_add(source, WEBHOOK_MEMBER_ROLE_CHANGED, role);
     }
     if (removed != 0) {
