@@ -61,6 +61,7 @@ struct whatsapp {
     struct whatsapp_folder folder;
     void (*visit_file)(void *user, struct export_file *file); /* in chat_whatsapp_files_visit */
     void *user;
+    json_t *votes;   /* in words_learn */
     int64_t last_ms; /* of the last one that was handed over */
     int64_t newest_ms;
     int64_t first_ms;
@@ -599,20 +600,41 @@ static bool read_lines(struct whatsapp *chat,
     return !chat->reading->log->has_failed;
 }
 
+/* The part of a line that may have a marker. Only iOS has them below a message's first line. */
+static const char *line_marker_text(const char *line)
+{
+    struct whatsapp_head head = {0};
+    if (line && head_parse(line, STYLE_NONE, &head) == DATE_PARSED) {
+        return head.text + head.body;
+    }
+    return line && whatsapp_has_ios_marker(line) ? line : "";
+}
+
+static bool line_words_vote(struct whatsapp *chat, uint64_t number, const char *line)
+{
+    (void)number;
+    return whatsapp_words_vote(&chat->folder, line_marker_text(line), chat->votes) ||
+           chat_reading_fail(chat->reading, "out of memory");
+}
+
 static bool line_files_visit(struct whatsapp *chat, uint64_t number, const char *line)
 {
-    struct whatsapp_head head = {.line = number};
-    if (line) {
-        const bool is_head = head_parse(line, STYLE_NONE, &head) == DATE_PARSED;
-        const char *body = is_head ? head.text + head.body : line;
-        /* Only iOS has markers below a message's first line. */
-        const bool may_name = is_head || whatsapp_has_ios_marker(line);
-        struct export_file *file = may_name ? whatsapp_marker_find(&chat->folder, body).file : NULL;
-        if (file) {
-            chat->visit_file(chat->user, file);
-        }
+    (void)number;
+    struct export_file *file = whatsapp_marker_find(&chat->folder, line_marker_text(line)).file;
+    if (file) {
+        chat->visit_file(chat->user, file);
     }
     return true;
+}
+
+static bool words_learn(struct whatsapp *chat)
+{
+    chat->votes = json_object();
+    const bool is_read = read_lines(chat, line_words_vote);
+    chat->folder.words_hash = whatsapp_words_elect(chat->votes);
+    json_decref(chat->votes);
+    chat->votes = NULL;
+    return is_read;
 }
 
 bool chat_whatsapp_files_visit(struct chat_reading *reading,
@@ -625,7 +647,7 @@ bool chat_whatsapp_files_visit(struct chat_reading *reading,
                             .user = user,
                             .has_unknown_encoding = true};
     const uint64_t converted_line = reading->converted_line;
-    const bool is_read = read_lines(&chat, line_files_visit);
+    const bool is_read = words_learn(&chat) && read_lines(&chat, line_files_visit);
     reading->converted_line = converted_line;
     free(chat.converted.bytes);
     return is_read;
@@ -639,7 +661,8 @@ bool chat_whatsapp_read(struct chat_reading *reading)
                             .dates = {.now_s = (int64_t)(reading->options->now_ms / 1000)},
                             .order = reading->options->date_order};
     const uint64_t taken = reading->log->total_messages;
-    bool is_read = (chat.order || (read_lines(&chat, survey_line) &&
+    bool is_read = (!reading->input->is_collection || words_learn(&chat)) &&
+                   (chat.order || (read_lines(&chat, survey_line) &&
                                    chat_reading_date_order(reading, &chat.dates, &chat.order))) &&
                    read_lines(&chat, take_line);
     chat.is_at_end = true;

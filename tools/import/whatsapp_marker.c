@@ -2,6 +2,9 @@
 
 #include <ctype.h>
 #include <fnmatch.h>
+#include <inttypes.h>
+#include <stdio.h>
+#include <stdlib.h>
 #include <string.h>
 #include <xxhash.h>
 
@@ -193,13 +196,47 @@ static struct span name_in_export(const struct whatsapp_folder *folder, const st
     return found;
 }
 
-/* An export has one language, so "plan.pdf (the new one)" among other markers was typed. */
-static bool words_match(struct whatsapp_folder *folder, const struct form *form, struct span name)
+static uint64_t words_hash_of(const struct form *form, struct span name)
 {
     const struct span before = trimmed(form->whole.begin, name.begin);
     const struct span after = trimmed(name.end, form->whole.end);
-    const uint64_t hash = XXH3_64bits_withSeed(after.begin, span_bytes(after),
-                                               XXH3_64bits(before.begin, span_bytes(before)));
+    return XXH3_64bits_withSeed(after.begin, span_bytes(after),
+                                XXH3_64bits(before.begin, span_bytes(before)));
+}
+
+bool whatsapp_words_vote(const struct whatsapp_folder *folder, const char *body, json_t *votes)
+{
+    const struct form form = form_find(body);
+    const struct span name = name_in_export(folder, &form);
+    if (name.begin == NULL) {
+        return true;
+    }
+    char words[sizeof("ffffffffffffffff")];
+    snprintf(words, sizeof(words), "%" PRIx64, words_hash_of(&form, name));
+    return json_object_set_new_nocheck(json_child(votes, words), file_named(folder, name)->path,
+                                       json_true()) == 0;
+}
+
+uint64_t whatsapp_words_elect(json_t *votes)
+{
+    uint64_t elected = 0;
+    size_t most = 0;
+    const char *words;
+    const json_t *files;
+    json_object_foreach(votes, words, files)
+    {
+        if (json_object_size(files) > most) {
+            most = json_object_size(files);
+            elected = strtoull(words, NULL, 16);
+        }
+    }
+    return elected;
+}
+
+/* An export has one language, so "plan.pdf (the new one)" among other markers was typed. */
+static bool words_match(struct whatsapp_folder *folder, const struct form *form, struct span name)
+{
+    const uint64_t hash = words_hash_of(form, name);
     if (folder->words_hash == 0) {
         folder->words_hash = hash;
     }

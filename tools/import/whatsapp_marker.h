@@ -11,6 +11,8 @@
 #ifndef COLUMBA_TOOLS_IMPORT_WHATSAPP_MARKER_H
 #define COLUMBA_TOOLS_IMPORT_WHATSAPP_MARKER_H
 
+#include <jansson.h>
+
 #include "tools/import/input.h"
 #include "tools/import/text_repair.h"
 
@@ -22,7 +24,7 @@
 struct whatsapp_folder {
     const struct input *input;
     const struct input_file *log;
-    uint64_t words_hash; /* of its first marker; 0: it has had none */
+    uint64_t words_hash; /* of its markers; 0: the next marker decides */
 };
 
 struct whatsapp_marker {
@@ -35,6 +37,11 @@ struct whatsapp_marker {
     bool is_confirmed;        /* by that file, so it can be removed from the text */
 };
 
+/* A typed line can name a file too, so a log's words are those that name the most files. `votes`
+ * starts as an empty object, and gets each line's body. False: no memory. */
+bool whatsapp_words_vote(const struct whatsapp_folder *folder, const char *body, json_t *votes);
+/* The earliest of a tie. 0: no line has named a file. */
+uint64_t whatsapp_words_elect(json_t *votes);
 /* `folder` may be NULL. */
 struct whatsapp_marker whatsapp_marker_find(struct whatsapp_folder *folder, const char *body);
 /* Replaces the buffer's contents with the text around the marker. False: no memory. */

@@ -89,6 +89,27 @@ static void words_that_somebody_typed_after_a_name_stay(void **state)
     message_is(3, "other.pdf (Datei angehängt)", "");
 }
 
+static void typed_words_stay_also_before_the_first_marker(void **state)
+{
+    (void)state;
+    static const char *const others[] = {"zed.pdf", "zed.txt"};
+    for (size_t i = 0; i < sizeof(others) / sizeof(others[0]); i++) {
+        char log[512];
+        snprintf(log, sizeof(log),
+                 ANDROID "plan.pdf (die neue)" LATER "plan.pdf (die neue)" LATER
+                         "plan.pdf (Datei angehängt)" LATER "%s (Datei angehängt)",
+                 others[i]);
+        export_begin();
+        add("chat.txt", log);
+        add("plan.pdf", "bytes");
+        add(others[i], OTHER_CHAT);
+        assert_true(export_read() && chat.conversation_count == 1);
+        message_is(0, "plan.pdf (die neue)", "");
+        message_is(2, "", "plan.pdf");
+        message_is(3, "", others[i]);
+    }
+}
+
 static void an_attachment_of_telegram_is_never_a_log(void **state)
 {
     (void)state;
@@ -271,6 +292,7 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(a_marker_is_recognised_by_its_file_in_any_language),
         cmocka_unit_test(words_that_somebody_typed_after_a_name_stay),
+        cmocka_unit_test(typed_words_stay_also_before_the_first_marker),
         cmocka_unit_test(an_attachment_of_telegram_is_never_a_log),
         cmocka_unit_test(an_attachment_of_whatsapp_is_never_a_log),
         cmocka_unit_test(two_logs_that_name_each_other_are_refused),
