@@ -196,7 +196,10 @@ class Queue:
         ).fetchone()
         stored = Notification(**json.loads(line))
         current = self.updated(stored)
-        notification = stored if current is None or received is None else current
+        notification = current or stored
+        if received is None:
+            # From format 1. It keeps its badge, but `unregister` needs the newest registration.
+            notification = dataclasses.replace(stored, registered_ms=notification.registered_ms)
         return Entry(
             number, recipient, failures, expires, notification, is_stale, current is None, covers
         )

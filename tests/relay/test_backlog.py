@@ -70,8 +70,8 @@ class Backlog(RelayCase):
                 self.request("/recheck", body, secret)
             self.assertEqual(caught.exception.code, status)
 
-    def test_a_queue_of_format_1_joins_the_registrations_of_a_token(self) -> None:
-        """tests/fixtures opens a queue that the release wrote."""
+    def format_1_write(self) -> None:
+        """Three registrations of a token. tests/fixtures opens a queue that the release wrote."""
         self.state.mkdir(mode=0o700)
         db = sqlite3.connect(self.state / "queue.sqlite")
         db.executescript(FORMAT_1)
@@ -83,6 +83,17 @@ class Backlog(RelayCase):
                        (bytes([badge]), f"c m{badge}", time.time() + 1000, json.dumps(line)))
         db.commit()
         db.close()
+
+    def test_a_queue_of_format_1_joins_the_registrations_of_a_token(self) -> None:
+        self.format_1_write()
         self.start()
         self.drain()
         self.assertEqual(self.shown(), [("m2", 2), ("m3", 3)])
+
+    def test_a_dead_token_in_a_queue_of_format_1_is_tried_once(self) -> None:
+        self.format_1_write()
+        self.apns.dead.add("aa")
+        self.start()
+        self.until(lambda: self.metric("queued") == 0 or len(self.apns.attempts["aa"]) > 20)
+        self.assertEqual(len(self.apns.attempts["aa"]), 1)
+        self.assertEqual(self.push(["apns:aa"], 4, 3000), [0])
