@@ -189,9 +189,20 @@ class Dispatcher:
         if rechecked is None:
             return None
         if rechecked.token != entry.notification.token:
-            self.accept([rechecked])
+            self.move(entry, rechecked)
             return None
         return self.queue.renew(entry, rechecked)
+
+    def move(self, entry: Entry, rechecked: Notification) -> None:
+        if self.queue.is_unregistered(rechecked):
+            return
+        try:
+            name = self.lane_of(rechecked)
+        except ValueError as error:
+            self.count("", "malformed", f"dropped a notification for a bad token: {error}")
+            return
+        self.queue.move(entry, name, rechecked, time.time())
+        self.wake(name)
 
     async def send(self, entry: Entry) -> Result:
         service = self.services.get(entry.notification.service)

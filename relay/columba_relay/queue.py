@@ -222,6 +222,21 @@ class Queue:
             self.owner_note(rechecked, entry.expires)
         return self.updated(rechecked)
 
+    def move(self, entry: Entry, lane: str, rechecked: Notification, now: float) -> None:
+        """To the device's new token, with those that it covers. They stay stale, and collapse."""
+        with self.db:
+            for number in sorted([entry.id, *entry.covers]):
+                query = "SELECT expires, line FROM notifications WHERE id = ?"
+                for expires, line in self.db.execute(query, (number,)).fetchall():
+                    self.db.execute("DELETE FROM notifications WHERE id = ?", (number,))
+                    moved = dataclasses.replace(
+                        Notification(**json.loads(line)),
+                        token=rechecked.token, registered_ms=rechecked.registered_ms,
+                        badge=rechecked.badge, badge_ms=rechecked.badge_ms,
+                    )
+                    self.insert(lane, moved, now, expires, received=0)
+            self.trim(recipient_of(rechecked))
+
     def remove(self, entry: Entry, now: float) -> None:
         """With those that it covers. The recipient's next one goes behind other recipients'."""
         with self.db:

@@ -95,13 +95,13 @@ class RelayCase(unittest.TestCase):
         path = subscription["endpoint"].removeprefix(mock.url)
         return "webpush:" + json.dumps(subscription | changes), path
 
-    def request(self, path, body, secret=None):
+    def request(self, path, body, secret=None, timeout_s=None):
         now = datetime.datetime.now(datetime.UTC)
         headers = {"webhook-id": "id", "webhook-timestamp": str(int(now.timestamp())),
                    "webhook-signature": Webhook(secret or self.secret).sign("id", now, body),
                    "Content-Type": "application/x-ndjson"}
         request = urllib.request.Request(self.url + path, body.encode(), headers)
-        with HTTP.open(request) as response:
+        with HTTP.open(request, timeout=timeout_s) as response:
             return json.load(response)
 
     def post(self, body, secret=None):

@@ -1,5 +1,6 @@
 """What leaves the relay after it has waited. The test plays the nodes."""
 
+import contextlib
 import json
 import sqlite3
 import time
@@ -20,6 +21,11 @@ class Backlog(RelayCase):
         body = json.dumps({"limit": 64, "results": results})
         (recheck,) = self.request("/recheck", body)["rechecks"]
         return recheck
+
+    def results_post(self, *results: dict) -> None:
+        """Does not wait for the response, which the relay holds back."""
+        with contextlib.suppress(TimeoutError):
+            self.request("/recheck", json.dumps({"limit": 0, "results": results}), timeout_s=1)
 
     def test_a_former_owner_gets_nothing_in_whatever_order_the_lines_arrive(self) -> None:
         self.start()
@@ -54,11 +60,14 @@ class Backlog(RelayCase):
         newest = self.poll({"id": newest["id"]}, {"id": 1, "notification": None})
         self.assertEqual([newest["message"], self.metric("unchecked")], ["m3", 1])
         second = self.poll({"id": newest["id"], "notification": None})
-        # The device has a new token, to which its notification follows.
-        first = self.poll({"id": second["id"], "notification": line_of("apns:bb", 7, message="m2")})
-        self.until(lambda: self.apns.delivered["bb"])
+        # The device has a new token, to which its notifications follow. They still collapse there.
+        moved = line_of("apns:bb", 7, message="m2", recheck=True)
+        second = self.poll({"id": second["id"], "notification": moved})
+        self.assertEqual(second["message"], "m2")
+        self.results_post({"id": second["id"], "notification": moved})
+        self.drain()
         self.assertEqual([self.shown(), self.shown("bb")], [[], [("m2", 7)]])
-        self.assertEqual(first["message"], "m1")
+        self.assertEqual(self.metric("collapsed"), 1)
 
     def test_bad_polls_are_rejected(self) -> None:
         self.start()
