@@ -13,7 +13,7 @@ import math
 import random
 import sqlite3
 import time
-from collections import Counter
+from collections import Counter, defaultdict
 from dataclasses import dataclass, field, replace
 
 from aiohttp import ClientConnectorError
@@ -33,6 +33,8 @@ PAUSE_MAX_S = 60
 BACKOFF_MAX_S = 900
 # A mistaken Retry-After must not stop notifications for days.
 RETRY_AFTER_MAX_S = 3600
+# After a start, the queue waits for the nodes' polls. They try to connect once a second.
+START_PAUSE_S = 2
 SWEEP_INTERVAL_S = 1
 WARNING_INTERVAL_S = 60
 
@@ -81,12 +83,13 @@ class Dispatcher:
         self.services = services
         self.ttl_s = ttl_s
         self.tasks = tasks
-        self.rechecks = Rechecks()
+        self.rechecks: defaultdict[str, Rechecks] = defaultdict(Rechecks)  # by cluster
         self.lanes: dict[str, Lane] = {}
         self.counts: Counter[tuple[str, str]] = Counter()  # by service and result
         self.warned: dict[tuple[str, str], float] = {}
         for name in queue.lanes():
             self.wake(name)
+            self.lanes[name].paused_until = time.time() + START_PAUSE_S
         tasks.create_task(self.sweep())
 
     def count(self, service: str, result: str, warning: str = "", amount: int = 1) -> None:
@@ -182,10 +185,13 @@ class Dispatcher:
 
     async def recheck(self, entry: Entry) -> Notification | None:
         """Returns what is to be sent to this token now."""
+        cluster = entry.notification.cluster
+        rechecks = self.rechecks[cluster]
+        has_nodes = entry.notification.recheck or (cluster != "" and rechecks.is_polled())
         # The nodes know better: a token may have gone back to its former owner.
-        if not (entry.notification.recheck and (entry.is_stale or entry.is_foreign)):
+        if not (has_nodes and (entry.is_stale or entry.is_foreign)):
             return None if entry.is_foreign else entry.notification
-        rechecked = await self.rechecks.ask(entry.notification)
+        rechecked = await rechecks.ask(entry.notification)
         if rechecked is None:
             return None
         if rechecked.token != entry.notification.token:

@@ -27,6 +27,8 @@ class RecheckError(Exception):
 
 
 class Rechecks:
+    """Of one cluster. Another cluster would find none of its messages, and call them obsolete."""
+
     def __init__(self) -> None:
         # A result may be for an earlier run, or for another relay behind the same address.
         self.ids = itertools.count(secrets.randbits(52))
@@ -34,11 +36,18 @@ class Rechecks:
         self.results: dict[int, asyncio.Future[Notification | None]] = {}
         self.has_unasked = asyncio.Event()
         self.polled_at = time.monotonic()
+        self.was_polled = False
+
+    def is_abandoned(self) -> bool:
+        return time.monotonic() > self.polled_at + POLL_S + PATIENCE_S
+
+    def is_polled(self) -> bool:
+        return self.was_polled and not self.is_abandoned()
 
     async def ask(self, notification: Notification) -> Notification | None:
         """Returns it with the current token and badge, or None if it is obsolete."""
         # Waiting in vain would hold up the notifications that need no recheck.
-        if time.monotonic() > self.polled_at + POLL_S + PATIENCE_S:
+        if self.is_abandoned():
             raise RecheckError("no node polls /recheck. Check the nodes' push_recheck_url")
         number = next(self.ids)
         self.unasked[number] = notification
@@ -65,6 +74,7 @@ class Rechecks:
     async def wait(self) -> None:
         """Until there is something to take, or the poll has lasted long enough."""
         self.polled_at = time.monotonic()
+        self.was_polled = True
         with contextlib.suppress(TimeoutError):
             async with asyncio.timeout(POLL_S):
                 while not self.unasked:

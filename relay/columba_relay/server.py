@@ -39,8 +39,13 @@ def batch_parse(body: bytes, content_type: str) -> list[Notification]:
     return [notification_parse(line) for line in lines]
 
 
-def poll_parse(body: bytes) -> tuple[int, dict[int, Notification | RecheckError | None]]:
-    """Returns how many rechecks the node takes, and its results by id."""
+def is_poll(body: bytes) -> bool:
+    """A node without push_recheck_url polls at its push_url. No batch begins like this."""
+    return body.startswith(b'{"limit":')
+
+
+def poll_parse(body: bytes) -> tuple[str, int, dict[int, Notification | RecheckError | None]]:
+    """Returns the node's cluster, how many rechecks it takes, and its results by id."""
     results: dict[int, Notification | RecheckError | None] = {}
     try:
         poll = json.loads(body)
@@ -52,7 +57,7 @@ def poll_parse(body: bytes) -> tuple[int, dict[int, Notification | RecheckError 
                 results[number] = None
             else:
                 results[number] = notification_parse(result["notification"])
-        return max(int(poll["limit"]), 0), results
+        return str(poll.get("cluster", "")), max(int(poll["limit"]), 0), results
     except (LookupError, TypeError):
         raise ValueError("expected the number limit and the array results") from None
 
@@ -82,23 +87,30 @@ class Server:
 
     async def push(self, request: web.Request) -> web.Response:
         body = await self.signed_body(request)
+        if is_poll(body):
+            return await self.poll(request, body)
         try:
             batch = batch_parse(body, request.content_type)
         except ValueError as error:
             raise web.HTTPBadRequest(text=str(error)) from None
         try:
-            return web.json_response({"unregistered": self.dispatcher.accept(batch)})
+            unregistered = self.dispatcher.accept(batch)
         except sqlite3.Error as error:
             # On a 500 the node would look for a bad line. On a 503 it keeps the batch.
             self.dispatcher.count("", "unrecorded", f"cannot write the queue: {error}")
             raise web.HTTPServiceUnavailable(text=f"cannot write the queue: {error}") from None
+        takes_polls = any(notification.cluster for notification in batch)
+        return web.json_response({"unregistered": unregistered, "takes_polls": takes_polls})
 
     async def recheck(self, request: web.Request) -> web.Response:
-        rechecks = self.dispatcher.rechecks
+        return await self.poll(request, await self.signed_body(request))
+
+    async def poll(self, request: web.Request, body: bytes) -> web.Response:
         try:
-            limit, results = poll_parse(await self.signed_body(request))
+            cluster, limit, results = poll_parse(body)
         except ValueError as error:
             raise web.HTTPBadRequest(text=str(error)) from None
+        rechecks = self.dispatcher.rechecks[cluster]
         for number, result in results.items():
             rechecks.answer(number, result)
         await rechecks.wait()

@@ -27,8 +27,8 @@ class Mock:
         self.attempts[token].append(time.monotonic())
         self.responding.wait()
 
-    def serve(self, handler):
-        self.server = Server(("127.0.0.1", 0), handler)
+    def serve(self, handler, port=0):
+        self.server = Server(("127.0.0.1", port), handler)
         self.server.mock = self
         self.url = f"http://127.0.0.1:{self.server.server_port}"
         threading.Thread(target=self.server.serve_forever, args=(0.02,), daemon=True).start()

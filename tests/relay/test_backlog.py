@@ -22,10 +22,11 @@ class Backlog(RelayCase):
         (recheck,) = self.request("/recheck", body)["rechecks"]
         return recheck
 
-    def results_post(self, *results: dict) -> None:
+    def results_post(self, *results: dict, cluster: str = "") -> None:
         """Does not wait for the response, which the relay holds back."""
+        body = json.dumps({"limit": 0, "results": results, "cluster": cluster})
         with contextlib.suppress(TimeoutError):
-            self.request("/recheck", json.dumps({"limit": 0, "results": results}), timeout_s=1)
+            self.request("/recheck", body, timeout_s=1)
 
     def test_a_former_owner_gets_nothing_in_whatever_order_the_lines_arrive(self) -> None:
         self.start()
@@ -68,6 +69,20 @@ class Backlog(RelayCase):
         self.drain()
         self.assertEqual([self.shown(), self.shown("bb")], [[], [("m2", 7)]])
         self.assertEqual(self.metric("collapsed"), 1)
+
+    def test_only_the_cluster_of_a_notification_rechecks_it(self) -> None:
+        self.start()
+        self.apns.failure = OUTAGE
+        self.push(["apns:aa"], cluster="polling")
+        self.push(["apns:bb"], cluster="silent")
+        self.push(["apns:cc"])
+        body = json.dumps({"limit": 64, "results": [], "cluster": "polling"})
+        (recheck,) = self.request("/push", body)["rechecks"]
+        self.apns.failure = None
+        self.results_post({"id": recheck["id"], "notification": None}, cluster="polling")
+        self.drain()
+        self.assertEqual([len(self.shown(token)) for token in ("aa", "bb", "cc")], [0, 1, 1])
+        self.assertEqual([self.metric("obsolete"), self.metric("unchecked")], [1, 0])
 
     def test_bad_polls_are_rejected(self) -> None:
         self.start()

@@ -4,6 +4,7 @@ import json
 import os
 import re
 import subprocess
+import time
 import urllib.parse
 
 from mock_service import Handler, Mock
@@ -43,6 +44,15 @@ class Receiver(Handler):
         return self.respond(204)
 
 
+class Successor(Handler):
+    """A service that knows no polls."""
+
+    def do_POST(self):
+        self.body()
+        self.server.mock.attempt("poll")
+        self.respond(400)
+
+
 class BehindNodes(RelayCase):
     def start_behind_the_nodes(self):
         self.state.mkdir(exist_ok=True)
@@ -64,6 +74,28 @@ class ThroughNodes(BehindNodes):
         self.drain()
         (alert,) = self.apns.delivered["cc"]
         self.assertEqual([alert["message"], alert["badge"]], [second, "2"])
+
+    def test_a_relay_that_restarts_is_polled_and_its_successor_is_not(self):
+        self.start_behind_the_nodes()
+        run("columba", "push-token", "lea", "phone", "apns:dd")
+        self.apns.failure = (503, {"reason": "ServiceUnavailable"})
+        message = send("lea")
+        self.until(lambda: self.metric("unavailable") and counter("outbox_entries") == 0)
+        self.kill()
+        run("columba", "delete", "--from", "harold", "--to", "direct:harold,lea",
+            "--message", message)
+        self.apns.failure = None
+        self.start_behind_the_nodes()
+        self.drain()
+        self.assertEqual([self.apns.delivered["dd"], self.metric("obsolete")], [[], 1])
+
+        self.kill()
+        successor = Mock()
+        successor.serve(Successor, urllib.parse.urlsplit(os.environ["PUSH_URL"]).port)
+        self.addCleanup(successor.close)
+        self.until(lambda: successor.attempts["poll"])
+        time.sleep(4)  # in which a node that went on would poll four times
+        self.assertLessEqual(len(successor.attempts["poll"]), len(NODES))
 
     def test_each_service_is_notified_and_dead_tokens_are_forgotten(self):
         self.start_behind_the_nodes()

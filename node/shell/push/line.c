@@ -12,6 +12,19 @@ static const char *text_of(struct slice name)
     return name.size == 0 ? "" : (const char *)name.data;
 }
 
+json_t *line_cluster_json(const struct node *node)
+{
+    const struct identity *identity = passport_of(node);
+    if (identity == NULL || *node->config->push_secret == '\0') {
+        return NULL;
+    }
+    char text[ID_TEXT_BYTES];
+    const struct id id =
+        id_of_bytes(slice_of(identity->cluster.name, sizeof(identity->cluster.name)));
+    id_to_text(&id, text);
+    return json_string(text);
+}
+
 json_t *line_json(const struct node *node, const struct push_target *target)
 {
     char conversation[ID_TEXT_BYTES];
@@ -26,16 +39,16 @@ json_t *line_json(const struct node *node, const struct push_target *target)
     id_to_text(&named, conversation);
     id_to_text(&target->message, message);
     json_t *recheck = *node->config->push_recheck_url == '\0' ? NULL : json_true();
-    return json_pack("{s:s, s:s%, s:s%, s:s%, s:s, s:s, s:s, s:s%, s:s%, s:I, s:I, s:I, s:o*}",
-                     "keyspace", keyspace->name.data, "user", target->user.data, target->user.size,
-                     "device", target->device.data, target->device.size, "token",
-                     target->token.data, target->token.size, "priority",
-                     target->is_urgent ? "high" : "normal", "conversation", conversation, "message",
-                     message, "conversation_name", text_of(target->conversation_name),
-                     target->conversation_name.size, "sender", text_of(target->sender),
-                     target->sender.size, "badge", (json_int_t)target->badge, "registered_ms",
-                     (json_int_t)hlc_unix_ms(target->registered), "badge_ms",
-                     (json_int_t)target->badge_ms, "recheck", recheck);
+    return json_pack(
+        "{s:s, s:s%, s:s%, s:s%, s:s, s:s, s:s, s:s%, s:s%, s:I, s:I, s:I, s:o*, s:o*}", "keyspace",
+        keyspace->name.data, "user", target->user.data, target->user.size, "device",
+        target->device.data, target->device.size, "token", target->token.data, target->token.size,
+        "priority", target->is_urgent ? "high" : "normal", "conversation", conversation, "message",
+        message, "conversation_name", text_of(target->conversation_name),
+        target->conversation_name.size, "sender", text_of(target->sender), target->sender.size,
+        "badge", (json_int_t)target->badge, "registered_ms",
+        (json_int_t)hlc_unix_ms(target->registered), "badge_ms", (json_int_t)target->badge_ms,
+        "recheck", recheck, "cluster", line_cluster_json(node));
 }
 
 /* NULL: as line_json. */

@@ -43,6 +43,9 @@ static inline bool line_is_stale(const struct push_line *line, uint64_t now_ms)
     return !line->is_end && line->stale_at_ms <= now_ms;
 }
 
+/* What tells the relay that a line and a poll come from the same cluster. NULL: the node has no
+ * identity or no push_secret, or there is no memory. */
+json_t *line_cluster_json(const struct node *node);
 /* NULL: no memory, or the keyspace was dropped. */
 json_t *line_json(const struct node *node, const struct push_target *target);
 /* Appends a line or an end. False: there is no room or no memory. */

@@ -3,6 +3,7 @@
 
 #include "base/assert.h"
 #include "node/shell/node.h"
+#include "node/shell/push/recheck.h"
 #include "outbound/poster.h"
 
 _Static_assert(POSTER_RESPONSE_MAX_BYTES >= 16 * PUSHER_BATCH_LINES,
@@ -13,7 +14,7 @@ _Static_assert(POSTER_RESPONSE_MAX_BYTES >= 16 * PUSHER_BATCH_LINES,
 #define CONNECTION_KEPT_MS 2000u
 
 /* A service may respond with anything, so whatever has another shape is ignored. */
-static void unregistered_read(struct push_call *call, struct slice response)
+static void response_read(struct push_call *call, struct slice response)
 {
     COLUMBA_ASSERT(call->line_count <= PUSHER_BATCH_LINES);
     json_t *json = json_loadb((const char *)response.data, response.size, 0, NULL);
@@ -24,6 +25,9 @@ static void unregistered_read(struct push_call *call, struct slice response)
         if (position >= 0 && position < call->line_count) {
             call->is_unregistered[position] = true;
         }
+    }
+    if (json_is_true(json_object_get(json, "takes_polls"))) {
+        relay_link_offered(call->node);
     }
     json_decref(json);
 }
@@ -85,7 +89,7 @@ static void on_response(void *context, uint64_t tag, const char *problem, struct
     const struct poster_outcome outcome = poster_outcome(node->pusher.poster);
     (void)tag;
     if (problem == NULL) {
-        unregistered_read(call, response);
+        response_read(call, response);
     } else if (outcome.is_complete) {
         status_read(call, &outcome);
     } else {

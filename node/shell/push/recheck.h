@@ -25,4 +25,8 @@ static inline uint64_t recheck_ids_take(struct node *node, uint32_t count)
     return first;
 }
 
+/* The service behind push_url has said that it takes polls. Without push_recheck_url, the node then
+ * polls push_url itself, until a response shows that something else answers there. */
+void relay_link_offered(struct node *node);
+
 #endif

@@ -17,10 +17,16 @@ _Static_assert(RELAY_LINK_RECHECKS_MAX <= 64, "`awaited` has a bit for each");
 
 static void poll_start(uv_timer_t *timer);
 
+/* False: the node polls push_url, because the relay has offered that. */
+static bool is_configured(const struct node *node)
+{
+    return *node->config->push_recheck_url != '\0';
+}
+
 static void poll_fail(struct node *node, const char *problem)
 {
     struct relay_link *link = &node->pusher.relay_link;
-    if (uv_now(&node->loop) >= link->warn_after_ms) {
+    if (is_configured(node) && uv_now(&node->loop) >= link->warn_after_ms) {
         link->warn_after_ms = uv_now(&node->loop) + WARNING_PAUSE_MS;
         log_warning(node->log, "push",
                     "push_recheck_url failed: %s. The relay keeps delayed notifications until a "
@@ -28,6 +34,25 @@ static void poll_fail(struct node *node, const char *problem)
                     problem);
     }
     uv_timer_start(&link->timer, poll_start, RETRY_MS, 0);
+}
+
+/* A proxy answers with 502 to 504 while the relay is down. */
+static bool is_refusal(struct poster_outcome outcome)
+{
+    return outcome.is_complete && (outcome.status < 502 || outcome.status > 504);
+}
+
+/* An older relay or another service has taken the address, and must not be polled. */
+static void polls_stop(struct node *node, const char *problem)
+{
+    struct relay_link *link = &node->pusher.relay_link;
+    log_warning(node->log, "push",
+                "push_url no longer takes polls: %s. Notifications that wait there are not "
+                "rechecked",
+                problem);
+    link->warn_after_ms = uv_now(&node->loop) + WARNING_PAUSE_MS;
+    poster_destroy(link->poster);
+    link->poster = NULL;
 }
 
 static void poll_schedule(struct relay_link *link)
@@ -112,7 +137,12 @@ static void on_response(void *context, uint64_t tag, const char *problem, struct
     json_t *response = json_loadb((const char *)body.data, body.size, 0, NULL);
     const json_t *items = json_object_get(response, "rechecks");
     if (problem != NULL || !json_is_array(items)) {
-        poll_fail(node, problem != NULL ? problem : "its response lacks the array \"rechecks\"");
+        problem = problem != NULL ? problem : "its response lacks the array \"rechecks\"";
+        if (!is_configured(node) && is_refusal(poster_outcome(link->poster))) {
+            polls_stop(node, problem);
+        } else {
+            poll_fail(node, problem);
+        }
         json_decref(response);
         return;
     }
@@ -131,8 +161,8 @@ static char *body_make(struct node *node)
 {
     struct relay_link *link = &node->pusher.relay_link;
     json_t *results = link->results != NULL ? link->results : json_array();
-    json_t *json =
-        json_pack("{s:I, s:o}", "limit", (json_int_t)rechecks_at_once(node), "results", results);
+    json_t *json = json_pack("{s:I, s:o, s:o*}", "limit", (json_int_t)rechecks_at_once(node),
+                             "results", results, "cluster", line_cluster_json(node));
     link->results = NULL;
     link->awaited = 0;
     char *body = json == NULL ? NULL : json_dumps(json, JSON_COMPACT);
@@ -145,7 +175,9 @@ static void poll_start(uv_timer_t *timer)
     struct node *node = timer->data;
     struct relay_link *link = &node->pusher.relay_link;
     if (link->poster == NULL) {
-        const struct poster_config config = {.url = node->config->push_recheck_url,
+        const char *url =
+            is_configured(node) ? node->config->push_recheck_url : node->config->push_url;
+        const struct poster_config config = {.url = url,
                                              .secret = node->config->push_secret,
                                              .timeout_ms = PUSHER_TIMEOUT_MS,
                                              .calls_max = 1,
@@ -170,8 +202,17 @@ void relay_link_open(struct node *node)
     struct relay_link *link = &node->pusher.relay_link;
     uv_timer_init(&node->loop, &link->timer);
     link->timer.data = node;
-    if (*node->config->push_recheck_url != '\0') {
+    if (is_configured(node)) {
         uv_timer_start(&link->timer, poll_start, IDLE_MS, 0);
+    }
+}
+
+void relay_link_offered(struct node *node)
+{
+    struct relay_link *link = &node->pusher.relay_link;
+    const bool is_polling = link->poster != NULL || uv_is_active((uv_handle_t *)&link->timer);
+    if (!is_polling && !node->pusher.is_closing && uv_now(&node->loop) >= link->warn_after_ms) {
+        uv_timer_start(&link->timer, poll_start, RECHECK_PAUSE_MS, 0);
     }
 }
 
