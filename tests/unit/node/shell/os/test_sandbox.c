@@ -367,6 +367,10 @@ static void each_folder_gets_the_rights_that_it_needs_and_no_other_gets_any(void
     char command[512];
     snprintf(command, sizeof command, "cd %s && mkdir -p keys lists log", folder);
     assert_int_equal(system(command), 0);
+    char authorities[512];
+    snprintf(authorities, sizeof authorities, "%s/authorities.pem", folder);
+    assert_true(can_write("authorities.pem"));
+    assert_int_equal(setenv("SSL_CERT_FILE", authorities, 1), 0);
     for (long version = 2; version <= 6; version++) {
         const uint64_t cut = version >= 3 ? CUT : 0;
         struct config own = config;
@@ -382,6 +386,7 @@ static void each_folder_gets_the_rights_that_it_needs_and_no_other_gets_any(void
         assert_rights("lists", version < 6 ? READ | LIST : 0);
         assert_rights("keys", READ | LIST);
         assert_rights("log", READ | LIST | WRITE | MAKE);
+        assert_rights("authorities.pem", READ);
         assert_rights("/dev/null", READ | WRITE);
         assert_rights("/dev/urandom", READ);
         for (size_t i = 0; i < sizeof systems / sizeof *systems; i++) {
