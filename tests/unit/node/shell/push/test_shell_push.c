@@ -61,6 +61,19 @@ static void device_know(struct shell_client *client, const char *user)
     assert_int_equal(shell_client_ask(client, &message).status.error, COLUMBA_OK);
 }
 
+/* Overwrites the time of the line's badge with zeros, and returns it. */
+static uint64_t badge_time_take(char *line)
+{
+    static const char key[] = "\"badge_ms\":";
+    char *digits = strstr(line, key);
+    char *after = NULL;
+    assert_non_null(digits);
+    digits += strlen(key);
+    const uint64_t badge_ms = strtoull(digits, &after, 10);
+    memset(digits, '0', (size_t)(after - digits));
+    return badge_ms;
+}
+
 /* `first_end`: how the program ends the first time, in the shell's words. */
 static void assert_is_given_again(const char *first_end)
 {
@@ -82,6 +95,8 @@ static void assert_is_given_again(const char *first_end)
         usleep(5000);
     }
     size_t half = strlen(text) / 2;
+    const uint64_t first_badge_ms = badge_time_take(text);
+    assert_true(badge_time_take(text + half) > first_badge_ms); /* the repeat was rechecked */
     assert_memory_equal(text, text + half, half);
     assert_non_null(strstr(text, "\"user\":\"bob\",\"device\":\"phone\",\"token\":\"token\""));
     assert_null(strstr(text, "secret"));
