@@ -155,7 +155,7 @@ class SendCheck(Case):
         self.assert_has(self.calls()[-1]["data"], mentions_everybody=True)
 
     def test_a_permission_may_quote_a_long_message(self):
-        self.endpoint.respond = lambda event: (200, {"event": event, "allow": True})
+        self.endpoint.respond = lambda event: (200, {"data": event["data"], "allow": True})
         response = self.ann.attempt("Send", conversation=self.room, text="\x01" * 65000)
         self.assertEqual(response.status, 200)
 
