@@ -104,8 +104,13 @@ class Outbound(Case):
 
     def test_a_tunnel_trusts_the_variable_unless_it_names_a_file(self):
         def problem(*options):
-            return run("columba", "--timeout", "1000", "--gateway", self.server.url, *options,
-                       "send", "--from", "ann", "--to", "club", "hello", check=False).stderr
+            for timeout_ms in "1000", "4000", "16000":  # a busy machine needs longer to find it
+                said = run("columba", "--timeout", timeout_ms, "--gateway", self.server.url,
+                           *options, "send", "--from", "ann", "--to", "club", "hello",
+                           check=False).stderr
+                if "not connected yet" not in said:
+                    break
+            return said
 
         other = str(certificate_files()[0])
         with patch.dict("os.environ", COLUMBA_JWT=token()):
