@@ -6,6 +6,7 @@
 #include "node/core/coordinator/levels.h"
 #include "node/core/coordinator/members/throttle.h"
 #include "node/core/coordinator/read/read.h"
+#include "node/core/coordinator/read/read_one.h"
 #include "node/core/coordinator/rows/file_hold.h"
 #include "node/core/coordinator/rows/wide_row.h"
 #include "node/core/coordinator/write.h"
@@ -145,16 +146,6 @@ static void row_read(struct core *core, struct op *op, struct id id, struct repo
     read_start(core, op, &partition, &query, level_reads(core, &id), next);
 }
 
-/* Empty: it was never written, or is purged. */
-static struct slice row_found(const struct op *op)
-{
-    COLUMBA_ASSERT(op->status.error == COLUMBA_OK);
-    struct packed_reader reader;
-    struct packed_row row;
-    packed_reader_init(&reader, op->read->packed);
-    return packed_reader_next(&reader, &row) ? row.row : slice_of(NULL, 0);
-}
-
 static uint16_t keyspace_of(const struct op *op)
 {
     return id_keyspace(&((const struct report_filing *)op->request)->conversation);
@@ -250,7 +241,7 @@ static void on_report_read(struct core *core, struct op *op)
         return;
     }
     struct report_filed *entry = &filing->entries[filing->open_count];
-    const struct slice row = row_found(op);
+    const struct slice row = read_first_row(op);
     if (wide_row_is_present(row, clock_message_ms(core))) {
         filing->open_count++;
         entries_check(core, op);
@@ -306,7 +297,7 @@ static void on_index_read(struct core *core, struct op *op)
         op_finish(core, op);
         return;
     }
-    const struct slice row = row_found(op);
+    const struct slice row = read_first_row(op);
     uint8_t *bytes = effects_allocate(&core->effects, row.size + 1);
     if (bytes == NULL) {
         op_refuse(core, op, ERR_NO_MEMORY, NULL);
