@@ -1,4 +1,4 @@
-/* A client beside one slow node: what it hedges, whom it avoids, and what the caller is told. */
+/* Hedged requests and routing when one node is slow, and the errors that the caller gets. */
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>
