@@ -32,9 +32,16 @@ class Plan:
     probes: int
     rates: list[int]
     incident_rate: int
+    incident_percent: float
     memory: int
     evict: int
     patience: float
+
+    @property
+    def incident_load(self) -> str:
+        if self.incident_percent:
+            return f"{self.incident_percent:g}% of its rate"
+        return f"{self.incident_rate:,} requests/s"
 
     @property
     def devices(self) -> int:

@@ -7,6 +7,7 @@ from pathlib import Path
 
 from . import operations, report, results, sizing
 from .command import ROOT, Failure
+from .incidents import INCIDENTS
 from .markdown import figure, table, with_parts
 from .plot import plot
 from .report import Row
@@ -37,10 +38,17 @@ SUMMARY = (
     ),
     (
         "The p99 of that load in an incident",
-        "Kill {} ms, the node's return {} ms, restart {} ms, backup {} ms, join {} ms",
+        "Kill {} ms, the node's return {} ms, restart {} ms, frozen node {} ms, "
+        "stuttering node {} ms, backup {} ms, bulk sender {} ms, join {} ms",
+        [Row("incidents", "", incident.name, "p99_us", 1000) for incident in INCIDENTS[1:]],
+    ),
+    (
+        "Extra requests from hedging and speculative reads",
+        "{}% at that load, and {}% at the maximum of {} requests a second",
         [
-            Row("incidents", "", name, "p99_us", 1000)
-            for name in ("kill", "return", "restart", "backup", "join")
+            Row("incidents", "", "settling", "extra_percent"),
+            Row("incidents", "", "warmup", "extra_percent"),
+            Row("incidents", "", "warmup"),
         ],
     ),
     (

@@ -68,6 +68,7 @@ INCIDENT_COLUMNS = [
     Row("incidents", "p50, ms", "", "p50_us", 1000),
     Row("incidents", "p99, ms", "", "p99_us", 1000),
     Row("incidents", "Slowest, ms", "", "max_us", 1000),
+    Row("incidents", "Delivery p99, ms", "", "delivered_p99_us", 1000),
     Row("incidents", "Measured for, s", "", "seconds"),
 ]
 

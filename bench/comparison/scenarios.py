@@ -107,7 +107,7 @@ SCENARIOS = {
         10,
         ("chat",),
         "conversations, a cache budget of {plan.memory} MiB; {plan.warmup:g} s of warm-up, then "
-        "{plan.incident_rate:,} requests/s until {plan.seconds:g} s after each incident",
+        "{plan.incident_load} until {plan.seconds:g} s after each incident",
         has_budget=True,
         conversations_min=500,  # for one device
     ),
