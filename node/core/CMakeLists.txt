@@ -86,7 +86,7 @@ columba_unit_test(replica_write LIBS columba_core
 set(solo_sources solo.c ring_cluster.c test_solo_logs.c test_solo_mishaps.c test_solo_outbox.c
     test_solo_pages.c test_solo_pushes.c test_solo_rechecks.c
     test_solo_repair.c test_solo_replica.c test_solo_rows.c
-    test_solo_folds.c test_solo_pace.c test_solo_upkeep.c
+    test_solo_folds.c test_solo_pace.c test_solo_background.c test_solo_upkeep.c
     solo_hindrance.c test_solo_machine.c test_solo_served.c test_solo_moves.c
     test_solo_runs.c test_solo_sessions.c test_solo_trim.c test_solo_hints.c test_solo_tasks.c
     test_solo_answers.c test_solo_peers.c test_solo_requests.c test_solo_told.c

@@ -120,7 +120,6 @@ static void event_request(struct core *core, const struct event *event)
     COLUMBA_ASSERT(event->request.connection != 0);
     COLUMBA_ASSERT(event->request.message != NULL);
     if (event->request.node == NODE_NONE) {
-        core->repair.requests++;
         if (!clock_refuses(core, event)) {
             request_from_client(core, event);
         }
@@ -321,6 +320,7 @@ uint64_t core_next_deadline_ms(const struct core *core)
     due_ms = earlier(due_ms, sync_next_due_ms(core));
     due_ms = earlier(due_ms, log_recovered_due_ms(core));
     due_ms = earlier(due_ms, tombstone_probe_due_ms(core));
+    due_ms = earlier(due_ms, clean_next_due_ms(core));
     due_ms = earlier(due_ms, trim_next_due_ms(core));
     due_ms = earlier(due_ms, garbage_next_due_ms(core));
     due_ms = earlier(due_ms, thread_backfill_due_ms(core));

@@ -198,6 +198,7 @@ void core_config_defaults(struct core_config *out_config);
     X(pushes, "push notifications requested for devices")                                          \
     X(pushes_dropped, "messages without push notifications: the push service is too slow")         \
     X(events_handed_out, "events delivered to subscribed devices")                                 \
+    X(background_yield_percent, "share of its rate that repair gives up for clients (now)")        \
     X(late_answers, "responses that arrived after their request had finished")                     \
     X(effects_dropped, "responses or requests abandoned: out of memory")                           \
     X(id_conflicts, "messages rejected: a different body is stored under the id")                  \

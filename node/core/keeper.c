@@ -3,7 +3,7 @@
 #include <string.h>
 
 #include "base/assert.h"
-#include "node/core/replica/compare.h"
+#include "node/core/machine/background.h"
 #include "ring/absence.h"
 
 void keeper_init(struct keeper *keeper, struct core *core, const struct topology *topology,
@@ -140,7 +140,7 @@ static bool is_turn(const struct keeper *keeper, struct member_view *views, uint
 static enum keeper_act newer_look(struct keeper *keeper, struct member_view *views, uint64_t now_ms)
 {
     bool is_late = now_ms > keeper->learned_ms + (keeper->self + UINT64_C(1)) * KEEPER_TURN_MS;
-    if (compare_is_in_the_way(keeper->core)) {
+    if (background_is_congested(keeper->core)) {
         keeper->busy_until_ms = now_ms + KEEPER_BUSY_MS;
     }
     if (!is_turn(keeper, views, now_ms)) {

@@ -32,6 +32,7 @@ void core_counters_get(const struct core *core, struct core_counters *out_counte
     out_counters->sessions = core->sessions.count;
     out_counters->comparisons_held_up = repair_held_up(core);
     out_counters->comparisons_left = repair_left(core);
+    out_counters->background_yield_percent = 100 - background_rate(core, BACKGROUND_REPAIR, 100);
     scrub_gauges_add(core, out_counters);
     out_counters->operation_bytes = core->ops.arenas.held_bytes;
     out_counters->effects_dropped += core->effects.dropped;

@@ -12,6 +12,7 @@
 #include "node/core/coordinator/rows/registers.h"
 #include "node/core/coordinator/read/shared_read.h"
 #include "node/core/core.h"
+#include "node/core/machine/background.h"
 #include "node/core/machine/batch.h"
 #include "node/core/machine/change_capture.h"
 #include "node/core/machine/changes.h"
@@ -89,6 +90,7 @@ struct core {
     struct latches latches;
     struct quota quota;
     struct tasks tasks;
+    struct background background;
     struct change_capture capture;
     /* the replica */
     struct recent recent;

@@ -1,11 +1,13 @@
 #include "node/shell/turn.h"
 
+#include <stdatomic.h>
 #include <stdlib.h>
 #include <sys/param.h>
 #include <time.h>
 
 #include "base/assert.h"
 #include "base/wall_clock.h"
+#include "node/core/machine/background.h"
 #include "node/shell/node.h"
 #include "node/shell/os/thread_cpu.h"
 #include "node/shell/storage/storage.h"
@@ -372,6 +374,7 @@ void turn_end(struct node *node)
     } while (node->turn.has_work || !list_is_empty(&node->connections.resumable));
     readers_wake(&node->readers);
     readers_wake(&node->background_readers);
+    atomic_store(&node->turn.job_slowdown, background_slowdown(node->core, BACKGROUND_BACKUP));
     tick_set(node);
 }
 
@@ -462,6 +465,7 @@ enum columba_error turn_init(struct node *node, const struct turn_table *table)
         return ERR_NO_MEMORY;
     }
     turn->table = table;
+    turn->job_slowdown = 1;
     turn->tick_due_ms = UINT64_MAX;
     turn->prepare.data = turn->check.data = turn->tick.data = turn->hand.data = node;
     uv_prepare_init(&node->loop, &turn->prepare);

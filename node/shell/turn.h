@@ -74,7 +74,8 @@ struct turn {
     uint64_t now_ns;
     uint64_t unix_ms;
     struct pace pace;
-    uint64_t rested_ns; /* when the last rest ended */
+    _Atomic uint32_t job_slowdown; /* background_slowdown, for the threads of jobs */
+    uint64_t rested_ns;            /* when the last rest ended */
     uint8_t *scratch;
     size_t scratch_used;
     size_t written_bytes;          /* by the event that is being carried out */

@@ -11,6 +11,7 @@
 
 #include "base/assert.h"
 #include "base/memory.h"
+#include "node/core/machine/background.h"
 #include "ring/placement.h"
 
 struct message_outbox_entry;
@@ -32,6 +33,9 @@ struct peer {
     uint32_t late_reads; /* since its last response of any kind */
     uint64_t slow_since_ms; /* coordinator/read/slow_replicas.h */
     uint64_t slow_until_ms;
+    uint64_t warm_ms; /* when a replica that has returned gets all of its reads again */
+    struct base_delay read_base;
+    struct base_delay write_base;
     /* Per mille of its pages that lacked a fingerprint which another replica had: a moving average.
      */
     uint32_t fingerprints_lacking;

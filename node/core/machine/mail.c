@@ -48,11 +48,14 @@ void mail_ask(struct core *core, uint16_t node, op_ref op, const struct message 
         return;
     }
     COLUMBA_ASSERT(node < core->cluster.peer_count);
+    struct op *asker = op == 0 ? NULL : op_find(core, op);
+    if (asker != NULL) {
+        asker->asked_ms = (uint16_t)core->now_ms;
+    }
     if (node == core->config.self) {
         mail_put(core, &(struct letter){.op = op, .message = message});
         return;
     }
-    struct op *asker = op == 0 ? NULL : op_find(core, op);
     COLUMBA_ASSERT(op == 0 || asker != NULL);
     if (asker != NULL && !answer_expect(asker, node, node)) {
         core->counters.effects_dropped++;

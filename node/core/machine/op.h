@@ -127,6 +127,7 @@ struct op {
     struct message_status status; /* how the last stage went */
     struct arena arena;
     uint16_t stage_ms[REQUEST_STAGES - 1]; /* trace.c */
+    uint16_t asked_ms; /* the low bits of the time of its last request to a replica */
 
     void *request; /* of the request's own file */
     struct act *act;
@@ -154,7 +155,7 @@ struct op {
 };
 
 /* What an operation costs beside its arena: a node has a table of them. */
-_Static_assert(sizeof(struct op) < 400, "an operation is small");
+_Static_assert(sizeof(struct op) <= 400, "an operation is small");
 
 struct op_table {
     struct op *ops;

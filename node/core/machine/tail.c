@@ -175,11 +175,31 @@ static struct op *listener_find(struct core *core, op_ref reference)
     return op;
 }
 
+static void delay_sample(struct core *core, const struct op *op, uint16_t node,
+                         const struct message *message)
+{
+    struct peer *peer = &core->cluster.peers[node];
+    const uint16_t response_ms = (uint16_t)(core->now_ms - op->asked_ms);
+    if (message->type == MESSAGE_COMPARED && message->compared.is_busy) {
+        background_slow_down(core);
+    }
+    if (op->connection == 0 || op->connection == CONNECTION_OWN) {
+        return;
+    }
+    /* A rejection is quicker than any work, and would spoil the base delay. */
+    if (message->type == MESSAGE_WRITTEN && message->written.error == COLUMBA_OK) {
+        background_sample(core, &peer->write_base, response_ms);
+    } else if (message->type == MESSAGE_ROWS && message->rows.error == COLUMBA_OK) {
+        background_sample(core, &peer->read_base, response_ms);
+    }
+}
+
 static void listener_tell(struct core *core, struct op *op, uint16_t phase, uint16_t node,
                           const struct message *message)
 {
     COLUMBA_ASSERT(node < core->cluster.peer_count && message != NULL);
     if (stage_listens(op, phase)) {
+        delay_sample(core, op, node, message);
         op->answered(core, op, node, message);
         return;
     }

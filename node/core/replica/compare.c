@@ -8,9 +8,6 @@
 #include "node/store/scan/chunk.h"
 #include "node/store/scan/summary.h"
 
-/* So many writes wait for their commit: what nobody waits for can wait. */
-#define BUSY_WAITERS 64u
-
 /* A comparison that this node answers. What a quorum acknowledged, one that has lost it among them,
  * may stand in no row here yet but in a user's log: those are folded first. */
 struct comparison {
@@ -18,11 +15,6 @@ struct comparison {
     struct answer_to to;
     struct message_compare compare;
 };
-
-bool compare_is_in_the_way(const struct core *core)
-{
-    return core->batch.waiters.count > BUSY_WAITERS + core->repair.mending + core->repair.fragments;
-}
 
 /* Few enough for the others to sum up in one answer, though they have some rows more. */
 static struct read_query chunk_query(const struct core *core, const struct message_compare *compare)
@@ -78,7 +70,7 @@ static void summed_up(struct core *core, struct op *op, const struct event *even
                    &(struct message_compared){.error = event->read_done.error,
                                               .summary = event->read_done.packed,
                                               .is_rebuilding = core->is_rebuilding,
-                                              .is_busy = compare_is_in_the_way(core)});
+                                              .is_busy = background_is_congested(core)});
 }
 
 /* ---- what may be asked ---- */

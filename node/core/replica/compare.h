@@ -15,8 +15,6 @@
 #define COMPARE_ROWS_MAX 2048u
 #define COMPARE_BYTES_MAX (1u * MIB)
 
-/* This node has much to do for clients: comparisons, its own and others', are to be slower. */
-bool compare_is_in_the_way(const struct core *core);
 /* The scan that answers it, here and there. */
 struct read_query compare_query(const struct core *core, const struct message_compare *compare);
 /* `node` asks. */

@@ -4,7 +4,6 @@
 
 #include "base/assert.h"
 #include "base/bytes.h"
-#include "node/core/replica/compare.h"
 #include "node/core/state.h"
 #include "node/store/scan/fingerprint_scan.h"
 
@@ -13,9 +12,6 @@
 #define SEEK_BYTES (UINT64_C(32) * KIB)
 /* Single scans never end while the conversations outnumber the cache, so they get less. */
 #define SINGLE_RATE_DIVISOR 32u
-/* A low priority leaves the CPU to clients, but not the disk. Yielding more would keep a saturated
- * node doing the reads that the sweep saves. */
-#define BUSY_RATE_DIVISOR 2u
 #define RETRY_MS 1000u
 
 struct pending_scan {
@@ -152,7 +148,7 @@ static void chunk_take(struct core *core, const struct pending_scan *scan, struc
                              state->swept_bytes >= FINGERPRINT_SWEEP_MAX_BYTES;
         state->sweep = is_over ? (struct key_bytes){0} : chunk.next;
     }
-    cost *= compare_is_in_the_way(core) ? BUSY_RATE_DIVISOR : 1;
+    cost *= background_slowdown(core, BACKGROUND_FINGERPRINTS);
     state->scan_due_ms = scan->begun_ms + cost * 1000 / scan->bytes_per_s;
 }
 

@@ -2,16 +2,13 @@
 
 #include "base/assert.h"
 #include "node/core/machine/partition.h"
-#include "node/core/replica/compare.h"
 #include "node/core/state.h"
 #include "node/store/scan/chunk.h"
 #include "proto/request.h"
 
 /* Holds the next key to scan; the end of all keys once the scan is complete. */
 #define POSITION_NAME "thread index"
-/* Between two chunks, on an idle node and on a busy one. */
-#define IDLE_PAUSE_MS 2U
-#define BUSY_PAUSE_MS 50U
+#define CHUNK_PAUSE_MS 2U
 #define RETRY_MS 1000U
 
 void core_format_set(struct core *core, uint16_t format)
@@ -33,7 +30,7 @@ static void step_end(struct core *core, struct op *op, uint32_t pause_ms)
 
 static void step_done(struct core *core, struct op *op)
 {
-    step_end(core, op, compare_is_in_the_way(core) ? BUSY_PAUSE_MS : IDLE_PAUSE_MS);
+    step_end(core, op, CHUNK_PAUSE_MS * background_slowdown(core, BACKGROUND_BACKFILL));
 }
 
 static void position_set(struct thread_backfill *backfill, struct slice next)

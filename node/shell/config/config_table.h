@@ -102,7 +102,7 @@
     X(BYTES, hints_bytes_max, "hints.max", "4GiB", 1 * MIB, 1024 * CONFIG_GIB, "",                  \
       "Maximum size of the hints for all nodes together.")                                          \
     X(BYTES, hint_bytes_per_s, "hints.rate", "4MiB", 1 * KIB, 1 * CONFIG_GIB, "",                   \
-      "Bytes of hints per second replayed to a node that is up again. While writes are waiting, the node replays at a quarter of this rate.") \
+      "Bytes of hints per second replayed to a node that is up again. While clients are delayed, the node slows to an eighth of this rate.") \
     X(DURATION, log_retention_ms, "log_retention", "720h", 1000, 315360000000, "",                  \
       "How long a user's events are kept for offline devices. Use the same value on every node.")   \
     X(DURATION, change_retention_ms, "change_retention", "0s", 0, 30 * CONFIG_DAY_MS, "",            \
@@ -132,11 +132,11 @@
     X(BYTES, disk_reserve_bytes, "disk_reserve", "0", 0, 1024 * CONFIG_GIB, "",                     \
       "Free space below which the node rejects writes but still serves reads. 0: 5% of the disk, at most 1 GiB. It is never less than four memtables, which the store needs to reopen.") \
     X(BYTES, stream_bytes_per_s, "stream_rate", "0", 0, 64 * CONFIG_GIB, "",                        \
-      "Most bytes per second that a node receives when it joins, gains ranges or rebuilds. It slows to a quarter of this when requests queue, and to a sixteenth when clients' writes pile up. 0: 16 times `repair_rate`, or 256 MiB if repair is disabled.") \
+      "Most bytes per second that a node receives when it joins, gains ranges or rebuilds. While clients are delayed, it slows to a sixteenth of this. 0: 16 times `repair_rate`, or 256 MiB if repair is disabled.") \
     X(BYTES, fingerprint_bytes_per_s, "fingerprint_rate", "32MiB", 0, 64 * CONFIG_GIB, "",          \
       "Bytes per second that a node reads to compute fingerprints of conversations. With them, a quorum read needs the disk of only one replica. The node scans up to 16 GiB after each start, once reads begin to miss the history cache. Without that cache, fingerprints are not used. 0: disabled.") \
     X(BYTES, repair_bytes_per_s, "repair_rate", "16MiB", 0, 64 * CONFIG_GIB, "",                     \
-      "Bytes per second that anti-entropy repair reads. Background repair runs much more slowly on a busy node. Raise it if repair is overdue, or to speed up joins and rebuilds. 0: disabled, leaving only read repair.") \
+      "Bytes per second that anti-entropy repair reads. Background repair runs much more slowly while clients are delayed. Raise it if repair is overdue, or to speed up joins and rebuilds. 0: disabled, leaving only read repair.") \
     X(DURATION, repair_pause_ms, "repair_pause", "60s", 10, 86400000, "",                           \
       "Delay before anti-entropy repair begins, after a start or after a replica may have missed a write.") \
     X(DURATION, scrub_interval_ms, "scrub_interval", "7d", 1000, UINT64_C(14) * 86400000, "",       \

@@ -1,11 +1,15 @@
 #include "node/shell/maintenance/job.h"
 
 #include <stdlib.h>
+#include <sys/param.h>
 #include <time.h>
 #include <unistd.h>
 
 #include "base/assert.h"
 #include "node/shell/node.h"
+
+/* A job that was held up catches up by this much at most, or it would do so at full speed. */
+#define CREDIT_MAX_NS UINT64_C(250000000)
 
 static void job_work_run(uv_work_t *work)
 {
@@ -174,11 +178,18 @@ void job_remember(struct job *job, json_t *state)
     job_note_set(&job->note, state, uv_hrtime() / 1000000u);
 }
 
-void job_pace(const struct job *job, uint64_t bytes)
+void job_pace(struct job *job, uint64_t bytes)
 {
-    uint64_t bytes_per_ms = job->bytes_per_s / 1000;
-    uint64_t due_ns = bytes / bytes_per_ms * 1000000u;
-    uint64_t past_ns = uv_hrtime() - job->begun_ns;
+    if (bytes <= job->paced_bytes) {
+        return;
+    }
+    const uint64_t bytes_per_ms = job->bytes_per_s / 1000;
+    const uint64_t cost_ms = bytes / bytes_per_ms - job->paced_bytes / bytes_per_ms;
+    const uint64_t cost_ns = cost_ms * 1000000u * atomic_load(&job->node->turn.job_slowdown);
+    const uint64_t past_ns = uv_hrtime() - job->begun_ns;
+    const uint64_t due_ns = MAX(job->paced_ns + cost_ns, past_ns - MIN(past_ns, CREDIT_MAX_NS));
+    job->paced_bytes = bytes;
+    job->paced_ns = due_ns;
     if (due_ns > past_ns) {
         uint64_t left_ns = due_ns - past_ns;
         const struct timespec pause = {.tv_sec = (time_t)(left_ns / 1000000000u),

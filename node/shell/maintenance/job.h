@@ -39,6 +39,8 @@ struct job {
     enum columba_error error;
     uint64_t begun_ns;
     uint64_t bytes_per_s; /* background_write_rate at that time */
+    uint64_t paced_bytes; /* its thread's, as of the last job_pace … */
+    uint64_t paced_ns;    /* … and when they were due, since it began */
     struct job_note note; /* its thread's; `kind` is NULL where it does not resume */
     /* Written by its thread, read by the core's. */
     _Atomic uint64_t progress;
@@ -63,9 +65,9 @@ struct job_note job_note_of(const struct node *node, const struct task *task);
 bool job_advance(struct job *job, uint64_t done, uint64_t total);
 /* Takes what a later start needs to go on from here. The first call comes before the long part. */
 void job_remember(struct job *job, json_t *state);
-/* Reads or writes so many bytes at once since it began: sleeps until they are due, at the pace of
- * flush and compaction (background_write_rate), so that users do not wait for it. */
-void job_pace(const struct job *job, uint64_t bytes);
+/* Reads or writes so many bytes at once since it began: sleeps until they are due, at the share of
+ * background_write_rate that clients leave (node/core/machine/background.h). */
+void job_pace(struct job *job, uint64_t bytes);
 /* Before it ends: what came of it, or what went wrong. */
 void job_say(struct job *job, const char *text);
 /* Of a compaction that ended with ERR_DISK_FULL. */

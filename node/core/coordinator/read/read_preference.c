@@ -28,12 +28,13 @@ static int read_own_position(const struct core *core, const struct op *op)
 }
 
 /* Lower ranks are asked first. A slow replica is still nearer than another data centre. */
-enum { RANK_SLOW = 1, RANK_REMOTE = 2, RANK_UNREACHABLE = 4 };
+enum { RANK_COLD = 1, RANK_SLOW = 2, RANK_REMOTE = 4, RANK_UNREACHABLE = 8 };
 
-static unsigned rank_of(const struct core *core, uint16_t node)
+static unsigned rank_of(const struct core *core, uint16_t node, uint64_t token)
 {
     const struct cluster *cluster = &core->cluster;
     unsigned rank = slow_replica_is_avoided(core, node) ? RANK_SLOW : 0U;
+    rank += reads_are_sticky(core) && slow_start_excludes(core, node, token) ? RANK_COLD : 0U;
     rank += cluster_datacenter_of(cluster, node) != cluster_datacenter(cluster) ? RANK_REMOTE : 0U;
     rank += cluster->peers[node].state != PEER_UP ? RANK_UNREACHABLE : 0U;
     return rank;
@@ -54,10 +55,10 @@ unsigned read_preference(const struct core *core, const struct op *op, uint8_t *
         out_preference[count++] = (uint8_t)self;
     }
     for (unsigned i = 0; i < replicas; i++) {
-        ranks[i] = rank_of(core, partition_node(&core->cluster, partition, i));
+        ranks[i] = rank_of(core, partition_node(&core->cluster, partition, i), partition->token);
     }
     for (unsigned rank = 0; count < replicas; rank++) {
-        COLUMBA_ASSERT(rank <= RANK_SLOW + RANK_REMOTE + RANK_UNREACHABLE);
+        COLUMBA_ASSERT(rank <= RANK_COLD + RANK_SLOW + RANK_REMOTE + RANK_UNREACHABLE);
         for (unsigned i = 0; i < replicas; i++) {
             const unsigned position = (i + rotation) % replicas;
             if ((int)position != self && ranks[position] == rank) {

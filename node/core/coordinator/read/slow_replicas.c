@@ -60,3 +60,22 @@ bool core_peer_is_slow(const struct core *core, uint16_t node)
     return is_in_episode(core, peer) &&
            peer->slow_until_ms - peer->slow_since_ms >= SLOW_REPLICA_REPORT_MS;
 }
+
+void slow_start_begin(struct core *core, uint16_t node)
+{
+    COLUMBA_ASSERT(node < core->cluster.peer_count);
+    core->cluster.peers[node].warm_ms = core->now_ms + SLOW_START_MS;
+}
+
+void slow_start_extend(struct core *core, uint16_t node)
+{
+    if (core->now_ms < core->cluster.peers[node].warm_ms) {
+        slow_start_begin(core, node);
+    }
+}
+
+bool slow_start_excludes(const struct core *core, uint16_t node, uint64_t token)
+{
+    COLUMBA_ASSERT(node < core->cluster.peer_count);
+    return core->now_ms + token % SLOW_START_MS < core->cluster.peers[node].warm_ms;
+}

@@ -18,4 +18,13 @@
 void slow_replicas_note(struct core *core, const struct coordinated_read *read, unsigned other);
 bool slow_replica_is_avoided(const struct core *core, uint16_t node);
 
+/* Slow start: a replica that returns after missing writes has cold caches, and each read of a row
+ * that it lacks becomes a read repair. It gets almost no reads while its hints are replayed, and
+ * then those of more and more partitions, until it has all after SLOW_START_MS. */
+#define SLOW_START_MS 10000U
+void slow_start_begin(struct core *core, uint16_t node);
+/* A page of its hints was replayed. A stray hint for a warm replica changes nothing. */
+void slow_start_extend(struct core *core, uint16_t node);
+bool slow_start_excludes(const struct core *core, uint16_t node, uint64_t token);
+
 #endif

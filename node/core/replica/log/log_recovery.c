@@ -91,7 +91,8 @@ void log_recovered_fold(struct core *core)
     if (core->now_ms < log_recovered_due_ms(core)) {
         return;
     }
-    log->recovered_due_ms = core->now_ms + RECOVERED_PAUSE_MS;
+    log->recovered_due_ms =
+        core->now_ms + RECOVERED_PAUSE_MS * background_slowdown(core, BACKGROUND_BACKFILL);
     if (batch_has_room(&core->batch) &&
         fold_before(core, log->recovered_end, RECOVERED_USERS, &is_all)) {
         log->has_recovered = !is_all;

@@ -1,7 +1,6 @@
 #include "node/core/task/cleanup/clean.h"
 
 #include "base/assert.h"
-#include "node/core/replica/compare.h"
 #include "node/core/replica/log/fold.h"
 #include "node/core/state.h"
 #include "node/core/task/cleanup/cache_sweep.h"
@@ -55,9 +54,11 @@ static void step_over(struct core *core, struct op *op)
     clean_tick(core);
 }
 
-static void step_over_later(struct core *core, struct op *op)
+static void page_removed(struct core *core, struct op *op)
 {
-    op_deadline_set(core, op, DEADLINE_PAUSE, step_over);
+    core->clean.rest_until_ms =
+        core->now_ms + background_rest_ms(core, BACKGROUND_CLEANUP, PAUSE_MS);
+    step_over(core, op);
 }
 
 /* The first token behind the range. */
@@ -98,7 +99,7 @@ static void tables_dropped(struct core *core, struct op *op, const struct event 
     core->clean.are_tables_dropped = event->read_done.error != ERR_OVERLOADED;
     core->clean.from.size = 0;
     removed_tell(core, event->read_done.row_count);
-    step_over_later(core, op);
+    op_deadline_set(core, op, DEADLINE_PAUSE, step_over);
 }
 
 static void tables_drop(struct core *core, struct op *op, uint64_t last)
@@ -116,7 +117,7 @@ static void tables_drop(struct core *core, struct op *op, uint64_t last)
     core->clean.are_caches_stale = true;
     op->read_done = tables_dropped;
     if (!effects_read(&core->effects, op_reference(op), &query)) {
-        step_over_later(core, op);
+        op_deadline_set(core, op, DEADLINE_PAUSE, step_over);
     }
 }
 
@@ -150,7 +151,7 @@ static void keys_found(struct core *core, struct op *op, const struct event *eve
     }
     removed_tell(core, rows);
     if (rows > 0) {
-        batch_wait_op(&core->batch, op, compare_is_in_the_way(core) ? step_over_later : step_over);
+        batch_wait_op(&core->batch, op, page_removed);
         return;
     }
     bool is_empty = is_done && !event->read_done.more;
@@ -286,7 +287,7 @@ static void caches_sweep(struct core *core)
     struct op *op = op_begin_coordinated(core);
     if (op != NULL) {
         clean->is_running = true;
-        step_over_later(core, op);
+        op_deadline_set(core, op, DEADLINE_PAUSE, step_over);
     }
 }
 
@@ -300,10 +301,19 @@ static bool waits_for_outbox(struct core *core)
     return core->now_ms < clean->patient_until_ms;
 }
 
+uint64_t clean_next_due_ms(const struct core *core)
+{
+    return core->clean.rest_until_ms == 0 ? UINT64_MAX : core->clean.rest_until_ms;
+}
+
 void clean_tick(struct core *core)
 {
     struct clean *clean = &core->clean;
     const struct cluster *cluster = &core->cluster;
+    if (core->now_ms < clean->rest_until_ms) {
+        return;
+    }
+    clean->rest_until_ms = 0;
     /* A stop that finds work in flight counts as a crash. */
     if (!clean->is_begun || core->streaming.is_held || waits_for_outbox(core)) {
         return;

@@ -37,6 +37,7 @@ struct clean {
     bool are_caches_stale;   /* cache_sweep.h */
     bool are_rows_gone;
     uint32_t cache_bucket;
+    uint64_t rest_until_ms; /* 0: it does not rest */
     uint64_t last; /* token of the ranges that are looked at, once their tables are dropped */
     uint64_t patient_until_ms; /* with the outbox; 0: no more need */
     uint64_t look_ms;          /* … at which it looks again then */
@@ -49,5 +50,6 @@ struct clean {
 
 void clean_begin(struct core *core);
 void clean_tick(struct core *core);
+uint64_t clean_next_due_ms(const struct core *core);
 
 #endif

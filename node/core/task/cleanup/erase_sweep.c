@@ -5,13 +5,12 @@
 #include "node/core/coordinator/members/version_row.h"
 #include "node/core/coordinator/read/read.h"
 #include "node/core/coordinator/write.h"
-#include "node/core/replica/compare.h"
 #include "node/core/state.h"
 #include "node/store/row/erased.h"
 #include "node/store/scan/chunk.h"
 
-/* Between steps while clients' writes are queueing. */
-#define YIELD_MS 10u
+/* About what a step costs the replicas, however few bytes it has. */
+#define STEP_MS 1u
 /* What a mutation and its envelope can exceed the row's key and value by. */
 #define ROW_SLACK_BYTES 64u
 
@@ -59,13 +58,14 @@ void erase_op_end(struct core *core, struct op *op, struct erase_sweep *sweep,
 
 static void sweep_pace(const struct core *core, struct erase_sweep *sweep)
 {
-    const uint64_t bytes_per_ms = sweep->bytes_per_s / 1000;
+    const uint64_t bytes_per_ms =
+        background_rate(core, BACKGROUND_ERASURE, sweep->bytes_per_s / 1000);
     if (bytes_per_ms > 0) {
         sweep->due_ms += sweep->unpaced_bytes / bytes_per_ms;
         sweep->unpaced_bytes %= bytes_per_ms;
     }
-    if (sweep->mode != SWEEP_HIDING && compare_is_in_the_way(core)) {
-        sweep->due_ms += YIELD_MS;
+    if (sweep->mode != SWEEP_HIDING) {
+        sweep->due_ms += background_rest_ms(core, BACKGROUND_ERASURE, STEP_MS);
     }
 }
 

@@ -3,12 +3,12 @@
 #include "base/assert.h"
 #include "base/cursor.h"
 #include "node/core/coordinator/hints.h"
+#include "node/core/coordinator/read/slow_replicas.h"
 #include "node/core/machine/clock.h"
 #include "node/core/machine/doubts.h"
 #include "node/core/machine/mail.h"
 #include "node/core/machine/peer_status.h"
 #include "node/core/replica/hint_entry.h"
-#include "node/core/replica/compare.h"
 #include "node/core/state.h"
 #include "node/store/row/key.h"
 #include "proto/codec.h"
@@ -91,6 +91,7 @@ static void replay_end(struct core *core, struct op *op)
     COLUMBA_ASSERT(replay->under_way == 0 && core->hints.replays > 0);
     COLUMBA_ASSERT(target->replay == op_reference(op));
     rows_remove(core, replay);
+    slow_start_extend(core, replay->node);
     target->replay = 0;
     core->hints.replays--;
     if (replay->has_failed) {
@@ -353,7 +354,7 @@ static void pace(const struct core *core, struct hint_target *target, uint32_t b
     COLUMBA_ASSERT(core->config.hint_bytes_per_s > 0);
     uint64_t now_us = core->now_ms * 1000;
     uint64_t from_us = target->due_us > now_us ? target->due_us : now_us;
-    bytes *= compare_is_in_the_way(core) ? HINT_BUSY_FACTOR : 1;
+    bytes *= background_slowdown(core, BACKGROUND_HINTS);
     target->due_us = from_us + bytes * UINT64_C(1000000) / core->config.hint_bytes_per_s;
 }
 
@@ -473,6 +474,10 @@ void hint_replay_reached(struct core *core, uint16_t node)
 {
     COLUMBA_ASSERT(node < core->hints.target_count);
     struct hint_target *target = &core->hints.targets[node];
+    /* After a shorter absence, the spare replica has the colder caches. */
+    if (target->kept.messages > 0 && core->unix_ms >= target->kept.since_ms + HINT_PAUSE_MS) {
+        slow_start_begin(core, node);
+    }
     if (target->is_pending && target->replay == 0) {
         target->failures = 0;
         hints_due_set(core, node, core->now_ms * 1000);

@@ -25,8 +25,6 @@
 #define HINT_PAUSE_MAX_MS 60000u
 /* What may be sent at once before its time: a timer is no more precise. */
 #define HINT_BURST_MS 20u
-/* Replay is this much slower while clients' writes are waiting. */
-#define HINT_BUSY_FACTOR 4u
 
 struct core;
 

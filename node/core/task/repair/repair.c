@@ -17,10 +17,6 @@
 #include "node/store/row/key.h"
 
 #define SCRUB_MS (UINT64_C(7) * 24 * 3600 * 1000)
-/* So many client requests a second halve the rate of a round that nobody waits for. */
-#define YIELD_REQUESTS_PER_S 100u
-#define YIELD_FACTOR_MAX 64u
-#define LOAD_WINDOW_MS 1000u
 /* A round this old no longer yields. Purging waits for rounds, and on a node of terabytes that is
  * always busy, remnants would pile up faster than they are compared. */
 #define OVERDUE_S (UINT64_C(7) * 24 * 3600)
@@ -282,15 +278,11 @@ static bool comparison_next(struct core *core)
 /* ---- one step after the other ---- */
 
 /* What a node is to hold it has to get, though replicas are else made alike by reads only. */
-uint64_t repair_rate(const struct core *core, bool is_busy)
+uint64_t repair_rate(const struct core *core)
 {
     uint64_t rate = core->config.repair_bytes_per_s;
     rate = rate == 0 && core->gain.state == GAIN_UNDER_WAY ? GAIN_BYTES_PER_S : rate;
-    if (repair_is_awaited(core)) {
-        /* Any slower, and the ranges of a busy cluster would grow faster than they are copied. */
-        return is_busy ? rate : rate * REBUILD_FACTOR;
-    }
-    return is_busy ? (rate + REPAIR_BUSY_FACTOR - 1) / REPAIR_BUSY_FACTOR : rate;
+    return repair_is_awaited(core) ? rate * REBUILD_FACTOR : rate;
 }
 
 static bool round_is_older(const struct core *core, uint64_t age_s)
@@ -300,37 +292,17 @@ static bool round_is_older(const struct core *core, uint64_t age_s)
     return repair->stretch.tables == 0 && begun_s != 0 && core->unix_ms / 1000 > begun_s + age_s;
 }
 
-static void load_measure(struct core *core)
-{
-    struct repair *repair = &core->repair;
-    COLUMBA_ASSERT(core->now_ms >= repair->counted_ms);
-    const uint64_t window_ms = core->now_ms - repair->counted_ms;
-    if (window_ms >= LOAD_WINDOW_MS) {
-        repair->requests_per_s = repair->requests * 1000 / window_ms;
-        repair->requests = 0;
-        repair->counted_ms = core->now_ms;
-    }
-}
-
-uint64_t repair_yield_factor(const struct core *core)
-{
-    return MIN(1 + core->repair.requests_per_s / YIELD_REQUESTS_PER_S, YIELD_FACTOR_MAX);
-}
-
-/* Clients that mostly read leave no backlog of commits, but need the same disk and CPU. */
 static uint64_t comparison_rate(const struct core *core)
 {
-    const struct repair *repair = &core->repair;
+    const uint64_t ceiling = repair_rate(core);
     if (round_is_older(core, OVERDUE_S)) {
-        return repair_rate(core, false);
+        return ceiling;
     }
-    const bool is_busy = repair->is_other_busy || compare_is_in_the_way(core);
-    const uint64_t rate = repair_rate(core, is_busy);
-    if (repair_is_awaited(core) || repair->order.task != 0 ||
-        round_is_older(core, REPAIR_YIELD_MAX_S)) {
-        return rate;
+    if (repair_is_awaited(core)) {
+        return background_rate(core, BACKGROUND_AWAITED_REPAIR, ceiling);
     }
-    return MIN(rate, repair_rate(core, false) / repair_yield_factor(core));
+    const bool is_late = core->repair.order.task != 0 || round_is_older(core, REPAIR_YIELD_MAX_S);
+    return background_rate(core, is_late ? BACKGROUND_LATE_REPAIR : BACKGROUND_REPAIR, ceiling);
 }
 
 /* By the bytes that were looked at. */
@@ -406,7 +378,6 @@ static void theirs_summed_up(struct core *core, struct op *op, uint16_t node,
     if (message->type == MESSAGE_COMPARED) {
         error = message->compared.error;
         core->repair.map.peers[node].was_rebuilding |= message->compared.is_rebuilding;
-        core->repair.is_other_busy = message->compared.is_busy;
     } else if (message->type == MESSAGE_STATUS && message->status.error != COLUMBA_OK) {
         error = message->status.error;
     }
@@ -584,7 +555,7 @@ static void repair_step(struct core *core)
 /* Whoever does not know the time does not know which messages are over. */
 bool repair_is_allowed(const struct core *core)
 {
-    return repair_rate(core, false) > 0 && core->mode == NODE_SERVING && !core->clock_is_wrong;
+    return repair_rate(core) > 0 && core->mode == NODE_SERVING && !core->clock_is_wrong;
 }
 
 /* Rows that are being streamed would be found to differ, and come a second time. Rows that
@@ -602,7 +573,6 @@ static uint64_t step_due_ms(const struct core *core)
 void repair_tick(struct core *core)
 {
     struct repair *repair = &core->repair;
-    load_measure(core);
     /* When it is right again, too: an order may have begun rounds by the wrong one. */
     if (core->clock_is_wrong != repair->is_in_doubt) {
         repair_map_doubt(&repair->map);

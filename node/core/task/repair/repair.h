@@ -22,8 +22,8 @@
  * replica forgets those at its own time. Users' logs are a replica's own and are left out.
  *
  * One question at a time, while the rows that earlier ones found are mended; and a pause by the
- * bytes that were looked at: so many a second, and a small part of it while writes wait for their
- * commit, on either side, unless the round is a week old.
+ * bytes that were looked at: so many a second, and a small part of it while clients are delayed
+ * on either side (machine/background.h), unless the round is a week old.
  */
 #ifndef COLUMBA_NODE_CORE_TASK_REPAIR_H
 #define COLUMBA_NODE_CORE_TASK_REPAIR_H
@@ -34,9 +34,7 @@
 #include "node/core/task/repair/repair_map.h"
 #include "node/core/task/repair/repair_order.h"
 
-/* So much slower while a replica is busy. */
-#define REPAIR_BUSY_FACTOR 16u
-/* Older work no longer yields to clients, or a healthy node would be reported a day behind. */
+/* Older work yields less to clients, or a healthy node would be reported a day behind. */
 #define REPAIR_YIELD_MAX_S (UINT64_C(6) * 3600)
 
 struct core;
@@ -60,11 +58,9 @@ struct repair {
     bool leaves_behind; /* some could be here, but not on a replica whose disk is full */
     uint32_t mends;     /* how many answers' rows are being mended, … */
     uint32_t mending;   /* … and by how many operations, those of streaming among them */
-    uint32_t fragments; /* of streamed rows, that wait for this node's store: no operations */
     uint32_t in_vain;   /* reads in a row that found no difference */
     uint16_t node;      /* with which one */
     bool wraps;         /* the pass with it began within the ring */
-    bool is_other_busy; /* it said so last */
     struct repair_stretch stretch;
     uint64_t hash_key;
     uint64_t unix_ms;
@@ -77,9 +73,6 @@ struct repair {
     uint64_t taken_batch; /* those that were taken last are in this one, or before */
     uint64_t scrub_ms;    /* when the next piece is compared for its age */
     uint32_t scrubbed;
-    uint64_t requests; /* from clients, since `counted_ms` */
-    uint64_t counted_ms;
-    uint64_t requests_per_s; /* before that */
 };
 
 int repair_init(struct repair *repair, struct memory *memory, const struct cluster *cluster);
@@ -96,11 +89,9 @@ void repair_anew(struct core *core);
 uint64_t repair_lost_name(const struct core *core);
 /* In these pieces this node has been given all that the other one had of what it lacked. */
 void repair_given(struct core *core, uint16_t node, const struct changes *pieces);
-/* Whether rows may be compared and mended now; and how many bytes a second. */
+/* Whether rows may be compared and mended now; and how many bytes a second at most. */
 bool repair_is_allowed(const struct core *core);
-uint64_t repair_rate(const struct core *core, bool is_busy);
-/* By how much background work slows down for this node's clients. */
-uint64_t repair_yield_factor(const struct core *core);
+uint64_t repair_rate(const struct core *core);
 /* A rebuild or a change of the ring waits for this node's comparisons. */
 bool repair_is_awaited(const struct core *core);
 /* Another one each time, not 0, and not to be guessed. */

@@ -3,7 +3,6 @@
 #include <sys/param.h>
 
 #include "base/assert.h"
-#include "node/core/replica/compare.h"
 #include "node/core/state.h"
 
 /* At the default repair_rate this is 1 GiB/s, more than a lane's workers can read. */
@@ -24,17 +23,12 @@ static uint64_t rate_floor(const struct core *core)
 uint64_t scrub_rate(const struct core *core, enum scrub_lane_kind kind)
 {
     const struct scrub_lane *lane = &core->repair.scrub->lanes[kind];
-    const bool is_busy = core->now_ms < lane->busy_until_ms || compare_is_in_the_way(core);
-    uint64_t rate = core->config.repair_bytes_per_s;
-    uint64_t yield = repair_yield_factor(core);
-    if (kind == LANE_ORDER) {
-        rate = is_busy ? rate : rate * ORDER_FACTOR / yield;
-    } else {
-        if (kind == LANE_DOUBT && core->now_ms > lane->idle_ms + REPAIR_YIELD_MAX_S * 1000) {
-            yield = 1;
-        }
-        rate /= MAX(yield, is_busy ? REPAIR_BUSY_FACTOR : 1);
-    }
+    const bool is_late =
+        kind == LANE_DOUBT && core->now_ms > lane->idle_ms + REPAIR_YIELD_MAX_S * 1000;
+    const uint64_t ceiling =
+        core->config.repair_bytes_per_s * (kind == LANE_ORDER ? ORDER_FACTOR : 1);
+    const uint64_t rate =
+        background_rate(core, is_late ? BACKGROUND_LATE_REPAIR : BACKGROUND_REPAIR, ceiling);
     return MAX(rate, rate_floor(core) + 1);
 }
 

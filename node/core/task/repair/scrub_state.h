@@ -91,8 +91,7 @@ struct scrub_lane {
     bool may_have_work;
     uint64_t debt_bytes; /* read, and not yet paid for by waiting */
     uint64_t paid_ms;
-    uint64_t idle_ms;       /* when it last had no worker */
-    uint64_t busy_until_ms; /* a peer has reported a backlog of commits */
+    uint64_t idle_ms; /* when it last had no worker */
 };
 
 struct scrub {

@@ -15,8 +15,6 @@
 #define RETRY_MS 1000U
 /* A row that cannot be repaired must not keep its range scanning all the time. */
 #define REST_FACTOR 9U
-/* A peer's report of a backlog slows the lane for this long. */
-#define BUSY_MS 1000U
 /* Writes in flight can make all rows of a chunk seem to differ. A peer that names more invents
  * them.
  */
@@ -204,9 +202,6 @@ static void other_answered(struct core *core, struct op *op, uint16_t node,
         core->counters.comparisons_refused++;
         step_fail(core, op);
         return;
-    }
-    if (response->is_busy) {
-        core->repair.scrub->lanes[worker->lane].busy_until_ms = core->now_ms + BUSY_MS;
     }
     bytes_charge(core, worker, bytes_read(response->summary));
     worker->awaited &= (uint16_t)~replicas_bit(&core->cluster, worker->range->replicas, node);

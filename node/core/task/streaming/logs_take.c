@@ -6,7 +6,7 @@
 #include "base/cursor.h"
 #include "node/core/machine/mail.h"
 #include "node/core/machine/partition.h"
-#include "node/core/replica/compare.h"
+#include "node/core/task/streaming/stream_pace.h"
 #include "node/core/replica/log/log_rows.h"
 #include "node/core/state.h"
 #include "node/core/task/streaming/givers.h"
@@ -247,9 +247,9 @@ static void logs_answered(struct core *core, struct op *op, uint16_t node,
     if (!is_answer || !message->logs.more || take->last != last) {
         giver_pass(core, is_own);
     }
-    const uint64_t busy_rate = repair_rate(core, true);
-    if (is_answer && busy_rate > 0 && compare_is_in_the_way(core)) {
-        take->due_ms = core->now_ms + message->logs.packed.size * 1000 / busy_rate;
+    if (is_answer) {
+        take->due_ms =
+            core->now_ms + message->logs.packed.size * 1000 / stream_pace_bytes_per_s(core);
     }
     batch_wait_op(&core->batch, op, page_durable);
 }

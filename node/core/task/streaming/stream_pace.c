@@ -4,15 +4,13 @@
 #include <sys/param.h>
 
 #include "base/assert.h"
+#include "node/core/state.h"
 #include "node/store/scan/chunk.h"
 
 /* A quarter of the latency that clients may expect. */
 #define DELAY_MAX_MS 25U
-#define SIXTEENTHS_MAX 16U
-/* An uneven disk delays chunks without any client, so delay alone cannot lower the rate further. */
-#define SIXTEENTHS_DELAYED 4U
-/* Any slower, and the ranges of a busy cluster would grow faster than they are copied. */
-#define SIXTEENTHS_BUSY 1U
+/* The default `stream_rate`, in multiples of `repair_rate`. */
+#define REPAIR_RATES 16U
 /* A node without repair must still get the ranges that it gains. */
 #define UNREPAIRED_BYTES_PER_S (UINT64_C(256) * MIB)
 /* A chunk holds its rows twice, and all chunks may take a third of the operations' memory. */
@@ -32,7 +30,7 @@ static void distances_forget(struct stream_pace *pace, uint64_t now_ms)
 
 void stream_pace_init(struct stream_pace *pace, uint64_t now_ms)
 {
-    *pace = (struct stream_pace){.window = STREAM_WINDOW_MIN, .sixteenths = SIXTEENTHS_DELAYED};
+    *pace = (struct stream_pace){.window = STREAM_WINDOW_MIN};
     distances_forget(pace, now_ms);
 }
 
@@ -42,16 +40,17 @@ uint32_t stream_pace_requests_max(const struct stream_pace *pace)
     return (pace->window - COMMITTING_CHUNKS) / 2;
 }
 
-uint64_t stream_pace_bytes_per_s(const struct stream_pace *pace, const struct core_config *config)
+uint64_t stream_pace_bytes_per_s(const struct core *core)
 {
+    const struct core_config *config = &core->config;
     uint64_t highest = config->stream_bytes_per_s;
     if (highest == 0) {
-        highest = SIXTEENTHS_MAX * config->repair_bytes_per_s;
+        highest = REPAIR_RATES * config->repair_bytes_per_s;
     }
     if (highest == 0) {
         highest = UNREPAIRED_BYTES_PER_S;
     }
-    return MAX(highest * pace->sixteenths / SIXTEENTHS_MAX, 1);
+    return background_rate(core, BACKGROUND_STREAMING, highest);
 }
 
 uint64_t stream_pace_due_ms(const struct stream_pace *pace)
@@ -59,25 +58,23 @@ uint64_t stream_pace_due_ms(const struct stream_pace *pace)
     return (pace->due_us + 999) / 1000;
 }
 
-static uint64_t cost_us(const struct stream_pace *pace, const struct core_config *config,
-                        uint32_t bytes)
+static uint64_t cost_us(const struct core *core, uint32_t bytes)
 {
-    return bytes * UINT64_C(1000000) / stream_pace_bytes_per_s(pace, config);
+    return bytes * UINT64_C(1000000) / stream_pace_bytes_per_s(core);
 }
 
-uint32_t stream_pace_request(struct stream_pace *pace, const struct core_config *config,
-                             uint64_t now_ms)
+uint32_t stream_pace_request(struct stream_pace *pace, const struct core *core)
 {
-    const uint64_t earliest_us = (now_ms - MIN(now_ms, LATE_MAX_MS)) * 1000;
-    pace->due_us = MAX(pace->due_us, earliest_us) + cost_us(pace, config, pace->chunk_bytes);
+    const uint64_t earliest_us = (core->now_ms - MIN(core->now_ms, LATE_MAX_MS)) * 1000;
+    pace->due_us = MAX(pace->due_us, earliest_us) + cost_us(core, pace->chunk_bytes);
     return pace->chunk_bytes;
 }
 
-void stream_pace_receive(struct stream_pace *pace, const struct core_config *config,
-                         uint32_t estimate_bytes, uint32_t bytes)
+void stream_pace_receive(struct stream_pace *pace, const struct core *core, uint32_t estimate_bytes,
+                         uint32_t bytes)
 {
-    const uint64_t charged_us = cost_us(pace, config, estimate_bytes);
-    pace->due_us += cost_us(pace, config, bytes);
+    const uint64_t charged_us = cost_us(core, estimate_bytes);
+    pace->due_us += cost_us(core, bytes);
     pace->due_us -= MIN(pace->due_us, charged_us);
     pace->chunk_bytes = bytes;
 }
@@ -98,35 +95,24 @@ static void round_begin(struct stream_pace *pace, uint64_t window)
     pace->round_queued = 0;
 }
 
-static void slow_down(struct stream_pace *pace, bool is_busy)
-{
-    if (is_busy) {
-        pace->sixteenths = MAX(pace->sixteenths / 2, SIXTEENTHS_BUSY);
-    } else {
-        pace->sixteenths = MAX(pace->sixteenths * 3 / 4, SIXTEENTHS_DELAYED);
-    }
-    round_begin(pace, pace->window * 3 / 4);
-}
-
 static void speed_up(struct stream_pace *pace, const struct core_config *config)
 {
     const uint64_t affordable =
         MIN(config->operations_bytes_max / BUDGET_PER_CHUNK_BYTES, config->operations_max / 4);
     const uint32_t wanted = pace->window + 2 + pace->window / 8;
-    pace->sixteenths = MIN(pace->sixteenths + 2, SIXTEENTHS_MAX);
     round_begin(pace, MIN(wanted, affordable));
 }
 
 void stream_pace_finish(struct stream_pace *pace, const struct core_config *config, uint64_t now_ms,
-                        struct stream_load load)
+                        uint32_t delay_ms)
 {
     COLUMBA_ASSERT(pace->round_chunks < pace->window);
     pace->round_chunks++;
-    if (load.is_busy || load.delay_ms > DELAY_MAX_MS) {
+    if (delay_ms > DELAY_MAX_MS) {
         pace->round_queued++;
     }
     if (pace->round_queued > pace->window / 4) {
-        slow_down(pace, load.is_busy);
+        round_begin(pace, pace->window * 3 / 4);
     } else if (pace->round_chunks == pace->window) {
         speed_up(pace, config);
         pace->calm_ms = now_ms;

@@ -1,13 +1,13 @@
 /*
  * How fast a node streams. Nothing else in streaming.h decides that.
  *
- * The window is the number of chunks in flight. It hides the round trip to distant sources. The
- * rate is a share of `stream_rate`. Both grow after a calm round, which is one window of chunks,
- * and shrink as soon as more than a quarter of a round has met a queue.
+ * The rate is the share of `stream_rate` that clients leave (machine/background.h).
  *
- * Chunks share connections, cores and commits with clients, so their queueing delay stands for the
- * clients'. It is a response time minus the shortest that the same node has needed. Distance alone
- * therefore slows nothing.
+ * The window is the number of chunks in flight. It hides the round trip to distant sources, and
+ * keeps chunks from piling up in front of a narrow link or a slow disk. It grows after a calm
+ * round, which is one window of chunks, and shrinks as soon as more than a quarter of a round has
+ * met a queue. A chunk's queueing delay is a response time minus the shortest that the same node
+ * has needed. Distance alone therefore slows nothing.
  */
 #ifndef COLUMBA_NODE_CORE_TASK_STREAM_PACE_H
 #define COLUMBA_NODE_CORE_TASK_STREAM_PACE_H
@@ -22,7 +22,6 @@
 
 struct stream_pace {
     uint32_t window;
-    uint32_t sixteenths; /* of the highest rate */
     uint32_t round_chunks;
     uint32_t round_queued;
     uint32_t chunk_bytes; /* of the last chunk: the estimate for the next */
@@ -31,28 +30,22 @@ struct stream_pace {
     uint32_t shortest_ms[NODES_MAX]; /* by handle */
 };
 
-struct stream_load {
-    uint32_t delay_ms; /* the longest of one chunk, from stream_pace_delay_ms */
-    bool is_busy;      /* a replica has a backlog of clients' commits */
-};
-
 void stream_pace_init(struct stream_pace *pace, uint64_t now_ms);
 /* How many chunks of the window may wait for their source. */
 uint32_t stream_pace_requests_max(const struct stream_pace *pace);
-uint64_t stream_pace_bytes_per_s(const struct stream_pace *pace, const struct core_config *config);
+uint64_t stream_pace_bytes_per_s(const struct core *core);
 /* When the rate allows the next request. */
 uint64_t stream_pace_due_ms(const struct stream_pace *pace);
 
 /* Charges an estimate, so that a window's requests do not leave in one burst. Returns its bytes. */
-uint32_t stream_pace_request(struct stream_pace *pace, const struct core_config *config,
-                             uint64_t now_ms);
+uint32_t stream_pace_request(struct stream_pace *pace, const struct core *core);
 /* Replaces that estimate with the chunk's size. */
-void stream_pace_receive(struct stream_pace *pace, const struct core_config *config,
-                         uint32_t estimate_bytes, uint32_t bytes);
+void stream_pace_receive(struct stream_pace *pace, const struct core *core, uint32_t estimate_bytes,
+                         uint32_t bytes);
 /* Records a node's response time, and returns how much of it was spent in queues. */
 uint32_t stream_pace_delay_ms(struct stream_pace *pace, uint16_t node, uint64_t response_ms);
 void stream_pace_finish(struct stream_pace *pace, const struct core_config *config, uint64_t now_ms,
-                        struct stream_load load);
+                        uint32_t delay_ms);
 void stream_pace_fail(struct stream_pace *pace);
 
 #endif

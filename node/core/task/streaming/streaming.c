@@ -33,7 +33,7 @@ void streaming_begin(struct core *core)
     }
     const struct key_bytes first = tokens_begin_key(0);
     memset(streaming, 0, sizeof *streaming);
-    streaming->is_under_way = repair_rate(core, false) > 0; /* else nothing is */
+    streaming->is_under_way = repair_rate(core) > 0; /* else nothing is */
     list_init(&streaming->transfers.vouched);
     stream_pace_init(&streaming->pace, core->now_ms);
     spans_init(&streaming->spans, &first);
@@ -115,8 +115,7 @@ static void chunk_came(struct core *core, struct span *span, const struct chunk 
 {
     struct streaming *streaming = &core->streaming;
     core->counters.bytes_streamed += chunk->rows.size;
-    stream_pace_receive(&streaming->pace, &core->config, span->estimate_bytes,
-                        (uint32_t)chunk->rows.size);
+    stream_pace_receive(&streaming->pace, core, span->estimate_bytes, (uint32_t)chunk->rows.size);
     span_receive(&streaming->spans, span, end, chunk->stop.size > 0);
     streaming->received_token = MAX(streaming->received_token, span_last(span));
 }
@@ -192,7 +191,7 @@ static void chunk_over(struct core *core, const struct transferred *transferred)
     }
     streaming->failures = 0;
     if (transferred->rows > 0 && !span->is_retry) {
-        stream_pace_finish(&streaming->pace, &core->config, core->now_ms, transferred->load);
+        stream_pace_finish(&streaming->pace, &core->config, core->now_ms, transferred->delay_ms);
         leap_judge(streaming, transferred);
     }
     span_move(&streaming->spans, span, SPAN_FREE);
@@ -291,7 +290,7 @@ static void chunk_ask(struct core *core, struct span *span, const struct ring_ra
         return;
     }
     span->incident = streaming->incidents;
-    span->estimate_bytes = stream_pace_request(&streaming->pace, &core->config, core->now_ms);
+    span->estimate_bytes = stream_pace_request(&streaming->pace, core);
     span_move(&streaming->spans, span, SPAN_REQUESTED);
 }
 

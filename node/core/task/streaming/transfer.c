@@ -43,9 +43,8 @@ static void transfer_end(struct core *core, struct op *op)
     result.is_whole &= !result.has_failed && !transfer->disputes.is_open;
     core->streaming.transfers.disputes -= transfer->dispute_count;
     void (*over)(struct core *, const struct transferred *) = transfer->order.over;
-    COLUMBA_ASSERT(core->repair.mending > 0 && core->repair.fragments >= transfer->fragments);
+    COLUMBA_ASSERT(core->repair.mending > 0);
     core->repair.mending--;
-    core->repair.fragments -= transfer->fragments;
     op_end(core, op);
     over(core, &result);
 }
@@ -61,7 +60,7 @@ static void delay_note(struct core *core, struct transfer *transfer, uint16_t no
 {
     const uint32_t delay_ms =
         stream_pace_delay_ms(&core->streaming.pace, node, core->now_ms - transfer->phase_ms);
-    transfer->result.load.delay_ms = MAX(transfer->result.load.delay_ms, delay_ms);
+    transfer->result.delay_ms = MAX(transfer->result.delay_ms, delay_ms);
 }
 
 /* ---- what the givers differ in ---- */
@@ -116,7 +115,6 @@ static void fragment_answered(struct core *core, struct op *op, uint16_t node,
     const enum columba_error error = peer_written(message).error;
     transfer->result.is_whole &= error == COLUMBA_OK;
     transfer->result.has_failed |= error == ERR_DISK_FULL || error == ERR_OVERLOADED;
-    core->repair.fragments--;
     if (--transfer->fragments == 0) {
         core->streaming.transfers.writing--;
         delay_note(core, transfer, core->config.self);
@@ -151,7 +149,6 @@ static void fragment_send(struct core *core, struct op *op, struct fragment *fra
         mail_ask(core, core->config.self, op_reference(op),
                  write_message(core, &partition, &write));
         transfer->fragments++;
-        core->repair.fragments++;
         core->counters.rows_streamed += fragment->rows;
     }
     fragment->rows = 0;
@@ -258,7 +255,6 @@ static bool answer_take(struct core *core, struct transfer *transfer, uint16_t n
         core->repair.map.peers[node].was_rebuilding |= message->compared.is_rebuilding;
         delay_note(core, transfer, node);
     }
-    transfer->result.load.is_busy |= message->compared.is_busy;
     *out_bytes = message->compared.summary;
     return true;
 }

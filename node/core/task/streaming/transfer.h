@@ -31,11 +31,11 @@ struct transferred {
     struct span *span;
     bool is_whole; /* this node has durably all that the givers had there when they were asked */
     const struct replica_set *replicas;
-    uint16_t givers; /* bitmap over their positions */
-    bool has_failed; /* somebody refused, was silent, or said what cannot be */
-    struct stream_load load;
-    uint32_t rows; /* of the chunk … */
-    uint32_t had;  /* … of them, those that were here already */
+    uint16_t givers;   /* bitmap over their positions */
+    bool has_failed;   /* somebody refused, was silent, or said what cannot be */
+    uint32_t delay_ms; /* the longest of its responses, from stream_pace_delay_ms */
+    uint32_t rows;     /* of the chunk … */
+    uint32_t had;      /* … of them, those that were here already */
 };
 
 struct transfer_order {

@@ -13,6 +13,7 @@
 #include "node/core/keeper.h"
 #include "tests/unit/support/ring_cluster.h"
 #include "node/core/state.h"
+#include "tests/unit/node/core/support/congestion.h"
 
 #define NODES 4u
 #define SECOND UINT64_C(1000)
@@ -107,9 +108,7 @@ static void a_busy_node_delays_its_turn_but_takes_it(void **state)
 {
     (void)state;
     keeper_make(0, NODES);
-    for (unsigned i = 0; i < 100; i++) {
-        batch_wait(&core->batch, &(struct waiter){.kind = WAITER_WRITE});
-    }
+    congestion_set(core, 1);
     learn(SECOND);
     assert_int_equal(look(NODES, 0, SECOND), KEEPER_REST);
     assert_int_equal(look(NODES, 0, SECOND + KEEPER_BUSY_MS - 1), KEEPER_REST);
@@ -121,9 +120,9 @@ static void a_node_is_still_busy_just_after_a_commit(void **state)
     (void)state;
     keeper_make(0, NODES);
     learn(SECOND);
-    core->batch.waiters.count += 100;
+    congestion_set(core, 1);
     assert_int_equal(look(NODES, 0, SECOND), KEEPER_REST);
-    core->batch.waiters.count -= 100;
+    congestion_set(core, 0);
     assert_int_equal(look(NODES, 0, SECOND + KEEPER_BUSY_MS - 1), KEEPER_REST);
     assert_int_equal(look(NODES, 0, SECOND + KEEPER_BUSY_MS), KEEPER_TAKE_UP);
 }

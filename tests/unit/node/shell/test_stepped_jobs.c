@@ -2,6 +2,7 @@
 #include <sys/stat.h>
 
 #include "base/wall_clock.h"
+#include "node/core/machine/background.h"
 #include "node/shell/maintenance/job.h"
 #include "tests/unit/node/shell/stepped_cluster.h"
 
@@ -179,6 +180,18 @@ static void work_sleeps_for_what_is_left_and_leaves_no_note_when_it_fails_at_the
     stop_while_it_stands();
     assert_false(has_file("compact.task"));
     assert_int_equal(logged(0, "WARN  flush_failed: flushing failed ("), 1);
+}
+
+static void work_slows_down_while_clients_are_delayed(void **state)
+{
+    (void)state;
+    node_begin("");
+    outcome = COLUMBA_OK;
+    slow_work_begin();
+    background_slow_down(stepped.nodes[0].node->core);
+    stepped_pass(500);
+    stepped_release();
+    assert_int_equal(stepped.slept_ms, 2 * 2250 - 500);
 }
 
 static void with_all_tasks_under_way_no_other_begins_but_a_drain(void **state)
@@ -591,6 +604,7 @@ int test_stepped_jobs(void)
         STEPPED_TEST(work_is_paced_and_counted_and_one_of_a_kind_at_a_time),
         STEPPED_TEST(a_snapshot_is_not_deleted_beside_a_backup_that_may_be_of_it),
         STEPPED_TEST(work_sleeps_for_what_is_left_and_leaves_no_note_when_it_fails_at_the_end),
+        STEPPED_TEST(work_slows_down_while_clients_are_delayed),
         STEPPED_TEST(with_all_tasks_under_way_no_other_begins_but_a_drain),
         STEPPED_TEST(a_task_goes_on_after_the_nodes_end_unless_it_was_aborted),
         STEPPED_TEST(a_note_is_written_once_a_second_and_given_up_after_five_crashes),

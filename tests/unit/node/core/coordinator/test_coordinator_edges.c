@@ -1,6 +1,7 @@
 /* The first and the last of several, the longest and the most, and what needs no second look. */
 #include "coordinator_world.h"
 
+#include "node/core/coordinator/read/slow_replicas.h"
 #include "base/hlc.h"
 #include "node/core/coordinator/members/members.h"
 #include "node/core/coordinator/read/read.h"
@@ -222,6 +223,37 @@ static void with_many_conversations_each_is_read_from_the_same_replicas(void **s
         }
     }
     assert_int_equal(replicas_that_serve_eight_reads(), 2);
+}
+
+static uint64_t reads_served_by_n2(void)
+{
+    const uint64_t before = counted(N2).replica_reads;
+    for (unsigned i = 0; i < 32; i++) {
+        done(N1,
+             REQUEST(CONVERSATION_GET, .conversation_get.conversation = conversation(name_of(i))));
+    }
+    return counted(N2).replica_reads - before;
+}
+
+static void a_replica_that_missed_writes_gets_its_reads_back_gradually(void **state)
+{
+    (void)state;
+    settings.conversations_cached_max = 16;
+    world_begin();
+    for (unsigned i = 0; i < 32; i++) {
+        done(N1, creating(name_of(i), "", "ann"));
+        done(N1, sending(name_of(i), "ann", "hello"));
+    }
+    const uint64_t usual = reads_served_by_n2();
+    stage_node_dies(world.stage, N2);
+    done(N1, sending("u0", "ann", "missed"));
+    stage_wait(world.stage, 1000);
+    stage_node_returns(world.stage, N2);
+    assert_int_equal(reads_served_by_n2(), 0);
+    stage_wait(world.stage, SLOW_START_MS / 2);
+    assert_in_range(reads_served_by_n2(), 1, usual - 1);
+    stage_wait(world.stage, SLOW_START_MS);
+    assert_int_equal(reads_served_by_n2(), usual);
 }
 
 static void a_sender_takes_one_place_among_those_of_a_channel_however_much_he_sends_at_once(
@@ -734,6 +766,7 @@ int test_coordinator_edges(void)
         WORLD_TEST(whichever_node_is_away_gets_a_message_and_its_event_later),
         WORLD_TEST(each_node_has_room_for_hints_of_its_own),
         WORLD_TEST(mentions_up_to_where_each_channel_counts_no_more_are_its_own),
+        WORLD_TEST(a_replica_that_missed_writes_gets_its_reads_back_gradually),
         WORLD_TEST(twenty_busy_channels_fit_one_page),
         WORLD_TEST(a_channel_without_a_row_in_the_inbox_is_shown_if_it_can_be_read),
         WORLD_TEST(

@@ -13,6 +13,7 @@
 #include "ring/token.h"
 #include "tests/unit/node/core/support/race_world.h"
 #include "tests/unit/node/core/support/races.h"
+#include "tests/unit/node/core/support/congestion.h"
 
 #define MESSAGES_MAX 24u
 #define RACE_STEPS 900u
@@ -275,17 +276,16 @@ static void a_sweep_ends_at_its_limit(void **state)
     assert_int_equal(fingerprints_due_ms(core_of(1)), UINT64_MAX);
 }
 
-static void a_sweep_slows_down_while_commits_queue(void **state)
+static void a_sweep_slows_down_while_clients_queue(void **state)
 {
     (void)state;
     const struct fingerprints *sweeping = long_sweep_begin();
     struct core *core = core_of(1);
     const uint64_t before = sweeping->swept_bytes;
-    core->batch.waiters.count += 10000;
+    congestion_set(core, BACKGROUND_HALVINGS_MAX);
     while (sweeping->is_scanning) {
         race_deliver(scene.world, 0);
     }
-    core->batch.waiters.count -= 10000;
     assert_int_equal(fingerprints_due_ms(core) - core->now_ms,
                      2 * (sweeping->swept_bytes - before) * 1000 /
                          core->config.fingerprint_bytes_per_s);
@@ -464,7 +464,7 @@ int main(int argc, char **argv)
         SWEPT_TEST(a_conversation_that_is_too_long_is_compared_by_digest),
         SWEPT_TEST(a_sweep_does_not_delay_a_shutdown),
         SWEPT_TEST(a_sweep_ends_at_its_limit),
-        SWEPT_TEST(a_sweep_slows_down_while_commits_queue),
+        SWEPT_TEST(a_sweep_slows_down_while_clients_queue),
         SWEPT_TEST(a_read_marker_does_not_void_the_fingerprint_of_a_read_under_way),
         SWEPT_TEST(a_rate_of_0_disables_them_but_misses_no_write),
         SWEPT_TEST(a_dropped_row_removes_the_fingerprint),

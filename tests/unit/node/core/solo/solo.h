@@ -165,6 +165,7 @@ int test_solo_rows(void);
 int test_solo_replica(void);
 int test_solo_logs(void);
 int test_solo_pace(void);
+int test_solo_background(void);
 int test_solo_folds(void);
 int test_solo_sessions(void);
 int test_solo_outbox(void);

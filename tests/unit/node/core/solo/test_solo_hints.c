@@ -6,6 +6,7 @@
 #include "proto/happening.h"
 #include "solo_hindrance.h"
 #include "proto/codec.h"
+#include "tests/unit/node/core/support/congestion.h"
 
 #define MISSED_MAX 8u
 
@@ -156,7 +157,7 @@ static void a_large_hint_takes_its_time_too(void **state)
     assert_given("11");
 }
 
-static void replay_slows_down_while_writes_are_waiting(void **state)
+static void replay_slows_down_while_clients_are_delayed(void **state)
 {
     (void)state;
     away_start(2, 2);
@@ -168,7 +169,7 @@ static void replay_slows_down_while_writes_are_waiting(void **state)
     missed.count++;
     hints_keep(solo.core, PEER, next_write());
     solo_play();
-    solo_batch_fill();
+    congestion_set(solo.core, 2);
     solo_wait(HINT_PAUSE_MS + 3900);
     assert_given("10");
     solo_wait(300);
@@ -497,7 +498,7 @@ int test_solo_hints(void)
         TEST(rows_in_front_of_the_first_that_fails_go_and_the_rest_comes_after_a_pause),
         TEST(a_row_that_a_pause_interrupts_stays_whole_and_may_be_given_up_meanwhile),
         TEST(a_large_hint_takes_its_time_too),
-        TEST(replay_slows_down_while_writes_are_waiting),
+        TEST(replay_slows_down_while_clients_are_delayed),
         TEST(whatever_allocation_or_read_fails_all_is_given_in_the_end),
         TEST(of_a_fan_out_those_users_are_left_that_are_the_nodes_own),
         TEST(what_is_no_message_costs_the_rest_of_its_row_and_is_counted_once),

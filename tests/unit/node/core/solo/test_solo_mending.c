@@ -195,12 +195,13 @@ static void a_chunk_is_whole_only_if_each_answer_about_it_was(void **state)
             ring.troubled = at;
             chunk_ask();
             const bool is_troubled = ring.troubled == 0;
+            assert_int_equal(background_slowdown(solo.core, BACKGROUND_STREAMING),
+                             is_troubled && trouble == BUSY ? 2 : 1);
             solo_wait(solo.config.read_timeout_ms - 1);
             assert_int_equal(ring.is_over, !is_troubled || trouble != SILENCE);
             solo_wait(1);
             assert_true(ring.is_over);
             assert_int_equal(ring.chunk.is_whole, !is_troubled || trouble == BUSY);
-            assert_int_equal(ring.chunk.load.is_busy, is_troubled && trouble == BUSY);
         }
     }
 }
@@ -330,7 +331,7 @@ static void without_room_at_any_moment_a_chunk_is_here_or_not_whole(void **state
         solo.holds_reads = false;
         hindrance_lasts(&it, 2 * solo.config.read_timeout_ms);
         assert_true(ring.is_over && (!ring.chunk.is_whole || twins_are_here()));
-        assert_int_equal(solo.core->repair.mending + solo.core->repair.fragments, 0);
+        assert_int_equal(solo.core->repair.mending, 0);
     }
     solo_operations_fill();
     chunk_ask();
@@ -467,7 +468,7 @@ static void a_node_is_not_busy_by_the_rows_that_it_is_given(void **state)
     }
     solo.holds_commits = true;
     chunk_ask();
-    assert_true(solo_counters().rows_streamed > 70 && !compare_is_in_the_way(solo.core));
+    assert_true(solo_counters().rows_streamed > 70 && solo.core->background.samples == 0);
 }
 
 static void who_turns_out_to_be_rebuilt_has_no_say_in_a_dispute(void **state)
@@ -555,7 +556,7 @@ static void a_node_is_not_busy_by_the_rows_that_it_mends(void **state)
     }
     solo.holds_commits = true;
     pieces_order(0, LAST_TOKEN);
-    assert_true(solo_counters().replica_writes > 70 && !compare_is_in_the_way(solo.core));
+    assert_true(solo_counters().replica_writes > 70 && solo.core->background.samples == 0);
 }
 
 static void rows_of_several_tables_of_a_partition_come_each_into_its_own(void **state)

@@ -15,6 +15,7 @@
 #include "node/core/task/repair/mend.h"
 #include "node/core/machine/partition.h"
 #include "node/store/scan/summary.h"
+#include "tests/unit/node/core/support/congestion.h"
 
 static unsigned chunks_from[REPLICAS_MAX];
 
@@ -547,10 +548,10 @@ static void comparisons_are_slow_just_while_either_is_busy_and_quick_while_they_
     solo.peers = a_mebibyte_was_looked_at;
     order(0, 0);
     is_peer_busy = true;
-    assert_int_equal(pause_behind_next_answer_ms(), 16 * SECOND_MS);
+    assert_int_equal(pause_behind_next_answer_ms(), 2 * SECOND_MS);
     is_peer_busy = false;
     assert_int_equal(pause_behind_next_answer_ms(), SECOND_MS);
-    solo_batch_fill();
+    congestion_set(solo.core, BACKGROUND_HALVINGS_MAX);
     assert_int_equal(pause_behind_next_answer_ms(), 16 * SECOND_MS);
 
     rebuilding_start(3, 1);
@@ -573,12 +574,14 @@ static void chunks_are_slow_just_while_somebody_is_busy(void **state)
             row_key_encode(&(struct row_key){.token = (i << 58) + 1, .table = TABLE_REGISTER});
         batch_write(solo.core, EFFECT_MERGE, key_slice(&key), row_build(&solo.arena, &cell, 1));
     }
-    const uint64_t pauses_ms[] = {15, 15, 31, 31, 62, 62, 62, 62, 62, 62, 62, 62, 20};
+    const uint32_t delayed_windows[] = {2, 2, 3, 4, 6, 6, 3, 2};
+    const uint64_t pauses_ms[] = {15, 15, 31, 62, 62, 62, 31, 15};
     for (size_t i = 0; i < COUNT_OF(pauses_ms); i++) {
-        is_peer_busy = i < 6;
-        const uint64_t at_ms = next_answer_ms();
+        for (answered_ms = 0; answered_ms == 0; solo_wait(10)) {
+            congestion_set(solo.core, delayed_windows[i]);
+        }
         const uint64_t late_ms = i == 0 ? 4 : 0; /* which it may make up after a rest */
-        assert_in_range(streaming_next_due_ms(solo.core) - at_ms + late_ms, pauses_ms[i] - 1,
+        assert_in_range(streaming_next_due_ms(solo.core) - answered_ms + late_ms, pauses_ms[i] - 1,
                         pauses_ms[i] + 2);
     }
 }

@@ -144,7 +144,7 @@ static void an_order_that_fails_says_why_and_has_waited_from_when_it_came(void *
         solo_wait(9 * SECOND_MS);
         assert_int_equal(task->state, TASK_RUNNING);
         solo.core->config.repair_bytes_per_s = has_rate;
-        assert_int_equal(repair_rate(solo.core, true), has_rate);
+        assert_int_equal(repair_rate(solo.core), has_rate);
         solo_wait(SECOND_MS);
         assert_int_equal(task->error, has_rate ? ERR_UNAVAILABLE : ERR_CONFIGURATION);
         assert_string_equal(task->text, has_rate ? "some nodes cannot be reached"

@@ -12,6 +12,7 @@
 #include "proto/happening.h"
 #include "tests/unit/support/ring_cluster.h"
 #include "tests/sim/model/found.h"
+#include "tests/unit/node/core/support/congestion.h"
 
 #define THIRD 2u
 #define RATE (1u * MIB)
@@ -184,7 +185,7 @@ static void questions_keep_to_the_rate_and_to_a_part_of_it_where_the_other_is_bu
         uint64_t pause_ms;
     } cases[] = {
         {RATE / 2, false, 500},
-        {RATE / 2, true, 8000},
+        {RATE / 2, true, 1000},
         {ROW_MAX_BYTES + COMPARE_BYTES_MAX, false, 1000}, /* more than one answer can be about */
     };
     for (size_t i = 0; i < COUNT_OF(cases); i++) {
@@ -200,7 +201,6 @@ static void questions_keep_to_the_rate_and_to_a_part_of_it_where_the_other_is_bu
                             cases[i].pause_ms, cases[i].pause_ms + 3);
         }
     }
-    assert_int_equal(repair_rate(solo.core, true), RATE / 16);
 }
 
 static void a_round_that_is_a_week_old_no_longer_yields(void **state)
@@ -216,7 +216,7 @@ static void a_round_that_is_a_week_old_no_longer_yields(void **state)
         solo.now_ms += days * DAY_MS;
         solo.unix_ms += days * DAY_MS;
         solo_wait(20 * SECOND_MS);
-        const uint64_t pause_ms = days < 7 ? 8000 : 500;
+        const uint64_t pause_ms = days < 7 ? 1000 : 500;
         assert_in_range(peers.questions[2].at_ms - peers.questions[1].at_ms, pause_ms,
                         pause_ms + 3);
     }
@@ -627,10 +627,7 @@ static void rows_that_the_disk_took_too_long_for_are_no_excuse_afterwards(void *
     solo.holds_commits = false;
     solo_wait(10 * SECOND_MS);
     assert_false(core_is_rebuilding(solo.core));
-    for (unsigned waiting = 1; waiting <= 65; waiting++) {
-        solo_post(PEER, fanout_of(user_of("ann"), HAPPENED_ACT, user_of("club"), user_of("act")));
-    }
-    assert_true(compare_is_in_the_way(solo.core));
+    assert_int_equal(solo.core->repair.mending, 0);
 }
 
 static void a_chunk_with_a_row_that_is_none_is_left_to_comparisons_and_no_other(void **state)
@@ -797,29 +794,30 @@ static void the_first_round_begins_within_the_ring_and_still_covers_all_of_it(vo
     }
 }
 
-static void repair_yields_to_clients_unless_it_is_ordered_or_late(void **state)
+static void repair_yields_to_clients_and_less_if_it_is_ordered_or_late(void **state)
 {
     (void)state;
     static const struct {
-        unsigned requests_per_s;
+        unsigned delayed_windows;
         bool is_ordered;
         unsigned round_hours;
         uint64_t pause_ms;
-    } cases[] = {{50, false, 0, 125},    {150, false, 0, 250}, {350, false, 5, 500},
-                 {2050, false, 0, 2625}, {350, false, 7, 125}, {350, true, 0, 125}};
+    } cases[] = {{0, false, 0, 125},
+                 {1, false, 0, 250},
+                 {5, false, 5, 4000},
+                 {6, false, 7, 2000},
+                 {6, true, 0, 2000}};
     for (size_t i = 0; i < COUNT_OF(cases); i++) {
         ring_open(2);
         solo.config.repair_pause_ms = 3 * SECOND_MS;
         peers.claimed_bytes = RATE / 8;
         solo_start();
-        for (unsigned tenth = 0; tenth < 60; tenth++) {
+        for (unsigned tenth = 0; tenth < 80; tenth++) {
             solo.unix_ms += tenth == 20 ? cases[i].round_hours * DAY_MS / 24 : 0;
             if (tenth == 25 && cases[i].is_ordered) {
                 all_order();
             }
-            for (unsigned k = 0; k < cases[i].requests_per_s / 10; k++) {
-                solo_post(NODE_NONE, MESSAGE(INBOX_READ, .inbox_read = {.list = UINT8_MAX}));
-            }
+            congestion_set(solo.core, cases[i].delayed_windows);
             solo_wait(SECOND_MS / 10);
         }
         assert_in_range(peers.questions[1].at_ms - peers.questions[0].at_ms, cases[i].pause_ms,
@@ -845,7 +843,7 @@ int test_solo_repair(void)
 {
     const struct CMUnitTest tests[] = {
         TEST(rounds_begin_within_a_named_keyspace_as_often_as_within_the_default),
-        TEST(repair_yields_to_clients_unless_it_is_ordered_or_late),
+        TEST(repair_yields_to_clients_and_less_if_it_is_ordered_or_late),
         TEST(the_first_round_begins_within_the_ring_and_still_covers_all_of_it),
         TEST(each_comparison_has_a_key_of_its_own_and_says_what_is_over),
         TEST(questions_keep_to_the_rate_and_to_a_part_of_it_where_the_other_is_busy),

@@ -5,6 +5,7 @@
 #include "node/store/row/message_end.h"
 #include "node/store/scan/summary.h"
 #include "proto/happening.h"
+#include "tests/unit/node/core/support/congestion.h"
 
 #define CLUB conversation_of("club")
 #define ROWS id_of_name(ID_WIDE, TEXT("rows"))
@@ -317,15 +318,13 @@ static void parts_are_so_many_and_ascend_between_keys(void **state)
     assert_peer_asked(&compare, ERR_INVALID);
 }
 
-static void who_has_many_writes_waiting_says_that_it_is_busy(void **state)
+static void a_node_whose_clients_are_delayed_says_that_it_is_busy(void **state)
 {
     (void)state;
     const struct message compare = comparison_of(1, 1000);
-    solo.holds_commits = true;
-    for (unsigned waiting = 0; waiting <= 65; waiting++) {
-        assert_int_equal(peer_asks(&compare)->compared.is_busy, waiting > 64);
-        solo_post(PEER, fanout_of(user_of("ann"), HAPPENED_ACT, CLUB, CLUB));
-    }
+    assert_false(peer_asks(&compare)->compared.is_busy);
+    congestion_set(solo.core, 1);
+    assert_true(peer_asks(&compare)->compared.is_busy);
 }
 
 /* ---- collections ---- */
@@ -469,7 +468,7 @@ int test_solo_replica(void)
         TEST(a_write_is_handed_on_to_those_who_can_take_it_and_not_for_ever),
         TEST(a_read_names_tables_and_keys_that_can_be),
         TEST(parts_are_so_many_and_ascend_between_keys),
-        TEST(who_has_many_writes_waiting_says_that_it_is_busy),
+        TEST(a_node_whose_clients_are_delayed_says_that_it_is_busy),
         TEST(rows_that_went_are_counted_and_told_when_that_is_durable),
         TEST(a_collection_names_so_many_rows_by_their_keys),
         TEST(where_too_many_wait_for_the_disk_no_more_do),

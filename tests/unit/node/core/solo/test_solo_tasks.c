@@ -386,12 +386,12 @@ static void a_gain_is_over_when_the_logs_have_come_too_and_is_quick_whatever_the
     const struct task *task = task_running(core_tasks(solo.core), TASK_GAIN);
     assert_true(task != NULL && task->done == task->total);
     assert_false(core_has_settled(solo.core));
-    assert_int_equal(repair_rate(solo.core, false), 4 * 16 * MIB);
+    assert_int_equal(repair_rate(solo.core), 4 * 16 * MIB);
     logs_given = NULL;
     solo_wait(solo.config.read_timeout_ms);
     task_ended(TASK_GAIN, TASK_DONE);
     assert_true(core_has_settled(solo.core));
-    assert_int_equal(repair_rate(solo.core, false), 0);
+    assert_int_equal(repair_rate(solo.core), 0);
 }
 
 /* ---- users' logs ---- */
@@ -498,7 +498,7 @@ static void who_gives_no_logs_is_asked_again_unless_it_has_none_to_give(void **s
         solo_start();
         solo_wait(3 * SECOND_MS);
         assert_int_equal(core_is_rebuilding(solo.core), i != UNABLE);
-        assert_int_equal(repair_rate(solo.core, false), i == UNABLE ? MIB : 4 * MIB);
+        assert_int_equal(repair_rate(solo.core), i == UNABLE ? MIB : 4 * MIB);
         assert_in_range(solo_sent_count(MESSAGE_LOGS_READ), 5, 20); /* with pauses */
         logs_given = two_pages;
         solo_wait(2 * SECOND_MS);

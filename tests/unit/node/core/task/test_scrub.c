@@ -17,6 +17,7 @@
 #include "node/core/task/repair/scrub_row.h"
 #include "ring/token.h"
 #include "tests/unit/node/core/support/race_world.h"
+#include "tests/unit/node/core/support/congestion.h"
 
 #define DELAY_MS 1000U
 #define STEP_MS 20U
@@ -476,7 +477,7 @@ static void the_rate_yields_to_clients_only_as_far_as_the_stores_size_allows(voi
     const uint64_t rate = core->config.repair_bytes_per_s;
     assert_int_equal(scrub_rate(core, LANE_ROUTINE), rate);
     assert_int_equal(scrub_rate(core, LANE_ORDER), 64 * rate);
-    core->repair.requests_per_s = 100000;
+    congestion_set(core, BACKGROUND_HALVINGS_MAX);
     assert_int_equal(scrub_rate(core, LANE_ROUTINE), rate / 64);
     assert_int_equal(scrub_rate(core, LANE_ORDER), rate);
     scrub_disk_bytes_set(core, 5 * rate * INTERVAL_MS / 1000);

@@ -19,6 +19,7 @@
 #include "tests/unit/node/core/support/race_world.h"
 #include "tests/unit/node/core/support/races.h"
 #include "tests/unit/support/ring_cluster.h"
+#include "tests/unit/node/core/support/congestion.h"
 
 #define LOST 0u
 /* One conversation of several chunks, and many of three messages. */
@@ -355,7 +356,7 @@ static void it_keeps_to_the_rate_of_repairs(void **state)
     others_have(0, ROWS);
     race_core(world, LOST)->config.repair_bytes_per_s = bytes_per_s;
     uint32_t ms = streaming_wait();
-    uint64_t allowed_ms = counted().bytes_streamed * 1000 / (4 * bytes_per_s);
+    uint64_t allowed_ms = counted().bytes_streamed * 1000 / (16 * bytes_per_s);
     assert_in_range(ms, allowed_ms * 3 / 4, allowed_ms * 5 / 4);
 }
 
@@ -428,7 +429,6 @@ static void it_can_be_stopped_at_any_time(void **state)
     messages_put(1, ROWS - 1, ROWS, "hello", 5);
     each_step(nothing_of_it_is_waited_for);
     assert_int_equal(race_core(world, LOST)->repair.mending, 0);
-    assert_int_equal(race_core(world, LOST)->repair.fragments, 0);
 }
 
 static void answer_forge(struct core *core, const struct op *op, uint16_t node,
@@ -830,12 +830,15 @@ struct streamed {
     uint32_t chunks_max;
 };
 
+static uint32_t delayed_windows;
+
 /* Until this start has streamed so many rows. */
 static struct streamed rows_await(uint64_t rows, uint32_t latency_ms)
 {
     const struct core *core = race_core(world, LOST);
     struct streamed streamed = {0};
     for (unsigned i = 0; core->counters.rows_streamed < rows; i++) {
+        congestion_set(race_core(world, LOST), delayed_windows);
         assert_true(i < 200000 && core->streaming.is_under_way);
         race_wait(world, 2);
         if (chunks_in_flight(core) > streamed.chunks_max) {
@@ -883,7 +886,7 @@ static uint64_t bytes_per_s(uint32_t latency_ms)
     return (counted().bytes_streamed - before) * 1000 / ms;
 }
 
-static void it_reaches_its_rate_and_yields_while_responses_are_delayed(void **state)
+static void it_reaches_its_rate_and_yields_while_clients_are_delayed(void **state)
 {
     (void)state;
     const uint64_t rate = 160000;
@@ -891,7 +894,9 @@ static void it_reaches_its_rate_and_yields_while_responses_are_delayed(void **st
     others_have_many();
     core->config.repair_bytes_per_s = rate / 16;
     assert_in_range(bytes_per_s(2), rate * 95 / 100, rate * 105 / 100);
-    assert_in_range(bytes_per_s(20), 1, rate / 4);
+    delayed_windows = 2;
+    assert_in_range(bytes_per_s(2), rate / 4 * 95 / 100, rate / 4 * 105 / 100);
+    delayed_windows = 0;
     core->config.stream_bytes_per_s = 2 * rate;
     assert_in_range(bytes_per_s(2), 2 * rate * 95 / 100, 2 * rate * 105 / 100);
 }
@@ -1101,7 +1106,7 @@ int main(int argc, char **argv)
         cmocka_unit_test(rows_in_dispute_come_whichever_message_is_lost),
         TEST(a_round_trip_to_distant_sources_brings_many_chunks),
         TEST(a_node_with_little_memory_has_few_chunks_in_flight),
-        TEST(it_reaches_its_rate_and_yields_while_responses_are_delayed),
+        TEST(it_reaches_its_rate_and_yields_while_clients_are_delayed),
         TEST(a_longer_route_counts_as_a_queue_only_for_a_minute),
         TEST(a_restart_repeats_only_what_was_in_flight),
         TEST(a_replacement_resumes_too),
