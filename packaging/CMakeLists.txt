@@ -144,7 +144,8 @@ if(TARGET columbad)
 endif()
 
 # --- alerts, their runbook and the dashboard
-install(DIRECTORY monitoring DESTINATION share/columba COMPONENT program)
+install(FILES monitoring/prometheus.yml helm/columba/monitoring/alerts.yml
+    helm/columba/monitoring/dashboard.json DESTINATION share/columba/monitoring COMPONENT program)
 install(FILES ${PROJECT_SOURCE_DIR}/docs/how-to/runbook.md DESTINATION ${CMAKE_INSTALL_DOCDIR}
     COMPONENT program)
 
@@ -158,5 +159,6 @@ if(COLUMBA_TESTS AND COLUMBA_ROCKSDB AND NOT COLUMBA_SANITIZE)
     add_test(NAME release COMMAND ${CMAKE_SOURCE_DIR}/tests/package/release ${CMAKE_BINARY_DIR})
     add_test(NAME alerts COMMAND ${CMAKE_SOURCE_DIR}/tests/package/alerts)
     set_tests_properties(alerts PROPERTIES SKIP_RETURN_CODE 77)
+    add_test(NAME foreign_system COMMAND ${CMAKE_SOURCE_DIR}/tests/package/foreign_system)
     add_test(NAME client_only COMMAND ${CMAKE_SOURCE_DIR}/tests/package/client_only)
 endif()

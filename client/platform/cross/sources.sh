@@ -15,13 +15,15 @@ debian_download() {
         mkdir -p "$apt/lists/partial"
         # shellcheck disable=SC2016 # apt expands these
         apt-get indextargets --no-release-info --format '$(REPO_URI) $(RELEASE)' |
-            sed -nE 's#^(.*/debian[^/]*/) (bookworm|trixie)(-security)?$#deb-src \1 bookworm\3 main#p' |
+            sed -nE 's#^(.*/debian[^/]*/) (bookworm|trixie|forky|sid|[a-z]*stable|testing)(-security)?$#deb-src \1 bookworm\3 main#p' |
             grep -v /linux/debian/ | sort -u >"$apt/sources.list" ||
             fail "apt has no Debian mirror: put the archives of sources.txt into a folder, and set COLUMBA_SOURCES"
-        apt-get "${options[@]}" update
+        # A vendor's repository can look like a mirror. apt rejects it, and keeps the other lists.
+        apt-get "${options[@]}" update || echo "build: skipping the repositories that apt rejected" >&2
         has_package_lists=yes
     fi
-    (cd "$1" && apt-get "${options[@]}" source --download-only --only-source "--$3-only" "$2" >/dev/null)
+    (cd "$1" && apt-get "${options[@]}" source --download-only --only-source "--$3-only" "$2" >/dev/null) ||
+        fail "cannot download the source of $2: check apt's Debian mirror, or set COLUMBA_SOURCES"
 }
 
 # patches_apply TREE ARCHIVE

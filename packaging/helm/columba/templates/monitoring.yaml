@@ -28,7 +28,7 @@ apiVersion: monitoring.coreos.com/v1
 kind: PrometheusRule
 {{ include "columba.monitoringMetadata" (list . "alerts") }}
 spec:
-  {{- .Files.Get "monitoring/alerts.yml" | nindent 2 }}
+  {{- .Files.Get "monitoring/alerts.yml" | required "this copy of the chart lacks monitoring/alerts.yml" | nindent 2 }}
 {{- end }}
 {{- if .Values.monitoring.dashboard }}
 ---
@@ -37,5 +37,5 @@ kind: ConfigMap
 {{ include "columba.monitoringMetadata" (list . "dashboard") }}
     grafana_dashboard: "1"
 data:
-  columba.json: {{ .Files.Get "monitoring/dashboard.json" | toJson }}
+  columba.json: {{ .Files.Get "monitoring/dashboard.json" | required "this copy of the chart lacks monitoring/dashboard.json" | toJson }}
 {{- end }}
