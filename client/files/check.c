@@ -88,7 +88,8 @@ static void file_destroy(struct file_job *job)
 static void file_remove(struct file_check *check)
 {
     const struct columba_call call = call_of(check);
-    hold_find(&check->work, &call, file_reopen, file_destroy);
+    const struct file_id file = file_id_of(&check->work.entry.file);
+    hold_find(&check->work, &file, &call, file_reopen, file_destroy);
 }
 
 static void file_release(struct file_check *check)
@@ -274,7 +275,7 @@ void file_check_begin(struct file_check *check, file_step *on_checked)
     check->on_checked = on_checked;
     check->closing = (struct id){{0}};
     if (expires_ms != 0 && now_of(check) >= expires_ms) {
-        file_destroy(&check->work.job);
+        file_remove(check);
     } else {
         look_begin(&check->work.job);
     }

@@ -40,12 +40,11 @@ static void search_continue(struct file_job *job)
     }
 }
 
-void hold_find(struct piece_job *work, const struct columba_call *call, file_step *if_held,
-               file_step *if_free)
+void hold_find(struct piece_job *work, const struct file_id *file, const struct columba_call *call,
+               file_step *if_held, file_step *if_free)
 {
     COLUMBA_ASSERT(if_held != NULL && if_free != NULL);
-    const struct file_id file = file_id_of(&work->entry.file);
-    const struct file_row any = file_hold_row(&file, &(struct id){{0}});
+    const struct file_row any = file_hold_row(file, &(struct id){{0}});
     work->hold.holds = row_cursor_of(any, FILE_HOLD_PREFIX_BYTES);
     work->hold.report.is_done = true;
     work->hold.call = *call;

@@ -7,8 +7,8 @@
 
 #include "client/files/pieces.h"
 
-/* Of work->entry. Only a service can read holds. */
-void hold_find(struct piece_job *work, const struct columba_call *call, file_step *if_held,
-               file_step *if_free);
+/* Only a service can read holds. */
+void hold_find(struct piece_job *work, const struct file_id *file, const struct columba_call *call,
+               file_step *if_held, file_step *if_free);
 
 #endif

@@ -6,7 +6,8 @@
 struct listing {
     struct piece_job work;
     struct row_cursor entries;
-    bool respects_holds; /* a service deletes on the owner's behalf, and a sweep could finish it */
+    bool respects_holds; /* a service deletes on the owner's behalf */
+    bool has_entry;
 };
 
 /* False: the future has failed. */
@@ -101,12 +102,24 @@ static void removal_begin(struct file_job *job)
     }
 }
 
+/* A sweep finds the chunks by the ledger entry, which a device need not have written. */
+static void removal_postpone(struct file_job *job)
+{
+    const struct listing *listing = container_of(job, struct listing, work.job);
+    if (listing->has_entry) {
+        file_job_finish(job);
+    } else {
+        file_job_await(job, ledger_put(job, &listing->work.entry), file_job_finish);
+    }
+}
+
 /* A reported file is left to the sweeps. The nodes see to that if the caller is a device. */
 static void on_closed(struct file_job *job)
 {
     struct listing *listing = container_of(job, struct listing, work.job);
     if (listing->respects_holds) {
-        hold_find(&listing->work, &job->service, file_job_finish, removal_begin);
+        const struct file_id file = file_id_of(&listing->work.entry.file);
+        hold_find(&listing->work, &file, &job->service, removal_postpone, removal_begin);
     } else {
         removal_begin(job);
     }
@@ -125,7 +138,8 @@ static void on_entry(struct file_job *job)
     const struct columba_row_page *page = columba_future_rows(job->response);
     const bool is_found = page->row_count > 0 && ledger_row_read(&page->rows[0], &work->entry);
     struct listing *listing = container_of(work, struct listing, work);
-    listing->respects_holds = is_found && !id_is_zero(&job->future->delegation.user);
+    listing->has_entry = is_found;
+    listing->respects_holds = !id_is_zero(&job->future->delegation.user);
     if (is_found || (work->entry.file.owner[0] != '\0' && !piece_is_object(&work->entry.file))) {
         file_job_await(
             job, ledger_schedule(job, &work->entry.file, client_unix_ms(job->client->core), true),

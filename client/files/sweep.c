@@ -94,10 +94,17 @@ static void entry_check(struct file_job *job)
     if (!pieces_are_removable(&sweep->check.work)) {
         item_next(job); /* a sweep with the bucket finds its check */
     } else if (is_deleted(sweep)) {
-        hold_find(&sweep->check.work, &job->service, deletion_postpone, file_delete);
+        hold_find(&sweep->check.work, &sweep->item.file, &job->service, deletion_postpone,
+                  file_delete);
     } else {
         file_check_begin(&sweep->check, item_done);
     }
+}
+
+/* Its owner has removed the rest, and may not remove others' references. The holds go with them. */
+static void references_remove(struct file_job *job)
+{
+    file_job_await(job, references_clear(job, &sweep_of(job)->item.file), item_done);
 }
 
 static void on_entry(struct file_job *job)
@@ -112,8 +119,8 @@ static void on_entry(struct file_job *job)
     } else if (is_found) {
         entry_check(job);
     } else if (sweep->item.deletes) {
-        /* Its owner has removed the rest, and may not remove others' references. */
-        file_job_await(job, references_clear(job, &sweep->item.file), item_done);
+        hold_find(&sweep->check.work, &sweep->item.file, &job->service, item_next,
+                  references_remove);
     } else {
         item_done(job);
     }

@@ -1,11 +1,12 @@
 """A reported file stays until the report is resolved, and a moderator can open it."""
 
+import base64
 from http.client import HTTPResponse
 
-from support import User, unique
+from support import User, eventually, unique
 from test_backend import run, server
 from test_file_rule import ISSUER, RuleCase, bucket_start
-from test_files import stored
+from test_files import encoded, place_of, rows_of, stored
 from test_reports import reports_in
 
 
@@ -52,6 +53,36 @@ class ReportedFiles(RuleCase):
         report = self.report(message)
         ann.do("files", "delete", media_url, keys=False)
         self.sweep()
+        self.assertEqual(ben.read(media_url), b"heron")
+        server.call("ResolveReport", id=report)
+        self.sweep()
+        self.assertEqual((stored(media_url), self.listed(self.ann)), (0, []))
+
+    def test_it_outlasts_the_conversations_retention(self) -> None:
+        ann, ben = self.devices()
+        self.attach(ann, ben, b"the group exists from here on")
+        self.ann.call("UpdateConversation", conversation=self.room, retentionSeconds=4)
+        message, media_url = self.attach(ann, ben, b"heron" * 30000)
+        report = self.report(message)
+        _, unreported = self.attach(ann, ben, b"egret")
+        eventually(lambda: stored(unreported) == 0)
+        self.sweep()
+        self.assertEqual(ben.read(media_url), b"heron" * 30000)
+        server.call("ResolveReport", id=report)
+        self.sweep()
+        self.assertEqual(stored(media_url), 0)
+
+    def test_it_needs_no_ledger_entry_from_its_device(self) -> None:
+        ann, ben = self.devices()
+        message, media_url = self.attach(ann, ben, b"heron")
+        entry, _ = rows_of(self.ann, place_of(media_url)[1])
+        entry["rowData"] = encoded(base64.b64decode(entry["rowData"]) + b"\1")
+        server.call("DeleteRow", **entry)
+        report = self.report(message)
+        for _ in range(2):
+            ann.do("files", "delete", media_url, keys=False)
+            self.sweep()
+        self.ann.call("DeleteFile", url=self.url, mediaUrl=media_url)
         self.assertEqual(ben.read(media_url), b"heron")
         server.call("ResolveReport", id=report)
         self.sweep()

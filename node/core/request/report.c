@@ -34,7 +34,7 @@ static void file_note(struct report_filing *filing, struct slice content)
     struct file_address file;
     if (file_address_read(file_url_of_content(content), &file)) {
         COLUMBA_ASSERT(filing->file_count < FILING_FILES_MAX);
-        filing->files[filing->file_count] = file.key;
+        filing->files[filing->file_count] = file;
         filing->file_count++;
     }
 }

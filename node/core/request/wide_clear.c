@@ -7,8 +7,8 @@
 #include "base/assert.h"
 #include "node/core/coordinator/levels.h"
 #include "node/core/coordinator/read/read.h"
+#include "node/core/coordinator/rows/file_hold.h"
 #include "node/core/coordinator/rows/wide_row.h"
-#include "node/core/coordinator/write.h"
 #include "node/core/machine/answer.h"
 #include "node/core/machine/clock.h"
 #include "node/core/request/begin.h"
@@ -24,6 +24,7 @@
 #define REMOVAL_BYTES (KEY_CLUSTERING_MAX_BYTES + 32u)
 
 struct clearing {
+    struct guarded_write write; /* first, for guarded_write_start */
     struct partition partition;
     struct slice from;
     struct slice to;
@@ -57,13 +58,13 @@ static bool is_there(struct core *core, struct slice row, struct writer scratch)
 }
 
 /* Removals of all rows that were read. False: no memory. */
-static bool removals_make(struct core *core, const struct op *op, struct slice *out_packed)
+static bool removals_make(struct core *core, struct op *op, struct slice *out_packed)
 {
     const struct clearing *clearing = op->request;
     COLUMBA_ASSERT(clearing->stamp >= 2); /* request_wide_clear */
     const struct coordinated_read *read = op->read;
     size_t room = read->row_count * (size_t)REMOVAL_BYTES + 1;
-    uint8_t *bytes = effects_allocate(&core->effects, room);
+    uint8_t *bytes = op_allocate(op, room);
     uint8_t *scratch = effects_allocate(&core->effects, read->packed.size + 1);
     const struct message_wide_write removal = {.removal = WIDE_REMOVES_ROW,
                                                .key = slice_of_text("any")};
@@ -109,21 +110,19 @@ static void removals_written(struct core *core, struct op *op)
 static void rows_read(struct core *core, struct op *op)
 {
     struct clearing *clearing = op->request;
-    struct message_write write = {.packed = {0}};
     if (op->status.error != COLUMBA_OK) {
         op_finish(core, op);
         return;
     }
-    if (!place_keep(op, clearing) || !removals_make(core, op, &write.packed)) {
+    if (!place_keep(op, clearing) || !removals_make(core, op, &clearing->write.packed)) {
         op_refuse(core, op, ERR_NO_MEMORY, NULL);
         return;
     }
-    if (write.packed.size == 0) {
+    if (clearing->write.packed.size == 0) {
         clearing_answer(core, op);
         return;
     }
-    write_start(core, op, &clearing->partition, &write,
-                level_for_writing(core, op, &clearing->partition.id), removals_written);
+    guarded_write_start(core, op);
 }
 
 static void writer_admitted(struct core *core, struct op *op)
@@ -160,6 +159,8 @@ void request_wide_clear(struct core *core, const struct event *event)
     }
     struct clearing *clearing = op->request;
     clearing->partition = partition_of(&core->cluster, PARTITION_WIDE, &request->partition);
+    clearing->write = (struct guarded_write){
+        .user = event->request.user, .partition = request->partition, .done = removals_written};
     clearing->stamp = request->stamp;
     op->reserve = (uint8_t)wide_removal_reserve(event);
     if (!op_keep(op, request->from, &clearing->from) || !op_keep(op, request->to, &clearing->to)) {

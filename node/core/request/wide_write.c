@@ -2,10 +2,8 @@
  * WIDE_WRITE: columns of an application's row are set or removed, or the row is. One fragment, as
  * everything that is written; who repeats it gives the same stamp, and changes nothing.
  */
-#include "node/core/coordinator/levels.h"
 #include "node/core/coordinator/rows/file_hold.h"
 #include "node/core/coordinator/rows/wide_row.h"
-#include "node/core/coordinator/write.h"
 #include "node/core/machine/answer.h"
 #include "node/core/machine/clock.h"
 #include "node/core/request/begin.h"
@@ -14,12 +12,6 @@
 #include "node/core/request/wide.h"
 #include "node/core/state.h"
 #include "proto/file_rows.h"
-
-struct writing {
-    struct id partition;
-    struct slice packed;
-    struct file_id file; /* of which a user may be removing a row */
-};
 
 /* Empty: no memory. */
 static struct slice fragment_make(struct core *core, struct op *op,
@@ -52,34 +44,7 @@ static void wide_written(struct core *core, struct op *op)
 
 static void writer_admitted(struct core *core, struct op *op)
 {
-    const struct writing *writing = op->request;
-    if (op->status.error != COLUMBA_OK) {
-        op_finish(core, op);
-        return;
-    }
-    struct message_write write = {.packed = writing->packed};
-    struct partition partition = partition_of(&core->cluster, PARTITION_WIDE, &writing->partition);
-    write_start(core, op, &partition, &write, level_for_writing(core, op, &writing->partition),
-                wide_written);
-}
-
-static void hold_was_read(struct core *core, struct op *op)
-{
-    if (op->status.error == COLUMBA_OK && file_hold_is_found(core, op)) {
-        op_refuse(core, op, ERR_FORBIDDEN, "only a sweep can remove this file");
-    } else {
-        writer_admitted(core, op);
-    }
-}
-
-static void remover_admitted(struct core *core, struct op *op)
-{
-    const struct writing *writing = op->request;
-    if (op->status.error != COLUMBA_OK) {
-        op_finish(core, op);
-    } else {
-        file_hold_read(core, op, id_keyspace(&writing->partition), &writing->file, hold_was_read);
-    }
+    (op->status.error == COLUMBA_OK ? guarded_write_start : op_finish)(core, op);
 }
 
 /* Removals go after a time (task/garbage.h). */
@@ -116,13 +81,15 @@ void request_wide_write(struct core *core, const struct event *event)
     if (request->stamp != 0 && wide_stamp_refuse(core, event, request->stamp)) {
         return;
     }
-    struct op *op = request_begin(core, event, request->consistency, sizeof(struct writing));
+    struct op *op = request_begin(core, event, request->consistency, sizeof(struct guarded_write));
     if (op == NULL) {
         return;
     }
-    struct writing *writing = op->request;
-    *writing = (struct writing){.partition = request->partition,
-                                .packed = fragment_make(core, op, request)};
+    struct guarded_write *writing = op->request;
+    *writing = (struct guarded_write){.user = event->request.user,
+                                      .partition = request->partition,
+                                      .packed = fragment_make(core, op, request),
+                                      .done = wide_written};
     if (writing->packed.size == 0) {
         op_refuse(core, op, ERR_NO_MEMORY, NULL);
         return;
@@ -130,6 +97,5 @@ void request_wide_write(struct core *core, const struct event *event)
     op->reserve = (uint8_t)(only_removes(request) ? wide_removal_reserve(event) : RESERVE_NONE);
     const struct sharing_place place = {
         .kind = ID_WIDE, .id = request->partition, .name = request->name, .row = request->key};
-    const bool may_be_held = file_hold_concerns(request, &event->request.user, &writing->file);
-    shared_write_admit(core, op, event, &place, may_be_held ? remover_admitted : writer_admitted);
+    shared_write_admit(core, op, event, &place, writer_admitted);
 }

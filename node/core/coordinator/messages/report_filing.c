@@ -7,7 +7,6 @@
 #include "node/core/coordinator/members/throttle.h"
 #include "node/core/coordinator/read/read.h"
 #include "node/core/coordinator/read/read_one.h"
-#include "node/core/coordinator/rows/file_hold.h"
 #include "node/core/coordinator/rows/wide_row.h"
 #include "node/core/coordinator/write.h"
 #include "node/core/machine/answer.h"
@@ -162,8 +161,11 @@ static void files_hold(struct core *core, struct op *op)
         op_finish(core, op);
     } else if (filing->file_count > 0) {
         filing->file_count--;
-        file_hold_write(core, op, keyspace_of(op), &filing->files[filing->file_count],
-                        &filing->own.report, files_hold);
+        filing->keeping = (struct file_keeping){.file = &filing->files[filing->file_count],
+                                                .report = filing->own.report,
+                                                .keyspace = keyspace_of(op),
+                                                .done = files_hold};
+        file_keeping_begin(core, op);
     } else {
         rows_write(core, op, report_partition(keyspace_of(op)), removals_pack(core, op), op_finish);
     }

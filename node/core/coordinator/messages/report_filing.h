@@ -13,8 +13,7 @@
 #ifndef COLUMBA_NODE_CORE_COORDINATOR_REPORT_FILING_H
 #define COLUMBA_NODE_CORE_COORDINATOR_REPORT_FILING_H
 
-#include "node/core/machine/op.h"
-#include "proto/file_rows.h"
+#include "node/core/coordinator/rows/file_keeping.h"
 #include "proto/report.h"
 
 /* The newest entries of an index row that are looked at. An open report is rarely not the last. */
@@ -23,10 +22,12 @@
 #define FILING_FILES_MAX 2U
 
 struct report_filing {
+    struct file_keeping keeping; /* first, for file_keeping_begin */
+
     struct stored_report report; /* in the operation's arena */
     struct id conversation;
     struct id reporter;
-    struct file_id files[FILING_FILES_MAX];
+    struct file_address files[FILING_FILES_MAX];
     uint32_t file_count;
 
     struct report_key index_key;
@@ -37,7 +38,7 @@ struct report_filing {
     struct slice packed; /* the report's rows */
 };
 
-/* op->request begins with a report_filing, whose first group of fields is set and whose others are
+/* op->request begins with a report_filing, whose second group of fields is set and whose others are
  * zero. It responds, and ends the operation. */
 void report_filing_begin(struct core *core, struct op *op);
 

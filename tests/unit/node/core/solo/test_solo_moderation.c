@@ -2,6 +2,7 @@
 #include "solo.h"
 
 #include "proto/encryption.h"
+#include "proto/file_rows.h"
 #include "proto/report.h"
 #include "proto/sharing.h"
 #include "proto/wide.h"
@@ -312,6 +313,81 @@ static void concurrent_repeats_of_a_report_leave_one(void **state)
     assert_int_equal(rows_in(report_partition(0)), 1);
 }
 
+/* Of a file of the largest size. */
+#define PHOTO_CHUNKS 259U
+
+/* Of eve's file whose id begins with the byte `file`. It expires in a minute. */
+static struct message *chunk_write_of(uint8_t file, uint32_t chunk, struct slice data)
+{
+    uint8_t name[FILE_PARTITION_NAME_BYTES];
+    struct file_row *row = arena_allocate(&solo.arena, sizeof(*row));
+    *row = file_chunk_row("eve", &(struct id){{file}}, chunk);
+    return message_kept(
+        MESSAGE(WIDE_WRITE, .wide_write = {sharing_id(ID_WIDE, file_partition_name(row, name)),
+                                           slice_of(row->key, row->key_bytes),
+                                           .columns = column_of("data", data, 60 * SECOND_MS)}));
+}
+
+/* Eve sends file 1 and understates its size. Returns ann's report of it. */
+static const struct message *photo_send(void)
+{
+    conversation_make("club", "ann", "eve", NULL);
+    for (uint32_t i = 0; i < PHOTO_CHUNKS; i++) {
+        assert_asked(chunk_write_of(1, i, TEXT("heron")), COLUMBA_OK);
+    }
+    const struct content content = {
+        .sender = TEXT("eve"),
+        .media_url = TEXT(FILE_SCHEME "nodes/01000000000000000000000000000000?bytes=1&owner=eve")};
+    const struct id photo = send_content(CLUB, content);
+    return message_kept(
+        MESSAGE(REPORT, .report = {CLUB, TEXT("club"), TEXT("ann"), .message = photo}));
+}
+
+static uint32_t photo_chunks(void)
+{
+    const struct id partition = chunk_write_of(1, 0, NOTHING)->wide_write.partition;
+    return ask(MESSAGE(WIDE_READ, .wide_read = {partition, .limit = PAGE_MAX_ROWS}))
+        ->wide_page.row_count;
+}
+
+static void a_reported_file_expires_only_after_its_report(void **state)
+{
+    (void)state;
+    const struct message *report = photo_send();
+    solo.failing_read = PHOTO_CHUNKS / 2;
+    assert_int_not_equal(error_of(ask(report)), COLUMBA_OK);
+    assert_asked(report, COLUMBA_OK);
+    const unsigned reads = solo.reads;
+    assert_asked(report, COLUMBA_OK);
+    assert_in_range(solo.reads - reads, 1, 10);
+    solo_wait(REPORT_TTL_MS - SECOND_MS);
+    assert_int_equal(photo_chunks(), PHOTO_CHUNKS);
+    solo_wait(2 * DAY_MS);
+    assert_int_equal(photo_chunks(), 0);
+}
+
+static void the_owner_can_change_no_chunk_of_a_reported_file(void **state)
+{
+    (void)state;
+    assert_asked(photo_send(), COLUMBA_OK);
+    solo_wait(SECOND_MS);
+    const struct message *overwrite = chunk_write_of(1, 7, TEXT("kitten"));
+    const struct id partition = overwrite->wide_write.partition;
+    const struct message *clear =
+        MESSAGE(WIDE_CLEAR, .wide_clear = {partition, .stamp = hlc_of_unix_ms(solo.unix_ms)});
+    /* It sorts before the file's chunks. */
+    struct message *decoy = chunk_write_of(0, 0, TEXT("kitten"));
+    decoy->wide_write.partition = partition;
+    solo.user = user_of("eve");
+    assert_asked(overwrite, ERR_FORBIDDEN);
+    assert_asked(decoy, COLUMBA_OK);
+    assert_asked(clear, ERR_FORBIDDEN);
+    assert_int_equal(photo_chunks(), PHOTO_CHUNKS + 1);
+    solo.user = (struct id){{0}};
+    assert_asked(clear, COLUMBA_OK);
+    assert_in_range(photo_chunks(), 0, 1);
+}
+
 static void a_users_deletions_leave_the_reserve_of_a_full_disk_to_services(void **state)
 {
     (void)state;
@@ -346,6 +422,8 @@ int test_solo_moderation(void)
         TEST(details_are_accepted_up_to_their_limits),
         TEST(reports_of_one_millisecond_are_listed_in_their_order),
         TEST(concurrent_repeats_of_a_report_leave_one),
+        TEST(a_reported_file_expires_only_after_its_report),
+        TEST(the_owner_can_change_no_chunk_of_a_reported_file),
         TEST(a_users_deletions_leave_the_reserve_of_a_full_disk_to_services),
     };
     return cmocka_run_group_tests_name("moderation", tests, NULL, NULL);
