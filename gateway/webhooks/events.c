@@ -58,10 +58,23 @@ uint64_t events_record_types(uint32_t types)
     return records;
 }
 
-/* Retries can store one message under several timestamps, so only what can recur is named by it. */
-static struct id event_id(const struct columba_record *record, enum webhook_type type,
-                          uint64_t stamp)
+/* A field that is absent has no value and the timestamp 0. */
+static struct record_field field_of(const struct source *source, const char *name)
 {
+    for (size_t i = 0; i < source->record->field_count; i++) {
+        const struct columba_field *field = &source->record->fields[i];
+        if (strcmp(field->name, name) == 0) {
+            return (struct record_field){.stamp = field->stamp,
+                                         .value = slice_of(field->value, field->value_bytes)};
+        }
+    }
+    return (struct record_field){.stamp = 0};
+}
+
+/* Retries can store one message under several timestamps, so only what can recur is named by it. */
+static struct id event_id(const struct source *source, enum webhook_type type, uint64_t stamp)
+{
+    const struct columba_record *record = source->record;
     const bool recurs = type == WEBHOOK_MESSAGE_EDITED ||
                         (record->type == COLUMBA_RECORD_MEMBER && type != WEBHOOK_MEMBER_ERASED);
     uint8_t bytes[64 + COLUMBA_ROW_KEY_MAX_BYTES];
@@ -70,6 +83,12 @@ static struct id event_id(const struct columba_record *record, enum webhook_type
     writer_u64(&name, recurs ? stamp : 0);
     writer_bytes(&name, slice_of(record->owner.bytes, ID_BYTES));
     writer_bytes(&name, slice_of(record->key, record->key_bytes));
+    /* A second addition can surface after the removal that outranks it was delivered. The removal
+     * must then be a new event too. The name has the timestamp of the first addition. */
+    const uint64_t joined = field_of(source, "joined_at_ms").stamp;
+    if (type == WEBHOOK_MEMBER_REMOVED && joined != field_of(source, "name").stamp) {
+        writer_u64(&name, joined);
+    }
     COLUMBA_ASSERT(!name.failed);
     return id_of_bytes(writer_done(&name));
 }
@@ -96,24 +115,11 @@ static void event_add(const struct source *source, enum webhook_type type, uint6
     data = payload_set(data, "conversation_id", payload_id(&source->conversation_id));
     data = payload_set(data, "is_history", json_boolean(is_history(source, type, stamp)));
     const struct webhook_event event = {
-        .id = event_id(source->record, type, stamp),
+        .id = event_id(source, type, stamp),
         .conversation = source->conversation_id,
         .stamp = stamp,
         .body = payload_encode(webhook_types[type].name, hlc_unix_ms(stamp), data)};
     sink->add(sink, &event);
-}
-
-/* A field that is absent has no value and the timestamp 0. */
-static struct record_field field_of(const struct source *source, const char *name)
-{
-    for (size_t i = 0; i < source->record->field_count; i++) {
-        const struct columba_field *field = &source->record->fields[i];
-        if (strcmp(field->name, name) == 0) {
-            return (struct record_field){.stamp = field->stamp,
-                                         .value = slice_of(field->value, field->value_bytes)};
-        }
-    }
-    return (struct record_field){.stamp = 0};
 }
 
 /* `id_name` is the field for the record's key. */

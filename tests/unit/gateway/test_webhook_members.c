@@ -115,7 +115,8 @@ static void record_deliver(void)
 
 static void cell_merge(enum column column, uint64_t stamp, const void *value, size_t bytes)
 {
-    if (stamp > world.fields[column].stamp) {
+    const uint64_t stored = world.fields[column].stamp;
+    if (stored == 0 || (column == NAME ? stamp < stored : stamp > stored)) {
         memcpy(world.values[column], value, bytes);
         world.fields[column].value_bytes = bytes;
         world.fields[column].stamp = stamp;
@@ -212,11 +213,23 @@ static void a_change_of_role_that_races_a_removal_leaves_the_user_out(void **sta
     }
 }
 
+static void a_second_addition_that_races_a_removal_counts_only_if_it_is_newer(void **state)
+{
+    (void)state;
+    for (unsigned round = 0; round < 4; round++) {
+        world_reset();
+        member_add(10);
+        race(round, member_add, member_remove);
+        assert_int_equal(world.is_member, world.fields[JOINED].stamp == 30);
+    }
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(an_addition_that_races_a_ban_leaves_the_user_out_even_once_it_is_lifted),
         cmocka_unit_test(a_change_of_role_that_races_a_removal_leaves_the_user_out),
+        cmocka_unit_test(a_second_addition_that_races_a_removal_counts_only_if_it_is_newer),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
