@@ -1,7 +1,9 @@
 #include "node/core/replica/keys.h"
 
+#include "base/assert.h"
 #include "node/core/replica/log/fold.h"
 #include "node/core/state.h"
+#include "proto/report.h"
 
 /* Their rows must fit into one batch. */
 #define USERS_PER_COMMIT 256u
@@ -36,6 +38,49 @@ static void keys_fail(struct core *core, struct op *op, enum columba_error error
     keys_finish(core, op, (struct message_keys){.error = error});
 }
 
+/* Every part of the stream has the reports. */
+static bool key_is_wanted(const struct message_keys_read *request, struct slice key)
+{
+    struct slice clustering;
+    struct report_key report;
+    if (!row_key_clustering(key, &clustering)) {
+        return false;
+    }
+    const struct id partition = row_key_partition(key);
+    const struct slice id = slice_of(partition.bytes, ID_BYTES);
+    if (slice_compare(id, request->begin) >= 0 &&
+        (request->end.size == 0 || slice_compare(id, request->end) < 0)) {
+        return true;
+    }
+    return row_key_table(key) == TABLE_WIDE && report_key_decode(&partition, clustering, &report);
+}
+
+/* The last entry always stays, because it shows how far the log was read. Without memory all do. */
+static struct slice entries_select(struct core *core, const struct message_keys_read *request,
+                                   struct slice entries)
+{
+    const bool has_bounds = request->begin.size + request->end.size > 0;
+    if (request->source == KEYS_OF_RANGE || !has_bounds || entries.data == NULL) {
+        return entries;
+    }
+    uint8_t *bytes = effects_allocate(&core->effects, entries.size + 1);
+    if (bytes == NULL) {
+        return entries;
+    }
+    struct writer selected = writer_of(bytes, entries.size);
+    struct reader reader = reader_of(entries);
+    struct change_entry entry;
+    for (size_t begin = 0; change_entry_next(&reader, &entry);) {
+        const size_t end = entries.size - reader_left(&reader);
+        if (end == entries.size || key_is_wanted(request, entry.key)) {
+            writer_bytes(&selected, slice_of(entries.data + begin, end - begin));
+        }
+        begin = end;
+    }
+    COLUMBA_ASSERT(!selected.failed);
+    return reader.failed ? entries : writer_done(&selected);
+}
+
 static void keys_scanned(struct core *core, struct op *op, const struct event *event)
 {
     const struct keys_read *read = op->request;
@@ -44,9 +89,10 @@ static void keys_scanned(struct core *core, struct op *op, const struct event *e
         keys_fail(core, op, ERR_POSITION_EXPIRED);
         return;
     }
+    const struct slice packed = entries_select(core, &read->request, event->read_done.packed);
     keys_finish(core, op,
                 (struct message_keys){.error = event->read_done.error,
-                                      .packed = event->read_done.packed,
+                                      .packed = packed,
                                       .more = event->read_done.more});
 }
 

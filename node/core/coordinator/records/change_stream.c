@@ -26,7 +26,8 @@ struct change_stream {
     uint32_t awaited;
     uint32_t responses;
     uint16_t count;
-    struct log_cursor logs[]; /* by position in the topology */
+    uint8_t bounds[2][sizeof(uint32_t)]; /* of the part, for the requests */
+    struct log_cursor logs[];            /* by position in the topology */
 };
 
 static struct change_stream *stream_of(const struct op *op)
@@ -214,6 +215,17 @@ static bool position_read(const struct core *core, struct op *op, struct slice p
     return !reader.failed;
 }
 
+/* How the lowest id of a part begins, by record_part_of. Empty: it is past the last part. */
+static struct slice part_bound(uint64_t part, uint64_t parts, uint8_t buffer[sizeof(uint32_t)])
+{
+    COLUMBA_ASSERT(parts <= RECORD_PARTS_MAX);
+    if (part >= parts) {
+        return slice_of(NULL, 0);
+    }
+    bytes_put_u32_be(buffer, (uint32_t)((part * RECORD_PARTS_MAX + (parts - 1)) / parts));
+    return slice_of(buffer, sizeof(uint32_t));
+}
+
 static void log_request(struct core *core, struct op *op, uint16_t index, enum keys_source source)
 {
     const struct record_page *page = op->request;
@@ -230,6 +242,8 @@ static void log_request(struct core *core, struct op *op, uint16_t index, enum k
                                        .limit = share < PAGE_MAX_ROWS ? share : PAGE_MAX_ROWS,
                                        .incarnation = stream->logs[index].incarnation,
                                        .sequence = stream->logs[index].sequence};
+        message->keys_read.begin = part_bound(page->part, page->parts, stream->bounds[0]);
+        message->keys_read.end = part_bound(page->part + 1, page->parts, stream->bounds[1]);
         stream->awaited++;
         mail_ask(core, node, op_reference(op), message);
     }

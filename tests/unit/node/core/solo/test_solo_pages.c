@@ -416,6 +416,49 @@ static void each_record_is_in_one_part_of_the_change_stream(void **state)
     assert_asked(MESSAGE(RECORDS_READ, .records_read = read), ERR_INVALID);
 }
 
+static size_t listed_bytes;
+
+static const struct message *peers_count_keys(const struct said *asked)
+{
+    const struct message *response = peers_alike(asked);
+    if (response != NULL && response->type == MESSAGE_KEYS) {
+        listed_bytes += response->keys.packed.size;
+    }
+    return response;
+}
+
+static void a_replica_lists_only_the_keys_of_the_wanted_part(void **state)
+{
+    (void)state;
+    solo_reopen(2, 2);
+    solo.config.change_retention_ms = DAY_MS;
+    solo_start();
+    solo.peers = peers_count_keys;
+    const struct id lunch = conversation_make("lunch", "ann", NULL);
+    struct message_records_read read = {.position = changes_since(NOTHING)->position,
+                                        .is_stream = true};
+    for (unsigned i = 0; i < 40; i++) {
+        send_text(lunch, "ann", "soup");
+    }
+    listed_bytes = 0;
+    const struct slice end = changes_since(read.position)->position;
+    const size_t whole_bytes = listed_bytes;
+    listed_bytes = 0;
+    for (read.parts = 8; read.part < read.parts; read.part++) {
+        assert_bytes_equal(ask(MESSAGE(RECORDS_READ, .records_read = read))->records.position, end);
+    }
+    assert_in_range(listed_bytes, whole_bytes, whole_bytes * 5 / 4);
+
+    /* Parts of one or two ids each. */
+    for (read.parts = RECORD_PARTS_MAX; read.parts > RECORD_PARTS_MAX / 2;
+         read.parts -= 300000007) {
+        read.part = record_part_of(&lunch, read.parts);
+        listed_bytes = 0;
+        assert_asked(MESSAGE(RECORDS_READ, .records_read = read), COLUMBA_OK);
+        assert_in_range(listed_bytes, whole_bytes / 2, whole_bytes);
+    }
+}
+
 /* `before` points into the ids in the order of sending. Returns the rows read from the store. */
 static unsigned page_rows_read(struct id conversation, const struct id *before)
 {
@@ -517,6 +560,7 @@ int test_solo_pages(void)
         TEST(scrolling_back_extends_the_cached_page_once),
         TEST(the_change_stream_continues_in_a_log_that_was_read_in_part),
         TEST(each_record_is_in_one_part_of_the_change_stream),
+        TEST(a_replica_lists_only_the_keys_of_the_wanted_part),
         TEST(messages_are_found_by_sender_and_by_the_type_of_their_newest_edit),
         TEST(listed_messages_come_from_a_cached_page_but_load_none),
         TEST(pinned_messages_come_page_by_page),
