@@ -346,7 +346,8 @@ static void webhook_options_add(struct option_table *table, struct serve_options
         {"webhook-timeout", 0, POPT_ARG_STRING, &options->webhook.timeout, 0,
          "time for that URL to respond (default 15000)", "MS"},
         {"webhook-calls", 0, POPT_ARG_STRING, &options->webhook.calls, 0,
-         "most requests to that URL at once; fewer are made while it is slow (default 512)", "N"},
+         "most requests to that URL at once from each gateway (default: 16, from one gateway)",
+         "N"},
         POPT_TABLEEND,
     };
     table_append(table, rows);

@@ -96,6 +96,9 @@ void lease_read(struct lease *lease)
 
 void lease_tick(struct lease *lease)
 {
+    if (lease->is_standby) {
+        lease->is_free = false;
+    }
     if (lease->future != NULL || (uv_now(lease->loop) < lease->due_ms && !lease->is_free)) {
         return;
     }

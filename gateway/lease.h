@@ -37,6 +37,8 @@ struct lease {
     uv_loop_t *loop;
     struct log *log;
 
+    bool is_standby; /* set by the job at any time: a free lease is left to others */
+
     struct columba_future *future;
     uint64_t self; /* random */
     uint64_t revision;

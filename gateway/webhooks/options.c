@@ -8,8 +8,8 @@
 
 #define TIMEOUT_DEFAULT_MS 15000U
 #define TIMEOUT_MAX_MS 60000U
-/* 5,000 events a second to a backend that takes 100 ms. */
-#define CALLS_DEFAULT 512U
+/* From all gateways together. Backends rely on this limit. */
+#define CALLS_DEFAULT 16U
 #define CALLS_MAX 4096U
 #define TYPE_NAME(name, text, record) " " text
 
@@ -50,8 +50,10 @@ static bool types_read(struct tool *tool, char *const *names, struct webhook_con
 bool webhook_options_read(struct tool *tool, const struct webhook_options *options,
                           struct webhook_config *config)
 {
-    *config = (struct webhook_config){
-        .url = options->url, .timeout_ms = TIMEOUT_DEFAULT_MS, .calls_max = CALLS_DEFAULT};
+    *config = (struct webhook_config){.url = options->url,
+                                      .timeout_ms = TIMEOUT_DEFAULT_MS,
+                                      .calls_max = CALLS_DEFAULT,
+                                      .shares_parts = options->calls != NULL};
     if (options->url == NULL && options->secret_file == NULL && options->events == NULL &&
         options->timeout == NULL && options->calls == NULL) {
         return true;

@@ -213,7 +213,10 @@ void part_tick(struct part *part, uint64_t epoch, const struct progress *origin)
     if (part->epoch < epoch) {
         stored_replace(part, epoch, json_pack("[o]", progress_encode(origin)));
     }
-    if (lease->is_held && lease->successor != 0) {
+    if (lease->is_standby) {
+        feeds_stop(part);
+    }
+    if (lease->is_held && (lease->successor != 0 || lease->is_standby)) {
         (void)part_drain(part);
         return;
     }

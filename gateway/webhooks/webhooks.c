@@ -14,6 +14,7 @@
 struct webhooks {
     uv_timer_t timer;
     struct feed_context context;
+    bool shares_parts;
     bool is_draining;
     bool has_announced; /* that this gateway sends */
     struct lease root;
@@ -144,7 +145,7 @@ static bool is_overdue(const struct webhooks *webhooks, const struct lease *leas
 static void on_part_response(struct lease *lease)
 {
     const struct webhooks *webhooks = lease->context;
-    if (webhooks->is_draining || webhooks->epoch == 0 || lease->has_failed) {
+    if (webhooks->is_draining || webhooks->epoch == 0 || lease->has_failed || lease->is_standby) {
         return;
     }
     if (lease->is_free) {
@@ -172,7 +173,9 @@ static void on_tick(uv_timer_t *timer)
 {
     struct webhooks *webhooks = timer->data;
     root_tick(webhooks);
+    const bool is_standby = !webhooks->shares_parts && !lease_is_current(&webhooks->root);
     for (unsigned i = 0; i < WEBHOOK_PARTS; i++) {
+        webhooks->parts[i].lease.is_standby = is_standby;
         part_tick(&webhooks->parts[i], webhooks->epoch, &webhooks->origin);
     }
     dispatcher_tick(webhooks->context.dispatcher);
@@ -227,6 +230,7 @@ struct webhooks *webhooks_create(const struct webhook_config *config, struct col
                                               .log = log,
                                               .dispatcher = dispatcher,
                                               .types = config->types};
+    webhooks->shares_parts = config->shares_parts;
     leases_init(webhooks);
     uv_timer_init(loop, &webhooks->timer);
     webhooks->timer.data = webhooks;
@@ -242,9 +246,13 @@ bool webhooks_drain(struct webhooks *webhooks)
     uv_timer_stop(&webhooks->timer);
     webhooks->is_draining = true;
     undivided_stop(webhooks);
-    bool has_handed_over = lease_release(&webhooks->root);
+    bool has_handed_over = true;
     for (unsigned i = 0; i < WEBHOOK_PARTS; i++) {
         has_handed_over &= part_drain(&webhooks->parts[i]);
+    }
+    /* The root's next holder may begin to send at once. */
+    if (parts_sent_count(webhooks) == 0) {
+        has_handed_over &= lease_release(&webhooks->root);
     }
     return has_handed_over;
 }

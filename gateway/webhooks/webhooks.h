@@ -23,6 +23,7 @@ struct webhook_config {
     uint32_t types;   /* events.h */
     uint64_t timeout_ms;
     uint64_t calls_max;
+    bool shares_parts; /* otherwise only the root's holder sends, so that calls_max holds in all */
 };
 
 struct webhook_metrics {

@@ -177,6 +177,22 @@ class Webhooks(Case):
                           if call["data"]["conversation"] == limited], ["first"])
         Webhook(new).verify(*self.accepted[0]["signed"])
 
+    def test_by_default_two_gateways_make_sixteen_calls_at_once(self):
+        first = self.sender("--webhook-event", "message")
+        second = self.gateway("--webhook-url", self.endpoint.url, "--webhook-secret", SECRET_FILE,
+                              "--webhook-event", "message")
+        is_released = threading.Event()
+        self.addCleanup(is_released.set)
+        self.endpoint.respond = lambda event: is_released.wait() and self.accept(event)
+        for _ in range(20):
+            ann, _, room = self.group()
+            ann.call("Send", conversation=room, text="hello")
+        eventually(lambda: len(self.endpoint.calls) >= 16)
+        eventually(lambda: metric("webhook_backlog_seconds", first.url) >= 4)
+        self.assertEqual((len(self.endpoint.calls), metric("webhook_parts", second.url)), (16, 0))
+        is_released.set()
+        eventually(lambda: len(self.accepted) >= 20)
+
     def test_imports_arrive_as_history(self):
         room, log, records = unique("room"), CLUSTER.parent / "log.jsonl", CLUSTER.parent / "all"
         log.write_text("".join(json.dumps({"conversation": room, "sender": "ann", "text": text,
@@ -257,8 +273,8 @@ class Webhooks(Case):
         eventually(lambda: measure() >= before + by)
 
     def test_every_event_arrives_in_order_through_failures(self):
-        first = self.sender("--webhook-timeout", "2000")
-        second = self.sender("--webhook-timeout", "2000")
+        first = self.sender("--webhook-timeout", "2000", "--webhook-calls", "64")
+        second = self.sender("--webhook-timeout", "2000", "--webhook-calls", "64")
         is_over, expected = threading.Event(), {}
         with ThreadPoolExecutor(3) as pool:
             chats = [pool.submit(self.chat, is_over, expected) for _ in range(3)]

@@ -249,6 +249,47 @@ static void gateways_share_the_parts_and_hand_them_over_without_repeats(void **s
     assert_int_equal(world.repeats, 0);
 }
 
+static void by_default_all_gateways_together_make_sixteen_calls_at_once(void **state)
+{
+    (void)state;
+    world.has_default_calls = true;
+    sender_start();
+    gateway_start(1);
+    gateway_start(2);
+    for (unsigned i = 0; i < 2 * CONVERSATIONS; i++) {
+        world_write(i % CONVERSATIONS);
+    }
+    world_run(5 * SECOND_MS);
+    assert_int_equal(parts_of(0), WEBHOOK_PARTS);
+    gateway_stop(0);
+    world_run(3 * SECOND_MS);
+    const unsigned sender = parts_of(1) > 0 ? 1 : 2;
+    assert_int_equal(parts_of(sender), WEBHOOK_PARTS);
+    gateway_kill(sender);
+    world_run(13 * SECOND_MS);
+    assert_int_equal(parts_of(3 - sender), WEBHOOK_PARTS);
+    delivery_await(MINUTE_MS);
+    assert_int_equal(world.calls_at_once_max, 16);
+}
+
+static void a_gateway_that_wakes_without_the_root_leaves_all_parts_to_its_holder(void **state)
+{
+    (void)state;
+    world.has_default_calls = true;
+    sender_start();
+    gateway_start(1);
+    world.is_frozen[0] = true;
+    const uint64_t holder = lease_number(value_get(ROOT), "holder");
+    while (lease_number(value_get(ROOT), "holder") == holder) {
+        assert_true(world.now_ms < MINUTE_MS);
+        world_run(1);
+    }
+    world.is_frozen[0] = false;
+    world_run(3 * SECOND_MS);
+    assert_int_equal(parts_of(0), 0);
+    assert_int_equal(parts_of(1), WEBHOOK_PARTS);
+}
+
 static void a_gateway_that_cannot_renew_its_leases_stops_sending(void **state)
 {
     (void)state;
@@ -438,6 +479,8 @@ int main(void)
         TEST(a_reply_waits_for_a_message_that_appears_one_page_later),
         TEST(a_change_that_an_old_record_shows_waits_for_the_events_before_it),
         TEST(gateways_share_the_parts_and_hand_them_over_without_repeats),
+        TEST(by_default_all_gateways_together_make_sixteen_calls_at_once),
+        TEST(a_gateway_that_wakes_without_the_root_leaves_all_parts_to_its_holder),
         TEST(a_gateway_that_cannot_renew_its_leases_stops_sending),
         TEST(the_position_of_an_earlier_release_is_continued_and_stays_readable_for_it),
         TEST(removing_the_root_value_restarts_every_part_from_the_present),

@@ -466,7 +466,9 @@ bool world_is_delivered(void)
 
 void gateway_start(unsigned gateway)
 {
-    static const struct webhook_config config = {.timeout_ms = TIMEOUT_MS, .calls_max = 512};
+    const struct webhook_config config = {.timeout_ms = TIMEOUT_MS,
+                                          .calls_max = world.has_default_calls ? 16 : 512,
+                                          .shares_parts = !world.has_default_calls};
     static struct log log = {.level = LOG_ERROR + 1};
     uv_loop_t *loop = &hosts[gateway].loop;
     assert_null(world.gateways[gateway]);

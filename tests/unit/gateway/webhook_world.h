@@ -46,6 +46,7 @@ struct world {
     uint64_t now_ms; /* since START_MS, as all times here */
     struct webhooks *gateways[GATEWAYS];
     bool is_frozen[GATEWAYS];
+    bool has_default_calls; /* gateways start without --webhook-calls */
 
     struct entry log[ENTRIES_MAX];
     unsigned log_end;
