@@ -399,7 +399,8 @@ void members_choose(struct core *core, struct op *op, const struct id *conversat
                     const struct members_choice *choice, op_next *next)
 {
     struct members_load how = {.conversation = *conversation,
-                               .level = level_reads(core, conversation),
+                               .level = choice->level != 0 ? choice->level
+                                                           : level_reads(core, conversation),
                                .next = next,
                                .choice = *choice,
                                .users_max = FANOUT_MEMBERS_MAX};

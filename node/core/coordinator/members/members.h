@@ -20,6 +20,7 @@ struct members_choice {
     /* Just those of these users who are members, at most CONTENT_MENTIONS_MAX: ids, 16 bytes each,
      * ascending. Empty: all. Of the conversation's own row nothing is read then. */
     struct slice among;
+    enum consistency level; /* 0: that of the keyspace's reads */
 };
 
 /* What was read; everything lies in the operation's arena. */

@@ -54,6 +54,8 @@ struct push {
     uint64_t arrived; /* seen.h */
     push_ended *ended;
     struct push_recheck recheck; /* id 0: it is for an entry of the outbox */
+    bool lacks_row;     /* of the conversation, the message, the member or the device's token */
+    bool is_confirming; /* that lack, in every data centre */
 };
 
 struct push_device {
@@ -75,6 +77,7 @@ struct push_member {
 };
 
 static void members_next(struct core *core, struct op *op);
+static void recheck_start(struct core *core, struct op *op);
 
 static void push_end(struct core *core, struct op *op)
 {
@@ -95,10 +98,30 @@ static void recheck_answer_none(struct core *core, uint64_t id, bool is_unknown)
     (void)effects_push(&core->effects, &none); /* the shell has a timeout */
 }
 
+/* For the rows whose lack ends a push. */
+static enum consistency level_of(const struct core *core, const struct push *push)
+{
+    return push->is_confirming ? CONSISTENCY_EACH_QUORUM : level_reads(core, &push->conversation);
+}
+
+/* Any node may be asked for a recheck, also one whose data centre has yet to receive the row. */
+static bool may_lag(const struct core *core, const struct push *push)
+{
+    const bool is_weak = level_is_weak(level_reads(core, &push->conversation)) ||
+                         level_is_weak(level_writes(core, &push->conversation));
+    return is_weak && push->lacks_row && !push->is_confirming;
+}
+
 static void recheck_end(struct core *core, struct op *op, bool has_failed)
 {
-    const struct push *push = op->request;
+    struct push *push = op->request;
     COLUMBA_ASSERT(push->target_count <= 1);
+    if (!has_failed && may_lag(core, push)) {
+        COLUMBA_ASSERT(push->target_count == 0);
+        push->is_confirming = true;
+        recheck_start(core, op);
+        return;
+    }
     if (push->target_count == 0 || has_failed) {
         recheck_answer_none(core, push->recheck.id, has_failed);
     }
@@ -530,7 +553,8 @@ static bool device_take(const struct op *op, struct op *part, const struct packe
            op_keep(part, found.token, &device->target.token);
 }
 
-static void devices_ask(struct core *core, struct op *part, struct slice after);
+static void devices_ask(struct core *core, struct op *part, const struct push *push,
+                        struct slice after);
 
 static void devices_read(struct core *core, struct op *part)
 {
@@ -550,17 +574,20 @@ static void devices_read(struct core *core, struct op *part)
             return;
         }
     }
+    struct push *push = op->request;
     if (part->read->more && last.size == ID_BYTES && member->target_count < DEVICES_MAX) {
-        devices_ask(core, part, last);
+        devices_ask(core, part, push, last);
     } else if (member->target_count == 0) {
+        push->lacks_row = true;
         part_end(core, part);
     } else {
-        listeners_ask(core, part, op->request);
+        listeners_ask(core, part, push);
     }
 }
 
 /* `after`: a device's id; empty: from the first. Unlinked devices keep their rows. */
-static void devices_ask(struct core *core, struct op *part, struct slice after)
+static void devices_ask(struct core *core, struct op *part, const struct push *push,
+                        struct slice after)
 {
     const struct push_member *member = part->request;
     struct partition partition = partition_user(&core->cluster, &member->user);
@@ -571,7 +598,7 @@ static void devices_ask(struct core *core, struct op *part, struct slice after)
         memcpy(begin, after.data, ID_BYTES);
         query.begin = slice_of(begin, sizeof(begin));
     }
-    read_start(core, part, &partition, &query, level_reads(core, &member->user), devices_read);
+    read_start(core, part, &partition, &query, level_of(core, push), devices_read);
 }
 
 /* False: no room among the operations. */
@@ -586,7 +613,7 @@ static bool member_begin(struct core *core, struct op *op, const struct id *user
     struct push_member *member = part->request;
     member->user = *user;
     list_init(&member->devices);
-    devices_ask(core, part, slice_of(NULL, 0));
+    devices_ask(core, part, push, slice_of(NULL, 0));
     return true;
 }
 
@@ -650,6 +677,7 @@ static void users_loaded(struct core *core, struct op *op)
     if (push->left == NULL) {
         push_fail(core, op);
     } else {
+        push->lacks_row = op->load->count == 0;
         members_next(core, op);
     }
 }
@@ -712,9 +740,11 @@ static void recheck_message_read(struct core *core, struct op *op)
     if (op->status.error != COLUMBA_OK) {
         push_fail(core, op);
     } else if (!content_find(core, op, &content)) {
+        push->lacks_row = read_first_row(op).size == 0;
         push_complete(core, op);
     } else {
-        const struct members_choice one = {.among = slice_of(push->recheck.user.bytes, ID_BYTES)};
+        const struct members_choice one = {.among = slice_of(push->recheck.user.bytes, ID_BYTES),
+                                           .level = level_of(core, push)};
         push->sender = id_of_name_beside(&push->conversation, ID_USER, content.sender);
         members_choose(core, op, &push->conversation, &one, users_loaded);
     }
@@ -730,7 +760,7 @@ static void message_ask(struct core *core, struct op *op, op_next *next)
                                        .limit_rows = 1,
                                        .limit_bytes = ROW_MAX_BYTES};
     struct partition partition = partition_conversation(&core->cluster, &push->conversation);
-    read_start(core, op, &partition, &query, level_reads(core, &push->conversation), next);
+    read_start(core, op, &partition, &query, level_of(core, push), next);
 }
 
 static void push_members_loaded(struct core *core, struct op *op)
@@ -744,6 +774,7 @@ static void push_members_loaded(struct core *core, struct op *op)
     push->conversation_name = load->name;
     push->is_urgent = load->kind == KIND_DIRECT && !load->is_channel;
     if (!load->found) {
+        push->lacks_row = true;
         push_complete(core, op);
     } else if (is_recheck(push)) {
         message_ask(core, op, recheck_message_read);
@@ -800,6 +831,17 @@ bool push_begin(struct core *core, const struct outbox_entry *entry, push_ended 
     return true;
 }
 
+static void recheck_start(struct core *core, struct op *op)
+{
+    struct push *push = op->request;
+    *push = (struct push){.conversation = push->recheck.conversation,
+                          .message = push->recheck.message,
+                          .is_delayed = true,
+                          .recheck = push->recheck,
+                          .is_confirming = push->is_confirming};
+    members_load_none(core, op, &push->conversation, level_of(core, push), push_members_loaded);
+}
+
 void push_recheck_begin(struct core *core, const struct push_recheck *recheck)
 {
     COLUMBA_ASSERT(recheck->id != 0);
@@ -816,11 +858,7 @@ void push_recheck_begin(struct core *core, const struct push_recheck *recheck)
         recheck_answer_none(core, recheck->id, true);
         return;
     }
-    *push = (struct push){.conversation = recheck->conversation,
-                          .message = recheck->message,
-                          .is_delayed = true,
-                          .recheck = *recheck};
+    push->recheck = *recheck;
     op->request = push;
-    members_load_none(core, op, &push->conversation, level_reads(core, &push->conversation),
-                      push_members_loaded);
+    recheck_start(core, op);
 }

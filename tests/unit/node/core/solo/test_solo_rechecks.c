@@ -39,16 +39,21 @@ static void token_set(const char *user, const char *device, const char *token)
 }
 
 /* Ben has not read ann's message, which expires in a minute. */
-static void chat_start(void)
+static void chat_make(void)
 {
-    solo_reopen(0, 1);
-    solo_start();
     solo.on_push = answer_hear;
     token_set("ben", "phone", "t");
     token_set("ben", "pad", "other");
     chat = conversation_make("club", "ann", "ben", "cy", NULL);
     hello = send_content(chat, (struct content){.sender = TEXT("ann"), .lifetime_s = 60});
     solo_wait(10);
+}
+
+static void chat_start(void)
+{
+    solo_reopen(0, 1);
+    solo_start();
+    chat_make();
 }
 
 static const char *recheck(void)
@@ -200,6 +205,51 @@ static void a_recheck_that_fails_is_never_taken_for_obsolete(void **state)
     solo_operations_free();
 }
 
+static void peers_set(bool are_up)
+{
+    solo_peer_is(1, are_up);
+    solo_peer_is(2, are_up);
+}
+
+/* This node reads by itself, and cannot reach the other two replicas. */
+static void chat_start_cut_off(void)
+{
+    solo_reopen(3, 3);
+    levels_set(0, CONSISTENCY_LOCAL_ONE, CONSISTENCY_LOCAL_ONE);
+    solo_start();
+    solo.peers = peers_alike;
+    peers_set(false);
+    chat_make();
+}
+
+static void a_replica_that_may_lag_does_not_take_a_missing_row_for_obsolete(void **state)
+{
+    (void)state;
+    enum { CONVERSATION, MESSAGE, MEMBER, TOKEN, ROWS };
+    for (unsigned missing = 0; missing < ROWS; missing++) {
+        chat_start_cut_off();
+        if (missing == CONVERSATION) {
+            chat = conversation_of("elsewhere");
+        } else if (missing == MESSAGE) {
+            hello = id_at(solo.unix_ms, "ann");
+        } else {
+            cause_apply(missing == MEMBER ? REMOVED : SIGNED_OUT);
+        }
+        assert_string_equal(recheck(), "unknown;");
+        peers_set(true);
+        assert_string_equal(recheck(), "obsolete;");
+    }
+}
+
+static void a_replica_that_has_the_rows_decides_alone(void **state)
+{
+    (void)state;
+    chat_start_cut_off();
+    assert_string_equal(recheck(), "t 1;");
+    ben_reads(hello);
+    assert_string_equal(recheck(), "obsolete;");
+}
+
 int test_solo_rechecks(void)
 {
     const struct CMUnitTest tests[] = {
@@ -207,6 +257,8 @@ int test_solo_rechecks(void)
         TEST(each_cause_makes_a_notification_obsolete),
         TEST(a_late_message_behind_the_read_position_stays_due_until_it_is_deleted),
         TEST(a_recheck_that_fails_is_never_taken_for_obsolete),
+        TEST(a_replica_that_may_lag_does_not_take_a_missing_row_for_obsolete),
+        TEST(a_replica_that_has_the_rows_decides_alone),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
