@@ -264,6 +264,8 @@ static bool input_read(struct chat_reading *reading, struct input *input)
     reading->log->unit = formats[id].unit;
     reading->log->has_several_files = input->count > 1;
     reading->log->is_named_by_option = reading->options->conversation != NULL;
+    reading->log->pairs_edits =
+        strcmp(formats[id].name, "whatsapp") == 0 && !reading->options->adds_edits;
     if (formats[id].has_attachments && input->listing && input->listing->is_archive &&
         input->settings.media_max_bytes > 0) {
         reading->log->files = input->listing;

@@ -11,6 +11,7 @@
 #include "tools/dates/timestamp.h"
 #include "tools/import/chat_draft.h"
 #include "tools/common/envelope.h"
+#include "tools/import/whatsapp_marker.h"
 
 /* One line fewer than this can be brought between two that are stored. */
 #define PLACE_STEP_MAX 256u
@@ -183,6 +184,26 @@ static bool overlap_merge(struct chat_message *messages, size_t count,
     return false;
 }
 
+/* The line replaces the first version of it that follows what its own file has matched. */
+static bool edit_merge(struct chat_message *messages, size_t count, const struct chat_message *line)
+{
+    struct chat_message *version = NULL;
+    for (size_t back = 1; back <= count && back <= REPEAT_DISTANCE_MAX; back++) {
+        struct chat_message *earlier = &messages[count - back];
+        if (earlier->ts_ms != line->ts_ms || earlier->log_number == line->log_number) {
+            break;
+        }
+        if (earlier->sender == line->sender && earlier->type == line->type && earlier->file == 0 &&
+            (whatsapp_may_be_edited(line->text) || whatsapp_may_be_edited(earlier->text))) {
+            version = earlier;
+        }
+    }
+    if (version != NULL) {
+        *version = *line;
+    }
+    return version != NULL;
+}
+
 /* An export tool that retries a token range writes its rows twice. */
 static void drop_repeated_rows(struct chat_reading *reading, struct chat_conversation *conversation)
 {
@@ -194,6 +215,9 @@ static void drop_repeated_rows(struct chat_reading *reading, struct chat_convers
         } else if (!reading->log->is_table && overlap_merge(messages, count, &messages[i])) {
             chat_reading_leave_out(reading, messages[i].line,
                                    "a message that another file has too");
+        } else if (reading->log->pairs_edits && edit_merge(messages, count, &messages[i])) {
+            chat_reading_leave_out(reading, messages[i].line,
+                                   "another version of an edited message (--add-edits keeps both)");
         } else {
             messages[count++] = messages[i];
         }

@@ -80,6 +80,7 @@ struct chat_message {
     bool may_lack_mentions;  /* here or where it is stored, which counts as equal */
     bool may_be_medium;      /* WhatsApp: another export may have another text for it */
     bool is_paired;          /* with a stored medium, by sender and time alone */
+    bool is_other_version;   /* likewise with a stored text, where one of the two is edited */
     bool is_renamed;         /* its sender is the stored one, not the export's */
     bool lacks_parent;       /* source_reply_to is not in the file */
 };
@@ -138,7 +139,8 @@ struct chat_log {
     uint64_t unused_files;
     bool has_several_files;
     bool is_named_by_option;
-    bool is_table; /* its rows have no order, and their ids are kept as columns */
+    bool pairs_edits; /* an edited message has no id, and is recognised by sender and time */
+    bool is_table;    /* its rows have no order, and their ids are kept as columns */
     bool has_replies;
     bool has_failed;
     struct export_files *files;     /* may be NULL */
@@ -193,6 +195,7 @@ struct chat_log_options {
     const char *date;     /* of an IRC log whose lines have none: "2024-05-01"; NULL */
     const char *timezone; /* of stamps without one; NULL: UTC */
     bool is_unordered;    /* lines out of order are expected */
+    bool adds_edits;      /* WhatsApp: each version of an edited message is a message */
     uint64_t now_ms;      /* bounds the times that are taken */
     enum date_order date_order;
     enum chat_files files;

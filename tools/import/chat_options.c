@@ -191,6 +191,7 @@ bool chat_options_read(struct chat_options *options, struct tool *tool, const ch
     struct chat_log_options how = {
         .path = path,
         .conversation = options->conversation,
+        .adds_edits = options->adds_edits != 0,
         .date = options->date,
         .timezone = options->timezone,
         .is_unordered = options->sort != 0,

@@ -17,6 +17,7 @@ struct chat_options {
     char *date;
     char *timezone;
     int sort;
+    int adds_edits;
     char *date_order;
     char *encoding;
     char *expansion_max;
@@ -51,6 +52,8 @@ struct chat_options {
      "time zone of times without one, such as Europe/Berlin (default UTC)", "ZONE"}, \
     {"encoding", 0, POPT_ARG_STRING, &(options)->encoding, 0, \
      "text encoding, such as CP1251 (default: UTF-8, UTF-16 or Windows-1252)", "NAME"}, \
+    {"add-edits", 0, POPT_ARG_NONE, &(options)->adds_edits, 0, \
+     "whatsapp: treat each version of an edited message as a message of its own", NULL}, \
     {"column", 0, POPT_ARG_ARGV, &(options)->csv.columns, 0, \
      "csv: read FIELD from this column, as in sender_id=author; repeatable", "FIELD=NAME"}, \
     {"header", 0, POPT_ARG_STRING, &(options)->csv.header, 0, \

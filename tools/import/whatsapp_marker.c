@@ -337,3 +337,15 @@ bool whatsapp_may_be_medium(const char *body)
            strstr(body, WHATSAPP_OWN_MARK) != NULL || strstr(body, RIGHT_TO_LEFT_MARK) != NULL ||
            form_find(body).whole.begin != NULL;
 }
+
+bool whatsapp_may_be_edited(const char *body)
+{
+    const char *open = strrchr(body, '<');
+    if (open == NULL || open == whatsapp_skip_marks(body)) {
+        return false;
+    }
+    /* A file's name, a link or an address has one of these. */
+    const char *close = open + strcspn(open, ">\n:/@=0123456789");
+    const bool is_apart = isspace((unsigned char)open[-1]) || trimmed(body, open).end != open;
+    return is_apart && *close == '>' && close > open + 1 && *whatsapp_skip_marks(close + 1) == '\0';
+}

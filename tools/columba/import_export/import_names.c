@@ -5,6 +5,7 @@
 
 #include "base/assert.h"
 #include "tools/columba/columba_commands.h"
+#include "tools/columba/import_export/import_overlaps.h"
 #include "tools/import/alignment/chat_alignment.h"
 #include "tools/import/chat_names.h"
 #include "tools/import/alignment/chat_renames.h"
@@ -54,16 +55,9 @@ static bool conversation_exists(struct naming *naming, const char *name)
 
 static void conversation_rename(struct naming *naming, const char *name)
 {
-    const char *kept = chat_log_keep_name(naming->log, name);
-    if (kept == NULL ||
-        json_object_set_new_nocheck(json_child(naming->log->renames, "conversations"),
-                                    naming->conversation->name, json_string_nocheck(name)) != 0) {
+    if (!chat_conversation_rename(naming->log, naming->tool, naming->conversation, name)) {
         out_of_memory(naming);
-        return;
     }
-    tool_warn(naming->tool, "'%s' is already stored as '%s', and continues there",
-              naming->conversation->name, name);
-    naming->conversation->name = kept;
 }
 
 /* ---- Slack ---- */
@@ -365,7 +359,8 @@ static bool conversations_visit(struct naming *naming, void (*visit)(struct nami
 bool import_align(struct chat_log *log, struct tool *tool, struct flight *flight)
 {
     struct naming naming = {.log = log, .tool = tool};
-    if (!conversations_visit(&naming, conversation_find) || !chat_align(log, tool, flight)) {
+    if (!conversations_visit(&naming, conversation_find) || !import_overlaps_find(log, tool) ||
+        !chat_align(log, tool, flight)) {
         return false;
     }
     if (strcmp(log->format, "telegram") != 0) {

@@ -116,18 +116,29 @@ static bool member_compare(struct tool *tool, void *user, const struct columba_m
     return true;
 }
 
-bool import_readers_check(struct tool *tool, const struct chat_conversation *conversation)
+bool import_readers_compare(struct tool *tool, const struct chat_conversation *conversation,
+                            const char *stored, bool *out_are_equal)
 {
     struct comparison comparison = {.conversation = conversation};
+    if (!command_each_member(tool, stored, NULL, member_compare, &comparison)) {
+        return false;
+    }
+    *out_are_equal =
+        comparison.shared == comparison.stored && comparison.shared == members_count(conversation);
+    return true;
+}
+
+bool import_readers_check(struct tool *tool, const struct chat_conversation *conversation)
+{
+    bool are_equal = false;
     if (!conversation->settings.is_name_guessed || !conversation->exists ||
         conversation->has_stored_message) {
         return true;
     }
-    if (!command_each_member(tool, conversation->name, NULL, member_compare, &comparison)) {
+    if (!import_readers_compare(tool, conversation, conversation->name, &are_equal)) {
         return false;
     }
-    if (comparison.shared == comparison.stored &&
-        comparison.shared == members_count(conversation)) {
+    if (are_equal) {
         return true;
     }
     tool_say(

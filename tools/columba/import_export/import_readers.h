@@ -15,6 +15,9 @@ bool import_readers_add(struct tool *tool, struct disk_table *list,
                         const struct chat_conversation *conversation);
 /* As lines of text, or as the items of a JSON array. */
 bool import_readers_print(struct tool *tool, struct disk_table *list);
+/* Whether the stored conversation has exactly the members of this one. */
+bool import_readers_compare(struct tool *tool, const struct chat_conversation *conversation,
+                            const char *stored, bool *out_are_equal);
 /* After chat_align. A stored conversation with a guessed name must have one of the file's messages,
  * or exactly its members. */
 bool import_readers_check(struct tool *tool, const struct chat_conversation *conversation);

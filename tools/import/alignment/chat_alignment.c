@@ -1,5 +1,6 @@
 #include "tools/import/alignment/chat_alignment.h"
 
+#include <inttypes.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -19,6 +20,7 @@ struct alignment {
     uint64_t done;
     size_t displaced;
     size_t paired;
+    size_t edited;
     bool has_bar; /* a log in parts has one bar for everything */
     bool has_failed;
 };
@@ -69,9 +71,23 @@ static void presence_note(const struct chat_stamp *stamp, struct chat_message *m
         message->may_be_uploaded || message->may_lack_mentions || message->other_text_hash != 0;
     const bool is_equal =
         may_differ && stored->has_text && chat_message_has_text(message, stored->text_hash);
-    message->is_stored |= (is_equal || message->is_paired) && !stored->has_other_key;
+    message->is_stored |=
+        (is_equal || message->is_paired || message->is_other_version) && !stored->has_other_key;
     message->lacks_upload =
         message->is_stored && message->file != 0 && stored->has_text && !stored->has_upload;
+}
+
+static void edit_note(const struct walk *walk, const struct chat_message *message)
+{
+    if (!message->is_other_version) {
+        return;
+    }
+    if (walk->alignment->edited < CHAT_PROBLEMS_SHOWN) {
+        tool_warn(walk->alignment->tool,
+                  "%s: line %" PRIu64 " is taken for another version of a stored message",
+                  walk->conversation->name, message->line);
+    }
+    walk->alignment->edited++;
 }
 
 /* All that is stored at its time is known. */
@@ -86,14 +102,16 @@ static bool stamp_pass(struct walk *walk)
                                      .count = end - walk->next,
                                      .stored = walk->stored,
                                      .stored_count = walk->stored_count,
-                                     .ends_file = walk->next > 0 &&
-                                                  end == walk->conversation->message_count};
+                                     .ends_file =
+                                         walk->next > 0 && end == walk->conversation->message_count,
+                                     .pairs_edits = walk->alignment->log->pairs_edits};
     if (stamp.stored_count > 0 && !chat_places_find(&stamp, &displaced)) {
         return out_of_memory(walk->alignment);
     }
     for (size_t i = 0; stamp.stored_count > 0 && i < stamp.count; i++) {
         presence_note(&stamp, &stamp.messages[i]);
         walk->alignment->paired += stamp.messages[i].is_paired;
+        edit_note(walk, &stamp.messages[i]);
     }
     walk->alignment->displaced += displaced;
     walk->stored_count = 0;
@@ -198,6 +216,21 @@ bool chat_rename_note(struct chat_log *log, struct tool *tool, const char *expor
         tool_warn(tool, "… more senders are already stored under other names");
     }
     return json_object_set_new_nocheck(reported, exported, json_true()) == 0;
+}
+
+bool chat_conversation_rename(struct chat_log *log, struct tool *tool,
+                              struct chat_conversation *conversation, const char *stored)
+{
+    const char *kept = chat_log_keep_name(log, stored);
+    if (kept == NULL ||
+        json_object_set_new_nocheck(json_child(log->renames, "conversations"), conversation->name,
+                                    json_string_nocheck(stored)) != 0) {
+        return false;
+    }
+    tool_warn(tool, "'%s' is already stored as '%s', and continues there", conversation->name,
+              stored);
+    conversation->name = kept;
+    return true;
 }
 
 /* For a stored message of the stamp that the walk is at. */
@@ -333,6 +366,12 @@ bool chat_align(struct chat_log *log, struct tool *tool, struct flight *flight)
                   "%zu photos or files count as already stored, because their sender has one at "
                   "the same time that another export named differently or omitted",
                   alignment.paired);
+    }
+    if (alignment.edited > 0) {
+        tool_warn(tool,
+                  "%zu edited messages keep their stored text; to store this export's texts as "
+                  "further messages, import it with --add-edits",
+                  alignment.edited);
     }
     return !alignment.has_failed;
 }

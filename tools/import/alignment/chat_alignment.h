@@ -19,5 +19,8 @@ bool chat_align(struct chat_log *log, struct tool *tool, struct flight *flight);
 /* Reports, once, that a user of the export is stored under another name. False: no memory. */
 bool chat_rename_note(struct chat_log *log, struct tool *tool, const char *exported,
                       const char *stored);
+/* Continues it under a stored name, also in later parts, and reports that. False: no memory. */
+bool chat_conversation_rename(struct chat_log *log, struct tool *tool,
+                              struct chat_conversation *conversation, const char *stored);
 
 #endif

@@ -38,6 +38,7 @@ struct chat_stored chat_stored_of(const struct columba_message *message)
         .is_file = is_file,
         .may_be_medium =
             is_file || message->is_deleted || (has_text && whatsapp_may_be_medium(message->body)),
+        .may_be_edited = has_text && whatsapp_may_be_edited(message->body),
         .has_upload = is_file && message->media_url && chat_url_is_of_upload(message->media_url),
         .text_hash = has_text ? XXH3_64bits(message->body, message->body_bytes) : 0,
         .has_text = has_text};
@@ -176,18 +177,54 @@ static bool is_pair(const struct chat_message *message, const struct chat_stored
            is_same_sender(message, stored);
 }
 
-static void meet_by_medium(struct placing *placing)
+/* Only between the stored messages that the lines around it have met. */
+static size_t version_find(const struct placing *placing, size_t line, size_t from)
 {
     const struct chat_stamp *stamp = placing->stamp;
+    const struct chat_message *message = &stamp->messages[line];
+    if (!stamp->pairs_edits || message->type != COLUMBA_TYPE_TEXT) {
+        return NONE;
+    }
+    const bool is_edited = whatsapp_may_be_edited(message->text);
+    for (size_t i = from; i < stamp->stored_count && !placing->is_taken[i]; i++) {
+        const struct chat_stored *stored = &stamp->stored[i];
+        if ((is_edited || stored->may_be_edited) && !stored->is_file &&
+            is_same_sender(message, stored)) {
+            return i;
+        }
+    }
+    return NONE;
+}
+
+static size_t medium_find(const struct placing *placing, const struct chat_message *message)
+{
+    const struct chat_stamp *stamp = placing->stamp;
+    for (size_t i = 0; message->may_be_medium && i < stamp->stored_count; i++) {
+        if (!placing->is_taken[i] && is_pair(message, &stamp->stored[i])) {
+            return i;
+        }
+    }
+    return NONE;
+}
+
+static void meet_by_sender(struct placing *placing)
+{
+    const struct chat_stamp *stamp = placing->stamp;
+    size_t from = 0;
     for (size_t i = 0; i < stamp->count && stamp->stored_count <= PAIRED_MAX; i++) {
         struct chat_message *message = &stamp->messages[i];
-        for (size_t stored = 0;
-             message->may_be_medium && placing->met[i] == NONE && stored < stamp->stored_count;
-             stored++) {
-            if (!placing->is_taken[stored] && is_pair(message, &stamp->stored[stored])) {
-                meet(placing, i, stored);
-                message->is_paired = true;
-            }
+        size_t met = placing->met[i];
+        if (met == NONE) {
+            met = version_find(placing, i, from);
+            message->is_other_version = met != NONE;
+        }
+        if (met == NONE) {
+            met = medium_find(placing, message);
+            message->is_paired = met != NONE;
+        }
+        if (met != NONE) {
+            meet(placing, i, met);
+            from = met + 1;
         }
     }
 }
@@ -282,7 +319,7 @@ bool chat_places_find(const struct chat_stamp *stamp, size_t *out_displaced)
         meet_by_id(&placing);
         candidates_gather(&placing);
         meet_by_text(&placing);
-        meet_by_medium(&placing);
+        meet_by_sender(&placing);
         *out_displaced = runs_put(&placing);
     }
     free(placing.candidates);

@@ -8,7 +8,7 @@
  *
  * WhatsApp has no ids, and each export writes a photo differently: under another number, in another
  * language, or as omitted. So a medium that meets nothing is paired with a stored one of its sender
- * that nothing has met.
+ * that nothing has met. So is a text, if one of the two is marked as edited and the order fits.
  */
 #ifndef COLUMBA_CLIENT_TOOLS_CHAT_PLACES_H
 #define COLUMBA_CLIENT_TOOLS_CHAT_PLACES_H
@@ -23,6 +23,7 @@ struct chat_stored {
     bool has_other_key; /* than the import, or only one of them has a key */
     bool is_file;
     bool may_be_medium;
+    bool may_be_edited;
     bool has_upload;
 };
 
@@ -32,6 +33,7 @@ struct chat_stamp {
     const struct chat_stored *stored; /* in the order of ids */
     size_t stored_count;
     bool ends_file; /* and does not begin it: where nothing meets, its lines come first */
+    bool pairs_edits;
 };
 
 struct chat_stored chat_stored_of(const struct columba_message *message);

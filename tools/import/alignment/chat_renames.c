@@ -4,6 +4,7 @@
 
 #include "base/assert.h"
 #include "tools/import/text_repair.h"
+#include "tools/import/whatsapp_marker.h"
 
 /* Messages of one time that are searched for each stored one: keeps the work linear. */
 #define SEARCHED_MAX 1000U
@@ -101,6 +102,69 @@ void chat_message_rename(struct chat_message *message, const char *sender, uint3
     message->hash = hash;
     message->is_renamed = true;
     chat_message_make_id(message);
+}
+
+/* Under whichever sender. The messages of the stored one's time start at `first`. */
+static bool has_message(const struct chat_log *log, const struct chat_conversation *conversation,
+                        size_t first, const struct columba_message *stored)
+{
+    const uint64_t ts_ms = columba_message_id_unix_ms(&stored->id);
+    const uint64_t text_hash = XXH3_64bits(stored->body, stored->body_bytes);
+    for (size_t i = first; i < conversation->message_count && i - first < SEARCHED_MAX &&
+                           conversation->messages[i].ts_ms == ts_ms;
+         i++) {
+        const struct chat_message *message = &conversation->messages[i];
+        if (chat_message_has_text(message, text_hash) &&
+            (message->source_id == NULL || chat_source_id_matches(log, message, stored))) {
+            return true;
+        }
+    }
+    return false;
+}
+
+/* Notices and markers read alike in every chat. */
+static bool is_distinctive(const struct chat_log *log, const struct columba_message *stored)
+{
+    if (stored->is_deleted || stored->problem != COLUMBA_ERROR_OK || stored->edit_number > 0) {
+        return false;
+    }
+    return is_format(log, "slack")
+               ? stored->type != COLUMBA_TYPE_SYSTEM
+               : stored->type == COLUMBA_TYPE_TEXT && !whatsapp_may_be_medium(stored->body);
+}
+
+enum chat_overlap chat_overlap_of(const struct chat_log *log,
+                                  const struct chat_conversation *conversation,
+                                  const struct columba_history_page *page)
+{
+    size_t first = 0;
+    size_t compared = 0;
+    size_t shared = 0;
+    const char *sender = NULL;
+    bool has_two_senders = false;
+    for (size_t i = 0; i < page->count; i++) {
+        const struct columba_message *stored = &page->messages[i];
+        const uint64_t ts_ms = columba_message_id_unix_ms(&stored->id);
+        while (first < conversation->message_count && conversation->messages[first].ts_ms < ts_ms) {
+            first++;
+        }
+        if (first == conversation->message_count || !is_distinctive(log, stored)) {
+            continue;
+        }
+        compared++;
+        if (has_message(log, conversation, first, stored)) {
+            shared++;
+            has_two_senders |= sender != NULL && strcmp(sender, stored->from) != 0;
+            sender = stored->from;
+        }
+    }
+    if (is_format(log, "slack")) { /* its ids have microseconds */
+        return shared > 0 ? OVERLAP_SAME_CHAT : OVERLAP_NONE;
+    }
+    if (2 * shared <= compared) {
+        return OVERLAP_NONE;
+    }
+    return has_two_senders ? OVERLAP_SAME_CHAT : OVERLAP_ONE_SENDER;
 }
 
 const char *chat_log_keep_name(struct chat_log *log, const char *name)

@@ -27,6 +27,17 @@ struct chat_message *chat_renamed_find(const struct chat_log *log,
 /* Gives the message another sender and the id that follows. `sender` must outlive it. */
 void chat_message_rename(struct chat_message *message, const char *sender, uint32_t hash);
 
+enum chat_overlap {
+    OVERLAP_NONE,
+    OVERLAP_ONE_SENDER, /* who may have sent the same texts to several chats */
+    OVERLAP_SAME_CHAT,
+};
+
+/* Compares a Slack or WhatsApp conversation with a page of stored messages, oldest first. */
+enum chat_overlap chat_overlap_of(const struct chat_log *log,
+                                  const struct chat_conversation *conversation,
+                                  const struct columba_history_page *page);
+
 /* A copy that lives as long as the log, across its parts. NULL: no memory. */
 const char *chat_log_keep_name(struct chat_log *log, const char *name);
 

@@ -1,0 +1,227 @@
+#include "tools/columba/import_export/import_overlaps.h"
+
+#include <stdlib.h>
+#include <string.h>
+
+#include "base/assert.h"
+#include "tools/columba/columba_commands.h"
+#include "tools/columba/import_export/import_readers.h"
+#include "tools/import/alignment/chat_alignment.h"
+#include "tools/import/alignment/chat_renames.h"
+#include "tools/import/text_repair.h"
+
+/* One member who was there before, under the same name, is enough. */
+#define MEMBERS_ASKED_MAX 8U
+/* Enough to get past the notices with which a chat begins. */
+#define COMPARED_MAX 200U
+
+/* What this import uses a name for. */
+enum use {
+    USE_NONE,
+    USE_UNPROVEN, /* a stored conversation has it, with none of the export's messages */
+    USE_OWN,      /* the export's conversation of that name, which is new or has stored messages */
+    USE_RENAMED,
+};
+
+struct search {
+    struct chat_log *log;
+    struct tool *tool;
+    json_t *uses;    /* name: enum use. This and the next last across the log's parts. */
+    json_t *inboxes; /* user: their conversations, as keys */
+    bool has_failed; /* reported */
+};
+
+/* `failure`: what a call of jansson has returned. */
+static void memory_check(struct search *search, int failure)
+{
+    if (failure != 0 && !search->has_failed) {
+        tool_say(search->tool, "out of memory");
+        search->has_failed = true;
+    }
+}
+
+static enum use use_of(const struct search *search, const char *name)
+{
+    return (enum use)json_integer_value(json_object_get(search->uses, name));
+}
+
+static void use_set(struct search *search, const char *name, enum use use)
+{
+    memory_check(search, json_object_set_new_nocheck(search->uses, name, json_integer(use)));
+}
+
+static bool is_direct(const char *name)
+{
+    return strncmp(name, "direct:", strlen("direct:")) == 0;
+}
+
+/* False: there is no such conversation, or the read has failed. */
+static bool overlap_read(struct search *search, const struct chat_conversation *conversation,
+                         const char *stored, enum chat_overlap *out_overlap)
+{
+    const uint64_t first_ms = conversation->message_count > 0 ? conversation->messages[0].ts_ms : 0;
+    const struct columba_id after =
+        columba_message_id_make(first_ms > 0 ? first_ms - 1 : 0, 0, "-");
+    const struct columba_history_read read = {
+        .conversation = stored, .after = &after, .limit = COMPARED_MAX, .oldest_first = true};
+    struct columba_future *future = columba_history(search->tool->client, &read, NULL);
+    bool is_read = false;
+    if (future == NULL || columba_future_wait(future) != COLUMBA_ERROR_UNKNOWN_CONVERSATION) {
+        is_read = tool_wait(search->tool, future, "looking for %s", stored);
+        search->has_failed |= !is_read;
+    }
+    if (is_read) {
+        *out_overlap = chat_overlap_of(search->log, conversation, columba_future_history(future));
+    }
+    columba_future_destroy(future);
+    return is_read;
+}
+
+static void clash_report(struct search *search, const char *name)
+{
+    tool_say(search->tool,
+             "importing %s: the stored conversation of this name is a chat that was renamed since; "
+             "give the new '%s' another name in the export (its file or folder, and its entry in "
+             "Slack's list of channels)",
+             name, name);
+    search->has_failed = true;
+}
+
+/* Returns whether no stored conversation has its name. */
+static bool name_note(struct search *search, const struct chat_conversation *conversation)
+{
+    if (use_of(search, conversation->name) == USE_RENAMED) {
+        clash_report(search, conversation->name);
+        return false;
+    }
+    enum chat_overlap overlap = OVERLAP_NONE;
+    const bool exists = overlap_read(search, conversation, conversation->name, &overlap);
+    use_set(search, conversation->name, exists && overlap == OVERLAP_NONE ? USE_UNPROVEN : USE_OWN);
+    return !exists;
+}
+
+/* Without the conversations that are known to be others, so that it stays small. */
+static json_t *inbox_of(struct search *search, const char *user)
+{
+    json_t *inbox = json_object_get(search->inboxes, user);
+    if (inbox != NULL) {
+        return inbox;
+    }
+    struct command_names names = {0};
+    inbox = json_child(search->inboxes, user);
+    search->has_failed |= !command_conversations_of(search->tool, user, true, &names);
+    for (size_t i = 0; i < names.count; i++) {
+        if (!is_direct(names.names[i]) && use_of(search, names.names[i]) < USE_OWN) {
+            memory_check(search, json_object_set_new_nocheck(inbox, names.names[i], json_true()));
+        }
+    }
+    command_names_clear(&names);
+    return inbox;
+}
+
+/* A Slack channel is proven by its ids. A WhatsApp chat needs both a dialogue and the same members,
+ * and is in doubt with only one of them. */
+static bool is_same_chat(struct search *search, const struct chat_conversation *conversation,
+                         const char *stored, const char **out_doubtful)
+{
+    enum chat_overlap overlap = OVERLAP_NONE;
+    if (!overlap_read(search, conversation, stored, &overlap) || overlap == OVERLAP_NONE) {
+        return false;
+    }
+    if (strcmp(search->log->format, "slack") == 0) {
+        return true;
+    }
+    bool has_same_members = false;
+    search->has_failed |=
+        !import_readers_compare(search->tool, conversation, stored, &has_same_members);
+    if (has_same_members != (overlap == OVERLAP_SAME_CHAT)) {
+        *out_doubtful = stored;
+    }
+    return has_same_members && overlap == OVERLAP_SAME_CHAT;
+}
+
+static void conversation_continue(struct search *search, struct chat_conversation *conversation,
+                                  const char *stored)
+{
+    if (use_of(search, stored) == USE_UNPROVEN) {
+        clash_report(search, stored);
+        return;
+    }
+    COLUMBA_ASSERT(use_of(search, stored) == USE_NONE);
+    use_set(search, stored, USE_RENAMED);
+    memory_check(search,
+                 !chat_conversation_rename(search->log, search->tool, conversation, stored));
+}
+
+static void candidates_try(struct search *search, struct chat_conversation *conversation,
+                           json_t *candidates)
+{
+    const char *doubtful = NULL;
+    const char *stored;
+    const json_t *unused;
+    json_object_foreach(candidates, stored, unused)
+    {
+        if (search->has_failed) {
+            return;
+        }
+        if (use_of(search, stored) < USE_OWN &&
+            is_same_chat(search, conversation, stored, &doubtful)) {
+            conversation_continue(search, conversation, stored);
+            return;
+        }
+    }
+    if (doubtful != NULL && !search->has_failed) {
+        tool_say(search->tool,
+                 "importing %s: '%s' has some of its messages, and may be the same chat; import it "
+                 "alone, "
+                 "with --conversation '%s' to merge the two, or with --conversation '%s' to keep "
+                 "them apart",
+                 conversation->name, doubtful, doubtful, conversation->name);
+        search->has_failed = true;
+    }
+}
+
+static void conversation_find(struct search *search, struct chat_conversation *conversation)
+{
+    json_t *candidates = json_object();
+    size_t asked = 0;
+    for (size_t i = 0; i < conversation->member_count && asked < MEMBERS_ASKED_MAX; i++) {
+        const struct chat_member *member = &conversation->members[i];
+        if (!member->has_left && !search->has_failed) {
+            memory_check(search, json_object_update(candidates, inbox_of(search, member->name)));
+            asked++;
+        }
+    }
+    candidates_try(search, conversation, candidates);
+    json_decref(candidates);
+}
+
+bool import_overlaps_find(struct chat_log *log, struct tool *tool)
+{
+    if (log->is_named_by_option ||
+        (strcmp(log->format, "slack") != 0 && strcmp(log->format, "whatsapp") != 0)) {
+        return true;
+    }
+    struct search search = {.log = log,
+                            .tool = tool,
+                            .uses = json_child(log->renames, "uses"),
+                            .inboxes = json_child(log->renames, "inboxes")};
+    bool *is_new = calloc(log->conversation_count + 1, sizeof(*is_new));
+    if (is_new == NULL) {
+        tool_say(tool, "out of memory");
+        return false;
+    }
+    for (size_t i = 0; i < log->conversation_count && !search.has_failed; i++) {
+        const struct chat_conversation *conversation = &log->conversations[i];
+        if (conversation->from_ms == 0 && !is_direct(conversation->name)) {
+            is_new[i] = name_note(&search, conversation);
+        }
+    }
+    for (size_t i = 0; i < log->conversation_count && !search.has_failed; i++) {
+        if (is_new[i] && log->conversations[i].message_count > 0) {
+            conversation_find(&search, &log->conversations[i]);
+        }
+    }
+    free(is_new);
+    return !search.has_failed;
+}

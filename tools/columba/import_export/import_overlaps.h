@@ -1,0 +1,17 @@
+/*
+ * Finds the stored conversation of a renamed Slack channel or WhatsApp chat. No import stores an id
+ * for those, so it is looked for among its members' conversations, by the messages that both have.
+ *
+ * Merging two chats would show each one's history to the other's members. In doubt, the import
+ * therefore stops and asks.
+ */
+#ifndef COLUMBA_TOOLS_IMPORT_OVERLAPS_H
+#define COLUMBA_TOOLS_IMPORT_OVERLAPS_H
+
+#include "tools/common/tool.h"
+#include "tools/import/chat_log.h"
+
+/* Renames the conversations of the log's current part. False: failed or in doubt (reported). */
+bool import_overlaps_find(struct chat_log *log, struct tool *tool);
+
+#endif
