@@ -28,6 +28,7 @@ columba_library(columba_tunnel_input SOURCES ${PROJECT_SOURCE_DIR}/client/tunnel
     LIBS columba_proto ${WSLAY_LIBRARY})
 columba_fuzz_target(tunnel LIBS columba_tunnel_input)
 columba_unit_test(tunnel_relay SOURCES tunnel/relay.c LIBS columba_tunnel_input PkgConfig::UV)
+columba_unit_test(user_queue SOURCES methods/user_queue.c LIBS columba_base)
 columba_unit_test(user_listings SOURCES backend/user_listings.c LIBS columba_base)
 columba_unit_test(webhook_delivery
     SOURCES lease.c webhooks/backlog.c webhooks/dispatcher.c webhooks/feed.c webhooks/part.c

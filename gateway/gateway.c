@@ -71,6 +71,7 @@ static void on_tick(uv_timer_t *timer)
     }
     http_tick(&gateway->http);
     tunnels_tick(gateway);
+    calls_expire(gateway);
     files_tick(gateway);
     sessions_tick(&gateway->sessions);
     user_listings_tick(&gateway->user_listings, uv_now(&gateway->loop));
@@ -117,6 +118,7 @@ static void serve(struct gateway *gateway)
         gateway->signals[i].data = gateway;
         uv_signal_start(&gateway->signals[i], on_signal, numbers[i]);
     }
+    uv_idle_init(&gateway->loop, &gateway->resume);
     uv_timer_init(&gateway->loop, &gateway->tick);
     uv_timer_start(&gateway->tick, on_tick, 0, TICK_MS);
     printf(gateway->log.format == LOG_JSON ? "{\"url\":\"%s\"}\n" : "listening on %s\n",
@@ -128,6 +130,7 @@ static void serve(struct gateway *gateway)
     columba_future_destroy(gateway->probe);
     files_clear(&gateway->files);
     uv_close((uv_handle_t *)&gateway->tick, NULL);
+    uv_close((uv_handle_t *)&gateway->resume, NULL);
     for (unsigned i = 0; i < GATEWAY_SIGNALS; i++) {
         uv_close((uv_handle_t *)&gateway->signals[i], NULL);
     }
@@ -173,6 +176,7 @@ bool gateway_run(const struct gateway_config *config)
                                          .streams_body = files_is_upload,
                                          .upgraded = tunnels_adopt,
                                          .config = config->http};
+    user_queue_init(&gateway->user_queue);
     tunnels_init(&gateway->tunnels);
     files_init(gateway);
     arena_init(&gateway->request_arena, memory_system(), REQUEST_ARENA_BYTES);

@@ -13,6 +13,7 @@
 #include "gateway/metrics.h"
 #include "gateway/provider/provider.h"
 #include "gateway/methods/sessions.h"
+#include "gateway/methods/user_queue.h"
 #include "gateway/tunnel/tunnels.h"
 #include "gateway/webhooks/webhooks.h"
 
@@ -51,6 +52,8 @@ struct gateway {
     struct admissions admissions;
     struct provider provider;
     struct sessions sessions;
+    struct user_queue user_queue;
+    uv_idle_t resume; /* active while that queue has calls to start */
     struct tunnels tunnels;
     struct user_listings user_listings;
     struct files files;

@@ -119,6 +119,8 @@ void metrics_print(const struct gateway *gateway, FILE *out)
                  "Open HTTP connections.");
     single_print(out, PREFIX "requests_in_flight", "gauge", gateway->call_count,
                  "Calls that wait for the cluster, including Sync.");
+    single_print(out, PREFIX "requests_delayed_total", "counter", gateway->user_queue.delayed,
+                 "Calls that waited for earlier calls of the same user.");
     single_print(out, PREFIX "sessions", "gauge", gateway->sessions.count,
                  "Devices with a session on this gateway.");
     single_print(out, PREFIX "sessions_opened_total", "counter", gateway->sessions.opened,

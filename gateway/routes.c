@@ -183,6 +183,30 @@ static void on_suspension_read(struct call *call)
     free(body);
 }
 
+static void on_dequeued(struct call *call)
+{
+    void *body = call->state;
+    call->state = NULL;
+    method_start(call, slice_of(body, call->state_bytes));
+    free(body);
+}
+
+static void user_call_start(struct call *call, struct slice body)
+{
+    const struct id user = id_of_name(ID_USER, slice_of_text(call->options.as_user));
+    if (!user_queue_enter(&call->gateway->user_queue, &call->ticket, &user, body.size)) {
+        status_fail(&call->status, STATUS_UNAVAILABLE,
+                    "this user's waiting calls use too much memory; send fewer at once");
+        call_finish(call);
+    } else if (!call->ticket.is_waiting) {
+        method_start(call, body);
+    } else if (call_keep(call, body.data, body.size) != NULL) {
+        call->next = on_dequeued;
+    } else {
+        call_finish(call);
+    }
+}
+
 static void call_start(struct call *call)
 {
     const struct slice body = call->request->body;
@@ -191,6 +215,8 @@ static void call_start(struct call *call)
     } else if (suspension_must_be_read(call)) {
         const bool is_kept = call_keep(call, body.data, body.size) != NULL;
         call_then(call, is_kept ? suspension_read(call) : NULL, on_suspension_read);
+    } else if (call->options.as_user != NULL && !call->method->is_long_poll) {
+        user_call_start(call, body);
     } else {
         method_start(call, body);
     }

@@ -45,6 +45,46 @@ static void result_encode(struct call *call, struct http_response *response)
     arena_reset(arena);
 }
 
+static uint64_t waited_ms(const struct call *call)
+{
+    return (uv_hrtime() - call->started_ns) / 1000000;
+}
+
+static void call_expire(struct call *call)
+{
+    status_fail(&call->status, STATUS_DEADLINE_EXCEEDED,
+                "the call timed out behind this user's earlier calls; send fewer at once");
+    call_finish(call);
+}
+
+void calls_expire(struct gateway *gateway)
+{
+    list_for_each_safe(at, &gateway->user_queue.waiting)
+    {
+        struct call *call = container_of(at, struct call, ticket.of_queue);
+        if (waited_ms(call) >= call->options.call.timeout_ms) {
+            call_expire(call);
+        }
+    }
+}
+
+static void on_resume(uv_idle_t *idle)
+{
+    struct gateway *gateway = container_of(idle, struct gateway, resume);
+    struct user_ticket *ticket;
+    while ((ticket = user_queue_next(&gateway->user_queue)) != NULL) {
+        struct call *call = container_of(ticket, struct call, ticket);
+        const uint64_t spent_ms = waited_ms(call);
+        if (spent_ms >= call->options.call.timeout_ms) {
+            call_expire(call);
+        } else {
+            call->options.call.timeout_ms -= (uint32_t)spent_ms;
+            call->next(call);
+        }
+    }
+    uv_idle_stop(idle);
+}
+
 void call_finish(struct call *call)
 {
     struct gateway *gateway = call->gateway;
@@ -65,6 +105,10 @@ void call_finish(struct call *call)
     metrics_record(&gateway->metrics[index], call->status.code,
                    (double)(uv_hrtime() - call->started_ns) / 1e9);
     gateway->call_count--;
+    user_queue_leave(&gateway->user_queue, &call->ticket);
+    if (!list_is_empty(&gateway->user_queue.ready)) {
+        uv_idle_start(&gateway->resume, on_resume);
+    }
     columba_future_destroy(call->future);
     free(call->state);
     free(call);

@@ -16,6 +16,7 @@ struct call {
     bool is_json;
     uint64_t started_ns;
     struct claims claims;
+    struct user_ticket ticket;
     struct columba_client *client;
     /* For every library call. `as_user` is NULL for an administrator, which is also what the
      * library's `by` and `reader` take for one. */
@@ -42,6 +43,7 @@ struct method {
     /* Runs in place of call_finish when the future is done. Optional. */
     void (*done)(struct call *call);
     uint32_t timeout_ms; /* 0: the gateway's */
+    bool is_long_poll;
 };
 
 /* NULL: out of memory. */
@@ -55,5 +57,7 @@ void call_then(struct call *call, struct columba_future *future, void (*next)(st
 void *call_keep(struct call *call, const void *data, size_t bytes);
 /* Responds with the status or else the result, and frees the call and its future. */
 void call_finish(struct call *call);
+/* Fails the calls whose time has run out in the user queue. The others continue in `next`. */
+void calls_expire(struct gateway *gateway);
 
 #endif
