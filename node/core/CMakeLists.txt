@@ -26,6 +26,7 @@ columba_unit_test(fanout_scale LIBS columba_core
     SOURCES ${CMAKE_SOURCE_DIR}/tests/unit/support/ring_cluster.c)
 columba_race_test(hints)
 columba_unit_test(intake LIBS columba_core)
+columba_unit_test(fair_queue LIBS columba_core)
 columba_unit_test(interest LIBS columba_core
     SOURCES ${CMAKE_SOURCE_DIR}/tests/unit/support/ring_cluster.c)
 columba_unit_test(follow LIBS columba_core)

@@ -119,6 +119,7 @@ if(COLUMBA_ROCKSDB)
         storage_open storage_open_to_fill storage_pressure uv_hrtime)
     list(TRANSFORM held_calls PREPEND -Wl,--wrap=)
     set(held_sources call_faults.c held_nodes.c shell_cluster.c shell_sealed.c
+        test_shell_node_fairness.c
         test_shell_node_audit.c test_shell_node_connections.c test_shell_node_passports.c
         test_shell_node_peers.c test_shell_node_pushes.c test_shell_node_streams.c
         test_shell_node_tasks.c test_shell_node_turns.c test_shell_node_disk.c

@@ -38,6 +38,7 @@
     X(reads_paused, "times reading from a connection was paused for backpressure")                 \
     X(requests_forbidden, "requests rejected with FORBIDDEN: permission denied")                   \
     X(requests_refused, "requests rejected with OVERLOADED: a limit was reached")                  \
+    X(requests_delayed, "requests that waited because their client was over its fair share")       \
     X(batch_overflows, "requests rejected with OVERLOADED: limits.batch_max was reached")          \
     X(requests_over_budget, "writes rejected: a user was over a limits.identity_* limit")          \
     X(batch_bytes, "bytes queued behind the current commit (now)")                                 \

@@ -570,6 +570,10 @@ static struct intake_limits intake_limits_of(const struct node *node)
     struct intake_limits limits = {
         .batch_bytes = config->batch_max_bytes,
         .reads = (uint32_t)config->reads_queued_max,
+        .fair = {.allowance_bytes = FAIR_ALLOWANCE_BYTES,
+                 .window_min_bytes = FAIR_WINDOW_MIN_BYTES,
+                 .delegated_requests = ((uint32_t)config->connection_requests_max + 3) / 4,
+                 .waiting_bytes = config->request_bytes_max},
     };
     limits.sides[INTAKE_CLIENTS] = (struct intake_side_limits){
         .connections = (uint32_t)node->connections_max,
@@ -626,6 +630,7 @@ static enum columba_error buffers_make(struct node *node)
     arena_init(&node->decode_arena, memory_system(), DECODE_ARENA_MAX_BYTES);
     const struct intake_limits limits = intake_limits_of(node);
     intake_init(&node->intake, &limits);
+    fair_queue_init(&node->intake.fair, &node->intake.limits.fair, memory_system());
     enum columba_error error = stream_shared_init(&node->streams, &streams);
     if (error == COLUMBA_OK) {
         error = requests_init(&node->requests,
@@ -906,6 +911,7 @@ void node_destroy(struct node *node)
     ring_proposal_clear(node);
     turn_clear(node);
     requests_clear(&node->requests);
+    fair_queue_clear(&node->intake.fair);
     budget_clear(node);
     if (node->streams.dirty.next != NULL) {
         arena_clear(&node->decode_arena);

@@ -16,6 +16,8 @@
  *                  share the clients' places and a few spare ones, where the oldest gives way
  *   of the node    bytes gathered for the commit to come, reads that wait for the disk
  *
+ * Before these limits, a client's request passes the fair queue (fair_queue.h).
+ *
  * Pure: a shell tells it what comes and goes, and does what it says.
  */
 #ifndef COLUMBA_NODE_CORE_MACHINE_INTAKE_H
@@ -26,6 +28,7 @@
 #include <stdint.h>
 
 #include "base/error.h"
+#include "node/core/machine/fair_queue.h"
 #include "proto/message.h"
 
 enum intake_side { INTAKE_CLIENTS, INTAKE_NODES, INTAKE_ADMINISTRATION, INTAKE_SIDES };
@@ -56,6 +59,7 @@ struct intake_limits {
     struct intake_side_limits sides[INTAKE_SIDES];
     uint64_t batch_bytes;
     uint32_t reads;
+    struct fair_limits fair;
 };
 
 struct intake_totals {
@@ -71,6 +75,7 @@ struct intake {
     uint32_t greetings; /* connections that have not said who they are */
     uint64_t batch_bytes;
     uint32_t reads;
+    struct fair_queue fair; /* the shell initialises and clears it */
 };
 
 /* One connection. */

@@ -93,7 +93,7 @@ static void resume_consider(struct connection *connection)
 {
     const struct stream *stream = &connection->stream;
     if (stream->is_paused && connection->blocking == NULL &&
-        list_is_empty(&connection->resumable) &&
+        list_is_empty(&connection->resumable) && !waitlist_is_full(connection) &&
         intake_has_room(&connection->node->intake, &connection->asker, stream_unsent_bytes(stream),
                         stream->is_writing)) {
         list_append(&connection->node->connections.resumable, &connection->resumable);
@@ -139,6 +139,10 @@ void request_answer(struct node *node, struct request *request, const struct mes
     struct held *held = request->held;
     intake_give_back(&node->intake, connection == NULL ? NULL : &connection->asker,
                      &request->ticket);
+    fair_queue_finish(&node->intake.fair, &request->share, message, node_now_ms(node));
+    if (node->intake.fair.waiting_bytes > 0) {
+        node->turn.has_work = true; /* a turn that is already ending must still start the next */
+    }
     requests_release(&node->requests, request);
     if (connection == NULL) {
         node->counters.replies_dropped++;
@@ -364,8 +368,10 @@ static bool needs_newer_format(const struct node *node, const struct message *me
            formats->active < RECORDS_SINCE && formats->origin < RECORDS_SINCE;
 }
 
+/* A client's request that reaches the core takes `share` with it, and leaves it empty. */
 static void request_handle(struct connection *connection, const struct frame *frame,
-                           const struct message *message, const struct delegation *as)
+                           const struct message *message, const struct delegation *as,
+                           struct fair_ticket *share)
 {
     struct node *node = connection->node;
     struct request *request;
@@ -417,6 +423,8 @@ static void request_handle(struct connection *connection, const struct frame *fr
         }
         request = request_take(connection, frame, as);
         if (request != NULL) {
+            request->share = *share;
+            *share = (struct fair_ticket){0};
             request_give(connection, frame, request, message, as);
         }
         return;
@@ -435,6 +443,29 @@ static void request_handle(struct connection *connection, const struct frame *fr
     node->counters.frames_unexpected++;
     wrong_refuse(connection, frame, ERR_NOT_SUPPORTED,
                  "this request is not allowed on this connection");
+}
+
+static void share_refuse(struct connection *connection, const struct frame *frame)
+{
+    connection->node->counters.requests_refused++;
+    frame_refuse(connection, frame, ERR_OVERLOADED, FAIR_REJECTION);
+}
+
+static void request_admit(struct connection *connection, const struct frame *frame,
+                          struct slice payload, const struct message *message,
+                          const struct delegation *as)
+{
+    struct node *node = connection->node;
+    struct fair_ticket share = {0};
+    const enum fair_verdict verdict = connection->state == CONNECTION_CLIENT
+                                          ? waitlist_admit(connection, frame, payload, as, &share)
+                                          : FAIR_START;
+    if (verdict == FAIR_START) {
+        request_handle(connection, frame, message, as, &share);
+        fair_queue_finish(&node->intake.fair, &share, NULL, node_now_ms(node));
+    } else if (verdict == FAIR_REJECT) {
+        share_refuse(connection, frame);
+    }
 }
 
 /* ---- frames ---- */
@@ -549,7 +580,7 @@ static void frame_handle(struct connection *connection, const struct frame *fram
     } else if (connection->state != CONNECTION_HANDSHAKE) {
         keyspace_enter(&message, connection->keyspace); /* others than clients have none */
         if (was_held || !request_hold(connection, frame, payload, &message, as)) {
-            request_handle(connection, frame, &message, as);
+            request_admit(connection, frame, payload, &message, as);
         }
     } else if (message.type == MESSAGE_HELLO) {
         connection->node->connections.greeted(connection, frame->request_id, &message.hello);
@@ -559,7 +590,8 @@ static void frame_handle(struct connection *connection, const struct frame *fram
                           "the first message on a connection must be HELLO");
     }
     arena_reset(arena);
-    if (intake_is_full(&connection->node->intake, &connection->asker, stream_unsent_bytes(stream),
+    if (waitlist_is_full(connection) ||
+        intake_is_full(&connection->node->intake, &connection->asker, stream_unsent_bytes(stream),
                        stream->is_writing)) {
         stream_pause(stream);
         resume_consider(connection);
@@ -596,8 +628,41 @@ static void held_go_on(struct connection *connection, struct held *held)
     held_destroy(connection, held);
 }
 
+static void delayed_start(struct waitlist_entry *entry)
+{
+    struct connection *connection = entry->connection;
+    struct arena *arena = &connection->node->decode_arena;
+    const struct slice payload = slice_of(entry->payload, entry->frame.payload_bytes);
+    struct message message;
+    const enum columba_error error = codec_decode(entry->frame.type, payload, arena, &message);
+    if (error == COLUMBA_OK) {
+        keyspace_enter(&message, connection->keyspace);
+        request_handle(connection, &entry->frame, &message, &entry->as, &entry->waiter.ticket);
+    } else {
+        decode_refuse(connection, &entry->frame, error);
+    }
+    arena_reset(arena);
+}
+
+static void delayed_resume(struct node *node)
+{
+    struct waitlist_entry *entry;
+    enum fair_verdict verdict;
+    while ((entry = waitlist_next(&node->intake.fair, node_now_ms(node), &verdict)) != NULL) {
+        if (verdict == FAIR_REJECT) {
+            share_refuse(entry->connection, &entry->frame);
+        } else if (entry->connection->stream.state == STREAM_OPEN) {
+            delayed_start(entry);
+        }
+        fair_queue_finish(&node->intake.fair, &entry->waiter.ticket, NULL, node_now_ms(node));
+        resume_consider(entry->connection);
+        free(entry);
+    }
+}
+
 void connections_resume(struct node *node)
 {
+    delayed_resume(node);
     while (!list_is_empty(&node->connections.resumable)) {
         struct connection *connection =
             container_of(node->connections.resumable.next, struct connection, resumable);
@@ -676,6 +741,7 @@ static void connection_closed(struct stream *stream)
 {
     struct connection *connection = connection_of(stream);
     requests_orphan(connection);
+    waitlist_clear(connection);
     place_give_back(connection);
     list_remove(&connection->resumable);
     list_remove(&connection->link);
@@ -723,6 +789,7 @@ struct connection *connection_create(struct node *node)
     }
     list_init(&connection->requests);
     list_init(&connection->held);
+    list_init(&connection->waitlist.entries);
     list_init(&connection->answered);
     list_init(&connection->resumable);
     if (!intake_greeting_take(&node->intake)) {

@@ -22,6 +22,7 @@
 #include "node/shell/net/access.h"
 #include "node/shell/net/requests.h"
 #include "node/shell/net/stream.h"
+#include "node/shell/net/waitlist.h"
 
 struct held;
 struct node;
@@ -43,6 +44,7 @@ struct connection {
     struct list resumable; /* among those to be read from again when the turn ends */
     struct intake_asker asker;
     struct access access;
+    struct waitlist waitlist;
     struct list held;      /* requests for which access.h waits for the core */
     struct list answered;  /* those that continue when the turn ends */
     struct held *blocking; /* nothing is read while this one is held */
@@ -99,7 +101,7 @@ void request_refuse(struct node *node, struct request *request, enum columba_err
 uint32_t connections_of_node(const struct node *node, uint16_t peer);
 void connections_of_node_trim(struct node *node, uint16_t peer);
 
-/* For the turn: reads again from those that may go on. */
+/* For the turn: starts requests whose wait is over, and reads again from those that may go on. */
 void connections_resume(struct node *node);
 /* Closes all, once their output has left or after a moment. */
 void connections_finish(struct node *node);

@@ -57,6 +57,7 @@ struct request *requests_take(struct requests *requests, struct connection *conn
     request->act = NULL;
     request->held = NULL;
     request->load = NULL;
+    request->share = (struct fair_ticket){0};
     request->generation++;
     request->type = type;
     list_append(of_connection, &request->of_connection);

@@ -39,6 +39,7 @@ struct request {
     uint8_t asker_kind; /* enum certificate_kind */
     struct held *held;  /* set: the node's own, for this request that its connection holds back */
     struct intake_ticket ticket;
+    struct fair_ticket share;
     struct user_load *load; /* that counts it; NULL: it is no user's */
     uint32_t generation;
     uint32_t next_free;

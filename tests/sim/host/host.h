@@ -277,11 +277,23 @@ void host_turn_soon(struct host *host);
 void host_inputs_clear(struct host *host);
 
 /* host_intake.c */
+struct host_delayed {
+    struct fair_waiter waiter;
+    uint64_t connection;
+    struct frame frame;
+    uint8_t payload[];
+};
+
 void host_intake_start(struct host *host);
 void host_intake_stop(struct host *host);
-/* False: the request was refused, and is answered. */
-bool host_intake_take(struct host *host, struct host_link *link, const struct frame *frame);
-void host_intake_answered(struct host *host, uint64_t connection, uint64_t request_id);
+/* False: the request waits, or was refused and is answered. */
+bool host_intake_take(struct host *host, struct host_link *link, const struct frame *frame,
+                      struct slice payload);
+/* A request whose wait in the fair queue is over, and which is now taken. NULL: there is none. The
+ * caller frees it. */
+struct host_delayed *host_intake_next(struct host *host);
+void host_intake_answered(struct host *host, uint64_t connection, uint64_t request_id,
+                          const struct message *response);
 
 /* host_effects.c */
 void host_effects_drain(struct host *host);
@@ -296,6 +308,8 @@ void host_commit_interrupt(struct host *host, bool is_power_lost);
 /* host_links.c */
 void host_links_attach(struct host *host);
 void host_links_start(struct host *host);
+/* Gives the core the requests that have waited in the fair queue. */
+void host_links_resume(struct host *host);
 /* Closes those to hosts that do not know the active format. */
 void host_links_review(struct host *host);
 struct host_link *host_link_find(struct host *host, uint64_t connection);

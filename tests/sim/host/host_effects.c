@@ -112,7 +112,8 @@ static void carry_reply(struct host *host, const struct effect *effect)
         rings_answered(host, effect->reply.message);
         return;
     }
-    host_intake_answered(host, effect->reply.connection, effect->reply.request_id);
+    host_intake_answered(host, effect->reply.connection, effect->reply.request_id,
+                         effect->reply.message);
     host_request_answered(host, effect->reply.connection, effect->reply.request_id);
     if (lie(host, effect) || impostor_reply(host, effect)) {
         return;

@@ -321,9 +321,6 @@ static bool refuse_as_full(struct host *host, const struct host_link *link,
 static void step_request(struct host *host, struct host_link *link, const struct frame *frame,
                          struct message *message)
 {
-    if (refuse_as_full(host, link, frame) || !host_intake_take(host, link, frame)) {
-        return;
-    }
     /* SYNC waits for something to tell. */
     if (link->node == NODE_NONE && frame->type != MESSAGE_SYNC) {
         host_request_came(host, link->connection, frame->request_id, message);
@@ -427,7 +424,7 @@ static void take_first_incoming(struct host *host, struct host_link *link,
 }
 
 static void take_message(struct host *host, struct host_link *link, const struct frame *frame,
-                         struct message *message)
+                         struct slice payload, struct message *message)
 {
     if (link->is_outgoing && !link->is_ready) {
         if (message->type == MESSAGE_WELCOME) {
@@ -446,7 +443,7 @@ static void take_message(struct host *host, struct host_link *link, const struct
         struct message pong = *message;
         pong.ping.answer = true;
         host_frame_send(host, link->connection, frame->request_id, &pong);
-    } else {
+    } else if (!refuse_as_full(host, link, frame) && host_intake_take(host, link, frame, payload)) {
         step_request(host, link, frame, message);
     }
 }
@@ -467,8 +464,25 @@ static void take_frame(struct host *host, struct host_link *link, const struct i
         link_refuse(host, link);
         return;
     }
-    take_message(host, link, &frame, &message);
+    take_message(host, link, &frame, payload, &message);
     host_effects_drain(host);
+}
+
+void host_links_resume(struct host *host)
+{
+    struct host_delayed *delayed;
+    while (!host->is_dying && (delayed = host_intake_next(host)) != NULL) {
+        const struct frame *frame = &delayed->frame;
+        struct message message;
+        arena_reset(&host->decoding);
+        const enum columba_error error =
+            codec_decode(frame->type, slice_of(delayed->payload, frame->payload_bytes),
+                         &host->decoding, &message);
+        COLUMBA_ASSERT(error == COLUMBA_OK);
+        step_request(host, host_link_find(host, delayed->connection), frame, &message);
+        host_effects_drain(host);
+        free(delayed);
+    }
 }
 
 void host_link_input(struct host *host, const struct input *input)

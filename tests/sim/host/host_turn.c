@@ -174,6 +174,7 @@ static void turn(struct host *host)
     host_disk_look(host);
     do {
         take_inputs(host);
+        host_links_resume(host);
         turn_timers(host);
     } while (!list_is_empty(&host->inputs) && !host->is_dying);
     host_commit_start(host);

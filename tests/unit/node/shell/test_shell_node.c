@@ -618,6 +618,7 @@ int test_shell_node_crowd(void);
 int test_shell_node_passports(void);
 int test_shell_node_peers(void);
 int test_shell_node_disk(void);
+int test_shell_node_fairness(void);
 int test_shell_node_pushes(void);
 int test_shell_node_streams(void);
 int test_shell_node_tasks(void);
@@ -650,7 +651,8 @@ int main(void)
         TEST(a_node_is_refused_once_however_many_refuse_it),
     };
     setenv("no_proxy", "*", 1);
-    const int failed = cmocka_run_group_tests(tests, NULL, NULL) + test_shell_node_disk();
+    const int failed = cmocka_run_group_tests(tests, NULL, NULL) + test_shell_node_disk() +
+                       test_shell_node_fairness();
     return failed + test_shell_node_audit() + test_shell_node_connections() +
            test_shell_node_pushes() + test_shell_node_streams() + test_shell_node_tasks() +
            test_shell_node_passports() + test_shell_node_peers() + test_shell_node_turns() +
