@@ -22,6 +22,8 @@
     X(WRITTEN, 65, written, Written)                                                               \
     X(READ, 66, read, Read) /* -> ROWS */                                                          \
     X(ROWS, 67, rows, Rows)                                                                        \
+    X(READ_BATCH, 110, read_batch, ReadBatch) /* -> ROWS_BATCH */                                  \
+    X(ROWS_BATCH, 111, rows_batch, RowsBatch)                                                      \
     X(FANOUT, 68, fanout, Fanout)               /* -> WRITTEN */                                   \
     X(OUTBOX_DONE, 69, outbox_done, OutboxDone) /* no answer */                                    \
     X(LISTENING, 78, listening, Listening)      /* -> LISTENING */                                 \
@@ -134,7 +136,10 @@ enum {
     READ_FINGERPRINTS_DIFFERED = 64, /* the replica forgets its own */
     /* The coordinator keeps the result, so a replica need not load it into its own cache. */
     READ_CACHED_BY_COORDINATOR = 128,
+    /* With FOLD: a replica that is still reloading its pending events responds STARTING. */
+    READ_NO_WAIT = 256,
 };
+#define READ_NO_WAIT_SINCE 22u
 
 struct message_read {
     uint64_t topology_version;
@@ -187,6 +192,37 @@ struct message_rows {
     F(BYTES, digest)                                                                               \
     F(U32, row_count)                                                                              \
     F(BOOL, more) F(BOOL, has_channels) F(U64, fingerprint)
+
+#define READ_BATCH_SINCE 22u
+#define READ_BATCH_MAX PREVIEWS_MAX
+#define READ_BATCH_FLAGS (READ_DIGEST | READ_FINGERPRINT_SUFFICES)
+
+struct message_batch_key {
+    struct id conversation;
+    struct id clustering; /* of TABLE_MESSAGE */
+};
+
+/* Reads one message from each of several conversations. The other fields are those of READ. */
+struct message_read_batch {
+    uint64_t topology_version;
+    const struct message_batch_key *keys;
+    uint32_t key_count;
+    struct slice flags; /* a byte of READ_BATCH_FLAGS for each key */
+    uint64_t digest_key;
+    uint64_t unix_ms;
+    struct id fingerprint_key;
+};
+#define READ_BATCH_FIELDS(F)                                                                       \
+    F(U64, topology_version)                                                                       \
+    F(IDS, keys, key_count, READ_BATCH_MAX, struct message_batch_key)                              \
+    F(BYTES, flags) F(U64, digest_key) F(U64, unix_ms) F(ID, fingerprint_key)
+
+/* One result for each key. TOO_LARGE: the row did not fit the frame, and needs its own READ. */
+struct message_rows_batch {
+    const struct message_rows *results;
+    uint32_t result_count;
+};
+#define ROWS_BATCH_FIELDS(F) F(ROWS, results, result_count, READ_BATCH_MAX, rows, Rows)
 
 struct message_fanout {
     uint64_t topology_version;

@@ -178,14 +178,16 @@ struct message_tell {
     struct slice from;      /* name */
     const struct id *users; /* those of whom the receiver is a replica */
     uint32_t user_count;
+    bool needs_block_check; /* a receipt for one user, whom `from` may have blocked */
 };
+#define TELL_BLOCK_CHECK_SINCE 22u
 #define TELL_FIELDS(F)                                                                             \
     F(U64, topology_version)                                                                       \
     F(U32, kind)                                                                                   \
     F(ID, conversation)                                                                            \
     F(ID, message)                                                                                 \
     F(BYTES, from)                                                                                 \
-    F(IDS, users, user_count, FANOUT_MEMBERS_MAX, struct id)
+    F(IDS, users, user_count, FANOUT_MEMBERS_MAX, struct id) F(BOOL, needs_block_check)
 
 /* A channel's log has something new, on its replica at this position. */
 struct message_news {

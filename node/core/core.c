@@ -3,6 +3,7 @@
 #include "base/assert.h"
 #include "node/core/coordinator/done.h"
 #include "node/core/coordinator/read/read.h"
+#include "node/core/coordinator/sync/receipt_screen.h"
 #include "node/core/coordinator/sync/sync.h"
 #include "node/core/coordinator/sync/typing_screen.h"
 #include "node/core/machine/answer.h"
@@ -23,6 +24,7 @@
 #include "node/core/replica/log/log_recovery.h"
 #include "node/core/replica/session/news.h"
 #include "node/core/replica/read.h"
+#include "node/core/replica/read_batch.h"
 #include "node/core/replica/relay.h"
 #include "node/core/replica/session/signal.h"
 #include "node/core/replica/write.h"
@@ -68,6 +70,9 @@ static void request_from_node(struct core *core, const struct message *message, 
     case MESSAGE_READ:
         replica_read(core, &message->read, to);
         break;
+    case MESSAGE_READ_BATCH:
+        replica_read_batch(core, &message->read_batch, to);
+        break;
     case MESSAGE_FANOUT:
         replica_fanout(core, &message->fanout, to);
         break;
@@ -75,7 +80,11 @@ static void request_from_node(struct core *core, const struct message *message, 
         outbox_done_all(core, &message->outbox_done);
         break;
     case MESSAGE_TELL:
-        typing_screen(core, &message->tell);
+        if (message->tell.needs_block_check) {
+            receipt_screen(core, &message->tell);
+        } else {
+            typing_screen(core, &message->tell);
+        }
         sync_signals_go_on(core);
         break;
     case MESSAGE_RELAYED:

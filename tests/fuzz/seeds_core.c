@@ -105,6 +105,18 @@ static void seeds_of_row_changes(void)
     seed_of_requests(&message, 1, 0);
 }
 
+/* The sample is of another ring version, and reaches no row. */
+static void seeds_of_read_batches(void)
+{
+    const struct message message = {.type = MESSAGE_READ_BATCH,
+                                    .read_batch = {.topology_version = 1,
+                                                   .keys = sample_batch_keys,
+                                                   .key_count = 2,
+                                                   .flags = slice_of("\x00\x21", 2),
+                                                   .fingerprint_key = {{1}}}};
+    seed_of_requests(&message, 1, 0);
+}
+
 /* Time passes, and whatever was asked is answered. What cuts a summary or a page short is a
  * harmless command where no answer takes it. */
 static void rounds_put(struct writer *writer, unsigned count, bool are_altered)
@@ -171,6 +183,7 @@ void seeds_of_the_core(void)
     seeds_of_conversations();
     seeds_of_samples();
     seeds_of_row_changes();
+    seeds_of_read_batches();
     seeds_of_tasks();
     seeds_of_comparisons();
 }

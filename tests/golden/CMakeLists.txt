@@ -35,7 +35,7 @@ foreach(name arena_allocate arena_allocate_array arena_allocate_zero arena_copy 
     target_link_options(columba-mishaps PRIVATE -Wl,--wrap=${name})
     target_link_options(test_coordinator PRIVATE -Wl,--wrap=${name})
 endforeach()
-foreach(name arena_reset mail_answer read_start write_start)
+foreach(name arena_reset mail_answer read_start read_start_batched write_start)
     target_link_options(test_coordinator PRIVATE -Wl,--wrap=${name})
 endforeach()
 target_link_options(columba-mishaps PRIVATE -Wl,--wrap=stage_ask -Wl,--wrap=stage_destroy)

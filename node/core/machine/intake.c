@@ -57,13 +57,13 @@ static bool is_clients_read(enum message_type type)
 /* Requests that bring nothing for the disk. (An inbox read folds first, and that is written.) */
 static bool is_without_writes(enum message_type type)
 {
-    return type == MESSAGE_READ || type == MESSAGE_ADMIN ||
+    return type == MESSAGE_READ || type == MESSAGE_READ_BATCH || type == MESSAGE_ADMIN ||
            (is_clients_read(type) && type != MESSAGE_INBOX_READ);
 }
 
 static bool has_large_answer(enum message_type type)
 {
-    return type == MESSAGE_READ || is_clients_read(type);
+    return type == MESSAGE_READ || type == MESSAGE_READ_BATCH || is_clients_read(type);
 }
 
 static const char *refusal_of(const struct intake *intake, enum intake_side side,

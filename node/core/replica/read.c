@@ -20,6 +20,7 @@ struct replica_read {
     uint64_t token;
     uint64_t durable; /* the newest durable batch when the read began */
     struct answer_to to;
+    read_respond *respond;
 };
 
 static void read_refuse(struct core *core, struct op *op, enum columba_error error)
@@ -28,14 +29,14 @@ static void read_refuse(struct core *core, struct op *op, enum columba_error err
     struct answer_to to = read->to;
     COLUMBA_ASSERT(error != COLUMBA_OK); /* it would pass for an empty page */
     op_end(core, op);
-    answer_rows(core, &to, &(struct message_rows){.error = error});
+    read->respond(core, &to, &(struct message_rows){.error = error});
 }
 
-static void read_reply(struct core *core, struct op *op, struct message_rows rows)
+static void rows_respond(struct core *core, const struct replica_read *read,
+                         struct message_rows rows)
 {
     COLUMBA_ASSERT(rows.error == COLUMBA_OK); /* else read_refuse */
     COLUMBA_ASSERT(rows.digest.size == 0);    /* it is made here */
-    const struct replica_read *read = op->request;
     XXH128_canonical_t canonical;
     if ((read->query.flags & READ_DIGEST) != 0) {
         XXH128_canonicalFromHash(
@@ -43,7 +44,7 @@ static void read_reply(struct core *core, struct op *op, struct message_rows row
             XXH3_128bits_withSeed(rows.packed.data, rows.packed.size, read->query.digest_key));
         uint8_t *digest = effects_allocate(&core->effects, sizeof(canonical.digest));
         if (digest == NULL) {
-            read_refuse(core, op, ERR_NO_MEMORY);
+            read->respond(core, &read->to, &(struct message_rows){.error = ERR_NO_MEMORY});
             return;
         }
         memcpy(digest, canonical.digest, sizeof(canonical.digest));
@@ -53,9 +54,13 @@ static void read_reply(struct core *core, struct op *op, struct message_rows row
     if (!id_is_zero(&read->query.fingerprint_key)) {
         rows.fingerprint = fingerprints_get(core, &read->query.partition, read->durable);
     }
-    struct answer_to to = read->to;
+    read->respond(core, &read->to, &rows);
+}
+
+static void read_reply(struct core *core, struct op *op, struct message_rows rows)
+{
+    rows_respond(core, op->request, rows);
     op_end(core, op);
-    answer_rows(core, &to, &rows);
 }
 
 /* A read of the members precedes a send, which would otherwise read this row again. */
@@ -239,6 +244,9 @@ static enum columba_error read_check(const struct core *core, const struct messa
     if (core->is_rebuilding && (query->flags & READ_FROM_ALL) == 0) {
         return ERR_UNAVAILABLE;
     }
+    if ((query->flags & READ_NO_WAIT) != 0 && !user_log_is_whole(&core->user_log)) {
+        return ERR_STARTING;
+    }
     uint32_t last = query->table_last == 0 ? query->table : query->table_last;
     if (query->table == 0 || last < query->table || last > UINT8_MAX - 1 ||
         query->begin.size > KEY_CLUSTERING_MAX_BYTES ||
@@ -255,9 +263,9 @@ static enum columba_error read_check(const struct core *core, const struct messa
 }
 
 /* False: the rows must be read. */
-static bool fingerprint_reply(struct core *core, const struct message_read *query,
-                              const struct answer_to *to)
+static bool fingerprint_reply(struct core *core, const struct replica_read *read)
 {
+    const struct message_read *query = &read->query;
     if ((query->flags & READ_DIGEST) == 0 || (query->flags & READ_FINGERPRINT_SUFFICES) == 0) {
         return false;
     }
@@ -266,21 +274,53 @@ static bool fingerprint_reply(struct core *core, const struct message_read *quer
         return false;
     }
     core->counters.fingerprint_hits++;
-    answer_rows(core, to, &(struct message_rows){.fingerprint = fingerprint});
+    read->respond(core, &read->to, &(struct message_rows){.fingerprint = fingerprint});
     return true;
 }
 
-void replica_read(struct core *core, const struct message_read *query, const struct answer_to *to)
+/* Previews and devices name one recent message, which needs neither an operation nor a scan. False:
+ * this read does. */
+static bool cached_message_reply(struct core *core, const struct replica_read *read)
+{
+    const struct message_read *query = &read->query;
+    if (query->table != TABLE_MESSAGE || query->keys.size != 1 + ID_BYTES ||
+        query->passes != PASSES_NOTHING || (query->flags & READ_FOLD) != 0) {
+        return false;
+    }
+    struct row_key key = {
+        .token = read->token, .partition = query->partition, .table = TABLE_MESSAGE};
+    struct slice packed;
+    clustering_set(&key, slice_of(query->keys.data + 1, ID_BYTES));
+    if (!cached_message_find(core, &key, query->unix_ms, &packed)) {
+        return false;
+    }
+    if (arena_copy(&core->effects.arena, packed, &packed) != 0) {
+        return false;
+    }
+    rows_respond(core, read, (struct message_rows){.packed = packed, .row_count = 1});
+    return true;
+}
+
+void replica_read_with(struct core *core, const struct message_read *query,
+                       const struct answer_to *to, read_respond *respond)
 {
     core->counters.replica_reads++;
     struct partition partition =
         partition_of(&core->cluster, query->partition_kind, &query->partition);
+    const struct replica_read begun = {.query = *query,
+                                       .token = partition.token,
+                                       .durable = core->batch.durable,
+                                       .to = *to,
+                                       .respond = respond};
     enum columba_error error = read_check(core, query, &partition);
     if (error == COLUMBA_OK && !id_is_zero(&query->fingerprint_key)) {
         fingerprints_asked(core, query, partition.token);
-        if (fingerprint_reply(core, query, to)) {
+        if (fingerprint_reply(core, &begun)) {
             return;
         }
+    }
+    if (error == COLUMBA_OK && cached_message_reply(core, &begun)) {
+        return;
     }
     struct op *op = error == COLUMBA_OK ? op_begin(core) : NULL;
     struct replica_read *read = op == NULL ? NULL : op_allocate(op, sizeof(*read));
@@ -289,11 +329,10 @@ void replica_read(struct core *core, const struct message_read *query, const str
             op_end(core, op);
         }
         error = error == COLUMBA_OK ? ERR_OVERLOADED : error;
-        answer_rows(core, to, &(struct message_rows){.error = error});
+        respond(core, to, &(struct message_rows){.error = error});
         return;
     }
-    *read = (struct replica_read){
-        .query = *query, .token = partition.token, .durable = core->batch.durable, .to = *to};
+    *read = begun;
     op->request = read;
     if ((query->flags & READ_FOLD) == 0) {
         read_scan(core, op);
@@ -305,4 +344,9 @@ void replica_read(struct core *core, const struct message_read *query, const str
         return;
     }
     read_fold(core, op);
+}
+
+void replica_read(struct core *core, const struct message_read *query, const struct answer_to *to)
+{
+    replica_read_with(core, query, to, answer_rows);
 }

@@ -11,4 +11,12 @@
 /* The query must live as long as the step's effects. */
 void replica_read(struct core *core, const struct message_read *query, const struct answer_to *to);
 
+/* The rows' bytes live as long as the step's effects. */
+typedef void read_respond(struct core *core, const struct answer_to *to,
+                          const struct message_rows *rows);
+/* As replica_read, but the result goes to `respond`, once, possibly before this returns. A
+ * query by keys need not outlive the call. */
+void replica_read_with(struct core *core, const struct message_read *query,
+                       const struct answer_to *to, read_respond *respond);
+
 #endif

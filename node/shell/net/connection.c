@@ -206,6 +206,7 @@ static enum asking asking_of(enum message_type type)
     switch (type) {
     case MESSAGE_WRITE:
     case MESSAGE_READ:
+    case MESSAGE_READ_BATCH:
     case MESSAGE_FANOUT:
     case MESSAGE_LOG_READ:
     case MESSAGE_LISTENING:

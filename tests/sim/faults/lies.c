@@ -152,8 +152,26 @@ bool lies_alter_summary(struct random *random, struct message *answer)
     return true;
 }
 
+/* A result is missing, or one is altered. */
+static bool batch_alter(struct random *random, struct message_rows_batch *batch,
+                        struct arena *arena)
+{
+    if (random_chance(random, 250)) {
+        batch->result_count--;
+        return true;
+    }
+    struct message_rows *results =
+        arena_allocate_array(arena, batch->result_count, sizeof *results);
+    COLUMBA_ASSERT(results != NULL);
+    batch->results = memcpy(results, batch->results, batch->result_count * sizeof *results);
+    return rows_alter(random, &results[random_under(random, batch->result_count)], arena);
+}
+
 bool lies_alter(struct random *random, struct message *answer, struct arena *arena)
 {
+    if (answer->type == MESSAGE_ROWS_BATCH) {
+        return batch_alter(random, &answer->rows_batch, arena);
+    }
     if (answer->type != MESSAGE_STATUS && answer->type != MESSAGE_WRITTEN &&
         answer->type != MESSAGE_ROWS) {
         return false;

@@ -439,6 +439,15 @@ static void print_between_nodes(FILE *out, const struct message *message)
     case MESSAGE_ROWS:
         print_rows(out, &message->rows);
         break;
+    case MESSAGE_READ_BATCH:
+        fprintf(out, " of %u messages", message->read_batch.key_count);
+        break;
+    case MESSAGE_ROWS_BATCH:
+        for (uint32_t i = 0; i < message->rows_batch.result_count; i++) {
+            fputs(i > 0 ? ";" : "", out);
+            print_rows(out, &message->rows_batch.results[i]);
+        }
+        break;
     case MESSAGE_COMPARE:
         fprintf(out, " %02x… to %02x…%s", first_byte(message->compare.begin),
                 first_byte(message->compare.end),

@@ -86,6 +86,10 @@ static const struct message_inbox_import_row sample_inbox_import_rows[] = {
 static const struct message_wide_row sample_wide_rows[] = {
     {.key = TEXT("a"), .columns = TEXT("columns")}, {.key = TEXT("b")}};
 static const struct slice sample_arguments[] = {TEXT("conversation"), TEXT("general")};
+static const struct message_batch_key sample_batch_keys[] = {{ID_OF(0xc1), ID_OF(0xb1)},
+                                                             {ID_OF(0xc2), ID_OF(0xb2)}};
+static const struct message_rows sample_batch_results[] = {{.packed = TEXT("rows"), .row_count = 1},
+                                                           {.error = ERR_TOO_LARGE}};
 static const struct id sample_users[] = {ID_OF(1), ID_OF(2), ID_OF(3)};
 static const struct message_outbox_entry sample_entries[] = {{ID_OF(1), ID_OF(2)},
                                                              {ID_OF(3), ID_OF(4)}};
@@ -351,6 +355,16 @@ static const struct message sample_messages[] = {
               .more = true,
               .has_channels = true,
               .fingerprint = 10}},
+    {.type = MESSAGE_READ_BATCH,
+     .read_batch = {.topology_version = 7,
+                    .keys = sample_batch_keys,
+                    .key_count = 2,
+                    .flags = TEXT("\x01\x21"),
+                    .digest_key = 8,
+                    .unix_ms = 9,
+                    .fingerprint_key = ID_OF(0xf1)}},
+    {.type = MESSAGE_ROWS_BATCH,
+     .rows_batch = {.results = sample_batch_results, .result_count = 2}},
     {.type = MESSAGE_FANOUT,
      .fanout = {.topology_version = 7,
                 .conversation = ID_OF(0xc1),
@@ -551,7 +565,8 @@ static const struct message sample_messages[] = {
               .message = ID_OF(0xb1),
               .from = TEXT("alice"),
               .users = sample_users,
-              .user_count = 3}},
+              .user_count = 3,
+              .needs_block_check = true}},
     {.type = MESSAGE_LOG_READ,
      .log_read = {.topology_version = 7,
                   .user = ID_OF(1),

@@ -40,6 +40,7 @@ struct fanout {
     fanout_done *done;
     struct tail tail;
     struct blocks *blocks; /* of a signal's sender */
+    bool defers_block_check;
 };
 
 /* Where devices are served within a data centre (cluster_device_level), its nodes' word counts, and
@@ -445,7 +446,8 @@ static void target_tell(struct core *core, struct op *op, struct target *target)
                                           .message = fanout->order.message,
                                           .from = fanout->order.from,
                                           .users = users,
-                                          .user_count = count};
+                                          .user_count = count,
+                                          .needs_block_check = fanout->defers_block_check};
     mail_ask(core, target->node, 0, message);
 }
 
@@ -514,11 +516,33 @@ static void signal_screen(struct core *core, struct op *op)
     fanout_to(core, op, fanout->told, fanout->told_count);
 }
 
+/* To the node of the recipient's session (sync/receipt_screen.h). With more recipients, one read
+ * here is cheaper. With a local level, that node's read might miss a block made in this data
+ * centre. */
+static bool may_defer_block_check(const struct core *core, const struct op *op,
+                                  const struct id *users, uint32_t count)
+{
+    const struct fanout_order *order = &op->fanout->order;
+    if (order->kind == HAPPENED_TYPING || core->config.ignores_contacts ||
+        core->format < TELL_BLOCK_CHECK_SINCE) {
+        return false;
+    }
+    if (count != 2 || level_is_weak(level_for_loading(core, op, &order->sender))) {
+        return false;
+    }
+    return id_equal(&users[0], &order->sender) || id_equal(&users[1], &order->sender);
+}
+
 /* A signal skips those whom its sender has blocked. A pair's admission has seen to that. */
 static void group_to(struct core *core, struct op *op, const struct id *users, uint32_t count)
 {
     struct fanout *fanout = op->fanout;
     if (!is_signal(&fanout->order) || count == 0 || op->admission->is_pair) {
+        fanout_to(core, op, users, count);
+        return;
+    }
+    if (may_defer_block_check(core, op, users, count)) {
+        fanout->defers_block_check = true;
         fanout_to(core, op, users, count);
         return;
     }

@@ -111,7 +111,13 @@ static void part_start(struct core *core, struct op *op, const struct preview_qu
     clustering_of_id(TABLE_MESSAGE, &asked->message, key + 1);
     query.keys = slice_of(key, sizeof(key));
     struct partition partition = partition_conversation(&core->cluster, &asked->conversation);
-    read_start(core, part, &partition, &query, level, part_read);
+    read_start_batched(core, part, &partition, &query, level, &op->previews->batch, part_read);
+}
+
+static void batch_answered(struct core *core, struct op *op, uint16_t node,
+                           const struct message *response)
+{
+    read_batch_answered(core, &op->previews->batch, node, response);
 }
 
 void previews_load(struct core *core, struct op *op, const struct id *user,
@@ -126,12 +132,16 @@ void previews_load(struct core *core, struct op *op, const struct id *user,
         done(core, op);
         return;
     }
+    op_phase_next(op);
     op->previews = previews;
     previews->count = count;
     parts_begin(&previews->parts, done);
     previews->view = (struct message_view){.user = *user, .now_ms = clock_message_ms(core)};
+    read_batch_init(&previews->batch, op);
     for (uint32_t i = 0; i < count; i++) {
         part_start(core, op, &queries[i], i, level);
     }
+    op->answered = batch_answered;
+    read_batch_send(core, &previews->batch);
     parts_wait(core, op, &previews->parts);
 }

@@ -1,7 +1,7 @@
 /*
  * The newest messages of an inbox's conversations, as a history shows them: with the newest edit,
  * or that they were deleted. Each is a coordinated read of its conversation's partition, by an
- * operation of its own, all side by side: what goes to one node leaves in one write. So a preview
+ * operation of its own, all side by side: what goes to one node leaves in one batch. So a preview
  * is as true as a page of the history at the same level, and a send pays nothing for it.
  *
  * One that cannot be read (its replicas are down, say) is left out: the inbox is worth more than
@@ -13,6 +13,7 @@
 #define COLUMBA_NODE_CORE_COORDINATOR_PREVIEWS_H
 
 #include "node/core/coordinator/message_row.h"
+#include "node/core/coordinator/read/read_batch.h"
 #include "node/core/machine/parts.h"
 
 struct preview_query {
@@ -24,6 +25,7 @@ struct preview_query {
 struct previews {
     uint32_t count;
     struct parts parts;
+    struct read_batch batch;
     struct message_view view;          /* the user's */
     struct message_history_row rows[]; /* as they were asked for; a zero id: it was not read */
 };

@@ -82,6 +82,12 @@ static void read_ask(struct core *core, struct op *op, unsigned position, bool d
     read->asked |= bit_of(position);
     read->awaited |= bit_of(position);
     read->digests &= (uint16_t)~bit_of(position);
+    if (digest) {
+        read->digests |= bit_of(position);
+    }
+    if (read->batch != NULL && read_batch_add(core, read->batch, op, position)) {
+        return;
+    }
     struct message *message = effects_message(&core->effects, MESSAGE_READ);
     if (message == NULL) {
         return;
@@ -89,7 +95,9 @@ static void read_ask(struct core *core, struct op *op, unsigned position, bool d
     message->read = read->query;
     if (digest) {
         message->read.flags |= READ_DIGEST;
-        read->digests |= bit_of(position);
+    }
+    if ((read->may_decline & bit_of(position)) != 0) {
+        message->read.flags |= READ_NO_WAIT;
     }
     mail_ask(core, partition_node(&core->cluster, &read->partition, position), op_reference(op),
              message);
@@ -115,6 +123,10 @@ static void read_begin_asking(struct core *core, struct op *op, uint16_t alive)
     read_watch(core, read);
     read->chosen = chosen;
     read->begun_ms = core->now_ms;
+    if ((read->query.flags & READ_FOLD) != 0 && chosen != alive &&
+        core->format >= READ_NO_WAIT_SINCE) {
+        read->may_decline = chosen;
+    }
     bool digest = false;
     for (unsigned i = 0; i < count; i++) {
         if ((chosen & bit_of(preference[i])) != 0) {
@@ -246,6 +258,7 @@ static bool read_in_full(struct core *core, struct op *op)
 {
     struct coordinated_read *read = op->read;
     const bool asks_all = mismatch_note(core, read);
+    read->may_decline = 0;
     sm_move(&read->state, moves, READ_ASKING_IN_FULL);
     op_phase_next(op);
     uint16_t again = 0;
@@ -530,6 +543,25 @@ static void replica_failed(struct core *core, struct op *op, unsigned position,
     }
 }
 
+/* The replica is reloading its pending events. It has not failed: if the read turns out to need it,
+ * as when the whole cluster starts, it is asked again and then responds when it can. */
+static void replica_declined(struct core *core, struct op *op, unsigned position)
+{
+    struct coordinated_read *read = op->read;
+    const uint16_t bit = bit_of(position);
+    COLUMBA_ASSERT(read->state == READ_ASKING);
+    uint16_t spare = partition_alive(&core->cluster, &read->partition) & ~read->asked;
+    for (unsigned i = 0; i < read->plan.group_count; i++) {
+        if ((read->plan.groups[i].members & bit) != 0) {
+            spare &= read->plan.groups[i].members;
+        }
+    }
+    read->may_decline &= (uint16_t)~bit;
+    read->chosen &= (uint16_t)~bit;
+    read->asked &= (uint16_t)~bit;
+    read_ask(core, op, spare != 0 ? (unsigned)__builtin_ctz(spare) : position, false);
+}
+
 /* What has to wait for other answers must not point into this event's bytes. */
 static bool answer_keep(struct op *op, unsigned position)
 {
@@ -587,6 +619,11 @@ static void read_answered(struct core *core, struct op *op, uint16_t node,
         return; /* never asked, or it has answered already */
     }
     read->awaited &= (uint16_t)~bit;
+    if ((read->may_decline & bit) != 0 && message->type == MESSAGE_ROWS &&
+        message->rows.error == ERR_STARTING) {
+        replica_declined(core, op, (unsigned)position);
+        return;
+    }
     if (read->state == READ_ASKING && (read->chosen & bit) != 0) {
         struct peer *peer = &core->cluster.peers[node];
         peer->read_ms = (7 * peer->read_ms + core->now_ms - read->begun_ms) / 8;
@@ -686,8 +723,9 @@ static bool read_former_too(const struct core *core, struct op *op)
     return true;
 }
 
-void read_start(struct core *core, struct op *op, const struct partition *partition,
-                const struct message_read *query, enum consistency level, op_next *done)
+void read_start_batched(struct core *core, struct op *op, const struct partition *partition,
+                        const struct message_read *query, enum consistency level,
+                        struct read_batch *batch, op_next *done)
 {
     COLUMBA_ASSERT(op->read == NULL || op->read->state == READ_DONE); /* the one before is over */
     COLUMBA_ASSERT(query->table != 0 && query->limit_bytes > 0 &&
@@ -726,5 +764,17 @@ void read_start(struct core *core, struct op *op, const struct partition *partit
         done(core, op);
         return;
     }
+    if (batch != NULL) {
+        batch->digest_key = batch->digest_key != 0 ? batch->digest_key : read->query.digest_key;
+        read->query.digest_key = batch->digest_key;
+    }
+    read->batch = batch;
     read_begin_asking(core, op, alive);
+    read->batch = NULL;
+}
+
+void read_start(struct core *core, struct op *op, const struct partition *partition,
+                const struct message_read *query, enum consistency level, op_next *done)
+{
+    read_start_batched(core, op, partition, query, level, NULL, done);
 }

@@ -18,6 +18,7 @@
 #ifndef COLUMBA_NODE_CORE_COORDINATOR_READ_H
 #define COLUMBA_NODE_CORE_COORDINATOR_READ_H
 
+#include "node/core/coordinator/read/read_batch.h"
 #include "node/core/machine/op.h"
 #include "node/core/machine/partition.h"
 
@@ -46,17 +47,19 @@ struct read_answer {
 /* Bit i of a bitmap stands for the partition's i-th replica. */
 struct coordinated_read {
     struct op *op;
+    struct read_batch *batch; /* while the first requests are made; else NULL */
     struct partition partition;
     struct consistency_plan plan;
     struct message_read query;
     uint8_t state;   /* enum read_state */
-    uint16_t chosen; /* asked at begun_ms */
+    uint16_t chosen; /* asked at begun_ms, and timed by this read */
     uint16_t asked;
     uint16_t awaited;  /* of them, not answered yet */
     uint16_t digests;  /* asked for a digest */
     uint16_t repaired; /* asked to take what they lack */
     uint16_t answered;
     uint16_t failed;
+    uint16_t may_decline; /* asked with READ_NO_WAIT */
     bool ballots;         /* what was sent to be repaired are votes: then all are read again */
     uint8_t rounds;       /* how often all were read again */
     bool waits_to_decide; /* a level has answered, but not whoever knows which body stays */
@@ -86,6 +89,10 @@ struct coordinated_read {
  * (coordinator/read_activity.h). */
 void read_start(struct core *core, struct op *op, const struct partition *partition,
                 const struct message_read *query, enum consistency level, op_next *done);
+/* The same, but the first requests to peers wait for read_batch_send. */
+void read_start_batched(struct core *core, struct op *op, const struct partition *partition,
+                        const struct message_read *query, enum consistency level,
+                        struct read_batch *batch, op_next *done);
 /* Asks one more replica where one was silent too long. */
 void read_speculate(struct core *core);
 /* When the next one is; UINT64_MAX: never. */

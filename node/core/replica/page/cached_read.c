@@ -4,6 +4,8 @@
 
 #include "base/assert.h"
 #include "node/core/state.h"
+#include "node/store/row/message_end.h"
+#include "node/store/row/row.h"
 
 /* A reader who scrolls back extends the cached page to this length, as far as its bytes allow. */
 #define LOAD_OLDER_ROWS 192u
@@ -196,4 +198,34 @@ bool cached_read(struct core *core, struct op *op, const struct read_query *quer
         return effects_read(&core->effects, op_reference(op), query);
     }
     return page_read(core, op, query);
+}
+
+bool cached_message_find(struct core *core, const struct row_key *key, uint64_t unix_ms,
+                         struct slice *out_packed)
+{
+    COLUMBA_ASSERT(key->table == TABLE_MESSAGE && key->clustering_size == ID_BYTES);
+    if (core->history_cache.buckets == NULL) {
+        return false;
+    }
+    const struct key_bytes encoded = row_key_encode(key);
+    const struct cached_page *page =
+        history_cache_get(&core->history_cache, encoded.bytes, core->batch.durable);
+    if (page == NULL) {
+        return false;
+    }
+    struct packed_reader reader;
+    struct packed_row row;
+    const uint8_t *begin;
+    packed_reader_init(&reader, page->rows.packed);
+    do {
+        begin = reader.reader.at;
+        if (!packed_reader_next(&reader, &row)) {
+            return false;
+        }
+    } while (!slice_equal(row.clustering, slice_of(key->clustering, ID_BYTES)));
+    if (unix_ms != 0 && packed_row_is_over(&row, unix_ms)) {
+        return false;
+    }
+    *out_packed = slice_of(begin, (size_t)(reader.reader.at - begin));
+    return true;
 }

@@ -188,6 +188,7 @@ int test_coordinator_acts(void);
 int test_coordinator_channels(void);
 int test_coordinator_devices(void);
 int test_coordinator_excess(void);
+int test_coordinator_inbox(void);
 int test_coordinator_node(void);
 int test_coordinator_reads(void);
 int test_coordinator_rows(void);

@@ -43,7 +43,7 @@ static struct run {
     const char *outcome;
 } run;
 
-static struct message hello, news, put;
+static struct message hello, news, put, in_trio;
 static struct device ben, eve;
 
 /* False: it has failed. */
@@ -78,17 +78,25 @@ static void page_hand_on(struct core *core, struct op *op)
 }
 
 /* The linker leads here. */
-__typeof__(read_start) __real_read_start, __wrap_read_start;
+__typeof__(read_start) __wrap_read_start;
+__typeof__(read_start_batched) __real_read_start_batched, __wrap_read_start_batched;
 __typeof__(write_start) __real_write_start, __wrap_write_start;
 
 void __wrap_read_start(struct core *core, struct op *op, const struct partition *partition,
                        const struct message_read *query, enum consistency level, op_next *next)
 {
+    __wrap_read_start_batched(core, op, partition, query, level, NULL, next);
+}
+
+void __wrap_read_start_batched(struct core *core, struct op *op, const struct partition *partition,
+                               const struct message_read *query, enum consistency level,
+                               struct read_batch *batch, op_next *next)
+{
     manners_check_read(&partition->id, query);
     if (step_begin(core, op, (struct step){query->table, false, level}, next)) {
         assert_true(op->index < COUNT_OF(readers[0]));
         readers[core->config.self][op->index] = next;
-        __real_read_start(core, op, partition, query, level, page_hand_on);
+        __real_read_start_batched(core, op, partition, query, level, batch, page_hand_on);
     }
 }
 
@@ -120,6 +128,8 @@ static void world_fill(enum consistency reads)
     done(N2, creating("club", "", "ann ben"));
     done(N2, creating("news", "", "ann ben cid eve"));
     done(N2, creating("direct:ann,ben", "", "ann ben"));
+    done(N2, creating("trio", "", "uma vic wes"));
+    in_trio = done(N2, sending("trio", "uma", "hello"));
     done(N2, ruling(CONTACT_ASKS, "dan", ""));
     stage_node_restarts(world.stage, N1); /* else the next start has these events once more */
     ben = (struct device){.user = "ben", .node = N2};
@@ -236,7 +246,7 @@ static struct way of_messages(unsigned number)
         {changing(CHANGE_HIDING, &hello, "ben"), "conversation/w message/k change/k MESSAGE/a"},
         {changing(CHANGE_DELETION, &news, "ann"),
          "conversation/w member/w message/k MESSAGE/a member/k+"},
-        {marking("ben", &hello), "conversation/w message/w INBOX/a MEMBER/a? contact/w+"},
+        {marking("vic", &in_trio), "conversation/w message/w INBOX/a MEMBER/a? contact/w+"},
         {REQUEST(MARK_DELIVERED, .mark_delivered = {BEN, &mark, .mark_count = 1}),
          "conversation/w message/w MEMBER/a"},
         {REQUEST(HISTORY_IMPORT, .history_import = {CLUB, &old, .row_count = 1}),
