@@ -7,21 +7,34 @@ void packed_reader_init(struct packed_reader *reader, struct slice packed)
     reader->reader = reader_of(packed);
 }
 
+/* Nearly every clustering is an id. */
+static struct slice clustering_read(struct reader *bytes)
+{
+    const uint8_t *at = bytes->at;
+    if (reader_left(bytes) <= ID_BYTES || *at != ID_BYTES) {
+        return reader_sized(bytes);
+    }
+    bytes->at = at + 1 + ID_BYTES;
+    return slice_of(at + 1, ID_BYTES);
+}
+
 bool packed_reader_next(struct packed_reader *reader, struct packed_row *out_row)
 {
     struct reader *bytes = &reader->reader;
     if (bytes->failed || bytes->at == bytes->end) {
         return false;
     }
-    struct packed_row row;
-    row.table = reader_u8(bytes);
-    row.clustering = reader_sized(bytes);
-    row.row = reader_sized(bytes);
-    if (bytes->failed || !table_clustering_fits(row.table, row.clustering.size)) {
+    const uint8_t table = reader_u8(bytes);
+    const struct slice clustering = clustering_read(bytes);
+    const struct slice row = reader_sized(bytes);
+    if (bytes->failed || !table_clustering_fits(table, clustering.size)) {
         bytes->failed = true;
         return false;
     }
-    *out_row = row;
+    /* Copying a struct that was just written field by field would stall store forwarding. */
+    out_row->table = table;
+    out_row->clustering = clustering;
+    out_row->row = row;
     return true;
 }
 
