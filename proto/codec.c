@@ -121,23 +121,31 @@ __attribute__((always_inline)) static inline void put_sized(struct tail *tail, u
 static enum columba_error put_struct(struct tail *tail, const struct shape *shape,
                                      const uint8_t *in);
 
-static enum columba_error put_rows(struct tail *tail, unsigned number,
-                                   const struct shape_field *field, const uint8_t *rows,
-                                   uint32_t count)
+static void put_history_row(struct tail *tail, const uint8_t *in);
+
+__attribute__((always_inline)) static inline enum columba_error put_rows(
+    struct tail *tail, unsigned number, const struct shape_field *field, const uint8_t *rows,
+    uint32_t count)
 {
     const struct shape *shape = field->row();
+    const bool is_history = shape == shape_of_history_row();
     enum columba_error error = COLUMBA_OK;
     while (error == COLUMBA_OK && count-- > 0) {
         size_t behind = tail->size;
-        error = put_struct(tail, shape, rows + (size_t)count * field->element_bytes);
+        const uint8_t *row = rows + (size_t)count * field->element_bytes;
+        if (is_history) {
+            put_history_row(tail, row);
+        } else {
+            error = put_struct(tail, shape, row);
+        }
         put_varint(tail, tail->size - behind);
         put_tag(tail, number, WIRE_SIZED);
     }
     return error;
 }
 
-static enum columba_error put_array(struct tail *tail, unsigned number,
-                                    const struct shape_field *field, const uint8_t *in)
+__attribute__((always_inline)) static inline enum columba_error put_array(
+    struct tail *tail, unsigned number, const struct shape_field *field, const uint8_t *in)
 {
     const uint8_t *elements = array_at(in + field->offset);
     uint32_t count = u32_at(in + field->count_offset);
@@ -221,6 +229,20 @@ static enum columba_error put_struct(struct tail *tail, const struct shape *shap
         error = put_field(tail, number, &shape->fields[number - 1], in);
     }
     return error;
+}
+
+/* Most fields that a node encodes are the empty ones of a page's rows. Unrolled over a constant
+ * table, each costs a comparison instead of an indirect jump. */
+__attribute__((noinline)) static void put_history_row(struct tail *tail, const uint8_t *in)
+{
+#define FIELD(of_kind, name)                                                                       \
+    {.kind = SHAPE_##of_kind, .offset = offsetof(struct message_history_row, name)},
+    static const struct shape_field fields[] = {HISTORY_ROW_FIELDS(FIELD)};
+#undef FIELD
+#pragma GCC unroll 32
+    for (unsigned number = sizeof fields / sizeof fields[0]; number > 0; number--) {
+        (void)put_field(tail, number, &fields[number - 1], in); /* only arrays can fail */
+    }
 }
 
 enum columba_error codec_prepare(const struct message *message, struct codec_encoding *out_encoding)

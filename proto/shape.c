@@ -64,3 +64,8 @@ const struct shape *shape_of_message(uint8_t type)
         return NULL;
     }
 }
+
+const struct shape *shape_of_history_row(void)
+{
+    return shape_history_row();
+}

@@ -46,5 +46,6 @@ struct shape {
 
 /* NULL: there is no message of this type. */
 const struct shape *shape_of_message(uint8_t type);
+const struct shape *shape_of_history_row(void);
 
 #endif
