@@ -89,7 +89,8 @@ struct upgrades;
     X(FILES, "files", false)                /* files are sent, forwarded and swept */              \
     X(SCRUB, "scrub", false)                /* repair by doubts and a saved scrub */               \
     X(BOOTSTRAP, "bootstrap", false) /* empty hosts decide alone; with ring, a name is reused */   \
-    X(SEVERAL, "several", false)     /* with ring: several at once in each seed */
+    X(SEVERAL, "several", false)     /* with ring: several at once in each seed */                 \
+    X(SLOW_RELOAD, "slow-reload", false) /* pending events take seconds to reload */
 
 enum world_extra {
 #define X(name, text, is_default) EXTRA_##name,

@@ -14,6 +14,7 @@
 #include "tests/sim/workload/pushes.h"
 
 #define READ_DELAY_MEAN_US 800u
+#define SLOW_RELOAD_MEAN_US 2000000u
 #define PUSH_DELAY_MEAN_US 50000u
 /* Often longer than the device takes to register again. */
 #define REJECTION_DELAY_MEAN_US 200000u
@@ -248,10 +249,20 @@ static void read_refuse(struct host *host, uint64_t read_id)
     input->error = ERR_OVERLOADED;
 }
 
+static bool is_slow_reload(const struct world *world, const struct read_query *query)
+{
+    if (world->is_calm || !world_has(world, EXTRA_SLOW_RELOAD)) {
+        return false;
+    }
+    return query->space == SPACE_LOCAL && query->begin.size > 0 &&
+           query->begin.data[0] == LOCAL_ARRIVAL;
+}
+
 static void carry_read(struct host *host, const struct effect *effect)
 {
     const struct read_query *query = &effect->read.query;
-    if (random_chance(&host->random, host->world->plan.inline_reads)) {
+    const bool is_slow = is_slow_reload(host->world, query);
+    if (!is_slow && random_chance(&host->random, host->world->plan.inline_reads)) {
         run_read(host, effect->read.read_id, query);
         return;
     }
@@ -264,8 +275,10 @@ static void carry_read(struct host *host, const struct effect *effect)
     *late = (struct late_read){
         .host = host, .life = host->life, .read_id = effect->read.read_id, .query = *query};
     read_query_move(&late->query, late->keys);
-    schedule_after(&host->world->schedule, random_exponential(&host->random, READ_DELAY_MEAN_US),
-                   late_read_due, late, 0);
+    schedule_after(
+        &host->world->schedule,
+        random_exponential(&host->random, is_slow ? SLOW_RELOAD_MEAN_US : READ_DELAY_MEAN_US),
+        late_read_due, late, 0);
 }
 
 /* The push service. */
