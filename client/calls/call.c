@@ -314,6 +314,9 @@ void call_route(struct part *part, enum partition_kind kind, const struct id *pa
 static bool call_has_room(struct columba_future *future)
 {
     struct columba_client *client = future->client;
+    if (future->session != NULL) {
+        return true; /* one for each session, and it may wait for days */
+    }
     size_t bytes = future->arena.used_bytes + CALL_OVERHEAD_BYTES;
     if (future->bytes == 0 && client->call_bytes + bytes > CALL_BYTES_MAX) {
         future_refuse(future, ERR_OVERLOADED,

@@ -53,6 +53,7 @@ struct client *client_create(struct memory *memory, const struct client_config *
     client->random_state = config->seed;
     client->free_slot = SLOT_NONE;
     client->connections_due_ms = UINT64_MAX;
+    client->unused_check_ms = UINT64_MAX;
     nodes_clock_init(&client->clock);
     latency_init(&client->latency);
     heap_init(&client->due, memory);
@@ -107,7 +108,7 @@ uint64_t client_next_deadline_ms(const struct client *client)
     if (bootstraps && client->bootstrap_at_ms < due_ms) {
         due_ms = client->bootstrap_at_ms;
     }
-    return due_ms;
+    return due_ms < client->unused_check_ms ? due_ms : client->unused_check_ms;
 }
 
 uint64_t client_unix_ms(const struct client *client)
@@ -247,8 +248,12 @@ static bool connection_effect(struct client *client, struct connection *connecti
     }
     if (mark_take(connection, MARK_CONNECT)) {
         out->type = CLIENT_EFFECT_CONNECT;
-        out->connect.host = connection->node->host;
-        out->connect.port = connection->node->port;
+        struct client_contact address = {connection->node->host, connection->node->port};
+        if (connection->is_overflow) {
+            address = overflow_address(client, connection->node);
+        }
+        out->connect.host = address.host;
+        out->connect.port = address.port;
         return true;
     }
     if (mark_take(connection, MARK_HELLO) || (connection->marks & MARK_PING) != 0) {

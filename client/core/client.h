@@ -17,8 +17,8 @@
  *
  * Routing is token-aware: a request for a partition goes to a connected replica of it, in the
  * order of the ring, else to any connected node. Connections are made when somebody wants them,
- * the first one at client_create's contacts. A node that leaves requests unanswered for
- * attempt_timeout_ms is passed over while others answer.
+ * the first one at client_create's contacts, and closed when unused. A node that leaves requests
+ * unanswered for attempt_timeout_ms is passed over while others answer.
  *
  * A request is tried again, elsewhere if possible, when its connection closes, the node stays
  * silent, or the error passes (SHUTTING_DOWN, STARTING, CLOCK_WRONG, DISCONNECTED, STALE_TOPOLOGY
@@ -72,7 +72,7 @@ struct client_config {
     struct slice keyspace;     /* empty: the default one */
     uint32_t timeout_ms;       /* of a request that names none */
     uint32_t attempt_timeout_ms;
-    uint32_t heartbeat_ms; /* of a connection with a long poll; 0: half an attempt */
+    uint32_t heartbeat_ms; /* of a connection with a long poll; 0: see heartbeat.c */
     uint32_t connections_per_node;
     uint32_t requests_max;
     bool is_administrator; /* has a place where clients have none; asks ADMIN only */
@@ -139,6 +139,7 @@ struct client_request {
     uint32_t connection;
     uint32_t last_node;
     uint32_t counted_at; /* the node among whose requests this one is; CLIENT_NODE_ANY: none */
+    uint32_t polls_on;   /* the connection among whose long polls it counts */
     uint16_t attempts;
     uint16_t unavailable_attempts;
     uint16_t clock_ahead_attempts;

@@ -13,6 +13,7 @@
  * while failures go on. Silent: a request was not answered in time and nothing else was heard; it
  * is asked with PING, passed over meanwhile, and closed when it stays silent. A long poll is not
  * expected to be answered, so its connection is probed with PING when it is quiet.
+ * A connection that nobody uses goes back to IDLE and is no longer wanted.
  */
 
 static void requests_release(struct client *client, struct connection *connection,
@@ -40,7 +41,11 @@ static void requests_release(struct client *client, struct connection *connectio
     list_for_each_safe(link, &queued)
     {
         list_remove(link);
-        request_route(client, container_of(link, struct client_request, link));
+        struct client_request *request = container_of(link, struct client_request, link);
+        if (connection->is_overflow) { /* the node may accept no more connections */
+            request->last_node = connection->node->index;
+        }
+        request_route(client, request);
     }
 }
 
@@ -71,13 +76,11 @@ static void aliases_want(struct client *client)
     }
 }
 
-/* It is closed: what was on it goes elsewhere. */
-static void connection_ended(struct client *client, struct connection *connection,
-                             enum columba_error error, const char *reason)
+static void connection_reset(struct client *client, struct connection *connection)
 {
-    struct client_node *node = connection->node;
-    bool was_ready = connection->state == CONNECTION_READY;
-    const bool was_planned = connection->retire_by_ms != 0;
+    if (connection->state == CONNECTION_READY && !connection->is_overflow) {
+        client->ready_count--;
+    }
     connection_move(connection, CONNECTION_IDLE);
     connection->retire_by_ms = 0;
     connection->generation++;
@@ -85,14 +88,24 @@ static void connection_ended(struct client *client, struct connection *connectio
     connection->is_stalled = false;
     connection->is_probed = false;
     connection->marks &= MARK_CLOSE;
+}
+
+/* It is closed: what was on it goes elsewhere. */
+static void connection_ended(struct client *client, struct connection *connection,
+                             enum columba_error error, const char *reason)
+{
+    struct client_node *node = connection->node;
+    const bool was_planned = connection->retire_by_ms != 0;
+    connection_reset(client, connection);
     connection->failures++;
     link_due(client, connection, client->now_ms + reconnect_delay(client, connection->failures));
+    if (connection->is_overflow) {
+        requests_release(client, connection, reason);
+        return;
+    }
     node->last_error = error;
     struct text problem = text_into(node->problem, sizeof(node->problem));
     text_add(&problem, reason);
-    if (was_ready) {
-        client->ready_count--;
-    }
     if (!node_is_ready(client, node) && !was_planned) {
         node_tell(client, node, false);
         node_choose_entry(client, node);
@@ -148,7 +161,7 @@ void client_rejected(struct client *client, uint32_t number, enum columba_error 
 
 void client_reconnect(struct client *client, const char *reason)
 {
-    const uint32_t count = client->node_count * client->config.connections_per_node;
+    const uint32_t count = client->connection_count;
     for (uint32_t number = 0; number < count; number++) {
         struct connection *connection = connection_of(client, number);
         connection->failures = 0;
@@ -158,6 +171,8 @@ void client_reconnect(struct client *client, const char *reason)
         struct connection *connection = connection_of(client, number);
         if (connection->state != CONNECTION_IDLE) {
             connection_break(client, connection, ERR_DISCONNECTED, reason);
+        } else {
+            requests_release(client, connection, reason);
         }
         if (connection->wanted) {
             link_due(client, connection, client->now_ms);
@@ -167,7 +182,7 @@ void client_reconnect(struct client *client, const char *reason)
 
 void client_renew(struct client *client)
 {
-    const uint32_t count = client->node_count * client->config.connections_per_node;
+    const uint32_t count = client->connection_count;
     for (uint32_t number = 0; number < count; number++) {
         connection_retire(client, connection_of(client, number));
     }
@@ -240,6 +255,29 @@ static void time_heard(struct client *client, struct client_node *node, uint64_t
     }
 }
 
+static void unused_check_plan(struct client *client)
+{
+    if (client->unused_check_ms == UINT64_MAX) {
+        client->unused_check_ms = client->now_ms + UNUSED_CHECK_MS;
+    }
+}
+
+/* Who the node is, and what it knows, comes from its regular connections. */
+static void overflow_welcome(struct client *client, struct connection *connection,
+                             const struct message_welcome *welcome)
+{
+    if (!slice_equal(welcome->cluster_name, client->topology->cluster_name)) {
+        connection_break(client, connection, ERR_WRONG_CLUSTER, "it belongs to another cluster");
+        return;
+    }
+    connection_move(connection, CONNECTION_READY);
+    connection->failures = 0;
+    link_due(client, connection, UINT64_MAX);
+    connection_watch(client, connection);
+    connection_mark(client, connection, 0);
+    unused_check_plan(client);
+}
+
 static void connection_welcome(struct client *client, struct connection *connection,
                                const struct message_welcome *welcome)
 {
@@ -256,6 +294,14 @@ static void connection_welcome(struct client *client, struct connection *connect
         connection_break(client, connection, ERR_MALFORMED, "it reported an invalid time");
         return;
     }
+    connection->was_used = true;
+    if (connection->is_overflow) {
+        overflow_welcome(client, connection, welcome);
+        return;
+    }
+    if (client->topology == NULL) {
+        connections_note_activity(client);
+    }
     enum columba_error error = node_welcomed(client, connection->node, welcome, &problem);
     if (error != COLUMBA_OK) {
         connection_break(client, connection, error, reason);
@@ -271,6 +317,9 @@ static void connection_welcome(struct client *client, struct connection *connect
     connection->node->last_error = COLUMBA_OK;
     link_due(client, connection, UINT64_MAX);
     client->ready_count++;
+    if (client->ready_count > client->config.connections_per_node) {
+        unused_check_plan(client);
+    }
     for (uint32_t i = 0; i < client->config.connections_per_node; i++) {
         connection_want(client, &connection->node->connections[i]);
     }
@@ -303,7 +352,9 @@ static void answer_received(struct client *client, struct connection *connection
     char reason[CLIENT_TEXT_BYTES];
     struct text problem = text_into(reason, sizeof(reason));
     if (message->type == MESSAGE_WELCOME && request_id == 0) {
-        nodes_moved(client, &message->welcome);
+        if (!connection->is_overflow) {
+            nodes_moved(client, &message->welcome);
+        }
     } else if (!request_answered(client, connection, request_id, message, &problem)) {
         connection_break(client, connection, ERR_MALFORMED, reason);
     }
@@ -337,7 +388,7 @@ void client_received(struct client *client, uint32_t number, uint64_t request_id
         if (connection->silent && connection->retire_by_ms == 0) {
             connection->silent = false;
             link_due(client, connection, UINT64_MAX);
-            if (requests_have_poll(connection)) {
+            if (connection->polls > 0) {
                 connection_watch(client, connection);
             }
         }
@@ -356,20 +407,31 @@ static bool is_spare_contact(const struct client *client, const struct client_no
            client->ready_count > 0;
 }
 
+static bool is_spare(const struct client *client, const struct connection *connection)
+{
+    if (connection->is_overflow) {
+        return connection->polls == 0;
+    }
+    return is_spare_alias(client, connection->node) || is_spare_contact(client, connection->node);
+}
+
 static void poll_look(struct client *client, struct connection *connection)
 {
-    const uint32_t quiet_ms = connection_quiet_ms(client);
-    if (!requests_have_poll(connection)) {
+    const uint32_t quiet_ms = heartbeat_quiet_ms(client, connection);
+    if (connection->polls == 0) {
         return;
     }
     if (client->now_ms - connection->heard_ms < quiet_ms) {
         link_due(client, connection, connection->heard_ms + quiet_ms);
     } else if (connection->is_probed) {
         connection_mark_silent(client, connection);
+        if (connection->is_overflow) { /* or its polls would be routed to this node again */
+            connection_mark_silent(client, &connection->node->connections[0]);
+        }
     } else {
         connection->is_probed = true;
         connection_mark(client, connection, MARK_PING);
-        link_due(client, connection, client->now_ms + quiet_ms);
+        link_due(client, connection, client->now_ms + heartbeat_timeout_ms(client));
     }
 }
 
@@ -416,8 +478,7 @@ static void connection_due(struct client *client, struct connection *connection)
 {
     switch ((enum connection_state)connection->state) {
     case CONNECTION_IDLE:
-        if (is_spare_alias(client, connection->node) ||
-            is_spare_contact(client, connection->node)) {
+        if (is_spare(client, connection)) {
             connection->wanted = false;
         } else {
             connection_start(client, connection);
@@ -450,25 +511,71 @@ static void connection_due(struct client *client, struct connection *connection)
     }
 }
 
+static bool has_requests(const struct connection *connection)
+{
+    return !list_is_empty(&connection->sent) || !list_is_empty(&connection->queued);
+}
+
+/* All of them or none: routing does not reopen a single connection to a node that is connected. */
+static void close_if_unused(struct client *client, struct connection *connections, uint32_t count)
+{
+    for (uint32_t i = 0; i < count; i++) {
+        if (connections[i].state != CONNECTION_READY || connections[i].was_used) {
+            return;
+        }
+    }
+    if (!connections->is_overflow && !routing_has_other(client, connections->node)) {
+        return;
+    }
+    for (uint32_t i = 0; i < count; i++) {
+        COLUMBA_ASSERT(!has_requests(&connections[i]));
+        connection_mark(client, &connections[i], MARK_CLOSE);
+        connection_reset(client, &connections[i]);
+        connections[i].wanted = false;
+        connections[i].due_ms = UINT64_MAX;
+    }
+}
+
+static void unused_check(struct client *client)
+{
+    uint32_t open = 0;
+    for (uint32_t i = 0; i < client->node_count; i++) {
+        struct client_node *node = client->nodes[i];
+        close_if_unused(client, node->connections, client->config.connections_per_node);
+        for (struct connection *at = node->overflow; at != NULL; at = at->next_overflow) {
+            close_if_unused(client, at, 1);
+        }
+    }
+    for (uint32_t i = 0; i < client->connection_count; i++) {
+        struct connection *connection = client->connections[i];
+        connection->was_used = has_requests(connection);
+        open += connection->state == CONNECTION_READY;
+    }
+    client->unused_check_ms = UINT64_MAX;
+    if (open > client->config.connections_per_node) {
+        unused_check_plan(client);
+    }
+}
+
 /* What is due is collected in one pass; a pass also finds when the next one is needed. */
 void connections_tick(struct client *client)
 {
     connections_bootstrap(client);
+    if (client->now_ms >= client->unused_check_ms) {
+        unused_check(client);
+    }
     if (client->now_ms < client->connections_due_ms) {
         return;
     }
     client->connections_due_ms = UINT64_MAX;
-    for (uint32_t i = 0; i < client->node_count; i++) {
-        struct client_node *node = client->nodes[i];
-        for (uint32_t k = 0; k < client->config.connections_per_node; k++) {
-            struct connection *connection = &node->connections[k];
-            if (connection->due_ms <= client->now_ms) {
-                connection->due_ms = UINT64_MAX;
-                connection_due(client, connection);
-            }
-            if (connection->due_ms < client->connections_due_ms) {
-                client->connections_due_ms = connection->due_ms;
-            }
+    for (uint32_t i = 0; i < client->connection_count; i++) {
+        struct connection *connection = client->connections[i];
+        if (connection->due_ms <= client->now_ms) {
+            connection->due_ms = UINT64_MAX;
+            connection_due(client, connection);
+        }
+        if (connection->due_ms < client->connections_due_ms) {
+            client->connections_due_ms = connection->due_ms;
         }
     }
 }

@@ -8,8 +8,10 @@
  *   request.c     the life of a request: attempts, retries, its end
  *   hedge.c       when a late request is repeated on another replica
  *   routing.c     which connection a request takes
+ *   overflow.c    further connections to a node, for many long polls
  *   node.c        which nodes there are: contacts first, then what a WELCOME tells
  *   link.c        what anybody may want of a connection: to exist, to be marked
+ *   heartbeat.c   how long a connection with a long poll may be quiet
  *   nodes_clock.c the nodes' time: a vote of each, their median, stamps
  *   latency.c     response times, and the budget of hedges
  *   answer.c      whether an answer can be one to its question
@@ -40,7 +42,14 @@
 /* With a single address there is no other node to hurry to, and a phone pays for every packet. */
 #define SINGLE_TIMEOUT_MS 10000u
 #define SINGLE_RECONNECT_MAX_MS 30000u
-#define SINGLE_HEARTBEAT_MS 30000u
+/* Below the minute after which proxies and NATs commonly forget a connection. */
+#define IDLE_HEARTBEAT_MS 30000U
+/* A user who has just written or received something probably expects a reply. */
+#define ACTIVE_FOR_MS 10000U
+/* Half the default of limits.connection_requests, so that polls never block other requests. */
+#define POLLS_PER_CONNECTION 256U
+/* A connection that has carried nothing between two such checks is closed. */
+#define UNUSED_CHECK_MS 120000U
 /* Each timeout doubles a connection's time limits, at most so often and for so long. */
 #define SLOW_DOUBLINGS_MAX 2u
 #define SLOW_FOR_MS 600000u
@@ -98,10 +107,11 @@ enum connection_mark {
 
 struct connection {
     struct client_node *node;
-    struct list dirty;  /* in client->dirty if there is an effect due */
-    struct list queued; /* requests to be sent */
-    struct list sent;   /* requests that wait for their answer */
-    uint64_t due_ms;    /* CONNECTING, HANDSHAKE: give up; IDLE and wanted: try; silent: ping */
+    struct connection *next_overflow; /* of its node */
+    struct list dirty;                /* in client->dirty if there is an effect due */
+    struct list queued;               /* requests to be sent */
+    struct list sent;                 /* requests that wait for their answer */
+    uint64_t due_ms; /* CONNECTING, HANDSHAKE: give up; IDLE and wanted: try; silent: ping */
     uint64_t heard_ms;
     uint32_t protocol_max; /* the newest that the node knows */
     uint64_t silent_since_ms;
@@ -111,10 +121,13 @@ struct connection {
     uint64_t redial_after_ms;
     uint32_t doublings; /* of its time limits, until slow_until_ms */
     uint32_t number;
+    uint32_t polls;      /* queued or sent */
     uint32_t generation; /* counts its closes */
     uint32_t failures;   /* in a row */
     uint8_t state;       /* enum connection_state */
     uint8_t marks;
+    bool is_overflow; /* carries only long polls, and says nothing of whether its node is up */
+    bool was_used;    /* since the last check for unused connections */
     bool wanted;
     bool silent;
     bool is_stalled; /* a request is late, a PING has left, and nothing was heard since */
@@ -138,7 +151,9 @@ struct client_node {
     struct clock_vote vote;
     struct node_latency latency;
     uint64_t avoid_until_ms;
-    uint32_t requests; /* routed to it and not answered */
+    uint64_t reloads_until_ms;   /* likewise, but long polls stay */
+    struct connection *overflow; /* the first; NULL: none */
+    uint32_t requests;           /* routed to it and not answered */
     enum columba_error last_error;
     char host_text[CLIENT_HOST_MAX_BYTES + 1];
     char text[CLIENT_HOST_MAX_BYTES + 10]; /* host:port */
@@ -195,7 +210,10 @@ struct client {
     struct client_node **nodes;
     uint32_t node_count;
     uint32_t node_capacity;
-    uint32_t ready_count; /* connections */
+    struct connection **connections; /* by number */
+    uint32_t connection_count;
+    uint32_t connection_capacity;
+    uint32_t ready_count; /* connections, without the overflow */
     uint32_t next_other;  /* where the search for any node begins */
     /* The data centre of whoever was reached first: its nodes are asked as long as one of them can
      * be. A place in the topology; TOPOLOGY_DATACENTER_NONE: there is one only. */
@@ -205,6 +223,9 @@ struct client {
     uint32_t bootstrap_next;
     uint64_t bootstrap_at_ms;
     uint64_t connections_due_ms; /* no connection has anything due before */
+    uint64_t unused_check_ms;    /* UINT64_MAX: there is none to spare */
+    uint64_t active_ms;          /* when it last connected, wrote, or got an event */
+    uint32_t polls;              /* on all connections */
 
     struct client_slot *slots;
     uint32_t slot_count;
@@ -230,7 +251,7 @@ struct client_node *node_add(struct client *client, struct slice host, uint16_t 
 void nodes_destroy(struct client *client);
 enum columba_error node_welcomed(struct client *client, struct client_node *node,
                                  const struct message_welcome *welcome, struct text *problem);
-/* A WELCOME on an open connection: some node has a new address. */
+/* A WELCOME on an open connection: the ring has changed, or some node has a new address. */
 void nodes_moved(struct client *client, const struct message_welcome *welcome);
 /* For a node known only by a contact address: makes its listed address an alias to fall back on. */
 void node_add_listed(struct client *client, const struct client_node *node);
@@ -246,7 +267,10 @@ bool nodes_are_unreachable(const struct client *client, uint32_t index);
 enum columba_error nodes_problem(const struct client *client, uint32_t index, struct text *text);
 
 /* link.c */
-void connection_init(struct connection *connection, struct client_node *node, uint32_t number);
+/* Makes room for so many more. False: no memory. */
+bool connections_reserve(struct client *client, uint32_t count);
+/* Gives it the next number, for which there must be room. */
+void connection_add(struct client *client, struct connection *connection, struct client_node *node);
 struct connection *connection_of(const struct client *client, uint32_t number);
 void link_due(struct client *client, struct connection *connection, uint64_t due_ms);
 void connection_start(struct client *client, struct connection *connection);
@@ -254,9 +278,10 @@ void connection_want(struct client *client, struct connection *connection);
 void connection_mark(struct client *client, struct connection *connection, uint8_t mark);
 void connection_mark_silent(struct client *client, struct connection *connection);
 void connection_mark_stalled(struct client *client, struct connection *connection);
-/* A long poll is on it: it is looked at when it has been quiet for connection_quiet_ms. */
+/* A long poll is on it: it is looked at when it has been quiet for heartbeat_quiet_ms. */
 void connection_watch(struct client *client, struct connection *connection);
-uint32_t connection_quiet_ms(const struct client *client);
+/* The client is in use, so its long polls are watched closely again. */
+void connections_note_activity(struct client *client);
 /* The time limit for a handshake. With a single address, also for connecting and for silence. */
 uint32_t connection_patience_ms(const struct client *client, const struct connection *connection);
 void connection_note_slow(const struct client *client, struct connection *connection);
@@ -264,6 +289,16 @@ void connection_retire(struct client *client, struct connection *connection);
 /* Connections that are backing off try again by then. */
 void connections_hasten(struct client *client, uint64_t due_ms);
 void connections_bootstrap(struct client *client);
+
+/* heartbeat.c */
+/* How long the connection may be quiet before a PING, and how long the PING may take. */
+uint32_t heartbeat_quiet_ms(const struct client *client, const struct connection *connection);
+uint32_t heartbeat_timeout_ms(const struct client *client);
+
+/* overflow.c */
+/* For a long poll: `routed`, or another connection to its node, which may not be open yet. */
+struct connection *overflow_pick(struct client *client, struct connection *routed);
+struct client_contact overflow_address(const struct client *client, const struct client_node *node);
 
 /* connection.c */
 void connections_tick(struct client *client);
@@ -282,7 +317,6 @@ bool request_answered(struct client *client, struct connection *connection, uint
 /* Its connection has closed. */
 void request_disconnected(struct client *client, struct client_request *request,
                           const char *reason);
-bool requests_have_poll(const struct connection *connection);
 bool requests_are_polls(const struct connection *connection);
 /* The long polls of a silent connection go to a better one, if there is one. */
 void requests_move_polls(struct client *client, struct connection *connection);
@@ -302,6 +336,8 @@ struct connection *routing_pick(struct client *client, const struct client_reque
 /* Another replica in the client's data centre that is not slow. NULL: none is connected yet. */
 struct connection *routing_pick_other(struct client *client, const struct client_request *request,
                                       const struct client_node *slow);
+/* Some other node in the client's data centre is connected and responds. */
+bool routing_has_other(const struct client *client, const struct client_node *node);
 /* Connects to some nodes more. False: there is none that has not failed. */
 bool routing_want_more(struct client *client);
 

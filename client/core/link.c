@@ -1,10 +1,32 @@
 #include "base/assert.h"
 #include "client/core/internal.h"
 
-void connection_init(struct connection *connection, struct client_node *node, uint32_t number)
+bool connections_reserve(struct client *client, uint32_t count)
 {
+    if (client->connection_count + count <= client->connection_capacity) {
+        return true;
+    }
+    const uint32_t capacity = 2 * client->connection_count + 8 * count;
+    struct connection **all =
+        memory_allocate(client->memory, capacity * sizeof(struct connection *));
+    if (all == NULL) {
+        return false;
+    }
+    if (client->connection_count > 0) {
+        memcpy(all, client->connections, client->connection_count * sizeof(struct connection *));
+    }
+    memory_release(client->memory, client->connections);
+    client->connections = all;
+    client->connection_capacity = capacity;
+    return true;
+}
+
+void connection_add(struct client *client, struct connection *connection, struct client_node *node)
+{
+    COLUMBA_ASSERT(client->connection_count < client->connection_capacity);
     connection->node = node;
-    connection->number = number;
+    connection->number = client->connection_count++;
+    client->connections[connection->number] = connection;
     list_init(&connection->dirty);
     list_init(&connection->queued);
     list_init(&connection->sent);
@@ -13,9 +35,8 @@ void connection_init(struct connection *connection, struct client_node *node, ui
 
 struct connection *connection_of(const struct client *client, uint32_t number)
 {
-    uint32_t per_node = client->config.connections_per_node;
-    COLUMBA_ASSERT(number / per_node < client->node_count);
-    return &client->nodes[number / per_node]->connections[number % per_node];
+    COLUMBA_ASSERT(number < client->connection_count);
+    return client->connections[number];
 }
 
 void link_due(struct client *client, struct connection *connection, uint64_t due_ms)
@@ -95,7 +116,7 @@ void connection_want(struct client *client, struct connection *connection)
 
 void connection_mark_silent(struct client *client, struct connection *connection)
 {
-    if (connection->silent) {
+    if (connection->silent || connection->state != CONNECTION_READY) {
         return;
     }
     connection->silent = true;
@@ -114,21 +135,22 @@ void connection_mark_stalled(struct client *client, struct connection *connectio
     connection_watch(client, connection);
 }
 
-/* Half an attempt of quiet, then as long for the PING: a frozen node costs a long poll what it
- * costs any other request. */
-uint32_t connection_quiet_ms(const struct client *client)
+void connections_note_activity(struct client *client)
 {
-    const struct client_config *config = &client->config;
-    if (config->is_single_address && config->heartbeat_ms == 0) {
-        return SINGLE_HEARTBEAT_MS;
+    const bool was_idle = client->now_ms >= client->active_ms + ACTIVE_FOR_MS;
+    client->active_ms = client->now_ms;
+    for (uint32_t i = 0; was_idle && i < client->connection_count; i++) {
+        if (client->connections[i]->polls > 0) {
+            connection_watch(client, client->connections[i]);
+        }
     }
-    return config->heartbeat_ms != 0 ? config->heartbeat_ms : config->attempt_timeout_ms / 2 + 1;
 }
 
 void connection_watch(struct client *client, struct connection *connection)
 {
-    if (connection->due_ms == UINT64_MAX) {
-        link_due(client, connection, client->now_ms + connection_quiet_ms(client));
+    const uint64_t due_ms = client->now_ms + heartbeat_quiet_ms(client, connection);
+    if (connection->state == CONNECTION_READY && due_ms < connection->due_ms) {
+        link_due(client, connection, due_ms);
     }
 }
 

@@ -48,7 +48,8 @@ static bool nodes_have_room(struct client *client)
 struct client_node *node_add(struct client *client, struct slice host, uint16_t port)
 {
     uint32_t per_node = client->config.connections_per_node;
-    if (host.size == 0 || host.size > CLIENT_HOST_MAX_BYTES || !nodes_have_room(client)) {
+    if (host.size == 0 || host.size > CLIENT_HOST_MAX_BYTES || !nodes_have_room(client) ||
+        !connections_reserve(client, per_node)) {
         return NULL;
     }
     struct client_node *node = memory_allocate_zero(
@@ -64,7 +65,7 @@ struct client_node *node_add(struct client *client, struct slice host, uint16_t 
     list_init(&node->news_link);
     node_name(node);
     for (uint32_t i = 0; i < per_node; i++) {
-        connection_init(&node->connections[i], node, node->index * per_node + i);
+        connection_add(client, &node->connections[i], node);
     }
     client->nodes[client->node_count++] = node;
     return node;
@@ -72,6 +73,12 @@ struct client_node *node_add(struct client *client, struct slice host, uint16_t 
 
 void nodes_destroy(struct client *client)
 {
+    for (uint32_t i = 0; i < client->connection_count; i++) {
+        if (client->connections[i]->is_overflow) {
+            memory_release(client->memory, client->connections[i]);
+        }
+    }
+    memory_release(client->memory, client->connections);
     for (uint32_t i = 0; i < client->node_count; i++) {
         memory_release(client->memory, client->nodes[i]);
     }
@@ -425,10 +432,13 @@ void nodes_moved(struct client *client, const struct message_welcome *welcome)
 {
     char ignored[CLIENT_TEXT_BYTES];
     struct text problem = text_into(ignored, sizeof(ignored));
-    if (!client->config.is_single_address &&
-        welcome->topology_version == client->topology->version &&
-        slice_equal(welcome->cluster_name, client->topology->cluster_name) &&
-        topology_take(client, welcome, &problem) == COLUMBA_OK) {
+    if (welcome->topology_version < client->topology->version ||
+        !slice_equal(welcome->cluster_name, client->topology->cluster_name)) {
+        return;
+    }
+    if (client->config.is_single_address) {
+        (void)topology_take_unmapped(client, welcome, &problem);
+    } else if (topology_take(client, welcome, &problem) == COLUMBA_OK) {
         nodes_map(client);
         nodes_keep_former(client);
         nodes_mark_aliases(client);

@@ -84,6 +84,11 @@ static void node_leave(struct client *client, struct client_request *request)
         client->nodes[request->counted_at]->requests--;
         request->counted_at = CLIENT_NODE_ANY;
     }
+    if (request->polls_on != CONNECTION_NONE) {
+        connection_of(client, request->polls_on)->polls--;
+        client->polls--;
+        request->polls_on = CONNECTION_NONE;
+    }
 }
 
 static void slot_give_back(struct client *client, struct client_request *request)
@@ -110,6 +115,9 @@ static void request_finish(struct client *client, struct client_request *request
     if (request->error.code != COLUMBA_OK && request->may_be_applied) {
         request->error.outcome_unknown = true;
     }
+    if (request->error.code == ERR_SHUTTING_DOWN || request->error.code == ERR_STALE_TOPOLOGY) {
+        request->error.retry_after_ms = 0; /* it concerned only one node */
+    }
     request->state = REQUEST_DONE;
     list_append(&client->completed, &request->link);
 }
@@ -129,6 +137,10 @@ static void request_succeed(struct client *client, struct client_request *reques
 {
     error_set(request, COLUMBA_OK);
     request->answer = answer;
+    if (answer != NULL && answer->type == MESSAGE_SYNC_EVENTS &&
+        answer->sync_events.event_count > 0) {
+        connections_note_activity(client);
+    }
     request_finish(client, request);
 }
 
@@ -182,16 +194,33 @@ static void attempt_watch(struct client *client, struct client_request *request)
                 earlier(attempt_end_ms(client, request), hedge_due_ms(client, request)));
 }
 
+static void poll_count(struct client *client, struct client_request *request,
+                       struct connection *connection)
+{
+    COLUMBA_ASSERT(request->polls_on == CONNECTION_NONE);
+    request->polls_on = connection->number;
+    connection->polls++;
+    client->polls++;
+    if (client->polls > 1) {
+        connections_note_activity(client);
+    }
+    connection_watch(client, connection);
+}
+
 static void request_queue(struct client *client, struct client_request *request,
                           struct connection *connection)
 {
+    if (request->waits) {
+        connection = overflow_pick(client, connection);
+    }
+    connection->was_used = true;
     request->state = REQUEST_QUEUED;
     request->connection = connection->number;
     if (!request->waits) {
         request->counted_at = connection->node->index;
         connection->node->requests++;
     } else {
-        connection_watch(client, connection);
+        poll_count(client, request, connection);
     }
     request->attempt = ++client->slots[request->slot].attempt;
     request->asked_ms = client->now_ms;
@@ -220,6 +249,7 @@ static bool rival_resume(struct client *client, struct client_request *request)
     request->asked_ms = request->rival.asked_ms;
     request->counted_at = connection->node->index;
     connection->node->requests++;
+    connection->was_used = true;
     list_append(&connection->sent, &request->link);
     attempt_watch(client, request);
     return true;
@@ -306,15 +336,41 @@ static bool is_about_one_node(enum columba_error error)
            error == ERR_CLOCK_WRONG;
 }
 
+/* The node applies a new ring version, and keeps the connection. */
+static bool is_reload(const struct client_error *error)
+{
+    return error->code == ERR_SHUTTING_DOWN && error->retry_after_ms > 0;
+}
+
+/* Moving a session costs two nodes a catch-up each, so a long poll outwaits a reload. A node that
+ * has reloaded asks for its polls again by STALE_TOPOLOGY with a delay. */
+static bool poll_stays(struct client *client, struct client_request *request)
+{
+    const struct client_error *error = &request->error;
+    if (!request->waits || !may_be_repeated(request)) {
+        return false;
+    }
+    if (is_reload(error) && request->attempts < RETRY_AT_ONCE_MAX) {
+        request_back_off(client, request, retry_delay(client, request));
+        request->attempts++;
+        return true;
+    }
+    if (error->code == ERR_STALE_TOPOLOGY && error->retry_after_ms > 0) {
+        request_back_off(client, request, earlier(error->retry_after_ms, RETRY_MAX_MS));
+        return true;
+    }
+    return false;
+}
+
 /* Decides what an error means for the request. It has been sent and is on no list. */
 static void request_failed(struct client *client, struct client_request *request)
 {
-    if (rival_resume(client, request)) {
+    if (rival_resume(client, request) || poll_stays(client, request)) {
         return;
     }
     attempt_count(client, request);
     bool at_once = request->attempts <= RETRY_AT_ONCE_MAX;
-    const bool redials = request->node == CLIENT_NODE_ANY &&
+    const bool redials = request->node == CLIENT_NODE_ANY && !is_reload(&request->error) &&
                          is_about_one_node(request->error.code) && balancer_redial(client, request);
     switch (request->error.code) {
     case ERR_UNAVAILABLE:
@@ -446,17 +502,6 @@ static void request_late(struct client *client, struct client_request *request)
     request_queue(client, request, other);
 }
 
-bool requests_have_poll(const struct connection *connection)
-{
-    list_for_each(link, &connection->sent)
-    {
-        if (container_of(link, struct client_request, link)->waits) {
-            return true;
-        }
-    }
-    return false;
-}
-
 bool requests_are_polls(const struct connection *connection)
 {
     list_for_each(link, &connection->sent)
@@ -478,6 +523,7 @@ void requests_move_polls(struct client *client, struct connection *connection)
         if (other != NULL && !other->silent) {
             list_remove(link);
             attempt_count(client, request);
+            node_leave(client, request);
             request_queue(client, request, other);
         }
     }
@@ -504,7 +550,10 @@ static void status_received(struct client *client, struct connection *connection
         connection->node->vote.is_void = true;
         connection->node->vote.void_since_ms = client->now_ms;
     }
-    if (status->error == ERR_SHUTTING_DOWN || status->error == ERR_CLOCK_WRONG) {
+    if (is_reload(&request->error)) {
+        connection->node->reloads_until_ms =
+            client->now_ms + earlier(status->retry_after_ms, DRAINING_AVOID_MS);
+    } else if (status->error == ERR_SHUTTING_DOWN || status->error == ERR_CLOCK_WRONG) {
         connection->node->avoid_until_ms = client->now_ms + DRAINING_AVOID_MS;
     }
     list_remove(&request->link);
@@ -611,6 +660,7 @@ void client_submit(struct client *client, struct client_request *request)
     request->connection = CONNECTION_NONE;
     request->last_node = CLIENT_NODE_ANY;
     request->counted_at = CLIENT_NODE_ANY;
+    request->polls_on = CONNECTION_NONE;
     request->attempts = 0;
     request->unavailable_attempts = 0;
     request->clock_ahead_attempts = 0;
@@ -631,6 +681,9 @@ void client_submit(struct client *client, struct client_request *request)
         text_add(&text, "this client may only read");
         request_finish(client, request);
         return;
+    }
+    if (!request->waits && has_effects(request)) {
+        connections_note_activity(client);
     }
     request_route(client, request);
 }
@@ -673,6 +726,13 @@ void requests_reroute_waiting(struct client *client)
 
 void requests_fail_unreachable(struct client *client)
 {
+    list_for_each(link, &client->waiting)
+    {
+        const struct client_request *request = container_of(link, struct client_request, link);
+        if (request->waits) { /* it has tried only its replicas */
+            (void)routing_pick(client, request);
+        }
+    }
     bool all = nodes_are_unreachable(client, CLIENT_NODE_ANY);
     list_for_each_safe(link, &client->waiting)
     {

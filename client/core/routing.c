@@ -34,7 +34,8 @@ static enum fitness node_fitness(const struct client *client, const struct clien
         return FIT_NONE;
     }
     *out_connection = connection;
-    if (connection->silent || node->avoid_until_ms > client->now_ms) {
+    const bool reloads = !request->waits && node->reloads_until_ms > client->now_ms;
+    if (connection->silent || reloads || node->avoid_until_ms > client->now_ms) {
         return FIT_SILENT;
     }
     return request->last_node == node->index ? FIT_AGAIN : FIT_WELL;
@@ -79,21 +80,34 @@ static bool is_slow(const struct client *client, const struct connection *connec
            latency_is_slow(&client->latency, &connection->node->latency, client->now_ms);
 }
 
-/* Another replica that is as good, while the chosen one is busy. */
-static void choose_less_busy(struct choice *choice, struct client *client,
-                             const struct client_request *request,
-                             const struct replica_set *replicas, bool at_home)
+/* NULL: it has no entry, or is in the other kind of data centre. */
+static struct client_node *replica_at(const struct client *client,
+                                      const struct replica_set *replicas, unsigned position,
+                                      bool at_home)
 {
-    for (unsigned i = 0; i < replicas->count; i++) {
-        uint32_t index = client->node_of_topology[replicas->node[i]];
+    const uint32_t index = client->node_of_topology[replicas->node[position]];
+    if (index >= client->node_count || !is_there(client, client->nodes[index], at_home)) {
+        return NULL;
+    }
+    return client->nodes[index];
+}
+
+/* Starts from `best`, which may be NULL, and prefers each fit replica that is much less busy. */
+static struct connection *least_busy(const struct client *client,
+                                     const struct client_request *request,
+                                     const struct replica_set *replicas, bool at_home,
+                                     struct connection *best, const struct client_node *except)
+{
+    for (unsigned i = 0; i < replicas->settled; i++) {
+        struct client_node *node = replica_at(client, replicas, i, at_home);
         struct connection *connection = NULL;
-        if (index < client->node_count && is_there(client, client->nodes[index], at_home) &&
-            is_busy(choice->connection->node, client->nodes[index]) &&
-            node_fitness(client, request, client->nodes[index], &connection) == FIT_WELL &&
+        if (node != NULL && node != except && (best == NULL || is_busy(best->node, node)) &&
+            node_fitness(client, request, node, &connection) == FIT_WELL &&
             !is_slow(client, connection)) {
-            choice->connection = connection;
+            best = connection;
         }
     }
+    return best;
 }
 
 static const struct replica_set *replicas_of(const struct client *client,
@@ -109,25 +123,13 @@ struct connection *routing_pick_other(struct client *client, const struct client
                                       const struct client_node *slow)
 {
     const struct replica_set *replicas = replicas_of(client, request);
-    struct connection *best = NULL;
-    struct client_node *unconnected = NULL;
-    for (unsigned i = 0; i < replicas->settled; i++) {
-        const uint32_t index = client->node_of_topology[replicas->node[i]];
-        struct client_node *node = index < client->node_count ? client->nodes[index] : NULL;
-        struct connection *connection = NULL;
-        if (node == NULL || node == slow || !is_there(client, node, true)) {
-            continue;
+    struct connection *best = least_busy(client, request, replicas, true, NULL, slow);
+    for (unsigned i = 0; best == NULL && i < replicas->settled; i++) {
+        struct client_node *node = replica_at(client, replicas, i, true);
+        if (node != NULL && !node_is_ready(client, node) && node->connections[0].failures == 0) {
+            node_want(client, node);
+            break;
         }
-        const enum fitness fitness = node_fitness(client, request, node, &connection);
-        if (fitness == FIT_NONE && unconnected == NULL && node->connections[0].failures == 0) {
-            unconnected = node;
-        } else if (fitness == FIT_WELL && !is_slow(client, connection) &&
-                   (best == NULL || is_busy(best->node, node))) {
-            best = connection;
-        }
-    }
-    if (best == NULL && unconnected != NULL) {
-        node_want(client, unconnected);
     }
     return best;
 }
@@ -151,14 +153,14 @@ static void choose_replica(struct choice *choice, struct client *client,
     const struct replica_set *replicas = replicas_of(client, request);
     bool wanted = false;
     for (unsigned i = 0; i < replicas->count; i++) {
-        uint32_t index = client->node_of_topology[replicas->node[i]];
-        if (index >= client->node_count || !is_there(client, client->nodes[index], at_home)) {
+        struct client_node *node = replica_at(client, replicas, i, at_home);
+        if (node == NULL) {
             continue;
         }
-        struct client_node *node = client->nodes[index];
         if (choice_offer(choice, client, request, node)) {
             if (!request->waits) {
-                choose_less_busy(choice, client, request, replicas, at_home);
+                choice->connection =
+                    least_busy(client, request, replicas, at_home, choice->connection, NULL);
                 choose_faster(choice, client, request);
             }
             return;
@@ -197,6 +199,25 @@ static void want_any(struct client *client)
     client->next_other = (client->next_other + WANTED_AT_ONCE_MAX) % client->node_count;
 }
 
+/* Only a replica can serve a long poll, and the devices of a lost node must not all call every
+ * other node. False: each replica has failed. */
+static bool want_poll_replicas(struct client *client, const struct client_request *request)
+{
+    if (!request->waits || !request->has_partition || client->topology == NULL) {
+        return false;
+    }
+    const struct replica_set *replicas = replicas_of(client, request);
+    bool is_any_left = false;
+    for (unsigned i = 0; i < replicas->count; i++) {
+        const uint32_t index = client->node_of_topology[replicas->node[i]];
+        if (index < client->node_count) {
+            node_want(client, client->nodes[index]);
+            is_any_left = is_any_left || client->nodes[index]->connections[0].failures == 0;
+        }
+    }
+    return is_any_left;
+}
+
 static void choose(struct choice *choice, struct client *client,
                    const struct client_request *request, bool at_home)
 {
@@ -226,10 +247,23 @@ struct connection *routing_pick(struct client *client, const struct client_reque
             choose(&choice, client, request, false);
         }
     }
-    if (choice.connection == NULL) {
+    if (choice.connection == NULL && !want_poll_replicas(client, request)) {
         want_any(client);
     }
     return choice.connection;
+}
+
+bool routing_has_other(const struct client *client, const struct client_node *node)
+{
+    for (uint32_t i = 0; i < client->node_count; i++) {
+        struct client_node *other = client->nodes[i];
+        const struct connection *connection = ready_connection(client, other, 0);
+        if (other != node && !other->is_alias && is_there(client, other, true) &&
+            connection != NULL && !connection->silent) {
+            return true;
+        }
+    }
+    return false;
 }
 
 bool routing_want_more(struct client *client)

@@ -269,7 +269,8 @@ COLUMBA_API enum columba_error_code columba_options_set_connections_per_node(
 COLUMBA_API enum columba_error_code columba_options_set_requests_max(
     struct columba_options *options, uint32_t count);
 /* A session that waits for events pings its node after this much quiet, and moves to another node
- * if that goes unanswered for as long. 250 to 600,000; default 1,250. Raise it to save power. */
+ * if that goes unanswered for as long. 250 to 600,000. By default 1,250, and the quiet grows to
+ * 30,000 while a client with one session is idle. */
 COLUMBA_API enum columba_error_code columba_options_set_heartbeat_ms(
     struct columba_options *options, uint32_t heartbeat_ms);
 /* The client is for columba_admin only (other calls: NOT_SUPPORTED), and nodes keep a few places

@@ -31,6 +31,7 @@ static bool core_make(struct columba_client *client, const struct columba_option
     config.connections_per_node = options->connections_per_node;
     config.heartbeat_ms = options->heartbeat_ms;
     config.requests_max = options->requests_max;
+    client->name_count = options->requests_max / REQUESTS_PER_CACHED_NAME;
     config.is_administrator = options->is_administrator;
     config.is_single_address = client->is_single_address;
     const struct client_contact gateway = first_contact(options);

@@ -50,8 +50,9 @@
 #define FUTURES_KEPT_MAX 1024u
 /* News of nodes that nobody took. */
 #define NODE_EVENTS_MAX 64u
-/* Conversation names kept; a power of two. */
+/* Conversation names kept at least. A client that allows many requests serves many users. */
 #define NAME_CACHE_SIZE 4096u
+#define REQUESTS_PER_CACHED_NAME 4U
 /* Of what handshakes remember: three rows for each node that was met, 64 bytes each. */
 #define HANDSHAKE_MEMO_ROWS 512u
 /* Lookups of names that one inbox page has under way at once. */
@@ -276,6 +277,7 @@ struct columba_client {
         struct id id;
         char *name;
     } * names;
+    uint32_t name_count;
 };
 
 /* public.c */

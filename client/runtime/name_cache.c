@@ -9,7 +9,7 @@
 
 static struct name_cache_entry *entry_of(struct columba_client *client, const struct id *id)
 {
-    return &client->names[bytes_get_u64_be(id->bytes) & (NAME_CACHE_SIZE - 1)];
+    return &client->names[bytes_get_u64_be(id->bytes) % client->name_count];
 }
 
 const char *name_cache_find(struct columba_client *client, const struct id *id)
@@ -24,7 +24,10 @@ const char *name_cache_find(struct columba_client *client, const struct id *id)
 void name_cache_put(struct columba_client *client, const struct id *id, struct slice name)
 {
     if (client->names == NULL) {
-        client->names = calloc(NAME_CACHE_SIZE, sizeof(client->names[0]));
+        if (client->name_count < NAME_CACHE_SIZE) {
+            client->name_count = NAME_CACHE_SIZE;
+        }
+        client->names = calloc(client->name_count, sizeof(client->names[0]));
     }
     if (client->names == NULL || name.size == 0 || name_cache_find(client, id) != NULL) {
         return;
@@ -40,7 +43,7 @@ void name_cache_put(struct columba_client *client, const struct id *id, struct s
 
 void name_cache_destroy(struct columba_client *client)
 {
-    for (uint32_t i = 0; client->names != NULL && i < NAME_CACHE_SIZE; i++) {
+    for (uint32_t i = 0; client->names != NULL && i < client->name_count; i++) {
         free(client->names[i].name);
     }
     free(client->names);

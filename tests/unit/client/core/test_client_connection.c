@@ -538,6 +538,7 @@ static void whom_the_cluster_does_not_list_is_tried_only_while_nobody_else_is_th
     assert_int_equal(world_reach(&world, "node2"),
                      COLUMBA_OK); /* who knows that the third has left */
     assert_int_equal(connects_within(2, RECONNECT_MAX_MS), 0);
+    assert_int_equal(connects_within(2, 2 * UNUSED_CHECK_MS), 0);
     assert_int_equal(client_next_deadline_ms(world.client), UINT64_MAX);
     world_cut(&world, 0);
     world_cut(&world, 1);
