@@ -82,7 +82,7 @@ columba_unit_test(runner LIBS columba_shell)
 columba_unit_test(sandbox LIBS columba_shell -Wl,--wrap=syscall)
 columba_unit_test(manifest LIBS columba_shell)
 set(stepped shell_cluster.c shell_sealed.c stepped_cluster.c test_stepped_changes.c
-    test_stepped_disks.c
+    test_stepped_clients.c test_stepped_disks.c
     test_stepped_jobs.c test_stepped_joins.c test_stepped_neighbours.c test_stepped_proposals.c
     test_stepped_reports.c test_stepped_greetings.c test_stepped_copies.c)
 columba_unit_sources(stepped ${stepped})

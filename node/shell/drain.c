@@ -150,6 +150,7 @@ static void poll_fired(uv_timer_t *timer)
         node->drain.is_finishing = true;
         node->drain.output_until_ms =
             now_ms + (node->ring.is_due ? DRAIN_OUTPUT_SHORT_MS : DRAIN_OUTPUT_MS);
+        node->drain.table->detach(node);
         connections_finish(node);
     } else if (list_is_empty(&node->connections.all) || now_ms >= node->drain.output_until_ms) {
         node->drain.table->end(node);

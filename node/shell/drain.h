@@ -34,6 +34,8 @@ struct request;
 struct drain_table {
     /* The request for it is to be answered: it is over. */
     void (*answer)(struct node *node, struct request *request);
+    /* Connections are about to be closed: takes out those that stay open. */
+    void (*detach)(struct node *node);
     /* The node ends. */
     void (*end)(struct node *node);
 };

@@ -252,6 +252,9 @@ static bool node_live(struct node_options *options, struct http_server *http,
     options->handover = options->engine != NULL ? out_handover : NULL;
     options->warm = options->engine != NULL ? warm_state_take(node->core) : NULL;
     node_destroy(node);
+    if (options->mends) { /* which may take hours */
+        carryover_discard(options->detached);
+    }
     *out_code = error == COLUMBA_OK ? EXIT_DONE : EXIT_FAILED;
     return goes_on;
 }
@@ -323,8 +326,12 @@ static int node_serve(struct config *config, const struct arguments *arguments)
     if (http == NULL) {
         return EXIT_FAILED;
     }
+    struct list detached;
+    list_init(&detached);
+    options.detached = &detached;
     while (node_live(&options, http, &absences, &handover, &code)) {
     }
+    carryover_discard(&detached);
     http_server_destroy(http);
     return code;
 }

@@ -55,6 +55,8 @@ static void node_close(struct node *node)
     sm_move(&node->mode, node_mode_moves, NODE_STOPPING);
     jobs_abort(node);
     listener_close(node);
+    handshake_queue_close(node);
+    carryover_close(node);
     gossiper_close(node);
     peers_stop(node);
     connections_close(node);
@@ -146,6 +148,7 @@ static const struct gossiper_table gossiper_table = {
 
 static const struct drain_table drain_table = {
     .answer = admin_answer_drained,
+    .detach = carryover_detach,
     .end = node_close,
 };
 
@@ -524,6 +527,8 @@ static enum columba_error handles_open(struct node *node, const struct node_opti
     node->has_handles = true;
     uv_async_init(&node->loop, &node->stop, stop_asked);
     drain_init(node, &drain_table);
+    handshake_queue_open(node);
+    carryover_open(node, options->detached);
     ring_proposal_open(node);
     uv_timer_init(&node->loop, &node->sweep);
     node->sweep.data = node->stop.data = node;
@@ -777,6 +782,9 @@ static enum columba_error node_open(struct node *node, const struct node_options
     }
     ready_watch_open(node,
                      options->readiness); /* not before: the loop runs while peers are asked */
+    if (error == COLUMBA_OK) {
+        carryover_start(node);
+    }
     return error;
 }
 

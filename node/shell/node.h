@@ -31,6 +31,7 @@
 #include "node/shell/config/config.h"
 #include "node/shell/net/address_book.h"
 #include "node/shell/net/budget.h"
+#include "node/shell/net/carryover.h"
 #include "node/shell/net/connection.h"
 #include "node/shell/os/core_memory.h"
 #include "node/shell/counters.h"
@@ -40,6 +41,7 @@
 #include "node/shell/net/gossiper.h"
 #include "node/shell/net/greeting.h"
 #include "node/shell/net/handshake.h"
+#include "node/shell/net/handshake_queue.h"
 #include "node/shell/hints.h"
 #include "node/shell/latencies.h"
 #include "node/shell/observer.h"
@@ -124,6 +126,8 @@ struct node {
     struct budget budget;
 
     struct listener listener;
+    struct handshake_queue handshakes;
+    struct carryover carryover;
     struct connections connections;
     uint64_t connections_max; /* of clients: what the limit of open files allows */
     uint64_t open_files_max;
@@ -184,6 +188,7 @@ struct node_options {
     int *readiness;                  /* the socket of os/readiness.h; NULL: there is none */
     const struct handover *handover; /* from that node, with `engine`; NULL: count from zero */
     struct warm_state *warm;         /* likewise; the caller destroys it */
+    struct list *detached;           /* the connections of net/carryover.h; may be NULL */
     /* 0: NODE_REQUEST_PATIENCE_MS. */
     uint32_t request_patience_ms;
 };

@@ -326,6 +326,26 @@ static void request_give(struct connection *connection, const struct frame *fram
     turn_event(node, &event);
 }
 
+bool connection_outlives_node(const struct connection *connection)
+{
+    const struct node *node = connection->node;
+    if (!node->ring.is_due || node->is_stopped || node->carryover.detached == NULL) {
+        return false;
+    }
+    return connection->state == CONNECTION_CLIENT &&
+           FORMAT_OF_PROTOCOL(connection->protocol_max) >= CARRYOVER_SINCE;
+}
+
+/* The delay tells the client that the connection is worth keeping. */
+static void draining_refuse(struct connection *connection, const struct frame *frame)
+{
+    struct message status = status_of(ERR_SHUTTING_DOWN, "");
+    if (connection_outlives_node(connection)) {
+        status.status.retry_after_ms = CARRYOVER_RETRY_AFTER_MS;
+    }
+    connection_answer(connection, frame->request_id, &status);
+}
+
 static void ping_answer(struct connection *connection, const struct frame *frame,
                         const struct message_ping *ping)
 {
@@ -334,7 +354,7 @@ static void ping_answer(struct connection *connection, const struct frame *frame
     if (!ping->answer && connection->state == CONNECTION_CLIENT &&
         (node->mode != NODE_NORMAL || node->ring.keeper.is_out)) {
         /* As for any request. To a client that only checks its connection, it is a sign of life. */
-        frame_refuse(connection, frame, ERR_SHUTTING_DOWN, "");
+        draining_refuse(connection, frame);
     } else if (!ping->answer) {
         connection_answer(connection, frame->request_id, &pong);
     } else if (connection->state == CONNECTION_NODE) {
@@ -402,7 +422,7 @@ static void request_handle(struct connection *connection, const struct frame *fr
         /* One that has left reaches nobody any more, but stays until nobody needs it. */
         if (node->mode != NODE_NORMAL || node->ring.keeper.is_out) {
             node->counters.requests_draining++;
-            frame_refuse(connection, frame, ERR_SHUTTING_DOWN, "");
+            draining_refuse(connection, frame);
             return;
         }
         if (needs_newer_format(node, message)) {
@@ -746,6 +766,8 @@ static void connection_closed(struct stream *stream)
     place_give_back(connection);
     list_remove(&connection->resumable);
     list_remove(&connection->link);
+    list_remove(&connection->paced);
+    free(connection->carried.ids);
     held_destroy_all(connection, &connection->held);
     held_destroy_all(connection, &connection->answered);
     access_clear(&connection->access);
@@ -788,6 +810,7 @@ struct connection *connection_create(struct node *node)
         free(connection);
         return NULL;
     }
+    list_init(&connection->paced);
     list_init(&connection->requests);
     list_init(&connection->held);
     list_init(&connection->waitlist.entries);

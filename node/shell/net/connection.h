@@ -35,6 +35,12 @@ enum connection_state {
     CONNECTION_STATES,
 };
 
+/* Long polls that came to the node before this one (carryover.h), by the client's numbers. */
+struct carried_polls {
+    uint64_t *ids;
+    uint32_t count;
+};
+
 struct connection {
     struct stream stream;
     struct node *node;
@@ -53,11 +59,15 @@ struct connection {
     uint16_t keyspace;     /* a client's, by number */
     struct id newcomer;   /* as an administrator it may have this node taken in, and nothing else */
     uint8_t state;        /* enum connection_state */
-    bool is_welcomed;     /* ahead of its HELLO */
+    bool is_welcomed;     /* ahead of its HELLO, or since it was carried over */
     uint8_t audited;      /* a bit for each kind that audit_bulk has recorded */
     uint8_t protocol;     /* the version agreed on in the handshake */
     uint8_t protocol_max; /* the newest that both know */
     uint32_t addresses_version; /* of the address book, at its last WELCOME */
+
+    struct list paced; /* while it waits in handshake_queue.h, or in carryover.h */
+    uint64_t accepted_ms;
+    struct carried_polls carried;
 };
 
 #define CONNECTION_USER_BUCKETS 1024u
@@ -86,6 +96,8 @@ void connection_answer(struct connection *connection, uint64_t asked_id,
                        const struct message *message);
 /* It is a client's, a node's (`peer`) or an administrator's. False: there is no place left. */
 bool connection_settle(struct connection *connection, enum connection_state state, uint16_t peer);
+/* The node ends for a new ring version, and the connection may be carried over. */
+bool connection_outlives_node(const struct connection *connection);
 /* Its last words: the connection ends. */
 void connection_refuse(struct connection *connection, uint64_t asked_id, enum columba_error error,
                        const char *text);

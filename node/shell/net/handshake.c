@@ -322,6 +322,14 @@ void handshake_foretold(struct connection *connection, uint64_t asked_id,
     }
 }
 
+void handshake_welcome_push(struct connection *connection)
+{
+    addresses_prepare(connection, connection->protocol_max);
+    const struct message welcome =
+        greeting_welcome(connection->node, keyspace_of(connection), connection->protocol, false);
+    connection_answer(connection, 0, &welcome);
+}
+
 /* Of all WELCOMEs that one sweep pushes: about 4 MiB, at 16 tokens a node. */
 #define PUSHED_NODES_MAX 20000u
 
@@ -343,10 +351,7 @@ void handshake_addresses_push(struct node *node)
         if (connection->state == CONNECTION_HANDSHAKE || pushed >= PUSHED_NODES_MAX) {
             is_done = false;
         } else if (connection->protocol_max >= HOST_NAMES_PROTOCOL) {
-            addresses_prepare(connection, connection->protocol_max);
-            const struct message welcome =
-                greeting_welcome(node, keyspace_of(connection), connection->protocol, false);
-            connection_answer(connection, 0, &welcome);
+            handshake_welcome_push(connection);
             pushed += node->topology->node_count;
         }
     }

@@ -26,6 +26,8 @@ void handshake_hello(struct connection *connection, uint64_t asked_id,
  * no place and is refused nothing: both wait for the HELLO itself. */
 void handshake_foretold(struct connection *connection, uint64_t asked_id,
                         const struct message_hello *hello);
+/* Sends a connected client the present ring and addresses. */
+void handshake_welcome_push(struct connection *connection);
 
 struct node;
 

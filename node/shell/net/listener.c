@@ -22,13 +22,7 @@ static void connection_accepted(struct connection *connection)
     unsent_bound(&connection->stream.tcp);
     uv_tcp_keepalive(&connection->stream.tcp, 1, NODE_KEEPALIVE_SECONDS);
     turn_begin(node);
-    if (!stream_start(&connection->stream, NULL)) {
-        stream_close(&connection->stream);
-        return;
-    }
-    node->counters.connections_accepted++;
-    stream_handshake_deadline(&connection->stream,
-                              node_now_ms(node) + node->config->handshake_timeout_ms);
+    handshake_queue_add(connection);
 }
 
 static void connection_arrived(uv_stream_t *server, int status)

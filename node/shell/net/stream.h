@@ -130,6 +130,7 @@ struct stream_shared {
     struct memo memo; /* both as in struct channel_setup; without an identity they have no rows */
     struct memo met;
     struct buffer_pool buffers;
+    uint64_t handshakes_ns; /* spent on them since handshake_queue.h last paused */
     /* Output of closed streams. It is freed only when the loop iteration ends, which may be late.
      */
     uint64_t closing_bytes[INTAKE_SIDES];
@@ -171,6 +172,20 @@ void stream_resume(struct stream *stream);
 
 /* 0: none. `broken` is called with ERR_TIMEOUT when it passes. */
 void stream_handshake_deadline(struct stream *stream, uint64_t deadline_ms);
+
+/* An open stream between two event loops. */
+struct detached_stream {
+    int socket; /* -1: none */
+    struct channel *channel;
+    struct stream_input sealed;
+    struct stream_input input;
+};
+
+/* Closes the stream, but not its socket. False: it has unsent output, or no descriptor is free. */
+bool stream_detach(struct stream *stream, struct detached_stream *out_detached);
+/* In place of stream_start. On success `detached` is empty, and the stream is paused. */
+bool stream_attach(struct stream *stream, struct detached_stream *detached);
+void detached_stream_clear(struct detached_stream *detached);
 
 /* No further frames; what was sent still leaves. */
 void stream_finish(struct stream *stream);

@@ -182,7 +182,12 @@ static void input_arrived(struct stream *stream, size_t size)
     }
     stream_begin(stream);
     if (stream->channel != NULL) {
+        const bool is_handshake = stream->has_handshake_deadline;
+        const uint64_t begun_ns = *stream->shared->options.now_ns;
         sealed_arrived(stream, size);
+        if (is_handshake) {
+            stream->shared->handshakes_ns += uv_hrtime() - begun_ns;
+        }
         return;
     }
     if (stream->input.wanted != 0) {

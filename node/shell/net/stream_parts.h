@@ -1,5 +1,5 @@
 /* What the files of the stream share; nobody else includes it. Each uses those above it only:
- * stream_state.c, stream_channel.c, stream_input.c, stream_output.c, stream.c. */
+ * stream_state.c, stream_channel.c, stream_input.c, stream_output.c, stream_detach.c, stream.c. */
 #ifndef COLUMBA_NODE_SHELL_STREAM_PARTS_H
 #define COLUMBA_NODE_SHELL_STREAM_PARTS_H
 

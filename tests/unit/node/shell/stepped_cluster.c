@@ -146,7 +146,11 @@ static enum columba_error node_make(struct stepped_node *one, bool goes_on)
                                          .engine = stepped.is_volatile ? left : one->engine,
                                          .rebuilds = one->rebuilds,
                                          .accepts_data_loss = one->accepts_loss,
+                                         .detached = &one->detached,
                                          .absences = goes_on ? &one->absences : NULL};
+    if (!goes_on) {
+        list_init(&one->detached);
+    }
     one->rebuilds = one->accepts_loss = one->is_frozen = false;
     acting = starting = one;
     const enum columba_error error = node_create(&options, &node, one->problem);
@@ -167,11 +171,15 @@ static void administrator_close(struct stepped_node *one)
     }
 }
 
-static void node_end(struct stepped_node *one)
+static void node_end(struct stepped_node *one, bool goes_on)
 {
     struct node *node = one->node;
     one->node = NULL;
+    const bool is_last = node != NULL && !goes_on;
     node_destroy(node);
+    if (is_last) {
+        carryover_discard(&one->detached);
+    }
 }
 
 static void node_ended(struct stepped_node *one)
@@ -179,7 +187,7 @@ static void node_ended(struct stepped_node *one)
     const bool goes_on = node_goes_on(one->node);
     keeper_absences_get(&one->node->ring.keeper, node_now_ms(one->node), &one->absences);
     one->left = node_engine_leave(one->node);
-    node_end(one);
+    node_end(one, goes_on);
     if (goes_on && node_make(one, true) != COLUMBA_OK) {
         fail_msg("%s", one->problem);
     }
@@ -544,7 +552,7 @@ void stepped_stop(unsigned index)
 
 void stepped_kill(unsigned index)
 {
-    node_end(&stepped.nodes[index]);
+    node_end(&stepped.nodes[index], false);
     settle();
 }
 
@@ -613,7 +621,7 @@ int stepped_close(void **state)
             errors++;
         }
         administrator_close(one);
-        node_end(one);
+        node_end(one, false);
         engine_end(one);
         config_clear(&one->config);
         free(one->lines);

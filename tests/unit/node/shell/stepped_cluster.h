@@ -30,6 +30,7 @@ struct stepped_node {
     struct engine *engine;
     struct engine *left; /* by the node that has ended, to the one that goes on in its place */
     struct keeper_absences absences;
+    struct list detached;              /* connections */
     struct shell_client administrator; /* `bytes` NULL: not connected */
     struct log log;
     char *lines;
@@ -115,6 +116,7 @@ __attribute__((format(printf, 1, 2))) const char *text_of(const char *format, ..
 
 /* The files of the program. */
 int test_stepped_changes(void);
+int test_stepped_clients(void);
 int test_stepped_copies(void);
 int test_stepped_disks(void);
 int test_stepped_greetings(void);

@@ -1,0 +1,44 @@
+/*
+ * Carries clients' connections over to the node that is created for a new ring version
+ * (topology/ring_watch.h).
+ *
+ *   1. The drained node detaches each connection that has only long polls in flight.
+ *   2. The next node attaches them once it has met its peers. Requests wait in the sockets.
+ *   3. It sends each client the new ring in a WELCOME, and answers the polls with STALE_TOPOLOGY,
+ * so that they are repeated. That step is paced, because each session reads its logs again.
+ *
+ * A client with an older protocol learns of a ring only by connecting, so it is disconnected.
+ */
+#ifndef COLUMBA_NODE_SHELL_CARRYOVER_H
+#define COLUMBA_NODE_SHELL_CARRYOVER_H
+
+#include <uv.h>
+
+#include "base/list.h"
+
+/* The cluster format whose clients accept a new ring on an open connection. */
+#define CARRYOVER_SINCE 22U
+/* For so long, clients should prefer other nodes: a reload takes about that. */
+#define CARRYOVER_RETRY_AFTER_MS 500U
+/* Polls and WELCOMEs in one round of step 3. */
+#define CARRYOVER_FRAMES_PER_ROUND 32U
+
+struct node;
+
+struct carryover {
+    uv_timer_t timer;
+    struct list *detached; /* outlives the node; NULL: nothing is carried over */
+    struct list attached;  /* connections before the end of step 3 */
+    uint64_t attach_by_ms;
+};
+
+void carryover_open(struct node *node, struct list *detached);
+/* The node serves: steps 2 and 3 follow. */
+void carryover_start(struct node *node);
+/* Step 1. */
+void carryover_detach(struct node *node);
+void carryover_close(struct node *node);
+/* No node follows soon: disconnects the clients. */
+void carryover_discard(struct list *detached);
+
+#endif
