@@ -47,6 +47,7 @@ struct totals {
     uint64_t crashes;
     uint64_t orphaned;
     uint64_t takeovers;
+    struct hedge_counts hedges;
     struct ring_counts ring;
     uint64_t trace_events;
     uint64_t virtual_us;
@@ -267,6 +268,9 @@ static void totals_add(struct totals *totals, uint64_t seed, const struct world_
     totals->crashes += result->crashes;
     totals->orphaned += result->orphaned;
     totals->takeovers += result->takeovers;
+    totals->hedges.sends += result->hedges.sends;
+    totals->hedges.acknowledged += result->hedges.acknowledged;
+    totals->hedges.rejected += result->hedges.rejected;
     totals->ring.together += result->ring.together;
     totals->ring.taken_back += result->ring.taken_back;
     totals->ring.gone_on += result->ring.gone_on;
@@ -304,6 +308,7 @@ static void print_json(const struct totals *totals, const struct world_result *l
                         json_pack("{s:I, s:I, s:I}", "together", (json_int_t)totals->ring.together,
                                   "taken_back", (json_int_t)totals->ring.taken_back, "gone_on",
                                   (json_int_t)totals->ring.gone_on));
+    json_object_set_new(object, "hedged_sends", json_integer((json_int_t)totals->hedges.sends));
     json_dumpf(object, stdout, JSON_COMPACT);
     printf("\n");
     json_decref(object);
@@ -330,6 +335,11 @@ static void print_text(const struct totals *totals, const struct world_result *l
         printf("the ring: %" PRIu64 " changes of several at once, %" PRIu64 " taken back, %" PRIu64
                " begun again for the others\n",
                totals->ring.together, totals->ring.taken_back, totals->ring.gone_on);
+    }
+    if (totals->hedges.sends > 0) {
+        printf("hedged: %" PRIu64 " sends, %" PRIu64 " acknowledged, %" PRIu64
+               " rejected by the backend\n",
+               totals->hedges.sends, totals->hedges.acknowledged, totals->hedges.rejected);
     }
     printf("trace %016" PRIx64 "\n", last->trace_hash);
 }

@@ -267,6 +267,17 @@ static void plan_circle(struct world *world)
     }
 }
 
+static void plan_stutter(struct world *world)
+{
+    struct world_plan *plan = &world->plan;
+    plan->has_stutter = world_has(world, EXTRA_STUTTER) && plan->climate != CLIMATE_FAIR;
+    if (plan->has_stutter) {
+        plan->core.checks = 1U << CHECK_SEND;
+        plan->core.wakes_devices = true;
+        plan->core.outbox_entries_max = 8192;
+    }
+}
+
 /* In four seeds of eleven, which has nothing in common with the other parts that seeds go by. They
  * have two hosts more, so that there are some to come and go. */
 static void plan_several(struct world *world)
@@ -364,5 +375,6 @@ void world_plan_draw(struct world *world)
     plan_short_hints(world);
     plan_pests(world);
     plan_circle(world);
+    plan_stutter(world);
     plan->core.trim_round_ms = has_listeners ? TRIM_ROUND_MS : plan->core.trim_round_ms;
 }

@@ -3,6 +3,7 @@
 #include <stdlib.h>
 
 #include "base/assert.h"
+#include "tests/sim/faults/stutter.h"
 #include "tests/sim/faults/community.h"
 #include "tests/sim/workload/actor.h"
 #include "tests/sim/audit.h"
@@ -371,6 +372,7 @@ static void run_faults(struct world *world, uint64_t faults_us)
     }
     club_start(world->club);
     nemesis_start(world->nemesis);
+    stutter_start(world);
     orders_start(world, faults_us);
     run_until(world, world_now_us(world) + faults_us);
     world->is_calm = true;
@@ -740,6 +742,7 @@ static void run_audit(struct world *world)
     }
     replicas_compare(world);
     check_counters(world);
+    stutter_check(world);
     pushes_check(world->pushes, pushes_dropped(world));
     if (network_canaries_seen(world->network) > 0) {
         findings_add(&world->findings, "%llu frames carry the text of a sealed body",
@@ -772,6 +775,7 @@ static void fill_result(const struct world *world, struct world_result *out_resu
         .trace_events = world->trace.events,
         .virtual_us = world->ended_us,
         .ring = rings_count(world),
+        .hedges = world->hedges,
     };
     for (uint16_t i = 0; i < world->plan.node_count; i++) {
         out_result->crashes += world->hosts[i]->crashes - 1;

@@ -88,6 +88,7 @@ struct upgrades;
     X(COMMUNITY, "community", false)        /* profiles, threads, bans and suspension */           \
     X(FILES, "files", false)                /* files are sent, forwarded and swept */              \
     X(SCRUB, "scrub", false)                /* repair by doubts and a saved scrub */               \
+    X(STUTTER, "stutter", false)            /* a host stutters, and clients hedge */               \
     X(BOOTSTRAP, "bootstrap", false) /* empty hosts decide alone; with ring, a name is reused */   \
     X(SEVERAL, "several", false)     /* with ring: several at once in each seed */                 \
     X(SLOW_RELOAD, "slow-reload", false) /* pending events take seconds to reload */
@@ -153,6 +154,7 @@ struct world_plan {
     bool has_wide;      /* tests/sim/workload/wide.h */
     bool has_pests;     /* tests/sim/workload/pests.h */
     bool has_circle;    /* tests/sim/workload/circle.h */
+    bool has_stutter;   /* tests/sim/faults/stutter.h */
     bool has_ring;      /* tests/sim/faults/rings.h */
     bool has_successor; /* … in which a host takes the place of one that is gone for good */
     bool has_several;   /* … or several join, leave and move at once */
@@ -172,6 +174,13 @@ struct ring_counts {
     uint64_t together;   /* changes in which several joined, left or moved */
     uint64_t taken_back; /* changes that were … */
     uint64_t gone_on;    /* … and of them, those that began again for the others */
+};
+
+/* Sends that the actors' libraries have hedged. */
+struct hedge_counts {
+    uint64_t sends;
+    uint64_t acknowledged;
+    uint64_t rejected; /* by the backend */
 };
 
 struct world {
@@ -221,6 +230,7 @@ struct world {
     bool is_over;              /* nothing starts again */
     uint64_t ended_us;
     uint64_t timeouts_excused; /* while the judge itself kept a host away: repairs ask all */
+    struct hedge_counts hedges;
     struct id told[WORLD_TOLD];
 };
 
@@ -234,6 +244,7 @@ struct world_result {
     uint64_t orphaned; /* coordinators that died between acknowledgement and fan-out */
     uint64_t takeovers;
     struct ring_counts ring;
+    struct hedge_counts hedges;
     struct findings findings;
 };
 

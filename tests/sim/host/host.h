@@ -54,6 +54,7 @@ enum input_type {
     INPUT_PUSHED,
     INPUT_UNREGISTERED, /* its bytes are the event */
     INPUT_FORGED,
+    INPUT_CHECKED,
 };
 
 /* Something that came in and waits for a turn. */

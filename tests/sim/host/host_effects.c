@@ -6,6 +6,7 @@
 
 #include "base/assert.h"
 #include "ring/token.h"
+#include "tests/sim/faults/stutter.h"
 #include "tests/sim/model/found.h"
 #include "tests/sim/faults/lies.h"
 #include "tests/sim/workload/told.h"
@@ -386,6 +387,8 @@ static void carry_out(struct host *host, const struct effect *effect)
         carry_read(host, effect);
         break;
     case EFFECT_CHECK:
+        stutter_backend_call(host, effect->check);
+        break;
     case EFFECT_NOTE:
         break; /* there is no audit log */
     case EFFECT_PUSH:

@@ -6,6 +6,7 @@
 #include "base/assert.h"
 #include "proto/codec.h"
 #include "proto/keyspace.h"
+#include "tests/sim/faults/stutter.h"
 #include "tests/sim/faults/community.h"
 
 #define RECONNECT_MIN_US 50000u
@@ -339,6 +340,9 @@ static void step_request(struct host *host, struct host_link *link, const struct
     }
     event.request.keyspace = link->keyspace;
     event.request.user = community_identity(host->world->community, link->endpoint);
+    if (id_is_zero(&event.request.user)) {
+        event.request.user = stutter_identity(host->world, link->endpoint, message);
+    }
     event.request.message = message;
     core_step(host->core, &event);
 }

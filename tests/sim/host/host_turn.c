@@ -80,6 +80,11 @@ static void step_unregistered(struct host *host, const struct input *input)
 static void take_input(struct host *host, const struct input *input)
 {
     switch (input->type) {
+    case INPUT_CHECKED:
+        core_step(host->core,
+                  &(struct event){.type = EVENT_CHECKED,
+                                  .checked = {.check_id = input->number, .error = input->error}});
+        break;
     case INPUT_PUSHED:
         step_pushed(host, input);
         break;

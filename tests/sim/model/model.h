@@ -105,6 +105,8 @@ struct model_message {
     bool is_acknowledged;        /* at any level */
     bool is_on_quorum;           /* … at one that outlives a replica */
     bool is_unknown;             /* an attempt ended without a clear word */
+    bool was_checked;            /* by the backend (faults/stutter.h) */
+    bool is_rejected;            /* by the backend, each time that it is asked */
     bool is_imported;            /* fanned out to nobody */
     bool may_be_lost;            /* it was below a quorum when a host lost its disk */
     bool is_rival;               /* another body of the id of a message, and not in the list */

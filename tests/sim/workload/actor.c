@@ -169,7 +169,7 @@ struct actor *actor_create(struct world *world, uint32_t index, uint32_t user)
     uint64_t seed = random_next(&actor->random);
     agent_init(&actor->agent, world, endpoint + world->plan.actor_count, device_skew(seed, skew),
                seed);
-    actor->uses_library = random_chance(&actor->random, 500);
+    actor->uses_library = random_chance(&actor->random, 500) || world->plan.has_stutter;
     return actor;
 }
 

@@ -61,7 +61,9 @@ static void check_send_refusal(struct actor *actor, const struct model_message *
     bool is_over = answer != NULL && answer->type == MESSAGE_STATUS &&
                    answer->status.error == ERR_MESSAGE_EXPIRED &&
                    model_body_may_be_over(actor->world->model, message, world_now_us(actor->world));
-    if (!(is_conflict && may_conflict) && !is_over) {
+    bool is_rejected = answer != NULL && answer->type == MESSAGE_STATUS &&
+                       answer->status.error == ERR_REJECTED && message->is_rejected;
+    if (!(is_conflict && may_conflict) && !is_over && !is_rejected) {
         actor_check_refusal(actor, "a send", answer);
     }
 }

@@ -5,6 +5,7 @@
 
 #include "base/assert.h"
 #include "proto/codec.h"
+#include "tests/sim/faults/stutter.h"
 #include "tests/sim/workload/plaintext.h"
 
 struct errand {
@@ -39,6 +40,10 @@ static void errand_end(struct agent *agent, struct errand *errand, const struct 
             .outcome_unknown = error->outcome_unknown,
         };
         answer = &status;
+    }
+    if (errand->request.message.type == MESSAGE_SEND) {
+        stutter_send_ended(agent->world, &errand->request.message.send, errand->request.was_hedged,
+                           error->code);
     }
     list_remove(&errand->node);
     errand->done(errand->context, answer);
