@@ -62,7 +62,8 @@ if(COLUMBA_TESTS AND COLUMBA_ROCKSDB)
     add_test(NAME cluster_gateway_files COMMAND ${PROJECT_SOURCE_DIR}/tests/gateway/model)
     set_tests_properties(cluster_gateway_files PROPERTIES LABELS "cluster;once")
     add_test(NAME cluster_gateway_costs COMMAND ${PROJECT_SOURCE_DIR}/tests/gateway/costs)
-    set_tests_properties(cluster_gateway_costs PROPERTIES LABELS "cluster;once"
+    add_test(NAME cluster_gateway_connections COMMAND ${PROJECT_SOURCE_DIR}/tests/gateway/connections)
+    set_tests_properties(cluster_gateway_connections cluster_gateway_costs PROPERTIES LABELS "cluster;once"
         ENVIRONMENT COLUMBA_BUILD_DIR=${PROJECT_BINARY_DIR})
     foreach(name outbound send_check webhooks)
         add_test(NAME cluster_${name} COMMAND ${PROJECT_SOURCE_DIR}/tests/hooks/run ${name})

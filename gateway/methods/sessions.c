@@ -5,42 +5,30 @@
 
 #include "base/id_buckets.h"
 
-/* Half the default of limits.connection_requests: sessions also look up names and send receipts. */
-#define SESSIONS_PER_CLIENT 256u
+/* The library's maximum. --max-connections is what limits the sessions. */
+#define REQUESTS_MAX (1U << 20)
 /* Time for a device to process a page and call again. */
 #define IDLE_MAX_MS 30000u
 
-struct session_client {
-    struct columba_uv adapter;
-    struct list link;
-    unsigned session_count;
-};
-
-static struct session_client *client_with_capacity(struct sessions *sessions)
+/* NULL: it cannot be created. */
+static struct columba_client *client_get(struct sessions *sessions)
 {
-    list_for_each(link, &sessions->clients)
-    {
-        struct session_client *client = container_of(link, struct session_client, link);
-        if (client->session_count < SESSIONS_PER_CLIENT) {
-            return client;
-        }
+    if (sessions->client != NULL) {
+        return sessions->client;
     }
-    struct session_client *client = calloc(1, sizeof(*client));
-    struct columba_client *handle = columba_client_create(sessions->options, NULL);
-    if (client == NULL || handle == NULL ||
-        columba_uv_start(&client->adapter, sessions->loop, handle) != 0) {
-        columba_client_destroy(handle);
-        free(client);
+    columba_options_set_requests_max(sessions->options, REQUESTS_MAX);
+    struct columba_client *client = columba_client_create(sessions->options, NULL);
+    if (client == NULL || columba_uv_start(&sessions->adapter, sessions->loop, client) != 0) {
+        columba_client_destroy(client);
         return NULL;
     }
-    list_append(&sessions->clients, &client->link);
+    sessions->client = client;
     return client;
 }
 
 static void on_client_closed(struct columba_uv *adapter)
 {
     columba_client_destroy(adapter->client);
-    free(container_of(adapter, struct session_client, adapter));
 }
 
 static struct id key_of(const struct claims *claims)
@@ -50,13 +38,12 @@ static struct id key_of(const struct claims *claims)
     return id_of_bytes(slice_of(pair, sizeof(pair)));
 }
 
-void sessions_init(struct sessions *sessions, uv_loop_t *loop,
-                   const struct columba_options *options, size_t count_max)
+void sessions_init(struct sessions *sessions, uv_loop_t *loop, struct columba_options *options,
+                   size_t count_max)
 {
     *sessions = (struct sessions){.loop = loop, .options = options, .count_max = count_max};
     id_buckets_init(sessions->buckets, SESSION_BUCKETS);
     list_init(&sessions->all);
-    list_init(&sessions->clients);
 }
 
 struct session *sessions_find(struct sessions *sessions, const struct claims *claims)
@@ -76,8 +63,8 @@ struct session *sessions_find(struct sessions *sessions, const struct claims *cl
 struct session *sessions_open(struct sessions *sessions, const struct claims *claims,
                               struct slice cursor, struct status *status)
 {
-    struct session_client *client =
-        sessions->count < sessions->count_max ? client_with_capacity(sessions) : NULL;
+    struct columba_client *client =
+        sessions->count < sessions->count_max ? client_get(sessions) : NULL;
     struct session *session = client == NULL ? NULL : malloc(sizeof(*session));
     if (session == NULL) {
         status_fail(status, STATUS_UNAVAILABLE,
@@ -89,10 +76,8 @@ struct session *sessions_open(struct sessions *sessions, const struct claims *cl
                                              .cursor = cursor.data,
                                              .cursor_bytes = cursor.size};
     struct columba_error_info error;
-    *session =
-        (struct session){.key = key_of(claims),
-                         .client = client,
-                         .handle = columba_session_open(client->adapter.client, &open, &error)};
+    *session = (struct session){.key = key_of(claims),
+                                .handle = columba_session_open(client, &open, &error)};
     if (session->handle == NULL) {
         status_from_library(status, &error);
         free(session);
@@ -101,7 +86,6 @@ struct session *sessions_open(struct sessions *sessions, const struct claims *cl
     list_append(id_bucket(sessions->buckets, SESSION_BUCKETS, &session->key),
                 &session->bucket_link);
     list_append(&sessions->all, &session->link);
-    client->session_count++;
     sessions->count++;
     sessions->opened++;
     return session;
@@ -112,7 +96,6 @@ void sessions_drop(struct sessions *sessions, struct session *session)
     columba_session_destroy(session->handle);
     list_remove(&session->bucket_link);
     list_remove(&session->link);
-    session->client->session_count--;
     sessions->count--;
     free(session);
 }
@@ -131,10 +114,8 @@ void sessions_tick(struct sessions *sessions)
 
 void sessions_set_identity(struct sessions *sessions, const char *identity)
 {
-    list_for_each(link, &sessions->clients)
-    {
-        const struct session_client *client = container_of(link, struct session_client, link);
-        columba_client_set_identity(client->adapter.client, identity, NULL);
+    if (sessions->client != NULL) {
+        columba_client_set_identity(sessions->client, identity, NULL);
     }
 }
 
@@ -144,9 +125,7 @@ void sessions_clear(struct sessions *sessions)
     {
         sessions_drop(sessions, container_of(link, struct session, link));
     }
-    list_for_each(link, &sessions->clients)
-    {
-        columba_uv_stop(&container_of(link, struct session_client, link)->adapter,
-                        on_client_closed);
+    if (sessions->client != NULL) {
+        columba_uv_stop(&sessions->adapter, on_client_closed);
     }
 }

@@ -2,9 +2,8 @@
  * The library sessions of the devices that sync through this gateway. They are only a cache: a
  * device's cursor can open a new one on any gateway.
  *
- * A node stops reading from a connection that has limits.connection_requests in flight, and each
- * waiting device is one. So sessions are spread over clients of their own, where they cannot block
- * other calls.
+ * They share a client of their own, so that waiting devices do not count against the limit of other
+ * calls. The library opens as many connections as they need.
  */
 #ifndef COLUMBA_GATEWAY_SESSIONS_H
 #define COLUMBA_GATEWAY_SESSIONS_H
@@ -21,7 +20,6 @@ struct session {
     struct id key; /* of user and device */
     struct list bucket_link;
     struct list link;
-    struct session_client *client;
     struct columba_session *handle;
     struct call *waiting; /* NULL between calls */
     uint64_t idle_since_ms;
@@ -32,18 +30,19 @@ struct session {
 
 struct sessions {
     uv_loop_t *loop;
-    const struct columba_options *options;
+    struct columba_options *options;
     struct list buckets[SESSION_BUCKETS];
     struct list all;
-    struct list clients;
+    struct columba_client *client; /* NULL before the first session */
+    struct columba_uv adapter;
     size_t count;
     size_t count_max;
     uint64_t opened;
 };
 
-void sessions_init(struct sessions *sessions, uv_loop_t *loop,
-                   const struct columba_options *options, size_t count_max);
-/* No call may be waiting. The loop must run once more to free the clients. */
+void sessions_init(struct sessions *sessions, uv_loop_t *loop, struct columba_options *options,
+                   size_t count_max);
+/* No call may be waiting. The loop must run once more to free the client. */
 void sessions_set_identity(struct sessions *sessions, const char *identity);
 void sessions_clear(struct sessions *sessions);
 /* Drops the sessions whose devices have stopped calling. */
