@@ -15,7 +15,7 @@
     X(channels_fallen_back, "handshakes restarted: a key had changed or was unknown")              \
     X(certificate_expiry, "Unix time at which the node's certificate expires; 0: never (now)")     \
     X(connections_carried, "client connections kept open across a new ring version")               \
-    X(handshakes_delayed, "handshakes that waited, because many clients connected at once")        \
+    X(handshakes_delayed, "times a handshake waited, because many clients connected at once")      \
     X(handshakes_timed_out, "connections closed: handshake timeout")                               \
     X(frames_timed_out, "connections closed: frame timeout")                                       \
     X(frames_received, "frames received")                                                          \

@@ -780,6 +780,7 @@ static const struct stream_table connection_table = {
     .broken = connection_broken,
     .ended = connection_ended,
     .drained = connection_drained,
+    .postponed = handshake_queue_postpone,
     .closed = connection_closed,
 };
 

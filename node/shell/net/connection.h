@@ -66,7 +66,7 @@ struct connection {
     uint32_t addresses_version; /* of the address book, at its last WELCOME */
 
     struct list paced; /* while it waits in handshake_queue.h, or in carryover.h */
-    uint64_t accepted_ms;
+    uint64_t queued_ms;
     struct carried_polls carried;
 };
 

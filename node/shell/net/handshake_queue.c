@@ -67,6 +67,10 @@ static void handshake_start(struct connection *connection)
 {
     struct node *node = connection->node;
     COLUMBA_ASSERT(connection->state == CONNECTION_HANDSHAKE);
+    if (connection->stream.is_paused) {
+        stream_resume(&connection->stream);
+        return;
+    }
     const uint64_t begun_ns = uv_hrtime();
     if (!stream_start(&connection->stream, NULL)) {
         stream_close(&connection->stream);
@@ -83,7 +87,7 @@ static void expired_close(struct node *node, struct list *list)
     list_for_each_safe(at, list)
     {
         struct connection *connection = container_of(at, struct connection, paced);
-        if (node_now_ms(node) < connection->accepted_ms + node->config->handshake_timeout_ms) {
+        if (node_now_ms(node) < connection->queued_ms + node->config->handshake_timeout_ms) {
             return;
         }
         node->counters.handshakes_timed_out++;
@@ -118,7 +122,7 @@ static void timer_fired(uv_timer_t *timer)
     struct node *node = timer->data;
     struct handshake_queue *queue = &node->handshakes;
     const uint64_t pause_ms = PAUSE_FACTOR * node->streams.handshakes_ns / NS_PER_MS;
-    /* What happens during a pause is paid for by the next one, so that a round always follows. */
+    /* What happens during a pause is paid for by the next one. */
     queue->is_pausing = !queue->is_pausing && pause_ms > 0;
     if (queue->is_pausing) {
         node->streams.handshakes_ns = 0;
@@ -126,33 +130,51 @@ static void timer_fired(uv_timer_t *timer)
         return;
     }
     turn_begin(node);
+    if (node->streams.handshakes_ns >= STREAM_HANDSHAKES_MAX_NS) { /* a round would be postponed */
+        uv_timer_start(timer, timer_fired, 1, 0);
+        return;
+    }
     round_run(node);
     if (queue->started > 0) {
         uv_timer_start(timer, timer_fired, 1, 0);
     }
 }
 
+static void timer_ensure(struct handshake_queue *queue)
+{
+    if (!uv_is_active((uv_handle_t *)&queue->timer)) {
+        uv_timer_start(&queue->timer, timer_fired, 1, 0);
+    }
+}
+
+void handshake_queue_postpone(struct stream *stream)
+{
+    struct connection *connection = container_of(stream, struct connection, stream);
+    struct node *node = connection->node;
+    struct address from;
+    COLUMBA_ASSERT(list_is_empty(&connection->paced));
+    if (!stream_address(stream, &from)) {
+        stream_close(stream);
+        return;
+    }
+    node->counters.handshakes_delayed++;
+    connection->queued_ms = node_now_ms(node);
+    list_append(list_of(node, &from), &connection->paced);
+    timer_ensure(&node->handshakes);
+}
+
 void handshake_queue_add(struct connection *connection)
 {
     struct node *node = connection->node;
     struct handshake_queue *queue = &node->handshakes;
-    struct address from;
     if (node->streams.options.identity == NULL) {
         handshake_start(connection);
-        return;
-    }
-    if (!uv_is_active((uv_handle_t *)&queue->timer)) {
-        uv_timer_start(&queue->timer, timer_fired, 1, 0);
-    }
-    if (queue->started < HANDSHAKES_PER_ROUND) {
+    } else if (queue->started < HANDSHAKES_PER_ROUND) {
         queue->started++;
         handshake_start(connection);
-    } else if (stream_address(&connection->stream, &from)) {
-        node->counters.handshakes_delayed++;
-        connection->accepted_ms = node_now_ms(node);
-        list_append(list_of(node, &from), &connection->paced);
+        timer_ensure(queue);
     } else {
-        stream_close(&connection->stream);
+        handshake_queue_postpone(&connection->stream);
     }
 }
 

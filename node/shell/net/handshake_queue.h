@@ -24,6 +24,7 @@
 
 struct connection;
 struct node;
+struct stream;
 
 struct handshake_queue {
     uv_timer_t timer;
@@ -38,5 +39,7 @@ void handshake_queue_open(struct node *node);
 void handshake_queue_close(struct node *node);
 /* Starts to read from an accepted connection, now or later. */
 void handshake_queue_add(struct connection *connection);
+/* The stream of a connection needs another turn to continue its handshake. */
+void handshake_queue_postpone(struct stream *stream);
 
 #endif

@@ -49,6 +49,8 @@ _Static_assert(CHANNEL_RECORD_MAX_BYTES <= STREAM_COPIED_BYTES, "a partial recor
 #define STREAM_MET_ROWS (4u * NODES_MAX)
 /* How long the other side has for reading our last words. */
 #define STREAM_LINGER_MS 2000u
+/* Handshakes that began apart may continue together. Beyond this, they wait for another turn. */
+#define STREAM_HANDSHAKES_MAX_NS 5000000U
 
 struct stream;
 
@@ -67,6 +69,8 @@ struct stream_table {
     void (*ended)(struct stream *stream, int uv_error);
     /* Some output has left. May be NULL. */
     void (*drained)(struct stream *stream);
+    /* It was paused within its handshake, by STREAM_HANDSHAKES_MAX_NS. NULL: it never is. */
+    void (*postponed)(struct stream *stream);
     /* The last call. */
     void (*closed)(struct stream *stream);
 };

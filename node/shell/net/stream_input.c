@@ -99,12 +99,23 @@ static void frames_take(struct stream *stream, struct slice bytes)
     stream_partial_watch(stream, has_taken);
 }
 
+static bool handshake_must_wait(const struct stream *stream)
+{
+    return stream->state == STREAM_OPEN && stream->table->postponed != NULL &&
+           stream->channel != NULL && !stream->channel->is_open &&
+           stream->shared->handshakes_ns >= STREAM_HANDSHAKES_MAX_NS;
+}
+
 /* Where the next bytes go: behind a small partial frame in the node's buffer, or straight into the
  * allocation of a large one, which grows with what has arrived. */
 static void read_allocate(uv_handle_t *handle, size_t suggested, uv_buf_t *out_buffer)
 {
     (void)suggested;
     struct stream *stream = stream_of_handle(handle);
+    if (handshake_must_wait(stream)) {
+        *out_buffer = uv_buf_init(NULL, 0);
+        return;
+    }
     bool is_sealed = stream->channel != NULL;
     struct stream_input *input = is_sealed ? &stream->sealed : &stream->input;
     uint8_t *shared = stream->shared->read_buffer;
@@ -207,7 +218,10 @@ static void read_done(uv_stream_t *handle, ssize_t size, const uv_buf_t *buffer)
     (void)buffer;
     struct stream *stream = stream_of_handle(handle);
     if (size == UV_ENOBUFS) {
-        if (stream->state == STREAM_OPEN) {
+        if (handshake_must_wait(stream)) {
+            stream_pause(stream);
+            stream->table->postponed(stream);
+        } else if (stream->state == STREAM_OPEN) {
             input_refuse(stream);
         }
     } else if (size < 0) {

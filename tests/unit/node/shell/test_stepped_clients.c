@@ -174,6 +174,22 @@ static void a_crowd_is_admitted_in_rounds_while_the_connected_are_served(void **
     shell_client_close(&client);
 }
 
+static void a_handshake_that_has_begun_waits_when_others_have_used_the_time(void **state)
+{
+    (void)state;
+    const struct identity tester = sealed_tester();
+    const struct message hello = shell_hello(ROLE_CLIENT, 0);
+    struct shell_client client;
+    node_start_sealed();
+    shell_client_adopt(&client, dial_from(OTHER_HOST));
+    stepped_pass(100);
+    stepped.nodes[0].node->streams.handshakes_ns = STREAM_HANDSHAKES_MAX_NS;
+    client.sealed = sealed_begin(client.socket, &tester);
+    assert_int_equal(counters()->handshakes_delayed, 1);
+    assert_int_equal(shell_client_ask(&client, &hello).type, MESSAGE_WELCOME);
+    shell_client_close(&client);
+}
+
 static void assert_overtakes(uint32_t host, unsigned crowd_hosts)
 {
     const struct identity tester = sealed_tester();
@@ -206,6 +222,7 @@ int test_stepped_clients(void)
         STEPPED_TEST(a_new_ring_keeps_a_connection_with_its_polls_and_half_a_frame),
         STEPPED_TEST(a_new_ring_disconnects_only_older_clients_and_those_of_a_dropped_keyspace),
         STEPPED_TEST(a_crowd_is_admitted_in_rounds_while_the_connected_are_served),
+        STEPPED_TEST(a_handshake_that_has_begun_waits_when_others_have_used_the_time),
         STEPPED_TEST(a_nodes_address_overtakes_any_crowd_and_another_address_a_gateways),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
