@@ -63,7 +63,10 @@ static bool polls_collect(struct connection *connection)
 static void connection_detach(struct connection *connection)
 {
     struct node *node = connection->node;
-    if (!list_is_empty(&connection->answered) || !polls_collect(connection)) {
+    const bool holds_requests = !list_is_empty(&connection->held) ||
+                                !list_is_empty(&connection->answered) ||
+                                !list_is_empty(&connection->waitlist.entries);
+    if (holds_requests || !polls_collect(connection)) {
         return;
     }
     struct detached_connection *detached = malloc(sizeof *detached);
@@ -91,7 +94,7 @@ void carryover_detach(struct node *node)
     list_for_each(at, &node->connections.all)
     {
         struct connection *connection = container_of(at, struct connection, link);
-        if (connection_outlives_node(connection) && list_is_empty(&connection->held)) {
+        if (connection_outlives_node(connection)) {
             connection_detach(connection);
         }
     }

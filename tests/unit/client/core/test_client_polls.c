@@ -195,10 +195,15 @@ static void a_device_that_sends_leaves_a_frozen_node_quickly(void **state)
 static void a_second_session_ends_the_idleness_of_the_first(void **state)
 {
     (void)state;
+    unsigned elsewhere = 0;
     devices_poll(0, 1);
+    do {
+        devices_poll(++elsewhere, 1);
+        client_cancel(world.client, &polls[elsewhere]);
+    } while (polled.connection == polls[0].connection);
     time_pass(MINUTE_MS);
-    devices_poll(1, 1);
-    assert_frozen_node_is_left(2, LEAVES_WITHIN_MS);
+    devices_poll(elsewhere, 1);
+    assert_frozen_node_is_left(1, LEAVES_WITHIN_MS);
 }
 
 static void a_heartbeat_that_was_set_holds_when_idle(void **state)
