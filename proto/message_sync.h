@@ -19,6 +19,10 @@
 #define SYNC_EVENTS_MAX 256u
 /* Every member's devices are sent them, so not all of a thousand. */
 #define SYNC_NAMES_MAX 100u
+/* The longest poll. Presence is accurate to a minute, so a device must be heard that often. */
+#define SYNC_WAIT_MAX_MS 60000u
+/* The cluster format that brings ACTIVITY and LAST_SEEN, and the rare writes of a device's row. */
+#define IDLE_SESSIONS_SINCE 22u
 
 #define SYNC_MESSAGES(X)                                                                           \
     X(SYNC, 48, sync, Sync) /* -> SYNC_EVENTS */                                                   \
@@ -31,8 +35,10 @@
     X(DEVICE_UNLINK, 55, device_unlink, DeviceUnlink) /* -> STATUS */                              \
     X(LOG_READ, 70, log_read, LogRead)                /* -> LOG */                                 \
     X(LOG, 71, log, Log)                                                                           \
-    X(TELL, 72, tell, Tell) /* no answer */                                                        \
-    X(NEWS, 76, news, News) /* no answer */
+    X(TELL, 72, tell, Tell)               /* no answer */                                          \
+    X(ACTIVITY, 73, activity, Activity)   /* -> ACTIVITY */                                        \
+    X(LAST_SEEN, 74, last_seen, LastSeen) /* -> LAST_SEEN */                                       \
+    X(NEWS, 76, news, News)               /* no answer */
 
 /*
  * How far a device has got in one replica's log of its user: everything up to `sequence`, and of
@@ -67,6 +73,7 @@ struct message_sync {
     bool has_waited;   /* answer at once, even with nothing */
     struct slice name; /* the device's */
     bool was_placed;   /* the session began without a cursor: the nodes said where */
+    bool waits_long;   /* an empty response may take SYNC_WAIT_MAX_MS instead of 15 s */
 };
 #define SYNC_FIELDS(F)                                                                             \
     F(NAMED, user)                                                                                 \
@@ -74,7 +81,8 @@ struct message_sync {
     F(U64, session)                                                                                \
     F(BOOL, has_cursor)                                                                            \
     F(ROWS, positions, position_count, POSITIONS_MAX, position, Position)                          \
-    F(U32, limit) F(BOOL, is_last) F(BOOL, has_waited) F(BYTES, name) F(BOOL, was_placed)
+    F(U32, limit)                                                                                  \
+    F(BOOL, is_last) F(BOOL, has_waited) F(BYTES, name) F(BOOL, was_placed) F(BOOL, waits_long)
 
 struct message_sync_event {
     uint32_t kind; /* enum happening */
@@ -196,6 +204,26 @@ struct message_news {
     uint32_t position;
 };
 #define NEWS_FIELDS(F) F(U64, topology_version) F(ID, channel) F(U32, position)
+
+/* Which logs have grown since the last poll (node/core/replica/session/activity.h)? */
+struct message_activity {
+    uint64_t topology_version;
+    uint64_t cursor;    /* a request repeats that of the last response; 0 in a response: rejected */
+    bool is_continuous; /* `owners` names every log that has grown since the request's cursor */
+    struct slice owners; /* the first four bytes of each id */
+};
+#define ACTIVITY_FIELDS(F)                                                                         \
+    F(U64, topology_version) F(U64, cursor) F(BOOL, is_continuous) F(BYTES, owners)
+
+/* When did a replica's sessions last hear from the user's devices? */
+struct message_last_seen {
+    struct id user;
+    const struct message_device *rows; /* only `device` and `seen_ms` */
+    uint32_t row_count;
+    uint64_t uptime_ms; /* the replica has lost any older sessions */
+};
+#define LAST_SEEN_FIELDS(F)                                                                        \
+    F(ID, user) F(ROWS, rows, row_count, PAGE_MAX_ROWS, device, Device) F(U64, uptime_ms)
 
 /* A replica's log of a user, behind a sequence: what was not folded yet is folded first. */
 struct message_log_read {

@@ -22,6 +22,7 @@ _Static_assert(COLUMBA_FOLLOWED_MAX == FOLLOWED_MAX, "as documented");
 
 /* A node answers within 15 s, even with nothing. */
 #define ATTEMPT_TIMEOUT_MS 20000u
+#define LONG_ATTEMPT_TIMEOUT_MS (SYNC_WAIT_MAX_MS + 5000u)
 /* A page waits for ever; that is as long as a request can. */
 #define WAIT_FOREVER_MS (30u * 24u * 3600u * 1000u)
 /* A device's earlier session may have had its number from a clock that was so far ahead. */
@@ -40,6 +41,7 @@ struct columba_session {
     struct alarm renewal;          /* session_renew */
     uint64_t asked_ms;             /* for its first page */
     bool was_answered;
+    bool is_idle; /* the last page was complete and empty */
     struct delivered delivered;
     char *device_name;
     bool has_told_gap;
@@ -55,6 +57,7 @@ struct session_page {
     struct lookups lookups; /* first: they find themselves as the future's state */
     struct columba_session *session;
     bool is_last; /* the session ends */
+    bool waits_forever;
     struct places places;
     struct id channel; /* whose log the events are of; zero: the user's own */
     bool is_complete;
@@ -276,6 +279,7 @@ static void page_hand_out(struct columba_future *future)
     session->places = page->places;
     session->has_cursor = true;
     session->was_answered = true;
+    session->is_idle = session->was_complete && page->count == 0;
     session->was_complete = page->is_complete;
     future_done(future);
 }
@@ -520,6 +524,15 @@ static void number_make(struct columba_session *session)
     client->last_session = session->number;
 }
 
+/* Empty pages also drive watched users, an encrypted device's notices, and the checks of channels
+ * that are not followed. */
+static bool may_wait_long(const struct session_page *page)
+{
+    const struct columba_session *session = page->session;
+    return page->waits_forever && session->is_idle && session->watched.count == 0 &&
+           session->opener == NULL && !session->has_told_unfollowed;
+}
+
 static void page_ask(struct columba_future *future)
 {
     const struct session_page *page = future->state;
@@ -550,6 +563,10 @@ static void page_ask(struct columba_future *future)
                                                       .is_last = is_last,
                                                       .name = slice_of_text(session->device_name),
                                                       .was_placed = session->was_placed}};
+    if (may_wait_long(page)) {
+        part->request.message.sync.waits_long = true;
+        part->request.attempt_timeout_ms = LONG_ATTEMPT_TIMEOUT_MS;
+    }
     call_route(part, PARTITION_USER, &session->user);
     call_submit(future, part);
 }
@@ -579,7 +596,8 @@ static struct columba_future *session_ask(struct columba_session *session,
         future_done(future); /* nothing was given out */
         return call_end(future);
     }
-    if (!is_last && (call == NULL || call->timeout_ms == 0)) {
+    const bool waits_forever = !is_last && (call == NULL || call->timeout_ms == 0);
+    if (waits_forever) {
         future->deadline_ms = library_now(session->client) + WAIT_FOREVER_MS;
     }
     /* The page before is confirmed with this question. */
@@ -589,7 +607,8 @@ static struct columba_future *session_ask(struct columba_session *session,
     }
     struct session_page *page = call_allocate(future, 1, sizeof(*page));
     if (page != NULL) {
-        *page = (struct session_page){.session = session, .is_last = is_last};
+        *page = (struct session_page){
+            .session = session, .is_last = is_last, .waits_forever = waits_forever};
         future->state = page;
         future->session = session;
         session->asking = future;
@@ -721,10 +740,27 @@ void columba_session_destroy(struct columba_session *session)
     free(session);
 }
 
+/* Replaces a long poll that may no longer be one. */
+static void poll_shorten(struct columba_future *future)
+{
+    const struct message *request = &future->first.request.message;
+    if (future->first.is_under_way && request->type == MESSAGE_SYNC && request->sync.waits_long) {
+        future_cancel_parts(future);
+        page_ask(future);
+        call_end(future);
+    }
+}
+
 enum columba_error_code columba_session_watch(struct columba_session *session, const char *user)
 {
-    return session == NULL || user == NULL ? COLUMBA_ERROR_INVALID
-                                           : watched_add(&session->watched, user);
+    if (session == NULL || user == NULL) {
+        return COLUMBA_ERROR_INVALID;
+    }
+    const enum columba_error_code code = watched_add(&session->watched, user);
+    if (code == COLUMBA_ERROR_OK && session->asking != NULL) {
+        poll_shorten(session->asking);
+    }
+    return code;
 }
 
 enum columba_error_code columba_session_unwatch(struct columba_session *session, const char *user)

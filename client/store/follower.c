@@ -237,7 +237,7 @@ static enum columba_error page_keep(struct columba_store *store,
     return database_end(&store->database);
 }
 
-/* A session answers at least four times a minute. */
+/* A session with unfollowed channels answers at least four times a minute. */
 static enum columba_error untold_doubt(struct columba_store *store)
 {
     struct follower *follower = &store->follower;

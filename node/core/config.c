@@ -33,7 +33,7 @@ void core_config_defaults(struct core_config *out_config)
         .versions_cached = 1u << 17,
         .fingerprint_bytes_per_s = 32u * MIB,
         .fingerprint_after_misses = 1024,
-        .sessions_max = 1u << 15,
+        .sessions_max = 1u << 16,
         .log_retention_ms = UINT64_C(30) * 24 * 3600 * 1000,
         .trim_round_ms = 60000,
         .trim_first_ms = 10000,

@@ -100,6 +100,12 @@ static void request_from_node(struct core *core, const struct message *message, 
     case MESSAGE_LISTENING:
         replica_listening(core, &message->listening, to);
         break;
+    case MESSAGE_ACTIVITY:
+        replica_activity(core, &message->activity, node, to);
+        break;
+    case MESSAGE_LAST_SEEN:
+        replica_last_seen(core, &message->last_seen, to);
+        break;
     case MESSAGE_COMPARE:
         replica_compare(core, &message->compare, node, to);
         break;
@@ -192,6 +198,7 @@ static void time_run(struct core *core)
     dead_runs_tick(core);
     tombstone_probe_tick(core);
     sync_tick(core);
+    activity_tick(core);
     trim_tick(core);
     hint_replay_tick(core);
     repair_tick(core);
@@ -327,6 +334,7 @@ uint64_t core_next_deadline_ms(const struct core *core)
     uint64_t due_ms = earlier(core->now_ms + IDLE_TICK_MS, takeover_next_due_ms(core));
     due_ms = earlier(due_ms, op_table_next_due_ms(&core->ops));
     due_ms = earlier(due_ms, sync_next_due_ms(core));
+    due_ms = earlier(due_ms, activity_next_due_ms(core));
     due_ms = earlier(due_ms, log_recovered_due_ms(core));
     due_ms = earlier(due_ms, tombstone_probe_due_ms(core));
     due_ms = earlier(due_ms, clean_next_due_ms(core));

@@ -87,6 +87,7 @@ void core_destroy(struct core *core)
     version_cache_clear(&core->versions, memory);
     history_cache_clear(&core->history_cache);
     sessions_clear(&core->sessions, memory);
+    activity_clear(&core->activity, memory);
     interest_clear(&core->interest, memory);
     hints_clear(&core->hints);
     repair_clear(&core->repair, memory);

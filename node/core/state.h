@@ -30,6 +30,7 @@
 #include "node/core/replica/page/dead_runs.h"
 #include "node/core/replica/page/history_cache.h"
 #include "node/core/replica/page/tombstone_probe.h"
+#include "node/core/replica/session/activity.h"
 #include "node/core/replica/session/interest.h"
 #include "node/core/replica/outbox.h"
 #include "node/core/replica/recent.h"
@@ -106,6 +107,7 @@ struct core {
     struct changes changes; /* since they were taken last */
     struct sessions sessions;
     struct interest interest;
+    struct activity activity;
     /* the coordinator */
     struct list speculation; /* reads that may ask one more replica, soonest first */
     struct shared_reads shared_reads;

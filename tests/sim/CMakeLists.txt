@@ -77,6 +77,7 @@ set_tests_properties(sim_stutter PROPERTIES PASS_REGULAR_EXPRESSION
     " 0 failed;.*hedged: [0-9]+ sends, [1-9][0-9]+ acknowledged, [1-9]")
 columba_sim_test(sim_together 1 4 2 --with together)
 columba_sim_test(sim_slow_reload 1 4 1 --with slow-reload)
+columba_sim_test(sim_idle 4 3 1 --with idle)
 columba_sim_test(sim_short_logs 9 5 1 --with short-logs)
 columba_sim_test(sim_unlinking 1 4 1 --with unlinking)
 add_test(NAME sim_usage COMMAND columba-sim --seeds none)

@@ -130,7 +130,7 @@ static bool plan_has_third(const struct world *world, enum world_extra extra, ui
 static bool plan_has_listeners(const struct world *world)
 {
     return plan_has_third(world, EXTRA_LISTENERS, 1) || world_has(world, EXTRA_SHORT_LOGS) ||
-           world_has(world, EXTRA_UNLINKING);
+           world_has(world, EXTRA_UNLINKING) || world_has(world, EXTRA_IDLE);
 }
 
 /* Mostly three to six nodes and three replicas; clusters of one or two and other factors too. */

@@ -4,6 +4,7 @@
 
 #include "base/assert.h"
 #include "tests/sim/faults/stutter.h"
+#include "tests/sim/faults/idle.h"
 #include "tests/sim/faults/community.h"
 #include "tests/sim/workload/actor.h"
 #include "tests/sim/audit.h"
@@ -836,6 +837,10 @@ void world_run(const struct world_options *options, struct world_result *out_res
     }
     run_listeners(world);
     run_receipts(world);
+    if (world_has(world, EXTRA_IDLE) && world->plan.listeners > 0) {
+        idle_run(world, run_until);
+        settle(world);
+    }
     run_eraser(world, eraser_finish);
     uploaders_audit(world->uploaders, run_until);
     run_repair(world);

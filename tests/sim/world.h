@@ -77,6 +77,7 @@ struct upgrades;
     X(SECURE, "secure", false)              /* devices talk, encrypted from end to end */          \
     X(TOGETHER, "together", false)          /* changes, listeners and the club in each seed */     \
     X(UNLINKING, "unlinking", false)        /* devices are unlinked, and take other names */       \
+    X(IDLE, "idle", false)                  /* devices idle, and their host misses events */       \
     X(SHORT_LOGS, "short-logs", false)      /* devices are away for longer than logs are kept */   \
     X(IMPOSTORS, "impostors", false)        /* nodes answer what others were asked */              \
     X(CENTRES, "centres", false)            /* two data centres, far from each other */            \

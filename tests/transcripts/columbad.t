@@ -311,7 +311,7 @@ on what each option may be.
     identity_writes_per_s: 200  # 0 to 1000000
     identity_bytes_per_h: 2GiB  # 0B to 64GiB
     peer_requests: 16384  # 1 to 1000000
-    requests: 65536  # 1 to 1000000
+    requests: 98304  # 1 to 1000000
     request_bytes: auto # 128MiB  # 2MiB to 64GiB
     connection_output: 2MiB  # 64KiB to 1GiB
     connection_output_max: 32MiB  # 2MiB to 4GiB
@@ -323,7 +323,7 @@ on what each option may be.
     reads_queued: 4096  # 1 to 1000000
     operations: 16384  # 1 to 1000000
     operations_bytes: auto # 192MiB  # 32MiB to 64GiB
-    sessions: 32768  # 1 to 10000000
+    sessions: 65536  # 1 to 10000000
     outbox_entries: 100000  # 16 to 10000000
     conversations_cached: auto # 5073905  # 16 to 10000000
     engine_open_files: auto # 512  # 64 to 1000000

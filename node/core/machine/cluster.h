@@ -47,6 +47,7 @@ struct peer {
     uint64_t lost;
     uint32_t lost_log_end;
     bool is_lost_folded;
+    uint64_t down_ms; /* when gossip last declared it down */
 };
 
 struct cluster {

@@ -2,14 +2,13 @@
  * DEVICES_READ: the devices that are linked to a user, and then those that have only a push token.
  * PRESENCE_READ: is one of them there?
  *
- * A device that listens writes its row once a minute, and when it ends its session. So a user is
- * online who was heard within DEVICE_AWAY_MS and has not said goodbye since, and was seen last when
- * that row was written: both are a quorum's word, and good to a minute or two.
+ * A user is online who was heard within DEVICE_AWAY_MS and has not said goodbye since. The devices'
+ * rows tell that, or their sessions if the rows are old (coordinator/sync/presence.h).
  */
 #include "base/assert.h"
 #include "node/core/coordinator/members/contact.h"
 #include "node/core/coordinator/read/read_one.h"
-#include "node/core/coordinator/sync/device_row.h"
+#include "node/core/coordinator/sync/presence.h"
 #include "node/core/coordinator/read/read_page.h"
 #include "node/core/machine/answer.h"
 #include "node/core/machine/suspension.h"
@@ -19,6 +18,7 @@
 
 /* Unlinked devices keep their rows, so the linked ones may be on any page. */
 struct listing {
+    struct presence presence; /* first, for presence_refresh */
     struct id user;
     enum table table;  /* that is being read */
     bool is_continued; /* behind `after` */
@@ -28,8 +28,6 @@ struct listing {
     bool caller_is_unlinked;
     uint64_t unlinked_ms; /* the latest */
     enum message_type answer;
-    struct message_device *devices;
-    uint32_t count;
     uint32_t capacity;
     bool more; /* than an answer takes */
 };
@@ -51,15 +49,11 @@ static bool device_take(const struct core *core, struct op *op, const struct pac
                                        id_equal(&row.device, &listing->caller);
         return true;
     }
-    if (listing->count == PAGE_MAX_ROWS) {
+    if (listing->presence.count == PAGE_MAX_ROWS) {
         listing->more = true;
         return true;
     }
-    struct message_device *device = &listing->devices[listing->count++];
-    *device = (struct message_device){.device = row.device,
-                                      .seen_ms = row.seen_ms,
-                                      .is_online = row.is_there &&
-                                                   core->unix_ms < row.seen_ms + DEVICE_AWAY_MS};
+    struct message_device *device = presence_add(core, &listing->presence, &row);
     return op_keep(op, row.name, &device->name);
 }
 
@@ -72,17 +66,17 @@ static bool token_take(struct op *op, const struct packed_row *packed)
     if (!device_token_find(packed->row, &token)) {
         return true;
     }
-    for (uint32_t i = 0; i < listing->count; i++) {
-        if (id_equal(&listing->devices[i].device, &listing->after)) {
+    for (uint32_t i = 0; i < listing->presence.count; i++) {
+        if (id_equal(&listing->presence.devices[i].device, &listing->after)) {
             return true;
         }
     }
-    if (listing->count == PAGE_MAX_ROWS) {
+    if (listing->presence.count == PAGE_MAX_ROWS) {
         listing->more = true;
         return true;
     }
-    COLUMBA_ASSERT(listing->count < listing->capacity);
-    struct message_device *device = &listing->devices[listing->count++];
+    COLUMBA_ASSERT(listing->presence.count < listing->capacity);
+    struct message_device *device = &listing->presence.devices[listing->presence.count++];
     *device = (struct message_device){.device = listing->after};
     return op_keep(op, token.device, &device->name);
 }
@@ -91,19 +85,19 @@ static bool token_take(struct op *op, const struct packed_row *packed)
 static bool devices_reserve(struct op *op)
 {
     struct listing *listing = op->request;
-    const uint32_t wanted = listing->count + op->read->row_count;
+    const uint32_t wanted = listing->presence.count + op->read->row_count;
     const uint32_t most = op->read->more || wanted > PAGE_MAX_ROWS ? PAGE_MAX_ROWS : wanted;
-    if (listing->devices != NULL && most <= listing->capacity) {
+    if (listing->presence.devices != NULL && most <= listing->capacity) {
         return true;
     }
     struct message_device *devices = op_allocate(op, most * sizeof(*devices));
     if (devices == NULL) {
         return false;
     }
-    if (listing->devices != NULL) {
-        memcpy(devices, listing->devices, listing->count * sizeof(*devices));
+    if (listing->presence.devices != NULL) {
+        memcpy(devices, listing->presence.devices, listing->presence.count * sizeof(*devices));
     }
-    listing->devices = devices;
+    listing->presence.devices = devices;
     listing->capacity = most;
     return true;
 }
@@ -124,8 +118,8 @@ static bool page_take(const struct core *core, struct op *op)
 static struct message_presence presence_of(const struct listing *listing)
 {
     struct message_presence presence = {.seen_ms = 0};
-    for (uint32_t i = 0; i < listing->count; i++) {
-        const struct message_device *device = &listing->devices[i];
+    for (uint32_t i = 0; i < listing->presence.count; i++) {
+        const struct message_device *device = &listing->presence.devices[i];
         presence.is_online = presence.is_online || device->is_online;
         presence.seen_ms = device->seen_ms > presence.seen_ms ? device->seen_ms : presence.seen_ms;
     }
@@ -143,8 +137,8 @@ static void listing_reply(struct core *core, struct op *op)
     if (listing->answer == MESSAGE_PRESENCE) {
         message->presence = presence_of(listing);
     } else {
-        message->devices = (struct message_devices){.rows = listing->devices,
-                                                    .row_count = listing->count,
+        message->devices = (struct message_devices){.rows = listing->presence.devices,
+                                                    .row_count = listing->presence.count,
                                                     .more = listing->more,
                                                     .unlinked_ms = listing->unlinked_ms};
     }
@@ -180,6 +174,8 @@ static void page_read(struct core *core, struct op *op)
         listing->table = TABLE_DEVICE;
         listing->is_continued = false;
         page_ask(core, op);
+    } else if (id_is_zero(&listing->caller)) {
+        presence_refresh(core, op, &listing->user, listing_reply);
     } else {
         listing_reply(core, op);
     }

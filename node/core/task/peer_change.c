@@ -13,6 +13,9 @@ void peer_changed(struct core *core, const struct event *event)
     if (event->peer.has_stopped && cluster_is_alive(&core->cluster, node)) {
         core->peer_stopped_ms = core->now_ms;
     }
+    if (!event->peer.alive && cluster_is_alive(&core->cluster, node)) {
+        core->cluster.peers[node].down_ms = core->now_ms;
+    }
     cluster_peer_set(&core->cluster, node, event->peer.alive, event->peer.connected);
     scrub_peer_changed(core, event, was_up);
     if (!was_up && core->cluster.peers[node].state == PEER_UP) {

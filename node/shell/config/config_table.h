@@ -210,7 +210,7 @@
       "Bytes that one user's identities may write per hour on this node, attachments included; all may come in one burst. Backends are not counted. New configurations set 2GiB. 0: no limit.") \
     X(NUMBER, peer_requests_max, "limits.peer_requests", "16384", 1, 1000000, "",                   \
       "Maximum requests in flight from one other node; more wait in its socket.")                   \
-    X(NUMBER, requests_max, "limits.requests", "65536", 1, 1000000, "",                             \
+    X(NUMBER, requests_max, "limits.requests", "98304", 1, 1000000, "",                             \
       "Maximum requests in flight from all clients, and as many from all nodes; more fail with OVERLOADED.") \
     X(BYTES, request_bytes_max, "limits.request_bytes", "auto", 2 * MIB, 64 * CONFIG_GIB, "",        \
       "Maximum total size of the requests in flight; more fail with OVERLOADED.")                   \
@@ -234,7 +234,7 @@
       "Maximum requests coordinated at once; more fail with OVERLOADED.")                           \
     X(BYTES, operations_bytes_max, "limits.operations_bytes", "auto", 32 * MIB, 64 * CONFIG_GIB, "",   \
       "Memory for coordinated requests. Client requests fail with OVERLOADED once half of it is in use.") \
-    X(NUMBER, sessions_max, "limits.sessions", "32768", 1, 10000000, "",                            \
+    X(NUMBER, sessions_max, "limits.sessions", "65536", 1, 10000000, "",                            \
       "Maximum devices subscribed to events on this node; more fail with OVERLOADED. Each uses under 1 KiB.") \
     X(NUMBER, outbox_entries_max, "limits.outbox_entries", "100000", 16, 10000000, "",              \
       "Maximum messages acknowledged but not yet fanned out; more fail with OVERLOADED.")           \

@@ -210,6 +210,8 @@ static enum asking asking_of(enum message_type type)
     case MESSAGE_FANOUT:
     case MESSAGE_LOG_READ:
     case MESSAGE_LISTENING:
+    case MESSAGE_ACTIVITY:
+    case MESSAGE_LAST_SEEN:
     case MESSAGE_COMPARE:
     case MESSAGE_REPAIR_NOTE:
     case MESSAGE_COLLECT:

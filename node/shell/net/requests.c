@@ -111,8 +111,9 @@ struct request *requests_stale(struct requests *requests, uint32_t *cursor, uint
 {
     for (uint32_t i = *cursor; i < requests->used; i++) {
         struct request *request = &requests->places[i];
+        const uint64_t wait_ms = request->type == MESSAGE_SYNC ? SYNC_WAIT_MAX_MS : 0;
         if (request->type != 0 && request->type != MESSAGE_ADMIN &&
-            request->started_ns < before_ns) {
+            request->started_ns + wait_ms * 1000000u < before_ns) {
             *cursor = i + 1;
             return request;
         }

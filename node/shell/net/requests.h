@@ -73,7 +73,7 @@ struct request *requests_find(struct requests *requests, uint64_t id);
 void requests_release(struct requests *requests, struct request *request);
 
 /* The next one older than `before_ns`, ADMIN aside (those may take long); NULL: none. `cursor`
- * starts at 0. */
+ * starts at 0. A SYNC's age counts from the end of its longest wait. */
 struct request *requests_stale(struct requests *requests, uint32_t *cursor, uint64_t before_ns);
 
 #endif

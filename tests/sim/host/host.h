@@ -175,6 +175,7 @@ struct host {
     bool is_stopping;        /* a commit failed: the process ends with this turn */
     uint32_t fail_commit_in; /* the k-th commit from now fails; 0: none */
     bool is_failure_durable; /* … and yet what it wrote is on the disk */
+    bool misses_fanouts;     /* of its peers (faults/idle.h) */
     bool is_log_doomed;      /* host_log_lose is to come */
 
     uint64_t slow_disk_until_us;

@@ -184,7 +184,9 @@ static void carry_send(struct host *host, const struct effect *effect)
 {
     const struct host_link *link = host_link_to_peer(host, effect->send.node);
     impostor_overhear(host, effect);
-    if (link == NULL) {
+    const bool is_missed = effect->send.message->type == MESSAGE_FANOUT &&
+                           host->world->hosts[effect->send.node]->misses_fanouts;
+    if (link == NULL || is_missed) {
         send_failed(host, effect);
         return;
     }

@@ -10,6 +10,7 @@
 #include "tests/sim/workload/pushes.h"
 
 #define ASK_TIMEOUT_US (18u * MICROSECONDS_PER_SECOND)
+#define LONG_ASK_TIMEOUT_US (63u * MICROSECONDS_PER_SECOND)
 #define AGAIN_US (200u * (uint64_t)MICROSECONDS_PER_MS)
 #define SLOW_US (3u * (uint64_t)MICROSECONDS_PER_SECOND)
 #define DRAWN_US (20u * (uint64_t)MICROSECONDS_PER_MS)
@@ -490,6 +491,7 @@ static void listener_ask(struct listener *listener)
                                          .position_count = listener->position_count,
                                          .limit = 1 + (uint32_t)random_under(&listener->random, 40),
                                          .was_placed = listener->was_placed};
+    request.sync.waits_long = listener->waits_long;
     listener->limit = request.sync.limit;
     confirmations_note(listener);
     uint64_t silent_us = world_now_us(listener->world) - listener->asked_us;
@@ -498,7 +500,8 @@ static void listener_ask(struct listener *listener)
     listener->is_asking = true;
     listener->must_be_refused = listener->is_shut_out;
     listener->asked_us = world_now_us(listener->world);
-    caller_call(&listener->caller, listener->host, &request, ASK_TIMEOUT_US, answered, listener);
+    const uint64_t timeout_us = listener->waits_long ? LONG_ASK_TIMEOUT_US : ASK_TIMEOUT_US;
+    caller_call(&listener->caller, listener->host, &request, timeout_us, answered, listener);
 }
 
 struct listener *listener_create(struct world *world, uint32_t endpoint, uint32_t index,
@@ -643,7 +646,7 @@ static uint32_t choices_missing(const struct listener *listener,
 void listener_check(struct listener *listener)
 {
     struct model *model = listener->world->model;
-    if (!listener_is_done(listener)) {
+    if (listener->stays ? !listener->is_complete : !listener_is_done(listener)) {
         findings_add(&listener->world->findings, "a device of user %u does not become complete",
                      listener->user);
         return;

@@ -78,6 +78,7 @@ struct listener {
     bool is_filled; /* the last answer had as many events as it asked for */
     uint32_t limit; /* of its last question */
     bool stays;     /* asks on when it is complete */
+    bool waits_long;
     struct listener_receipt receipts[LISTENER_RECEIPTS];
     uint32_t receipt_count; /* so far */
     struct listener_seen *seen;

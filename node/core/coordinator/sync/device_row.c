@@ -15,7 +15,9 @@ static void cell_show(const struct cell *cell, struct device_row *row)
     case COLUMN_POSITION_SEEN:
         row->seen_ms = reader_u64(&reader);
         (void)reader_u64(&reader); /* of two in one millisecond the later session wins */
-        row->is_there = reader_u8(&reader) == DEVICE_IS_THERE;
+        const uint8_t presence = reader_u8(&reader);
+        row->has_lapsed = presence == DEVICE_HAS_LAPSED;
+        row->is_there = presence == DEVICE_IS_THERE || row->has_lapsed;
         break;
     case COLUMN_POSITION_NAME:
         row->name = cell->value;

@@ -18,7 +18,7 @@
 #define DEVICE_SEEN_BYTES 17u
 
 /* The greater cell stays: a session that began and ended in one millisecond has ended. */
-enum device_presence { DEVICE_IS_THERE = 1, DEVICE_HAS_GONE = 2 };
+enum device_presence { DEVICE_IS_THERE = 1, DEVICE_HAS_GONE = 2, DEVICE_HAS_LAPSED = 3 };
 
 struct device_row {
     struct id device;
@@ -28,6 +28,7 @@ struct device_row {
     uint64_t caught_up_ms; /* when it had everything last; 0: never */
     uint64_t unlinked_ms;  /* 0: never */
     bool is_there;         /* it said no goodbye */
+    bool has_lapsed;       /* … but stopped polling, so no session knows a later time */
 };
 
 /* Views into the row. False: it is none. */

@@ -287,15 +287,52 @@ static bool own_log_pass(struct core *core, struct session *session, struct sess
     return true;
 }
 
+/* A channel's replicas send NEWS only to nodes that keep reading its log (interest.h). One follower
+ * does that for the whole node. */
+static bool renews_interest(const struct core *core, const struct session_log *log)
+{
+    const struct follow *first = NULL;
+    do {
+        first = follow_of_channel(&core->sessions.follows, &log->owner, first);
+    } while (first != NULL && !first->is_in);
+    return first != NULL && &first->log == log;
+}
+
+/* Marks the other replicas' logs as unread, unless they are known not to have grown. */
+static void peer_logs_check(struct core *core, struct session_log *log, uint16_t own)
+{
+    const struct partition owner = partition_user(&core->cluster, &log->owner);
+    const bool reads_all = log->was_told || (own == 0 && renews_interest(core, log));
+    for (unsigned i = 0; i < log->position_count; i++) {
+        const uint16_t node = partition_node(&core->cluster, &owner, i);
+        if (node == core->config.self) {
+            continue;
+        }
+        activity_subscribe(core, node);
+        if (reads_all || !activity_is_quiet(core, node, &log->owner, log->checked_s)) {
+            log->unread |= (uint16_t)(1u << i);
+        }
+    }
+    log->checked_s = activity_now_s(core);
+}
+
+void session_log_moved(struct session *session, struct session_log *log)
+{
+    if (session_log_is_channels(session, log)) {
+        container_of(log, struct follow, log)->has_moved = true;
+    } else {
+        session_store_soon(session);
+    }
+}
+
 static void log_compare(struct core *core, struct session *session, struct session_log *log)
 {
     uint16_t own = session_log_own_bit(core, log);
-    if (log->was_told && session_log_is_channels(session, log)) {
-        /* Its positions move without an answer now, and only what has moved is written down. */
-        container_of(log, struct follow, log)->has_moved = true;
+    peer_logs_check(core, log, own);
+    if (log->was_told) {
+        session_log_moved(session, log);
     }
     log->was_told = log->was_told && own != 0 && !own_log_pass(core, session, log, own);
-    log->unread = (uint16_t)(log->unread | (((1u << log->position_count) - 1u) & ~(unsigned)own));
 }
 
 void session_logs_compare(struct core *core, struct session *session)

@@ -33,6 +33,8 @@ struct session_log *session_logs_choose(const struct core *core, struct session 
 /* A replica's was read to its end. */
 void session_log_read_to_end(const struct core *core, const struct session *session,
                              struct session_log *log);
+/* Its positions move past events without a response. Only what has moved is written down. */
+void session_log_moved(struct session *session, struct session_log *log);
 /* From time to time what other replicas have is compared, and the position in this node's log goes
  * behind what was handed out; of many channels some in turn. The device must have confirmed all
  * that it was told, or the logs must have been restarted. */

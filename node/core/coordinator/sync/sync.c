@@ -11,6 +11,10 @@
 #include "node/core/replica/session/signal.h"
 #include "node/core/state.h"
 
+/* Trimming gives a device up when its row is a quarter of log_retention overdue. A device that
+ * listens must stay far from that. */
+#define REFRESHES_PER_RETENTION 32u
+
 static void sync_next(struct core *core, struct op *op);
 
 static uint16_t bit_of(unsigned position)
@@ -294,6 +298,9 @@ static void log_answered(struct core *core, struct op *op, uint16_t node,
         sync_content_load(core, op, is_own || sync->is_channel, items_loaded);
         return;
     }
+    if (message->log.packed.size > 0) {
+        session_log_moved(session, sync->log);
+    }
     sync->log->positions[sync->reading] = sync->after;
     sync_next(core, op);
 }
@@ -452,6 +459,11 @@ static void sync_next(struct core *core, struct op *op)
 
 static void stored_aside(struct core *core, struct op *op)
 {
+    const struct sync *sync = op->request;
+    struct session *session = session_find(&core->sessions, &sync->user, &sync->device);
+    if (session != NULL && op->status.error != COLUMBA_OK) {
+        session_store_soon(session);
+    }
     op_end(core, op);
 }
 
@@ -461,6 +473,19 @@ static void stored_aside(struct core *core, struct op *op)
 static uint64_t spread_ms(const struct session *session, uint64_t most_ms)
 {
     return bytes_get_u32_be(session->user.bytes) % most_ms;
+}
+
+/* Does the row need no write? Readers judge its age by the wall clock, which may jump. */
+static bool row_is_current(const struct core *core, const struct session *session)
+{
+    uint64_t refresh_ms = core->config.log_retention_ms / REFRESHES_PER_RETENTION;
+    refresh_ms = refresh_ms < SESSION_REFRESH_MS ? refresh_ms : SESSION_REFRESH_MS;
+    if (core->format < IDLE_SESSIONS_SINCE || refresh_ms <= SESSION_SEEN_MS) {
+        return false;
+    }
+    const uint64_t age_ms = core->unix_ms - session->stored_unix_ms;
+    return age_ms < refresh_ms - spread_ms(session, refresh_ms / 4) && session->stored_ms != 0 &&
+           session->stores_due == 0 && !session->has_moved && !session_channels_have_moved(session);
 }
 
 /* What is lost is handed out once more. Of a channel that may be more: with each of its messages
@@ -473,16 +498,33 @@ static bool store_is_due(const struct core *core, const struct session *session)
                             ? SESSION_STORE_MS + spread_ms(session, SESSION_STORE_MS)
                             : SESSION_SEEN_MS - spread_ms(session, SESSION_SEEN_MS / 4);
     if (session->is_complete && (session->stored_ms == 0 || since_ms >= pause_ms)) {
-        return true;
+        return !row_is_current(core, session);
     }
     return session->is_behind && !session->must_store && since_ms >= SESSION_BACKLOG_STORE_MS &&
            session_channels_have_moved(session);
 }
 
+/* An operation that the session begins by itself. NULL: the node is overloaded. */
+static struct op *session_op_begin(struct core *core, const struct session *session)
+{
+    struct op *op = op_begin_coordinated(core);
+    struct sync *sync = op == NULL ? NULL : op_allocate(op, sizeof(*sync));
+    if (sync == NULL) {
+        if (op != NULL) {
+            op_end(core, op);
+        }
+        return NULL;
+    }
+    *sync =
+        (struct sync){.user = session->user, .device = session->device, .number = session->number};
+    op->request = sync;
+    return op;
+}
+
 /* Nobody waits for it. */
 static void device_store_aside(struct core *core, struct session *session)
 {
-    struct op *op = store_is_due(core, session) ? op_begin_coordinated(core) : NULL;
+    struct op *op = store_is_due(core, session) ? session_op_begin(core, session) : NULL;
     if (op != NULL) {
         sync_device_store(core, op, session, true, stored_aside);
     }
@@ -514,6 +556,9 @@ static struct session *session_take(struct core *core, struct op *op,
     list_remove(&session->in_order);
     session->asking = op_reference(op);
     session->limit = (uint16_t)request->limit;
+    session->heard_unix_ms = core->unix_ms;
+    session->is_abandoned = false;
+    session->waits_left = request->waits_long ? SYNC_WAIT_MAX_MS / SESSION_WAIT_MS - 1 : 0;
     session_logs_ask_all(session);
     return session;
 }
@@ -631,24 +676,18 @@ void sync_begin(struct core *core, struct op *op, const struct message_sync *req
 static void session_resume(struct core *core, struct session *session, bool must_answer)
 {
     COLUMBA_ASSERT(session->connection != 0 && session->asking == 0);
-    struct op *op = op_begin_coordinated(core);
-    struct sync *sync = op == NULL ? NULL : op_allocate(op, sizeof(*sync));
-    if (sync == NULL) {
-        if (op != NULL) {
-            op_end(core, op);
-        }
+    struct op *op = session_op_begin(core, session);
+    if (op == NULL) {
         session_unpark(core, session, ERR_OVERLOADED);
         session_rest(core, session, &core->sessions.idle);
         return;
     }
-    *sync = (struct sync){.user = session->user,
-                          .device = session->device,
-                          .number = session->number,
-                          .must_answer = must_answer};
-    op->request = sync;
+    struct sync *sync = op->request;
+    sync->must_answer = must_answer;
     op->connection = session->connection;
     op->request_id = session->request_id;
     session->connection = 0;
+    session->waits_left = 0; /* it may be parked again, which starts a new period */
     list_remove(&session->in_order);
     session->asking = op_reference(op);
     session_logs_ask_all(session);
@@ -690,6 +729,22 @@ static struct session *first_in(struct list *order, uint64_t before_ms)
     return session != NULL && session->at_ms <= before_ms ? session : NULL;
 }
 
+/* A long poll goes on only if there is nothing to read, and nothing that the device's next request
+ * would have to confirm. */
+static void wait_expire(struct core *core, struct session *session)
+{
+    int position;
+    session_logs_compare(core, session);
+    session_logs_ask_all(session);
+    if (session->waits_left > 0 && session->is_complete && row_is_current(core, session) &&
+        session_logs_choose(core, session, &position) == NULL) {
+        session->waits_left--;
+        session_rest(core, session, &core->sessions.parked);
+    } else {
+        session_resume(core, session, true);
+    }
+}
+
 void sync_tick(struct core *core)
 {
     struct session *session;
@@ -697,23 +752,32 @@ void sync_tick(struct core *core)
     sync_signals_go_on(core);
     while (core->now_ms >= SESSION_WAIT_MS &&
            (session = first_in(&core->sessions.parked, core->now_ms - SESSION_WAIT_MS)) != NULL) {
-        session_logs_compare(core, session);
-        session_resume(core, session, true);
+        wait_expire(core, session);
+    }
+    while (core->now_ms >= SESSION_LAPSE_MS &&
+           (session = first_in(&core->sessions.idle, core->now_ms - SESSION_LAPSE_MS)) != NULL) {
+        list_remove(&session->in_order);
+        list_append(&core->sessions.lapsed, &session->in_order);
+        sync_lapse_store(core, session);
     }
     while (core->now_ms >= SESSION_IDLE_MS &&
-           (session = first_in(&core->sessions.idle, core->now_ms - SESSION_IDLE_MS)) != NULL) {
+           (session = first_in(&core->sessions.lapsed, core->now_ms - SESSION_IDLE_MS)) != NULL) {
         session_remove(core, session, ERR_DISPLACED);
     }
 }
 
+static uint64_t first_due_ms(const struct list *order, uint64_t after_ms, uint64_t latest_ms)
+{
+    if (list_is_empty(order)) {
+        return latest_ms;
+    }
+    const uint64_t due_ms = container_of(order->next, struct session, in_order)->at_ms + after_ms;
+    return due_ms < latest_ms ? due_ms : latest_ms;
+}
+
 uint64_t sync_next_due_ms(const struct core *core)
 {
-    const struct list *parked = &core->sessions.parked;
-    uint64_t signals_ms = signals_next_due_ms(core);
-    if (list_is_empty(parked)) {
-        return signals_ms;
-    }
-    uint64_t parked_ms =
-        container_of(parked->next, struct session, in_order)->at_ms + SESSION_WAIT_MS;
-    return parked_ms < signals_ms ? parked_ms : signals_ms;
+    const uint64_t due_ms =
+        first_due_ms(&core->sessions.parked, SESSION_WAIT_MS, signals_next_due_ms(core));
+    return first_due_ms(&core->sessions.idle, SESSION_LAPSE_MS, due_ms);
 }

@@ -10,7 +10,8 @@
  *         |--nothing--> parked, until something comes or its time is over
  *
  * The session is known here before any log is read, so what comes meanwhile is in its queue:
- * nothing falls between the two. Other replicas are read again every SESSION_WAIT_MS: an event that
+ * nothing falls between the two. Other replicas are read again every SESSION_WAIT_MS, unless their
+ * logs are quiet (replica/session/activity.h): an event that
  * did not reach this one is found there. One that is silent is passed over, and waited for only
  * where no quorum was covered without it.
  */
@@ -113,4 +114,6 @@ void sync_channels_load(struct core *core, struct op *op, op_next *done);
 /* Where the device is, into its row, and that it was heard; done with op->status. */
 void sync_device_store(struct core *core, struct op *op, struct session *session, bool is_there,
                        op_next *done);
+/* The device has stopped polling: its row gets the time of its last request. Nobody waits. */
+void sync_lapse_store(struct core *core, struct session *session);
 #endif

@@ -120,6 +120,9 @@ static void device_read(struct core *core, struct op *op)
         session->caught_up_ms = is_linked ? row.caught_up_ms : core->unix_ms;
         session->must_store = !is_linked;
         session->had_cursor = sync->has_cursor;
+        if (row.seen_ms > core->unix_ms) {
+            session->stores_due = SESSION_STORES_TO_WIN;
+        }
     }
     sync->stored(core, op);
 }
@@ -178,13 +181,13 @@ static struct slice confirmed_make(struct core *core, const struct session_log *
     return writer_done(&writer);
 }
 
-static struct slice seen_make(const struct core *core, const struct session *session, bool is_there,
-                              uint8_t buffer[DEVICE_SEEN_BYTES])
+static struct slice seen_make(const struct session *session, uint64_t seen_ms,
+                              enum device_presence presence, uint8_t buffer[DEVICE_SEEN_BYTES])
 {
     struct writer writer = writer_of(buffer, DEVICE_SEEN_BYTES);
-    writer_u64(&writer, core->unix_ms);
+    writer_u64(&writer, seen_ms);
     writer_u64(&writer, session->number);
-    writer_u8(&writer, is_there ? DEVICE_IS_THERE : DEVICE_HAS_GONE);
+    writer_u8(&writer, (uint8_t)presence);
     COLUMBA_ASSERT(!writer.failed);
     return writer_done(&writer);
 }
@@ -195,13 +198,15 @@ static struct slice row_make(struct core *core, const struct session *session, s
     uint8_t confirmed[CONFIRMED_MAX_BYTES];
     uint8_t seen[DEVICE_SEEN_BYTES];
     uint8_t caught_up[8];
+    const enum device_presence presence = is_there ? DEVICE_IS_THERE : DEVICE_HAS_GONE;
     struct row_writer row;
     row_writer_init(&row, buffer, size);
     row_writer_cell(&row,
                     &(struct cell){.column = COLUMN_POSITION_CONFIRMED,
                                    .value = confirmed_make(core, &session->log, NULL, confirmed)});
-    row_writer_cell(&row, &(struct cell){.column = COLUMN_POSITION_SEEN,
-                                         .value = seen_make(core, session, is_there, seen)});
+    row_writer_cell(&row,
+                    &(struct cell){.column = COLUMN_POSITION_SEEN,
+                                   .value = seen_make(session, core->unix_ms, presence, seen)});
     if (name.size > 0) {
         row_writer_cell(&row, &(struct cell){.column = COLUMN_POSITION_NAME, .value = name});
     }
@@ -252,11 +257,19 @@ static uint32_t channels_pack(struct core *core, struct session *session, struct
     return count;
 }
 
+static void rows_write(struct core *core, struct op *op, const struct session *session,
+                       const struct message_write *write, op_next *done)
+{
+    struct partition user = partition_user(&core->cluster, &session->user);
+    op->reserve = core->disk_is_full ? RESERVE_FOR_READS : RESERVE_NONE;
+    write_start(core, op, &user, write, cluster_device_level(&core->cluster, &session->user), done);
+}
+
 void sync_device_store(struct core *core, struct op *op, struct session *session, bool is_there,
                        op_next *done)
 {
     const struct sync *sync = op->request;
-    struct slice name = sync == NULL ? slice_of(NULL, 0) : sync->name;
+    struct slice name = sync->name;
     size_t size = CONFIRMED_MAX_BYTES + ROW_BYTES + name.size;
     size_t room = size + ROW_BYTES +
                   channels_pack(core, session, NULL) * (size_t)(CONFIRMED_MAX_BYTES + ROW_BYTES);
@@ -280,8 +293,46 @@ void sync_device_store(struct core *core, struct op *op, struct session *session
     }
     session->stored_ms = core->now_ms;
     session->has_moved = false;
-    struct partition user = partition_user(&core->cluster, &session->user);
-    op->reserve = core->disk_is_full ? RESERVE_FOR_READS : RESERVE_NONE;
-    write_start(core, op, &user, &write, cluster_device_level(&core->cluster, &session->user),
-                done);
+    session->stored_unix_ms = core->unix_ms;
+    if (session->stores_due > 0) {
+        session->stores_due--;
+    }
+    rows_write(core, op, session, &write, done);
+}
+
+/* The device may have closed its session on a node with a slower clock, and that write must win.
+ * This session's own last write must lose. */
+static uint64_t lapse_time_ms(const struct session *session)
+{
+    return session->heard_unix_ms > session->stored_unix_ms + CLOCK_WRONG_MS
+               ? session->heard_unix_ms - CLOCK_WRONG_MS
+               : session->stored_unix_ms;
+}
+
+/* The positions stay as they are, because the device has not confirmed the last response. */
+void sync_lapse_store(struct core *core, struct session *session)
+{
+    if (core->format < IDLE_SESSIONS_SINCE || session->stored_unix_ms == 0 ||
+        session->is_abandoned) {
+        return;
+    }
+    uint8_t *buffer = effects_allocate(&core->effects, 2 * ROW_BYTES);
+    struct op *op = buffer == NULL ? NULL : op_begin_coordinated(core);
+    if (op == NULL) {
+        return;
+    }
+    uint8_t seen[DEVICE_SEEN_BYTES];
+    uint8_t cells[ROW_BYTES];
+    const struct slice value = seen_make(session, lapse_time_ms(session), DEVICE_HAS_LAPSED, seen);
+    struct row_writer row;
+    row_writer_init(&row, cells, sizeof(cells));
+    row_writer_cell(&row, &(struct cell){.column = COLUMN_POSITION_SEEN, .value = value});
+    struct writer packed = writer_of(buffer, 2 * ROW_BYTES);
+    packed_row_write(&packed,
+                     &(struct packed_row){.table = TABLE_POSITION,
+                                          .clustering = slice_of(session->device.bytes, ID_BYTES),
+                                          .row = row_writer_done(&row)});
+    COLUMBA_ASSERT(!row.writer.failed && !packed.failed);
+    session->stored_ms = 0; /* a device that returns writes its row at once */
+    rows_write(core, op, session, &(struct message_write){.packed = writer_done(&packed)}, op_end);
 }

@@ -166,6 +166,7 @@ struct log_user *user_log_append(struct core *core, const struct id *user,
     }
     core->batch.has_writes = true; /* the row, when the batch is closed */
     core->counters.log_events++;
+    activity_record(core, user, id_equal(user, &event->conversation));
     if (core->sessions.count > 0) {
         sessions_note_event(core, user,
                             &(struct session_event){.conversation = event->conversation,
@@ -269,6 +270,7 @@ bool user_log_take(struct core *core, const struct id *user, struct slice events
     }
     *fold_batch_of(&core->user_log, user) = core->batch.open;
     sessions_reread(core, user);
+    activity_record(core, user, true);
     return true;
 }
 

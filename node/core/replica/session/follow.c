@@ -4,6 +4,9 @@
 #include "base/id_buckets.h"
 #include "base/limits.h"
 
+/* On a full node. Every event walks one bucket. */
+#define FOLLOWS_PER_BUCKET 16u
+
 void follows_clear(struct follows *follows, struct memory *memory)
 {
     COLUMBA_ASSERT(follows->count == 0);
@@ -13,15 +16,19 @@ void follows_clear(struct follows *follows, struct memory *memory)
 
 static struct list *bucket_of(const struct follows *follows, const struct id *channel)
 {
-    return id_bucket(follows->buckets, FOLLOW_BUCKETS, channel);
+    return id_bucket(follows->buckets, follows->bucket_count, channel);
 }
 
 static bool has_room(struct follows *follows, struct memory *memory)
 {
     if (follows->buckets == NULL) {
-        follows->buckets = memory_allocate(memory, FOLLOW_BUCKETS * sizeof(struct list));
+        follows->bucket_count = FOLLOW_BUCKETS;
+        while (follows->bucket_count < follows->max / FOLLOWS_PER_BUCKET) {
+            follows->bucket_count *= 2;
+        }
+        follows->buckets = memory_allocate(memory, follows->bucket_count * sizeof(struct list));
         if (follows->buckets != NULL) {
-            id_buckets_init(follows->buckets, FOLLOW_BUCKETS);
+            id_buckets_init(follows->buckets, follows->bucket_count);
         }
     }
     return follows->buckets != NULL && follows->count < follows->max;

@@ -17,6 +17,7 @@
 #include "base/list.h"
 #include "base/memory.h"
 
+/* At least; a node that allows more follows has more. */
 #define FOLLOW_BUCKETS 4096u
 _Static_assert((FOLLOW_BUCKETS & (FOLLOW_BUCKETS - 1)) == 0, "a mask finds the bucket");
 /* For each session that there may be on this node, so many on average. */
@@ -36,7 +37,8 @@ struct session_log {
     uint16_t failed;  /* … which could not be read for the question that is being answered */
     uint16_t silent;  /* … that did not answer soon: asked again when no other one is left */
     uint8_t position_count;
-    bool was_told; /* events of it were handed out, and the positions may lie before them */
+    bool was_told;      /* events of it were handed out, and the positions may lie before them */
+    uint32_t checked_s; /* peers' activity before this was read, or is in `unread` */
     struct session_position *positions;
 };
 
@@ -60,6 +62,7 @@ struct follow {
 
 struct follows {
     struct list *buckets; /* by the channel; NULL: nobody ever followed one */
+    uint32_t bucket_count;
     uint32_t count;
     uint32_t max;
 };

@@ -1,7 +1,8 @@
 /*
  * Which nodes may have sessions that follow a channel, so that only they are told of what is new in
- * it (news.h). Nobody says so: a session reads the logs of its channels as it begins, and each of
- * them again from time to time. So a node that has not read one for longer has no such session.
+ * it (news.h). Nobody says so: a session reads the logs of its channels as it begins, and one
+ * follower on each node reads them again from time to time. So a node that has not read one for
+ * longer has no such session.
  *
  * A bit for each channel, by its id: another one that shares it costs a word which nobody needed.
  * Bits are forgotten by generations. What was read before this process began is not known: for the

@@ -14,8 +14,13 @@
 void sessions_init(struct sessions *sessions, uint32_t sessions_max)
 {
     *sessions = (struct sessions){.follows = {.max = sessions_max * FOLLOWS_PER_SESSION}};
+    sessions->bucket_count = SESSION_BUCKETS;
+    while (sessions->bucket_count < sessions_max / 2) {
+        sessions->bucket_count *= 2;
+    }
     list_init(&sessions->parked);
     list_init(&sessions->idle);
+    list_init(&sessions->lapsed);
     list_init(&sessions->waiting);
     list_init(&sessions->signalled);
     list_init(&sessions->quiet);
@@ -41,7 +46,7 @@ static void follows_release(struct sessions *sessions, struct session *session,
 
 void sessions_clear(struct sessions *sessions, struct memory *memory)
 {
-    for (uint32_t i = 0; sessions->buckets != NULL && i < SESSION_BUCKETS; i++) {
+    for (uint32_t i = 0; sessions->buckets != NULL && i < sessions->bucket_count; i++) {
         while (sessions->buckets[i] != NULL) {
             struct session *session = sessions->buckets[i];
             sessions->buckets[i] = session->next;
@@ -57,7 +62,7 @@ void sessions_clear(struct sessions *sessions, struct memory *memory)
 
 static struct session **bucket_of(const struct sessions *sessions, const struct id *user)
 {
-    return &sessions->buckets[id_bucket_number(SESSION_BUCKETS, user)];
+    return &sessions->buckets[id_bucket_number(sessions->bucket_count, user)];
 }
 
 struct session *session_find(const struct sessions *sessions, const struct id *user,
@@ -89,19 +94,32 @@ static bool buckets_make(struct core *core)
     struct sessions *sessions = &core->sessions;
     if (sessions->buckets == NULL) {
         sessions->buckets =
-            memory_allocate_zero(core->memory, SESSION_BUCKETS * sizeof(struct session *));
+            memory_allocate_zero(core->memory, sessions->bucket_count * sizeof(struct session *));
     }
     return sessions->buckets != NULL;
 }
 
-static bool user_has_room(const struct sessions *sessions, const struct id *user)
+static uint32_t user_session_count(const struct sessions *sessions, const struct id *user)
 {
     uint32_t count = 0;
     for (const struct session *session = session_of_user(sessions, user, NULL); session != NULL;
          session = session_of_user(sessions, user, session)) {
         count++;
     }
-    return count < SESSIONS_OF_USER_MAX;
+    return count;
+}
+
+/* A new client polls its contact node before it reaches the preferred replica. The sessions that
+ * it leaves behind must not fill that node. */
+static void abandoned_evict(struct core *core, struct list *order)
+{
+    if (core->sessions.count < core->config.sessions_max || list_is_empty(order)) {
+        return;
+    }
+    struct session *oldest = container_of(order->next, struct session, in_order);
+    if (oldest->is_abandoned) {
+        session_remove(core, oldest, ERR_DISPLACED);
+    }
 }
 
 struct session *session_create(struct core *core, const struct id *user, const struct id *device,
@@ -110,8 +128,10 @@ struct session *session_create(struct core *core, const struct id *user, const s
     struct sessions *sessions = &core->sessions;
     COLUMBA_ASSERT(position_count > 0 && position_count <= REPLICAS_MAX);
     COLUMBA_ASSERT(session_find(sessions, user, device) == NULL);
-    if (sessions->count >= core->config.sessions_max || !user_has_room(sessions, user) ||
-        !buckets_make(core)) {
+    abandoned_evict(core, &sessions->lapsed);
+    abandoned_evict(core, &sessions->idle);
+    if (sessions->count >= core->config.sessions_max ||
+        user_session_count(sessions, user) >= SESSIONS_OF_USER_MAX || !buckets_make(core)) {
         return NULL;
     }
     struct session *session = memory_allocate_zero(
@@ -123,6 +143,7 @@ struct session *session_create(struct core *core, const struct id *user, const s
     session->device = *device;
     session->log = (struct session_log){
         .owner = *user, .position_count = position_count, .positions = session->positions};
+    session->log.checked_s = activity_now_s(core);
     list_init(&session->in_order);
     list_init(&session->follows);
     list_init(&session->waiting);
@@ -133,6 +154,13 @@ struct session *session_create(struct core *core, const struct id *user, const s
     *bucket = session;
     sessions->count++;
     return session;
+}
+
+void session_store_soon(struct session *session)
+{
+    if (session->stores_due == 0) {
+        session->stores_due = 1;
+    }
 }
 
 void signal_end(struct core *core, struct session *session, struct signal *signal)
@@ -212,10 +240,29 @@ static void sessions_reopen(struct core *core, const struct id *user)
     }
 }
 
+/* Another node's session of the device may have written that the device has gone. */
+static void session_meet_seen(struct core *core, const struct id *user,
+                              const struct packed_row *row)
+{
+    struct id device;
+    struct cell seen;
+    if (!id_from_slice(row->clustering, &device) ||
+        !row_find(row->row, COLUMN_POSITION_SEEN, &seen) || seen.value.size < sizeof(uint64_t)) {
+        return;
+    }
+    struct session *session = session_find(&core->sessions, user, &device);
+    const uint64_t seen_ms = bytes_get_u64_be(seen.value.data);
+    if (session != NULL && seen_ms > session->stored_unix_ms) {
+        session->is_abandoned = session->is_abandoned || seen_ms > session->heard_unix_ms;
+        session->stores_due = SESSION_STORES_TO_WIN;
+    }
+}
+
 void sessions_meet_row(struct core *core, const struct id *user, const struct packed_row *row)
 {
     struct id device;
     struct cell cell;
+    session_meet_seen(core, user, row);
     if (suspension_is_set(row->row)) {
         sessions_reopen(core, user);
     }
@@ -519,5 +566,28 @@ void replica_listening(struct core *core, const struct message_listening *questi
         memcpy(kept, devices, count * ID_BYTES);
         message->listening.confirmed = slice_of(kept, count * ID_BYTES);
     }
+    mail_answer(core, to, message);
+}
+
+void replica_last_seen(struct core *core, const struct message_last_seen *request,
+                       const struct answer_to *to)
+{
+    _Static_assert(SESSIONS_OF_USER_MAX <= PAGE_MAX_ROWS, "a user's sessions fit a response");
+    const uint32_t count = user_session_count(&core->sessions, &request->user);
+    struct message *message = effects_message(&core->effects, MESSAGE_LAST_SEEN);
+    struct message_device *rows = effects_allocate(&core->effects, (count + 1) * sizeof(*rows));
+    if (message == NULL || rows == NULL) {
+        return; /* the coordinator allows for a silent replica */
+    }
+    const struct session *session = NULL;
+    for (uint32_t i = 0; i < count; i++) {
+        session = session_of_user(&core->sessions, &request->user, session);
+        rows[i] =
+            (struct message_device){.device = session->device, .seen_ms = session->heard_unix_ms};
+    }
+    message->last_seen = (struct message_last_seen){.user = request->user,
+                                                    .rows = rows,
+                                                    .row_count = count,
+                                                    .uptime_ms = core->now_ms - core->started_ms};
     mail_answer(core, to, message);
 }

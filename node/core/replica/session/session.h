@@ -6,7 +6,7 @@
  *
  *   absent --a question--> asking --answered--> idle --a question--> asking
  *                            |--nothing there--> parked --an event, or time--> asking
- *   idle for too long, or ended by its device: absent
+ *   idle for a while: lapsed; idle for too long, or ended by its device: absent
  *
  * One session a device: a later one takes the place of an earlier one, here and (as its reads of
  * the log come by) on the user's other replicas.
@@ -28,22 +28,30 @@
 #define SESSION_WAIT_MS 15000u
 /* One that asks nothing for this long is forgotten; its device comes with its own positions. */
 #define SESSION_IDLE_MS 60000u
+/* After this long its row gets the time of its last request. The session outlasts that write, so
+ * presence always finds one of the two. */
+#define SESSION_LAPSE_MS 30000u
 /* One that has an answer asks again at once; after this long it does not listen any more. */
 #define SESSION_SILENT_MS 5000u
 /* When a session was opened, in Unix ms, is in its number's high bits
  * (client/calls/call_session.c). */
 #define SESSION_MS_SHIFT 16
-/* How often a device's row is written, at most, and at least half as often; and if it has not
- * moved.
+/* How often a device's row is written, at most, and at least half as often, while it gets events.
  */
 #define SESSION_STORE_MS 10000u
 /* Its places in channels so often, while it works through a backlog. */
 #define SESSION_BACKLOG_STORE_MS 1000u
+/* How soon any other change of the row is written. */
 #define SESSION_SEEN_MS 60000u
+/* How often an unchanged row is written. A crash loses this much of "last seen". */
+#define SESSION_REFRESH_MS 3600000u
+/* A write may lose against one from a faster clock, but the next one, a minute later, wins. */
+#define SESSION_STORES_TO_WIN 2u
 /* Channels whose logs one session compares then. So each is read in this time; as many questions
  * again may come in between. */
 #define FOLLOWS_COMPARED 4u
 #define FOLLOW_READ_MS (2u * (FOLLOWED_MAX / FOLLOWS_COMPARED) * SESSION_WAIT_MS)
+/* At least; a node that allows more sessions has a bucket for every two. */
 #define SESSION_BUCKETS 4096u
 _Static_assert((SESSION_BUCKETS & (SESSION_BUCKETS - 1)) == 0, "a mask finds the bucket");
 /* Of one user, on a node: each of the user's events is put before all of them. */
@@ -84,15 +92,19 @@ struct session {
     struct id device;
     uint64_t number; /* the device's; the later one is the greater one */
     struct session *next;
-    struct list in_order; /* sessions.parked by time, or sessions.idle by time, or none */
+    struct list in_order; /* sessions.parked, .idle or .lapsed, each by time, or none */
     struct list waiting;  /* sessions.waiting: events have come that are not durable yet */
     uint64_t at_ms;       /* parked or idle since */
     uint64_t connection;  /* parked: whom to answer; 0: not parked */
     uint64_t request_id;
     uint64_t compared_ms;
     uint64_t stored_ms;
-    op_ref asking; /* the operation that works for it; 0: none */
+    uint64_t stored_unix_ms;
+    uint64_t heard_unix_ms; /* of the last request */
+    op_ref asking;          /* the operation that works for it; 0: none */
     uint16_t limit;
+    uint8_t stores_due; /* writes until the row is up to date, apart from its times */
+    uint8_t waits_left; /* further periods of SESSION_WAIT_MS that the request may wait */
     uint8_t queue_count;
     uint8_t recent_next;
     uint8_t unconfirmed; /* so many of the newest in `recent` may not have reached the device */
@@ -103,7 +115,8 @@ struct session {
     bool has_moved;      /* events of the user's log were handed out since its row was written */
     bool has_gap;        /* message_sync_events … */
     bool has_unfollowed;
-    bool is_behind; /* a log had more than an answer took, and not all have been read since */
+    bool is_abandoned; /* another node has heard from the device since its last request here */
+    bool is_behind;    /* a log had more than an answer took, and not all have been read since */
     uint64_t gap_since_ms;
     uint64_t caught_up_ms; /* when the device had everything last, or was told of a gap */
     struct session_event queue[SESSION_QUEUE_MAX];
@@ -121,9 +134,11 @@ _Static_assert(sizeof(struct session) + 5 * sizeof(struct session_position) < 10
 
 struct sessions {
     struct session **buckets; /* by the user; NULL: nobody ever listened */
+    uint32_t bucket_count;
     uint32_t count;
     struct list parked;
     struct list idle;
+    struct list lapsed;
     struct list waiting;
     struct list signalled; /* they have signals, to be told at the end of the step … */
     struct list quiet;     /* … or a little later */
@@ -154,6 +169,8 @@ void sessions_meet_row(struct core *core, const struct id *user, const struct pa
 /* A device's session has come by: an earlier one that is here ends. False: a later one is here. */
 bool session_meets(struct core *core, const struct id *user, const struct id *device,
                    uint64_t number);
+/* The device's row is to be written within SESSION_SEEN_MS. */
+void session_store_soon(struct session *session);
 /* One that waits is told or dropped. */
 void signal_end(struct core *core, struct session *session, struct signal *signal);
 /* Whoever is parked is answered with this. */
@@ -161,6 +178,8 @@ void session_unpark(struct core *core, struct session *session, enum columba_err
 
 /* Tells whether a device of the user listens here, and which have confirmed the message. */
 void replica_listening(struct core *core, const struct message_listening *question,
+                       const struct answer_to *to);
+void replica_last_seen(struct core *core, const struct message_last_seen *request,
                        const struct answer_to *to);
 
 /* An event was put into the log of a user or a channel, and there are sessions. */

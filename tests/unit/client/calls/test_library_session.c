@@ -50,6 +50,7 @@ static _Atomic uint64_t session_number; /* of the session that asked last */
 static _Atomic bool was_placed;         /* it says so */
 static _Atomic uint64_t refused_up_to;  /* sessions with such numbers */
 static _Atomic int refused_as;
+static _Atomic bool waits_long;
 static _Atomic uint32_t failing_reads; /* of messages */
 static _Atomic uint32_t strangers;     /* questions of another user or device than bob's phone */
 
@@ -83,6 +84,7 @@ static bool sync_script(struct fake_node *its, const struct message *request,
                      ? 0
                      : 1;
     session_number = request->sync.session;
+    waits_long = request->sync.waits_long;
     was_placed = request->sync.was_placed;
     if (session_number <= refused_up_to) {
         *answer =
@@ -507,6 +509,26 @@ static void who_has_come_is_told_although_the_page_that_heard_of_it_has_failed(v
     close_all();
 }
 
+static void only_an_idle_session_without_timeout_or_watched_users_polls_long(void **state)
+{
+    (void)state;
+    const struct message_sync_events complete = {POSITION(1), .is_complete = true};
+    open_with(&complete, 1);
+    for (unsigned i = 0; i < 4; i++) {
+        columba_future_destroy(done(columba_session_next(session, NULL)));
+        assert_int_equal(waits_long, i >= 2);
+    }
+    columba_future_destroy(
+        done(columba_session_next(session, &(struct columba_call){.timeout_ms = 25000})));
+    assert_false(waits_long);
+    struct columba_future *future = columba_session_next(session, NULL);
+    assert_int_equal(columba_session_watch(session, "bob"), COLUMBA_ERROR_OK);
+    assert_int_equal(columba_future_session(done(future))->count, 1);
+    assert_false(waits_long);
+    columba_future_destroy(future);
+    close_all();
+}
+
 static void so_many_are_watched_and_none_is_dropped_while_a_page_is_under_way(void **state)
 {
     (void)state;
@@ -746,6 +768,7 @@ int main(void)
         cmocka_unit_test(what_is_no_cursor_is_refused),
         cmocka_unit_test(the_cursor_of_another_device_is_refused),
         cmocka_unit_test(who_has_come_is_told_although_the_page_that_heard_of_it_has_failed),
+        cmocka_unit_test(only_an_idle_session_without_timeout_or_watched_users_polls_long),
         cmocka_unit_test(so_many_are_watched_and_none_is_dropped_while_a_page_is_under_way),
         cmocka_unit_test(nodes_hear_whether_a_device_has_a_cursor_and_when_it_goes),
         cmocka_unit_test(only_a_message_of_somebody_else_is_marked_as_delivered),

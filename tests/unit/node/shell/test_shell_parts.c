@@ -54,6 +54,20 @@ static void requests_have_so_many_places_and_each_a_name_of_its_own(void **state
     requests_clear(&requests);
 }
 
+static void a_long_poll_is_not_abandoned_while_it_may_wait(void **state)
+{
+    (void)state;
+    const uint64_t wait_ns = SYNC_WAIT_MAX_MS * UINT64_C(1000000);
+    struct requests requests;
+    struct list of_connection;
+    list_init(&of_connection);
+    assert_int_equal(requests_init(&requests, 1), COLUMBA_OK);
+    struct request *poll = requests_take(&requests, NULL, &of_connection, 1, MESSAGE_SYNC, 0);
+    assert_null(requests_stale(&requests, &(uint32_t){0}, wait_ns));
+    assert_ptr_equal(requests_stale(&requests, &(uint32_t){0}, wait_ns + 1), poll);
+    requests_clear(&requests);
+}
+
 static void every_place_of_a_request_comes_back_and_is_as_new(void **state)
 {
     (void)state;
@@ -486,6 +500,7 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(requests_have_so_many_places_and_each_a_name_of_its_own),
+        cmocka_unit_test(a_long_poll_is_not_abandoned_while_it_may_wait),
         cmocka_unit_test(every_place_of_a_request_comes_back_and_is_as_new),
         cmocka_unit_test(a_task_is_told_with_its_pace_since_it_last_began),
         cmocka_unit_test(a_suspension_holds_while_one_replica_has_it),

@@ -3,6 +3,7 @@
 #include "coordinator_world.h"
 
 #include "base/hlc.h"
+#include "node/core/coordinator/sync/device_row.h"
 #include "node/core/state.h"
 
 #define ASKED_MAX 16u
@@ -154,8 +155,10 @@ static void time_check(const struct core *core, uint8_t table, const struct cell
     (table == TABLE_##its_table && cell->column == COLUMN_##its_table##_##name)
     struct reader value = reader_of(cell->value);
     const uint64_t first = reader_u64(&value);
-    if (IS(POSITION, UNLINKED) || IS(POSITION, CAUGHT_UP) || IS(POSITION, SEEN) ||
-        (IS(MEMBER, LEFT_AT) && first != 0)) {
+    if (IS(POSITION, SEEN) && cell->value.data[DEVICE_SEEN_BYTES - 1] == DEVICE_HAS_LAPSED) {
+        assert_in_range(first, 1, core->unix_ms - SESSION_LAPSE_MS); /* of its last request */
+    } else if (IS(POSITION, UNLINKED) || IS(POSITION, CAUGHT_UP) || IS(POSITION, SEEN) ||
+               (IS(MEMBER, LEFT_AT) && first != 0)) {
         assert_int_equal(first, core->unix_ms);
         assert_true(!IS(POSITION, SEEN) || reader_u64(&value) != 0); /* its session */
     } else if (IS(POSITION, CONFIRMED) || IS(FOLLOWED, CONFIRMED)) {

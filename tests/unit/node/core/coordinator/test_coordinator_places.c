@@ -291,15 +291,14 @@ static void a_device_that_nobody_knows_begins_each_channel_at_its_end_for_good(v
     }
 }
 
-static void a_device_is_written_down_once_a_minute_while_nothing_comes_and_not_for_its_own_backlog(
-    void **state)
+static void a_device_is_not_written_down_while_nothing_comes_nor_for_its_own_backlog(void **state)
 {
     (void)state;
     ben_begins();
     ben_listens_for(SESSION_SEEN_MS);
     counts_reset();
     ben_listens_for(3 * SESSION_SEEN_MS);
-    assert_in_range(world.writes_to[PARTITION_USER], 2 * 2, 2 * 4);
+    assert_int_equal(world.writes_to[PARTITION_USER], 0);
     ben_says_goodbye();
     backlog_make("club", 1, 4);
     ben.limit = 1;
@@ -456,8 +455,7 @@ int test_coordinator_places(void)
             who_was_removed_is_not_taken_for_a_member_where_the_channels_version_cannot_be_read),
         WORLD_TEST(a_channel_that_was_left_without_a_word_is_done_with_by_a_quorum_and_for_good),
         WORLD_TEST(a_device_that_nobody_knows_begins_each_channel_at_its_end_for_good),
-        WORLD_TEST(
-            a_device_is_written_down_once_a_minute_while_nothing_comes_and_not_for_its_own_backlog),
+        WORLD_TEST(a_device_is_not_written_down_while_nothing_comes_nor_for_its_own_backlog),
         WORLD_TEST(devices_that_began_together_are_not_written_down_or_compared_together),
         WORLD_TEST(a_log_that_is_needed_is_waited_for_as_long_as_any_read),
         WORLD_TEST(the_rest_of_a_backlog_is_not_passed_after_a_long_pause),

@@ -1,0 +1,216 @@
+/* An idle device causes no reads and few writes, and still gets every event and shows as online. */
+#include "coordinator_world.h"
+
+#include "node/core/coordinator/sync/device_row.h"
+#include "node/core/state.h"
+
+#define MINUTE (60 * SECOND)
+
+static struct device ben;
+
+static void ben_listens_for(uint64_t duration_ms)
+{
+    for (uint64_t ms = 0; ms < duration_ms; ms += SECOND) {
+        device_listen(&ben);
+        stage_wait(world.stage, SECOND);
+    }
+    device_listen(&ben);
+}
+
+/* Four members make a channel. */
+static void ben_idles_with(const char *members)
+{
+    settings.fanout_members_max = 3;
+    settings.sessions_max = 1024;
+    world_begin();
+    done(N1, creating("club", "ann", members));
+    ben = (struct device){.user = "ben", .node = N2};
+    ben_listens_for(5 * MINUTE);
+    counts_reset();
+}
+
+static struct message_presence presence(void)
+{
+    return told(N1, REQUEST(PRESENCE_READ, .presence_read.user = user("ben")))->presence;
+}
+
+static unsigned row_writes(void)
+{
+    return world.writes_to[PARTITION_USER] / (STAGE_NODES - 1);
+}
+
+static void an_idle_device_reads_nothing_and_writes_once_an_hour(void **state)
+{
+    (void)state;
+    ben_idles_with("ann ben cid dan");
+    ben_listens_for(SESSION_REFRESH_MS);
+    assert_int_equal(world.sent[MESSAGE_LOG_READ], 0);
+    assert_int_equal(row_writes(), 1);
+}
+
+static void a_short_retention_makes_the_writes_more_frequent(void **state)
+{
+    (void)state;
+    settings.log_retention_ms = 64 * MINUTE;
+    ben_idles_with("ann ben");
+    ben_listens_for(10 * MINUTE);
+    assert_in_range(row_writes(), 4, 7);
+}
+
+static void an_older_format_keeps_the_reads_and_writes(void **state)
+{
+    (void)state;
+    world_begin();
+    for (uint16_t node = 0; node < STAGE_NODES; node++) {
+        stage_core(world.stage, node)->format = IDLE_SESSIONS_SINCE - 1;
+    }
+    ben = (struct device){.user = "ben", .node = N2};
+    ben_listens_for(5 * MINUTE);
+    assert_true(row_writes() >= 5 && world.sent[MESSAGE_LOG_READ] >= 36);
+    stage_wait(world.stage, MINUTE);
+    assert_true(presence().is_online);
+    assert_int_equal(world.sent[MESSAGE_ACTIVITY] + world.sent[MESSAGE_LAST_SEEN], 0);
+}
+
+static enum fault { NO_FAULT, RESPONSE_LOST, POLLS_LOST, PEERS_RESTART, OVERFLOW, FAULTS } fault;
+
+static bool bens_node_misses_events(uint16_t node, struct effect *effect)
+{
+    (void)node;
+    if (effect->type == EFFECT_REPLY && effect->reply.message->type == MESSAGE_ACTIVITY) {
+        const bool has_owners = effect->reply.message->activity.owners.size > 0;
+        return fault != POLLS_LOST && !(fault == RESPONSE_LOST && has_owners);
+    }
+    return request_in(effect, MESSAGE_FANOUT) == NULL || effect->send.node != N2;
+}
+
+static void feed_break(uint16_t node)
+{
+    const struct id other = user("eve");
+    if (fault == PEERS_RESTART) {
+        stage_node_restarts(world.stage, node);
+    }
+    for (uint32_t i = 0; fault == OVERFLOW && i < ACTIVITY_FEED_MAX_BYTES / ACTIVITY_HASH_BYTES;
+         i++) {
+        activity_record(stage_core(world.stage, node), &other, false);
+    }
+}
+
+static void an_event_that_missed_the_node_arrives_whatever_happens_to_the_feed(void **state)
+{
+    (void)state;
+    for (unsigned i = 0; i < 4 * FAULTS; i++) {
+        ben_idles_with(i % 2 == 0 ? "ann ben" : "ann ben cid dan");
+        ben_listens_for(i * SECOND);
+        fault = (enum fault)(i % FAULTS);
+        world.meddle = bens_node_misses_events;
+        const struct message send = done(N1, sending("club", "ann", "hello"));
+        feed_break(N1);
+        feed_break(N3);
+        ben_listens_for(SESSION_WAIT_MS + 2 * ACTIVITY_POLL_MS);
+        assert_non_null(device_heard(&ben, HAPPENED_MESSAGE, &send.send.message));
+        world_renew();
+    }
+}
+
+static void a_long_poll_lasts_a_minute_unless_a_peer_has_an_event(void **state)
+{
+    (void)state;
+    ben_idles_with("ann ben");
+    struct message request = asking(&ben);
+    request.sync.waits_long = true;
+    ben.asked = post(N2, request);
+    stage_wait(world.stage, SYNC_WAIT_MAX_MS - SECOND);
+    assert_null(answer_to(ben.asked));
+    stage_wait(world.stage, 2 * SECOND);
+    assert_non_null(answer_to(ben.asked));
+    ben.asked = post(N2, request);
+    fault = NO_FAULT;
+    world.meddle = bens_node_misses_events;
+    const struct message send = done(N1, sending("club", "ann", "hello"));
+    ben_listens_for(SESSION_WAIT_MS + ACTIVITY_POLL_MS);
+    assert_non_null(device_heard(&ben, HAPPENED_MESSAGE, &send.send.message));
+}
+
+static void presence_is_accurate_while_a_device_idles_and_after_it_vanishes(void **state)
+{
+    (void)state;
+    ben_idles_with("ann ben");
+    const uint64_t left_ms = stage_unix_ms(world.stage);
+    for (uint64_t ms = 0; ms < 5 * MINUTE; ms += 20 * SECOND) {
+        const struct message_presence now = presence();
+        assert_in_range(now.seen_ms, left_ms - MINUTE / 2, left_ms);
+        assert_int_equal(now.is_online, stage_unix_ms(world.stage) < now.seen_ms + DEVICE_AWAY_MS);
+        stage_wait(world.stage, 20 * SECOND);
+    }
+    stage_node_restarts(world.stage, N2);
+    assert_false(presence().is_online);
+}
+
+static void a_device_whose_node_fails_stays_online_long_enough_to_reconnect(void **state)
+{
+    (void)state;
+    void (*const failures[])(struct stage *, uint16_t) = {stage_node_dies, stage_node_restarts};
+    for (size_t i = 0; i < COUNT_OF(failures); i++) {
+        ben_idles_with("ann ben");
+        stage_wait(world.stage, SESSION_WAIT_MS);
+        isolate(N2, true);
+        assert_true(presence().is_online);
+        isolate(N2, false);
+        failures[i](world.stage, N2);
+        assert_true(presence().is_online);
+        stage_wait(world.stage, DEVICE_AWAY_MS + SECOND);
+        assert_false(presence().is_online);
+        world_renew();
+    }
+}
+
+static void a_late_goodbye_of_an_earlier_session_is_overwritten(void **state)
+{
+    (void)state;
+    uint8_t bytes[DEVICE_SEEN_BYTES] = {[DEVICE_SEEN_BYTES - 1] = DEVICE_HAS_GONE};
+    ben_idles_with("ann ben");
+    const struct id device = asking(&ben).sync.device;
+    bytes_put_u64_be(bytes, stage_unix_ms(world.stage));
+    const struct cell seen = {.column = COLUMN_POSITION_SEEN,
+                              .value = slice_of(bytes, sizeof(bytes))};
+    rows_put(PARTITION_USER, user("ben"),
+             packed_of(TABLE_POSITION, slice_of(device.bytes, ID_BYTES), seen));
+    assert_false(presence().is_online);
+    ben_listens_for(MINUTE);
+    assert_true(presence().is_online);
+}
+
+static void a_session_whose_device_has_moved_writes_nothing_and_gives_way(void **state)
+{
+    (void)state;
+    static struct device ann = {.user = "ann", .node = N1};
+    settings.sessions_max = 1;
+    world_begin();
+    ben = (struct device){.user = "ben", .node = N1};
+    assert_true(device_step(&ben));
+    stage_wait(world.stage, SECOND);
+    assert_answered(ERR_OVERLOADED, N1, asking(&ann));
+    ben.node = N2;
+    device_listen(&ben);
+    counts_reset();
+    ben_listens_for(SESSION_LAPSE_MS + SECOND);
+    assert_int_equal(row_writes(), 0);
+    assert_done(N1, asking(&ann));
+}
+
+int test_coordinator_idle(void)
+{
+    const struct CMUnitTest tests[] = {
+        WORLD_TEST(an_idle_device_reads_nothing_and_writes_once_an_hour),
+        WORLD_TEST(a_short_retention_makes_the_writes_more_frequent),
+        WORLD_TEST(an_older_format_keeps_the_reads_and_writes),
+        WORLD_TEST(an_event_that_missed_the_node_arrives_whatever_happens_to_the_feed),
+        WORLD_TEST(a_long_poll_lasts_a_minute_unless_a_peer_has_an_event),
+        WORLD_TEST(presence_is_accurate_while_a_device_idles_and_after_it_vanishes),
+        WORLD_TEST(a_device_whose_node_fails_stays_online_long_enough_to_reconnect),
+        WORLD_TEST(a_late_goodbye_of_an_earlier_session_is_overwritten),
+        WORLD_TEST(a_session_whose_device_has_moved_writes_nothing_and_gives_way),
+    };
+    return cmocka_run_group_tests(tests, NULL, NULL);
+}
