@@ -6,6 +6,10 @@
 
 /* Beside lighter flows, the window grows by this fraction in a round trip. */
 #define GROWTH_DIVISOR 16U
+/* A busy node always has some late responses, and small commits cost throughput. Only responses
+ * that take several times too long cut into these extra bytes, as when a replica falls behind. */
+#define RESERVE_BYTES 65536U
+#define VERY_LATE_FACTOR 2U
 
 static void window_cut(struct fair_window *window, uint64_t extra_bytes, uint64_t regain_bytes,
                        uint64_t now_ms)
@@ -61,8 +65,11 @@ void fair_window_adapt(struct fair_window *window, const struct fair_sample *sam
         return; /* it says nothing about the present size */
     }
     const bool protects = now_ms < window->protects_until_ms;
-    if (protects && took_ms > late_ms(window)) {
-        window_cut(window, window->extra_bytes / 2, 0, now_ms);
+    const uint64_t factor = window->extra_bytes > RESERVE_BYTES ? 1 : VERY_LATE_FACTOR;
+    if (protects && took_ms > factor * late_ms(window)) {
+        const bool is_very_late = took_ms > VERY_LATE_FACTOR * late_ms(window);
+        const uint64_t kept_bytes = is_very_late ? 0 : RESERVE_BYTES;
+        window_cut(window, MAX(window->extra_bytes / 2, kept_bytes), 0, now_ms);
     } else if (sample->has_waiters && !sample->has_failed) {
         const bool is_quick = !protects || window->extra_bytes < window->regain_bytes;
         window->extra_bytes += sample->window_bytes / (is_quick ? 1 : GROWTH_DIVISOR);

@@ -12,8 +12,7 @@
 #include <stdbool.h>
 #include <stdint.h>
 
-/* With its allowance, a connection's 512 ordinary requests fit, and so still fill large commits. */
-#define FAIR_WINDOW_MIN_BYTES 98304U
+#define FAIR_WINDOW_MIN_BYTES 32768U
 /* The queueing delay that makes a response late. */
 #define FAIR_DELAY_MS 20U
 /* For how long a flow counts as present after a request. */
