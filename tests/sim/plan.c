@@ -36,8 +36,8 @@ static void plan_intake(struct world *world)
     *limits = (struct intake_limits){
         .batch_bytes = is_tight ? 32u * KIB : 64u * MIB,
         .reads = is_tight ? 64 : 4096,
-        .fair = {.allowance_bytes = is_tight ? KIB : FAIR_ALLOWANCE_BYTES,
-                 .window_min_bytes = is_tight ? KIB : FAIR_WINDOW_MIN_BYTES,
+        .fair = {.allowance_bytes = is_tight ? 256 : FAIR_ALLOWANCE_BYTES,
+                 .window_min_bytes = is_tight ? 1 : FAIR_WINDOW_MIN_BYTES,
                  .delegated_requests = UINT32_MAX,
                  .waiting_bytes = is_tight ? 16u * KIB : 128u * MIB},
     };
