@@ -202,6 +202,7 @@ static void user_call_start(struct call *call, struct slice body)
         method_start(call, body);
     } else if (call_keep(call, body.data, body.size) != NULL) {
         call->next = on_dequeued;
+        calls_resume(call->gateway);
     } else {
         call_finish(call);
     }

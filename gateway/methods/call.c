@@ -71,8 +71,13 @@ void calls_expire(struct gateway *gateway)
 static void on_resume(uv_idle_t *idle)
 {
     struct gateway *gateway = container_of(idle, struct gateway, resume);
-    struct user_ticket *ticket;
-    while ((ticket = user_queue_next(&gateway->user_queue)) != NULL) {
+    for (size_t bytes = 0; bytes < USER_QUEUE_BURST_BYTES;) {
+        struct user_ticket *ticket = user_queue_next(&gateway->user_queue);
+        if (ticket == NULL) {
+            uv_idle_stop(idle);
+            return;
+        }
+        bytes += ticket->bytes;
         struct call *call = container_of(ticket, struct call, ticket);
         const uint64_t spent_ms = waited_ms(call);
         if (spent_ms >= call->options.call.timeout_ms) {
@@ -82,7 +87,13 @@ static void on_resume(uv_idle_t *idle)
             call->next(call);
         }
     }
-    uv_idle_stop(idle);
+}
+
+void calls_resume(struct gateway *gateway)
+{
+    if (!list_is_empty(&gateway->user_queue.ready)) {
+        uv_idle_start(&gateway->resume, on_resume);
+    }
 }
 
 void call_finish(struct call *call)
@@ -106,9 +117,7 @@ void call_finish(struct call *call)
                    (double)(uv_hrtime() - call->started_ns) / 1e9);
     gateway->call_count--;
     user_queue_leave(&gateway->user_queue, &call->ticket);
-    if (!list_is_empty(&gateway->user_queue.ready)) {
-        uv_idle_start(&gateway->resume, on_resume);
-    }
+    calls_resume(gateway);
     columba_future_destroy(call->future);
     free(call->state);
     free(call);

@@ -57,7 +57,9 @@ void call_then(struct call *call, struct columba_future *future, void (*next)(st
 void *call_keep(struct call *call, const void *data, size_t bytes);
 /* Responds with the status or else the result, and frees the call and its future. */
 void call_finish(struct call *call);
-/* Fails the calls whose time has run out in the user queue. The others continue in `next`. */
+/* The calls that may leave the user queue continue in `next`, in later iterations of the loop. */
+void calls_resume(struct gateway *gateway);
+/* Fails the calls whose time has run out in the user queue. */
 void calls_expire(struct gateway *gateway);
 
 #endif

@@ -50,8 +50,9 @@ static bool has_capacity(const struct user_calls *user)
 
 static void ready_update(struct user_queue *queue, struct user_calls *user)
 {
-    list_remove(&user->of_ready);
-    if (!list_is_empty(&user->waiting) && has_capacity(user)) {
+    if (list_is_empty(&user->waiting) || !has_capacity(user)) {
+        list_remove(&user->of_ready);
+    } else if (list_is_empty(&user->of_ready)) {
         list_append(&queue->ready, &user->of_ready);
     }
 }
@@ -80,7 +81,8 @@ bool user_queue_enter(struct user_queue *queue, struct user_ticket *ticket, cons
     if (calls == NULL) {
         return false;
     }
-    if (list_is_empty(&calls->waiting) && has_capacity(calls)) {
+    if (list_is_empty(&calls->waiting) && has_capacity(calls) &&
+        calls->started_bytes < USER_QUEUE_BURST_BYTES) {
         *ticket = (struct user_ticket){.user = calls, .bytes = bytes};
         ticket_start(ticket);
         return true;
@@ -94,6 +96,7 @@ bool user_queue_enter(struct user_queue *queue, struct user_ticket *ticket, cons
     calls->waiting_bytes += bytes;
     queue->waiting_bytes += bytes;
     queue->delayed++;
+    ready_update(queue, calls);
     return true;
 }
 
@@ -127,6 +130,7 @@ struct user_ticket *user_queue_next(struct user_queue *queue)
     struct user_ticket *ticket = container_of(user->waiting.next, struct user_ticket, of_user);
     wait_end(queue, ticket);
     ticket_start(ticket);
+    list_remove(&user->of_ready);
     ready_update(queue, user);
     return ticket;
 }

@@ -12,6 +12,9 @@
 /* Enough to keep a cluster busy, and a small part of the client's 16,384 slots. */
 #define USER_QUEUE_CALLS 256U
 #define USER_QUEUE_BYTES ((size_t)4 * 1024 * 1024)
+/* Decoding takes the gateway's only thread. The calls of a user with this much in flight pass
+ * through the queue, from which this much starts in each iteration of the loop, user by user. */
+#define USER_QUEUE_BURST_BYTES ((size_t)128 * 1024)
 /* The bodies of all waiting calls. A user may add one while holding less than is still free. */
 #define USER_QUEUE_WAITING_BYTES ((size_t)128 * 1024 * 1024)
 #define USER_QUEUE_BUCKETS 4096U
@@ -34,7 +37,8 @@ struct user_queue {
 };
 
 void user_queue_init(struct user_queue *queue);
-/* False: there is no memory for the call. Otherwise it starts at once, unless it `is_waiting`. */
+/* False: there is no memory for the call. Otherwise it starts at once, unless it `is_waiting`; then
+ * `ready` may have grown. */
 bool user_queue_enter(struct user_queue *queue, struct user_ticket *ticket, const struct id *user,
                       size_t bytes);
 /* The call has ended, whether or not it has started. */

@@ -30,10 +30,11 @@ class Fairness(Case):
             try:
                 statuses = pool.map(send, texts)
                 eventually(lambda: metric("requests_in_flight", url) == len(texts))
-                self.assertEqual(metric("requests_delayed_total", url), len(texts) - 8)
+                self.assertEqual(metric("requests_delayed_total", url), len(texts) - 1)
                 # The gateway itself rejects this body, as soon as the call starts.
                 self.assertEqual(post("Send", "{", ben.token, url=url).status, 400)
-                late = post("Send", "{", ann.token, {"Connect-Timeout-Ms": "1"}, url=url)
+                # Eight of Ann's calls fill her share, so one more cannot start.
+                late = post("Send", "{", ann.token, {"Connect-Timeout-Ms": "500"}, url=url)
                 self.assert_error(late, 504, "deadline_exceeded", "earlier calls")
             finally:
                 nodes("resume")

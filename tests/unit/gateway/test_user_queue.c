@@ -31,6 +31,8 @@ static void assert_waits_after(unsigned count, size_t bytes)
 {
     for (unsigned i = 0; i < count + 3; i++) {
         assert_true(user_queue_enter(&queue, &tickets[i], &ann, bytes));
+        const bool is_paced = i < count && i * bytes >= USER_QUEUE_BURST_BYTES;
+        assert_ptr_equal(user_queue_next(&queue), is_paced ? &tickets[i] : NULL);
         assert_int_equal(tickets[i].is_waiting, i >= count);
     }
     assert_true(user_queue_enter(&queue, &tickets[count + 3], &ben, bytes));
