@@ -182,8 +182,10 @@ class Nodes:
         with ThreadPoolExecutor() as pool:
             return [*pool.map(lambda node: self.call("columbactl", *words, node), self.addresses)]
 
-    def total(self, *fields: str) -> float:
+    def total(self, *fields: str, default: float | None = None) -> float:
         reports = [numbers_of(json.loads(text)) for text in self.on_each("info")]
+        if default is not None:
+            reports = [dict.fromkeys(fields, default) | report for report in reports]
         return sum(report[field] for report in reports for field in fields)
 
     def configure(self, key: str, value: object) -> None:

@@ -86,11 +86,11 @@ def observe(incident: Incident, nodes: Nodes, plan: Plan, note: Note) -> None:
 
 
 def load_counting_hedges(nodes: Nodes, seconds: float, rate: int) -> Phase:
-    """Compares the requests that the nodes answered with the calls that the client made."""
-    answered = [f"latencies_{kind}_count" for kind in ("send", "read", "write")]
-    before = nodes.total(*answered, "counters_speculative_reads")
+    """Each call makes one request of these types; a read position begins with a page."""
+    counts = [f"traffic_types_{name}_count" for name in ("SEND", "HISTORY_READ", "INBOX_READ")]
+    before = nodes.total(*counts, "counters_speculative_reads", default=0)
     phase = nodes.load("chat", seconds, "--live", 0, "--rate", rate)
-    requests = nodes.total(*answered, "counters_speculative_reads") - before
+    requests = nodes.total(*counts, "counters_speculative_reads", default=0) - before
     return phase | {"extra_percent": 100 * (requests / max(phase["ops"], 1) - 1)}
 
 
