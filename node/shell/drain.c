@@ -28,6 +28,7 @@ static void drain_begin(struct node *node)
     log_info(node->log, "draining", "rejecting new requests; %llu are in flight",
              (unsigned long long)core_in_flight(node->core));
     gossiper_leave(node);
+    connections_release_polls(node);
     hints_command(node, true, false); /* they are on the disk, for the next process */
     core_streaming_hold(node->core);
     uv_timer_start(&node->drain.poll, poll_fired, 0, DRAIN_POLL_MS);

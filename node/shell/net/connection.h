@@ -115,6 +115,8 @@ void connections_of_node_trim(struct node *node, uint16_t peer);
 
 /* For the turn: starts requests whose wait is over, and reads again from those that may go on. */
 void connections_resume(struct node *node);
+/* A draining node gets no more events, so its waiting devices must move to another replica. */
+void connections_release_polls(struct node *node);
 /* Closes all, once their output has left or after a moment. */
 void connections_finish(struct node *node);
 void connections_close(struct node *node);

@@ -30,6 +30,19 @@ void connections_of_node_trim(struct node *node, uint16_t peer)
     }
 }
 
+void connections_release_polls(struct node *node)
+{
+    uint32_t cursor = 0;
+    struct request *request;
+    while ((request = requests_stale(&node->requests, &cursor, UINT64_MAX)) != NULL) {
+        const bool is_poll = request->type == MESSAGE_SYNC && request->held == NULL;
+        if (is_poll && request->connection != NULL &&
+            !connection_outlives_node(request->connection)) {
+            request_refuse(node, request, ERR_SHUTTING_DOWN, "");
+        }
+    }
+}
+
 void connections_finish(struct node *node)
 {
     list_for_each_safe(at, &node->connections.all)

@@ -75,6 +75,21 @@ static void device_park(struct shell_client *client, unsigned number)
     shell_client_send(client, &sync, number);
 }
 
+static void a_drain_sends_waiting_devices_away_at_once(void **state)
+{
+    (void)state;
+    struct shell_client client;
+    uint64_t id;
+    node_start_sealed();
+    connect_with(&client, "", PROTOCOL_VERSION_MAX);
+    device_park(&client, 7);
+    stepped_pass(100);
+    expect(0, "drain", "{}");
+    assert_int_equal(receive(&client, MESSAGE_STATUS, &id).status.error, ERR_SHUTTING_DOWN);
+    assert_int_equal(id, 7);
+    shell_client_close(&client);
+}
+
 static void a_new_ring_keeps_a_connection_with_its_polls_and_half_a_frame(void **state)
 {
     (void)state;
@@ -219,6 +234,7 @@ static void a_nodes_address_overtakes_any_crowd_and_another_address_a_gateways(v
 int test_stepped_clients(void)
 {
     const struct CMUnitTest tests[] = {
+        STEPPED_TEST(a_drain_sends_waiting_devices_away_at_once),
         STEPPED_TEST(a_new_ring_keeps_a_connection_with_its_polls_and_half_a_frame),
         STEPPED_TEST(a_new_ring_disconnects_only_older_clients_and_those_of_a_dropped_keyspace),
         STEPPED_TEST(a_crowd_is_admitted_in_rounds_while_the_connected_are_served),
