@@ -26,12 +26,13 @@ static bool is_timed(const struct client *client, const struct client_request *r
 static bool is_worth_hedging(const struct client *client, const struct client_request *request,
                              const struct connection *connection)
 {
+    const uint64_t stalled_ms = client->now_ms - connection->stalled_since_ms;
     switch (request->message.type) {
     case MESSAGE_SEND:
     case MESSAGE_MARK_READ:
     case MESSAGE_MARK_DELIVERED:
-        return connection->is_stalled &&
-               client->now_ms - connection->stalled_since_ms >= HEDGE_STALL_MS;
+        return connection->is_stalled && stalled_ms >= HEDGE_STALL_MS &&
+               stalled_ms >= latency_late_ms(&client->latency);
     case MESSAGE_SYNC:
     case MESSAGE_TYPING:
     case MESSAGE_REGISTER_READ: /* two rounds would contend with each other */
@@ -51,7 +52,8 @@ uint64_t hedge_due_ms(const struct client *client, const struct client_request *
     if (waited_ms < late_ms) {
         return request->asked_ms + late_ms;
     }
-    return client->now_ms + (waited_ms < HEDGE_LOOK_MAX_MS ? waited_ms : HEDGE_LOOK_MAX_MS);
+    const uint64_t step_ms = waited_ms / 2 > LATE_MIN_MS ? waited_ms / 2 : LATE_MIN_MS;
+    return client->now_ms + (step_ms < HEDGE_LOOK_MAX_MS ? step_ms : HEDGE_LOOK_MAX_MS);
 }
 
 struct connection *hedge_consider(struct client *client, const struct client_request *request)

@@ -79,8 +79,8 @@
  * and the coordinator decides the latency. */
 #define NODE_BUSY_FACTOR 2u
 #define NODE_BUSY_REQUESTS 8u
-/* A write is hedged when its node has ignored a PING for this long. */
-#define HEDGE_STALL_MS 150u
+/* A write is hedged when its node has ignored a PING for this long, and the PING is late too. */
+#define HEDGE_STALL_MS 50u
 #define NODES_ENTRIES_MAX (CLIENT_CONTACTS_MAX + NODES_MAX)
 /* With no connection at all, so many nodes are tried at once. */
 #define WANTED_AT_ONCE_MAX 32u
