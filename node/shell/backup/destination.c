@@ -256,6 +256,10 @@ enum columba_error file_hash(int file, int copy, hash_step step, void *context,
     for (ssize_t size = 1; is_read && size > 0;) {
         size = read(file, part, PART_BYTES);
         is_read = size >= 0 && hashing_add(&hashing, slice_of(part, (size_t)size));
+        if (is_read && copy >= 0) {
+            /* One fsync of a whole table would hold up the commits on the same disk. */
+            (void)sync_file_range(copy, 0, 0, SYNC_FILE_RANGE_WRITE);
+        }
     }
     free(part);
     return hashing_end(&hashing, is_read, out_hash);
