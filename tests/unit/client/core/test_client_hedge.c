@@ -96,7 +96,9 @@ static void send_hedge(struct client_request *request, struct attempt out_attemp
     client_submit(world.client, request);
     world_drain(&world);
     out_attempts[0] = attempt_of(request);
-    world_run(&world, 300);
+    world_run(&world, 80);
+    assert_int_equal(world.asked_count, 2);
+    world_run(&world, 220);
     out_attempts[1] = attempt_of(request);
     assert_int_equal(world.asked_count, 2);
     assert_int_not_equal(out_attempts[1].node, first);
