@@ -52,6 +52,7 @@ struct push {
     bool was_crowded;
     bool is_urgent;
     uint64_t arrived; /* seen.h */
+    uint64_t begun_ms;
     push_ended *ended;
     struct push_recheck recheck; /* id 0: it is for an entry of the outbox */
     bool lacks_row;     /* of the conversation, the message, the member or the device's token */
@@ -365,7 +366,8 @@ static void seen_known(struct core *core, struct op *part)
         return;
     }
     const struct push *push = op->request;
-    if (seen_confirms(part, &member->user, &push->message, &member->position, push->arrived)) {
+    if (seen_confirms(part, &member->user, &push->message, &member->position, push->arrived,
+                      push->begun_ms)) {
         part_end(core, part);
     } else {
         member_wake(core, part, push);
@@ -824,7 +826,8 @@ bool push_begin(struct core *core, const struct outbox_entry *entry, push_ended 
     push->is_delayed = entry->tries > 1 || made_ms + REACTION_MS < core->unix_ms;
     push->may_wait = entry->wait == OUTBOX_WAIT_UNUSED;
     const uint64_t waited_ms = push->may_wait ? 0 : OUTBOX_CONFIRM_MS;
-    push->arrived = hlc_of_unix_ms(clock_message_ms(core) - waited_ms + 1);
+    push->begun_ms = clock_message_ms(core);
+    push->arrived = hlc_of_unix_ms(push->begun_ms - waited_ms + 1);
     outbox_push_take(core, &push->conversation, &push->message);
     members_load(core, op, &push->conversation, level_reads(core, &push->conversation),
                  push_members_loaded);
@@ -837,6 +840,7 @@ static void recheck_start(struct core *core, struct op *op)
     *push = (struct push){.conversation = push->recheck.conversation,
                           .message = push->recheck.message,
                           .is_delayed = true,
+                          .begun_ms = clock_message_ms(core),
                           .recheck = push->recheck,
                           .is_confirming = push->is_confirming};
     members_load_none(core, op, &push->conversation, level_of(core, push), push_members_loaded);

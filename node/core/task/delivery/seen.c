@@ -55,15 +55,17 @@ static bool is_deleted(const struct op *op, const struct id *user, const struct 
 {
     const struct message_view view = {.user = *user};
     struct packed_row row;
-    struct message_history_row shown;
+    struct message_history_row shown = {0};
     if (!row_of(op, message, &row)) {
         return false;
     }
-    return !message_row_show(&row, &view, &shown) || shown.is_deleted;
+    const bool is_shown = message_row_show(&row, &view, &shown);
+    /* A row without content proves nothing: a reaction can reach a replica before its message. */
+    return shown.is_deleted || (!is_shown && shown.content.size > 0);
 }
 
 bool seen_confirms(const struct op *op, const struct id *user, const struct id *message,
-                   const struct id *position, uint64_t arrived)
+                   const struct id *position, uint64_t arrived, uint64_t now_ms)
 {
     COLUMBA_ASSERT(op->status.error == COLUMBA_OK);
     if (arrived == 0 && !stamp_find(op, message, &arrived)) {
@@ -71,5 +73,7 @@ bool seen_confirms(const struct op *op, const struct id *user, const struct id *
     }
     uint64_t written = hlc_of_unix_ms(message_id_unix_ms(position));
     (void)stamp_find(op, position, &written);
-    return arrived < written || is_deleted(op, user, message);
+    /* A timestamp from a clock that ran ahead would cover all messages until that time. */
+    const bool is_past = hlc_unix_ms(written) <= now_ms;
+    return (is_past && arrived < written) || is_deleted(op, user, message);
 }

@@ -15,8 +15,9 @@ void seen_read(struct core *core, struct op *op, const struct id *conversation,
                const struct id *message, const struct id *position, op_next *done);
 /* Also true if the message was deleted, which an inbox row does not record behind its position.
  * `arrived`: a timestamp by which the message had been fanned out. 0: its own write timestamp is
- * taken for that, which is too early if its coordinator was cut off. */
+ * taken for that, which is too early if its coordinator was cut off. `now_ms` is the cluster
+ * time from the same reading of the clock. */
 bool seen_confirms(const struct op *op, const struct id *user, const struct id *message,
-                   const struct id *position, uint64_t arrived);
+                   const struct id *position, uint64_t arrived, uint64_t now_ms);
 
 #endif

@@ -204,6 +204,24 @@ static void a_message_that_arrives_behind_the_read_position_is_pushed(void **sta
     assert_id_equal(last_woken.message, late);
 }
 
+static void a_read_position_from_a_fast_clock_silences_no_later_message(void **state)
+{
+    (void)state;
+    const struct id club = club_with_a_listener();
+    const struct id ahead = id_at(solo.unix_ms + 60 * SECOND_MS, "ann");
+    const struct cell position = {.column = COLUMN_INBOX_MARKER, .value = id_bytes(ahead)};
+    struct row_key key = {
+        .partition = user_of("ben"), .table = TABLE_INBOX, .clustering_size = ID_BYTES};
+    key.token = token_of_partition(PARTITION_USER, &key.partition);
+    memcpy(key.clustering, club.bytes, ID_BYTES);
+    const struct key_bytes bytes = row_key_encode(&key);
+    batch_write(solo.core, EFFECT_MERGE, key_slice(&bytes), row_build(&solo.arena, &position, 1));
+    solo_play();
+    send_text(club, "ann", "hello");
+    solo_wait(2 * OUTBOX_CONFIRM_MS);
+    assert_int_equal(solo.woken, 1);
+}
+
 static void a_push_follows_a_short_outage_promptly_and_backs_off_in_a_long_one(void **state)
 {
     (void)state;
@@ -972,6 +990,7 @@ int test_solo_pushes(void)
         TEST(what_is_read_or_deleted_during_the_wait_is_not_pushed),
         TEST(a_burst_that_is_read_during_the_wait_is_not_pushed),
         TEST(a_message_that_arrives_behind_the_read_position_is_pushed),
+        TEST(a_read_position_from_a_fast_clock_silences_no_later_message),
         TEST(a_push_follows_a_short_outage_promptly_and_backs_off_in_a_long_one),
         TEST(a_token_belongs_to_the_device_that_registered_it_last),
         TEST(a_rejected_token_is_cleared_unless_it_was_registered_again),
