@@ -184,7 +184,7 @@ static bool overlap_merge(struct chat_message *messages, size_t count,
     return false;
 }
 
-/* The line replaces the first version of it that follows what its own file has matched. */
+/* With the first version of it that follows what its own file has matched. The edited one stays. */
 static bool edit_merge(struct chat_message *messages, size_t count, const struct chat_message *line)
 {
     struct chat_message *version = NULL;
@@ -194,14 +194,31 @@ static bool edit_merge(struct chat_message *messages, size_t count, const struct
             break;
         }
         if (earlier->sender == line->sender && earlier->type == line->type && earlier->file == 0 &&
+            whatsapp_may_be_notice(line->text) == whatsapp_may_be_notice(earlier->text) &&
             (whatsapp_may_be_edited(line->text) || whatsapp_may_be_edited(earlier->text))) {
             version = earlier;
         }
     }
-    if (version != NULL) {
+    if (version == NULL) {
+        return false;
+    }
+    if (whatsapp_may_be_edited(line->text)) {
         *version = *line;
     }
-    return version != NULL;
+    version->log_number = line->log_number;
+    return true;
+}
+
+/* A flag for each file that the conversation has lines of. NULL: no memory. */
+static bool *file_flags_create(const struct chat_conversation *conversation)
+{
+    size_t last = 0;
+    for (size_t i = 0; i < conversation->message_count; i++) {
+        if (conversation->messages[i].log_number > last) {
+            last = conversation->messages[i].log_number;
+        }
+    }
+    return calloc(last + 1, sizeof(bool));
 }
 
 /* An export tool that retries a token range writes its rows twice. */
@@ -209,19 +226,28 @@ static void drop_repeated_rows(struct chat_reading *reading, struct chat_convers
 {
     struct chat_message *messages = conversation->messages;
     size_t count = 0;
+    /* Whether another file has a file's previous line too. NULL keeps every version of an edit. */
+    bool *overlaps = reading->log->pairs_edits ? file_flags_create(conversation) : NULL;
     for (size_t i = 0; i < conversation->message_count; i++) {
+        const uint32_t file = messages[i].log_number;
+        const size_t count_before = count;
         if (reading->log->is_table && is_repeated(messages, count, &messages[i])) {
             chat_reading_leave_out(reading, messages[i].line, "a repeated row");
         } else if (!reading->log->is_table && overlap_merge(messages, count, &messages[i])) {
             chat_reading_leave_out(reading, messages[i].line,
                                    "a message that another file has too");
-        } else if (reading->log->pairs_edits && edit_merge(messages, count, &messages[i])) {
+        } else if (overlaps != NULL && overlaps[file] &&
+                   edit_merge(messages, count, &messages[i])) {
             chat_reading_leave_out(reading, messages[i].line,
                                    "another version of an edited message (--add-edits keeps both)");
         } else {
             messages[count++] = messages[i];
         }
+        if (overlaps != NULL) {
+            overlaps[file] = count == count_before;
+        }
     }
+    free(overlaps);
     reading->log->message_count -= conversation->message_count - count;
     conversation->message_count = count;
 }

@@ -338,6 +338,23 @@ bool whatsapp_may_be_medium(const char *body)
            form_find(body).whole.begin != NULL;
 }
 
+bool whatsapp_may_be_notice(const char *body)
+{
+    return strncmp(body, WHATSAPP_OWN_MARK, strlen(WHATSAPP_OWN_MARK)) == 0 ||
+           *whatsapp_skip_marks(body) == '<';
+}
+
+/* Unlike "<Enter>" or "<grin>". Some scripts have no spaces. */
+static bool may_be_sentence(const char *begin, const char *end)
+{
+    for (const char *at = begin; at < end; at++) {
+        if (*at == ' ' || !isascii((unsigned char)*at)) {
+            return true;
+        }
+    }
+    return false;
+}
+
 bool whatsapp_may_be_edited(const char *body)
 {
     const char *open = strrchr(body, '<');
@@ -347,5 +364,6 @@ bool whatsapp_may_be_edited(const char *body)
     /* A file's name, a link or an address has one of these. */
     const char *close = open + strcspn(open, ">\n:/@=0123456789");
     const bool is_apart = isspace((unsigned char)open[-1]) || trimmed(body, open).end != open;
-    return is_apart && *close == '>' && close > open + 1 && *whatsapp_skip_marks(close + 1) == '\0';
+    return is_apart && *close == '>' && may_be_sentence(open, close) &&
+           *whatsapp_skip_marks(close + 1) == '\0';
 }

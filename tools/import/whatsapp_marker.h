@@ -51,6 +51,8 @@ bool whatsapp_marker_remove(const struct whatsapp_marker *marker, struct slice b
 bool whatsapp_has_ios_marker(const char *body);
 /* Whether the text may stand for a file, also for one that was not exported: "<Media omitted>". */
 bool whatsapp_may_be_medium(const char *body);
+/* Whether it begins as WhatsApp's own texts do. No edit turns a user's text into one of those. */
+bool whatsapp_may_be_notice(const char *body);
 /* Whether a few words in angle brackets follow the text, as "<This message was edited>" does. */
 bool whatsapp_may_be_edited(const char *body);
 /* Skips marks of direction, a byte order mark, and spaces of any width. */

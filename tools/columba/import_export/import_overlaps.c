@@ -119,25 +119,31 @@ static json_t *inbox_of(struct search *search, const char *user)
     return inbox;
 }
 
-/* A Slack channel is proven by its ids. A WhatsApp chat needs both a dialogue and the same members,
- * and is in doubt with only one of them. */
-static bool is_same_chat(struct search *search, const struct chat_conversation *conversation,
-                         const char *stored, const char **out_doubtful)
+enum match { MATCH_NONE, MATCH_UNLIKELY, MATCH_DOUBTFUL, MATCH_PROVEN };
+
+/* A WhatsApp chat needs both a dialogue and the same members. Slack's ids match too, so either is
+ * enough there. They prove nothing alone, because they are unique only within a channel. */
+static enum match match_of(struct search *search, const struct chat_conversation *conversation,
+                           const char *stored)
 {
     enum chat_overlap overlap = OVERLAP_NONE;
     if (!overlap_read(search, conversation, stored, &overlap) || overlap == OVERLAP_NONE) {
-        return false;
+        return MATCH_NONE;
     }
-    if (strcmp(search->log->format, "slack") == 0) {
-        return true;
+    const bool is_slack = strcmp(search->log->format, "slack") == 0;
+    if (is_slack && overlap == OVERLAP_DIALOGUE) {
+        return MATCH_PROVEN;
+    }
+    if (overlap < (is_slack ? OVERLAP_MOST : OVERLAP_DIALOGUE)) {
+        return MATCH_UNLIKELY;
     }
     bool has_same_members = false;
     search->has_failed |=
         !import_readers_compare(search->tool, conversation, stored, &has_same_members);
-    if (has_same_members != (overlap == OVERLAP_SAME_CHAT)) {
-        *out_doubtful = stored;
+    if (has_same_members) {
+        return MATCH_PROVEN;
     }
-    return has_same_members && overlap == OVERLAP_SAME_CHAT;
+    return is_slack ? MATCH_UNLIKELY : MATCH_DOUBTFUL;
 }
 
 static void conversation_continue(struct search *search, struct chat_conversation *conversation,
@@ -157,6 +163,7 @@ static void candidates_try(struct search *search, struct chat_conversation *conv
                            json_t *candidates)
 {
     const char *doubtful = NULL;
+    const char *unlikely = NULL;
     const char *stored;
     const json_t *unused;
     json_object_foreach(candidates, stored, unused)
@@ -164,11 +171,19 @@ static void candidates_try(struct search *search, struct chat_conversation *conv
         if (search->has_failed) {
             return;
         }
-        if (use_of(search, stored) < USE_OWN &&
-            is_same_chat(search, conversation, stored, &doubtful)) {
+        const enum match match =
+            use_of(search, stored) < USE_OWN ? match_of(search, conversation, stored) : MATCH_NONE;
+        if (match == MATCH_PROVEN) {
             conversation_continue(search, conversation, stored);
             return;
         }
+        doubtful = match == MATCH_DOUBTFUL ? stored : doubtful;
+        unlikely = match == MATCH_UNLIKELY ? stored : unlikely;
+    }
+    if (doubtful == NULL && unlikely != NULL) {
+        tool_warn(search->tool,
+                  "'%s' stays apart from '%s': the messages that both have do not prove a rename",
+                  conversation->name, unlikely);
     }
     if (doubtful != NULL && !search->has_failed) {
         tool_say(search->tool,

@@ -98,13 +98,17 @@ static bool stamp_pass(struct walk *walk)
     while (time_at(walk, end) == time_at(walk, walk->next)) {
         end++;
     }
+    const bool follows_stored = walk->next > 0
+                                    ? walk->conversation->messages[walk->next - 1].is_present
+                                    : walk->conversation->from_ms != 0;
     const struct chat_stamp stamp = {.messages = &walk->conversation->messages[walk->next],
                                      .count = end - walk->next,
                                      .stored = walk->stored,
                                      .stored_count = walk->stored_count,
                                      .ends_file =
                                          walk->next > 0 && end == walk->conversation->message_count,
-                                     .pairs_edits = walk->alignment->log->pairs_edits};
+                                     .pairs_edits = walk->alignment->log->pairs_edits,
+                                     .follows_stored = follows_stored};
     if (stamp.stored_count > 0 && !chat_places_find(&stamp, &displaced)) {
         return out_of_memory(walk->alignment);
     }

@@ -39,6 +39,7 @@ struct chat_stored chat_stored_of(const struct columba_message *message)
         .may_be_medium =
             is_file || message->is_deleted || (has_text && whatsapp_may_be_medium(message->body)),
         .may_be_edited = has_text && whatsapp_may_be_edited(message->body),
+        .may_be_notice = has_text && whatsapp_may_be_notice(message->body),
         .has_upload = is_file && message->media_url && chat_url_is_of_upload(message->media_url),
         .text_hash = has_text ? XXH3_64bits(message->body, message->body_bytes) : 0,
         .has_text = has_text};
@@ -182,13 +183,15 @@ static size_t version_find(const struct placing *placing, size_t line, size_t fr
 {
     const struct chat_stamp *stamp = placing->stamp;
     const struct chat_message *message = &stamp->messages[line];
-    if (!stamp->pairs_edits || message->type != COLUMBA_TYPE_TEXT) {
+    const bool follows_stored = line > 0 ? placing->met[line - 1] != NONE : stamp->follows_stored;
+    if (!stamp->pairs_edits || !follows_stored || message->type != COLUMBA_TYPE_TEXT) {
         return NONE;
     }
     const bool is_edited = whatsapp_may_be_edited(message->text);
     for (size_t i = from; i < stamp->stored_count && !placing->is_taken[i]; i++) {
         const struct chat_stored *stored = &stamp->stored[i];
         if ((is_edited || stored->may_be_edited) && !stored->is_file &&
+            stored->may_be_notice == whatsapp_may_be_notice(message->text) &&
             is_same_sender(message, stored)) {
             return i;
         }

@@ -8,7 +8,8 @@
  *
  * WhatsApp has no ids, and each export writes a photo differently: under another number, in another
  * language, or as omitted. So a medium that meets nothing is paired with a stored one of its sender
- * that nothing has met. So is a text, if one of the two is marked as edited and the order fits.
+ * that nothing has met. So is a text, if one of the two is marked as edited, the order fits, and
+ * the line before it is stored. Otherwise one export may only begin where the other one ends.
  */
 #ifndef COLUMBA_CLIENT_TOOLS_CHAT_PLACES_H
 #define COLUMBA_CLIENT_TOOLS_CHAT_PLACES_H
@@ -24,6 +25,7 @@ struct chat_stored {
     bool is_file;
     bool may_be_medium;
     bool may_be_edited;
+    bool may_be_notice;
     bool has_upload;
 };
 
@@ -34,6 +36,7 @@ struct chat_stamp {
     size_t stored_count;
     bool ends_file; /* and does not begin it: where nothing meets, its lines come first */
     bool pairs_edits;
+    bool follows_stored; /* the line before its first one is stored */
 };
 
 struct chat_stored chat_stored_of(const struct columba_message *message);

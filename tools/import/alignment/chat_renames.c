@@ -8,6 +8,8 @@
 
 /* Messages of one time that are searched for each stored one: keeps the work linear. */
 #define SEARCHED_MAX 1000U
+/* More shared messages than a greeting and its usual answers. */
+#define DIALOGUE_MIN 5U
 
 struct slice chat_telegram_id(const char *name)
 {
@@ -105,8 +107,9 @@ void chat_message_rename(struct chat_message *message, const char *sender, uint3
 }
 
 /* Under whichever sender. The messages of the stored one's time start at `first`. */
-static bool has_message(const struct chat_log *log, const struct chat_conversation *conversation,
-                        size_t first, const struct columba_message *stored)
+static const struct chat_message *message_find(const struct chat_log *log,
+                                               const struct chat_conversation *conversation,
+                                               size_t first, const struct columba_message *stored)
 {
     const uint64_t ts_ms = columba_message_id_unix_ms(&stored->id);
     const uint64_t text_hash = XXH3_64bits(stored->body, stored->body_bytes);
@@ -116,10 +119,10 @@ static bool has_message(const struct chat_log *log, const struct chat_conversati
         const struct chat_message *message = &conversation->messages[i];
         if (chat_message_has_text(message, text_hash) &&
             (message->source_id == NULL || chat_source_id_matches(log, message, stored))) {
-            return true;
+            return message;
         }
     }
-    return false;
+    return NULL;
 }
 
 /* Notices and markers read alike in every chat. */
@@ -133,15 +136,53 @@ static bool is_distinctive(const struct chat_log *log, const struct columba_mess
                : stored->type == COLUMBA_TYPE_TEXT && !whatsapp_may_be_medium(stored->body);
 }
 
+/* The export's texts between the page's first and last message. */
+static size_t texts_within(const struct chat_conversation *conversation,
+                           const struct columba_history_page *page)
+{
+    COLUMBA_ASSERT(page->count > 0);
+    const uint64_t first_ms = columba_message_id_unix_ms(&page->messages[0].id);
+    const uint64_t last_ms = columba_message_id_unix_ms(&page->messages[page->count - 1].id);
+    size_t count = 0;
+    for (size_t i = 0; i < conversation->message_count && conversation->messages[i].ts_ms < last_ms;
+         i++) {
+        const struct chat_message *message = &conversation->messages[i];
+        count += message->ts_ms >= first_ms && message->type == COLUMBA_TYPE_TEXT &&
+                 !message->may_be_medium;
+    }
+    return count;
+}
+
+struct shared_messages {
+    size_t count;
+    const char *last_sender;
+    const struct chat_message *last_named; /* whose sender has the same name in both */
+    bool has_two_senders;
+    bool has_answer; /* two such senders have written different texts */
+};
+
+static void shared_add(struct shared_messages *shared, const struct chat_message *message,
+                       const char *stored_sender)
+{
+    shared->count++;
+    shared->has_two_senders |=
+        shared->last_sender != NULL && strcmp(shared->last_sender, stored_sender) != 0;
+    shared->last_sender = stored_sender;
+    if (strcmp(message->sender, stored_sender) == 0) {
+        const struct chat_message *last = shared->last_named;
+        shared->has_answer |= last != NULL && strcmp(last->sender, message->sender) != 0 &&
+                              strcmp(last->text, message->text) != 0;
+        shared->last_named = message;
+    }
+}
+
 enum chat_overlap chat_overlap_of(const struct chat_log *log,
                                   const struct chat_conversation *conversation,
                                   const struct columba_history_page *page)
 {
     size_t first = 0;
     size_t compared = 0;
-    size_t shared = 0;
-    const char *sender = NULL;
-    bool has_two_senders = false;
+    struct shared_messages shared = {0};
     for (size_t i = 0; i < page->count; i++) {
         const struct columba_message *stored = &page->messages[i];
         const uint64_t ts_ms = columba_message_id_unix_ms(&stored->id);
@@ -152,19 +193,19 @@ enum chat_overlap chat_overlap_of(const struct chat_log *log,
             continue;
         }
         compared++;
-        if (has_message(log, conversation, first, stored)) {
-            shared++;
-            has_two_senders |= sender != NULL && strcmp(sender, stored->from) != 0;
-            sender = stored->from;
+        const struct chat_message *message = message_find(log, conversation, first, stored);
+        if (message != NULL) {
+            shared_add(&shared, message, stored->from);
         }
     }
-    if (is_format(log, "slack")) { /* its ids have microseconds */
-        return shared > 0 ? OVERLAP_SAME_CHAT : OVERLAP_NONE;
+    if (2 * shared.count <= compared) { /* WhatsApp's minutes often coincide */
+        return shared.count > 0 && is_format(log, "slack") ? OVERLAP_SOME : OVERLAP_NONE;
     }
-    if (2 * shared <= compared) {
-        return OVERLAP_NONE;
+    if (2 * shared.count <= texts_within(conversation, page)) {
+        return OVERLAP_SOME;
     }
-    return has_two_senders ? OVERLAP_SAME_CHAT : OVERLAP_ONE_SENDER;
+    const bool is_long = shared.has_two_senders && shared.count >= DIALOGUE_MIN;
+    return shared.has_answer || is_long ? OVERLAP_DIALOGUE : OVERLAP_MOST;
 }
 
 const char *chat_log_keep_name(struct chat_log *log, const char *name)

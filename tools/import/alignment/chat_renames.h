@@ -29,8 +29,9 @@ void chat_message_rename(struct chat_message *message, const char *sender, uint3
 
 enum chat_overlap {
     OVERLAP_NONE,
-    OVERLAP_ONE_SENDER, /* who may have sent the same texts to several chats */
-    OVERLAP_SAME_CHAT,
+    OVERLAP_SOME, /* where both have messages, most of them differ */
+    OVERLAP_MOST, /* but they may be announcements or greetings that went to several chats */
+    OVERLAP_DIALOGUE,
 };
 
 /* Compares a Slack or WhatsApp conversation with a page of stored messages, oldest first. */

@@ -25,7 +25,8 @@ static size_t import(const char *file)
 {
     static struct chat_message lines[LINES_MAX];
     static struct chat_stored stored[LINES_MAX];
-    const struct chat_stamp stamp = {lines, strlen(file), stored, stored_count, ends_file, false};
+    const struct chat_stamp stamp = {lines,     strlen(file), stored, stored_count,
+                                     ends_file, false,        false};
     size_t displaced = 0;
     for (uint32_t i = 0; i < stamp.count; i++) {
         lines[i] =
