@@ -578,7 +578,7 @@ static struct intake_limits intake_limits_of(const struct node *node)
         .fair = {.allowance_bytes = FAIR_ALLOWANCE_BYTES,
                  .window_min_bytes = FAIR_WINDOW_MIN_BYTES,
                  .delegated_requests = ((uint32_t)config->connection_requests_max + 3) / 4,
-                 .waiting_bytes = config->request_bytes_max},
+                 .waiting_bytes = memory_plan_waiting_bytes(config->request_bytes_max)},
     };
     limits.sides[INTAKE_CLIENTS] = (struct intake_side_limits){
         .connections = (uint32_t)node->connections_max,

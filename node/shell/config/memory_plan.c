@@ -8,13 +8,16 @@
 
 /* Code, stacks, connections and the core's fixed tables, with the default limits. */
 #define FIXED_BYTES (UINT64_C(144) * MIB)
-/* The rest is cut into this many parts. The table uses 80; the others absorb fragmentation. */
+/* The rest is cut into this many parts. The table uses 80, and waiting requests 2; the others
+ * absorb fragmentation. */
 #define PARTS 92u
 /* Membership caches take this many of the others, beyond what FIXED_BYTES holds. */
 #define CONVERSATION_PARTS 6u
 #define CONVERSATIONS_FIXED 100000u
 /* They may borrow this fraction of an automatic history cache. */
 #define BORROWED_DIVISOR 4u
+/* One flow may queue half of what may wait, which equals a user's share of requests in flight. */
+#define WAITING_DIVISOR 4u
 /* A queue needs room for the largest requests, and little more on a larger machine. Beyond this
  * size, a queue's parts grow so many times more slowly. The history cache gets what that saves. */
 #define QUEUE_PART_BYTES (UINT64_C(4) * MIB)
@@ -134,9 +137,14 @@ uint32_t memory_plan_log_events(const struct config *config)
     return config->memory_limit_bytes >= UINT64_C(1536) * MIB ? 2 * LOG_EVENTS_FIXED : 0;
 }
 
+uint64_t memory_plan_waiting_bytes(uint64_t request_bytes)
+{
+    return request_bytes / WAITING_DIVISOR;
+}
+
 uint64_t memory_plan_ceiling_bytes(const struct config *config)
 {
-    uint64_t bytes = FIXED_BYTES;
+    uint64_t bytes = FIXED_BYTES + memory_plan_waiting_bytes(config->request_bytes_max);
     for (const struct share *share = shares; share < shares + SHARE_COUNT; share++) {
         bytes += share->copies * option_number(&options[share->option], config);
     }

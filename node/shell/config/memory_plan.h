@@ -12,6 +12,8 @@
 void memory_plan_apply(struct config *config, uint64_t available_bytes);
 /* The automatic limits.engine_open_files, for a process that may open `files_max` files. */
 uint64_t memory_plan_open_files(const struct config *config, uint64_t files_max);
+/* What may wait in the fair queue while `request_bytes` may be in flight. */
+uint64_t memory_plan_waiting_bytes(uint64_t request_bytes);
 /* memory_limit, or more if explicit sizes do not fit in it. */
 uint64_t memory_plan_ceiling_bytes(const struct config *config);
 /* How many of limits.conversations_cached take their memory from the history cache. */

@@ -65,4 +65,5 @@ void memory_watch_poll(struct node *node)
         *admitted = node->config->request_bytes_max;
         log_info(node->log, "memory_recovered", "the node admits all client requests again");
     }
+    node->intake.limits.fair.waiting_bytes = memory_plan_waiting_bytes(*admitted);
 }

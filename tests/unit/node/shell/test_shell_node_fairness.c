@@ -9,14 +9,19 @@
 static struct node *node;
 static struct shell_client heavy;
 
-static void node_begin(void)
+static void node_begin_with(const char *settings)
 {
-    configure(1, ENGINE_MEMORY, printed("limits: {connection_requests: %u}", SLOTS));
+    configure(1, ENGINE_MEMORY, settings);
     node = start(0);
     chat_begin();
     shell_client_connect(&heavy, cluster.nodes[0].port);
     held.is_still = true;
     held.stops_commits = true;
+}
+
+static void node_begin(void)
+{
+    node_begin_with(printed("limits: {connection_requests: %u}", SLOTS));
 }
 
 /* Returns when the node has read the frame. `user` is NULL unless the send is delegated. */
@@ -96,6 +101,19 @@ static void a_user_passes_a_heavy_one_on_the_same_connection(void **state)
     shell_client_close(&heavy);
 }
 
+static void a_users_waiting_requests_stay_within_the_memory_plan(void **state)
+{
+    (void)state;
+    node_begin_with("limits: {request_bytes: 2MiB}");
+    for (unsigned id = 1; id <= SLOTS; id++) {
+        send_as(&heavy, "alice", LARGE, id);
+    }
+    assert_in_range(node->intake.fair.waiting_bytes, 256 * KIB, 256 * KIB + LARGE);
+    (void)response_id(&heavy, ERR_OVERLOADED);
+    commits_release();
+    shell_client_close(&heavy);
+}
+
 static void waiting_requests_end_with_their_connection(void **state)
 {
     (void)state;
@@ -133,6 +151,7 @@ int test_shell_node_fairness(void)
     const struct CMUnitTest tests[] = {
         TEST(a_heavy_connection_rests_and_then_has_all_its_sends_stored),
         TEST(a_user_passes_a_heavy_one_on_the_same_connection),
+        TEST(a_users_waiting_requests_stay_within_the_memory_plan),
         TEST(waiting_requests_end_with_their_connection),
         TEST(a_node_that_stops_sends_waiting_requests_elsewhere),
     };

@@ -65,6 +65,14 @@ static void explicit_sizes_are_kept_and_raise_the_ceiling(void **state)
     config_clear(&config);
 }
 
+static void waiting_requests_count_towards_the_ceiling(void **state)
+{
+    (void)state;
+    struct config config = parsed("memory_limit: 512MiB\nlimits: {request_bytes: 4GiB}\n");
+    assert_in_range(memory_plan_ceiling_bytes(&config), 1400 * MEBI, 1536 * MEBI);
+    config_clear(&config);
+}
+
 /* Without a text it is a directory. */
 static const char *const tree[][2] = {
     {"slice", NULL},
@@ -147,6 +155,7 @@ int main(void)
         cmocka_unit_test(automatic_sizes_fit_every_limit),
         cmocka_unit_test(the_caches_get_what_the_queues_do_not_need),
         cmocka_unit_test(explicit_sizes_are_kept_and_raise_the_ceiling),
+        cmocka_unit_test(waiting_requests_count_towards_the_ceiling),
         cmocka_unit_test(open_tables_grow_with_memory_and_leave_room_for_clients),
         cmocka_unit_test(the_lowest_cgroup_limit_counts),
     };

@@ -61,8 +61,10 @@ static void admission_narrows_near_the_limit_and_recovers_below_it(void **state)
     huge_pages_check(&node);
     assert_int_equal(admitted_mib_at(&node, 450), 32);
     assert_int_equal(admitted_mib_at(&node, 470), 2);
+    assert_int_equal(node.intake.limits.fair.waiting_bytes, 512 * KIB);
     assert_int_equal(admitted_mib_at(&node, 450), 2);
     assert_int_equal(admitted_mib_at(&node, 400), 32);
+    assert_int_equal(node.intake.limits.fair.waiting_bytes, 8 * MIB);
     config.block_cache_bytes = 4 * CONFIG_GIB; /* an explicit size must not throttle it for ever */
     assert_int_equal(admitted_mib_at(&node, 4096 + 300), 32);
     config_clear(&config);
