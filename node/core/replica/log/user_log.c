@@ -166,7 +166,9 @@ struct log_user *user_log_append(struct core *core, const struct id *user,
     }
     core->batch.has_writes = true; /* the row, when the batch is closed */
     core->counters.log_events++;
-    activity_record(core, user, id_equal(user, &event->conversation));
+    if (core->activity.feed_count > 0) {
+        activity_record(core, user, id_equal(user, &event->conversation));
+    }
     if (core->sessions.count > 0) {
         sessions_note_event(core, user,
                             &(struct session_event){.conversation = event->conversation,
