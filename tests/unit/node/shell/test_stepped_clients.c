@@ -70,7 +70,10 @@ static void device_park(struct shell_client *client, unsigned number)
     const struct message first = shell_client_ask(client, &sync);
     assert_int_equal(first.type, MESSAGE_SYNC_EVENTS);
     sync.sync.has_cursor = true;
-    sync.sync.positions = first.sync_events.positions;
+    assert_int_equal(first.sync_events.position_count, 1);
+    const struct message_position position =
+        first.sync_events.positions[0]; /* a send frees the response */
+    sync.sync.positions = &position;
     sync.sync.position_count = first.sync_events.position_count;
     shell_client_send(client, &sync, number);
 }
