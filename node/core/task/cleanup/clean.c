@@ -54,6 +54,11 @@ static void step_over(struct core *core, struct op *op)
     clean_tick(core);
 }
 
+static void step_over_later(struct core *core, struct op *op)
+{
+    op_deadline_set(core, op, DEADLINE_PAUSE, step_over);
+}
+
 static void page_removed(struct core *core, struct op *op)
 {
     core->clean.rest_until_ms =
@@ -99,7 +104,7 @@ static void tables_dropped(struct core *core, struct op *op, const struct event 
     core->clean.are_tables_dropped = event->read_done.error != ERR_OVERLOADED;
     core->clean.from.size = 0;
     removed_tell(core, event->read_done.row_count);
-    op_deadline_set(core, op, DEADLINE_PAUSE, step_over);
+    step_over_later(core, op);
 }
 
 static void tables_drop(struct core *core, struct op *op, uint64_t last)
@@ -117,7 +122,7 @@ static void tables_drop(struct core *core, struct op *op, uint64_t last)
     core->clean.are_caches_stale = true;
     op->read_done = tables_dropped;
     if (!effects_read(&core->effects, op_reference(op), &query)) {
-        op_deadline_set(core, op, DEADLINE_PAUSE, step_over);
+        step_over_later(core, op);
     }
 }
 
@@ -287,7 +292,7 @@ static void caches_sweep(struct core *core)
     struct op *op = op_begin_coordinated(core);
     if (op != NULL) {
         clean->is_running = true;
-        op_deadline_set(core, op, DEADLINE_PAUSE, step_over);
+        step_over_later(core, op);
     }
 }
 
