@@ -6,7 +6,7 @@ name: columba
 
 x-image: &image
   # No registry has it, so Compose builds it for the service `keys`.
-  image: columba:0.5.0
+  image: columba:0.6.0
   logging: {driver: local}
 
 x-server: &server
