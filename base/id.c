@@ -132,9 +132,15 @@ struct id message_id_at(const struct id *id, uint64_t unix_ms, const struct id *
 
 struct id message_id_next(const struct id *previous, const struct id *sender)
 {
+    return message_id_after(previous, 1, sender);
+}
+
+struct id message_id_after(const struct id *previous, uint64_t step, const struct id *sender)
+{
+    COLUMBA_ASSERT(step > 0 && step <= UINT64_C(1) << (FREE_HIGH_BITS + FREE_LOW_BITS));
     uint64_t high = bytes_get_u64_be(previous->bytes) & ((1u << FREE_HIGH_BITS) - 1);
     uint64_t low = bytes_get_u32_be(previous->bytes + 8) & ((1u << FREE_LOW_BITS) - 1);
-    uint64_t next = (high << FREE_LOW_BITS | low) + 1;
+    uint64_t next = (high << FREE_LOW_BITS | low) + step;
     uint64_t carry_ms = next >> (FREE_HIGH_BITS + FREE_LOW_BITS);
     return message_id_make(message_id_unix_ms(previous) + carry_ms, next, sender);
 }

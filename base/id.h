@@ -111,6 +111,8 @@ struct id message_id_make(uint64_t unix_ms, uint64_t random, const struct id *se
 /* The id that follows `previous` in the same millisecond: free bits plus one; carries into the
  * time. */
 struct id message_id_next(const struct id *previous, const struct id *sender);
+/* The same, `step` further: 1 to 2^42. */
+struct id message_id_after(const struct id *previous, uint64_t step, const struct id *sender);
 /* The same free bits at another time. */
 struct id message_id_at(const struct id *id, uint64_t unix_ms, const struct id *sender);
 uint64_t message_id_unix_ms(const struct id *id);

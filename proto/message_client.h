@@ -60,10 +60,11 @@ struct message_send {
     /* An id that is older, and behind a newer message, is answered with TOO_LATE
      * (node/core/request/send_late.h). 0: never. */
     uint32_t move_after_ms;
+    struct id after; /* with move_after_ms: also TOO_LATE if the id is not above this one */
 };
 #define SEND_FIELDS(F)                                                                             \
     F(NAMED, conversation)                                                                         \
-    F(ID, message) F(BYTES, content) F(U32, consistency) F(U32, move_after_ms)
+    F(ID, message) F(BYTES, content) F(U32, consistency) F(U32, move_after_ms) F(ID, after)
 /* As move_after_ms: TOO_LATE only if another attempt has moved the message. */
 #define SEND_FOLLOWS_MOVES UINT32_MAX
 /* The cluster format from which every node knows a moved message from an id conflict. */
@@ -154,10 +155,13 @@ struct message_wide_change {
     uint32_t presence;  /* enum wide_presence */
     struct slice has;   /* columns that it has with these values, */
     struct slice lacks; /* and that it has with none; of a set, elements */
+    uint64_t called;    /* request.h */
 };
 #define WIDE_CHANGE_FIELDS(F)                                                                      \
     F(NAMED, partition)                                                                            \
-    F(BYTES, key) F(BYTES, columns) F(U32, removal) F(U32, presence) F(BYTES, has) F(BYTES, lacks)
+    F(BYTES, key)                                                                                  \
+    F(BYTES, columns) F(U32, removal) F(U32, presence) F(BYTES, has) F(BYTES, lacks)               \
+        F(U64, called)
 
 struct message_wide_row {
     struct slice key;
@@ -189,6 +193,7 @@ struct message_change {
     uint32_t consistency; /* 0: the keyspace's */
     struct slice key;     /* a column's name */
     uint32_t flags;       /* enum change_flag */
+    uint64_t called;      /* request.h */
 };
 #define CHANGE_FIELDS(F)                                                                           \
     F(NAMED, conversation)                                                                         \
@@ -199,7 +204,7 @@ struct message_change {
     F(BYTES, content)                                                                              \
     F(U32, consistency)                                                                            \
     F(BYTES, key)                                                                                  \
-    F(U32, flags)
+    F(U32, flags) F(U64, called)
 
 /* How a device of a user is woken when nobody listens for the user. */
 struct message_device_set {
@@ -207,9 +212,10 @@ struct message_device_set {
     struct slice device;     /* name */
     struct slice push_token; /* the push service's; empty: it is not woken */
     uint32_t consistency;
+    uint64_t called; /* request.h */
 };
 #define DEVICE_SET_FIELDS(F)                                                                       \
-    F(BYTES, user) F(BYTES, device) F(BYTES, push_token) F(U32, consistency)
+    F(BYTES, user) F(BYTES, device) F(BYTES, push_token) F(U32, consistency) F(U64, called)
 
 /* What a user takes from another one. On the wire and on disk; of two that are set at the same
  * moment the greater stays. */
@@ -225,8 +231,10 @@ struct message_contact_set {
     struct slice other; /* name; empty: strangers, all for whom nothing is set */
     uint32_t rule;      /* enum contact_rule */
     uint32_t consistency;
+    uint64_t called; /* request.h */
 };
-#define CONTACT_SET_FIELDS(F) F(BYTES, user) F(BYTES, other) F(U32, rule) F(U32, consistency)
+#define CONTACT_SET_FIELDS(F)                                                                      \
+    F(BYTES, user) F(BYTES, other) F(U32, rule) F(U32, consistency) F(U64, called)
 
 struct message_contacts_read {
     struct id user;
@@ -268,6 +276,7 @@ struct message_conversation_create {
     struct slice avatar;
     struct slice fields; /* base/details.h */
     uint32_t encryption; /* proto/encryption.h */
+    uint64_t called;     /* request.h */
 };
 #define CONVERSATION_CREATE_FIELDS(F)                                                              \
     F(BYTES, name)                                                                                 \
@@ -275,7 +284,7 @@ struct message_conversation_create {
     F(U64, created_at_ms)                                                                          \
     F(ROWS, members, member_count, WRITE_MAX_ROWS, member, Member)                                 \
     F(U32, consistency)                                                                            \
-    F(BYTES, by) F(BYTES, title) F(BYTES, avatar) F(BYTES, fields) F(U32, encryption)
+    F(BYTES, by) F(BYTES, title) F(BYTES, avatar) F(BYTES, fields) F(U32, encryption) F(U64, called)
 
 /* Kinds of MEMBERS_CHANGE besides those of enum act_kind. */
 enum ban_change { BAN_UNCHANGED = 0, BAN_SET = 5, BAN_LIFT = 6 };
@@ -289,6 +298,7 @@ struct message_members_change {
     const struct message_member *members;
     uint32_t member_count;
     uint32_t consistency;
+    uint64_t called; /* request.h */
 };
 #define MEMBERS_CHANGE_FIELDS(F)                                                                   \
     F(NAMED, conversation)                                                                         \
@@ -296,7 +306,7 @@ struct message_members_change {
     F(U32, kind)                                                                                   \
     F(U32, role)                                                                                   \
     F(ROWS, members, member_count, WRITE_MAX_ROWS, member, Member)                                 \
-    F(U32, consistency)
+    F(U32, consistency) F(U64, called)
 
 /* What is set for all; zero: it stays as it is. */
 struct message_conversation_set {
@@ -314,6 +324,7 @@ struct message_conversation_set {
     bool sets_avatar;
     bool sets_fields;
     uint32_t encryption; /* proto/encryption.h */
+    uint64_t called;     /* request.h */
 };
 #define CONVERSATION_SET_FIELDS(F)                                                                 \
     F(NAMED, conversation)                                                                         \
@@ -325,7 +336,8 @@ struct message_conversation_set {
     F(U32, may_add)                                                                                \
     F(U32, consistency)                                                                            \
     F(U32, retention_s)                                                                            \
-    F(BYTES, avatar) F(BYTES, fields) F(BOOL, sets_avatar) F(BOOL, sets_fields) F(U32, encryption)
+    F(BYTES, avatar)                                                                               \
+    F(BYTES, fields) F(BOOL, sets_avatar) F(BOOL, sets_fields) F(U32, encryption) F(U64, called)
 
 struct message_conversation_get {
     struct id conversation;
@@ -573,6 +585,7 @@ struct message_inbox_set {
     bool is_marked_unread;
     struct slice draft; /* a mark (proto/change.h); empty: there is none any more */
     uint32_t consistency;
+    uint64_t called; /* request.h */
 };
 #define INBOX_SET_FIELDS(F)                                                                        \
     F(NAMED, user)                                                                                 \
@@ -583,7 +596,7 @@ struct message_inbox_set {
     F(BOOL, is_pinned)                                                                             \
     F(BOOL, is_marked_unread)                                                                      \
     F(BYTES, draft)                                                                                \
-    F(U32, consistency)
+    F(U32, consistency) F(U64, called)
 
 struct message_mark_read {
     struct id user;
@@ -663,6 +676,7 @@ struct message_profile_set {
     bool sets_fields;
     bool sets_presence;
     uint32_t consistency;
+    uint64_t called; /* request.h */
 };
 #define PROFILE_SET_FIELDS(F)                                                                      \
     F(BYTES, user)                                                                                 \
@@ -671,7 +685,8 @@ struct message_profile_set {
     F(BYTES, fields)                                                                               \
     F(BOOL, hides_presence)                                                                        \
     F(BOOL, sets_display_name)                                                                     \
-    F(BOOL, sets_avatar) F(BOOL, sets_fields) F(BOOL, sets_presence) F(U32, consistency)
+    F(BOOL, sets_avatar)                                                                           \
+    F(BOOL, sets_fields) F(BOOL, sets_presence) F(U32, consistency) F(U64, called)
 
 struct message_profile_read {
     struct id user;
@@ -693,8 +708,9 @@ struct message_profile {
 struct message_user_suspend {
     struct slice user; /* name */
     bool is_suspended;
+    uint64_t called; /* request.h */
 };
-#define USER_SUSPEND_FIELDS(F) F(BYTES, user) F(BOOL, is_suspended)
+#define USER_SUSPEND_FIELDS(F) F(BYTES, user) F(BOOL, is_suspended) F(U64, called)
 
 /* proto/report.h */
 struct message_report {
@@ -707,13 +723,15 @@ struct message_report {
     struct slice text;
     struct slice evidence;
     uint32_t consistency;
+    uint64_t called; /* request.h */
 };
 #define REPORT_FIELDS(F)                                                                           \
     F(NAMED, conversation)                                                                         \
     F(BYTES, name)                                                                                 \
     F(BYTES, reporter)                                                                             \
     F(BYTES, user)                                                                                 \
-    F(ID, message) F(BYTES, reason) F(BYTES, text) F(BYTES, evidence) F(U32, consistency)
+    F(ID, message)                                                                                 \
+    F(BYTES, reason) F(BYTES, text) F(BYTES, evidence) F(U32, consistency) F(U64, called)
 
 struct message_bans_read {
     struct id conversation;

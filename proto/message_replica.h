@@ -110,8 +110,10 @@ struct message_written {
     /* Of a conversation, as this replica knows it; 0: it has none; MEMBERSHIP_VERSION_UNREAD: it
      * could not look. */
     uint64_t membership_version;
+    bool was_stored; /* it had the message already, perhaps with an earlier timestamp */
 };
-#define WRITTEN_FIELDS(F) F(ERROR, error) F(BYTES, text) F(U64, membership_version)
+#define WRITTEN_FIELDS(F)                                                                          \
+    F(ERROR, error) F(BYTES, text) F(U64, membership_version) F(BOOL, was_stored)
 
 /* One to whom a write was handed on has answered. */
 struct message_relayed {

@@ -20,13 +20,18 @@ static struct call_content send_content(const struct columba_message_send *send)
 }
 
 static struct id message_id_of(struct columba_future *future,
-                               const struct columba_message_send *send, struct slice from)
+                               const struct columba_message_send *send, struct slice from,
+                               const struct id *conversation)
 {
     if (send->message != NULL) {
         return id_in(send->message);
     }
     struct id sender = id_of_name(ID_USER, from);
-    return client_message_id(future->client->core, &sender);
+    struct id reply_to = {{0}};
+    if (send->envelope != NULL) {
+        reply_to = id_in(&send->envelope->reply_to);
+    }
+    return client_message_id_in(future->client->core, &sender, conversation, &reply_to);
 }
 
 struct columba_id columba_message_id_next(struct columba_client *client, const char *sender)
@@ -72,7 +77,10 @@ static void conversation_ask(struct columba_future *future, const struct id *con
                              const struct message *message)
 {
     struct part *part = &future->first;
-    part->request = (struct client_request){.node = CLIENT_NODE_ANY, .message = *message};
+    part->request = (struct client_request){.node = CLIENT_NODE_ANY,
+                                            .message = *message,
+                                            .was_moved = part->request.error.code == ERR_TOO_LATE &&
+                                                         message->type == MESSAGE_SEND};
     call_route(part, PARTITION_CONVERSATION, conversation);
     call_submit(future, part);
 }
@@ -95,7 +103,8 @@ static void plain_submit(struct columba_future *future, uint64_t moved_to_ms)
     COLUMBA_ASSERT(error == COLUMBA_OK);
     struct id sender = id_of_name(ID_USER, content.sender);
     if (id_is_zero(&send->message)) {
-        send->message = client_message_id(future->client->core, &sender);
+        send->message = client_message_id_in(future->client->core, &sender, &send->conversation,
+                                             &content.reply_to);
     } else if (moved_to_ms != 0) {
         send->message = message_id_at(&send->message, moved_to_ms, &sender);
     }
@@ -219,7 +228,7 @@ static void send_submit(struct columba_future *future, const struct columba_mess
         .move_after_ms = send->type == COLUMBA_TYPE_SECURE ? 0 : send->move_after_ms};
     const bool has_id = send->message != NULL || client_time_is_known(future->client->core);
     if (has_id) {
-        sending.send.message = message_id_of(future, send, from);
+        sending.send.message = message_id_of(future, send, from, &content.conversation_id);
         if (!message_id_is_valid(&sending.send.message)) {
             future_refuse(future, ERR_INVALID, "the message id is not a version 7 UUID");
             return;

@@ -1,6 +1,6 @@
 columba_library(columba_client_core
-    SOURCES answer.c chance.c client.c connection.c heartbeat.c hedge.c latency.c link.c node.c
-        nodes_clock.c overflow.c request.c routing.c seal.c
+    SOURCES answer.c chance.c client.c connection.c heartbeat.c hedge.c lane.c latency.c link.c
+        node.c nodes_clock.c overflow.c request.c routing.c seal.c seen.c
     LIBS columba_proto columba_ring columba_base PkgConfig::SODIUM)
 
 columba_unit_test(seal LIBS columba_client_core PkgConfig::SODIUM)

@@ -1,4 +1,5 @@
 #include "base/assert.h"
+#include "base/id_buckets.h"
 #include "client/core/internal.h"
 
 #define TIMEOUT_DEFAULT_MS 10000u
@@ -61,6 +62,7 @@ struct client *client_create(struct memory *memory, const struct client_config *
     list_init(&client->completed);
     list_init(&client->dirty);
     list_init(&client->news);
+    id_buckets_init(client->lanes, LANE_BUCKETS);
     if (!contacts_add(client, config)) {
         client_destroy(client);
         return NULL;
@@ -140,6 +142,13 @@ struct id client_message_id(struct client *client, const struct id *sender)
     }
     client->last_message = next;
     return next;
+}
+
+struct id client_message_id_in(struct client *client, const struct id *sender,
+                               const struct id *conversation, const struct id *reply_to)
+{
+    const struct id fresh = client_message_id(client, sender);
+    return seen_pass(client, conversation, reply_to, &fresh, sender);
 }
 
 bool client_is_ready(const struct client *client)

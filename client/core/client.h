@@ -26,6 +26,9 @@
  * twice), until its deadline. With none of the nodes reachable it ends early (NO_NODE and the
  * like). A request that is not idempotent is tried again only while nothing was sent.
  *
+ * Calls that overwrite one target are made one at a time, and so are one sender's messages to a
+ * conversation once they are late (lane.c).
+ *
  * The time is the nodes': the median of what the connected ones say, carried on the monotonic clock
  * (nodes_clock.h), so that neither a device with a wrong clock nor one node with a wrong clock
  * makes ids that lie in the past or future. Before a node was heard there are no ids.
@@ -127,10 +130,18 @@ struct client_request {
     uint32_t node;               /* client_node_find's, or CLIENT_NODE_ANY */
     uint32_t timeout_ms;         /* 0: the client's */
     uint32_t attempt_timeout_ms; /* 0: the client's */
+    /* Of an ORDERED request (proto/request.h) that the caller repeats by itself: the Unix time of
+     * its call. If that is too early, the request fails with TOO_LATE. 0: the client sees to it. */
+    uint64_t made_at_ms;
+    bool was_moved; /* a send under its new id, which keeps its turn */
 
     /* The client's own. */
     struct list link;
-    uint64_t asked_ms; /* when the attempt began */
+    struct list lane_link;
+    uint64_t lane; /* 0: it has none */
+    uint64_t submitted_ms;
+    uint32_t held_place; /* among those that wait in its lane, from 1; 0: it does not wait */
+    uint64_t asked_ms;   /* when the attempt began */
     uint64_t deadline_ms;
     struct heap_node due;
     uint32_t slot;
@@ -237,8 +248,12 @@ uint64_t client_unix_ms(const struct client *client);
 /* A node has told its time. Ids are made from then on: whoever wants one before submits a request
  * with wait_for_connection first. */
 bool client_time_is_known(const struct client *client);
-/* A fresh id: above every one this client made before. */
+/* A fresh id: above every one that this function made before. */
 struct id client_message_id(struct client *client, const struct id *sender);
+/* For a new message. It is also above the one that it replies to (zero: none), and above those of
+ * its conversation that this client has seen or sent. */
+struct id client_message_id_in(struct client *client, const struct id *sender,
+                               const struct id *conversation, const struct id *reply_to);
 
 /* A node by "HOST[:PORT]" or name. False: none of this address or name (names are known only once
  * a node has been reached: client_is_ready). */

@@ -1,4 +1,9 @@
+/*
+ * A hedged request has two attempts in flight: the newer one, and its rival. The first success ends
+ * it. An error ends only that attempt, so the caller sees the error of the last one.
+ */
 #include "base/assert.h"
+#include "client/core/answer.h"
 #include "client/core/internal.h"
 #include "proto/request.h"
 
@@ -22,7 +27,7 @@ static bool is_timed(const struct client *client, const struct client_request *r
 }
 
 /* A write costs every replica a commit, and may call the backend, so it is repeated only if its
- * node has stopped. Other writes are left out, because a late copy could undo a later call. */
+ * node has stopped. Other writes are too rare to be worth it. */
 static bool is_worth_hedging(const struct client *client, const struct client_request *request,
                              const struct connection *connection)
 {
@@ -56,7 +61,7 @@ uint64_t hedge_due_ms(const struct client *client, const struct client_request *
     return client->now_ms + (step_ms < HEDGE_LOOK_MAX_MS ? step_ms : HEDGE_LOOK_MAX_MS);
 }
 
-struct connection *hedge_consider(struct client *client, const struct client_request *request)
+struct connection *hedge_begin(struct client *client, struct client_request *request)
 {
     COLUMBA_ASSERT(is_timed(client, request));
     struct connection *connection = connection_of(client, request->connection);
@@ -71,10 +76,68 @@ struct connection *hedge_consider(struct client *client, const struct client_req
         return NULL;
     }
     struct connection *other = routing_pick_other(client, request, connection->node);
-    if (other == NULL) {
+    if (other == NULL || !latency_spend_hedge(&client->latency)) {
         return NULL;
     }
-    return latency_spend_hedge(&client->latency) ? other : NULL;
+    request->was_hedged = true;
+    request->rival = (struct client_rival){.is_open = true,
+                                           .connection = request->connection,
+                                           .generation = connection->generation,
+                                           .attempt = request->attempt,
+                                           .asked_ms = request->asked_ms};
+    return other;
+}
+
+struct connection *hedge_fall_back(const struct client *client, struct client_request *request)
+{
+    if (!request->rival.is_open) {
+        return NULL;
+    }
+    request->rival.is_open = false;
+    struct connection *connection = connection_of(client, request->rival.connection);
+    if (connection->generation != request->rival.generation) {
+        request->may_be_applied = request->may_be_applied || request_is_write(request);
+        return NULL;
+    }
+    COLUMBA_ASSERT(connection->state == CONNECTION_READY);
+    request->connection = connection->number;
+    request->attempt = request->rival.attempt;
+    request->asked_ms = request->rival.asked_ms;
+    return connection;
+}
+
+struct client_request *hedge_find(const struct client *client, uint64_t request_id,
+                                  const struct connection *connection)
+{
+    const uint32_t index = (uint32_t)request_id;
+    struct client_request *request =
+        index < client->slot_count ? client->slots[index].request : NULL;
+    if (request == NULL || !request->rival.is_open) {
+        return NULL;
+    }
+    const bool is_rival = request->rival.attempt == (uint32_t)(request_id >> 32) &&
+                          request->rival.connection == connection->number;
+    return is_rival ? request : NULL;
+}
+
+/* An invalid response counts like an error, since the other attempt can still bring a good one. */
+bool hedge_answered(struct client *client, const struct connection *connection,
+                    struct client_request *request, const struct message *message)
+{
+    COLUMBA_ASSERT(request->state == REQUEST_SENT || request->state == REQUEST_QUEUED);
+    request->rival.is_open = false;
+    if (message->type == MESSAGE_STATUS && message->status.error != COLUMBA_OK) {
+        request->may_be_applied = request->may_be_applied || message->status.outcome_unknown ||
+                                  message->status.error == ERR_OUTCOME_UNKNOWN;
+        return false;
+    }
+    if (answer_problem(&request->message, message) != NULL) {
+        request->may_be_applied = request->may_be_applied || request_is_write(request);
+        return false;
+    }
+    hedge_record(client, request, connection->node, request->rival.asked_ms);
+    request->connection = connection->number;
+    return true;
 }
 
 void hedge_record(struct client *client, const struct client_request *request,

@@ -6,7 +6,9 @@
  *   client.c      create and destroy, ids, the order in which effects leave
  *   connection.c  the life of a connection: connect, handshake, silence, backoff
  *   request.c     the life of a request: attempts, retries, its end
- *   hedge.c       when a late request is repeated on another replica
+ *   lane.c        the order of calls to one target
+ *   seen.c        ids that new messages must sort after
+ *   hedge.c       when a late request is repeated on another replica, and its two attempts
  *   routing.c     which connection a request takes
  *   overflow.c    further connections to a node, for many long polls
  *   node.c        which nodes there are: contacts first, then what a WELCOME tells
@@ -23,11 +25,13 @@
 #ifndef COLUMBA_CLIENT_CORE_INTERNAL_H
 #define COLUMBA_CLIENT_CORE_INTERNAL_H
 
+#include "base/leads.h"
 #include "base/sm.h"
 #include "client/core/client.h"
 #include "client/core/latency.h"
 #include "client/core/nodes_clock.h"
 #include "client/core/text.h"
+#include "proto/request.h"
 #include "ring/placement.h"
 #include "ring/topology.h"
 
@@ -81,6 +85,10 @@
 #define NODE_BUSY_REQUESTS 8u
 /* A write is hedged when its node has ignored a PING for this long, and the PING is late too. */
 #define HEDGE_STALL_MS 50u
+/* With the most requests in flight, a bucket has a few dozen. */
+#define LANE_BUCKETS 256U
+/* Replies and gossip may show a node's clock this far ahead of the median, and ids ahead of it. */
+#define LEAD_MAX_MS (CLOCK_AHEAD_MAX_MS + CLOCK_WRONG_MS)
 #define NODES_ENTRIES_MAX (CLIENT_CONTACTS_MAX + NODES_MAX)
 /* With no connection at all, so many nodes are tried at once. */
 #define WANTED_AT_ONCE_MAX 32u
@@ -181,6 +189,14 @@ enum request_state {
     REQUEST_DONE,    /* in client->completed */
 };
 
+static inline bool request_is_write(const struct client_request *request)
+{
+    const struct request_kind *kind = request_kind_of(request->message.type);
+    /* What is no request of clients is an administrator's command, or a PING. */
+    return kind != NULL ? kind->class != REQUEST_CLASS_READ
+                        : request->message.type == MESSAGE_ADMIN;
+}
+
 struct client_slot {
     struct client_request *request; /* NULL: free */
     uint32_t attempt;               /* counts up over all requests of the slot */
@@ -201,6 +217,7 @@ struct client {
     struct nodes_clock clock;
     struct latency latency;
     struct id last_message;
+    struct leads leads; /* message ids by conversation, and the times of calls by lane */
     uint64_t random_state;
 
     struct topology *topology;  /* NULL before the first WELCOME */
@@ -237,6 +254,7 @@ struct client {
     struct list completed;
     struct list dirty;
     struct list news;
+    struct list lanes[LANE_BUCKETS]; /* requests, in the order of their calls */
 
     struct message control; /* HELLO or PING on its way out */
 };
@@ -322,11 +340,39 @@ bool requests_are_polls(const struct connection *connection);
 void requests_move_polls(struct client *client, struct connection *connection);
 void requests_tick(struct client *client);
 
+/* lane.c */
+void lane_enter(struct client *client, struct client_request *request);
+/* True: an earlier request must end before this one is sent. */
+bool lane_hold(const struct client *client, struct client_request *request);
+/* Gives an ORDERED request the time of its call, unless it has one. */
+void lane_stamp(struct client *client, struct client_request *request);
+/* After TOO_LATE. True: the call has a later time now, and is to be made again. */
+bool lane_restamp(struct client *client, struct client_request *request);
+void lane_succeed(struct client *client, struct client_request *request);
+/* The next request of the lane becomes due, if it is held. */
+void lane_leave(struct client *client, struct client_request *request);
+
+/* seen.c */
+/* The request has succeeded with this answer. */
+void seen_note(struct client *client, const struct message *request, const struct message *answer);
+/* `fresh`, or an id just above what a new message must follow. */
+struct id seen_pass(struct client *client, const struct id *conversation, const struct id *reply_to,
+                    const struct id *fresh, const struct id *sender);
+
 /* hedge.c */
-/* When to call hedge_consider for the attempt in flight; UINT64_MAX: never. */
+/* When to call hedge_begin for the attempt in flight; UINT64_MAX: never. */
 uint64_t hedge_due_ms(const struct client *client, const struct client_request *request);
-/* The request is late. Returns where to repeat it, which has been paid for, or NULL. */
-struct connection *hedge_consider(struct client *client, const struct client_request *request);
+/* The request is late. Returns where to repeat it, and its attempt is then the rival; or NULL. */
+struct connection *hedge_begin(struct client *client, struct client_request *request);
+/* The newer attempt has failed. Returns the rival's connection, and the rival is then the request's
+ * attempt again; or NULL. */
+struct connection *hedge_fall_back(const struct client *client, struct client_request *request);
+/* The request whose rival has this id; NULL: none. */
+struct client_request *hedge_find(const struct client *client, uint64_t request_id,
+                                  const struct connection *connection);
+/* The rival has ended with this response. True: the request has succeeded. */
+bool hedge_answered(struct client *client, const struct connection *connection,
+                    struct client_request *request, const struct message *message);
 /* The node has served an attempt that began then. */
 void hedge_record(struct client *client, const struct client_request *request,
                   struct client_node *node, uint64_t asked_ms);

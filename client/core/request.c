@@ -8,23 +8,13 @@
  * from there an answer ends it (DONE), or a failure that passes leads to another attempt, at once
  * or after BACKOFF. While it is not DONE it holds a slot; its place in the heap is the time of its
  * deadline, of the end of its attempt or of its backoff, whichever comes first.
- *
- * A hedged request has two attempts in flight: the newer one as above, and its rival. The first
- * success ends it. An error ends only that attempt, so the caller sees the error of the last one.
+ * A request that is held in its lane (lane.c) backs off until its turn comes.
  */
-
-static bool is_write(const struct client_request *request)
-{
-    const struct request_kind *kind = request_kind_of(request->message.type);
-    /* What is no request of clients is an administrator's command, or a PING. */
-    return kind != NULL ? kind->class != REQUEST_CLASS_READ
-                        : request->message.type == MESSAGE_ADMIN;
-}
 
 /* A session confirms events and displaces the device's other session, and typing reaches users. */
 static bool has_effects(const struct client_request *request)
 {
-    return is_write(request) || request->message.type == MESSAGE_SYNC ||
+    return request_is_write(request) || request->message.type == MESSAGE_SYNC ||
            request->message.type == MESSAGE_TYPING;
 }
 
@@ -97,6 +87,7 @@ static void slot_give_back(struct client *client, struct client_request *request
         return;
     }
     heap_remove(&client->due, &request->due);
+    lane_leave(client, request);
     struct client_slot *slot = &client->slots[request->slot];
     node_leave(client, request);
     slot->request = NULL;
@@ -137,6 +128,10 @@ static void request_succeed(struct client *client, struct client_request *reques
 {
     error_set(request, COLUMBA_OK);
     request->answer = answer;
+    if (answer != NULL) {
+        seen_note(client, &request->message, answer);
+        lane_succeed(client, request);
+    }
     if (answer != NULL && answer->type == MESSAGE_SYNC_EVENTS &&
         answer->sync_events.event_count > 0) {
         connections_note_activity(client);
@@ -147,20 +142,23 @@ static void request_succeed(struct client *client, struct client_request *reques
 /* The last error tells more than that time is over, where there was one. */
 static void request_expire(struct client *client, struct client_request *request)
 {
-    if (request->rival.is_open && is_write(request)) {
+    if (request->rival.is_open && request_is_write(request)) {
         request->may_be_applied = true;
     }
     if (request->error.code == COLUMBA_OK) {
         if (request->state == REQUEST_WAITING) {
             struct text text = error_set(request, ERR_NO_NODE);
             request->error.code = nodes_problem(client, request->node, &text);
+        } else if (request->state == REQUEST_BACKOFF) {
+            struct text text = error_set(request, ERR_TIMEOUT);
+            text_add(&text, "the call timed out behind this client's earlier calls to its target");
         } else {
             struct text text = error_set(request, ERR_TIMEOUT);
             text_add(&text, connection_of(client, request->connection)->node->text);
             text_add(&text, " did not answer in time");
-            request->may_be_applied = request->may_be_applied || is_write(request);
+            request->may_be_applied = request->may_be_applied || request_is_write(request);
         }
-    } else if (request->state == REQUEST_SENT && is_write(request)) {
+    } else if (request->state == REQUEST_SENT && request_is_write(request)) {
         request->may_be_applied = true;
     }
     request_finish(client, request);
@@ -213,6 +211,7 @@ static void request_queue(struct client *client, struct client_request *request,
     if (request->waits) {
         connection = overflow_pick(client, connection);
     }
+    lane_stamp(client, request);
     connection->was_used = true;
     request->state = REQUEST_QUEUED;
     request->connection = connection->number;
@@ -232,21 +231,12 @@ static void request_queue(struct client *client, struct client_request *request,
 /* The newer attempt has failed, and is on no list. True: the request waits for its rival again. */
 static bool rival_resume(struct client *client, struct client_request *request)
 {
-    if (!request->rival.is_open) {
+    struct connection *connection = hedge_fall_back(client, request);
+    if (connection == NULL) {
         return false;
     }
-    request->rival.is_open = false;
-    struct connection *connection = connection_of(client, request->rival.connection);
-    if (connection->generation != request->rival.generation) {
-        request->may_be_applied = request->may_be_applied || is_write(request);
-        return false;
-    }
-    COLUMBA_ASSERT(connection->state == CONNECTION_READY);
     node_leave(client, request);
     request->state = REQUEST_SENT;
-    request->connection = connection->number;
-    request->attempt = request->rival.attempt;
-    request->asked_ms = request->rival.asked_ms;
     request->counted_at = connection->node->index;
     connection->node->requests++;
     connection->was_used = true;
@@ -265,6 +255,11 @@ void request_route(struct client *client, struct client_request *request)
         struct text text = error_set(request, ERR_NO_NODE);
         text_add(&text, "the client is suspended: resume it first");
         request_finish(client, request);
+        return;
+    }
+    if (lane_hold(client, request)) {
+        request->state = REQUEST_BACKOFF;
+        heap_insert(&client->due, &request->due, request->deadline_ms);
         return;
     }
     struct connection *connection = routing_pick(client, request);
@@ -398,6 +393,13 @@ static void request_failed(struct client *client, struct client_request *request
         request_back_off(client, request,
                          request->error.retry_after_ms + retry_delay(client, request));
         return;
+    case ERR_TOO_LATE:
+        if (!lane_restamp(client, request)) {
+            request_finish(client, request);
+            return;
+        }
+        request->error.code = ERR_TIMEOUT; /* for the caller, should the deadline pass */
+        break;
     case ERR_SHUTTING_DOWN:
         if (request->message.type == MESSAGE_PING && request->node < client->node_count) {
             request_finish(client, request); /* that is what the caller wanted to know */
@@ -438,7 +440,7 @@ void request_disconnected(struct client *client, struct client_request *request,
     text_add(&text, connection->node->text);
     text_add(&text, " was lost before the response: ");
     text_add(&text, reason);
-    request->may_be_applied = request->may_be_applied || is_write(request);
+    request->may_be_applied = request->may_be_applied || request_is_write(request);
     request_failed(client, request);
 }
 
@@ -470,7 +472,7 @@ static void request_attempt_over(struct client *client, struct client_request *r
     text_add(&text, " did not answer within ");
     text_add_number(&text, attempt_timeout_ms(client, request));
     text_add(&text, " ms");
-    request->may_be_applied = request->may_be_applied || is_write(request);
+    request->may_be_applied = request->may_be_applied || request_is_write(request);
     list_remove(&request->link);
     if (connection->heard_ms <= request->asked_ms) {
         connection_mark_silent(client, connection);
@@ -485,18 +487,11 @@ static void request_attempt_over(struct client *client, struct client_request *r
 
 static void request_late(struct client *client, struct client_request *request)
 {
-    struct connection *other = hedge_consider(client, request);
+    struct connection *other = hedge_begin(client, request);
     if (other == NULL) {
         attempt_watch(client, request);
         return;
     }
-    request->was_hedged = true;
-    request->rival =
-        (struct client_rival){.is_open = true,
-                              .connection = request->connection,
-                              .generation = connection_of(client, request->connection)->generation,
-                              .attempt = request->attempt,
-                              .asked_ms = request->asked_ms};
     list_remove(&request->link);
     node_leave(client, request);
     request_queue(client, request, other);
@@ -574,38 +569,6 @@ static struct client_request *request_find(const struct client *client, uint64_t
     return is_current ? slot->request : NULL;
 }
 
-static struct client_request *rival_find(const struct client *client, uint64_t request_id,
-                                         const struct connection *connection)
-{
-    const uint32_t index = (uint32_t)request_id;
-    struct client_request *request =
-        index < client->slot_count ? client->slots[index].request : NULL;
-    if (request == NULL || !request->rival.is_open) {
-        return NULL;
-    }
-    const bool is_rival = request->rival.attempt == (uint32_t)(request_id >> 32) &&
-                          request->rival.connection == connection->number;
-    return is_rival ? request : NULL;
-}
-
-/* An invalid response counts like an error, since the other attempt can still bring a good one. */
-static void rival_answered(struct client *client, const struct connection *connection,
-                           struct client_request *request, const struct message *message)
-{
-    COLUMBA_ASSERT(request->state == REQUEST_SENT || request->state == REQUEST_QUEUED);
-    request->rival.is_open = false;
-    if (message->type == MESSAGE_STATUS && message->status.error != COLUMBA_OK) {
-        request->may_be_applied = request->may_be_applied || message->status.outcome_unknown ||
-                                  message->status.error == ERR_OUTCOME_UNKNOWN;
-    } else if (answer_problem(&request->message, message) != NULL) {
-        request->may_be_applied = request->may_be_applied || is_write(request);
-    } else {
-        hedge_record(client, request, connection->node, request->rival.asked_ms);
-        request->connection = connection->number;
-        request_succeed(client, request, message);
-    }
-}
-
 uint64_t request_asked_ms(const struct client *client, const struct connection *connection,
                           uint64_t request_id)
 {
@@ -622,9 +585,11 @@ static bool shows_clock_right(const struct client_request *served, const struct 
 bool request_answered(struct client *client, struct connection *connection, uint64_t request_id,
                       const struct message *message, struct text *out_problem)
 {
-    struct client_request *request = rival_find(client, request_id, connection);
+    struct client_request *request = hedge_find(client, request_id, connection);
     if (request != NULL) {
-        rival_answered(client, connection, request, message);
+        if (hedge_answered(client, connection, request, message)) {
+            request_succeed(client, request, message);
+        }
         return true;
     }
     request = request_find(client, request_id, connection);
@@ -655,6 +620,7 @@ void client_submit(struct client *client, struct client_request *request)
     uint32_t timeout_ms = request->timeout_ms > 0 ? request->timeout_ms : client->config.timeout_ms;
     list_init(&request->link);
     request->deadline_ms = client->now_ms + timeout_ms;
+    request->lane = 0;
     request->slot = SLOT_NONE;
     heap_node_init(&request->due);
     request->connection = CONNECTION_NONE;
@@ -685,6 +651,7 @@ void client_submit(struct client *client, struct client_request *request)
     if (!request->waits && has_effects(request)) {
         connections_note_activity(client);
     }
+    lane_enter(client, request);
     request_route(client, request);
 }
 

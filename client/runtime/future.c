@@ -82,6 +82,9 @@ void future_cancel_parts(struct columba_future *future)
 {
     struct client *core = future->client->core;
     if (future->first.is_under_way) {
+        if (future->first.request.lane != 0) {
+            library_wake(future->client); /* the next call of its lane becomes due */
+        }
         client_cancel(core, &future->first.request);
         future->first.is_under_way = false;
     }

@@ -738,7 +738,10 @@ static void text_timed(struct columba_future *future)
     struct columba_id *id = is_message ? &task->message : &task->change;
     if (columba_id_is_zero(id)) {
         struct id sender = id_of_name(ID_USER, slice_of_text(job->secure->device->user));
-        struct id made = client_message_id(future->client->core, &sender);
+        const struct id reply_to = is_message ? content_parent(task->body) : (struct id){{0}};
+        struct id made = is_message ? client_message_id_in(future->client->core, &sender,
+                                                           &task->conversation_id, &reply_to)
+                                    : client_message_id(future->client->core, &sender);
         *id = id_out(&made);
     }
     if (!task->is_queued) {

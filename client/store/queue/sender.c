@@ -64,7 +64,9 @@ static void post_seal(struct sender *sender, struct post *post, enum way way,
 {
     struct columba_store *store = sender->store;
     struct columba_future *desk = future_create(store->client);
-    struct id id = client_message_id(store->client->core, &store->user_id);
+    const struct id reply_to = content_parent(row->content);
+    struct id id =
+        client_message_id_in(store->client->core, &store->user_id, &post->conversation, &reply_to);
     struct slice content;
     if (desk == NULL) {
         database_fail(&store->database, ERR_NO_MEMORY, error_text(ERR_NO_MEMORY));

@@ -14,7 +14,7 @@
 typedef void request_handler(struct core *core, const struct event *event);
 
 static request_handler *const handlers[REQUEST_NUMBERS] = {
-#define X(name, member, answer, may, whom, class) [MESSAGE_##name] = request_##member,
+#define X(name, member, answer, may, whom, class, repeat) [MESSAGE_##name] = request_##member,
     CLIENT_REQUESTS(X)
 #undef X
 };

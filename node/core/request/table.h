@@ -10,7 +10,7 @@
 
 void request_from_client(struct core *core, const struct event *event);
 
-#define X(name, member, answer, may, whom, class)                                                  \
+#define X(name, member, answer, may, whom, class, repeat)                                          \
     void request_##member(struct core *core, const struct event *event);
 CLIENT_REQUESTS(X)
 #undef X

@@ -145,7 +145,7 @@ static bool right_check(const struct principal *principal, const struct request_
 static const struct request_kind *kinds_all(unsigned i)
 {
     static const enum message_type types[] = {
-#define X(name, member, answer, may, whom, class) MESSAGE_##name,
+#define X(name, member, answer, may, whom, class, repeat) MESSAGE_##name,
         CLIENT_REQUESTS(X)
 #undef X
     };
