@@ -153,6 +153,7 @@ void core_config_defaults(struct core_config *out_config);
     X(overloaded, "requests rejected: a queue was full")                                           \
     X(refused, "requests rejected as invalid")                                                     \
     X(rate_limited, "requests rejected: rate limit exceeded")                                      \
+    X(calls_overtaken, "requests rejected: their target was changed after the call was made")      \
     X(digest_mismatches, "reads whose replicas differed")                                          \
     X(fingerprint_hits, "reads that this replica answered with a fingerprint alone")               \
     X(fingerprint_retries, "coordinated reads repeated because a fingerprint confirmed nothing")   \

@@ -6,6 +6,7 @@
 
 #include "base/fastest_clock.h"
 #include "base/hlc.h"
+#include "base/leads.h"
 #include "base/limits.h"
 #include "node/core/coordinator/hints.h"
 #include "node/core/coordinator/members/members_cache.h"
@@ -95,6 +96,7 @@ struct core {
     struct change_capture capture;
     /* the replica */
     struct recent recent;
+    struct leads leads; /* messages from fast clocks, by conversation: request/send_late.h */
     struct outbox outbox;
     struct user_log user_log;
     struct version_cache versions;

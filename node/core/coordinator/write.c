@@ -174,6 +174,7 @@ static void write_answered(struct core *core, struct op *op, uint16_t node,
         return;
     }
     write->acked |= bit;
+    write->was_stored = write->was_stored || written.was_stored;
     if (written.membership_version > write->membership_version) {
         write->membership_version = written.membership_version;
     }

@@ -35,6 +35,7 @@ struct coordinated_write {
     uint64_t membership_version; /* the greatest that a replica told */
     enum columba_error replica_error;
     bool has_failed;     /* its asker was not told that it is done, so nothing was fanned out */
+    bool was_stored;     /* a replica that acknowledged had the message already */
     bool may_be_applied; /* a replica that failed does not know whether it stored it */
     /* What a replica said that decides it, whatever the others do: it knows newer members
      * (STALE_MEMBERS), or its row is full (TOO_LARGE). COLUMBA_OK: nothing such. */

@@ -21,6 +21,7 @@ struct waiter {
     enum waiter_kind kind;
     struct answer_to to;
     bool wants_version; /* WRITE: of `conversation` */
+    bool was_stored;    /* WRITE: its message was here already */
     bool is_conflict;   /* WRITE: it was refused, for a body that is in this batch or before */
     struct id conversation;
 };

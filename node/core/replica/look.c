@@ -82,8 +82,10 @@ enum look_verdict look_judge(const struct core *core, const struct message_write
         case RECENT_UNKNOWN:
             verdict = LOOK_NEEDED;
             break;
-        case RECENT_NEW:
         case RECENT_SAME:
+            out_messages->was_stored = true;
+            break;
+        case RECENT_NEW:
             break;
         }
     }
@@ -198,6 +200,7 @@ static void rows_read(struct core *core, struct op *op, const struct event *even
         look_finish(core, op, event->read_done.error);
         return;
     }
+    look->messages.was_stored = look->messages.was_stored || event->read_done.row_count > 0;
     bool differs = stored_differs(look, event->read_done.packed) ||
                    look_judge(core, &look->write, &look->messages) == LOOK_CONFLICT;
     if (!differs && event->read_done.more) {

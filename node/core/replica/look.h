@@ -28,6 +28,7 @@ enum look_verdict { LOOK_TAKE, LOOK_CONFLICT, LOOK_NEEDED };
 struct look_messages {
     uint32_t count;
     struct recent_message last;
+    bool was_stored; /* some message of them is here already */
 };
 
 /* Judges a fragment's messages by what is in memory. */

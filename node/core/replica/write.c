@@ -155,6 +155,9 @@ static bool message_note(struct core *core, const struct message_write *write,
         return false;
     }
     const bool is_deletion = row_find(row->row, COLUMN_MESSAGE_DELETED, &cell);
+    const struct id message = clustering_to_id(TABLE_MESSAGE, clustering.bytes);
+    leads_note(&core->leads, leads_key(&write->partition), &message, core->unix_ms + CLOCK_WARN_MS,
+               core->unix_ms + CLOCK_AHEAD_MAX_MS);
     tombstone_probe_note(&core->tombstone_probe,
                          &(struct probe_origin){write->partition, clustering}, is_deletion);
     if (is_deletion) {
@@ -258,6 +261,7 @@ static enum columba_error write_gather(struct core *core, const struct message_w
         outbox_add(core, &write->partition, &write->outbox_message, &write->outbox_sender,
                    (uint8_t)write->outbox_kind);
         out_waiter->wants_version = true;
+        out_waiter->was_stored = messages->was_stored;
         out_waiter->conversation = write->partition;
     }
     return is_noted(write) ? event_note(core, write) : COLUMBA_OK;
@@ -358,13 +362,15 @@ struct version_read {
     uint64_t durable;           /* the newest batch that was, when it was asked for */
     struct message_write write; /* to be judged; its rows lie in the operation's arena */
     bool is_before;
+    bool was_stored; /* of the waiter */
 };
 
 /* The write is durable, whatever became of the version: where it is not known, the coordinator has
  * to read the members anew. */
-static void version_answer(struct core *core, const struct answer_to *to, uint64_t version)
+static void version_answer(struct core *core, const struct answer_to *to, uint64_t version,
+                           bool was_stored)
 {
-    struct message_written written = {.membership_version = version};
+    struct message_written written = {.membership_version = version, .was_stored = was_stored};
     answer_written(core, to, &written);
 }
 
@@ -415,8 +421,9 @@ static void version_read_done(struct core *core, struct op *op, const struct eve
         return;
     }
     struct answer_to to = read->to;
+    const bool was_stored = read->was_stored;
     op_end(core, op);
-    version_answer(core, &to, version);
+    version_answer(core, &to, version, was_stored);
 }
 
 static bool version_query(struct core *core, struct op *op, const struct id *conversation)
@@ -504,8 +511,10 @@ static void version_read(struct core *core, const struct waiter *waiter)
     struct op *op = op_begin(core);
     struct version_read *read = op == NULL ? NULL : op_allocate(op, sizeof(*read));
     if (read != NULL) {
-        *read = (struct version_read){
-            .conversation = waiter->conversation, .to = waiter->to, .durable = core->batch.durable};
+        *read = (struct version_read){.conversation = waiter->conversation,
+                                      .to = waiter->to,
+                                      .durable = core->batch.durable,
+                                      .was_stored = waiter->was_stored};
         op->request = read;
         op->read_done = version_read_done;
         if (version_query(core, op, &waiter->conversation)) {
@@ -515,7 +524,7 @@ static void version_read(struct core *core, const struct waiter *waiter)
     if (op != NULL) {
         op_end(core, op);
     }
-    version_answer(core, &waiter->to, MEMBERSHIP_VERSION_UNREAD);
+    version_answer(core, &waiter->to, MEMBERSHIP_VERSION_UNREAD, waiter->was_stored);
 }
 
 void replica_write_committed(struct core *core, const struct waiter *waiter,
@@ -527,7 +536,8 @@ void replica_write_committed(struct core *core, const struct waiter *waiter,
         return;
     }
     /* What a failed commit wrote may be found on the disk at the next start. */
-    struct message_written written = {.error = error == COLUMBA_OK ? error : ERR_OUTCOME_UNKNOWN};
+    struct message_written written = {.error = error == COLUMBA_OK ? error : ERR_OUTCOME_UNKNOWN,
+                                      .was_stored = waiter->was_stored};
     if (error == COLUMBA_OK && waiter->wants_version) {
         written.membership_version = version_cache_get(&core->versions, &waiter->conversation);
         if (written.membership_version == 0) {

@@ -10,7 +10,8 @@
  *
  * A change has an id of its own. The record under it keeps the stamp: a retry finds it and writes
  * the same again, so that it never wins over what came in between. The message is read before the
- * record: where the change can be seen, its record is found, for as long as there are records.
+ * record: where the change can be seen, its record is found, for as long as there are records. A
+ * change without a record is ordered by call_order.h.
  */
 #include "base/assert.h"
 #include "base/hlc.h"
@@ -128,7 +129,12 @@ static uint64_t stamp_make(struct core *core, const struct op *op, const struct 
 {
     COLUMBA_ASSERT(op->admission != NULL);
     uint64_t members = op->admission->membership_version;
-    return clock_stamp_above(core, members > change->stored_stamp ? members : change->stored_stamp);
+    uint64_t floor = members > change->stored_stamp ? members : change->stored_stamp;
+    if (change_takes_away(change)) {
+        return clock_stamp_above(core, floor); /* nothing undoes it */
+    }
+    floor = change->sent_stamp > floor ? change->sent_stamp : floor;
+    return call_order_stamp_above(core, &change->call, floor);
 }
 
 static void change_write(struct core *core, struct op *op)
@@ -287,7 +293,8 @@ static void record_was_read(struct core *core, struct op *op)
             return;
         }
         change->stamp = cell.timestamp;
-    } else if (change_is_outlived(core, change)) {
+    } else if (change_is_outlived(core, change) ||
+               !call_order_check(core, op, &change->call, change_replaced(change))) {
         op_finish(core, op);
         return;
     }
@@ -556,6 +563,7 @@ void request_change(struct core *core, const struct event *event)
                         .kind = (uint8_t)request->kind,
                         .flags = request->flags,
                         .has_old_format = event->request.has_old_format,
+                        .call = call_time_of(core, event),
                         .asked_ms = event->clock == 0 ? core->unix_ms : hlc_unix_ms(event->clock)};
     change->is_moderator = change_is_backends(change);
     change->needs_verdict =

@@ -1,7 +1,7 @@
 /*
  * CONTACT_SET: what a user takes from another one, or from strangers (coordinator/contact.h).
  *
- *   row read -> written above what it had -> the other's row in their direct conversation written
+ *   row read -> written, by call_order.h -> the other's row in their direct conversation written
  *   -> the same in named ones (named_direct.h) -> that conversation, if there is one, gets a new
  * version -> answered
  *
@@ -11,13 +11,13 @@
  */
 #include "base/assert.h"
 #include "base/name.h"
+#include "node/core/coordinator/call_order.h"
 #include "node/core/coordinator/members/act.h"
 #include "node/core/coordinator/members/contact.h"
 #include "node/core/coordinator/levels.h"
 #include "node/core/coordinator/members/named_direct.h"
 #include "node/core/coordinator/write.h"
 #include "node/core/machine/answer.h"
-#include "node/core/machine/clock.h"
 #include "node/core/request/begin.h"
 #include "node/core/request/fragment.h"
 #include "node/core/request/table.h"
@@ -32,7 +32,8 @@ struct contact_set {
     uint64_t stamp;          /* of both rows: of two that race, the same one wins in each */
     struct slice member_row; /* packed */
     bool may_change_block;   /* also by an earlier attempt, which failed half way */
-    struct act act;          /* on their direct conversation */
+    struct call_time call;
+    struct act act; /* on their direct conversation */
 };
 
 static void row_write(struct core *core, struct op *op, struct partition partition,
@@ -106,11 +107,17 @@ static void contact_known(struct core *core, struct op *op)
     }
     set->may_change_block =
         set->rule == CONTACT_BLOCKED || contact_found(op, &set->other).stamp != 0;
-    set->stamp = clock_stamp_above(core, contact_found(op, &set->other).stamp);
-    const struct cell cells[] = {
-        {.column = COLUMN_CONTACT_NAME, .timestamp = set->stamp, .value = set->name},
-        {.column = COLUMN_CONTACT_RULE, .timestamp = set->stamp, .value = slice_of(&set->rule, 1)},
+    struct cell cells[] = {
+        {.column = COLUMN_CONTACT_NAME, .value = set->name},
+        {.column = COLUMN_CONTACT_RULE, .value = slice_of(&set->rule, 1)},
     };
+    const struct slice stored = contact_found(op, &set->other).row;
+    if (!call_order_stamp_cells(core, op, &set->call, stored, &cells[1], 1)) {
+        op_finish(core, op);
+        return;
+    }
+    set->stamp = cells[1].timestamp;
+    cells[0].timestamp = set->stamp;
     row_write(core, op, partition_user(&core->cluster, &set->user),
               fragment_small(core, TABLE_CONTACT, &set->other, cells, 2), contact_written);
 }
@@ -169,6 +176,7 @@ void request_contact_set(struct core *core, const struct event *event)
         op_refuse(core, op, ERR_NO_MEMORY, NULL);
         return;
     }
-    const struct contact_set *set = op->request;
+    struct contact_set *set = op->request;
+    set->call = call_time_of(core, event);
     contact_read(core, op, &user, &set->other, level_for_loading(core, op, &user), contact_known);
 }

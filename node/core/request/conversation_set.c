@@ -85,7 +85,7 @@ void request_conversation_set(struct core *core, const struct event *event)
         op_refuse(core, op, ERR_NO_MEMORY, NULL);
         return;
     }
-    op->act->asked = event->clock;
+    op->act->call = call_time_of(core, event);
     op->act->needs_verdict = backend_check_applies(core, event, CHECK_CONVERSATION);
     act_begin(core, op);
 }

@@ -172,7 +172,7 @@ void request_conversation_create(struct core *core, const struct event *event)
     /* A direct conversation is the same whichever of the two makes it. */
     op->act->has_rivals = !id_is_zero(&event->request.user) && !pair_is_named(request->name);
     op->act->has_rivals = op->act->has_rivals || service_claims(core, op);
-    op->act->asked = event->clock;
+    op->act->call = call_time_of(core, event);
     op->act->needs_verdict = backend_check_applies(core, event, CHECK_CONVERSATION);
     if (request->created_at_ms != 0 && request->by.size == 0) {
         import_members_begin(core, op);

@@ -12,6 +12,8 @@
  * The former cell is cleared before the claim is replaced, so a failed request leaves no cell
  * without a claim. It is cleared just above its own timestamp: that beats a write which is still in
  * flight, and spares a token that the device has registered since.
+ *
+ * Both the device's row and the claim can overtake the call (call_order.h).
  */
 #include "node/core/request/device_set.h"
 
@@ -19,11 +21,12 @@
 #include "base/cursor.h"
 #include "base/name.h"
 #include "base/utf8.h"
+#include "node/core/coordinator/call_order.h"
 #include "node/core/coordinator/levels.h"
+#include "node/core/coordinator/read/read_one.h"
 #include "node/core/coordinator/rows/registers.h"
 #include "node/core/coordinator/write.h"
 #include "node/core/machine/answer.h"
-#include "node/core/machine/clock.h"
 #include "node/core/request/begin.h"
 #include "node/core/request/fragment.h"
 #include "node/core/request/table.h"
@@ -38,6 +41,7 @@ struct device_set {
     struct id user;
     struct id device;
     struct cell cell;
+    struct call_time call;
     uint32_t claims;
     uint8_t claim[2 * ID_BYTES + sizeof(uint64_t)];
     uint8_t value[VALUE_MAX_BYTES];
@@ -89,11 +93,19 @@ static void former_revoke(struct core *core, struct op *op)
     struct reader claim = reader_of(set->wish.told.value);
     struct id user = reader_id(&claim);
     const struct id device = reader_id(&claim);
-    const struct cell cleared = {.column = COLUMN_DEVICE_PUSH, .timestamp = reader_u64(&claim) + 1};
+    const uint64_t claimed = reader_u64(&claim);
+    const struct cell cleared = {.column = COLUMN_DEVICE_PUSH, .timestamp = claimed + 1};
     id_keyspace_set(&user, id_keyspace(&set->user));
+    const bool is_own =
+        claim.failed || (id_equal(&user, &set->user) && id_equal(&device, &set->device));
+    if (!is_own && !call_order_check(core, op, &set->call, claimed)) {
+        op_finish(core, op);
+        return;
+    }
     set->wish.change.revision = set->wish.told.revision;
-    set->cell.timestamp = clock_stamp_above(core, cleared.timestamp);
-    if (claim.failed || (id_equal(&user, &set->user) && id_equal(&device, &set->device))) {
+    const uint64_t least = is_own ? claimed : cleared.timestamp;
+    set->cell.timestamp = least > set->cell.timestamp ? least : set->cell.timestamp;
+    if (is_own) {
         claim_propose(core, op);
     } else {
         cell_write(core, op, &user, &device, &cleared, claim_propose);
@@ -116,6 +128,28 @@ static void claim_answered(struct core *core, struct op *op)
                   "other devices are registering this push token; try again");
     } else {
         former_revoke(core, op);
+    }
+}
+
+static void stored_read(struct core *core, struct op *op)
+{
+    struct device_set *set = op->request;
+    if (op->status.error != COLUMBA_OK) {
+        op_finish(core, op);
+        return;
+    }
+    /* The token of an unlinked device must lose the merge. */
+    struct slice row = read_first_row(op);
+    struct cell stored;
+    if (row_find(row, COLUMN_DEVICE_PUSH, &stored) && stored.timestamp == UINT64_MAX) {
+        row = slice_of(NULL, 0);
+    }
+    if (!call_order_stamp_cells(core, op, &set->call, row, &set->cell, 1)) {
+        op_finish(core, op);
+    } else if (set->wish.done == NULL) {
+        cell_write(core, op, &set->user, &set->device, &set->cell, op_finish);
+    } else {
+        claim_propose(core, op);
     }
 }
 
@@ -143,16 +177,15 @@ void request_device_set(struct core *core, const struct event *event)
     set->user = id_of_name(ID_USER, request->user);
     set->device = id_of_name(ID_DEVICE, request->device);
     id_keyspace_set(&set->user, event->request.keyspace);
-    set->cell = (struct cell){.column = COLUMN_DEVICE_PUSH,
-                              .timestamp = hlc_next(&core->hlc, core->unix_ms),
-                              .value = value_make(request, set->value)};
-    if (request->push_token.size == 0) {
-        cell_write(core, op, &set->user, &set->device, &set->cell, op_finish);
-        return;
+    set->cell =
+        (struct cell){.column = COLUMN_DEVICE_PUSH, .value = value_make(request, set->value)};
+    set->call = call_time_of(core, event);
+    if (request->push_token.size > 0) {
+        set->wish.change.id = id_of_name_beside(&set->user, ID_PUSH_TOKEN, request->push_token);
+        set->wish.done = claim_answered;
     }
-    set->wish.change.id = id_of_name_beside(&set->user, ID_PUSH_TOKEN, request->push_token);
-    set->wish.done = claim_answered;
-    claim_propose(core, op);
+    read_user_row(core, op, &set->user, TABLE_DEVICE, &set->device,
+                  level_for_loading(core, op, &set->user), stored_read);
 }
 
 void device_token_clear(struct core *core, const struct event *event)

@@ -1,16 +1,15 @@
 /*
  * INBOX_SET: what a user chooses for a conversation in the inbox: muted, archived, pinned, marked
  * as unread, a draft, accepted. Each is a cell of its own, so two devices that choose different
- * things at the same time both get theirs. The row is read first, and the choice stamped above what
- * is there: whoever chooses after another choice was acknowledged wins, whatever the nodes' clocks
- * say. None of them touches the read marker. The user's devices are told that something was chosen,
- * and read what.
+ * things at the same time both get theirs. The row is read first, for call_order.h. None of them
+ * touches the read marker. The user's devices are told that something was chosen, and read what.
  */
 #include "base/assert.h"
 #include "base/bytes.h"
 #include "node/core/coordinator/members/admission.h"
+#include "node/core/coordinator/call_order.h"
 #include "node/core/coordinator/levels.h"
-#include "node/core/coordinator/read/read.h"
+#include "node/core/coordinator/read/read_one.h"
 #include "node/core/coordinator/write.h"
 #include "node/core/machine/answer.h"
 #include "node/core/request/begin.h"
@@ -21,6 +20,11 @@
 #include "proto/happening.h"
 
 #define CHOICES 6u
+
+struct choosing {
+    struct message_inbox_set set; /* first, so that op->request is this too */
+    struct call_time call;
+};
 
 static void choices_written(struct core *core, struct op *op)
 {
@@ -56,26 +60,6 @@ static unsigned cells_make(const struct message_inbox_set *set, uint8_t *muted_u
     return count;
 }
 
-/* Above the clock, and above every cell that is to be replaced. */
-static uint64_t stamp_of(const struct op *op, uint64_t tick, const struct cell *cells,
-                         unsigned count)
-{
-    COLUMBA_ASSERT(op->status.error == COLUMBA_OK && count <= CHOICES);
-    uint64_t stamp = tick;
-    struct packed_reader reader;
-    struct packed_row row;
-    struct cell stored;
-    packed_reader_init(&reader, op->read->packed);
-    if (packed_reader_next(&reader, &row)) {
-        for (unsigned i = 0; i < count; i++) {
-            bool is_behind =
-                row_find(row.row, cells[i].column, &stored) && stored.timestamp >= stamp;
-            stamp = is_behind ? stored.timestamp + 1 : stamp;
-        }
-    }
-    return stamp;
-}
-
 /* The event's: one for each choice, so that none is taken for another one told before. Two at once
  * over a row that is ahead of the clock have one stamp, but not one `lead` over the clock. */
 static struct id choice_id(const struct core *core, uint64_t stamp, uint64_t lead)
@@ -98,11 +82,15 @@ static void choices_read(struct core *core, struct op *op)
     uint8_t muted_until[8];
     struct cell cells[CHOICES];
     unsigned count = cells_make(set, muted_until, cells);
+    const struct call_time *call = &((const struct choosing *)op->request)->call;
+    if (!call_order_stamp_cells(core, op, call, read_first_row(op), cells, count)) {
+        op_finish(core, op);
+        return;
+    }
     const uint64_t tick = hlc_next(&core->hlc, core->unix_ms);
-    uint64_t stamp = stamp_of(op, tick, cells, count);
-    COLUMBA_ASSERT(count > 0);
+    uint64_t stamp = 0;
     for (unsigned i = 0; i < count; i++) {
-        cells[i].timestamp = stamp;
+        stamp = cells[i].timestamp > stamp ? cells[i].timestamp : stamp;
     }
     struct message_write write = {
         .packed = fragment_small(core, TABLE_INBOX, &set->conversation, cells, count),
@@ -150,12 +138,12 @@ void request_inbox_set(struct core *core, const struct event *event)
         request_reject(core, event, ERR_TOO_LARGE, "a draft has at most 4 KiB");
         return;
     }
-    struct op *op = request_begin(core, event, request->consistency, sizeof(*request));
+    struct op *op = request_begin(core, event, request->consistency, sizeof(struct choosing));
     if (op == NULL) {
         return;
     }
+    *(struct choosing *)op->request = (struct choosing){*request, call_time_of(core, event)};
     struct message_inbox_set *set = op->request;
-    *set = *request;
     if (!op_keep(op, request->draft, &set->draft)) {
         op_refuse(core, op, ERR_NO_MEMORY, NULL);
         return;

@@ -77,6 +77,6 @@ void request_members_change(struct core *core, const struct event *event)
         op_refuse(core, op, ERR_NO_MEMORY, NULL);
         return;
     }
-    op->act->asked = event->clock;
+    op->act->call = call_time_of(core, event);
     act_begin(core, op);
 }

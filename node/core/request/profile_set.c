@@ -1,16 +1,16 @@
 /*
- * PROFILE_SET: each part of a profile is a cell of the user's row. The row is read first, so that a
- * later call wins whatever the clocks say.
+ * PROFILE_SET: each part of a profile is a cell of the user's row. The row is read first, for
+ * call_order.h.
  */
 #include "base/assert.h"
 #include "base/details.h"
 #include "base/name.h"
+#include "node/core/coordinator/call_order.h"
 #include "node/core/coordinator/levels.h"
 #include "node/core/coordinator/members/backend_check.h"
 #include "node/core/coordinator/read/read_one.h"
 #include "node/core/coordinator/rows/file_check.h"
 #include "node/core/machine/answer.h"
-#include "node/core/machine/clock.h"
 #include "node/core/request/begin.h"
 #include "node/core/request/fragment.h"
 #include "node/core/request/table.h"
@@ -22,6 +22,7 @@ struct profile_set {
     struct cell cells[COLUMN_USER_HIDES_PRESENCE];
     unsigned count;
     bool needs_verdict;
+    struct call_time call;
 };
 
 static void stored_ask(struct core *core, struct op *op);
@@ -76,17 +77,18 @@ static void stored_read(struct core *core, struct op *op)
         op_refuse(core, op, ERR_NOT_ALLOWED, "this user was erased: use a new name");
         return;
     }
+    if (!call_order_stamp_cells(core, op, &set->call, row, set->cells, set->count)) {
+        op_finish(core, op);
+        return;
+    }
     if (set->needs_verdict && has_new_text(set, row)) {
         verdict_request(core, op);
         return;
     }
-    for (unsigned i = 0; i < set->count; i++) {
-        struct cell stored;
-        const bool is_stored = row_find(row, set->cells[i].column, &stored);
-        set->cells[i].timestamp = clock_stamp_above(core, is_stored ? stored.timestamp : 0);
-        if (is_stored && set->cells[i].column == COLUMN_USER_AVATAR) {
-            file_check_schedule(core, &set->user, stored.value, set->cells[i].value);
-        }
+    const struct check_detail avatar = detail_of(set, COLUMN_USER_AVATAR);
+    struct cell stored;
+    if (avatar.is_set && row_find(row, COLUMN_USER_AVATAR, &stored)) {
+        file_check_schedule(core, &set->user, stored.value, avatar.value);
     }
     const struct small_write write = {
         .table = TABLE_USER, .cells = set->cells, .count = set->count};
@@ -151,6 +153,7 @@ void request_profile_set(struct core *core, const struct event *event)
     const uint8_t hides = request->hides_presence;
     struct profile_set *set = op->request;
     set->user = user;
+    set->call = call_time_of(core, event);
     set->needs_verdict = backend_check_applies(core, event, CHECK_PROFILE);
     if (!cell_add(op, true, COLUMN_USER_NAME, request->user) ||
         !cell_add(op, request->sets_fields, COLUMN_USER_PROFILE, request->fields) ||

@@ -178,6 +178,7 @@ void request_report(struct core *core, const struct event *event)
     }
     struct reporting *reporting = op->request;
     reporting->filing.conversation = request->conversation;
+    reporting->filing.call = call_time_of(core, event);
     reporting->filing.reporter =
         id_of_name_beside(&request->conversation, ID_USER, request->reporter);
     if (!request_keep(op, request, &reporting->filing.report)) {

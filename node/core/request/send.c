@@ -6,16 +6,17 @@
  *                  ^--------------- | the members have changed since they were loaded
  *
  * A retry is a send like any other: replicas that have the message take it again without a change,
- * and refuse another body under its id (replica/look.h).
+ * and refuse another body under its id (replica/look.h). If one says that it had the message, and
+ * the members may have changed since, the stored row decides who is told.
  */
 #include "base/assert.h"
-#include "base/hlc.h"
 #include "node/core/coordinator/members/admission.h"
 #include "node/core/coordinator/attempts.h"
 #include "node/core/coordinator/members/fanout.h"
 #include "node/core/coordinator/levels.h"
 #include "node/core/coordinator/message_row.h"
 #include "node/core/coordinator/read/read_one.h"
+#include "node/core/coordinator/members/reader.h"
 #include "node/core/coordinator/members/throttle.h"
 #include "node/core/coordinator/write.h"
 #include "node/core/machine/answer.h"
@@ -36,6 +37,7 @@ struct send {
     uint64_t stamp;          /* of the message; 0: none yet */
     uint32_t own_lifetime_s; /* what the content says, whatever the retention is */
     uint32_t move_after_ms;
+    struct id after; /* it replies to this message, or its client has sent it before */
     struct attempts attempts;
     bool needs_verdict;
     struct message_status verdict; /* while the message is looked for */
@@ -62,16 +64,10 @@ static uint64_t deciding_act(const struct fanout_order *order, const struct admi
     return order->mentions.size > 0 ? admission->membership_version : admission->channel_since;
 }
 
-/* May an earlier attempt have been stored before the act? Then that one's stamp counts. */
-static bool may_be_older(const struct id *message, uint64_t act)
-{
-    return message_id_unix_ms(message) <= hlc_unix_ms(act) + CLOCK_AHEAD_MAX_MS;
-}
-
 static void stamp_was_read(struct core *core, struct op *op)
 {
     struct send *send = op->request;
-    COLUMBA_ASSERT(op->connection == 0 && op->admission->channel_since != 0);
+    COLUMBA_ASSERT(op->connection == 0);
     struct packed_reader reader;
     struct packed_row row;
     struct cell cell;
@@ -83,8 +79,11 @@ static void stamp_was_read(struct core *core, struct op *op)
         op_end(core, op); /* the replicas' outboxes see to it */
         return;
     }
-    send->order.stamp = cell.timestamp;
-    send->order.is_channel = cell.timestamp > op->admission->channel_since;
+    send->order.audience = reader_audience(&row);
+    if (send->order.is_channel) {
+        send->order.stamp = cell.timestamp;
+        send->order.is_channel = cell.timestamp > op->admission->channel_since;
+    }
     fanout_begin(core, op, &send->order, NULL);
 }
 
@@ -110,7 +109,7 @@ static void stamp_read(struct core *core, struct op *op)
 static void channel_tell(struct core *core, struct op *op)
 {
     struct send *send = op->request;
-    if (may_be_older(&send->order.message, deciding_act(&send->order, op->admission))) {
+    if (reader_may_predate(&send->order.message, deciding_act(&send->order, op->admission))) {
         stamp_read(core, op);
         return;
     }
@@ -124,7 +123,8 @@ static struct message_send request_of(const struct send *send)
     return (struct message_send){.conversation = send->order.conversation,
                                  .message = send->order.message,
                                  .content = send->content,
-                                 .move_after_ms = send->move_after_ms};
+                                 .move_after_ms = send->move_after_ms,
+                                 .after = send->after};
 }
 
 static void send_written(struct core *core, struct op *op)
@@ -153,8 +153,13 @@ static void send_written(struct core *core, struct op *op)
     send->order.membership_version = write_membership_version(core, op);
     if (send->order.is_channel) {
         channel_tell(core, op);
+        return;
+    }
+    send->order.latest = send->stamp; /* it may be a channel when its members are read */
+    send->order.audience.stamp = send->stamp;
+    if (op->write->was_stored && reader_may_predate(&send->order.message, send->order.newest_act)) {
+        stamp_read(core, op);
     } else {
-        send->order.latest = send->stamp; /* it may be a channel when its members are read */
         fanout_begin(core, op, &send->order, NULL);
     }
 }
@@ -322,6 +327,8 @@ void request_send(struct core *core, const struct event *event)
                           .content = request->content,
                           .move_after_ms = request->move_after_ms,
                           .own_lifetime_s = content.lifetime_s};
+    const bool follows_reply = id_compare(&content.reply_to, &request->after) > 0;
+    send->after = follows_reply ? content.reply_to : request->after;
     send->needs_verdict = backend_check_applies(core, event, CHECK_SEND);
     if (event->request.has_old_format && request->move_after_ms != 0) {
         send->move_after_ms = SEND_FOLLOWS_MOVES;

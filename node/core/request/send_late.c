@@ -34,6 +34,13 @@ struct late {
     op_next *stays;
 };
 
+/* Messages that race may sort either way, so a small lead is left alone. */
+static bool is_behind_lead(const struct core *core, const struct message_send *send)
+{
+    const struct id lead = leads_find(&core->leads, leads_key(&send->conversation));
+    return message_id_unix_ms(&send->message) + CLOCK_WARN_MS < message_id_unix_ms(&lead);
+}
+
 bool send_is_late(const struct core *core, const struct op *op, const struct message_send *send)
 {
     if (send->move_after_ms == 0 || send->move_after_ms == SEND_FOLLOWS_MOVES) {
@@ -42,7 +49,8 @@ bool send_is_late(const struct core *core, const struct op *op, const struct mes
     const uint32_t after_ms = send->move_after_ms > LATE_MIN_MS ? send->move_after_ms : LATE_MIN_MS;
     const bool is_old = message_id_unix_ms(&send->message) + after_ms < core->unix_ms;
     const bool is_cleared = id_compare(&send->message, &op->admission->cleared_by_any) <= 0;
-    return (is_old || is_cleared) &&
+    const bool is_before_cause = id_compare(&send->message, &send->after) < 0;
+    return (is_old || is_cleared || is_before_cause || is_behind_lead(core, send)) &&
            !level_is_weak(level_for_writing(core, op, &send->conversation));
 }
 
@@ -72,9 +80,9 @@ static void time_propose(struct core *core, struct op *op)
     const struct id name[] = {late->conversation, late->message};
     const struct id id =
         id_of_name_beside(&late->conversation, ID_LATE_SEND, slice_of(name, sizeof(name)));
-    /* The newest message may be from a faster clock, but every node must accept the new id. */
+    /* The newest message may be from a faster clock, but the new id must be acceptable. */
     const bool is_just_ahead =
-        late->newest_ms >= core->unix_ms && late->newest_ms < core->unix_ms + CLOCK_WRONG_MS;
+        late->newest_ms >= core->unix_ms && late->newest_ms < core->unix_ms + CLOCK_AHEAD_MAX_MS;
     bytes_put_u64_be(late->proposal, is_just_ahead ? late->newest_ms + 1 : core->unix_ms);
     late->wish.change = (struct message_register_change){
         .id = id, .operation = id, .value = slice_of(late->proposal, sizeof(late->proposal))};
@@ -134,8 +142,8 @@ static void retry_demand(struct core *core, struct op *op, uint64_t after_unix_m
     op->status = (struct message_status){
         .error = ERR_RATE_LIMITED,
         .retry_after_ms = (uint32_t)(after_unix_ms - core->unix_ms + 1),
-        .text = slice_of_text("a member cleared the conversation while this message was in "
-                              "flight: send it again in two seconds")};
+        .text = slice_of_text("this message must be moved behind a newer one: send it again in "
+                              "two seconds")};
     op_finish(core, op);
 }
 

@@ -13,8 +13,11 @@
  * 2. A register holds the new time, so every attempt is told the same one. The fence cannot hold
  *    it, since compaction leaves only the hash of an expired body.
  *
- * A younger send is moved too if a member has cleared the conversation up to a later id, because
- * that member would never see it. It first has to become old enough for an expired fence.
+ * A younger send is moved too, once it is old enough for an expired fence, if its id is:
+ *
+ *   - up to one that a member has cleared, who would never see it;
+ *   - before the message that it replies to, or that its client has just sent;
+ *   - well before a message from a fast clock, which this node has stored.
  *
  * The fence and the register need a quorum of all replicas, so sends at weaker levels are not
  * moved.

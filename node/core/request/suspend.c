@@ -8,10 +8,10 @@
  */
 #include "base/assert.h"
 #include "base/name.h"
+#include "node/core/coordinator/call_order.h"
 #include "node/core/coordinator/levels.h"
 #include "node/core/coordinator/read/read_one.h"
 #include "node/core/machine/answer.h"
-#include "node/core/machine/clock.h"
 #include "node/core/machine/suspension.h"
 #include "node/core/request/begin.h"
 #include "node/core/request/fragment.h"
@@ -22,6 +22,7 @@
 struct suspend {
     struct id user;
     uint8_t is_suspended;
+    struct call_time call;
     uint64_t stamp;
 };
 
@@ -49,18 +50,16 @@ static void devices_written(struct core *core, struct op *op)
 static void stored_read(struct core *core, struct op *op)
 {
     struct suspend *suspend = op->request;
-    struct cell cell;
-    if (op->status.error != COLUMBA_OK) {
+    struct cell cell = {.column = COLUMN_POSITION_SUSPENDED,
+                        .value = slice_of(&suspend->is_suspended, 1)};
+    if (op->status.error != COLUMBA_OK ||
+        !call_order_stamp_cells(core, op, &suspend->call, read_first_row(op), &cell, 1)) {
         op_finish(core, op);
         return;
     }
-    const bool is_stored = row_find(read_first_row(op), COLUMN_POSITION_SUSPENDED, &cell);
-    suspend->stamp = clock_stamp_above(core, is_stored ? cell.timestamp : 0);
     /* A tie would be broken in opposite ways in the two tables. */
-    suspend->stamp += (suspend->stamp & 1U) ^ suspend->is_suspended;
-    cell = (struct cell){.column = COLUMN_POSITION_SUSPENDED,
-                         .timestamp = suspend->stamp,
-                         .value = slice_of(&suspend->is_suspended, 1)};
+    cell.timestamp += (cell.timestamp & 1U) ^ suspend->is_suspended;
+    suspend->stamp = cell.timestamp;
     const struct small_write write = {.table = TABLE_POSITION,
                                       .clustering = slice_of(suspension_device.bytes, ID_BYTES),
                                       .cells = &cell,
@@ -81,8 +80,8 @@ void request_user_suspend(struct core *core, const struct event *event)
     const enum consistency level = cluster_device_level(&core->cluster, &user);
     struct op *op = request_begin(core, event, level, sizeof(struct suspend));
     if (op != NULL) {
-        *(struct suspend *)op->request =
-            (struct suspend){.user = user, .is_suspended = request->is_suspended};
+        *(struct suspend *)op->request = (struct suspend){
+            .user = user, .is_suspended = request->is_suspended, .call = call_time_of(core, event)};
         read_user_row(core, op, &user, TABLE_POSITION, &suspension_device, level, stored_read);
     }
 }

@@ -18,6 +18,7 @@
 #include <xxhash.h>
 
 #include "base/assert.h"
+#include "node/core/coordinator/call_order.h"
 #include "node/core/coordinator/read/read.h"
 #include "node/core/coordinator/rows/registers.h"
 #include "node/core/coordinator/rows/wide_row.h"
@@ -47,6 +48,7 @@ struct change {
     struct slice names;               /* of the columns that are shown */
     struct id register_id;
     struct latch_claim latch;
+    struct call_time call;
     uint64_t began_ms;
     uint64_t judged_ms; /* Unix time by which columns of `row` are over, or not */
     uint32_t looks;
@@ -276,6 +278,20 @@ static enum columba_error fragment_make(struct core *core, struct op *op, uint64
                                            &op->arena, &change->row);
 }
 
+/* A removal replaces every column, and every column replaces a removal. */
+static uint64_t replaced_stamp(const struct change *change, struct slice stored)
+{
+    struct cell deleted = {.timestamp = 0};
+    if (change->asked.removal != 0) {
+        return wide_row_newest(stored);
+    }
+    if (!row_find(stored, COLUMN_WIDE_DELETED, &deleted)) {
+        deleted.timestamp = 0;
+    }
+    const uint64_t replaced = call_order_replaced(TABLE_WIDE, stored, change->fragment);
+    return deleted.timestamp > replaced ? deleted.timestamp : replaced;
+}
+
 static void change_propose(struct core *core, struct op *op)
 {
     const struct change *change = op->request;
@@ -288,9 +304,16 @@ static void change_propose(struct core *core, struct op *op)
                       "the row has a timestamp in the future: it cannot be overwritten until then");
         return;
     }
+    /* Not the call's own time, because a column's TTL counts from its timestamp. */
+    const struct slice stored = change->row;
+    newest = change->call.stamp > newest ? change->call.stamp : newest;
     enum columba_error error = fragment_make(core, op, clock_stamp_above(core, newest));
     if (error != COLUMBA_OK) {
         change_refuse(core, op, error, error == ERR_TOO_LARGE ? WIDE_ROW_IS_FULL : "");
+        return;
+    }
+    if (!call_order_check(core, op, &change->call, replaced_stamp(change, stored))) {
+        change_fail(core, op);
         return;
     }
     register_change(core, op, operation_make(core), change->fragment, proposed);
@@ -383,6 +406,9 @@ static void change_begin(struct core *core, const struct event *event,
     *change = (struct change){.asked = *asked,
                               .register_id = sharing_row_id(&asked->partition, asked->key),
                               .began_ms = core->now_ms};
+    if (event->request.message->type == MESSAGE_WIDE_CHANGE) {
+        change->call = call_time_of(core, event);
+    }
     /* The latch of the register's own id is its acceptor's. */
     struct id latch = change->register_id;
     latch.bytes[0] ^= 1u;

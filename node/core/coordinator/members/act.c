@@ -26,8 +26,6 @@
 #define ACT_TRIES_MAX 5u
 /* So long after an attempt that some replicas took somebody may still ask for the same again. */
 #define ACT_REPEATED_MS (10u * 60u * 1000u)
-/* A little less than a client waits before it asks another node. */
-#define ACT_HELD_UP_MS 2000u
 /* The newest messages by id, among which the highest stamp is looked for. */
 #define LAST_SENT_ROWS 32u
 
@@ -398,6 +396,7 @@ static struct act_outcome outcome_of(const struct core *core, const struct act *
 static uint64_t newest_seen(const struct act *act, const struct members_load *load)
 {
     uint64_t newest = load->version > act->last_sent ? load->version : act->last_sent;
+    newest = act->call.stamp > newest ? act->call.stamp : newest;
     for (uint32_t i = 0; i < act->subject_count; i++) {
         uint64_t its = act->subjects[i].was.newest;
         newest = its > newest ? its : newest;
@@ -562,8 +561,10 @@ static void act_decide(struct core *core, struct op *op)
     struct act_verdict verdict = act_judge(op->act);
     if (verdict.error != COLUMBA_OK) {
         act_refuse(core, op, &verdict);
-    } else if (!verdict.changes &&
-               (op->act->takes_owner || may_be_missed(core, op->act, op->load))) {
+    } else if (!call_order_check(core, op, &op->act->call, act_replaced(op))) {
+        op_finish(core, op);
+    } else if (!verdict.changes && (act_needs_trace(op->act) || op->act->takes_owner ||
+                                    may_be_missed(core, op->act, op->load))) {
         act_confirm(core, op);
     } else if (!verdict.changes) {
         op_finish(core, op);
@@ -711,16 +712,6 @@ static void creation_check(struct core *core, struct op *op)
     act_check(core, op, op->act->has_rivals ? name_claim : act_carry_out);
 }
 
-/* It lay in front of a node that stood still, say. Its asker may have had it done elsewhere, and
- * somebody may have undone that since. Who still wants it asks again. */
-static bool is_overtaken(const struct core *core, const struct op *op)
-{
-    const struct act *act = op->act;
-    return act->asked != 0 && act->tries == 0 && op->load->found &&
-           op->load->version > act->asked &&
-           hlc_unix_ms(act->asked) + ACT_HELD_UP_MS < core->unix_ms;
-}
-
 static void conversation_loaded(struct core *core, struct op *op)
 {
     struct act *act = op->act;
@@ -731,9 +722,6 @@ static void conversation_loaded(struct core *core, struct op *op)
     } else if (op->load->is_erased) {
         op_refuse(core, op, ERR_UNKNOWN_CONVERSATION,
                   "the conversation was erased, and its name cannot be used again");
-    } else if (is_overtaken(core, op)) {
-        op_refuse(core, op, ERR_TIMEOUT,
-                  "the request was delayed and the conversation has changed since: try again");
     } else if (op->load->found) {
         act->is_pair = pair_is_named(op->load->name);
         act->may_add = op->load->may_add;

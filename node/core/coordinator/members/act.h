@@ -13,6 +13,10 @@
  * an act that was refused may come through (its outcome is unknown); then the greater version wins,
  * whole, for everybody. No two acts have one version.
  *
+ * A late copy is recognised by the rows that it would change (call_order.h). An act that finds its
+ * members as it wants them therefore still marks their rows: an earlier, opposite call may be on
+ * its way.
+ *
  * The acts of one conversation that a coordinator has to judge anew take turns: side by side all
  * but one would be refused again, each having read all members.
  *
@@ -24,6 +28,7 @@
 #ifndef COLUMBA_NODE_CORE_COORDINATOR_ACT_H
 #define COLUMBA_NODE_CORE_COORDINATOR_ACT_H
 
+#include "node/core/coordinator/call_order.h"
 #include "node/core/coordinator/members/member_row.h"
 #include "node/core/machine/latch.h"
 #include "proto/act.h"
@@ -60,7 +65,7 @@ struct act {
     uint8_t ban;     /* REMOVE: enum ban_change. Lifting one removes nobody */
     struct slice by; /* empty: an administrator of the cluster, who may do everything */
     struct id actor;
-    uint64_t asked;               /* the stamp of the asker's frame; 0: it had none */
+    struct call_time call;
     struct act_subject *subjects; /* ascending by user, each once */
     uint32_t subject_count;
     /* ADD may make the conversation, too. */

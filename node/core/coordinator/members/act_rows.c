@@ -107,6 +107,31 @@ static void conversation_row(const struct core *core, const struct act *act,
     row_put(packed, TABLE_CONVERSATION, slice_of(NULL, 0), &row);
 }
 
+uint64_t act_replaced(const struct op *op)
+{
+    const struct act *act = op->act;
+    uint64_t replaced = 0;
+    if (act->kind == ACT_SET) {
+        uint8_t buffer[ROW_BYTES + AVATAR_MAX_BYTES + FIELDS_ENCODED_MAX_BYTES];
+        struct row_writer row;
+        row_writer_init(&row, buffer, sizeof(buffer));
+        if (act->settings.retention_s != 0) {
+            retention_cell(act, &row);
+        }
+        settings_cells(act, &row);
+        COLUMBA_ASSERT(!row.writer.failed);
+        return call_order_replaced(TABLE_CONVERSATION, op->load->row, row_writer_done(&row));
+    }
+    for (uint32_t i = 0; !act_is_of_the_past(act) && i < act->subject_count; i++) {
+        const struct act_subject *subject = &act->subjects[i];
+        const bool is_changed = act_changes(act, subject) || act_changes_ban(act, subject);
+        if (is_changed && subject->was.newest > replaced) {
+            replaced = subject->was.newest;
+        }
+    }
+    return replaced;
+}
+
 /* A conversation that has members has its owner: whoever is added to it becomes none. */
 static uint8_t role_of_new(const struct act *act, bool is_new, const struct act_subject *subject)
 {
@@ -190,6 +215,18 @@ static void ban_row(const struct core *core, const struct act *act,
     cell_put(&cells, COLUMN_MEMBER_BANNED, act->version, subject->name.data,
              act->ban == BAN_SET ? subject->name.size : 0);
     row_put(packed, TABLE_MEMBER, slice_of(out.user.bytes, ID_BYTES), &cells);
+}
+
+/* The role, because the rest of the row must stay as the last act that was told has made it. */
+static void trace_row(const struct act *act, const struct act_subject *subject,
+                      struct writer *packed)
+{
+    const uint8_t role = subject->was.is_in ? subject->was.role : MEMBER_PLAIN;
+    uint8_t buffer[ROW_BYTES];
+    struct row_writer row;
+    row_writer_init(&row, buffer, sizeof(buffer));
+    cell_put(&row, COLUMN_MEMBER_ROLE, act->version, &role, 1);
+    row_put(packed, TABLE_MEMBER, slice_of(subject->user.bytes, ID_BYTES), &row);
 }
 
 /* Whoever the last owner hands the conversation on to. */
@@ -373,6 +410,8 @@ struct slice act_pack(struct core *core, struct op *op, const struct act_outcome
             ban_row(core, act, &act->subjects[i], &packed);
         } else if (act_changes(act, &act->subjects[i])) {
             member_row_put(core, act, outcome, &act->subjects[i], &packed);
+        } else if (act_leaves_trace(act, &act->subjects[i])) {
+            trace_row(act, &act->subjects[i], &packed);
         }
     }
     if (!id_is_zero(&act->heir.user)) {

@@ -17,6 +17,8 @@ struct act_outcome {
 
 /* The act's own record, in the operation's arena. False: no memory. */
 bool act_record_make(struct op *op, const struct act *act, struct act_record *out_record);
+/* For call_order.h: the newest timestamp of what op->act would change. */
+uint64_t act_replaced(const struct op *op);
 /* All rows as one fragment, stamped with op->act's version. Empty: no memory. */
 struct slice act_pack(struct core *core, struct op *op, const struct act_outcome *outcome);
 /* For the audit log, where there is one and the act changes members: as it is written, or as it has

@@ -58,6 +58,26 @@ bool act_only_bans(const struct act *act)
     return only_bans;
 }
 
+/* Applications create a conversation whenever they open it, so that writes nothing. Nor can a user
+ * who has left make the others reload their members. */
+bool act_leaves_trace(const struct act *act, const struct act_subject *subject)
+{
+    if (act->creates || act->is_pair || (act->by.size > 0 && !act->actor_was.is_in)) {
+        return false;
+    }
+    return !subject->was.is_erased && subject->was.newest < act->call.stamp;
+}
+
+bool act_needs_trace(const struct act *act)
+{
+    for (uint32_t i = 0; i < act->subject_count; i++) {
+        if (act_leaves_trace(act, &act->subjects[i])) {
+            return true;
+        }
+    }
+    return false;
+}
+
 static struct act_verdict verdict(enum columba_error error, const char *text,
                                   const struct act_subject *about)
 {

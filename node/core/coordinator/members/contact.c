@@ -45,6 +45,7 @@ struct contact contact_found(const struct op *op, const struct id *other)
     while (packed_reader_next(&reader, &row)) {
         if (slice_equal(row.clustering, slice_of(other->bytes, ID_BYTES))) {
             own = contact_of_row(row.row);
+            own.row = row.row;
         } else {
             of_strangers = contact_of_row(row.row).rule;
         }

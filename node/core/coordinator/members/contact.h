@@ -13,6 +13,7 @@ struct contact {
     bool is_stranger;       /* nothing is set for the other by name */
     bool is_erased;         /* the row can never be set again */
     uint64_t stamp;         /* of the other's own; 0: there never was one */
+    struct slice row;       /* the other's own, from contact_found */
 };
 
 /* `next` is called with op->status; on OK contact_found tells, within that step. */

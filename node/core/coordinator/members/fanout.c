@@ -632,11 +632,10 @@ static void before_loaded(struct core *core, struct op *op)
     channel_to(core, op, op->load->users, op->load->count);
 }
 
-/* A take-over may be late, and whoever is told of a message is shown it: so not those who came
- * since and read only from then on. 0: nobody can have come since. */
-static uint64_t readers_of(const struct fanout_order *order, uint64_t members_version)
+/* Whoever is told of a message is shown it, so a change of members since then matters. */
+static bool is_overtaken(const struct fanout_order *order, uint64_t members_version)
 {
-    return order->kind == HAPPENED_MESSAGE && order->stamp < members_version ? order->stamp : 0;
+    return order->audience.stamp != 0 && order->audience.stamp < members_version;
 }
 
 static void members_loaded(struct core *core, struct op *op)
@@ -647,8 +646,12 @@ static void members_loaded(struct core *core, struct op *op)
         fanout_finish(core, op, false);
         return;
     }
-    struct members_choice choice = {.readers_of = readers_of(&op->fanout->order, load->version)};
-    if (!load->is_channel && choice.readers_of != 0) {
+    struct members_choice choice = {0};
+    if (is_overtaken(&op->fanout->order, load->version)) {
+        choice.audience = op->fanout->order.audience;
+        choice.with_former = !choice.audience.is_estimate;
+    }
+    if (!load->is_channel && choice.audience.stamp != 0) {
         members_choose(core, op, &load->conversation, &choice, chosen_loaded);
         return;
     }
@@ -784,7 +787,7 @@ void fanout_begin(struct core *core, struct op *op, const struct fanout_order *o
     const struct members *members = members_cache_get(&core->members, &order->conversation);
     bool is_fresh =
         members != NULL && !members->is_channel && members->version >= order->membership_version;
-    if (is_fresh) {
+    if (is_fresh && !is_overtaken(order, members->version)) {
         group_to(core, op, members->users, members->count);
         return;
     }

@@ -9,20 +9,22 @@
 #ifndef COLUMBA_NODE_CORE_COORDINATOR_FANOUT_H
 #define COLUMBA_NODE_CORE_COORDINATOR_FANOUT_H
 
+#include "node/core/coordinator/members/member_row.h"
 #include "node/core/machine/op.h"
 
 /*
- * What is fanned out. A message goes to the members as they are now; a channel's to the channel's
- * own log alone, which is kept like that of a user whose id is the conversation's. If it has become
- * a channel since the message was sent, those who were in it before get it as well.
- * HAPPENED_CHANNEL goes to the members of the act whose version it is, and to all if that act made
- * it a channel.
+ * What is fanned out. A message goes to its audience, and a change to the members as they are now;
+ * a channel's to the channel's own log alone, which is kept like that of a user whose id is the
+ * conversation's. If it has become a channel since the message was sent, those who were in it
+ * before get it as well. HAPPENED_CHANNEL goes to the members of the act whose version it is, and
+ * to all if that act made it a channel.
  */
 struct fanout_order {
     uint8_t kind;    /* enum happening */
     bool is_channel; /* by an act that was known when the sender was admitted */
     uint64_t stamp;  /* when it was sent; 0: not known … */
     uint64_t latest; /* … but it was no later than this: an earlier attempt may be stored */
+    struct audience audience; /* of a message */
     struct id conversation;
     struct id message;
     struct id outbox_message; /* under which the replicas' outboxes know it; zero: `message` */

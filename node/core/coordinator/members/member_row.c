@@ -15,6 +15,7 @@ static void cell_take(struct member_row *member, const struct cell *cell)
     switch (cell->column) {
     case COLUMN_MEMBER_NAME:
         member->name = cell->value;
+        member->first_act = cell->timestamp;
         break;
     case COLUMN_MEMBER_ROLE:
         member->role = cell->value.size == 1 ? cell->value.data[0] : MEMBER_PLAIN;
@@ -66,4 +67,12 @@ struct member_row member_row_read(struct slice row)
         member.reads = reading_nothing();
     }
     return member;
+}
+
+/* Whoever comes later may read the history, but is not notified of it. */
+bool member_is_of_audience(struct slice row, const struct audience *audience)
+{
+    const struct member_row member = member_row_read(row);
+    const bool had_joined = audience->is_estimate || member.first_act < audience->stamp;
+    return member.is_known && had_joined && reading_includes(member.reads, audience->stamp);
 }

@@ -20,6 +20,7 @@ struct member_row {
     struct slice name;
     uint64_t joined_at_ms;
     uint64_t act;             /* the version that brought it in */
+    uint64_t first_act;       /* … for the first time */
     uint64_t newest;          /* the highest stamp of its cells */
     struct slice reads;       /* coordinator/reading.h */
     struct slice banned_name; /* empty: not banned. A user who was never in may be */
@@ -28,5 +29,13 @@ struct member_row {
 
 /* Views into the row. An empty row is that of nobody. */
 struct member_row member_row_read(struct slice row);
+
+/* Whom a message is for: those who could read it when it was stored. */
+struct audience {
+    uint64_t stamp; /* of the message: reader_message_stamp */
+    /* The stamp is only the time in the id, which may be from before the conversation existed. */
+    bool is_estimate;
+};
+bool member_is_of_audience(struct slice row, const struct audience *audience);
 
 #endif

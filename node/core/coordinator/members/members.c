@@ -9,7 +9,6 @@
 #include "node/core/coordinator/members/member_row.h"
 #include "node/core/coordinator/message_row.h"
 #include "node/core/coordinator/read/read_page.h"
-#include "node/core/coordinator/members/reading.h"
 #include "node/core/state.h"
 #include "node/store/row/erased.h"
 #include "proto/content.h"
@@ -103,7 +102,7 @@ static void setting_take(struct members_load *load, const struct cell *cell)
 static bool conversation_row_take(struct op *op, struct slice row)
 {
     struct members_load *load = op->load;
-    bool is_kept = true;
+    bool is_kept = op->act == NULL || op_keep(op, row, &load->row);
     struct row_reader reader;
     struct cell cell;
     load->found = row_reader_init(&reader, row);
@@ -116,6 +115,7 @@ static bool conversation_row_take(struct op *op, struct slice row)
             break;
         case COLUMN_CONVERSATION_NAME:
             load->is_erased = cell.value.size == 0 && cell.timestamp == 0;
+            load->first_version = cell.timestamp;
             is_kept = is_kept && op_keep(op, cell.value, &load->name);
             break;
         case COLUMN_CONVERSATION_CREATED_AT:
@@ -174,8 +174,7 @@ static void member_choose(struct members_load *load, const struct packed_row *ro
     if (!is_of_act || (choice->before != 0 && act >= choice->before)) {
         return;
     }
-    if (choice->readers_of != 0 &&
-        !reading_includes(member_row_read(row->row).reads, choice->readers_of)) {
+    if (choice->audience.stamp != 0 && !member_is_of_audience(row->row, &choice->audience)) {
         return;
     }
     memcpy(load->users[load->count++].bytes, row->clustering.data, ID_BYTES);
@@ -207,7 +206,7 @@ static bool page_take(struct op *op)
         if (row.table == TABLE_CONVERSATION) {
             is_kept = conversation_row_take(op, row.row);
         } else if (load->count < load->users_max && row.clustering.size == ID_BYTES &&
-                   member_is_in(row.row)) {
+                   (load->choice.with_former || member_is_in(row.row))) {
             member_choose(load, &row);
             cleared_take(load, row.row);
             load->has_blocked = load->has_blocked ||
@@ -221,7 +220,7 @@ static bool page_take(struct op *op)
 
 static bool is_choice(const struct members_load *load)
 {
-    return load->choice.only != 0 || load->choice.before != 0 || load->choice.readers_of != 0 ||
+    return load->choice.only != 0 || load->choice.before != 0 || load->choice.audience.stamp != 0 ||
            load->choice.among.size > 0;
 }
 
@@ -398,6 +397,7 @@ void members_load_none(struct core *core, struct op *op, const struct id *conver
 void members_choose(struct core *core, struct op *op, const struct id *conversation,
                     const struct members_choice *choice, op_next *next)
 {
+    COLUMBA_ASSERT(!choice->with_former || choice->audience.stamp != 0);
     struct members_load how = {.conversation = *conversation,
                                .level = choice->level != 0 ? choice->level
                                                            : level_reads(core, conversation),

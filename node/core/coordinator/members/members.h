@@ -4,6 +4,7 @@
 #ifndef COLUMBA_NODE_CORE_COORDINATOR_MEMBERS_H
 #define COLUMBA_NODE_CORE_COORDINATOR_MEMBERS_H
 
+#include "node/core/coordinator/members/member_row.h"
 #include "node/core/coordinator/members/members_cache.h"
 #include "node/core/machine/op.h"
 #include "proto/act.h"
@@ -16,7 +17,8 @@ enum conversation_kind { KIND_DIRECT = 1, KIND_GROUP = 2, KIND_BROADCAST = 3 };
 struct members_choice {
     uint64_t only;   /* just those of this act; 0: all. Of the act that made it a channel: all */
     uint64_t before; /* just those of earlier acts; 0: all */
-    uint64_t readers_of; /* just those who may read what has this stamp; 0: all */
+    struct audience audience; /* just those whom a message is for; all zero: all */
+    bool with_former;         /* of that audience, also those who have left since */
     /* Just those of these users who are members, at most CONTENT_MENTIONS_MAX: ids, 16 bytes each,
      * ascending. Empty: all. Of the conversation's own row nothing is read then. */
     struct slice among;
@@ -29,13 +31,15 @@ struct members_load {
     enum consistency level;
     op_next *next;
 
-    bool found; /* the conversation's row */
+    bool found;       /* the conversation's row */
+    struct slice row; /* … which is kept only for an act */
     bool is_erased;
     bool has_erased_peer; /* one of a direct conversation's two users was erased */
     uint32_t kind;
     struct slice name;
     uint64_t created_at_ms;
     uint64_t version;
+    uint64_t first_version; /* of the act that created it */
     struct slice title;
     uint64_t title_version; /* of the act that set it */
     struct slice avatar;

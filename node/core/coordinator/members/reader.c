@@ -4,7 +4,6 @@
 #include "base/bytes.h"
 #include "base/hlc.h"
 #include "node/core/coordinator/crowd/crowd.h"
-#include "node/core/coordinator/members/member_row.h"
 #include "node/core/coordinator/read/read.h"
 #include "node/core/coordinator/members/reading.h"
 #include "node/core/state.h"
@@ -12,7 +11,7 @@
 #include "node/store/row/row.h"
 #include "proto/change.h"
 
-uint64_t reader_message_stamp(const struct packed_row *row)
+struct audience reader_audience(const struct packed_row *row)
 {
     COLUMBA_ASSERT(row->table == TABLE_MESSAGE);
     struct id id = clustering_to_id(TABLE_MESSAGE, row->clustering.data);
@@ -20,7 +19,17 @@ uint64_t reader_message_stamp(const struct packed_row *row)
     struct cell cell;
     bool is_told =
         row_find(row->row, COLUMN_MESSAGE_CONTENT, &cell) && cell.timestamp != CONTENT_SETTLED;
-    return is_told ? cell.timestamp : by_id;
+    return (struct audience){.stamp = is_told ? cell.timestamp : by_id, .is_estimate = !is_told};
+}
+
+uint64_t reader_message_stamp(const struct packed_row *row)
+{
+    return reader_audience(row).stamp;
+}
+
+bool reader_may_predate(const struct id *message, uint64_t version)
+{
+    return message_id_unix_ms(message) <= hlc_unix_ms(version) + CLOCK_AHEAD_MAX_MS;
 }
 
 /* What was added to it after the reader had left, or before it came. A pin belongs to the

@@ -2,10 +2,15 @@
  * What a user is shown of messages that were read: those that were sent while it was in the
  * conversation (reading.h), with what was added to them until it left. Deleted ones are shown as
  * such by the time in their ids, for nothing else is left of them.
+ *
+ * Every path decides by reading_includes, on the stamp of reader_audience. Pages, threads, pins,
+ * reports and files ask reader_sees. Fan-outs and notifications ask member_is_of_audience, and
+ * unread counts, previews and events follow from the fan-out.
  */
 #ifndef COLUMBA_NODE_CORE_COORDINATOR_READER_H
 #define COLUMBA_NODE_CORE_COORDINATOR_READER_H
 
+#include "node/core/coordinator/members/member_row.h"
 #include "node/core/machine/op.h"
 #include "node/store/row/row.h"
 
@@ -36,6 +41,9 @@ bool reader_rows_are_as_sent(struct slice packed);
 
 /* When the message was taken; where its content does not say so, the time in its id. */
 uint64_t reader_message_stamp(const struct packed_row *row);
+struct audience reader_audience(const struct packed_row *row);
+/* Without a read: may the message have been stored before the act of this version? */
+bool reader_may_predate(const struct id *message, uint64_t version);
 /* OK: the reader is shown the message, and *row is left with what it may see of it.
  * UNKNOWN_MESSAGE: it is not. NO_MEMORY: that is no reason to pass over the message. */
 enum columba_error reader_sees(struct op *op, struct slice windows, struct packed_row *row);

@@ -216,6 +216,11 @@ static void report_write(struct core *core, struct op *op)
         files_hold(core, op); /* it was written, and is resolved already or not readable yet */
         return;
     }
+    if (id_is_zero(&filing->own.report) &&
+        !call_order_check(core, op, &filing->call, filing->filed)) {
+        op_finish(core, op);
+        return;
+    }
     if (!throttle_lets_report(core, op, &filing->reporter)) {
         return;
     }
@@ -227,7 +232,8 @@ static void report_write(struct core *core, struct op *op)
             message_id_make(hlc_unix_ms(stamp), free_bits, &filing->index_key.reporter);
     }
     filing->packed = chunks_pack(core, op, stamp);
-    const struct slice entry = filing->packed.size > 0 ? entry_pack(op, stamp) : filing->packed;
+    const uint64_t filed = filing->call.stamp > stamp ? filing->call.stamp : stamp;
+    const struct slice entry = filing->packed.size > 0 ? entry_pack(op, filed) : filing->packed;
     rows_write(core, op, report_index_partition(keyspace_of(op)), entry, on_entry_written);
 }
 
@@ -311,6 +317,7 @@ static void on_index_read(struct core *core, struct op *op)
     struct wide_column column;
     filing->entry_count = 0;
     filing->open_count = 0;
+    filing->filed = wide_row_newest(row);
     while (wide_column_next(&columns, &column)) {
         entry_add(filing, column.value);
     }

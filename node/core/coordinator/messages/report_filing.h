@@ -6,13 +6,15 @@
  *                                  -> some are open -> files held -> all but the oldest removed
  *
  * Of concurrent requests, the last to write sees all the others, so one report stays. A request is
- * a repeat if its fields are equal, and the message has not been edited since.
+ * a repeat if its fields are equal, and the message has not been edited since. A late copy
+ * files no second report after the first was resolved, or the message edited (call_order.h).
  *
  * The coordinator makes the report's id, so nobody can overwrite a report or choose its time.
  */
 #ifndef COLUMBA_NODE_CORE_COORDINATOR_REPORT_FILING_H
 #define COLUMBA_NODE_CORE_COORDINATOR_REPORT_FILING_H
 
+#include "node/core/coordinator/call_order.h"
 #include "node/core/coordinator/rows/file_keeping.h"
 #include "proto/report.h"
 
@@ -29,11 +31,13 @@ struct report_filing {
     struct id reporter;
     struct file_address files[FILING_FILES_MAX];
     uint32_t file_count;
+    struct call_time call;
 
     struct report_key index_key;
     struct report_filed own; /* its report is zero until it is written or found */
     struct report_filed entries[FILING_ENTRIES_MAX];
     uint32_t entry_count;
+    uint64_t filed;      /* the timestamp of the newest entry, of any copy */
     uint32_t open_count; /* the first entries, whose reports were found */
     struct slice packed; /* the report's rows */
 };

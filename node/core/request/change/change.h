@@ -6,6 +6,7 @@
 #define COLUMBA_NODE_CORE_REQUEST_CHANGE_CHANGE_H
 
 #include "node/core/coordinator/attempts.h"
+#include "node/core/coordinator/call_order.h"
 #include "node/core/coordinator/members/blocks.h"
 #include "node/core/state.h"
 #include "proto/change.h"
@@ -26,8 +27,9 @@ struct change {
     struct slice mentions; /* of a message that is deleted: who counts it */
     struct slice stored;   /* the cell's value; empty: none */
     uint64_t stored_stamp;
-    bool is_end_to_end; /* the message is encrypted for devices */
-    bool is_moderator;  /* the actor is an admin or an owner; looked up only where it matters */
+    uint64_t sent_stamp; /* of the message */
+    bool is_end_to_end;  /* the message is encrypted for devices */
+    bool is_moderator;   /* the actor is an admin or an owner; looked up only where it matters */
     bool has_old_format;
     bool needs_verdict;
     bool is_crowded;       /* it goes into a row of its own (crowd.h) */
@@ -41,6 +43,7 @@ struct change {
     /* For a change that has no record yet. It is taken before the record is looked for: an attempt
      * that is held up after that must not win over what followed its retry. */
     uint64_t new_stamp;
+    struct call_time call;
     uint64_t asked_ms; /* by the clock of who asks, which made the id as well */
 };
 
@@ -58,6 +61,8 @@ bool change_is_plaintext(const struct change *change);
 /* Whether the actor's member row must be read before the rules are checked. */
 bool change_needs_times(const struct op *op, const struct packed_row *row);
 enum columba_error change_rules_check(const struct change *change, bool is_deleted, bool is_over);
+/* The timestamp of what it would replace by something else; 0: nothing. */
+uint64_t change_replaced(const struct change *change);
 /* Whether it may be a retry whose record is gone. */
 bool change_is_outlived(const struct core *core, const struct change *change);
 

@@ -86,6 +86,16 @@ enum columba_error change_rules_check(const struct change *change, bool is_delet
     return is_deleted && change->kind != CHANGE_DELETION ? ERR_MESSAGE_DELETED : COLUMBA_OK;
 }
 
+/* An edit has its own time in its content, and a crowded row's value is not kept. */
+uint64_t change_replaced(const struct change *change)
+{
+    const struct slice value =
+        change->kind == CHANGE_PIN ? slice_of(change->actor.bytes, ID_BYTES) : change->content;
+    const bool is_same =
+        change->kind != CHANGE_EDIT && !change->is_crowded && slice_equal(value, change->stored);
+    return is_same || change_takes_away(change) ? 0 : change->stored_stamp;
+}
+
 /* Records go after a time (task/garbage.h), so nobody knows whether this was done before: then what
  * came in between would lose its place to a retry. Whatever was changed since this was made stays.
  * Between two clocks something new may look old, and would be answered without being done: it has

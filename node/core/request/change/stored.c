@@ -33,6 +33,7 @@ enum columba_error change_row_load(struct op *op, struct slice row, bool *out_is
             return ERR_UNKNOWN_MESSAGE;
         }
         sender = content.sender;
+        change->sent_stamp = cell.timestamp;
         change->is_end_to_end = content.type == CONTENT_TYPE_END_TO_END;
     }
     bool kept = op_keep(op, sender, &change->sender);

@@ -6,6 +6,7 @@
 #include "node/core/coordinator/members/fanout.h"
 #include "node/core/coordinator/levels.h"
 #include "node/core/coordinator/members/members.h"
+#include "node/core/coordinator/members/reader.h"
 #include "node/core/coordinator/message_row.h"
 #include "node/core/coordinator/read/read.h"
 #include "node/core/coordinator/read/read_one.h"
@@ -684,7 +685,31 @@ static void users_loaded(struct core *core, struct op *op)
     }
 }
 
-/* ---- whom a channel's message wakes ---- */
+/* ---- whom a message wakes ---- */
+
+/* All zero: the message is gone. */
+static struct audience audience_find(const struct op *op)
+{
+    struct packed_reader reader;
+    struct packed_row row;
+    packed_reader_init(&reader, op->read->packed);
+    return packed_reader_next(&reader, &row) ? reader_audience(&row) : (struct audience){0};
+}
+
+static void audience_read(struct core *core, struct op *op)
+{
+    const struct push *push = op->request;
+    if (op->status.error != COLUMBA_OK) {
+        push_fail(core, op);
+        return;
+    }
+    const struct members_choice choice = {.audience = audience_find(op)};
+    if (choice.audience.stamp == 0 || choice.audience.stamp > op->load->version) {
+        users_loaded(core, op);
+    } else {
+        members_choose(core, op, &push->conversation, &choice, users_loaded);
+    }
+}
 
 /* False: nobody by name, or nothing is left of the message. */
 static bool mentions_find(const struct op *op, struct slice *out_mentions)
@@ -714,6 +739,7 @@ static void mentions_read(struct core *core, struct op *op)
     } else if (!mentions_find(op, &mentions)) {
         push_complete(core, op);
     } else if (fanout_mentions_keep(op, mentions, &push->conversation, &choice.among)) {
+        choice.audience = audience_find(op);
         members_choose(core, op, &push->conversation, &choice, users_loaded);
     } else {
         push_fail(core, op);
@@ -746,6 +772,7 @@ static void recheck_message_read(struct core *core, struct op *op)
         push_complete(core, op);
     } else {
         const struct members_choice one = {.among = slice_of(push->recheck.user.bytes, ID_BYTES),
+                                           .audience = audience_find(op),
                                            .level = level_of(core, push)};
         push->sender = id_of_name_beside(&push->conversation, ID_USER, content.sender);
         members_choose(core, op, &push->conversation, &one, users_loaded);
@@ -782,6 +809,9 @@ static void push_members_loaded(struct core *core, struct op *op)
         message_ask(core, op, recheck_message_read);
     } else if (load->is_channel) {
         message_ask(core, op, mentions_read);
+    } else if (load->version != load->first_version &&
+               reader_may_predate(&push->message, load->version)) {
+        message_ask(core, op, audience_read);
     } else {
         users_loaded(core, op);
     }

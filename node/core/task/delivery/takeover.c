@@ -4,6 +4,7 @@
 #include "node/core/coordinator/members/act_tell.h"
 #include "node/core/coordinator/members/fanout.h"
 #include "node/core/coordinator/members/heir.h"
+#include "node/core/coordinator/members/reader.h"
 #include "node/core/coordinator/levels.h"
 #include "node/core/coordinator/message_row.h"
 #include "node/core/coordinator/read/read.h"
@@ -135,6 +136,7 @@ static bool order_complete(struct op *op)
     if (!is_there) {
         return true;
     }
+    order->audience = reader_audience(&row);
     if (!row_find(row.row, COLUMN_MESSAGE_CONTENT, &cell) ||
         content_decode(cell.value, &content) != COLUMBA_OK) {
         return true;

@@ -1,0 +1,110 @@
+#include "node/core/coordinator/call_order.h"
+
+#include "base/assert.h"
+#include "node/core/machine/clock.h"
+#include "node/core/state.h"
+#include "proto/request.h"
+
+/* A little less than a client waits before it asks another node. */
+#define HELD_UP_MS 2000U
+
+struct call_time call_time_of(const struct core *core, const struct event *event)
+{
+    COLUMBA_ASSERT(request_kind_of(event->request.message->type)->repeat == REQUEST_REPEAT_ORDERED);
+    const uint64_t called = request_called(event->request.message);
+    const uint64_t stamp = called != 0 ? called : event->clock;
+    const bool is_plausible = hlc_unix_ms(stamp) <= core->unix_ms + CLOCK_AHEAD_MAX_MS;
+    return (struct call_time){.stamp = is_plausible ? stamp : 0, .is_of_frame = called == 0};
+}
+
+bool call_order_check(struct core *core, struct op *op, const struct call_time *call,
+                      uint64_t replaced)
+{
+    if (call->stamp == 0 || replaced < call->stamp) {
+        return true;
+    }
+    const uint64_t call_ms = hlc_unix_ms(call->stamp);
+    const uint64_t reach_ms = call->is_of_frame ? call_ms + CLOCK_CLIENT_DRAG_MAX_MS / 2
+                                                : core->unix_ms + CLOCK_AHEAD_MAX_MS;
+    const bool can_be_passed = hlc_unix_ms(replaced) < reach_ms;
+    if (!can_be_passed && call_ms + HELD_UP_MS >= core->unix_ms) {
+        return true;
+    }
+    core->counters.calls_overtaken++;
+    op->status = (struct message_status){
+        .error = call->is_of_frame ? ERR_TIMEOUT : ERR_TOO_LATE,
+        .text = slice_of_text("what this call would change was changed after the call was made, "
+                              "so nothing was written: make a new call")};
+    if (call->is_of_frame) {
+        /* The client follows the clock of the response. */
+        (void)hlc_follow(&core->hlc, replaced, core->unix_ms, CLOCK_CLIENT_DRAG_MAX_MS);
+    } else {
+        op->status.moved_to_ms = can_be_passed ? hlc_unix_ms(replaced) + 1 : core->unix_ms;
+    }
+    return false;
+}
+
+static int cell_compare(const struct cell *a, const struct cell *b)
+{
+    return a->column != b->column ? a->column - b->column : slice_compare(a->subkey, b->subkey);
+}
+
+/* Both rows have their cells in order, so each is walked once. */
+uint64_t call_order_replaced(enum table table, struct slice stored, struct slice written)
+{
+    struct row_reader olds;
+    struct row_reader news;
+    struct cell old;
+    struct cell new;
+    uint64_t replaced = 0;
+    if (!row_reader_init(&olds, stored) || !row_reader_init(&news, written)) {
+        return 0;
+    }
+    bool has_old = row_reader_next(&olds, &old);
+    while (has_old && row_reader_next(&news, &new)) {
+        while (has_old && cell_compare(&old, &new) < 0) {
+            has_old = row_reader_next(&olds, &old);
+        }
+        const bool is_replaced = has_old && cell_compare(&old, &new) == 0 &&
+                                 schema_rule((uint8_t)table, new.column) == RULE_LWW &&
+                                 !slice_equal(old.value, new.value);
+        if (is_replaced && old.timestamp > replaced) {
+            replaced = old.timestamp;
+        }
+    }
+    return replaced;
+}
+
+bool call_order_stamp_cells(struct core *core, struct op *op, const struct call_time *call,
+                            struct slice stored, struct cell *cells, unsigned count)
+{
+    COLUMBA_ASSERT(count > 0);
+    const uint64_t least = call->stamp != 0 ? call->stamp : clock_stamp_fastest(core);
+    uint64_t replaced = 0;
+    for (unsigned i = 0; i < count; i++) {
+        COLUMBA_ASSERT(cells[i].subkey.size == 0);
+        struct cell old = {.timestamp = 0};
+        uint64_t needed = 0;
+        if (row_find(stored, cells[i].column, &old)) {
+            needed = old.timestamp;
+        }
+        if (needed != 0 && !slice_equal(old.value, cells[i].value)) {
+            replaced = needed > replaced ? needed : replaced;
+            needed += needed < UINT64_MAX ? 1 : 0;
+        }
+        cells[i].timestamp = needed > least ? needed : least;
+    }
+    return call_order_check(core, op, call, replaced);
+}
+
+uint64_t call_order_stamp_above(struct core *core, const struct call_time *call, uint64_t floor)
+{
+    /* The counter has room for a step for each millisecond by which a call may be behind. */
+    const uint64_t steps = 2 * CLOCK_AHEAD_MAX_MS;
+    if (call->stamp == 0 || floor > UINT64_MAX - steps - 1) {
+        return clock_stamp_above(core, floor);
+    }
+    const uint64_t behind_ms = floor > call->stamp ? hlc_unix_ms(floor - call->stamp) : 0;
+    const uint64_t lifted = floor + 1 + (behind_ms < steps ? steps - behind_ms : 0);
+    return call->stamp > lifted ? call->stamp : lifted;
+}
