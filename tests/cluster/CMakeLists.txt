@@ -64,7 +64,7 @@ if(NOT COLUMBA_SANITIZE)
     columba_cluster_test(recovery LABELS heavy)
     columba_cluster_test(recovery_model LABELS heavy)
     columba_cluster_test(released_program LABELS heavy)
-    columba_cluster_test(released_libraries SCRIPT released_program ARGUMENTS 75909997 2f8899fc
+    columba_cluster_test(released_libraries SCRIPT released_program ARGUMENTS 75909997 2f8899fc 1432f11c
         LABELS heavy TIMEOUT 1800)
     columba_cluster_test(ring_troubles LABELS heavy)
     columba_cluster_test(secure_partition LABELS heavy)
