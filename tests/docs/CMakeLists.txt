@@ -18,7 +18,7 @@ endforeach()
 file(GLOB pages CONFIGURE_DEPENDS RELATIVE ${CMAKE_SOURCE_DIR} ${CMAKE_SOURCE_DIR}/README.md
     ${CMAKE_SOURCE_DIR}/docs/tutorial.md ${CMAKE_SOURCE_DIR}/docs/how-to/*.md)
 foreach(page IN LISTS pages)
-    cmake_path(GET page STEM name)
+    cmake_path(GET page STEM LAST_ONLY name)
     columba_docs_test(page_${name} ${CMAKE_CURRENT_SOURCE_DIR}/run ${page})
 endforeach()
 set_property(TEST docs_page_notifications docs_page_webhooks APPEND PROPERTY FIXTURES_REQUIRED relay)
