@@ -521,6 +521,8 @@ struct message_inbox_row {
     struct slice draft; /* a mark (proto/change.h); empty: none */
     bool is_request;    /* a message request that the user has not accepted */
     struct id cleared;  /* up to this message; zero: never */
+    /* The membership version that decided `has_left`; 0: none did, or the node does not say. */
+    uint64_t left_version;
 };
 #define INBOX_ROW_FIELDS(F)                                                                        \
     F(NAMED, conversation)                                                                         \
@@ -536,7 +538,7 @@ struct message_inbox_row {
     F(BOOL, is_pinned)                                                                             \
     F(BOOL, is_marked_unread)                                                                      \
     F(BYTES, draft)                                                                                \
-    F(BOOL, is_request) F(ID, cleared)
+    F(BOOL, is_request) F(ID, cleared) F(U64, left_version)
 
 struct message_inbox {
     const struct message_inbox_row *rows; /* by newest message and conversation, descending */

@@ -124,6 +124,7 @@ static void cell_show(const struct cell *cell, struct message_inbox_row *row,
         break;
     case COLUMN_INBOX_MEMBERSHIP:
         row->has_left = cell->value.size == 1 && cell->value.data[0] == INBOX_HAS_LEFT;
+        row->left_version = cell->timestamp;
         parts->is_in = !row->has_left;
         break;
     default:

@@ -65,6 +65,7 @@ static const struct message_inbox_row sample_inbox_rows[] = {
      .unread_is_at_least = true,
      .has_unread = true,
      .has_left = true,
+     .left_version = 97,
      .mentions = 3,
      .muted_until_ms = 1700000000000,
      .is_request = true,

@@ -373,6 +373,8 @@ static void a_leaving_whose_take_over_fails_is_taken_over_again(void **state)
     world_mend();
     stage_wait(world.stage, CALM_MS);
     assert_true(told(N1, inbox_of("ben"))->inbox.rows->has_left);
+    const uint64_t version = conversation_get("club", true)->membership_version;
+    assert_int_equal(told(N1, inbox_of("ben"))->inbox.rows->left_version, version);
 }
 
 static bool refuses_rows_of_members(uint16_t node, struct effect *effect)
