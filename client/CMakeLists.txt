@@ -162,6 +162,7 @@ columba_unit_test(store_timed LIBS columba_client PkgConfig::NCURSES ${UNISTRING
         ${CMAKE_SOURCE_DIR}/tests/unit/client/store/test_store_timed_secrets.c
         ${CMAKE_SOURCE_DIR}/tests/unit/client/store/test_store_timed_disk.c
         ${CMAKE_SOURCE_DIR}/tests/unit/client/store/test_store_timed_meanwhile.c
+        ${CMAKE_SOURCE_DIR}/tests/unit/client/store/test_store_timed_order.c
         ${CMAKE_SOURCE_DIR}/tests/unit/client/store/test_store_timed_client.c
         ${CMAKE_SOURCE_DIR}/tests/unit/client/store/test_store_timed_keys.c
         ${CMAKE_SOURCE_DIR}/tests/unit/client/store/test_store_timed_trouble.c

@@ -70,10 +70,25 @@ static void unread_doubt(struct columba_store *store, const struct columba_sessi
     }
 }
 
+static void event_report(struct columba_store *store, const struct columba_session_event *event,
+                         enum race_kind kind)
+{
+    races_report(&store->races, &(struct race_change){.kind = kind,
+                                                      .conversation = id_in(&event->conversation),
+                                                      .message = id_in(&event->message.id)});
+}
+
+/* NULL: of every conversation. */
+static void history_doubt(struct columba_store *store, const struct id *conversation)
+{
+    spans_forget(&store->database, conversation);
+    races_lose_history(&store->races, conversation);
+}
+
 /* Messages, what is unread and chosen, and titles may all be others than the file has. */
 static void gap_keep(struct columba_store *store)
 {
-    spans_forget(&store->database, NULL);
+    history_doubt(store, NULL);
     titles_forget(store);
     lists_doubt(store);
     if (store->follower.is_complete) {
@@ -100,8 +115,14 @@ static void message_keep(struct columba_store *store, const struct columba_futur
     if (event->is_own && !id_is_zero(&change)) {
         change_told(&store->database, &change);
     }
-    bool is_news = session_row(future, event, &row) &&
-                   post_put(store, &conversation, &row, session_row_origin(future, event));
+    const bool has_row = session_row(future, event, &row);
+    bool is_news =
+        has_row && post_put(store, &conversation, &row, session_row_origin(future, event));
+    if (event->type == COLUMBA_SESSION_DELETED) {
+        event_report(store, event, RACE_UNREAD);
+    } else if (event->type != COLUMBA_SESSION_MESSAGE && has_row && !row.is_undecided) {
+        event_report(store, event, RACE_HISTORY);
+    }
     if (is_news && event->type == COLUMBA_SESSION_DELETED &&
         !was_sent_by_user(store, event, &row)) {
         /* The nodes' count may be newer than this event, and lack the message already. */
@@ -122,6 +143,10 @@ static void message_keep(struct columba_store *store, const struct columba_futur
                     " WHERE conversation = ?1 AND id = ?2 AND incoming = 0",
                     VALUES(of_id(&conversation), of_id(&message)));
         direct_heard(store, &conversation, event->name, event->message.from);
+        /* One that comes in order is either in a page's count or behind its `last`. */
+        if (conversation_is_past(&store->database, &conversation, &message)) {
+            event_report(store, event, RACE_UNREAD);
+        }
         unread_doubt(store, event);
     }
     if (event->type == COLUMBA_SESSION_MESSAGE && !event->is_own && store->follower.is_complete &&
@@ -141,7 +166,7 @@ static void event_keep(struct columba_store *store, const struct columba_future 
         gap_keep(store);
         return;
     case COLUMBA_SESSION_UNFOLLOWED: /* of some channels nothing is told: they are read anew */
-        spans_forget(database, NULL);
+        history_doubt(store, NULL);
         store->follower.doubt_due_ms = library_now(store->client) + DOUBT_MS;
         return;
     case COLUMBA_SESSION_ONLINE:
@@ -170,18 +195,22 @@ static void event_keep(struct columba_store *store, const struct columba_future 
     switch (event->type) {
     case COLUMBA_SESSION_MARKER:
         conversation_mark(database, &conversation, &message);
+        event_report(store, event, RACE_UNREAD);
         unread_doubt(store, event);
         break;
     case COLUMBA_SESSION_CHOSEN:
         inbox_read_one(store, event->name);
         break;
     case COLUMBA_SESSION_HIDDEN:
+        races_lose_history(&store->races, &conversation);
+        event_report(store, event, RACE_UNREAD);
         if (!post_hide(store, &conversation, &message, is_signed)) {
             unread_doubt(store, event);
         }
         break;
     case COLUMBA_SESSION_CLEARED:
         clear_apply(store, &conversation, &message, is_signed ? CLEAR_SIGNED : CLEAR_UNSIGNED);
+        event_report(store, event, RACE_UNREAD);
         unread_doubt(store, event);
         break;
     case COLUMBA_SESSION_MEMBERS:
@@ -191,14 +220,14 @@ static void event_keep(struct columba_store *store, const struct columba_future 
     case COLUMBA_SESSION_LEFT:
         conversation_leave(database, &conversation, event->type == COLUMBA_SESSION_LEFT);
         title_forget(store, &conversation);
-        spans_forget(database, &conversation);
+        history_doubt(store, &conversation);
         if (event->type == COLUMBA_SESSION_JOINED && store->follower.is_complete) {
             inbox_read_one(store, event->name);
         }
         break;
     case COLUMBA_SESSION_CHANNEL: /* what was sent before is in a log of its own */
     case COLUMBA_SESSION_OTHER:
-        spans_forget(database, &conversation);
+        history_doubt(store, &conversation);
         break;
     case COLUMBA_SESSION_PINNED:
     case COLUMBA_SESSION_UNPINNED:

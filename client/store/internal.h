@@ -25,6 +25,7 @@
  *   post.c           messages in the file
  *   span.c           which stretches of a conversation are here without holes
  *   receipts.c       how far the other members have got
+ *   race.c           what changes while a page is in flight
  *   row.c            a message as bytes
  *   schema.c         tables; whose file it is
  *   reseal.c         a file under another secret
@@ -44,6 +45,7 @@
 #include "client/runtime/library.h"
 #include "client/store/database/database.h"
 #include "client/store/database/scrub.h"
+#include "client/store/race.h"
 #include "proto/change.h"
 
 /* A row, decoded, merged with another one and encoded again. */
@@ -130,6 +132,7 @@ struct undecided {
     struct id conversation;
     struct message_history_row row; /* what is to be opened, in the memory of `reading` … */
     struct slice text;              /* … and opened, in that of `opening` */
+    struct race race;
 };
 
 struct titles {
@@ -146,6 +149,7 @@ struct inbox {
     bool has_cursor;
     struct columba_inbox_cursor cursor;
     char one[COLUMBA_NAME_MAX_BYTES + 1]; /* a conversation that is to be read; "": none */
+    struct race race;
 };
 
 /* People who write at once, in all conversations; more are not shown. */
@@ -224,6 +228,7 @@ struct columba_store {
     struct archive *archive;
     struct list retries;
     struct list lists;
+    struct list races;
 
     uint64_t changes; /* counts what lists may show */
     struct alarm bell;
@@ -528,6 +533,9 @@ void conversation_know(struct database *database, const struct id *conversation,
 void conversation_tell(struct database *database, const struct id *conversation, const char *name);
 /* Whether the nodes' list has named it with a message. */
 bool conversation_is_listed(struct database *database, const struct id *conversation);
+/* Whether a newer message than this one is known. */
+bool conversation_is_past(struct database *database, const struct id *conversation,
+                          const struct id *message);
 /* Whether the message lies in the stretch of unread ones that the nodes have counted. */
 bool conversation_is_counted_at(struct database *database, const struct id *conversation,
                                 const struct id *message);
@@ -624,6 +632,7 @@ struct loader {
     struct id fetched_from; /* replies or pins from here on were fetched; span_end: none */
     struct id pins[COLUMBA_PINS_MAX]; /* newest first */
     uint32_t pin_count;
+    struct race race;
 };
 
 void loader_init(struct loader *loader, struct columba_store *store);

@@ -130,6 +130,7 @@ static struct columba_store *store_make(struct columba_client *client,
     arena_init(&store->opening, memory_system(), STORE_ARENA_MAX_BYTES);
     list_init(&store->retries);
     list_init(&store->lists);
+    list_init(&store->races);
     alarm_init(&store->bell, store_ring);
     typing_begin(store);
     store->archive = archive_create(store);

@@ -30,6 +30,8 @@ static void choice_taken(struct columba_future *future, void *user)
         retry_later(&choices->retry);
         return;
     }
+    races_report(&store->races, &(struct race_change){.kind = RACE_SETTINGS,
+                                                      .conversation = choices->conversation});
     /* What the cluster refuses for good it is not asked again. */
     database_begin(&store->database, DATABASE_WRITE);
     database_do(&store->database,

@@ -40,6 +40,17 @@ bool conversation_is_listed(struct database *database, const struct id *conversa
     return is_listed;
 }
 
+bool conversation_is_past(struct database *database, const struct id *conversation,
+                          const struct id *message)
+{
+    sqlite3_stmt *found =
+        database_ask(database, "SELECT 1 FROM conversation WHERE id = ?1 AND activity > ?2",
+                     VALUES(of_id(conversation), of_id(message)));
+    const bool is_past = database_row(database, found);
+    database_enough(found);
+    return is_past;
+}
+
 bool conversation_is_counted_at(struct database *database, const struct id *conversation,
                                 const struct id *message)
 {

@@ -52,6 +52,7 @@ void erased_apply(struct columba_store *store, const struct id *conversation, co
     struct database *database = &store->database;
     char name[COLUMBA_NAME_MAX_BYTES + 1];
     COLUMBA_ASSERT(!store->is_read_only);
+    races_lose_history(&store->races, NULL);
     if (!name_find(database, conversation, user, name)) {
         return;
     }

@@ -45,6 +45,15 @@ static void choice_keep(struct columba_store *store, const struct id *conversati
                                                        .draft = entry->draft});
 }
 
+/* Whether such a change, of a message from `first` to `last`, has overtaken the page. */
+static bool is_overtaken(const struct columba_store *store, enum race_kind kind,
+                         const struct id *conversation, struct id first, struct id last)
+{
+    const struct race_change change = {
+        .kind = kind, .conversation = *conversation, .message = first};
+    return race_has(&store->inbox.race, &change, &last);
+}
+
 static void entry_keep(struct columba_store *store, const struct columba_inbox_entry *entry)
 {
     struct database *database = &store->database;
@@ -62,7 +71,16 @@ static void entry_keep(struct columba_store *store, const struct columba_inbox_e
                        of_number(entry->unread_is_at_least), of_number(!entry->has_unread),
                        of_number(entry->has_left)));
     conversation_touch(database, &conversation);
-    choice_keep(store, &conversation, entry);
+    const struct id none = {{0}};
+    const bool has_old_settings = is_overtaken(store, RACE_SETTINGS, &conversation, none, none);
+    if (!has_old_settings) {
+        choice_keep(store, &conversation, entry);
+    }
+    /* The file has no better count than the page's, until the entry has been read again. */
+    if (has_old_settings ||
+        is_overtaken(store, RACE_UNREAD, &conversation, call_id_beside(marker, 1), last)) {
+        inbox_read_one(store, entry->name);
+    }
     if (entry->cleared_up_to != NULL) {
         const struct id up_to = id_in(entry->cleared_up_to);
         clear_apply(store, &conversation, &up_to, CLEAR_UNCHECKED);
@@ -97,7 +115,7 @@ static void page_came(struct columba_future *future, void *user)
     struct columba_store *store = inbox->retry.store;
     const struct columba_inbox_page *page = columba_future_inbox(future);
     bool is_gone = future->client == NULL;
-    bool is_kept = page != NULL && page_keep(store, page) == COLUMBA_OK;
+    bool is_kept = page != NULL && !inbox->race.is_lost && page_keep(store, page) == COLUMBA_OK;
     inbox->reading = NULL;
     if (is_kept) {
         inbox->has_cursor = page->more;
@@ -136,6 +154,7 @@ static void inbox_go(struct inbox *inbox)
         return;
     }
     inbox->is_old = false;
+    race_begin(&inbox->race, &store->races, NULL);
     inbox->reading = columba_inbox(store->client, &read, NULL);
     if (is_one) {
         inbox->one[0] = '\0';
@@ -185,4 +204,5 @@ void inbox_end(struct columba_store *store)
 {
     columba_future_destroy(store->inbox.reading);
     alarm_clear(&store->inbox.retry.alarm);
+    race_end(&store->inbox.race);
 }

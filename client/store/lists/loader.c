@@ -47,6 +47,31 @@ static void pins_keep(struct loader *loader, const struct message_history *page)
     }
 }
 
+/* Reactions, columns and pins have no version. Where an event has brought them since the page was
+ * requested, the file's stay. */
+static struct message_history_row row_update(struct loader *loader,
+                                             const struct message_history_row *row,
+                                             struct arena *arena)
+{
+    struct columba_store *store = loader->retry.store;
+    const struct race_change change = {
+        .kind = RACE_HISTORY, .conversation = loader->want.conversation, .message = row->message};
+    struct message_history_row updated = *row, stored;
+    struct post post;
+    if (row->is_deleted || !race_has(&loader->race, &change, &row->message)) {
+        return updated;
+    }
+    if (!post_find(store, &change.conversation, &row->message, &post)) {
+        return updated;
+    }
+    if (post_row(store, &post, arena, &stored)) {
+        updated.marks = stored.marks;
+        updated.totals = stored.totals;
+        updated.pinned_by = stored.pinned_by;
+    }
+    return updated;
+}
+
 /* What this device sent before its first session comes with no page of one. */
 static void row_keep(struct loader *loader, const struct message_history_row *row,
                      struct arena *arena)
@@ -83,7 +108,8 @@ static enum columba_error page_keep(struct loader *loader, const struct message_
         conversation_know(database, &loader->want.conversation, loader->want.name);
     }
     for (uint32_t i = 0; i < page->row_count && database->error == COLUMBA_OK; i++) {
-        row_keep(loader, &page->rows[i], arena);
+        const struct message_history_row row = row_update(loader, &page->rows[i], arena);
+        row_keep(loader, &row, arena);
     }
     if (!is_filtered(&loader->want)) {
         span_of_page(loader, page);
@@ -97,6 +123,10 @@ static void page_read(struct part *part, const struct message *answer)
 {
     struct loader *loader = part->future->state;
     if (!call_part_ok(part)) {
+        return;
+    }
+    if (loader->race.is_lost) { /* the list still lacks it, and asks again */
+        future_done(part->future);
         return;
     }
     struct columba_store *store = loader->retry.store;
@@ -162,6 +192,7 @@ static void loader_go(struct loader *loader)
                                           .limit = page_rows(&loader->want),
                                           .reader = store->user_id,
                                           .consistency = COLUMBA_CONSISTENCY_QUORUM}};
+    race_begin(&loader->race, &store->races, &loader->want.conversation);
     call_route(part, PARTITION_CONVERSATION, &loader->want.conversation);
     call_submit(future, part);
     loader->reading = call_end(future);
@@ -212,4 +243,5 @@ void loader_end(struct loader *loader)
     columba_future_destroy(loader->reading);
     alarm_clear(&loader->retry.alarm);
     list_remove(&loader->retry.link);
+    race_end(&loader->race);
 }

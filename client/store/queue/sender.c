@@ -368,6 +368,9 @@ static void sending_answered(struct columba_future *future, void *user)
     database_begin(&store->database, moves ? DATABASE_MAKE_SURE : DATABASE_WRITE);
     if (sender->change.number != 0) {
         change_answered(store, &sender->change, state, &error);
+        if (state == COLUMBA_MESSAGE_STORED) { /* an older page would undo it until its event */
+            races_lose_history(&store->races, &sender->conversation);
+        }
     } else if (error.code == COLUMBA_ERROR_ID_CONFLICT &&
                changes_removal(&store->database, sender->number).deletes) {
         /* The attempt with the text was stored first. */

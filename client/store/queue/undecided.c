@@ -69,7 +69,12 @@ static void row_read(struct part *part, const struct message *answer)
     }
     const struct message_history_row *row =
         answer->history.row_count > 0 ? answer->history.rows : NULL;
-    if (row != NULL && row->is_undecided) {
+    const struct race_change change = {.kind = RACE_HISTORY,
+                                       .conversation = undecided->conversation,
+                                       .message = undecided->row.message};
+    if (undecided->race.is_lost || race_has(&undecided->race, &change, &change.message)) {
+        future_refuse(future, ERR_UNAVAILABLE, "it has changed while it was read");
+    } else if (row != NULL && row->is_undecided) {
         future_refuse(future, ERR_UNAVAILABLE, "its message id conflict is not resolved yet");
     } else if (row != NULL && store->secure != NULL &&
                content_decode(row->content, &content) == COLUMBA_OK &&
@@ -125,6 +130,7 @@ static void row_ask(struct undecided *undecided, const struct id *message)
                                           .reader = store->user_id,
                                           .consistency = COLUMBA_CONSISTENCY_QUORUM}};
     undecided->row = (struct message_history_row){.message = *message};
+    race_begin(&undecided->race, &store->races, &undecided->conversation);
     call_route(&future->first, PARTITION_CONVERSATION, &undecided->conversation);
     call_submit(future, &future->first);
     undecided->reading = call_end(future);
@@ -180,4 +186,5 @@ void undecided_end(struct columba_store *store)
     columba_future_destroy(store->undecided.reading);
     columba_future_destroy(store->undecided.opening);
     alarm_clear(&store->undecided.retry.alarm);
+    race_end(&store->undecided.race);
 }

@@ -107,12 +107,16 @@ static inline void node_tells(int link, struct waiting *waiting)
         if (row != NULL) {
             rows[page.row_count++] = fake_history_row(row);
         }
+        const bool erases = !id_is_zero(&event->erased);
         events[page.event_count++] =
             (struct message_sync_event){.kind = event->kind,
                                         .is_own = id_equal(&event->by, &waiting->user),
                                         .conversation = event->conversation,
                                         .message = event->message,
                                         .record = slice_of(event->record, event->record_bytes),
+                                        .act_kind = erases ? COLUMBA_MEMBERSHIP_REMOVED : 0,
+                                        .act_flags = erases ? COLUMBA_MEMBERSHIP_ERASES : 0,
+                                        .erased = event->erased,
                                         .row = row != NULL ? page.row_count : 0};
     }
     page.is_complete = here.sequence == group_event_count && !world.is_behind;
@@ -659,6 +663,7 @@ int test_store_timed_limits(void);
 int test_store_timed_secrets(void);
 int test_store_timed_disk(void);
 int test_store_timed_meanwhile(void);
+int test_store_timed_order(void);
 int test_store_timed_client(void);
 int test_store_timed_keys(void);
 int test_store_timed_trouble(void);

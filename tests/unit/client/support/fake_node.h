@@ -53,6 +53,7 @@ struct fake_row {
     uint8_t marks[1024]; /* every one that came, in order */
     size_t marks_size;
     char deleted_sender[32]; /* "": not deleted */
+    struct id pinned_by;
 };
 
 struct fake_connection {
@@ -278,6 +279,7 @@ static inline struct message_history_row fake_history_row(const struct fake_row 
                                         .is_undecided = row->size == 0,
                                         .edited = slice_of(row->edited, row->edited_size),
                                         .edit_number = row->edit_number,
+                                        .pinned_by = row->pinned_by,
                                         .marks = slice_of(row->marks, row->marks_size)};
 }
 

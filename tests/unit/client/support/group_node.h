@@ -29,6 +29,7 @@ struct group_event {
     struct id message; /* or the change's */
     struct id subject; /* the message */
     struct id by;
+    struct id erased; /* the user whom an act erases; zero: none */
     uint8_t record[128];
     size_t record_bytes;
 };

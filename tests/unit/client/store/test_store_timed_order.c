@@ -1,0 +1,316 @@
+/* Part of test_store_timed: pages and events say the same things, and arrive in any order. */
+#include "store_timed_world.h"
+
+#include "base/hlc.h"
+#include "client/store/race.h"
+#include "proto/act.h"
+
+enum order { PAGE_FIRST, EVENT_FIRST };
+
+static struct group_event *act_tell(const char *name, enum happening kind, uint64_t version)
+{
+    const struct id conversation = conversation_named(name);
+    const struct id act = act_id_of_version(version);
+    return group_tell(kind, &conversation, &act, &act);
+}
+
+/* Of the garden's membership changes, which were made as the test began. 0: not known. */
+static uint64_t version_of(uint64_t step)
+{
+    return step == 0 ? 0 : hlc_of_unix_ms(message_id_unix_ms(&node->rows[0].message)) + step;
+}
+
+static void membership_tell(enum happening kind, uint64_t step)
+{
+    act_tell("garden", kind, version_of(step));
+    settle();
+}
+
+static void inbox_reload(void)
+{
+    happens(HAPPENED_CHOICE, "alice", NULL);
+    settle();
+}
+
+/* The node reads a page now. With EVENT_FIRST it arrives only in `page_deliver`. */
+static void page_request(void **state, enum message_type type)
+{
+    const enum order *order = *state;
+    world.held_type = *order == EVENT_FIRST ? (int)type : 0;
+    asked(type);
+    if (store == NULL) {
+        device_opens();
+    } else {
+        inbox_reload();
+    }
+    assert_true(asked(type) > 0);
+}
+
+static void page_deliver(void)
+{
+    settle();
+    if (world.held_type != 0) {
+        arrive();
+    }
+}
+
+/* ---- erasure ---- */
+
+static void erasure_tell(const char *conversation, const char *user)
+{
+    name_keep(slice_of_text(conversation));
+    act_tell(conversation, HAPPENED_ACT, hlc_of_unix_ms(ground.now_ms))->erased =
+        id_of_name(ID_USER, slice_of_text(user));
+    settle();
+}
+
+/* ---- history ---- */
+
+static void an_erasure_outlasts_an_older_page(void **state)
+{
+    page_request(state, MESSAGE_HISTORY_READ);
+    strcpy(node->rows[0].deleted_sender, ERASED_SENDER);
+    erasure_tell("garden", "bob");
+    page_deliver();
+    assert_true(message_at(0)->message.is_deleted);
+    assert_int_equal(found("hello"), 0);
+}
+
+static void a_reaction_outlasts_an_older_page(void **state)
+{
+    written("garden", text_by("bob", "other"));
+    page_request(state, MESSAGE_HISTORY_READ);
+    bob_changes(&node->rows[0].message, CHANGE_REACTION, slice_of("\0y", 2));
+    page_deliver();
+    SHOWS("hello< other< ");
+    assert_int_equal(message_at(1)->message.reaction_count, 1);
+    assert_int_equal(asked(MESSAGE_HISTORY_READ), 0); /* or a busy chat would never load */
+}
+
+static void a_pin_outlasts_an_older_page(void **state)
+{
+    page_request(state, MESSAGE_HISTORY_READ);
+    node->rows[0].pinned_by = id_of_name(ID_USER, slice_of_text("bob"));
+    bob_changes(&node->rows[0].message, CHANGE_PIN, slice_of(NULL, 0));
+    page_deliver();
+    assert_false(columba_id_is_zero(&message_at(0)->message.pinned_by));
+}
+
+static void more_reactions_than_are_tracked_outlast_an_older_page(void **state)
+{
+    for (unsigned i = 0; i < RACE_CHANGES_MAX; i++) {
+        written("garden", text_by("bob", "x"));
+    }
+    page_request(state, MESSAGE_HISTORY_READ);
+    const uint64_t now_ms = ground.now_ms;
+    for (size_t i = 0; i < node->row_count; i++) {
+        bob_changes(&node->rows[i].message, CHANGE_REACTION, slice_of("\0y", 2));
+    }
+    ground.now_ms = now_ms; /* or the request would time out */
+    page_deliver();
+    assert_int_equal(message_at(0)->message.reaction_count, 1);
+}
+
+static void an_edit_and_a_deletion_outlast_an_older_page(void **state)
+{
+    uint8_t bytes[256];
+    const struct id other = written("garden", text_by("bob", "other"));
+    struct content edit = text_by("bob", "edited");
+    edit.type = CONTENT_TYPE_TEXT;
+    edit.created_at_ms = ground.now_ms + 1;
+    content_encode(&edit, bytes);
+    page_request(state, MESSAGE_HISTORY_READ);
+    bob_changes(&node->rows[0].message, CHANGE_EDIT, slice_of(bytes, content_size(&edit)));
+    bob_changes(&other, CHANGE_DELETION, slice_of(NULL, 0));
+    page_deliver();
+    assert_true(message_at(0)->message.is_deleted);
+    assert_string_equal(message_at(1)->message.body, "edited");
+}
+
+/* The node shows it to nobody from now on. */
+static void message_withhold(const struct id *message)
+{
+    row_at_node(message)->conversation = conversation_named("nowhere");
+}
+
+static void hiding_outlasts_an_older_page(void **state)
+{
+    const struct id other = written("garden", text_by("bob", "other"));
+    page_request(state, MESSAGE_HISTORY_READ);
+    message_withhold(&other);
+    happens(HAPPENED_HIDING, "alice", &other);
+    page_deliver();
+    SHOWS("hello< ");
+}
+
+static void hiding_on_this_device_outlasts_an_older_page(void **state)
+{
+    const struct id other = says("bob", "other");
+    page_request(state, MESSAGE_HISTORY_READ);
+    world.is_mute = true;
+    OK(columba_store_delete(store, message_at(0)->number, true));
+    message_withhold(&other);
+    page_deliver();
+    SHOWS("hello< ");
+}
+
+static void hiding_outlasts_an_older_read_of_an_undecided_message(void **state)
+{
+    const enum order *order = *state;
+    device_opens();
+    const struct id late = says("bob", "late");
+    const size_t size = row_at_node(&late)->size;
+    row_at_node(&late)->size = 0;
+    settle();
+    row_at_node(&late)->size = size;
+    world.held_type = *order == EVENT_FIRST ? MESSAGE_HISTORY_READ : 0;
+    until_asked(MESSAGE_HISTORY_READ);
+    message_withhold(&late);
+    happens(HAPPENED_HIDING, "alice", &late);
+    page_deliver();
+    SHOWS("hello< ");
+}
+
+static void a_page_from_before_a_gap_does_not_close_it(void **state)
+{
+    page_request(state, MESSAGE_HISTORY_READ);
+    written("garden", text_by("bob", "missed"));
+    node->has_gap = true;
+    page_deliver();
+    SHOWS("hello< missed< ");
+}
+
+static void a_page_from_before_joining_is_not_all_of_the_history(void **state)
+{
+    page_request(state, MESSAGE_HISTORY_READ);
+    written("garden", text_by("bob", "missed"));
+    membership_tell(HAPPENED_JOINED, 3);
+    page_deliver();
+    SHOWS("hello< missed< ");
+}
+
+/* ---- the inbox ---- */
+
+static void a_deletion_outlasts_an_older_count(void **state)
+{
+    page_request(state, MESSAGE_INBOX_READ);
+    node->inbox[0].unread = 0;
+    bob_changes(&node->rows[0].message, CHANGE_DELETION, slice_of(NULL, 0));
+    page_deliver();
+    assert_int_equal(garden()->unread, 0);
+}
+
+static void hiding_outlasts_an_older_count(void **state)
+{
+    page_request(state, MESSAGE_INBOX_READ);
+    node->inbox[0].unread = 0;
+    happens(HAPPENED_HIDING, "alice", &node->rows[0].message);
+    page_deliver();
+    assert_int_equal(garden()->unread, 0);
+}
+
+/* The file has too few of the messages to count them itself. */
+static void a_read_position_outlasts_an_older_count(void **state)
+{
+    const struct id read = node->rows[0].message;
+    node->inbox[0].last = message_id_make(++ground.now_ms, 0, &world.garden);
+    node->inbox[0].unread = 30;
+    page_request(state, MESSAGE_INBOX_READ);
+    node->inbox[0].marker = read;
+    node->inbox[0].unread = 29;
+    happens(HAPPENED_MARKER, "alice", &read);
+    page_deliver();
+    assert_memory_equal(&garden()->marker, &read, ID_BYTES);
+    assert_int_equal(garden()->unread, 29);
+}
+
+static void a_late_message_outlasts_an_older_count(void **state)
+{
+    struct content late = text_by("bob", "late");
+    late.created_at_ms = ++ground.now_ms;
+    device_opens();
+    node->inbox[0].last = says("bob", "early");
+    node->inbox[0].unread = 2;
+    page_request(state, MESSAGE_INBOX_READ);
+    node->inbox[0].unread = 3;
+    said_in("garden", late);
+    page_deliver();
+    assert_int_equal(garden()->unread, 3);
+}
+
+static void more_changes_than_are_tracked_outlast_an_older_count(void **state)
+{
+    page_request(state, MESSAGE_INBOX_READ);
+    for (unsigned i = 0; i < RACE_CHANGES_MAX; i++) {
+        const struct id later = message_id_make(ground.now_ms + 1 + i, 0, &world.garden);
+        happens(HAPPENED_HIDING, "alice", &later);
+    }
+    node->inbox[0].unread = 0;
+    happens(HAPPENED_HIDING, "alice", &node->rows[0].message);
+    page_deliver();
+    pass(SECOND);
+    assert_int_equal(garden()->unread, 0);
+}
+
+static void new_messages_do_not_make_the_inbox_be_read_again(void **state)
+{
+    (void)state;
+    device_opens();
+    node->inbox[0].last = written("garden", text_by("bob", "new"));
+    node->inbox[0].unread = 2;
+    world.held_type = MESSAGE_INBOX_READ;
+    inbox_reload();
+    asked(MESSAGE_INBOX_READ);
+    happens(HAPPENED_MESSAGE, "bob", &node->inbox[0].last);
+    group_events[group_event_count - 1].subject = node->inbox[0].last;
+    page_deliver();
+    assert_int_equal(garden()->unread, 2);
+    assert_int_equal(asked(MESSAGE_INBOX_READ), 0);
+}
+
+static void a_draft_outlasts_an_older_page(void **state)
+{
+    page_request(state, MESSAGE_INBOX_READ);
+    OK(columba_store_choose(store, &(struct columba_inbox_choice){.conversation = "garden",
+                                                                  .set = COLUMBA_INBOX_SET_DRAFT |
+                                                                         COLUMBA_INBOX_SET_PINNED,
+                                                                  .is_pinned = true,
+                                                                  .draft = "dear bob"}));
+    settle();
+    assert_int_equal(asked(MESSAGE_INBOX_SET), 1);
+    world.refusals[MESSAGE_INBOX_READ].error = ERR_UNAVAILABLE; /* nothing corrects the page */
+    page_deliver();
+    assert_true(garden()->is_pinned);
+    assert_string_equal(garden()->draft, "dear bob");
+}
+
+#define IN_BOTH_ORDERS(test)                                                                       \
+    {#test ", page first", test, world_begin, world_end, &orders[0]},                              \
+    {                                                                                              \
+#test ", event first", test, world_begin, world_end, &orders[1]                            \
+    }
+
+int test_store_timed_order(void)
+{
+    static enum order orders[] = {PAGE_FIRST, EVENT_FIRST};
+    const struct CMUnitTest tests[] = {
+        IN_BOTH_ORDERS(an_erasure_outlasts_an_older_page),
+        IN_BOTH_ORDERS(a_reaction_outlasts_an_older_page),
+        IN_BOTH_ORDERS(a_pin_outlasts_an_older_page),
+        IN_BOTH_ORDERS(more_reactions_than_are_tracked_outlast_an_older_page),
+        IN_BOTH_ORDERS(an_edit_and_a_deletion_outlast_an_older_page),
+        IN_BOTH_ORDERS(hiding_outlasts_an_older_page),
+        IN_BOTH_ORDERS(hiding_on_this_device_outlasts_an_older_page),
+        IN_BOTH_ORDERS(hiding_outlasts_an_older_read_of_an_undecided_message),
+        IN_BOTH_ORDERS(a_page_from_before_a_gap_does_not_close_it),
+        IN_BOTH_ORDERS(a_page_from_before_joining_is_not_all_of_the_history),
+        IN_BOTH_ORDERS(a_deletion_outlasts_an_older_count),
+        IN_BOTH_ORDERS(hiding_outlasts_an_older_count),
+        IN_BOTH_ORDERS(a_read_position_outlasts_an_older_count),
+        IN_BOTH_ORDERS(a_late_message_outlasts_an_older_count),
+        IN_BOTH_ORDERS(more_changes_than_are_tracked_outlast_an_older_count),
+        TIMED_TEST(new_messages_do_not_make_the_inbox_be_read_again),
+        IN_BOTH_ORDERS(a_draft_outlasts_an_older_page),
+    };
+    return cmocka_run_group_tests(tests, NULL, NULL);
+}
