@@ -6,17 +6,16 @@
 #include "base/hlc.h"
 #include "client/store/chat/chat.h"
 
-/* The nodes have only the id by now. False: neither this conversation nor one that was left has a
- * trace of the user. The others get a report of their own. */
+/* The nodes have only the id by now. False: the file has no message of the user's, and this
+ * conversation's story no trace. Messages count in every conversation, because the event that one
+ * was left can come after this report. */
 static bool name_find(struct database *database, const struct id *conversation,
                       const struct id *user, char out_name[COLUMBA_NAME_MAX_BYTES + 1])
 {
     bool is_found = false;
     sqlite3_stmt *next = database_ask(
         database,
-        "SELECT sender FROM message WHERE conversation = ?1"
-        " UNION SELECT sender FROM message"
-        " WHERE conversation IN (SELECT id FROM conversation WHERE has_left)"
+        "SELECT DISTINCT sender FROM message"
         " UNION SELECT actor FROM story WHERE conversation = ?1"
         " UNION SELECT name FROM story JOIN story_user ON event = number WHERE conversation = ?1",
         VALUES(of_id(conversation)));

@@ -64,13 +64,23 @@ static void erasure_tell(const char *conversation, const char *user)
     settle();
 }
 
+static void an_erasure_reaches_a_group_whose_leaving_is_reported_later(void **state)
+{
+    (void)state;
+    device_opens();
+    assert_int_equal(found("hello"), 1);
+    erasure_tell("yard", "bob");
+    membership_tell(HAPPENED_LEFT, 2);
+    assert_int_equal(found("hello"), 0);
+}
+
 /* ---- history ---- */
 
 static void an_erasure_outlasts_an_older_page(void **state)
 {
     page_request(state, MESSAGE_HISTORY_READ);
     strcpy(node->rows[0].deleted_sender, ERASED_SENDER);
-    erasure_tell("garden", "bob");
+    erasure_tell("yard", "bob");
     page_deliver();
     assert_true(message_at(0)->message.is_deleted);
     assert_int_equal(found("hello"), 0);
@@ -294,6 +304,7 @@ int test_store_timed_order(void)
 {
     static enum order orders[] = {PAGE_FIRST, EVENT_FIRST};
     const struct CMUnitTest tests[] = {
+        TIMED_TEST(an_erasure_reaches_a_group_whose_leaving_is_reported_later),
         IN_BOTH_ORDERS(an_erasure_outlasts_an_older_page),
         IN_BOTH_ORDERS(a_reaction_outlasts_an_older_page),
         IN_BOTH_ORDERS(a_pin_outlasts_an_older_page),
