@@ -2,6 +2,7 @@
 
 #include <xxhash.h>
 
+#include "base/assert.h"
 #include "base/bytes.h"
 #include "client/runtime/library.h"
 #include "proto/change.h"
@@ -18,6 +19,7 @@
 
 struct inbox_state {
     struct columba_inbox_entry *entries;
+    uint64_t *left_versions; /* of `entries`, whose size is public and fixed; NULL: by_id */
     uint32_t count;
     uint32_t next; /* the first entry that was not looked at */
     /* Entries whose newest message has expired or is hidden: the one before it is looked up. */
@@ -287,7 +289,12 @@ static bool inbox_entries(struct columba_future *future, const struct message_in
     if (entries == NULL || state->outdated == NULL) {
         return false;
     }
+    state->left_versions = call_allocate(future, page->row_count, sizeof(state->left_versions[0]));
+    if (state->left_versions == NULL) {
+        return false;
+    }
     for (uint32_t i = 0; i < page->row_count; i++) {
+        state->left_versions[i] = page->rows[i].left_version;
         if (!entry_fill(future, page, i, &entries[i])) {
             return false;
         }
@@ -299,6 +306,14 @@ static bool inbox_entries(struct columba_future *future, const struct message_in
     state->count = page->row_count;
     state->more = page->more;
     return true;
+}
+
+uint64_t inbox_left_version(const struct columba_future *future, size_t entry)
+{
+    const struct inbox_state *state = future->state;
+    COLUMBA_ASSERT(future->result_kind == RESULT_INBOX);
+    COLUMBA_ASSERT(state->left_versions != NULL && entry < state->count);
+    return state->left_versions[entry];
 }
 
 static void names_look_up(struct columba_future *future)

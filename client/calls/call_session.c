@@ -212,10 +212,10 @@ static struct columba_session_event *events_fill(struct columba_future *future, 
     return events;
 }
 
-/* NULL: the event is about no message. By its place: nodes can make two events look alike, and what
+/* NULL: the event is not from the log. By its place: nodes can make two events look alike, and what
  * was opened of one must not vouch for the other. */
-static struct session_item *item_of(const struct columba_future *future,
-                                    const struct columba_session_event *event)
+static struct session_item *item_find(const struct columba_future *future,
+                                      const struct columba_session_event *event)
 {
     const struct session_page *page = future->state;
     const size_t place = (size_t)(event - future->result.session.events);
@@ -223,10 +223,27 @@ static struct session_item *item_of(const struct columba_future *future,
     for (uint32_t i = 0; i < page->count; i++) {
         struct session_item *item = &page->items[i];
         if (!item->is_gone && item->place == place) {
-            return id_is_zero(&item->subject) ? NULL : item;
+            return item;
         }
     }
     return NULL;
+}
+
+/* NULL: the event is about no message. */
+static struct session_item *item_of(const struct columba_future *future,
+                                    const struct columba_session_event *event)
+{
+    struct session_item *item = item_find(future, event);
+    return item == NULL || id_is_zero(&item->subject) ? NULL : item;
+}
+
+uint64_t session_membership_version(const struct columba_future *future,
+                                    const struct columba_session_event *event)
+{
+    COLUMBA_ASSERT(event->type == COLUMBA_SESSION_JOINED || event->type == COLUMBA_SESSION_LEFT);
+    const struct session_item *item = item_find(future, event);
+    COLUMBA_ASSERT(item != NULL);
+    return act_version_of_id(&item->event.message);
 }
 
 bool session_row(const struct columba_future *future, const struct columba_session_event *event,

@@ -541,9 +541,16 @@ bool session_row(const struct columba_future *future, const struct columba_sessi
                  struct message_history_row *out_row);
 enum row_origin session_row_origin(const struct columba_future *future,
                                    const struct columba_session_event *event);
+/* Of a JOINED or LEFT event: its membership version, also where `membership` is NULL. */
+uint64_t session_membership_version(const struct columba_future *future,
+                                    const struct columba_session_event *event);
 /* The opener's. `row`: NULL leaves it as it is. False: no memory, and the page has failed. */
 bool session_row_set(struct columba_future *future, const struct columba_session_event *event,
                      enum row_origin origin, const struct message_history_row *row);
+
+/* call_inbox.c, for the device's store: the membership version that decided `has_left` in this
+ * entry of a page that is not ordered by id. 0: the node does not say. */
+uint64_t inbox_left_version(const struct columba_future *future, size_t entry);
 
 /* secure/secure.c, for the device's store: whether the keys are this device's, on this client. */
 bool secure_is_of(const struct columba_secure *secure, const struct columba_client *client,

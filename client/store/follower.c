@@ -218,7 +218,10 @@ static void event_keep(struct columba_store *store, const struct columba_future 
         break;
     case COLUMBA_SESSION_JOINED: /* what a member may read may be more now, or less */
     case COLUMBA_SESSION_LEFT:
-        conversation_leave(database, &conversation, event->type == COLUMBA_SESSION_LEFT);
+        conversation_leave(database, &conversation, event->type == COLUMBA_SESSION_LEFT,
+                           session_membership_version(future, event));
+        races_report(&store->races,
+                     &(struct race_change){.kind = RACE_MEMBERSHIP, .conversation = conversation});
         title_forget(store, &conversation);
         history_doubt(store, &conversation);
         if (event->type == COLUMBA_SESSION_JOINED && store->follower.is_complete) {

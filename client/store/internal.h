@@ -556,8 +556,13 @@ void conversation_mark(struct database *database, const struct id *conversation,
 /* Of the choice, what is set. */
 void conversation_choose(struct database *database, const struct id *conversation,
                          const struct columba_inbox_choice *choice);
-/* The user has left it, or come back. */
-void conversation_leave(struct database *database, const struct id *conversation, bool has_left);
+/* The user has left it, or come back, at this membership version. The higher version wins, so 0,
+ * which stands for an unknown one, changes only what has no version either. */
+void conversation_leave(struct database *database, const struct id *conversation, bool has_left,
+                        uint64_t version);
+/* Forgets that version, if it is below `limit`. */
+void conversation_expire_left_version(struct database *database, const struct id *conversation,
+                                      uint64_t limit);
 /* One of the unread messages that the nodes counted has gone. True: the count fell. */
 bool conversation_uncount(struct database *database, const struct id *conversation,
                           const struct id *message);

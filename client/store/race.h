@@ -17,15 +17,16 @@
 #define RACE_CHANGES_MAX 64U
 
 enum race_kind {
-    RACE_HISTORY,  /* a message's reactions, columns or pin */
-    RACE_UNREAD,   /* whether a message counts as unread */
-    RACE_SETTINGS, /* the user's settings of a conversation */
+    RACE_HISTORY,    /* a message's reactions, columns or pin */
+    RACE_UNREAD,     /* whether a message counts as unread */
+    RACE_SETTINGS,   /* the user's settings of a conversation */
+    RACE_MEMBERSHIP, /* whether the user has left it */
 };
 
 struct race_change {
     enum race_kind kind;
     struct id conversation;
-    struct id message; /* zero for RACE_SETTINGS */
+    struct id message; /* zero for RACE_SETTINGS and RACE_MEMBERSHIP */
 };
 
 /* Zeroed, it has not begun. */

@@ -160,6 +160,8 @@ static const char *const migrations[] = {
            "CREATE TABLE missed (conversation BLOB NOT NULL, position BLOB NOT NULL,"
            " sealed BLOB NOT NULL, detail INTEGER NOT NULL, is_wanted INTEGER NOT NULL,"
            " PRIMARY KEY (conversation, position))",
+    /* `left_version`: the membership version that decided `has_left`; 0: not known. */
+    [13] = "ALTER TABLE conversation ADD COLUMN left_version INTEGER NOT NULL DEFAULT 0",
 };
 
 const struct file_format schema_format = {

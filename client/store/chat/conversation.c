@@ -24,10 +24,21 @@ void conversation_tell(struct database *database, const struct id *conversation,
                 VALUES(of_id(conversation)));
 }
 
-void conversation_leave(struct database *database, const struct id *conversation, bool has_left)
+void conversation_leave(struct database *database, const struct id *conversation, bool has_left,
+                        uint64_t version)
 {
-    database_do(database, "UPDATE conversation SET has_left = ?2 WHERE id = ?1",
-                VALUES(of_id(conversation), of_number(has_left)));
+    database_do(database,
+                "UPDATE conversation SET has_left = ?2, left_version = ?3"
+                " WHERE id = ?1 AND left_version <= ?3",
+                VALUES(of_id(conversation), of_number(has_left), of_number(version)));
+}
+
+void conversation_expire_left_version(struct database *database, const struct id *conversation,
+                                      uint64_t limit)
+{
+    database_do(database,
+                "UPDATE conversation SET left_version = 0 WHERE id = ?1 AND left_version < ?2",
+                VALUES(of_id(conversation), of_number(limit)));
 }
 
 bool conversation_is_listed(struct database *database, const struct id *conversation)

@@ -1,5 +1,6 @@
 #include <stdio.h>
 
+#include "base/hlc.h"
 #include "client/store/chat/chat.h"
 #include "client/store/internal.h"
 
@@ -12,6 +13,9 @@
  */
 
 #define PAGE_ROWS 500u
+/* A device can get an event from one replica before a quorum has it. Fan-out and its failover take
+ * seconds, so after this long every page has it. */
+#define FANOUT_MAX_MS (10u * 60u * 1000u)
 
 static void inbox_go(struct inbox *inbox);
 
@@ -54,7 +58,22 @@ static bool is_overtaken(const struct columba_store *store, enum race_kind kind,
     return race_has(&store->inbox.race, &change, &last);
 }
 
-static void entry_keep(struct columba_store *store, const struct columba_inbox_entry *entry)
+/* A page that lacks an old change, which the file had before the request, is not late: the cluster
+ * was restored, or the node sends no versions. It must win, because no event will say so. */
+static void membership_keep(struct columba_store *store, const struct id *conversation,
+                            bool has_left, uint64_t version)
+{
+    const struct id none = {{0}};
+    const uint64_t now_ms = client_unix_ms(store->client->core);
+    if (now_ms > FANOUT_MAX_MS && !is_overtaken(store, RACE_MEMBERSHIP, conversation, none, none)) {
+        conversation_expire_left_version(&store->database, conversation,
+                                         hlc_of_unix_ms(now_ms - FANOUT_MAX_MS));
+    }
+    conversation_leave(&store->database, conversation, has_left, version);
+}
+
+static void entry_keep(struct columba_store *store, const struct columba_inbox_entry *entry,
+                       uint64_t left_version)
 {
     struct database *database = &store->database;
     struct id conversation = id_in(&entry->conversation);
@@ -62,14 +81,14 @@ static void entry_keep(struct columba_store *store, const struct columba_inbox_e
     conversation_know(database, &conversation, entry->name);
     /* A marker that the nodes do not know yet is further than theirs: the messages tell then. */
     database_do(database,
-                "UPDATE conversation SET last = ?2, has_left = ?7, marker = max(marker, ?3),"
+                "UPDATE conversation SET last = ?2, marker = max(marker, ?3),"
                 " marker_sent = max(marker_sent, ?3), is_channel = ?6, is_at_least = ?5,"
                 " unread = CASE WHEN marker > ?3 THEN (SELECT count(*) FROM message WHERE"
                 " conversation = ?1 AND id > marker AND id <= ?2 AND countable = 1) ELSE ?4 END"
                 " WHERE id = ?1",
                 VALUES(of_id(&conversation), of_id(&last), of_id(&marker), of_number(entry->unread),
-                       of_number(entry->unread_is_at_least), of_number(!entry->has_unread),
-                       of_number(entry->has_left)));
+                       of_number(entry->unread_is_at_least), of_number(!entry->has_unread)));
+    membership_keep(store, &conversation, entry->has_left, left_version);
     conversation_touch(database, &conversation);
     const struct id none = {{0}};
     const bool has_old_settings = is_overtaken(store, RACE_SETTINGS, &conversation, none, none);
@@ -88,11 +107,12 @@ static void entry_keep(struct columba_store *store, const struct columba_inbox_e
 }
 
 static enum columba_error page_keep(struct columba_store *store,
-                                    const struct columba_inbox_page *page)
+                                    const struct columba_future *future)
 {
+    const struct columba_inbox_page *page = columba_future_inbox(future);
     database_begin(&store->database, DATABASE_WRITE);
     for (size_t i = 0; i < page->count; i++) {
-        entry_keep(store, &page->entries[i]);
+        entry_keep(store, &page->entries[i], inbox_left_version(future, i));
     }
     return database_end(&store->database);
 }
@@ -115,7 +135,7 @@ static void page_came(struct columba_future *future, void *user)
     struct columba_store *store = inbox->retry.store;
     const struct columba_inbox_page *page = columba_future_inbox(future);
     bool is_gone = future->client == NULL;
-    bool is_kept = page != NULL && !inbox->race.is_lost && page_keep(store, page) == COLUMBA_OK;
+    bool is_kept = page != NULL && !inbox->race.is_lost && page_keep(store, future) == COLUMBA_OK;
     inbox->reading = NULL;
     if (is_kept) {
         inbox->has_cursor = page->more;

@@ -1,6 +1,8 @@
 /* What a store shows of each conversation, where there are several, and what it keeps of them. */
 #include "store_timed_world.h"
 
+#include "base/hlc.h"
+
 #define UNREAD(in_garden, in_yard)                                                                 \
     do {                                                                                           \
         settle();                                                                                  \
@@ -409,6 +411,7 @@ static void joining_and_leaving_make_one_conversation_be_read_anew(void **state)
     }
     /* Of two that have changed at once none is forgotten. */
     node->inbox[0].has_left = node->inbox[1].is_pinned = true;
+    node->inbox[0].left_version = hlc_of_unix_ms(ground.now_ms + 1);
     happens(HAPPENED_CHOICE, "alice", NULL);
     group_events[group_event_count - 1].conversation = node->inbox[1].conversation;
     inbox_is_read();

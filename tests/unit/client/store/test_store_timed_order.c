@@ -26,6 +26,12 @@ static void membership_tell(enum happening kind, uint64_t step)
     settle();
 }
 
+static void inbox_says(bool has_left, uint64_t step)
+{
+    node->inbox[0].has_left = has_left;
+    node->inbox[0].left_version = version_of(step);
+}
+
 static void inbox_reload(void)
 {
     happens(HAPPENED_CHOICE, "alice", NULL);
@@ -52,6 +58,110 @@ static void page_deliver(void)
     if (world.held_type != 0) {
         arrive();
     }
+}
+
+/* ---- membership ---- */
+
+static void leaving_outlasts_an_older_page(void **state)
+{
+    inbox_says(false, 1);
+    page_request(state, MESSAGE_INBOX_READ);
+    membership_tell(HAPPENED_LEFT, 2);
+    page_deliver();
+    assert_true(garden()->has_left);
+
+    /* An event can come from one replica before a quorum has it. */
+    device_closes();
+    device_opens();
+    assert_true(garden()->has_left);
+}
+
+static void leaving_outlasts_a_page_without_a_version(void **state)
+{
+    inbox_says(false, 0);
+    page_request(state, MESSAGE_INBOX_READ);
+    membership_tell(HAPPENED_LEFT, 2);
+    page_deliver();
+    assert_true(garden()->has_left);
+}
+
+static void rejoining_outlasts_an_older_page(void **state)
+{
+    inbox_says(true, 2);
+    page_request(state, MESSAGE_INBOX_READ);
+    membership_tell(HAPPENED_JOINED, 3);
+    page_deliver();
+    assert_false(garden()->has_left);
+}
+
+static void a_page_outlasts_an_older_leaving(void **state)
+{
+    inbox_says(false, 3);
+    page_request(state, MESSAGE_INBOX_READ);
+    membership_tell(HAPPENED_LEFT, 2);
+    page_deliver();
+    assert_false(garden()->has_left);
+}
+
+static void the_newest_membership_event_wins_also_over_a_repeated_one(void **state)
+{
+    (void)state;
+    static const struct {
+        uint64_t step;
+        enum happening kind;
+        bool has_left;
+    } steps[] = {{2, HAPPENED_LEFT, true},
+                 {1, HAPPENED_JOINED, true},
+                 {5, HAPPENED_JOINED, false},
+                 {4, HAPPENED_LEFT, false},
+                 {2, HAPPENED_LEFT, false}};
+    for (size_t i = 0; i < COUNT(steps); i++) {
+        device_opens(); /* a session drops the events that it has seen */
+        membership_tell(steps[i].kind, steps[i].step);
+        assert_int_equal(garden()->has_left, steps[i].has_left);
+        device_closes();
+    }
+}
+
+static void a_delayed_leaving_outlasts_an_older_page(void **state)
+{
+    ground.now_ms += DAY;
+    inbox_says(false, 1);
+    page_request(state, MESSAGE_INBOX_READ);
+    membership_tell(HAPPENED_LEFT, 2);
+    page_deliver();
+    assert_true(garden()->has_left);
+}
+
+/* Step 0 is what a node without versions says, and step 1 what a restored cluster says. */
+static void the_inbox_overrules_an_old_leaving_that_the_cluster_has_forgotten(void **state)
+{
+    (void)state;
+    device_opens();
+    for (uint64_t step = 0; step <= 1; step++) {
+        membership_tell(HAPPENED_LEFT, 5 + step);
+        assert_true(garden()->has_left);
+        inbox_says(false, step);
+        pass(11 * MINUTE);
+        inbox_reload();
+        assert_false(garden()->has_left);
+    }
+}
+
+static void a_file_of_format_12_keeps_its_state_until_the_inbox_corrects_it(void **state)
+{
+    (void)state;
+    device_opens();
+    membership_tell(HAPPENED_LEFT, 2);
+    device_closes();
+    file_do("ALTER TABLE conversation DROP COLUMN left_version; PRAGMA user_version = 12");
+    inbox_says(false, 3);
+    world.held_type = MESSAGE_INBOX_READ;
+    device_opens();
+    SHOWS("hello< ");
+    assert_true(garden()->has_left);
+    arrive();
+    assert_false(garden()->has_left);
 }
 
 /* ---- erasure ---- */
@@ -304,6 +414,14 @@ int test_store_timed_order(void)
 {
     static enum order orders[] = {PAGE_FIRST, EVENT_FIRST};
     const struct CMUnitTest tests[] = {
+        IN_BOTH_ORDERS(leaving_outlasts_an_older_page),
+        IN_BOTH_ORDERS(leaving_outlasts_a_page_without_a_version),
+        IN_BOTH_ORDERS(rejoining_outlasts_an_older_page),
+        IN_BOTH_ORDERS(a_page_outlasts_an_older_leaving),
+        TIMED_TEST(the_newest_membership_event_wins_also_over_a_repeated_one),
+        IN_BOTH_ORDERS(a_delayed_leaving_outlasts_an_older_page),
+        TIMED_TEST(the_inbox_overrules_an_old_leaving_that_the_cluster_has_forgotten),
+        TIMED_TEST(a_file_of_format_12_keeps_its_state_until_the_inbox_corrects_it),
         TIMED_TEST(an_erasure_reaches_a_group_whose_leaving_is_reported_later),
         IN_BOTH_ORDERS(an_erasure_outlasts_an_older_page),
         IN_BOTH_ORDERS(a_reaction_outlasts_an_older_page),
