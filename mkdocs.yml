@@ -40,7 +40,6 @@ nav:
       - how-to/send-check.md
       - how-to/gateway.md
       - how-to/login.md
-      - how-to/tunnel.md
       - how-to/encryption.md
       - how-to/c-app.md
       - how-to/platforms.md
@@ -49,7 +48,6 @@ nav:
       - how-to/android.md
       - how-to/ios.md
       - how-to/public-chat.md
-      - how-to/backend.md
       - how-to/typescript.md
       - how-to/web-chat.md
       - how-to/rows.md
