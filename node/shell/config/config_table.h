@@ -64,7 +64,7 @@
     X(TEXT, backup_s3_region, "backup_s3_region", "us-east-1", 1, 64, "",                           \
       "The bucket's region.")                                                                       \
     X(TEXT, backup_s3_credentials, "backup_s3_credentials", "", 0, 1024, "",                        \
-      "AWS credentials file with one profile, read before each request.")                           \
+      "AWS credentials file with one profile, read before each request. Empty: the node uses the role of its pod or container.") \
     X(DURATION, backup_journal_ms, "backup_journal", "0", 0, 30 * CONFIG_DAY_MS, "",                \
       "How long commit logs are kept for point-in-time restore (--until). Each backup includes the commits since the previous one. 0: only whole backups can be restored.") \
     X(TEXT, datacenter, "datacenter", "", 0, NODE_NAME_MAX_BYTES, "",                               \
@@ -155,7 +155,7 @@
     X(TEXT, push_url, "push_url", "", 0, 4096, "",                                                  \
       "Alternative to push_command: a URL to which the JSON lines are POSTed. A 2xx status means accepted.") \
     X(TEXT, push_secret, "push_secret", "", 0, 128, "",                                             \
-      "Signs requests to push_url, following Standard Webhooks: `whsec_` and 24 to 64 random bytes in base64.") \
+      "Signs requests to push_url, following Standard Webhooks: `whsec_` and 24 to 64 random bytes in base64. During a rotation, give two secrets of 32 bytes, separated by a space.") \
     X(TEXT, push_recheck_url, "push_recheck_url", "", 0, 4096, "",                                  \
       "The relay's `/recheck` URL. The node polls it and rechecks the notifications that have waited there, so that none announces a message that was read or deleted meanwhile. Needs push_secret.") \
     X(CHOICE, push_format, "push_format", "lines", 0, 0, "lines|json",                              \
@@ -165,7 +165,7 @@
     X(TEXT, send_check_url, "send_check_url", "", 0, 4096, "",                                      \
       "URL at which the backend allows or rejects each message and edit of a user. Set it on every node. Empty: no check.") \
     X(TEXT, send_check_secret, "send_check_secret", "", 0, 128, "",                                 \
-      "Signs requests to send_check_url, which requires it: `whsec_` and 24 to 64 random bytes in base64.") \
+      "Signs requests to send_check_url, which requires it: `whsec_` and 24 to 64 random bytes in base64. During a rotation, give two secrets of 32 bytes, separated by a space.") \
     X(DURATION, send_check_timeout_ms, "send_check_timeout", "1s", 1, 2000, "",                     \
       "Time for send_check_url to respond. Clients try another node after 2.5 s.")                  \
     X(CHOICE, send_check_allows_outage, "send_check_outage", "reject", 0, 0, "reject|allow",        \
@@ -235,7 +235,7 @@
     X(BYTES, operations_bytes_max, "limits.operations_bytes", "auto", 32 * MIB, 64 * CONFIG_GIB, "",   \
       "Memory for coordinated requests. Client requests fail with OVERLOADED once half of it is in use.") \
     X(NUMBER, sessions_max, "limits.sessions", "65536", 1, 10000000, "",                            \
-      "Maximum devices subscribed to events on this node; more fail with OVERLOADED. Each uses under 1 KiB.") \
+      "Maximum devices subscribed to events on this node; more fail with OVERLOADED. Each uses a few KiB.") \
     X(NUMBER, outbox_entries_max, "limits.outbox_entries", "100000", 16, 10000000, "",              \
       "Maximum messages acknowledged but not yet fanned out; more fail with OVERLOADED.")           \
     X(NUMBER, conversations_cached_max, "limits.conversations_cached", "auto", 16, 10000000, "",    \
