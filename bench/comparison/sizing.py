@@ -134,10 +134,14 @@ def size_for(demand: Demand, costs: Costs, node_bytes_max: float = math.inf) -> 
     )
 
 
-def estimate(demand: Demand, costs: Costs, upkeep: list[Result]) -> str:
-    rates = upkeep_model.rates_of(
+def rates_for(demand: Demand, upkeep: list[Result]) -> upkeep_model.Rates:
+    return upkeep_model.rates_of(
         upkeep, demand.body_bytes, demand.replication, demand.backup_mb_per_s * 1e6
     )
+
+
+def estimate(demand: Demand, costs: Costs, upkeep: list[Result]) -> str:
+    rates = rates_for(demand, upkeep)
     node_bytes_max, limit = rates.largest_node(demand.recovery_hours * 3600)
     size = size_for(demand, costs, node_bytes_max)
     node_bytes = size.stored_bytes / size.nodes
@@ -187,12 +191,23 @@ def estimate(demand: Demand, costs: Costs, upkeep: list[Result]) -> str:
     return table(["Quantity", "Estimate"], rows)
 
 
+def large_plan(costs: Costs, upkeep: list[Result]) -> str:
+    demand = Demand(100e9)
+    node_bytes_max, _ = rates_for(demand, upkeep).largest_node(demand.recovery_hours * 3600)
+    size = size_for(demand, costs, node_bytes_max)
+    return (
+        f"For 100 billion messages a day, kept for {demand.retention_days:g} days, "
+        f"`cluster-scripts/sizing 100e9` calculates {metric(size.stored_bytes, 'B')} "
+        f"on {size.nodes:,} nodes."
+    )
+
+
 def page_for(turns: list[Turn], upkeep: list[Result] | None = None) -> str:
     if upkeep is None:
         upkeep = upkeep_results.load(upkeep_results.PUBLISHED)
     parts = {
         "example": estimate(Demand(100e6, retention_days=180), costs_of(turns), upkeep),
-        "plan": estimate(Demand(100e9), costs_of(turns), upkeep),
-        "upkeep": upkeep_results.report(upkeep),
+        "plan": large_plan(costs_of(turns), upkeep),
+        "upkeep": upkeep_results.summary(upkeep),
     }
     return with_parts(PAGE, parts)

@@ -26,6 +26,17 @@ TITLES = {
     "share": "Restoring one node, with one replica",
     "manifests": "A backup beside 48 of {amount:,} tables",
 }
+# The manual's rows. Their cost grows with the store; `repair` costs about as much as a scrub.
+WHOLE_STORE_TASKS = (
+    "scrub",
+    "backup",
+    "verify",
+    "restore",
+    "rebuild",
+    "erasure",
+    "erasures",
+    "cleanup",
+)
 
 
 class Result(NamedTuple):
@@ -128,6 +139,45 @@ def report(results: list[Result]) -> str:
     parts = [section([each for each in results if each.body_bytes == size]) for size in sizes]
     methods = {f"Measured with build {each.build}, on {each.machine}." for each in results}
     return "\n\n".join([*parts, "\n".join(sorted(methods))])
+
+
+def summary(results: list[Result]) -> str:
+    """The costs for each GB on a node, from the largest store of each body size."""
+    sizes = sorted({each.body_bytes for each in results})
+    largest = {
+        (each.task, each.body_bytes): each
+        for each in sorted(results, key=lambda each: each.stored_bytes)
+        if each.task in WHOLE_STORE_TASKS and each.stored_bytes
+    }
+
+    def cell(result: Result | None) -> str:
+        if not result:
+            return "–"
+        stored_gb = result.stored_bytes / 1e9
+        return (
+            f"{duration(result.seconds / stored_gb)}; "
+            f"reads {metric(result.read_bytes / stored_gb, 'B')}, "
+            f"writes {metric(result.written_bytes / stored_gb, 'B')}"
+        )
+
+    def method(own: list[Result]) -> str:
+        runs = {f"{each.nodes} nodes of build {each.build}, on {each.machine}" for each in own}
+        return (
+            f"- With bodies of {own[0].body_bytes:,} bytes, a node stored up to "
+            f"{metric(max(each.stored_bytes for each in own), 'B')}, and needed at most "
+            f"{figure(max(each.peak_bytes for each in own) / 2**20)} MiB of memory. "
+            f"Measured with {'; '.join(sorted(runs))}."
+        )
+
+    titles = {task: title_of(each) for (task, _), each in largest.items()}
+    rows = [
+        [titles[task], *(cell(largest.get((task, size))) for size in sizes)]
+        for task in WHOLE_STORE_TASKS
+        if task in titles
+    ]
+    runs = [[each for each in largest.values() if each.body_bytes == size] for size in sizes]
+    head = ["Task, for each GB", *(f"Bodies of {size:,} bytes" for size in sizes)]
+    return table(head, rows) + "\n\n" + "\n".join(method(own) for own in runs if own)
 
 
 def times_against(results: list[Result], baseline: list[Result]) -> str:
