@@ -12,7 +12,7 @@ endfunction()
 
 columba_docs_test(runner ${CMAKE_CURRENT_SOURCE_DIR}/self-test)
 columba_docs_test(library ${CMAKE_CURRENT_SOURCE_DIR}/library-reference ${CMAKE_BINARY_DIR})
-foreach(check links wording site checks-self-test)
+foreach(check links wording site bridge checks-self-test)
     columba_docs_test(${check} ${CMAKE_CURRENT_SOURCE_DIR}/${check})
 endforeach()
 file(GLOB pages CONFIGURE_DEPENDS RELATIVE ${CMAKE_SOURCE_DIR} ${CMAKE_SOURCE_DIR}/README.md
