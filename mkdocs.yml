@@ -1,7 +1,7 @@
 # The manual as a searchable site: `mkdocs serve`, or `mkdocs build --strict`.
 # cluster-scripts/packages installs the theme, the plugin and the extensions.
 site_name: Columba
-site_description: A chat backend that you host
+site_description: A wide-column distributed message store for chat
 site_dir: build-site
 
 theme:
@@ -26,36 +26,36 @@ markdown_extensions:
       # The same anchors as on GitHub, where the pages are read too.
       slugify: !!python/object/apply:pymdownx.slugs.slugify {kwds: {case: lower}}
 
-# A wildcard adds the pages that are not named before it, so a new page needs no line here.
+# The four books of docs/README.md. A wildcard adds the pages that are not named before it.
 nav:
   - Overview: README.md
-  - tutorial.md
-  - Build an application:
-      - how-to/choose-a-client.md
-      - how-to/messaging.md
-      - how-to/files.md
-      - how-to/devices.md
-      - how-to/notifications.md
-      - how-to/webhooks.md
-      - how-to/send-check.md
-      - how-to/gateway.md
-      - how-to/login.md
-      - how-to/encryption.md
+  - The store:
+      - tutorial.md
+      - reference/cassandra.md
       - how-to/c-app.md
-      - how-to/platforms.md
-      - how-to/python.md
-      - how-to/kotlin.md
-      - how-to/android.md
-      - how-to/ios.md
-      - how-to/public-chat.md
-      - how-to/typescript.md
-      - how-to/web-chat.md
+      - how-to/messaging.md
+      - how-to/devices.md
+      - how-to/encryption.md
+      - how-to/files.md
       - how-to/rows.md
+      - how-to/keyspace-data.md
       - how-to/import-export.md
       - how-to/migrate-from-cassandra.md
-      - how-to/keyspace-data.md
-  - Run a cluster:
-      - how-to/go-public.md
+      - Reference:
+          - reference/guarantees.md
+          - reference/limits.md
+          - reference/security.md
+          - reference/alternatives.md
+          - reference/commands.md
+          - reference/errors.md
+          - reference/file-removal.md
+          - reference/records.md
+          - reference/glossary.md
+      - C library:
+          - reference/library/README.md
+          - reference/library/*.md
+          - MLS library: reference/library/mls/
+  - Operations:
       - how-to/install.md
       - how-to/deploy.md
       - how-to/kubernetes.md
@@ -66,23 +66,39 @@ nav:
       - how-to/operate.md
       - how-to/scale.md
       - how-to/backup.md
-      - how-to/erase.md
       - how-to/recover.md
-      - how-to/upgrade.md
+      - how-to/erase.md
+      - how-to/upgrade*.md
+      - how-to/convert.md
+      - how-to/go-public.md
+      - how-to/public-service.md
+      - how-to/relay.md
+      - Reference:
+          - reference/performance.md
+          - reference/sizing.md
+          - reference/configuration.md
+          - reference/http.md
+          - reference/outbound-http.md
+          - reference/formats.md
+  - Other clients and services:
+      - how-to/choose-a-client.md
+      - how-to/gateway.md
+      - how-to/login.md
+      - how-to/python.md
+      - how-to/typescript.md
+      - how-to/kotlin.md
+      - how-to/android.md
+      - how-to/ios.md
+      - how-to/platforms.md
+      - how-to/notifications.md
+      - how-to/webhooks.md
+      - how-to/send-check.md
+      - how-to/web-chat.md
+      - how-to/public-chat.md
       - how-to/*.md
-  - Reference:
-      - reference/guarantees.md
-      - reference/limits.md
-      - reference/security.md
-      - reference/alternatives.md
-      - reference/cassandra.md
-      - reference/performance.md
-      - reference/sizing.md
-      - reference/*.md
-  - C library:
-      - reference/library/README.md
-      - reference/library/*.md
-      - MLS library: reference/library/mls/
+      - Reference:
+          - reference/gateway.md
+          - reference/*.md
   - Internals:
       - internals/*.md
       - Design: internals/design/
