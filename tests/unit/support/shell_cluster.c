@@ -14,6 +14,7 @@
 
 #include <cmocka.h>
 
+#include "base/assert.h"
 #include "proto/codec.h"
 #include "proto/content.h"
 #include "tests/unit/support/directory.h"
@@ -148,24 +149,33 @@ struct shell_slowness shell_slowness;
 
 void shell_slowness_end(void)
 {
-    shell_slowness.commit_ms = 0;
-    shell_slowness.disk_ms = 0;
+    shell_slowness.holds_commits = false;
+    shell_slowness.holds_reads = false;
     shell_slowness.flushes = 0;
     shell_slowness.unsynced = 0;
 }
 
 static struct engine_table fast;
 
-static void wait_ms(uint32_t ms)
+bool shell_poll_pause(uint64_t begun_ns)
 {
-    if (ms > 0) {
-        usleep(ms * 1000u);
+    usleep(2000);
+    return uv_hrtime() - begun_ns < SHELL_PATIENCE_MS * UINT64_C(1000000);
+}
+
+/* Aborts if a failed test never releases the disk: cmocka cannot fail on a node's thread. */
+static void release_await(const _Atomic bool *is_held)
+{
+    const uint64_t begun_ns = uv_hrtime();
+    while (*is_held) {
+        const bool is_in_time = shell_poll_pause(begun_ns);
+        COLUMBA_ASSERT(is_in_time);
     }
 }
 
 static enum columba_error slow_commit(struct engine *engine, struct engine_batch *batch, bool sync)
 {
-    wait_ms(shell_slowness.commit_ms);
+    release_await(&shell_slowness.holds_commits);
     enum columba_error error = fast.commit(engine, batch, sync);
     if (error == COLUMBA_OK) {
         shell_slowness.unsynced = sync ? 0 : shell_slowness.unsynced + 1;
@@ -184,10 +194,12 @@ static enum columba_error counted_sync(struct engine *engine)
 
 static enum columba_error slow_read(enum engine_tier tier)
 {
-    if (shell_slowness.disk_ms > 0 && tier == TIER_MEMORY) {
+    if (shell_slowness.holds_reads && tier == TIER_MEMORY) {
         return ERR_OVERLOADED;
     }
-    wait_ms(shell_slowness.disk_ms);
+    if (tier != TIER_MEMORY) {
+        release_await(&shell_slowness.holds_reads);
+    }
     return COLUMBA_OK;
 }
 
@@ -296,10 +308,7 @@ void shell_cluster_start(struct shell_cluster *cluster, unsigned count, const ch
 {
     shell_cluster_start_first(cluster, count, count, options);
     for (unsigned i = 0; i < count && count > 1; i++) {
-        for (unsigned tries = 0; !shell_node_sees_all(cluster, i); tries++) {
-            assert_true(tries < 2000);
-            usleep(5000);
-        }
+        SHELL_UNTIL(shell_node_sees_all(cluster, i));
     }
 }
 

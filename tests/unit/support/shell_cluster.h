@@ -14,10 +14,28 @@
 #define SHELL_NODES_MAX 3u
 #define SHELL_CLIENT_BYTES (2u * MIB)
 
+/* Only a test that fails waits this long. */
+#define SHELL_PATIENCE_MS 60000u
+/* Options for a node whose disk is held, so that no request or drain gives up meanwhile. */
+#define SHELL_PATIENT "write_timeout: 2m\nread_timeout: 2m\ndrain_timeout: 2m\n"
+/* Makes a node look at its files and deadlines often. A short handshake_timeout would too, but
+ * would also reject the test's own connections on a busy machine. */
+#define SHELL_OFTEN_SWEPT "output_timeout: 300ms\n"
+
+/* Polls until the condition holds. */
+#define SHELL_UNTIL(condition)                                                                     \
+    for (const uint64_t until_begun_ns = uv_hrtime(); !(condition);) {                             \
+        if (!shell_poll_pause(until_begun_ns)) {                                                   \
+            fail_msg("never: %s", #condition);                                                     \
+        }                                                                                          \
+    }
+/* Sleeps between two polls. False: SHELL_PATIENCE_MS have passed since `begun_ns`. */
+bool shell_poll_pause(uint64_t begun_ns);
+
 /* What the engines of all nodes do from now on, whichever thread they run on. */
 struct shell_slowness {
-    _Atomic uint32_t commit_ms; /* a commit takes this long */
-    _Atomic uint32_t disk_ms;   /* nothing is in memory, and a read takes this long */
+    _Atomic bool holds_commits; /* no commit ends until the test clears this */
+    _Atomic bool holds_reads;   /* nothing is in memory, and no read of the disk ends */
     _Atomic uint32_t flushes;   /* how often they were flushed */
     _Atomic uint32_t unsynced;  /* commits since the last sync */
 };

@@ -172,7 +172,7 @@ static void a_stopping_node_answers_what_it_has_taken(void **state)
     shell_cluster_stop(&cluster);
 }
 
-/* ---- draining, with a disk that is slow ---- */
+/* ---- draining, with a disk that is held ---- */
 
 #define FLIGHT 50u
 
@@ -184,25 +184,22 @@ static void flight_send(struct shell_client *client, uint16_t port)
         struct message send = shell_send_make(shell_room(i, room), "alice", "x", content);
         shell_client_send(client, &send, i + 1);
     }
-    for (unsigned tries = 0; shell_counter(port, "requests") < FLIGHT; tries++) {
-        assert_true(tries < 1000);
-        usleep(2000);
-    }
+    SHELL_UNTIL(shell_counter(port, "requests") >= FLIGHT + 1);
 }
 
 static void slow_start(struct shell_cluster *cluster, struct shell_client *client, unsigned count)
 {
     shell_slowness_end();
-    shell_cluster_start(cluster, count, "");
+    shell_cluster_start(cluster, count, SHELL_PATIENT);
     shell_client_connect(client, cluster->nodes[0].port);
     shell_rooms_create(client, FLIGHT);
     assert_int_equal(send_text(client, "room 0", "first"), COLUMBA_OK);
-    shell_slowness.commit_ms = 400;
+    shell_slowness.holds_commits = true;
 }
 
 static void slow_stop(struct shell_cluster *cluster, struct shell_client *client)
 {
-    shell_slowness.commit_ms = 0;
+    shell_slowness.holds_commits = false;
     shell_client_close(client);
     shell_cluster_stop(cluster);
 }
@@ -218,14 +215,36 @@ static void flight_is_answered(struct shell_client *client)
     assert_int_equal(done, FLIGHT);
 }
 
+static bool mode_is(struct shell_client *observer, const char *mode)
+{
+    json_t *info = shell_client_admin(observer, "info");
+    const bool is_same = strcmp(json_string_value(json_object_get(info, "mode")), mode) == 0;
+    json_decref(info);
+    return is_same;
+}
+
+/* The node drains for as long as its disk is held. Closes the observer, and releases the disk. */
+static void drain_waits_for_the_disk(struct shell_client *observer)
+{
+    SHELL_UNTIL(!mode_is(observer, "normal"));
+    usleep(110000); /* for a node that would not wait, and for the drain's elapsed_ms */
+    assert_true(mode_is(observer, "draining"));
+    assert_int_equal(shell_slowness.flushes, 0);
+    shell_client_close(observer);
+    shell_slowness.holds_commits = false;
+}
+
 static void a_stopping_node_waits_for_what_is_in_flight_and_flushes(void **state)
 {
     (void)state;
     struct shell_cluster cluster;
     struct shell_client client;
+    struct shell_client observer;
     slow_start(&cluster, &client, 1);
+    shell_client_connect_as(&observer, cluster.nodes[0].port, ROLE_ADMINISTRATOR);
     flight_send(&client, cluster.nodes[0].port);
     node_stop(cluster.nodes[0].node);
+    drain_waits_for_the_disk(&observer);
     flight_is_answered(&client);
     shell_node_join(&cluster.nodes[0]);
     assert_int_equal(cluster.nodes[0].result, COLUMBA_OK);
@@ -239,10 +258,20 @@ static void a_drain_waits_for_what_is_in_flight_and_flushes(void **state)
     struct shell_cluster cluster;
     struct shell_client client;
     struct shell_client administrator;
+    struct shell_client observer;
+    struct message answer;
+    const struct message drain = {.type = MESSAGE_ADMIN,
+                                  .admin = {.command = slice_of_text("drain")}};
     slow_start(&cluster, &client, 1);
+    shell_client_connect_as(&observer, cluster.nodes[0].port, ROLE_ADMINISTRATOR);
     shell_client_connect_as(&administrator, cluster.nodes[0].port, ROLE_ADMINISTRATOR);
     flight_send(&client, cluster.nodes[0].port);
-    json_t *drained = shell_client_admin(&administrator, "drain");
+    shell_client_send(&administrator, &drain, 1);
+    drain_waits_for_the_disk(&observer);
+    assert_true(shell_client_receive(&administrator, &answer, NULL));
+    assert_int_equal(answer.type, MESSAGE_ADMIN_REPLY);
+    json_t *drained = json_loadb((const char *)answer.admin_reply.json.data,
+                                 answer.admin_reply.json.size, 0, NULL);
     assert_int_equal(json_integer_value(json_object_get(drained, "requests_left")), 0);
     assert_true(json_integer_value(json_object_get(drained, "elapsed_ms")) > 100);
     json_decref(drained);
@@ -278,11 +307,8 @@ static void a_stopping_node_leaves_the_cluster_first(void **state)
     slow_start(&cluster, &client, 2);
     flight_send(&client, cluster.nodes[0].port);
     node_stop(cluster.nodes[0].node);
-    for (unsigned tries = 0; !has_left(&cluster, 1, "node0"); tries++) {
-        assert_true(tries < 1000);
-        usleep(5000);
-    }
-    shell_slowness.commit_ms = 0;
+    SHELL_UNTIL(has_left(&cluster, 1, "node0"));
+    shell_slowness.holds_commits = false;
     shell_node_join(&cluster.nodes[0]);
     slow_stop(&cluster, &client);
 }
@@ -300,10 +326,7 @@ static void a_node_that_has_only_greeted_the_others_says_that_it_starts(void **s
     shell_client_close(&client);
     const uint64_t begun_ns = uv_hrtime();
     shell_node_start(&cluster.nodes[0]);
-    for (unsigned tries = 0; shell_counter(cluster.nodes[0].port, "peer_connects") == 0; tries++) {
-        assert_true(tries < 1000);
-        usleep(5000);
-    }
+    SHELL_UNTIL(shell_counter(cluster.nodes[0].port, "peer_connects") > 0);
     shell_client_connect(&client, cluster.nodes[0].port);
     const enum columba_error error = send_text(&client, "chat", "early");
     const bool is_late = uv_hrtime() - begun_ns > UINT64_C(1900000000); /* on a busy machine */
@@ -436,10 +459,7 @@ static void a_full_disk_takes_no_writes_and_gives_what_it_has(void **state)
     assert_int_equal(error, ERR_DISK_FULL);
     assert_int_equal(history_read(&client, "chat", newest), taken);
     engine_memory_set_full(cluster.nodes[0].memory_engine, false);
-    for (unsigned tries = 0; send_text(&client, "chat", "after") != COLUMBA_OK; tries++) {
-        assert_true(tries < 5000);
-        usleep(1000);
-    }
+    SHELL_UNTIL(send_text(&client, "chat", "after") == COLUMBA_OK);
     assert_int_equal(history_read(&client, "chat", newest), taken + 1);
     assert_string_equal(newest, "after");
     shell_client_close(&client);
@@ -465,10 +485,7 @@ static void with_periodic_sync_commits_are_synced_once_an_interval(void **state)
         shell_client_connect(&client, cluster.nodes[0].port);
         shell_conversation_create(&client, "chat", "alice", "bob");
         assert_int_equal(send_text(&client, "chat", "text"), COLUMBA_OK);
-        for (unsigned tries = 0; modes[i].is_synced && shell_slowness.unsynced > 0; tries++) {
-            assert_true(tries < 5000);
-            usleep(1000);
-        }
+        SHELL_UNTIL(!modes[i].is_synced || shell_slowness.unsynced == 0);
         assert_int_equal(shell_slowness.unsynced == 0, modes[i].is_synced);
         shell_client_close(&client);
         shell_cluster_stop(&cluster);

@@ -23,7 +23,7 @@ static inline int start(void **state)
 {
     (void)state;
     signer = trust_cluster(1);
-    shell_cluster_start_first(&cluster, 2, 1, "handshake_timeout: 300ms\n");
+    shell_cluster_start_first(&cluster, 2, 1, SHELL_OFTEN_SWEPT);
     return 0;
 }
 

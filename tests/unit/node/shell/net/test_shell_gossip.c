@@ -114,7 +114,8 @@ static void forged_deaths_do_not_fill_the_log(void **state)
         forge(&cluster, udp, host_of(&cluster, 1), &news);
         usleep(300);
     }
-    usleep(100000);
+    SHELL_UNTIL(atomic_load(&member_lines) >= LOG_LIMIT_LINES / 2);
+    usleep(100000); /* for lines beyond the limit */
     close(udp);
     shell_cluster_stop(&cluster);
     /* Some lines were used up at the start; a second window may begin, and says what was left out.
@@ -130,9 +131,8 @@ static void a_node_that_is_stopped_alarms_nobody(void **state)
     shell_cluster_start(&cluster, 2, "");
     cluster.nodes[0].line_reader = line_judge;
     shell_node_stop(&cluster.nodes[1]);
-    while (shell_counter(cluster.nodes[0].port, "peer_disconnects") == 0) {
-        usleep(10000);
-    }
+    SHELL_UNTIL(shell_counter(cluster.nodes[0].port, "peer_disconnects") > 0);
+    SHELL_UNTIL(atomic_load(&stops_told) > 0);
     shell_cluster_stop(&cluster);
     assert_int_equal(atomic_load(&stops_told), 1);
     assert_int_equal(atomic_load(&alarms), 0);

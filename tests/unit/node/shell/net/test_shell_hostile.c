@@ -27,11 +27,10 @@ static int start(void **state)
     return 0;
 }
 
-/* Only for the tests of timeouts: on a busy machine, a large frame takes longer than this. */
+/* Only for the test of a timeout, which is the state: a busy machine may exceed it anywhere. */
 static int start_impatient(void **state)
 {
-    (void)state;
-    shell_cluster_start(&cluster, 1, "handshake_timeout: 200ms\nframe_timeout: 200ms\n");
+    shell_cluster_start_first(&cluster, 1, 1, *state);
     return 0;
 }
 
@@ -240,11 +239,11 @@ static void whoever_does_not_greet_first_is_refused(void **state)
 static void silence_instead_of_a_greeting_ends_in_time(void **state)
 {
     (void)state;
-    uint64_t before = counter("handshakes_timed_out");
     refused(false, "", 0, ERR_TIMEOUT, "no HELLO in time");
     uint8_t half[10] = {0};
     refused(false, half, sizeof half, ERR_TIMEOUT, "no HELLO in time");
-    assert_int_equal(counter("handshakes_timed_out"), before + 2);
+    /* Read directly, because a request would have to beat the timeout. */
+    assert_int_equal(cluster.nodes[0].node->counters.handshakes_timed_out, 2);
 }
 
 /* A byte now and then must not keep a frame open for ever. */
@@ -455,8 +454,8 @@ static void too_many_connections_are_told(void **state)
     (void)state;
     struct shell_client clients[8];
     struct shell_client ninth;
+    /* The node sees earlier connections close before it answers this. */
     uint64_t before = counter("connections_refused");
-    usleep(20000);
     for (unsigned i = 0; i < 8; i++) {
         shell_client_connect(&clients[i], port());
     }
@@ -468,7 +467,6 @@ static void too_many_connections_are_told(void **state)
     for (unsigned i = 0; i < 8; i++) {
         shell_client_close(&clients[i]);
     }
-    usleep(20000);
     assert_int_equal(counter("connections_refused"), before + 1);
 }
 
@@ -514,9 +512,12 @@ int main(void)
         cmocka_unit_test(unknown_commands_name_the_known_ones),
     };
     const struct CMUnitTest timeouts[] = {
-        cmocka_unit_test(silence_instead_of_a_greeting_ends_in_time),
-        cmocka_unit_test(a_frame_that_trickles_in_ends_in_time),
+        cmocka_unit_test_prestate_setup_teardown(silence_instead_of_a_greeting_ends_in_time,
+                                                 start_impatient, stop,
+                                                 "handshake_timeout: 200ms\n"),
+        cmocka_unit_test_prestate_setup_teardown(a_frame_that_trickles_in_ends_in_time,
+                                                 start_impatient, stop, "frame_timeout: 200ms\n"),
     };
     const int failed = cmocka_run_group_tests(tests, start, stop);
-    return failed + cmocka_run_group_tests(timeouts, start_impatient, stop);
+    return failed + cmocka_run_group_tests(timeouts, NULL, NULL);
 }

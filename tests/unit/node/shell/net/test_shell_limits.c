@@ -104,10 +104,7 @@ static bool is_cut_off(struct shell_client *client)
 static void idlers_are_cut_off(struct shell_client *idlers)
 {
     for (unsigned i = 0; i < IDLERS; i++) {
-        for (unsigned tries = 0; !is_cut_off(&idlers[i]); tries++) {
-            assert_true(tries < 2000);
-            usleep(5000);
-        }
+        SHELL_UNTIL(is_cut_off(&idlers[i]));
         shell_client_close(&idlers[i]);
     }
 }
@@ -132,11 +129,8 @@ static void whoever_takes_nothing_makes_room_for_others(void **state)
     large_conversation_make(&reader);
     idlers_ask(idlers);
     output_stays_within_its_budget();
-    assert_true(counter("answers_refused") + counter("requests_refused") > 0);
-    for (unsigned tries = 0; counter("outputs_cut_off") == 0; tries++) {
-        assert_true(tries < 1000);
-        usleep(5000);
-    }
+    SHELL_UNTIL(counter("answers_refused") + counter("requests_refused") > 0);
+    SHELL_UNTIL(counter("outputs_cut_off") > 0);
     for (unsigned tries = 0;; tries++) {
         struct message answer = shell_client_ask(&reader, &ask);
         if (answer.type == MESSAGE_HISTORY) {
@@ -164,10 +158,7 @@ static void whoever_takes_nothing_is_cut_off_in_time(void **state)
     shell_client_connect(&client, port());
     large_conversation_make(&client);
     idlers_ask(idlers);
-    for (unsigned tries = 0; counter("outputs_timed_out") < IDLERS; tries++) {
-        assert_true(tries < 1000);
-        usleep(5000);
-    }
+    SHELL_UNTIL(counter("outputs_timed_out") >= IDLERS);
     idlers_are_cut_off(idlers);
     assert_int_equal(counter("output_bytes"), 0);
     assert_int_equal(counter("outputs_cut_off"), 0);
@@ -175,14 +166,17 @@ static void whoever_takes_nothing_is_cut_off_in_time(void **state)
     shell_cluster_stop(&cluster);
 }
 
-/* ---- requests, with a disk that is slow ---- */
+/* ---- requests, with a disk that is held ---- */
 
 #define ROOMS 90u
+#define REFUSALS_MIN 10u
 
 static void slow_start(struct shell_client *client, const char *options)
 {
+    char lines[256];
+    snprintf(lines, sizeof lines, SHELL_PATIENT "%s", options);
     shell_slowness_end();
-    shell_cluster_start(&cluster, 1, options);
+    shell_cluster_start(&cluster, 1, lines);
     shell_client_connect(client, port());
     large_conversation_make(client);
     shell_rooms_create(client, ROOMS);
@@ -200,7 +194,8 @@ struct tally {
     unsigned refused;
 };
 
-/* Sends all at once, and counts the answers; a refusal has to name the limit. */
+/* Sends all at once, and counts the answers; a refusal has to name the limit. A held disk is
+ * released after REFUSALS_MIN refusals. */
 static struct tally sends_tally(struct shell_client *client, unsigned count, size_t body_bytes,
                                 const char *limit)
 {
@@ -225,6 +220,9 @@ static struct tally sends_tally(struct shell_client *client, unsigned count, siz
         assert_non_null(
             memmem(answer.status.text.data, answer.status.text.size, limit, strlen(limit)));
         tally.refused++;
+        if (tally.refused == REFUSALS_MIN) {
+            shell_slowness.holds_commits = false;
+        }
     }
     return tally;
 }
@@ -235,19 +233,16 @@ static void requests_of_one_client_beyond_its_limit_wait_in_its_socket(void **st
     struct shell_client client;
     uint8_t content[256];
     slow_start(&client, "limits: {connection_requests: 4}\n");
-    shell_slowness.commit_ms = 500;
+    const uint64_t pauses = counter("reads_paused");
+    shell_slowness.holds_commits = true;
     for (unsigned i = 0; i < 30; i++) {
         char room[SHELL_ROOM_BYTES];
         struct message send = shell_send_make(shell_room(i, room), "alice", "x", content);
         shell_client_send(&client, &send, i + 1);
     }
-    for (unsigned tries = 0; shell_counter(port(), "requests") < 5; tries++) {
-        assert_true(tries < 1000);
-        usleep(2000);
-    }
-    usleep(50000);
+    SHELL_UNTIL(counter("reads_paused") > pauses);
     assert_int_equal(shell_counter(port(), "requests"), 5); /* with the one that asks */
-    shell_slowness.commit_ms = 0;
+    shell_slowness.holds_commits = false;
     for (unsigned i = 0; i < 30; i++) {
         struct message answer;
         assert_true(shell_client_receive(&client, &answer, NULL));
@@ -265,18 +260,17 @@ static void administration_takes_no_place_of_clients_requests(void **state)
     uint8_t content[256];
     slow_start(&client, "limits: {requests: 1}\n");
     shell_client_connect(&other, port());
-    shell_slowness.commit_ms = 500;
+    shell_slowness.holds_commits = true;
     struct message send = shell_send_make("large", "alice", "x", content);
     shell_client_send(&client, &send, 1);
-    while (shell_counter(port(), "requests") < 2) {
-        usleep(2000);
-    }
+    SHELL_UNTIL(counter("requests") >= 2);
     send = shell_send_make("large", "alice", "y", content);
     struct message answer = shell_client_ask(&other, &send);
     assert_int_equal(answer.status.error, ERR_OVERLOADED);
     assert_non_null(
         memmem(answer.status.text.data, answer.status.text.size, "limits.requests", 15));
     json_decref(shell_client_admin(&other, "status"));
+    shell_slowness.holds_commits = false;
     assert_true(shell_client_receive(&client, &answer, NULL));
     assert_int_equal(answer.status.error, COLUMBA_OK);
     shell_client_close(&other);
@@ -290,11 +284,10 @@ static void bytes_of_requests_under_way_are_bounded(void **state)
     struct shell_client client;
     slow_start(&client, "limits: {request_bytes: 2MiB}\n");
     for (unsigned round = 0; round < 3; round++) {
-        shell_slowness.commit_ms = 300;
+        shell_slowness.holds_commits = true;
         struct tally tally = sends_tally(&client, 60, 60000, "limits.request_bytes");
         assert_in_range(tally.done, 30, 50);
-        assert_true(tally.refused >= 10);
-        shell_slowness.commit_ms = 0;
+        assert_true(tally.refused >= REFUSALS_MIN);
         tally = sends_tally(&client, 30, 60000, "limits.request_bytes");
         assert_int_equal(tally.done, 30);
     }
@@ -306,10 +299,9 @@ static void writes_that_wait_for_the_disk_are_bounded(void **state)
     (void)state;
     struct shell_client client;
     slow_start(&client, "limits: {batch_max: 2MiB}\n");
-    shell_slowness.commit_ms = 800; /* longer than a busy machine takes to read them all */
+    shell_slowness.holds_commits = true;
     struct tally tally = sends_tally(&client, 90, 60000, "limits.batch_max");
-    assert_true(tally.done >= 30 && tally.refused >= 10);
-    shell_slowness.commit_ms = 0;
+    assert_true(tally.done >= 30 && tally.refused >= REFUSALS_MIN);
     assert_int_equal(sends_tally(&client, 30, 60000, "limits.batch_max").done, 30);
     slow_stop(&client);
 }
@@ -323,7 +315,7 @@ static void reads_that_wait_for_the_disk_are_bounded(void **state)
     unsigned overloaded = 0;
     slow_start(&client, "limits: {reads_queued: 2}\nreader_threads: 1\n");
     for (unsigned round = 0; round < 2; round++) {
-        shell_slowness.disk_ms = 50;
+        shell_slowness.holds_reads = true;
         for (unsigned i = 0; i < READS; i++) {
             ask.history_read.limit = i + 1; /* one page would be read once */
             shell_client_send(&client, &ask, i + 1);
@@ -332,8 +324,10 @@ static void reads_that_wait_for_the_disk_are_bounded(void **state)
             struct message answer;
             assert_true(shell_client_receive(&client, &answer, NULL));
             overloaded += answer.type == MESSAGE_STATUS;
+            if (i + 1 == READS / 2) {
+                shell_slowness.holds_reads = false;
+            }
         }
-        shell_slowness.disk_ms = 0;
         assert_int_equal(shell_client_ask(&client, &ask).type, MESSAGE_HISTORY);
     }
     assert_in_range(overloaded, READS, 2 * READS - 2);
@@ -354,16 +348,12 @@ static void frames_that_have_come_in_part_are_bounded(void **state)
         shell_client_connect(&senders[i], port());
         shell_client_write(&senders[i], part, PART_BYTES);
     }
-    for (unsigned tries = 0; counter("input_refused") < SENDERS / 2; tries++) {
-        assert_true(tries < 1000);
-        usleep(2000);
+    for (const uint64_t begun_ns = uv_hrtime(); counter("input_refused") < SENDERS / 2;) {
+        assert_true(shell_poll_pause(begun_ns));
         assert_true(counter("input_bytes") <= 4 * MIB);
     }
     clients_close(senders, SENDERS);
-    for (unsigned tries = 0; counter("input_bytes") > 0; tries++) {
-        assert_true(tries < 1000);
-        usleep(2000);
-    }
+    SHELL_UNTIL(counter("input_bytes") == 0);
     shell_cluster_stop(&cluster);
 }
 
@@ -378,14 +368,8 @@ static void answers_that_pile_up_cut_a_client_off(void **state)
     for (unsigned i = 0; i < 20; i++) {
         shell_client_send(&client, &ask, i + 1);
     }
-    for (unsigned tries = 0; counter("output_overruns") == 0; tries++) {
-        assert_true(tries < 1000);
-        usleep(2000);
-    }
-    for (unsigned tries = 0; !is_cut_off(&client); tries++) {
-        assert_true(tries < 2000);
-        usleep(2000);
-    }
+    SHELL_UNTIL(counter("output_overruns") > 0);
+    SHELL_UNTIL(is_cut_off(&client));
     slow_stop(&client);
 }
 
@@ -405,19 +389,18 @@ static void a_request_that_nobody_answers_is_given_up(void **state)
     }
     shell_slowness_end();
     shell_cluster_start_first(&cluster, 2, 0,
-                              "write_timeout: 10ms\nread_timeout: 10ms\n"
-                              "handshake_timeout: 100ms\n");
+                              "write_timeout: 10ms\nread_timeout: 10ms\n" SHELL_OFTEN_SWEPT);
     cluster.nodes[0].request_patience_ms = 100;
     shell_node_start(&cluster.nodes[0]);
     shell_client_open(&node, port());
     assert_int_equal(shell_client_ask(&node, &hello).type, MESSAGE_WELCOME);
-    shell_slowness.commit_ms = 1500;
+    shell_slowness.holds_commits = true;
     struct message answer = shell_client_ask(&node, &fanout);
     assert_int_equal(answer.type, MESSAGE_STATUS);
     assert_int_equal(answer.status.error, ERR_OUTCOME_UNKNOWN);
     assert_int_equal(counter("requests_abandoned"), 1);
     assert_int_equal(counter("requests"), 1); /* the one that asks */
-    shell_slowness.commit_ms = 0;
+    shell_slowness.holds_commits = false;
     shell_client_close(&node);
     shell_cluster_stop(&cluster);
 }
@@ -433,10 +416,7 @@ static void clients_take_no_place_of_a_node(void **state)
     shell_node_stop(&cluster.nodes[1]);
     shell_node_start(&cluster.nodes[1]);
     for (unsigned i = 0; i < 2; i++) {
-        for (unsigned tries = 0; !shell_node_sees_all(&cluster, i); tries++) {
-            assert_true(tries < 2000);
-            usleep(5000);
-        }
+        SHELL_UNTIL(shell_node_sees_all(&cluster, i));
     }
     clients_close(clients, 8);
     shell_cluster_stop(&cluster);

@@ -87,10 +87,7 @@ static void another_node_at_a_peers_address_is_not_taken_for_it(void **state)
     welcome = welcome_of("node1");
     impostor_take(&impostor, listening);
     shell_client_send(&impostor, &welcome, 0);
-    for (unsigned tries = 0; !view_of_peer().is_connected; tries++) {
-        assert_true(tries < 1000);
-        usleep(5000);
-    }
+    SHELL_UNTIL(view_of_peer().is_connected);
     close(listening);
     shell_client_close(&impostor);
     shell_cluster_stop(&cluster);
@@ -176,9 +173,7 @@ static void nobody_takes_the_place_of_a_node_that_is_there(void **state)
     assert_int_equal(takes_the_place(now_ms() + 1000), ERR_IN_USE);
     assert_int_equal(remembered_ms(), made_ms);
     shell_node_stop(&cluster.nodes[1]);
-    while (view_of_peer().is_connected) {
-        usleep(5000);
-    }
+    SHELL_UNTIL(!view_of_peer().is_connected);
     /* Above one from the future no later one could come. */
     assert_int_equal(takes_the_place(now_ms() + 3600000), ERR_CLOCK_AHEAD);
     assert_int_equal(remembered_ms(), made_ms);

@@ -155,10 +155,28 @@ static void a_node_has_to_show_its_own_certificate(void **state)
     shell_client_close(&client);
 }
 
+/* By a rename: a running node that found the file empty would forget whom it has revoked. */
 static void file_write(const char *path, const char *text)
 {
-    FILE *file = fopen(path, "w");
+    char draft[4096 + 8];
+    snprintf(draft, sizeof draft, "%s.XXXXXX", path);
+    FILE *file = fdopen(mkstemp(draft), "w");
     assert_true(file != NULL && fputs(text, file) >= 0 && fclose(file) == 0);
+    assert_int_equal(rename(draft, path), 0);
+}
+
+static atomic_bool list_was_rejected;
+static atomic_bool list_was_emptied;
+
+static void list_reload_note(struct log *log, const char *line, size_t size)
+{
+    (void)log;
+    (void)size;
+    if (strstr(line, "identities revoked earlier stay revoked") != NULL) {
+        list_was_rejected = true;
+    } else if (strstr(line, "reloaded, 0 lines") != NULL) {
+        list_was_emptied = true;
+    }
 }
 
 /* The connection that is there ends, and there is no other, until the list says otherwise. */
@@ -172,7 +190,7 @@ static void who_is_revoked_goes_at_once(void **state)
     struct identity app = trust_somebody(&signer, CERTIFICATE_SERVICE, "app", 0);
     shell_cluster_stop(&cluster); /* first: TSan does not see mkstemp reuse a descriptor */
     close(mkstemp(path));
-    snprintf(option, sizeof option, "revoked: %s\nhandshake_timeout: 500ms\n", path);
+    snprintf(option, sizeof option, "revoked: %s\n" SHELL_OFTEN_SWEPT, path);
     shell_cluster_start(&cluster, 1, option);
     assert_int_equal(ask_as(CERTIFICATE_SERVICE, "app", &ping, &client).type, MESSAGE_PING);
     struct identity newcomer = trust_somebody(&signer, CERTIFICATE_NODE, "node1", 0);
@@ -187,14 +205,15 @@ static void who_is_revoked_goes_at_once(void **state)
     shell_client_close(&client);
     assert_int_equal(shell_client_ask(&joining, &ping).type, MESSAGE_PING); /* others stay */
     shell_client_close(&joining);
+    cluster.nodes[0].line_reader = list_reload_note;
     file_write(path, "service app 1000\nno line\n"); /* the old list stays */
-    usleep(200000);
+    SHELL_UNTIL(list_was_rejected);
     assert_true(connect_as(&client, &app));
     answer = greet(&client, ROLE_CLIENT, 0);
     answer_is(&answer, ERR_UNTRUSTED, "was revoked");
     shell_client_close(&client);
     file_write(path, "# nobody\n");
-    usleep(200000);
+    SHELL_UNTIL(list_was_emptied);
     assert_int_equal(ask_as(CERTIFICATE_SERVICE, "app", &ping, &client).type, MESSAGE_PING);
     shell_client_close(&client);
     unlink(path);
@@ -210,7 +229,7 @@ static void key_change(uint64_t overlap_ms)
     const struct message ping = {.type = MESSAGE_PING, .ping = {.token = 1}};
     struct identity old = trust_somebody(&signer, CERTIFICATE_SERVICE, "app", 0);
     shell_cluster_stop(&cluster);
-    shell_cluster_start(&cluster, 1, "handshake_timeout: 500ms\n");
+    shell_cluster_start(&cluster, 1, SHELL_OFTEN_SWEPT);
     assert_int_equal(ask_as(CERTIFICATE_SERVICE, "app", &ping, &client).type, MESSAGE_PING);
     const uint64_t until_ms = overlap_ms > 0 ? wall_clock_ms() + overlap_ms : 0;
     struct identity next = trust_next(&signer, until_ms);
@@ -320,7 +339,7 @@ static void one_device_is_revoked_and_the_users_others_stay(void **state)
     const struct identity laptop = trust_keyed(&signer, CERTIFICATE_USER, "ada", 0, 2);
     shell_cluster_stop(&cluster); /* first: TSan does not see mkstemp reuse a descriptor */
     close(mkstemp(path));
-    snprintf(text, sizeof text, "revoked: %s\nhandshake_timeout: 500ms\n", path);
+    snprintf(text, sizeof text, "revoked: %s\n" SHELL_OFTEN_SWEPT, path);
     shell_cluster_start(&cluster, 1, text);
     client_enter(&clients[0], &phone);
     client_enter(&clients[1], &laptop);
@@ -432,9 +451,8 @@ static void one_user_does_not_take_all_request_slots(void **state)
     listen.sync.positions = &position;
     listen.sync.position_count = 1;
     shell_client_send(&listener, &listen, 7);
-    for (unsigned i = 0; i < 1000 && shell_counter(cluster.nodes[0].port, "requests") < 2; i++) {
-        usleep(10000); /* the question for the counter is one */
-    }
+    /* The question for the counter is one. */
+    SHELL_UNTIL(shell_counter(cluster.nodes[0].port, "requests") >= 2);
     shell_client_close(&listener);
     assert_int_equal(eve_asks(2, 0, presence), ERR_OVERLOADED);
     assert_int_equal(ask_as(CERTIFICATE_USER, "ada", &presence, &client).type, MESSAGE_PRESENCE);
@@ -528,6 +546,8 @@ static void silence_behind_the_handshake_ends_in_time(void **state)
     struct shell_client client;
     struct identity tester = sealed_tester();
     struct message answer;
+    shell_cluster_stop(&cluster);
+    shell_cluster_start(&cluster, 1, "handshake_timeout: 300ms\n");
     assert_true(connect_as(&client, &tester));
     assert_true(shell_client_receive(&client, &answer, NULL));
     answer_is(&answer, ERR_TIMEOUT, "no HELLO in time");
@@ -610,11 +630,11 @@ int main(int argc, char **argv)
         cmocka_unit_test(a_connection_ends_with_its_certificate_or_its_issuers),
         cmocka_unit_test(another_cluster_is_not_understood),
         cmocka_unit_test(what_is_altered_ends_the_connection),
-        cmocka_unit_test(silence_behind_the_handshake_ends_in_time),
         cmocka_unit_test(a_node_does_not_start_as_another),
         cmocka_unit_test(a_contact_that_dies_does_not_end_a_join),
         /* Other clusters from here on. */
         cmocka_unit_test(who_answers_for_a_node_without_its_certificate_is_not_believed),
+        cmocka_unit_test(silence_behind_the_handshake_ends_in_time),
         cmocka_unit_test(who_is_revoked_goes_at_once),
         cmocka_unit_test(one_device_is_revoked_and_the_users_others_stay),
         cmocka_unit_test(one_user_does_not_take_all_places),

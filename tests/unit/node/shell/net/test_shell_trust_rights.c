@@ -327,9 +327,9 @@ static void a_user_reads_only_where_it_is_a_member(void **state)
 static void line_has(FILE *file, const char *const *expected)
 {
     char line[2048] = "";
-    for (unsigned i = 0; i < 500 && fgets(line, sizeof line, file) == NULL; i++) {
+    for (const uint64_t begun_ns = uv_hrtime(); fgets(line, sizeof line, file) == NULL;) {
         clearerr(file);
-        usleep(10000);
+        assert_true(shell_poll_pause(begun_ns));
     }
     for (; *expected != NULL; expected++) {
         if (strstr(line, *expected) == NULL) {
@@ -346,7 +346,7 @@ static void who_did_what_is_written_down(void **state)
     assert_non_null(mkdtemp(folder));
     snprintf(path, sizeof path, "%s/audit", folder);
     snprintf(moved, sizeof moved, "%s.1", path);
-    snprintf(option, sizeof option, "audit_log: %s\nhandshake_timeout: 500ms\n", path);
+    snprintf(option, sizeof option, "audit_log: %s\n" SHELL_OFTEN_SWEPT, path);
     shell_cluster_stop(&cluster);
     shell_cluster_start(&cluster, 1, option);
     FILE *file = fopen(path, "r");
@@ -383,10 +383,7 @@ static void who_did_what_is_written_down(void **state)
     line_has(file, (const char *const[]){"\"act\":\"SEND\"", NULL});
     fclose(file);
     assert_int_equal(rename(path, moved), 0);
-    for (unsigned i = 0; i < 500 && access(path, F_OK) != 0; i++) {
-        usleep(10000);
-    }
-    assert_int_equal(access(path, F_OK), 0);
+    SHELL_UNTIL(access(path, F_OK) == 0);
     /* The node re-creates a missing file, so the folder is first moved out of its reach. */
     snprintf(moved, sizeof moved, "%s.gone", folder);
     assert_int_equal(rename(folder, moved), 0);
