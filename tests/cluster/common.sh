@@ -10,8 +10,6 @@ work=$(mktemp -d "${TMPDIR:-/tmp}/columba-test-XXXXXX")
 export COLUMBA_CLUSTER_DIR=$work/cluster
 key=$work/key
 sample=$root/examples/sample-chat.jsonl
-# A death is known to every node by then (design: three seconds after a kill).
-death_seconds=3
 
 # shellcheck source=tests/cluster/ports.sh
 source "$root/tests/cluster/ports.sh"
@@ -165,6 +163,19 @@ settled() {
     }
     for node in node1 node2 node3; do
         eventually 30 has_delivered $node || fail "$node still has messages to deliver"
+    done
+}
+
+# replicated: waits until all three replicas have every write, which a quorum had acknowledged. What
+# reaches the last replica after a device's session has ended is delivered again in the next one.
+replicated() {
+    local node
+    is_idle() {
+        columbactl --format json info --node "$1" |
+            jq -e '.counters | .outbox_entries + .operations + .hints == 0' >/dev/null
+    }
+    for node in node1 node2 node3; do
+        eventually 60 is_idle $node || fail "$node still has writes to replicate"
     done
 }
 
