@@ -11,11 +11,11 @@
 
 A node that is not there fails it, for people and for programs.
 
-  $ columba ping $net.2 --timeout 50
+  $ columba ping $net.2
   127.xxx.xxx.2: 0 of 1 answered
   ! columba: ping 127.xxx.xxx.2: NOT_FOUND: the cluster has no node 127.xxx.xxx.2; give its node_name, or its address from columbactl status
   [2]
-  $ columba ping $net.2 --timeout 50 --format json
+  $ columba ping $net.2 --format json
   {"node":"127.xxx.xxx.2","count":1,"lost":1,"min_ms":null,"mean_ms":null,"max_ms":null,"error":{"code":"NOT_FOUND","text":"the cluster has no node 127.xxx.xxx.2; give its node_name, or its address from columbactl status","doing":"ping 127.xxx.xxx.2","retryable":false,"outcome_unknown":false,"needed":0,"received":0,"retry_after_ms":0}}
   ! {"program":"columba","message":"ping 127.xxx.xxx.2: NOT_FOUND: the cluster has no node 127.xxx.xxx.2; give its node_name, or its address from columbactl status"}
   [2]

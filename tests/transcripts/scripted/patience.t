@@ -39,6 +39,6 @@ The time is over.
 
 No other node is waited for in place of the one that is named.
 
-  $ answers '{changing:false, waits_for:null}'; ctl topology wait --node b --timeout 1
+  $ answers '{changing:false, waits_for:null}'; ctl topology wait --node b --timeout 999
   ! columbactl: the state of the ring is not known: the cluster has no node b; give its node_name, or its address from columbactl status: see 'columbactl topology show'
   [2]
