@@ -10,7 +10,7 @@ from http.server import BaseHTTPRequestHandler, ThreadingHTTPServer
 from pathlib import Path
 
 from standardwebhooks.webhooks import Webhook, WebhookVerificationError
-from support import CLUSTER, ROOT
+from support import CLUSTER, ROOT, eventually
 
 SECRET_FILE = os.environ["HOOK_SECRET_FILE"]
 
@@ -19,6 +19,15 @@ def run(*command, check=True):
     done = subprocess.run(command, capture_output=True, text=True, errors="replace", check=False)
     assert not check or done.returncode == 0, done
     return done
+
+
+def run_until_checked(*command):
+    """Retries while the send check times out: a node allows it two seconds at most."""
+    def verdict():
+        done = run(*command, check=False)
+        return "the backend could not check" not in done.stderr and done
+
+    return eventually(verdict)
 
 
 def cluster(*arguments):

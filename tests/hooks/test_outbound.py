@@ -10,7 +10,7 @@ from pathlib import Path
 from unittest.mock import patch
 from urllib.parse import urlsplit
 
-from endpoint import cluster, run
+from endpoint import cluster, run, run_until_checked
 from support import CLUSTER, Case, certificate_files, eventually, token
 
 
@@ -79,8 +79,9 @@ class Outbound(Case):
         run("columbactl", "keys", "user", "ann", "--in", CLUSTER / "keys")
 
     def as_ann(self, *arguments):
-        return run("columba", "--timeout", "60000", "--identity", CLUSTER / "keys/ann.user",
-                   *arguments).stdout
+        done = run_until_checked("columba", "--timeout", "60000",
+                                 "--identity", CLUSTER / "keys/ann.user", *arguments)
+        self.assertEqual(done.returncode, 0, done)
 
     def test_the_check_and_notifications_arrive(self):
         run("columba", "push-token", "ben", "phone", "fcm:invented")

@@ -6,7 +6,7 @@ import os
 import time
 from concurrent.futures import ThreadPoolExecutor
 
-from endpoint import Endpoint, reconfigure, run
+from endpoint import Endpoint, reconfigure, run, run_until_checked
 from support import CLUSTER, URL, Case, User, unique, uuid7
 
 REASON = "Keine Werbung, <b>süßer</b> %s"
@@ -51,8 +51,8 @@ class SendCheck(Case):
         return self.ann.ask("Send", conversation=self.room, **fields)
 
     def columba_send(self, *options):
-        return run("columba", "--timeout", "60000", "send", "--from", self.ann.name,
-                   "--to", self.room, *options, check=False)
+        return run_until_checked("columba", "--timeout", "60000", "send", "--from", self.ann.name,
+                                 "--to", self.room, *options)
 
     def native(self):
         run("columbactl", "keys", "user", self.ann.name, "--in", CLUSTER / "keys")
@@ -184,8 +184,9 @@ class SendCheck(Case):
 
     def test_a_column_is_checked(self):
         message = json.loads(self.send(text="one").body)["messageId"]
-        done = run("columba", *self.native(), "column", "set", "--from", self.ann.name,
-                   "--to", self.room, "--message", message, "label", "spam", check=False)
+        done = run_until_checked("columba", *self.native(), "column", "set",
+                                 "--from", self.ann.name, "--to", self.room,
+                                 "--message", message, "label", "spam")
         self.assertIn(REASON, done.stderr)
         self.assert_checked("check.column", conversation=self.room, message_id=message,
                             is_encrypted=False, name="label", text="spam")
