@@ -21,6 +21,7 @@ URL = os.environ["COLUMBA_GATEWAY"]
 SERVICE = "/columba.v1.ChatService/"
 BACKEND = "/columba.v1.BackendService/"
 PATIENCE_S = 90
+ERASURE_STEPS_MAX = 30  # three nodes need three each
 NUMBERS = itertools.count()
 RANDOM = random.Random(1)
 
@@ -107,6 +108,20 @@ class User:
         response = self.ask(method, **fields)
         assert response.status == 200, (method, response.body)
         return json.loads(response.body)
+
+    def erase(self, url, cursor="", **order):
+        """Returns the last cursor. Each step has its own deadline, because the nodes sweep one
+        after the other, and slow down on a busy machine."""
+        def next_step():
+            response = self.call("Erase", url=url, cursor=cursor, **order)
+            return (response.get("done") or response["cursor"] != cursor) and response
+
+        for _ in range(ERASURE_STEPS_MAX):
+            response = eventually(next_step)
+            cursor = response["cursor"]
+            if response.get("done"):
+                return cursor
+        raise AssertionError("the erasure does not end")
 
     def sync(self, url=URL):
         page = self.call("Sync", url=url, cursor=self.cursor)

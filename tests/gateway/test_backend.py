@@ -151,15 +151,6 @@ class Keyspace(Case):
         self.copy |= {each["key"]: each["message"].get("text") for each in page.get("records", [])}
         return set(self.copy.values())
 
-    def erase(self, **order: object) -> str:
-        def step() -> bool:
-            response = server.call("Erase", url=self.url, **order)
-            order["cursor"] = response["cursor"]
-            return response.get("done")
-
-        eventually(step)
-        return order["cursor"]
-
     def test_a_user_is_listed_once_even_if_a_page_is_requested_again(self) -> None:
         members = [f"--member=user{number}" for number in range(600)]
         for room in "a", "b":
@@ -206,11 +197,12 @@ class Keyspace(Case):
     def test_an_erasure_reaches_every_node_and_the_stream(self) -> None:
         eventually(lambda: self.followed() == {"from ann", "from cy"})
         self.assert_error(server.ask("Erase", user="cy"), 403, "permission_denied", "operator")
-        finished = self.erase(user="cy", withMessages=True)
+        finished = server.erase(self.url, user="cy", withMessages=True)
         for node in "node1", "node2", "node3":
             self.assertRegex(run("columbactl", "tasks", "list", "--node", node), "erase +done")
         eventually(lambda: self.followed() == {"from ann", None})
-        self.erase(conversation="direct:ann,ben", cursor=finished)  # which is another order's
+        # With another order's cursor.
+        server.erase(self.url, conversation="direct:ann,ben", cursor=finished)
         self.assertEqual(list(paged("ListConversations", "conversations", url=self.url)),
                          ["direct:ann,cy"])
         self.check_background_erasure(conversation="direct:ann,cy")

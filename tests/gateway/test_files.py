@@ -227,13 +227,7 @@ class Storage(FileCase):
                 "Send", url=self.url, toUser=self.ben.name, mediaUrl=files["erased"]
             )["conversation"]
         }
-
-        def erase() -> bool:
-            response = server.call("Erase", url=self.url, **order)
-            order["cursor"] = response["cursor"]
-            return response.get("done")
-
-        eventually(erase)
+        server.erase(self.url, **order)
         for name in "deleted", "expired", "erased", "unsent":
             eventually(lambda name=name: stored(files[name]) == 0)
         sweeps = metric("file_sweeps_total", self.url)

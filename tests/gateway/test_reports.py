@@ -1,6 +1,6 @@
 """Reports of unencrypted messages and of users, and what a backend does with them."""
 
-from support import BACKEND, CLUSTER, Case, User, eventually, unique
+from support import BACKEND, CLUSTER, Case, User, unique
 from test_backend import paged
 
 server = User(None, did=None, scope="columba:backend", service=BACKEND)
@@ -97,13 +97,6 @@ class Reports(Case):
     def test_reports_follow_erasure(self):
         url = self.gateway("--identity", CLUSTER / "keys/local.operator").url
 
-        def erase(**order):
-            def step():
-                order.update(server.call("Erase", url=url, **order))
-                return order.get("done")
-
-            eventually(step)
-
         def indexed() -> int:
             return len(list(paged("ScanRows", "rows", table="columba reports", partition="filed")))
 
@@ -111,8 +104,8 @@ class Reports(Case):
         self.ben.call("Report", **self.say("hello"))
         self.eve.call("Report", conversation=self.room, user=self.ben.name)
         self.ben.call("Report", conversation=self.room, user="another")
-        erase(user=self.eve.name)
+        server.erase(url, user=self.eve.name)
         self.assertEqual({each["user"] for each in reports_in(self.room)}, {"another"})
         self.assertEqual(indexed(), before + 1)
-        erase(conversation=self.room)
+        server.erase(url, conversation=self.room)
         self.assertEqual(reports_in(self.room), [])
