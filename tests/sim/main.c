@@ -17,6 +17,7 @@
 #include <jansson.h>
 #include <sodium.h>
 
+#include "proto/request.h"
 #include "tests/sim/shrink.h"
 #include "tests/sim/world.h"
 
@@ -29,6 +30,7 @@ struct arguments {
     double minutes;
     int trace;
     int check_determinism;
+    int check_requests;
     int stop_at_first;
     char *format;
     char *with;
@@ -52,6 +54,7 @@ struct totals {
     uint64_t trace_events;
     uint64_t virtual_us;
     uint64_t first_failed;
+    uint64_t request_types;
 };
 
 static bool is_json(const struct arguments *arguments)
@@ -62,8 +65,9 @@ static bool is_json(const struct arguments *arguments)
 static const struct {
     const char *name;
     bool is_default;
+    const char *help;
 } extras[EXTRA_COUNT] = {
-#define X(name, text, is_default) {text, is_default},
+#define X(name, text, is_default, help) {text, is_default, help},
     WORLD_EXTRAS(X)
 #undef X
 };
@@ -97,9 +101,23 @@ static bool extras_choose(struct arguments *arguments)
            extras_parse(arguments->without, false, &arguments->extras);
 }
 
+/* popt prints a table's description above its options. */
+static const char *extras_help(void)
+{
+    static char text[8192];
+    size_t size =
+        (size_t)snprintf(text, sizeof text, "Names for --with and --without (*: default):");
+    for (uint32_t i = 0; i < EXTRA_COUNT && size < sizeof text; i++) {
+        size += (size_t)snprintf(text + size, sizeof text - size, "\n %c %-14s %s",
+                                 extras[i].is_default ? '*' : ' ', extras[i].name, extras[i].help);
+    }
+    return text;
+}
+
 static bool parse(int argc, const char **argv, struct arguments *out_arguments)
 {
     struct arguments *a = out_arguments;
+    struct poptOption none[] = {POPT_TABLEEND};
     struct poptOption options[] = {
         {"seed", 's', POPT_ARG_LONGLONG, &a->seed, 0, "First seed", "S"},
         {"seeds", 'n', POPT_ARG_INT, &a->seeds, 0, "How many seeds, one after the other", "N"},
@@ -115,8 +133,11 @@ static bool parse(int argc, const char **argv, struct arguments *out_arguments)
         {"trace", 0, POPT_ARG_NONE, &a->trace, 0, "Print every event", NULL},
         {"check-determinism", 0, POPT_ARG_NONE, &a->check_determinism, 0,
          "Run each seed twice and compare the traces", NULL},
+        {"check-requests", 0, POPT_ARG_NONE, &a->check_requests, 0,
+         "Fail unless the seeds make every kind of client request", NULL},
         {"stop", 0, POPT_ARG_NONE, &a->stop_at_first, 0, "Stop at the first seed that fails", NULL},
         {"format", 0, POPT_ARG_STRING, &a->format, 0, "Output: text or json", "FORMAT"},
+        {NULL, 0, POPT_ARG_INCLUDE_TABLE, none, 0, extras_help(), NULL},
         POPT_AUTOHELP POPT_TABLEEND,
     };
     poptContext context = poptGetContext("columba-sim", argc, argv, options, 0);
@@ -276,6 +297,19 @@ static void totals_add(struct totals *totals, uint64_t seed, const struct world_
     totals->ring.gone_on += result->ring.gone_on;
     totals->trace_events += result->trace_events;
     totals->virtual_us += result->virtual_us;
+    totals->request_types |= result->request_types;
+}
+
+static bool requests_are_all_made(const struct totals *totals)
+{
+    bool are_made = true;
+    for (uint32_t type = 0; type < 64; type++) {
+        if (request_kind_of(type) != NULL && (totals->request_types >> type & 1u) == 0) {
+            fprintf(stderr, "no seed makes the request %s\n", message_type_name(type));
+            are_made = false;
+        }
+    }
+    return are_made;
 }
 
 static void print_progress(const struct arguments *arguments, const struct totals *totals)
@@ -383,6 +417,7 @@ int main(int argc, const char **argv)
     } else {
         print_text(&totals, &result);
     }
+    const bool lacks_request = arguments.check_requests && !requests_are_all_made(&totals);
     arguments_clear(&arguments);
-    return totals.failed > 0 ? EXIT_FOUND : 0;
+    return totals.failed > 0 || lacks_request ? EXIT_FOUND : 0;
 }

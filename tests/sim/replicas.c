@@ -11,6 +11,7 @@
 #include "ring/token.h"
 #include "tests/sim/host/host.h"
 #include "tests/sim/model/model.h"
+#include "tests/sim/workload/turncoat.h"
 
 /* Which rows are compared: those that the audit has read, of them those of conversations, or all.
  */
@@ -49,11 +50,11 @@ static bool is_read_back(const struct world *world, const struct row_key *key, s
         return false; /* read by retries and take-overs alone, and by who asks for pins */
     }
     if (key->table == TABLE_WIDE) {
-        if (world->community != NULL && slice_equal(slice_of(key->clustering, key->clustering_size),
-                                                    device_keys_suspension())) {
+        if (slice_equal(slice_of(key->clustering, key->clustering_size),
+                        device_keys_suspension())) {
             return false; /* only a real node's connections read it */
         }
-        return !world->plan.has_circle;
+        return !world->plan.has_circle && !turncoat_owns(&partition);
     }
     if (key->table == TABLE_FOLLOWED) {
         return model_user_by_id(world->model, &partition) != UINT32_MAX;

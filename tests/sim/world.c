@@ -6,6 +6,7 @@
 #include "tests/sim/faults/stutter.h"
 #include "tests/sim/faults/idle.h"
 #include "tests/sim/faults/community.h"
+#include "tests/sim/faults/copies.h"
 #include "tests/sim/workload/actor.h"
 #include "tests/sim/audit.h"
 #include "tests/sim/host/host.h"
@@ -30,6 +31,7 @@
 #include "tests/sim/faults/rings.h"
 #include "tests/sim/faults/upgrades.h"
 #include "tests/sim/faults/uploaders.h"
+#include "tests/sim/workload/turncoat.h"
 #include "tests/sim/workload/wide.h"
 
 #define SETTLE_STEP_US 200000u
@@ -183,8 +185,10 @@ static void world_create(struct world *world, const struct world_options *option
                    world_has(world, EXTRA_REACTIONS);
     const uint32_t community = all + (world->plan.has_circle ? CIRCLE_DEVICES : 0);
     const uint32_t uploaders = community + COMMUNITY_CALLERS * world_has(world, EXTRA_COMMUNITY);
+    const uint32_t copies = uploaders + UPLOADERS * world_has(world, EXTRA_FILES);
+    const uint32_t turncoat = copies + WORLD_KEYSPACES;
     world->network = network_create(&world->schedule, &world->trace, options->seed,
-                                    uploaders + UPLOADERS * world_has(world, EXTRA_FILES));
+                                    turncoat + TURNCOAT_ENDPOINTS);
     network_canary(world->network, slice_of_text(WORLD_CANARY));
     if (world->plan.has_centres) {
         network_distance(world->network, random_between(&world->random, FAR_MIN_US, FAR_MAX_US));
@@ -224,6 +228,8 @@ static void world_create(struct world *world, const struct world_options *option
                                                    world_has(world, EXTRA_LATE));
     world->community = community_create(world, community);
     world->uploaders = uploaders_create(world, uploaders);
+    world->copies = copies_create(world, copies);
+    world->turncoat = turncoat_create(world, turncoat);
     world->follower = follower_create(world, all - 1);
     world->scrubs = scrubs_create(world);
     world->circle = circle_create(world, all);
@@ -237,6 +243,8 @@ static void world_create(struct world *world, const struct world_options *option
 static void world_destroy(struct world *world)
 {
     free(world->scrubs);
+    free(world->turncoat);
+    copies_destroy(world->copies);
     uploaders_destroy(world->uploaders);
     community_destroy(world->community);
     late_sender_destroy(world->late);
@@ -764,6 +772,7 @@ static void run_audit(struct world *world)
     for (uint32_t i = 0; i < world->plan.actor_count; i++) {
         agent_clear(&world->actors[i]->agent);
     }
+    turncoat_stop(world->turncoat);
     run_until(world, UINT64_MAX - 1);
     audit_destroy(audit);
     audit_destroy(world->sweep);
@@ -777,6 +786,7 @@ static void fill_result(const struct world *world, struct world_result *out_resu
         .virtual_us = world->ended_us,
         .ring = rings_count(world),
         .hedges = world->hedges,
+        .request_types = world->request_types,
     };
     for (uint16_t i = 0; i < world->plan.node_count; i++) {
         out_result->crashes += world->hosts[i]->crashes - 1;

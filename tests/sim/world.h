@@ -53,49 +53,56 @@ struct audit;
 struct rings;
 struct upgrades;
 
-/* What a run can do beside the ordinary. X(NAME, name on the command line, by default). */
+/* What a run can do beside the ordinary. X(NAME, name on the command line, by default, help). */
 #define WORLD_EXTRAS(X)                                                                            \
-    X(LIES, "lies", true)                   /* nodes that alter their answers to nodes */          \
-    X(CLIENT_CLOCKS, "client-clocks", true) /* clients' wall clocks jump and drift */              \
-    X(CROSSING, "crossing", true)           /* conversations that grow into channels */            \
-    X(LOSS, "loss", true)                   /* a host loses its disk for good, and is replaced */  \
-    X(HASTE, "haste", false)                /* … before the others have made good for it */      \
-    X(TWO_BODIES, "two-bodies", true)       /* two bodies under one id */                          \
-    X(CHANGES, "changes", true)             /* messages are edited and deleted */                  \
-    X(LISTENERS, "listeners", true)         /* devices are told what comes for their users */      \
-    X(CLUB, "club", true)                   /* members come and go */                              \
-    X(MENTIONS, "mentions", true)           /* messages mention users by name */                   \
-    X(ABSENCE, "absence", true)             /* a host is away, and all else is well */             \
-    X(REPAIR, "repair", true)               /* replicas are compared in the background */          \
-    X(REBUILD, "rebuild", true)             /* … and one that lost its disk is made anew */      \
-    X(REGISTERS, "registers", true)         /* values change by compare-and-set */                 \
-    X(WIDE, "wide", true)                   /* an application's rows */                            \
-    X(HEALING, "healing", false)            /* healing is struck; hosts rot or are restored */     \
-    X(RING, "ring", false)                  /* nodes join and leave, and factors change */         \
-    X(OWN_REPLICAS, "own-replicas", false)  /* the keyspace has fewer than the cluster */          \
-    X(PESTS, "pests", false)                /* strangers ask, are blocked, and flood */            \
-    X(SECURE, "secure", false)              /* devices talk, encrypted from end to end */          \
-    X(TOGETHER, "together", false)          /* changes, listeners and the club in each seed */     \
-    X(UNLINKING, "unlinking", false)        /* devices are unlinked, and take other names */       \
-    X(IDLE, "idle", false)                  /* devices idle, and their host misses events */       \
-    X(SHORT_LOGS, "short-logs", false)      /* devices are away for longer than logs are kept */   \
-    X(IMPOSTORS, "impostors", false)        /* nodes answer what others were asked */              \
-    X(CENTRES, "centres", false)            /* two data centres, far from each other */            \
-    X(UPGRADE, "upgrade", false)            /* hosts run two releases, then finalize */            \
-    X(STREAM, "stream", false)              /* a consumer follows the change stream */             \
-    X(ERASE, "erase", false)                /* a user or a conversation is erased */               \
-    X(LATE, "late", false)                  /* attempts at a late send race */                     \
-    X(REACTIONS, "reactions", false)        /* reactions outgrow their message's row */            \
-    X(COMMUNITY, "community", false)        /* profiles, threads, bans and suspension */           \
-    X(FILES, "files", false)                /* files are sent, forwarded and swept */              \
-    X(SCRUB, "scrub", false)                /* repair by doubts and a saved scrub */               \
-    X(STUTTER, "stutter", false)            /* a host stutters, and clients hedge */               \
-    X(BOOTSTRAP, "bootstrap", false) /* empty hosts decide alone; with ring, a name is reused */   \
-    X(SEVERAL, "several", false)     /* with ring: several at once in each seed */                 \
-    X(SLOW_RELOAD, "slow-reload", false) /* pending events take seconds to reload */
+    X(LIES, "lies", true, "nodes corrupt their responses to nodes")                                \
+    X(CLIENT_CLOCKS, "client-clocks", true, "clients' wall clocks jump and drift")                 \
+    X(CROSSING, "crossing", true, "conversations that grow into channels")                         \
+    X(LOSS, "loss", true, "a host loses its disk for good, and is replaced")                       \
+    X(HASTE, "haste", false,                                                                       \
+      "a lost disk is replaced without reading the data first; must find missing messages")        \
+    X(TWO_BODIES, "two-bodies", true, "two bodies under one id")                                   \
+    X(CHANGES, "changes", true, "messages are edited and deleted")                                 \
+    X(LISTENERS, "listeners", true, "devices subscribe to their users' events")                    \
+    X(CLUB, "club", true, "members come and go")                                                   \
+    X(MENTIONS, "mentions", true, "messages mention users by name")                                \
+    X(ABSENCE, "absence", true, "a host is down, and there is no other fault")                     \
+    X(REPAIR, "repair", true, "replicas are compared in the background")                           \
+    X(REBUILD, "rebuild", true, "a host that lost its disk is rebuilt")                            \
+    X(REGISTERS, "registers", true, "values change by compare-and-set")                            \
+    X(WIDE, "wide", true, "an application's rows")                                                 \
+    X(HEALING, "healing", false,                                                                   \
+      "crashes in hint replay, repair and rebuilds; corruption and restored nodes")                \
+    X(RING, "ring", false, "nodes join and leave, and factors change")                             \
+    X(OWN_REPLICAS, "own-replicas", false, "the keyspace has its own replication factors")         \
+    X(PESTS, "pests", false, "message requests, blocking and floods")                              \
+    X(SECURE, "secure", false,                                                                     \
+      "end-to-end encrypted devices, with racing commits and lying nodes")                         \
+    X(TOGETHER, "together", false, "changes, listeners and the club in each seed")                 \
+    X(UNLINKING, "unlinking", false, "devices are unlinked, and take other names")                 \
+    X(IDLE, "idle", false, "devices idle, and their host misses events")                           \
+    X(SHORT_LOGS, "short-logs", false, "devices stay offline beyond the log retention")            \
+    X(IMPOSTORS, "impostors", false, "duplicated responses, and responses from the wrong node")    \
+    X(CENTRES, "centres", false, "two data centres, far from each other")                          \
+    X(UPGRADE, "upgrade", false, "hosts run two releases, then finalize")                          \
+    X(STREAM, "stream", false, "a consumer follows the change stream")                             \
+    X(ERASE, "erase", false, "a user or a conversation is erased")                                 \
+    X(LATE, "late", false, "attempts at a late send race")                                         \
+    X(REACTIONS, "reactions", false, "reactions outgrow their message's row")                      \
+    X(COMMUNITY, "community", false, "profiles, threads, bans and suspension")                     \
+    X(FILES, "files", false, "files are sent, forwarded and swept")                                \
+    X(SCRUB, "scrub", false,                                                                       \
+      "repair by doubts and a saved scrub; most seeds from 100,000,000 have it anyway")            \
+    X(STUTTER, "stutter", false, "a host runs for 100 ms of every 400, and clients hedge")         \
+    X(BOOTSTRAP, "bootstrap", false, "empty hosts decide alone; with ring, a name is reused")      \
+    X(SEVERAL, "several", false, "with ring: several at once in each seed")                        \
+    X(SLOW_RELOAD, "slow-reload", false, "pending events take seconds to reload")                  \
+    X(COPIES, "copies", true,                                                                      \
+      "clients' requests arrive again, through any node and up to a minute later")                 \
+    X(TURNCOAT, "turncoat", true, "a user makes opposite calls, and an answer follows its question")
 
 enum world_extra {
-#define X(name, text, is_default) EXTRA_##name,
+#define X(name, text, is_default, help) EXTRA_##name,
     WORLD_EXTRAS(X)
 #undef X
         EXTRA_COUNT
@@ -209,6 +216,8 @@ struct world {
     struct pushes *pushes;       /* NULL: no device is woken */
     struct club *club;           /* NULL: not in this seed */
     struct pests *pests;         /* the same */
+    struct copies *copies;       /* the same */
+    struct turncoat *turncoat;   /* the same */
     struct circle *circle;       /* the same */
     struct receipts *receipts;
     /* In either keyspace some players, who use the same names. NULL: not in this seed. */
@@ -232,6 +241,10 @@ struct world {
     uint64_t ended_us;
     uint64_t timeouts_excused; /* while the judge itself kept a host away: repairs ask all */
     struct hedge_counts hedges;
+    /* Late copies of changes of members: those in flight, and those whose outcome is unknown. */
+    uint32_t copied_acts_in_flight;
+    uint32_t copied_acts_in_doubt;
+    uint64_t request_types; /* bitmap over those that clients have made */
     struct id told[WORLD_TOLD];
 };
 
@@ -244,6 +257,7 @@ struct world_result {
     uint64_t crashes;
     uint64_t orphaned; /* coordinators that died between acknowledgement and fan-out */
     uint64_t takeovers;
+    uint64_t request_types;
     struct ring_counts ring;
     struct hedge_counts hedges;
     struct findings findings;

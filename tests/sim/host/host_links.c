@@ -1,4 +1,5 @@
 /* The host's connections: handshakes, frames in and out, reconnecting to peers. */
+#include "proto/request.h"
 #include "tests/sim/host/host.h"
 
 #include <stdlib.h>
@@ -325,6 +326,9 @@ static void step_request(struct host *host, struct host_link *link, const struct
     /* SYNC waits for something to tell. */
     if (link->node == NODE_NONE && frame->type != MESSAGE_SYNC) {
         host_request_came(host, link->connection, frame->request_id, message);
+    }
+    if (link->node == NODE_NONE && request_kind_of(frame->type) != NULL) {
+        host->world->request_types |= UINT64_C(1) << frame->type;
     }
     struct event event = {.type = EVENT_REQUEST, .clock = frame->clock};
     event.request.connection = link->connection;

@@ -5,6 +5,8 @@
 
 #include "base/assert.h"
 #include "proto/codec.h"
+#include "proto/request.h"
+#include "tests/sim/faults/copies.h"
 #include "tests/sim/faults/stutter.h"
 #include "tests/sim/workload/plaintext.h"
 
@@ -13,6 +15,8 @@ struct errand {
     struct client_request request;
     caller_done done;
     void *context;
+    uint8_t *frame; /* of its newest attempt */
+    size_t frame_bytes;
 };
 
 /* What nodes' clocks jump by at most, and what one may have been dragged along by a frame. */
@@ -24,6 +28,19 @@ static void agent_now(struct agent *agent)
     uint64_t ms = world_now_us(agent->world) / MICROSECONDS_PER_MS;
     int64_t off_ms = agent->skew_ms + (int64_t)ms * agent->drift_ppm / 1000000;
     client_now(agent->client, ms, (uint64_t)((int64_t)(UNIX_EPOCH_MS + ms) + off_ms));
+}
+
+static void errand_free(struct errand *errand)
+{
+    free(errand->frame);
+    free(errand);
+}
+
+static void copy_offer(const struct agent *agent, struct slice frame, const struct message *answer,
+                       uint32_t permille)
+{
+    const struct ended_call ended = {agent->endpoint, agent->world->plan.keyspace, frame, answer};
+    copies_offer(agent->world->copies, &ended, permille);
 }
 
 static void errand_end(struct agent *agent, struct errand *errand, const struct message *answer)
@@ -45,25 +62,44 @@ static void errand_end(struct agent *agent, struct errand *errand, const struct 
         stutter_send_ended(agent->world, &errand->request.message.send, errand->request.was_hedged,
                            error->code);
     }
+    if (errand->frame != NULL) {
+        copy_offer(agent, slice_of(errand->frame, errand->frame_bytes), answer,
+                   agent->copied_permille);
+    }
     list_remove(&errand->node);
     errand->done(errand->context, answer);
-    free(errand);
+    errand_free(errand);
 }
 
 /* Effects. */
 
-static void carry_send(struct agent *agent, const struct client_effect *effect)
+static uint8_t *frame_make(struct agent *agent, const struct message *message, uint64_t request_id,
+                           size_t *out_size)
 {
     struct codec_encoding encoding;
-    enum columba_error error = codec_prepare(effect->send.message, &encoding);
+    enum columba_error error = codec_prepare(message, &encoding);
     COLUMBA_ASSERT(error == COLUMBA_OK);
-    size_t size = FRAME_HEADER_BYTES + encoding.payload_bytes;
-    uint8_t *bytes = malloc(size);
+    *out_size = FRAME_HEADER_BYTES + encoding.payload_bytes;
+    uint8_t *bytes = malloc(*out_size);
     COLUMBA_ASSERT(bytes != NULL);
-    codec_encode(&encoding, effect->send.request_id, client_clock(agent->client), bytes);
+    codec_encode(&encoding, request_id, client_clock(agent->client), bytes);
+    return bytes;
+}
+
+static void carry_send(struct agent *agent, const struct client_effect *effect)
+{
+    size_t size;
+    uint8_t *bytes = frame_make(agent, effect->send.message, effect->send.request_id, &size);
     network_send(agent->world->network, agent->connections[effect->connection], agent->endpoint,
                  slice_of(bytes, size));
-    free(bytes);
+    if (effect->send.request == NULL) {
+        free(bytes);
+        return;
+    }
+    struct errand *errand = container_of(effect->send.request, struct errand, request);
+    free(errand->frame);
+    errand->frame = bytes;
+    errand->frame_bytes = size;
 }
 
 /* Hosts are named by their addresses. */
@@ -249,8 +285,11 @@ static void client_make(struct agent *agent, uint64_t seed)
 void agent_init(struct agent *agent, struct world *world, uint32_t endpoint, int64_t skew_ms,
                 uint64_t seed)
 {
-    *agent = (struct agent){
-        .world = world, .endpoint = endpoint, .skew_ms = skew_ms, .timer_at_us = UINT64_MAX};
+    *agent = (struct agent){.world = world,
+                            .endpoint = endpoint,
+                            .skew_ms = skew_ms,
+                            .timer_at_us = UINT64_MAX,
+                            .copied_permille = COPIES_PERMILLE};
     if (world_has(world, EXTRA_CLIENT_CLOCKS)) {
         agent->drift_ppm = (int64_t)(seed % (2 * AGENT_DRIFT_MAX_PPM + 1)) - AGENT_DRIFT_MAX_PPM;
     }
@@ -275,7 +314,7 @@ void agent_clear(struct agent *agent)
     agent->client = NULL;
     list_for_each_safe(node, &agent->errands)
     {
-        free(container_of(node, struct errand, node));
+        errand_free(container_of(node, struct errand, node));
     }
     list_init(&agent->errands);
     arena_clear(&agent->arena);
@@ -302,6 +341,19 @@ void agent_ask(struct agent *agent, const struct message *request, enum partitio
     agent_now(agent);
     client_submit(agent->client, &errand->request);
     turn_end(agent);
+}
+
+void agent_lose(struct agent *agent, const struct message *request)
+{
+    struct message lost = *request;
+    size_t size;
+    agent_now(agent);
+    if (request_kind_of(lost.type)->repeat == REQUEST_REPEAT_ORDERED) {
+        request_called_set(&lost, client_clock(agent->client));
+    }
+    uint8_t *bytes = frame_make(agent, &lost, 0, &size);
+    copy_offer(agent, slice_of(bytes, size), NULL, 1000);
+    free(bytes);
 }
 
 static void connected(void *context, const struct message *answer)
@@ -344,6 +396,13 @@ struct id agent_message_id(struct agent *agent, const struct id *sender)
     struct id id = client_message_id(agent->client, sender);
     check_time(agent, message_id_unix_ms(&id));
     return id;
+}
+
+struct id agent_message_id_in(struct agent *agent, const struct id *sender,
+                              const struct id *conversation)
+{
+    agent_now(agent);
+    return client_message_id_in(agent->client, sender, conversation, &(struct id){{0}});
 }
 
 uint64_t agent_unix_ms(struct agent *agent)

@@ -20,7 +20,8 @@ struct agent {
     struct world *world;
     uint32_t endpoint;
     int64_t skew_ms;
-    int64_t drift_ppm; /* how much faster than the truth its wall clock goes */
+    int64_t drift_ppm;        /* how much faster than the truth its wall clock goes */
+    uint32_t copied_permille; /* of its calls: faults/copies.h */
     struct client *client;
     struct counted_memory memory;
     struct list errands;
@@ -38,9 +39,13 @@ void agent_clear(struct agent *agent);
  * points to must live until then. */
 void agent_ask(struct agent *agent, const struct message *request, enum partition_kind kind,
                const struct id *partition, caller_done done, void *context);
+/* A call that was given up while its only attempt was held up: nothing but a late copy is left. */
+void agent_lose(struct agent *agent, const struct message *request);
 /* False: it has not heard a node yet, and tries. There are no ids before. */
 bool agent_knows_time(struct agent *agent);
 struct id agent_message_id(struct agent *agent, const struct id *sender);
+struct id agent_message_id_in(struct agent *agent, const struct id *sender,
+                              const struct id *conversation);
 uint64_t agent_unix_ms(struct agent *agent);
 
 #endif

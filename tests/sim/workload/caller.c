@@ -6,6 +6,7 @@
 #include "base/limits.h"
 #include "client/core/answer.h"
 #include "proto/codec.h"
+#include "tests/sim/faults/copies.h"
 #include "tests/sim/host/host.h"
 
 /* By then hosts have found each other. */
@@ -106,9 +107,14 @@ static void check_call(struct world *world, const struct call *call, const struc
     }
 }
 
-static void call_end(struct world *world, struct call *call, const struct message *answer)
+static void call_end(struct caller *caller, struct call *call, const struct message *answer)
 {
-    check_call(world, call, answer);
+    const struct ended_call ended = {caller->endpoint, caller->keyspace,
+                                     slice_of(call->bytes, call->size), answer};
+    check_call(caller->world, call, answer);
+    if (call->is_sent) {
+        copies_offer(caller->world->copies, &ended, COPIES_PERMILLE);
+    }
     list_remove(&call->node);
     call->done(call->context, answer);
     free(call);
@@ -120,7 +126,13 @@ uint64_t caller_unix_ms(struct caller *caller)
     return hlc_unix_ms(hlc_next(&caller->clock, (uint64_t)((int64_t)true_ms + caller->skew_ms)));
 }
 
-static struct call *encode(struct caller *caller, const struct message *request)
+static uint64_t clock_tick(struct caller *caller)
+{
+    caller_unix_ms(caller);
+    return caller->clock.last;
+}
+
+static struct call *encode(struct caller *caller, const struct message *request, uint64_t clock)
 {
     struct codec_encoding encoding;
     enum columba_error error = codec_prepare(request, &encoding);
@@ -129,8 +141,7 @@ static struct call *encode(struct caller *caller, const struct message *request)
     struct call *call = malloc(sizeof *call + size);
     COLUMBA_ASSERT(call != NULL);
     *call = (struct call){.request_id = ++caller->next_request_id, .size = size};
-    caller_unix_ms(caller);
-    codec_encode(&encoding, call->request_id, caller->clock.last, call->bytes);
+    codec_encode(&encoding, call->request_id, clock, call->bytes);
     return call;
 }
 
@@ -142,7 +153,7 @@ static void hello_send(struct caller *caller, uint64_t connection)
     hello.hello.role = ROLE_CLIENT;
     hello.hello.software = slice_of_text("caller");
     hello.hello.keyspace = caller->world->topology->keyspaces[caller->keyspace].name;
-    struct call *call = encode(caller, &hello);
+    struct call *call = encode(caller, &hello, clock_tick(caller));
     network_send(caller->world->network, connection, caller->endpoint,
                  slice_of(call->bytes, call->size));
     free(call);
@@ -180,7 +191,7 @@ static void lose_calls(struct caller *caller, uint16_t host)
         {
             struct call *call = container_of(node, struct call, node);
             if (call->host == host) {
-                call_end(caller->world, call, NULL);
+                call_end(caller, call, NULL);
                 again = true;
                 break;
             }
@@ -232,7 +243,7 @@ static void take_answer(struct caller *caller, const struct frame *frame,
         struct call *call = container_of(node, struct call, node);
         if (call->request_id == frame->request_id) {
             check_answer(caller, call, answer);
-            call_end(caller->world, call, answer);
+            call_end(caller, call, answer);
             return;
         }
     }
@@ -321,19 +332,19 @@ static void time_is_up(void *context, uint64_t request_id)
     {
         struct call *call = container_of(node, struct call, node);
         if (call->request_id == request_id) {
-            call_end(caller->world, call, NULL);
+            call_end(caller, call, NULL);
             return;
         }
     }
 }
 
-void caller_call(struct caller *caller, uint16_t host, const struct message *request,
-                 uint64_t timeout_us, caller_done done, void *context)
+static void call_begin(struct caller *caller, uint16_t host, const struct message *request,
+                       uint64_t clock, uint64_t timeout_us, caller_done done, void *context)
 {
     while (caller->world->rings != NULL && world_is_lost(caller->world, host)) {
         host = (uint16_t)((host + 1u) % caller->world->plan.node_count);
     }
-    struct call *call = encode(caller, request);
+    struct call *call = encode(caller, request, clock);
     call->host = host;
     call->is_quorum_read = is_quorum_read(request);
     call->may_have_rival = may_have_rival(caller->world, request);
@@ -351,4 +362,31 @@ void caller_call(struct caller *caller, uint16_t host, const struct message *req
     } else if (line->is_ready) {
         send_waiting(caller, host);
     }
+}
+
+void caller_call(struct caller *caller, uint16_t host, const struct message *request,
+                 uint64_t timeout_us, caller_done done, void *context)
+{
+    call_begin(caller, host, request, clock_tick(caller), timeout_us, done, context);
+}
+
+uint64_t caller_frame_decode(struct slice frame, struct arena *arena, struct message *out_request)
+{
+    struct frame header;
+    enum columba_error error = frame_header_decode(frame.data, &header);
+    COLUMBA_ASSERT(error == COLUMBA_OK);
+    error =
+        codec_decode(header.type, slice_of(frame.data + FRAME_HEADER_BYTES, header.payload_bytes),
+                     arena, out_request);
+    COLUMBA_ASSERT(error == COLUMBA_OK);
+    return header.clock;
+}
+
+void caller_replay(struct caller *caller, uint16_t host, struct slice frame, uint64_t timeout_us,
+                   caller_done done, void *context)
+{
+    struct message request;
+    arena_reset(&caller->arena);
+    const uint64_t clock = caller_frame_decode(frame, &caller->arena, &request);
+    call_begin(caller, host, &request, clock, timeout_us, done, context);
 }

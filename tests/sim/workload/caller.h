@@ -43,6 +43,11 @@ void caller_init(struct caller *caller, struct world *world, uint32_t endpoint, 
 void caller_clear(struct caller *caller);
 void caller_call(struct caller *caller, uint16_t host, const struct message *request,
                  uint64_t timeout_us, caller_done done, void *context);
+/* The same for a frame of another client, whose clock it keeps. */
+void caller_replay(struct caller *caller, uint16_t host, struct slice frame, uint64_t timeout_us,
+                   caller_done done, void *context);
+/* Of a frame that a client of the simulator has made. Returns its clock. */
+uint64_t caller_frame_decode(struct slice frame, struct arena *arena, struct message *out_request);
 /* The caller's wall clock, which follows the servers'. */
 uint64_t caller_unix_ms(struct caller *caller);
 

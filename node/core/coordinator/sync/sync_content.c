@@ -81,18 +81,18 @@ static uint64_t sent_stamp(const struct packed_row *row)
     return is_there ? cell.timestamp : CONTENT_SETTLED;
 }
 
-/* What of a channel's message is not for the user is not told. */
+/* A change to a message that the user may not read is not told, nor anything of a channel's. */
 static void items_hide(struct sync *sync, const struct packed_row *row, const struct group *group,
                        bool is_seen)
 {
-    COLUMBA_ASSERT(sync->is_channel);
     struct id message = clustering_to_id(TABLE_MESSAGE, row->clustering.data);
     bool was_out = is_outside(sync, sent_stamp(row));
     for (uint32_t i = sync->wanted; i < sync->item_count; i++) {
         struct sync_item *item = &sync->items[i];
         if (is_of_group(item, group) && id_equal(&item->subject, &message)) {
             bool is_of_sending = happening_about(item->event.kind) == ABOUT_MESSAGE;
-            item->is_hidden = item->is_hidden || !is_seen || (is_of_sending && was_out);
+            const bool is_kept_from = !is_seen && (sync->is_channel || !is_of_sending);
+            item->is_hidden = item->is_hidden || is_kept_from || (is_of_sending && was_out);
         }
     }
 }
@@ -113,7 +113,7 @@ static bool message_take(const struct core *core, struct op *op, const struct pa
         return false;
     }
     bool is_seen = sight == COLUMBA_OK;
-    if (sync->is_channel) {
+    if (sync->is_channel || !is_seen) {
         items_hide(sync, packed, group, is_seen);
     }
     if (!is_seen || !message_row_show(&seen, &view, &row)) {
@@ -129,7 +129,7 @@ static bool message_take(const struct core *core, struct op *op, const struct pa
         }
         if (is_cleared && happening_about(item->event.kind) == ABOUT_CHANGE) {
             item->is_hidden = true;
-        } else {
+        } else if (sync->with_messages) {
             item->row = sync->row_count + 1;
             item->row_bytes = is_told ? 0 : row_bytes(&row);
             is_told = true;
@@ -181,7 +181,7 @@ static bool record_take(struct op *op, const struct packed_row *packed, const st
             item->record = kept;
             item->is_hidden = change_is_outside(sync, group, cell.timestamp);
             item->subject = record.message;
-            item->awaits = is_of_message && sync->with_messages ? TABLE_MESSAGE : 0;
+            item->awaits = is_of_message ? TABLE_MESSAGE : 0; /* which decides who may hear of it */
         }
     }
     return true;
