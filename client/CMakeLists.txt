@@ -77,7 +77,7 @@ if(COLUMBA_CLIENT_ONLY)
 endif()
 
 # Against the shared library itself; the node it talks to is made of the codec.
-foreach(noun messages members envelope history futures nodes arguments records rows session)
+foreach(noun messages members envelope history futures nodes arguments records rows session call_time)
     columba_unit_test(library_${noun} LIBS libcolumba columba_proto PkgConfig::UV PkgConfig::CARES
         LABELS threads)
 endforeach()

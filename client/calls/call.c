@@ -1,5 +1,7 @@
 #include <string.h>
 
+#include "base/bytes.h"
+#include "base/hlc.h"
 #include "base/name.h"
 #include "client/calls/file_reference.h"
 #include "client/runtime/held_files.h"
@@ -32,6 +34,22 @@ static bool delegation_set(struct columba_future *future, const struct columba_c
     return true;
 }
 
+size_t call_options_bytes(const struct columba_call *call)
+{
+    const bool is_plain = call->size < offsetof(struct columba_call_as, made_at_ms);
+    return is_plain ? sizeof(struct columba_call) : sizeof(struct columba_call_as);
+}
+
+struct id call_id_bound(const struct columba_future *future)
+{
+    struct id bound = {{0}};
+    if (future->made_at_ms != 0) {
+        /* An id begins with 48 bits of milliseconds, as a timestamp does. */
+        bytes_put_u64_be(bound.bytes, hlc_of_unix_ms(future->made_at_ms + 1));
+    }
+    return bound;
+}
+
 struct columba_future *call_begin(struct columba_client *client, const struct columba_call *call,
                                   part_done step)
 {
@@ -47,10 +65,16 @@ struct columba_future *call_begin(struct columba_client *client, const struct co
     }
     struct columba_call_as as = {.as_user = NULL};
     enum consistency known;
-    if (call != NULL && !call_arguments(future, call, (struct columba_call *)&as,
-                                        call->size < sizeof(as) ? sizeof(as.call) : sizeof(as))) {
+    if (call != NULL &&
+        !call_arguments(future, call, (struct columba_call *)&as, call_options_bytes(call))) {
         return call_end(future);
     }
+    if (as.made_at_ms > (uint64_t)COLUMBA_TIME_MAX_MS) {
+        future_refuse(future, ERR_INVALID,
+                      "made_at_ms is after the year 9999; give milliseconds since 1970");
+        return call_end(future);
+    }
+    future->made_at_ms = as.made_at_ms;
     const struct columba_call own = as.call;
     if (own.consistency != COLUMBA_CONSISTENCY_DEFAULT &&
         (!consistency_from_number((uint32_t)own.consistency, &known) ||
@@ -348,6 +372,7 @@ void call_submit(struct columba_future *future, struct part *part)
     part->future = future;
     part->is_under_way = true;
     part->request.timeout_ms = (uint32_t)(future->deadline_ms - now_ms);
+    part->request.made_at_ms = future->made_at_ms;
     client_submit(client->core, &part->request);
 }
 

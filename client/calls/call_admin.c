@@ -117,6 +117,15 @@ struct columba_future *columba_connect(struct columba_client *client,
     return call_end(future);
 }
 
+uint64_t columba_client_time_ms(struct columba_client *client)
+{
+    if (library_refusal(client) != NULL || !client_time_is_known(client->core)) {
+        return 0;
+    }
+    library_now(client);
+    return client_unix_ms(client->core);
+}
+
 struct columba_future *columba_ping(struct columba_client *client, const char *node,
                                     const struct columba_call *call)
 {

@@ -217,9 +217,8 @@ struct columba_future *columba_conversation_clear(struct columba_client *client,
                                               .reader = clear->user,
                                               .limit = CHECKED_ROWS,
                                               .consistency = future->consistency}};
-    if (up_to != NULL) {
-        newest.history_read.before = call_id_beside(clear->up_to, 1);
-    }
+    newest.history_read.before =
+        up_to != NULL ? call_id_beside(clear->up_to, 1) : call_id_bound(future);
     request_submit(future, &newest);
     return call_end(future);
 }

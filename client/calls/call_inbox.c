@@ -528,6 +528,7 @@ static void newest_submit(struct columba_future *future)
     part->request = (struct client_request){.node = CLIENT_NODE_ANY};
     part->request.message = (struct message){.type = MESSAGE_HISTORY_READ,
                                              .history_read = {.conversation = state->conversation,
+                                                              .before = call_id_bound(future),
                                                               .limit = 1,
                                                               .consistency = future->consistency}};
     call_route(part, PARTITION_CONVERSATION, &state->conversation);

@@ -6,6 +6,7 @@
  */
 #include <stdlib.h>
 
+#include "base/hlc.h"
 #include "base/name.h"
 #include "client/runtime/library.h"
 #include "proto/sharing.h"
@@ -206,10 +207,16 @@ static bool columns_take(struct columba_future *future, const struct columba_row
            columns_encode(future, columns, count, out_bytes);
 }
 
+static uint64_t stamp_make(const struct columba_future *future)
+{
+    return future->made_at_ms != 0 ? hlc_of_unix_ms(future->made_at_ms)
+                                   : client_clock(future->client->core);
+}
+
 static void write_timed(struct columba_future *future)
 {
     struct message_wide_write *write = &((struct message *)future->state)->wide_write;
-    write->stamp = write->stamp != 0 ? write->stamp : client_clock(future->client->core);
+    write->stamp = write->stamp != 0 ? write->stamp : stamp_make(future);
     future->stamp = write->stamp;
     row_submit(future);
 }
@@ -445,7 +452,7 @@ static struct message *read_begin(struct columba_future *future, const char *tab
 static void clear_timed(struct columba_future *future)
 {
     struct message_wide_clear *clear = &((struct message *)future->state)->wide_clear;
-    clear->stamp = client_clock(future->client->core);
+    clear->stamp = stamp_make(future);
     future->stamp = clear->stamp;
     row_submit(future);
 }

@@ -11,10 +11,11 @@ static void options_copy(struct columba_transfer *transfer, const struct columba
 {
     struct columba_call_as *options = &transfer->options;
     if (call != NULL) {
-        const size_t size = call->size < sizeof(*options) ? sizeof(*call) : sizeof(*options);
+        const size_t size = call_options_bytes(call);
         const char *problem = arguments_take(call, (struct columba_call *)options, size);
         COLUMBA_ASSERT(problem == NULL);
     }
+    options->made_at_ms = 0; /* a transfer writes one row several times */
     if (options->as_user != NULL) {
         snprintf(transfer->as_user, sizeof(transfer->as_user), "%s", options->as_user);
         options->as_user = transfer->as_user;

@@ -166,7 +166,9 @@ struct columba_error_info {
      * where the call's timeout leaves time for that. */
     uint32_t retry_after_ms;
     uint32_t reserved_word;
-    uint64_t reserved[3]; /* for later versions */
+    /* TOO_LATE: the least `made_at_ms` with which the call can succeed. */
+    uint64_t moved_to_ms;
+    uint64_t reserved[2]; /* for later versions */
 };
 
 /* "UNAVAILABLE"; "UNKNOWN" for a number that is no code. Static. */
@@ -391,10 +393,16 @@ struct columba_call_as {
     struct columba_call call; /* its size is that of the whole struct */
     const char *as_user;
     const char *as_device; /* may be NULL */
+    /* For a caller that repeats calls by itself, with or without `as_user`: when the call was first
+     * made, by columba_client_time_ms. Give every attempt the same time, and each later call a
+     * greater one. A call that would undo a later write fails with TOO_LATE. Row writes take it as
+     * their timestamp, and columba_mark_read and columba_conversation_clear without a message
+     * cover no newer one. 0: now, and the library handles TOO_LATE. */
+    uint64_t made_at_ms;
 };
 #define COLUMBA_CALL_AS(user, device)                                                              \
     {                                                                                              \
-        {sizeof(struct columba_call_as), COLUMBA_CONSISTENCY_DEFAULT, 0}, (user), (device)         \
+        {sizeof(struct columba_call_as), COLUMBA_CONSISTENCY_DEFAULT, 0}, (user), (device), 0      \
     }
 
 /* Done when a first node has been reached and knows us: it tells early what is wrong, and from then
@@ -402,6 +410,9 @@ struct columba_call_as {
  * PROTOCOL_VERSION, WRONG_CLUSTER, TIMEOUT. */
 COLUMBA_API struct columba_future *columba_connect(struct columba_client *client,
                                                    const struct columba_call *call);
+
+/* The cluster's Unix time, whatever this machine's clock says. 0 until a node has been reached. */
+COLUMBA_API uint64_t columba_client_time_ms(struct columba_client *client);
 
 /* A round trip to a node: "HOST[:PORT]" of any node of the cluster, its name, or NULL for any.
  * NO_NODE, TIMEOUT, NOT_FOUND (no such node). */

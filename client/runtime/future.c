@@ -132,6 +132,7 @@ void future_fail(struct columba_future *future, const struct client_error *error
     future->error.received = error->received;
     future->error.outcome_unknown = error->outcome_unknown;
     future->error.retry_after_ms = error->retry_after_ms;
+    future->error.moved_to_ms = error->moved_to_ms;
     future_done(future);
 }
 

@@ -137,6 +137,7 @@ struct columba_future {
 
     struct arena arena; /* arguments, then the result */
     uint64_t deadline_ms;
+    uint64_t made_at_ms; /* as the caller gave it, or 0 */
     uint32_t consistency;
     struct delegation delegation;
     size_t bytes; /* counted in client->call_bytes */
@@ -413,6 +414,10 @@ bool call_part_ok(struct part *part);
 bool call_history_goes_on(struct part *part, const struct message_history *page);
 /* The ids just before (-1) and behind (1): bounds are exclusive. */
 struct id call_id_beside(struct id id, int step);
+/* The exclusive bound of the messages that are no newer than `made_at_ms`; zero without one. */
+struct id call_id_bound(const struct columba_future *future);
+/* How large the struct is of which `call` is the first field, in this version of the library. */
+size_t call_options_bytes(const struct columba_call *call);
 
 /* A content's envelope and its body, sealed if there is a key. False: refused. */
 struct call_content {

@@ -43,6 +43,7 @@ void error_fill(struct columba_error_info *out_error, enum columba_error code, c
     out_error->retryable = error_is_retryable(code);
     out_error->outcome_unknown = false;
     out_error->retry_after_ms = 0;
+    out_error->moved_to_ms = 0;
     va_list arguments;
     va_start(arguments, format);
     vsnprintf(out_error->text, sizeof(out_error->text), format, arguments);
