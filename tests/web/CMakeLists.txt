@@ -12,11 +12,12 @@ set_tests_properties(web_mls_vectors web_git_install PROPERTIES SKIP_RETURN_CODE
 add_test(NAME web_tsc COMMAND npm run --prefix bindings types)
 add_test(NAME web_eslint COMMAND npm run --prefix bindings lint)
 add_test(NAME web_client COMMAND node tests/web/client.test.mjs)
+add_test(NAME web_order COMMAND node tests/web/order.test.mjs)
 add_test(NAME web_backend COMMAND node tests/web/backend.test.mjs)
 add_test(NAME web_notification COMMAND node tests/web/notification.test.mjs)
 
 set(checks web_install web_git_install web_schema web_calls web_mls_vectors web_tsc web_eslint web_client web_backend
-    web_notification)
+    web_notification web_order)
 set_tests_properties(web_build ${checks} PROPERTIES
     LABELS tidy WORKING_DIRECTORY ${CMAKE_SOURCE_DIR})
 set_tests_properties(web_build PROPERTIES FIXTURES_SETUP web TIMEOUT 1800)

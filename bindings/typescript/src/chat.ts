@@ -4,8 +4,8 @@ import { type FileAddress, type FileRange, type NewFile, download, fileUrl, uplo
 import {
   ChatService, type Event, type Message, type SendRequest, type SendResponse, type SyncResponse,
 } from "./gen/columba/v1/chat_pb.js";
-import { KeySource, withIdempotencyKeys } from "./idempotency.js";
 import { type Options, RetryingTransport } from "./transport.js";
+import { OrderingTransport } from "./writes.js";
 
 type Recipient = { conversation: string; toUser?: never } | { toUser: string; conversation?: never };
 type SendExtras = Pick<
@@ -34,8 +34,11 @@ export interface Chat extends Client<typeof ChatService> {
   events(options?: EventOptions): AsyncGenerator<Event, void>;
   /** Like `events`, page by page, for applications that store the cursor or need `caughtUp`. */
   pages(options?: EventOptions): AsyncGenerator<SyncResponse, void>;
-  /** A key to store with a queued message, so that sending it again after a restart counts once. */
-  newIdempotencyKey(options?: CallOptions): Promise<string>;
+  /**
+   * A key to store with a queued message, so that sending it again after a restart counts once. With `conversation`, the
+   * key sorts after every message that this client has seen or sent there.
+   */
+  newIdempotencyKey(options?: CallOptions & { conversation?: string }): Promise<string>;
 }
 
 function recipientOf({ conversation, toUser }: Recipient): { case: keyof Recipient; value: string } {
@@ -47,8 +50,8 @@ function recipientOf({ conversation, toUser }: Recipient): { case: keyof Recipie
 /** Creates a client. It contacts a gateway at its first call, and needs no closing. */
 export function connect(options: Options): Chat {
   const transport = new RetryingTransport(options);
-  const keys = new KeySource(transport);
-  const client = createClient(ChatService, withIdempotencyKeys(transport, keys));
+  const ordering = new OrderingTransport(transport);
+  const client = createClient(ChatService, ordering);
   return {
     ...client,
     async sendText(message, call) {
@@ -67,7 +70,7 @@ export function connect(options: Options): Chat {
       for await (const page of pages(client, String(options.url), loop)) yield* page.events;
     },
     pages: (loop) => pages(client, String(options.url), loop),
-    newIdempotencyKey: (call) => keys.next(call),
+    newIdempotencyKey: (call = {}) => ordering.newKey(call.conversation, call),
   };
 }
 

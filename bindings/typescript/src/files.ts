@@ -3,7 +3,7 @@
 import { type CallOptions, Code, ConnectError, createClient } from "@connectrpc/connect";
 import { ChatService } from "./gen/columba/v1/chat_pb.js";
 import { gatewayError, mediaType, rejection } from "./proxy.js";
-import { type RetryingTransport, within } from "./transport.js";
+import { type RetryingTransport, TIMER_MAX_MS, within } from "./transport.js";
 
 export interface NewFile {
   file: Blob;
@@ -33,7 +33,6 @@ interface Transfer {
 const BYTES_PER_MS_MIN = 8;
 // A browser shows a response only after it has sent the whole body, so a larger file is announced first.
 const UNANNOUNCED_BYTES_MAX = 1 << 20;
-const TIMER_MAX_MS = 2 ** 31 - 1;
 
 async function bodyOf(response: Response, { isExpected }: Transfer): Promise<Blob> {
   if (isExpected(response)) return response.blob();

@@ -1,59 +1,86 @@
-// Gives each send, edit, reaction and pin a key before its first attempt, so that retries count once.
+// Makes idempotency keys and call times that rise for each target, and follow what the client has seen.
 
-import { type CallOptions, type Transport, createClient } from "@connectrpc/connect";
 import { v7 as uuidV7 } from "uuid";
-import { ChatService } from "./gen/columba/v1/chat_pb.js";
-import type { RetryingTransport } from "./transport.js";
+import type { ClusterClock } from "./clock.js";
 
-// Keys made in one millisecond get successive times to keep their order, but no further ahead.
-const AHEAD_MAX_MS = 250;
-// The offset is measured again after this long, or when the device's clock has been set.
-const OFFSET_LIFETIME_MS = 600_000;
-const CLOCK_STEP_MS = 1000;
+// The nodes reject a time that is further ahead, so nothing beyond it is followed.
+const AHEAD_MAX_MS = 10_000;
+// A target matters for a few seconds, until the clock has passed it. This many take about 1 MB.
+const TARGETS_MAX = 10_000;
+// A message id keeps the key's time and the 12 bits after the version. Together they are its tick.
+const TICKS_PER_MS = 4096n;
+const UUID_V7 = /^([0-9a-f]{8})-([0-9a-f]{4})-7([0-9a-f]{3})-/i;
 
-/** A key's time becomes the message's, so it follows the gateway's clock rather than the device's. */
-export class KeySource {
-  private clock?: { offsetMs: number; wallMs: number; monotonicMs: number };
-  private lastMs = 0;
+const tickAt = (unixMs: number): bigint => BigInt(unixMs) * TICKS_PER_MS;
+const timeOfTick = (tick: bigint): number => Number(tick / TICKS_PER_MS);
 
-  constructor(private readonly transport: Transport) {}
+function tickOf(id: string | undefined): bigint {
+  const parts = UUID_V7.exec(id ?? "");
+  return parts ? BigInt(`0x${parts.slice(1).join("")}`) : 0n;
+}
 
-  async next(options?: CallOptions): Promise<string> {
-    const offsetMs = this.knownOffsetMs() ?? (await this.measureOffsetMs(options));
-    const nowMs = Date.now() + offsetMs;
-    this.lastMs = Math.min(Math.max(nowMs, this.lastMs + 1), nowMs + AHEAD_MAX_MS);
-    return uuidV7({ msecs: this.lastMs });
+function keyOf(tick: bigint): string {
+  const key = uuidV7({ msecs: timeOfTick(tick) });
+  return key.slice(0, 15) + (tick % TICKS_PER_MS).toString(16).padStart(3, "0") + key.slice(18);
+}
+
+/** An id above those of this millisecond, and below all later ones. */
+export function idAfter(unixMs: number): string {
+  return `${keyOf(tickAt(unixMs + 1)).slice(0, 19)}8000-000000000000`;
+}
+
+/** The highest tick of each target that was used lately. */
+class Watermarks {
+  private readonly ticks = new Map<string, bigint>();
+
+  get(target: string): bigint {
+    return this.ticks.get(target) ?? 0n;
   }
 
-  private knownOffsetMs(): number | undefined {
-    if (!this.clock) return undefined;
-    const ageMs = performance.now() - this.clock.monotonicMs;
-    const stepMs = Math.abs(Date.now() - this.clock.wallMs - ageMs);
-    return ageMs < OFFSET_LIFETIME_MS && stepMs < CLOCK_STEP_MS ? this.clock.offsetMs : undefined;
+  raise(target: string, tick: bigint): void {
+    if (tick > this.get(target)) this.set(target, tick);
   }
 
-  private async measureOffsetMs(options?: CallOptions): Promise<number> {
-    const startMs = Date.now();
-    const identity = await createClient(ChatService, this.transport).getIdentity({}, options);
-    const serverMs = Number(identity.serverTimeMs);
-    const wallMs = Date.now();
-    // A slow response is no evidence against a clock that agrees with the gateway's.
-    const offsetMs = startMs <= serverMs && serverMs <= wallMs ? 0 : serverMs - wallMs;
-    this.clock = { offsetMs, wallMs, monotonicMs: performance.now() };
-    return offsetMs;
+  set(target: string, tick: bigint): void {
+    this.ticks.delete(target);
+    this.ticks.set(target, tick);
+    if (this.ticks.size > TARGETS_MAX) this.ticks.delete(this.ticks.keys().next().value!);
   }
 }
 
-export function withIdempotencyKeys(transport: RetryingTransport, keys: KeySource): Transport {
-  return {
-    async unary(method, signal, timeoutMs = transport.timeoutMs, header, input, context) {
-      if ("idempotencyKey" in method.input.field && !("idempotencyKey" in input && input.idempotencyKey)) {
-        const startMs = performance.now();
-        input = { ...input, idempotencyKey: await keys.next({ signal, timeoutMs, headers: header }) };
-        timeoutMs &&= Math.max(1, timeoutMs - (performance.now() - startMs));
-      }
-      return transport.unary(method, signal, timeoutMs, header, input, context);
-    },
-    stream: () => transport.stream(),
-  };
+/** The clock must be synchronized before a key or a time is made. */
+export class KeySource {
+  private readonly messages = new Watermarks();
+  private readonly calls = new Watermarks();
+
+  constructor(private readonly clock: ClusterClock) {}
+
+  /** Records a message id that a gateway has reported. */
+  see(target: string, id: string | undefined): void {
+    this.messages.raise(target, tickOf(id));
+  }
+
+  /** The time of the newest message that was seen or sent, or 0. */
+  newestMs(target: string): number {
+    return timeOfTick(this.messages.get(target));
+  }
+
+  nextKey(target: string, replyTo?: string): string {
+    const tick = this.tickFrom(this.messages.get(target) + 1n, tickOf(replyTo) + 1n);
+    this.messages.set(target, tick);
+    return keyOf(tick);
+  }
+
+  /** `leastMs` is the time that the cluster has asked for, if any. */
+  nextCallTimeMs(target: string, leastMs = 0): number {
+    const timeMs = Math.max(leastMs, timeOfTick(this.tickFrom(this.calls.get(target) + TICKS_PER_MS)));
+    this.calls.set(target, tickAt(timeMs));
+    return timeMs;
+  }
+
+  private tickFrom(...floors: bigint[]): bigint {
+    const nowMs = this.clock.nowMs();
+    const limit = tickAt(nowMs + AHEAD_MAX_MS);
+    return floors.reduce((tick, floor) => (floor > tick && floor < limit ? floor : tick), tickAt(nowMs));
+  }
 }

@@ -23,7 +23,10 @@ export interface Options {
   token: string | (() => string | Promise<string>);
   /** Needed if the token names only the user, as an identity provider's does. See `newDevice`. */
   device?: DeviceCredentials;
-  /** How long a call may take with all its retries. The default is 60,000; 0 is unlimited. */
+  /**
+   * How long a call may take with all its retries. The default is 60,000; 0 is unlimited. Writes to one conversation wait
+   * for each other, and the time starts again whenever an earlier one is answered.
+   */
   timeoutMs?: number;
   /** Sends JSON, which a browser's network panel can show, instead of binary protobuf. */
   json?: boolean;
@@ -37,6 +40,8 @@ const ATTEMPT_TIMEOUT_MS = 15_000;
 const SYNC_ATTEMPT_TIMEOUT_MS = 45_000;
 const BACKOFF_FIRST_MS = 100;
 const BACKOFF_MAX_MS = 5000;
+/** A longer timer fires at once. */
+export const TIMER_MAX_MS = 2 ** 31 - 1;
 
 /** Columba's own name for a failed call's error, such as "NOT_A_MEMBER". */
 export function errorName(error: unknown): string | undefined {
