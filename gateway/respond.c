@@ -1,6 +1,9 @@
 #include "gateway/respond.h"
 
+#include <inttypes.h>
 #include <strings.h>
+
+#include "gateway/methods/call_time.h"
 
 /* The value for Access-Control-Allow-Origin, or NULL. */
 static const char *allowed_origin(const struct gateway *gateway, const struct http_request *request)
@@ -25,7 +28,8 @@ void respond(const struct gateway *gateway, struct http_request *request,
     if (origin != NULL) {
         http_header_add(response, "Access-Control-Allow-Origin", origin);
         http_header_add(response, "Access-Control-Expose-Headers",
-                        "Columba-Error, Retry-After, Content-Range, Content-Disposition, ETag");
+                        "Columba-Error, Retry-After, Content-Range, Content-Disposition, "
+                        "ETag, " CALL_TIME_NEXT_HEADER);
         http_header_add(response, "Vary", "Origin");
     }
     if (gateway->is_stopping) {
@@ -50,6 +54,11 @@ void respond_error(const struct gateway *gateway, struct http_request *request,
     http_header_add(&response, "Content-Type", "application/json");
     if (status->cause != COLUMBA_ERROR_OK) {
         http_header_add(&response, "Columba-Error", columba_error_name(status->cause));
+    }
+    char next_time[24];
+    if (status->next_call_time_ms != 0) {
+        snprintf(next_time, sizeof(next_time), "%" PRIu64, status->next_call_time_ms);
+        http_header_add(&response, CALL_TIME_NEXT_HEADER, next_time);
     }
     char seconds[16];
     if (status->cause == COLUMBA_ERROR_RATE_LIMITED) {
@@ -80,7 +89,7 @@ void respond_preflight(const struct gateway *gateway, struct http_request *reque
     http_header_add(&response, "Access-Control-Allow-Headers",
                     "Authorization, Content-Type, Connect-Protocol-Version, "
                     "Connect-Timeout-Ms, " ADMISSION_NAME_HEADER ", " ADMISSION_SECRET_HEADER
-                    ", *");
+                    ", " CALL_TIME_HEADER ", *");
     http_header_add(&response, "Access-Control-Max-Age", "7200");
     respond(gateway, request, &response);
 }

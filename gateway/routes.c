@@ -7,6 +7,7 @@
 #include "gateway/backend/methods.h"
 #include "gateway/codec/codec.h"
 #include "gateway/http/gzip.h"
+#include "gateway/methods/call_time.h"
 #include "gateway/methods/methods.h"
 #include "gateway/respond.h"
 #include "gateway/methods/suspension.h"
@@ -163,7 +164,8 @@ static void method_start(struct call *call, struct slice body)
 {
     struct arena *arena = &call->gateway->request_arena;
     const ProtobufCMessage *input = body_decode(call, body, arena);
-    if (input != NULL && enums_check(input, &call->status) && call->method->start != NULL) {
+    const bool is_valid = input != NULL && enums_check(input, &call->status);
+    if (is_valid && call->method->start != NULL && call_time_may_start(call)) {
         call_await(call, call->method->start(call, input));
     } else {
         call_finish(call);
@@ -211,7 +213,8 @@ static void user_call_start(struct call *call, struct slice body)
 static void call_start(struct call *call)
 {
     const struct slice body = call->request->body;
-    if (!protocol_check(call) || !timeout_read(call) || !authenticate(call) || !admit(call)) {
+    if (!protocol_check(call) || !timeout_read(call) || !call_time_read(call) ||
+        !authenticate(call) || !admit(call)) {
         call_finish(call);
     } else if (suspension_must_be_read(call)) {
         const bool is_kept = call_keep(call, body.data, body.size) != NULL;

@@ -87,9 +87,13 @@ static void state_fill(struct call *call, void *output)
 }
 
 const struct method account_methods[] = {
-    {.name = "SuspendUser", .start = suspend_start},
-    {.name = "Erase", .start = erase_start, .fill = erase_fill, .done = erase_done},
-    {.name = "SubmitErasure", .start = submit_start},
-    {.name = "GetErasure", .start = state_start, .fill = state_fill},
+    {.name = "SuspendUser", .repeat = REPEAT_CALL_TIME, .start = suspend_start},
+    {.name = "Erase",
+     .repeat = REPEAT_ERASURE,
+     .start = erase_start,
+     .fill = erase_fill,
+     .done = erase_done},
+    {.name = "SubmitErasure", .repeat = REPEAT_ERASURE, .start = submit_start},
+    {.name = "GetErasure", .repeat = REPEAT_READ, .start = state_start, .fill = state_fill},
     {.name = NULL},
 };

@@ -226,9 +226,12 @@ static void changes_fill(struct call *call, void *output)
 }
 
 const struct method record_methods[] = {
-    {.name = "ListConversations", .start = conversations_start, .fill = conversations_fill},
-    {.name = "ListUsers", .start = users_start, .fill = users_fill},
-    {.name = "ScanRecords", .start = scan_start, .fill = scan_fill},
-    {.name = "ReadChanges", .start = changes_start, .fill = changes_fill},
+    {.name = "ListConversations",
+     .repeat = REPEAT_READ,
+     .start = conversations_start,
+     .fill = conversations_fill},
+    {.name = "ListUsers", .repeat = REPEAT_READ, .start = users_start, .fill = users_fill},
+    {.name = "ScanRecords", .repeat = REPEAT_READ, .start = scan_start, .fill = scan_fill},
+    {.name = "ReadChanges", .repeat = REPEAT_READ, .start = changes_start, .fill = changes_fill},
     {.name = NULL},
 };

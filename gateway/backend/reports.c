@@ -71,9 +71,9 @@ static struct columba_future *remove_start(struct call *call, const void *input)
 }
 
 const struct method report_methods[] = {
-    {.name = "ListReports", .start = list_start, .fill = list_fill},
-    {.name = "ResolveReport", .start = resolve_start},
-    {.name = "RemoveMessage", .start = remove_start},
+    {.name = "ListReports", .repeat = REPEAT_READ, .start = list_start, .fill = list_fill},
+    {.name = "ResolveReport", .repeat = REPEAT_PERMANENT, .start = resolve_start},
+    {.name = "RemoveMessage", .repeat = REPEAT_PERMANENT, .start = remove_start},
     {.name = NULL},
 };
 

@@ -32,6 +32,7 @@ struct status {
     enum columba_error_code cause; /* OK: the error is the gateway's own */
     unsigned http;
     uint32_t retry_after_ms;
+    uint64_t next_call_time_ms;          /* with TOO_LATE */
     char text[COLUMBA_ERROR_TEXT_BYTES]; /* printable UTF-8 */
 };
 

@@ -216,6 +216,10 @@ static void link_fill(struct call *call, void *output)
 }
 
 const struct method link_methods[] = {
-    {.name = "GetFileLink", .start = link_start, .fill = link_fill, .done = link_done},
+    {.name = "GetFileLink",
+     .repeat = REPEAT_READ,
+     .start = link_start,
+     .fill = link_fill,
+     .done = link_done},
     {.name = NULL},
 };

@@ -53,7 +53,7 @@ static struct columba_future *delete_start(struct call *call, const void *input)
 }
 
 const struct method file_methods[] = {
-    {.name = "ListFiles", .start = list_start, .fill = list_fill},
-    {.name = "DeleteFile", .start = delete_start},
+    {.name = "ListFiles", .repeat = REPEAT_READ, .start = list_start, .fill = list_fill},
+    {.name = "DeleteFile", .repeat = REPEAT_PERMANENT, .start = delete_start},
     {.name = NULL},
 };

@@ -2,6 +2,7 @@
 
 #include <gnutls/gnutls.h>
 #include <microhttpd.h>
+#include <poll.h>
 #include <stdio.h>
 #include <stdlib.h>
 
@@ -500,6 +501,14 @@ void http_stream_abort(struct http_request *request)
     connection->is_aborted = true;
     shutdown(socket_of(connection->handle), SHUT_RDWR);
     connection_resume(connection);
+}
+
+/* Unlike a read, this also sees an end of input that lies behind unread bytes, such as TLS's. */
+bool http_is_abandoned(const struct http_request *request)
+{
+    const struct connection *connection = container_of(request, struct connection, request);
+    struct pollfd watched = {.fd = socket_of(connection->handle), .events = POLLRDHUP};
+    return poll(&watched, 1, 0) > 0;
 }
 
 void http_header_add(struct http_response *response, const char *name, const char *value)

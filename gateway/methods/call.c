@@ -4,6 +4,7 @@
 
 #include "base/assert.h"
 #include "gateway/codec/codec.h"
+#include "gateway/methods/call_time.h"
 #include "gateway/respond.h"
 
 struct call *call_create(struct gateway *gateway, struct http_request *request,
@@ -24,6 +25,7 @@ struct call *call_create(struct gateway *gateway, struct http_request *request,
         .options = COLUMBA_CALL_AS(NULL, NULL),
     };
     COLUMBA_ASSERT(call->descriptor != NULL);
+    COLUMBA_ASSERT(method->repeat != REPEAT_UNSTATED);
     gateway->call_count++;
     return call;
 }
@@ -128,6 +130,7 @@ static void on_done(struct columba_future *future, void *context)
     struct call *call = context;
     if (columba_future_code(future) != COLUMBA_ERROR_OK) {
         status_from_library(&call->status, columba_future_error(future));
+        call_time_explain(call, columba_future_error(future));
     }
     call->next(call);
 }

@@ -33,8 +33,22 @@ struct call {
     };
 };
 
+/* What keeps a late or repeated copy of a call from doing harm. */
+enum repeat {
+    REPEAT_UNSTATED,  /* a bug: every method needs an answer */
+    REPEAT_READ,      /* it changes nothing */
+    REPEAT_KEY,       /* its idempotency key names what it creates */
+    REPEAT_CALL_TIME, /* it undoes and covers nothing newer than its time: call_time.h */
+    REPEAT_REVISION,  /* it applies only to the revision that it names */
+    REPEAT_PERMANENT, /* no call undoes it, so it undoes none */
+    REPEAT_CURSOR,    /* it confirms only the events before its cursor */
+    REPEAT_EPHEMERAL, /* it stores nothing */
+    REPEAT_ERASURE,   /* it also erases what the same name has stored since the first copy */
+};
+
 struct method {
     const char *name;
+    enum repeat repeat;
     /* `input` is the method's request type, valid until the return. Returns NULL after an error.
      * A method without `start` does not ask the cluster. */
     struct columba_future *(*start)(struct call *call, const void *input);

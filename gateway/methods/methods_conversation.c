@@ -202,16 +202,16 @@ static void bans_fill(struct call *call, void *output)
 }
 
 const struct method conversation_methods[] = {
-    {.name = "CreateConversation", .start = create_start},
-    {.name = "GetConversation", .start = get_start, .fill = get_fill},
-    {.name = "GetConversations", .start = batch_start, .fill = batch_fill},
-    {.name = "UpdateConversation", .start = update_start},
-    {.name = "ListMembers", .start = members_start, .fill = members_fill},
-    {.name = "AddMembers", .start = add_start},
-    {.name = "RemoveMembers", .start = remove_start},
-    {.name = "SetRole", .start = role_start},
-    {.name = "BanMembers", .start = ban_start},
-    {.name = "UnbanMembers", .start = unban_start},
-    {.name = "ListBans", .start = bans_start, .fill = bans_fill},
+    {.name = "CreateConversation", .repeat = REPEAT_CALL_TIME, .start = create_start},
+    {.name = "GetConversation", .repeat = REPEAT_READ, .start = get_start, .fill = get_fill},
+    {.name = "GetConversations", .repeat = REPEAT_READ, .start = batch_start, .fill = batch_fill},
+    {.name = "UpdateConversation", .repeat = REPEAT_CALL_TIME, .start = update_start},
+    {.name = "ListMembers", .repeat = REPEAT_READ, .start = members_start, .fill = members_fill},
+    {.name = "AddMembers", .repeat = REPEAT_CALL_TIME, .start = add_start},
+    {.name = "RemoveMembers", .repeat = REPEAT_CALL_TIME, .start = remove_start},
+    {.name = "SetRole", .repeat = REPEAT_CALL_TIME, .start = role_start},
+    {.name = "BanMembers", .repeat = REPEAT_CALL_TIME, .start = ban_start},
+    {.name = "UnbanMembers", .repeat = REPEAT_CALL_TIME, .start = unban_start},
+    {.name = "ListBans", .repeat = REPEAT_READ, .start = bans_start, .fill = bans_fill},
     {.name = NULL},
 };

@@ -266,12 +266,12 @@ static void history_fill(struct call *call, void *output)
 }
 
 const struct method message_methods[] = {
-    {.name = "Send", .start = send_start, .fill = send_fill},
-    {.name = "Edit", .start = edit_start},
-    {.name = "Delete", .start = delete_start, .done = delete_done},
-    {.name = "React", .start = react_start},
-    {.name = "Pin", .start = pin_start},
-    {.name = "Report", .start = report_start},
-    {.name = "GetHistory", .start = history_start, .fill = history_fill},
+    {.name = "Send", .repeat = REPEAT_KEY, .start = send_start, .fill = send_fill},
+    {.name = "Edit", .repeat = REPEAT_CALL_TIME, .start = edit_start},
+    {.name = "Delete", .repeat = REPEAT_PERMANENT, .start = delete_start, .done = delete_done},
+    {.name = "React", .repeat = REPEAT_CALL_TIME, .start = react_start},
+    {.name = "Pin", .repeat = REPEAT_CALL_TIME, .start = pin_start},
+    {.name = "Report", .repeat = REPEAT_CALL_TIME, .start = report_start},
+    {.name = "GetHistory", .repeat = REPEAT_READ, .start = history_start, .fill = history_fill},
     {.name = NULL},
 };

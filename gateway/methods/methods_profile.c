@@ -45,7 +45,7 @@ static void get_fill(struct call *call, void *output)
 }
 
 const struct method profile_methods[] = {
-    {.name = "UpdateProfile", .start = update_start},
-    {.name = "GetProfiles", .start = get_start, .fill = get_fill},
+    {.name = "UpdateProfile", .repeat = REPEAT_CALL_TIME, .start = update_start},
+    {.name = "GetProfiles", .repeat = REPEAT_READ, .start = get_start, .fill = get_fill},
     {.name = NULL},
 };

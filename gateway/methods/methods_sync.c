@@ -227,6 +227,7 @@ void sync_drain(struct gateway *gateway)
 
 const struct method sync_methods[] = {
     {.name = "Sync",
+     .repeat = REPEAT_CURSOR,
      .is_long_poll = true,
      .start = sync_start,
      .fill = sync_fill,

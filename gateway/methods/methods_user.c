@@ -8,7 +8,9 @@ static void identity_fill(struct call *call, void *output)
     response->user = call->claims.user;
     response->user_id = output_id(call, columba_user_id(call->claims.user));
     response->device = call->claims.device;
-    response->server_time_ms = (int64_t)wall_clock_ms();
+    /* A gateway that has never reached a node has only its own clock, and is not ready. */
+    const uint64_t cluster_ms = columba_client_time_ms(call->client);
+    response->server_time_ms = (int64_t)(cluster_ms != 0 ? cluster_ms : wall_clock_ms());
 }
 
 static struct columba_future *devices_start(struct call *call, const void *input)
@@ -99,12 +101,12 @@ static void contacts_fill(struct call *call, void *output)
 }
 
 const struct method user_methods[] = {
-    {.name = "GetIdentity", .fill = identity_fill},
-    {.name = "ListDevices", .start = devices_start, .fill = devices_fill},
-    {.name = "UnlinkDevice", .start = unlink_start},
-    {.name = "SetPushToken", .start = push_start},
-    {.name = "GetPresence", .start = presence_start, .fill = presence_fill},
-    {.name = "SetContact", .start = contact_start},
-    {.name = "ListContacts", .start = contacts_start, .fill = contacts_fill},
+    {.name = "GetIdentity", .repeat = REPEAT_READ, .fill = identity_fill},
+    {.name = "ListDevices", .repeat = REPEAT_READ, .start = devices_start, .fill = devices_fill},
+    {.name = "UnlinkDevice", .repeat = REPEAT_PERMANENT, .start = unlink_start},
+    {.name = "SetPushToken", .repeat = REPEAT_CALL_TIME, .start = push_start},
+    {.name = "GetPresence", .repeat = REPEAT_READ, .start = presence_start, .fill = presence_fill},
+    {.name = "SetContact", .repeat = REPEAT_CALL_TIME, .start = contact_start},
+    {.name = "ListContacts", .repeat = REPEAT_READ, .start = contacts_start, .fill = contacts_fill},
     {.name = NULL},
 };
