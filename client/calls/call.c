@@ -1,3 +1,4 @@
+#include <inttypes.h>
 #include <string.h>
 
 #include "base/bytes.h"
@@ -31,6 +32,25 @@ static bool delegation_set(struct columba_future *future, const struct columba_c
         return false;
     }
     future->delegation.device = id_of_name(ID_DEVICE, name);
+    return true;
+}
+
+static bool made_at_set(struct columba_future *future, uint64_t made_at_ms)
+{
+    const struct client *core = future->client->core;
+    if (made_at_ms > (uint64_t)COLUMBA_TIME_MAX_MS) {
+        future_refuse(future, ERR_INVALID,
+                      "made_at_ms is after the year 9999; give milliseconds since 1970");
+        return false;
+    }
+    /* Nodes ignore such a time, so the call would not be safe to repeat. */
+    if (client_time_is_known(core) && made_at_ms > client_unix_ms(core) + CLOCK_AHEAD_MAX_MS) {
+        future_refuse(future, ERR_CLOCK_AHEAD,
+                      "the call's time is %" PRIu64 " s ahead of the cluster's; correct your clock",
+                      (made_at_ms - client_unix_ms(core)) / 1000);
+        return false;
+    }
+    future->made_at_ms = made_at_ms;
     return true;
 }
 
@@ -69,12 +89,6 @@ struct columba_future *call_begin(struct columba_client *client, const struct co
         !call_arguments(future, call, (struct columba_call *)&as, call_options_bytes(call))) {
         return call_end(future);
     }
-    if (as.made_at_ms > (uint64_t)COLUMBA_TIME_MAX_MS) {
-        future_refuse(future, ERR_INVALID,
-                      "made_at_ms is after the year 9999; give milliseconds since 1970");
-        return call_end(future);
-    }
-    future->made_at_ms = as.made_at_ms;
     const struct columba_call own = as.call;
     if (own.consistency != COLUMBA_CONSISTENCY_DEFAULT &&
         (!consistency_from_number((uint32_t)own.consistency, &known) ||
@@ -86,6 +100,9 @@ struct columba_future *call_begin(struct columba_client *client, const struct co
     future->deadline_ms =
         library_now(client) + (own.timeout_ms > 0 ? own.timeout_ms : client->timeout_ms);
     future->consistency = own.consistency != 0 ? (uint32_t)own.consistency : client->consistency;
+    if (!made_at_set(future, as.made_at_ms)) {
+        return call_end(future);
+    }
     return delegation_set(future, &as) ? future : call_end(future);
 }
 
