@@ -1,6 +1,7 @@
 /* What a node is asked for each call, byte for byte; and what is said of a call that is not made.
  */
 #include "proto/act.h"
+#include "proto/request.h"
 #include "proto/sharing.h"
 #include "proto/wide.h"
 #include "ring/consistency.h"
@@ -46,6 +47,11 @@ static void was_asked(int line, struct message expected)
     struct message asked = last_asked(expected.type);
     if (asked.type == MESSAGE_REGISTER_CHANGE) { /* by chance */
         asked.register_change.operation = (struct id){{0}};
+    }
+    const struct request_kind *kind = request_kind_of(asked.type);
+    if (kind != NULL && kind->repeat == REQUEST_REPEAT_ORDERED) { /* by the clock */
+        assert_true(request_called(&asked) > 0);
+        request_called_set(&asked, 0);
     }
     if (!slice_equal(bytes_of(&asked, bytes[0]), bytes_of(&expected, bytes[1]))) {
         fail_msg("line %d: another %s", line, message_type_name(asked.type));
