@@ -1,6 +1,6 @@
 columba_library(columba_base
     FOLDERS http s3
-    SOURCES sort.c arena.c assert.c cursor.c data_keys.c error.c fastest_clock.c heap.c histogram.c hlc.c id.c leads.c log.c memory_budget.c
+    SOURCES sort.c arena.c assert.c cursor.c data_keys.c error.c clocks/fastest_clock.c heap.c histogram.c hlc.c id.c clocks/leads.c log.c memory_budget.c
         details.c memory_system.c name.c utf8.c
     LIBS PkgConfig::XXHASH PkgConfig::SODIUM ${UNISTRING_LIBRARY})
 

@@ -59,7 +59,7 @@
     X(OLDER_COPY,           47, 0, "the node's data directory is an older copy of the one it had")     \
     /* The library and its caller. */                                                                 \
     X(POSITION_EXPIRED,     48, 0, "the change stream no longer reaches back to this position")        \
-    X(TOO_LATE,             49, 0, "newer messages arrived first, so this one was not stored")        \
+    X(TOO_LATE,             49, 0, "a newer message or call came first, so this one was not stored")  \
     X(SUSPENDED,            50, 0, "the user is suspended; a backend can lift the suspension")     \
     X(REJECTED,             51, 0, "the application's backend rejected the message")               \
     X(NO_MEMORY,            60, 1, "out of memory")                                                   \

@@ -160,8 +160,7 @@ struct message_wide_change {
 #define WIDE_CHANGE_FIELDS(F)                                                                      \
     F(NAMED, partition)                                                                            \
     F(BYTES, key)                                                                                  \
-    F(BYTES, columns) F(U32, removal) F(U32, presence) F(BYTES, has) F(BYTES, lacks)               \
-        F(U64, called)
+    F(BYTES, columns) F(U32, removal) F(U32, presence) F(BYTES, has) F(BYTES, lacks) F(U64, called)
 
 struct message_wide_row {
     struct slice key;

@@ -9,6 +9,7 @@ columba_unit_test(client_balancer LIBS columba_client_core)
 columba_unit_test(client_clock LIBS columba_client_core)
 columba_unit_test(client_connection LIBS columba_client_core)
 columba_unit_test(client_hedge LIBS columba_client_core)
+columba_unit_test(client_order LIBS columba_client_core)
 columba_unit_test(client_polls LIBS columba_client_core)
 columba_unit_test(client_request LIBS columba_client_core)
 columba_unit_test(client_routing LIBS columba_client_core

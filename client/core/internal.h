@@ -25,7 +25,7 @@
 #ifndef COLUMBA_CLIENT_CORE_INTERNAL_H
 #define COLUMBA_CLIENT_CORE_INTERNAL_H
 
-#include "base/leads.h"
+#include "base/clocks/leads.h"
 #include "base/sm.h"
 #include "client/core/client.h"
 #include "client/core/latency.h"

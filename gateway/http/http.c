@@ -2,6 +2,8 @@
 
 #include <gnutls/gnutls.h>
 #include <microhttpd.h>
+#include <netinet/in.h>
+#include <netinet/tcp.h>
 #include <poll.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -18,6 +20,7 @@
 /* Covers the steps of a request that no callback reports. */
 #define RUNS_AFTER_PROGRESS 4U
 #define PAUSE_MS 10U
+#define ABANDONED_AFTER_MS 1000U
 /* A run sends at most one. */
 #define TLS_RECORD_BYTES 16384U
 #define STREAM_BLOCK_BYTES 65536U
@@ -503,12 +506,19 @@ void http_stream_abort(struct http_request *request)
     connection_resume(connection);
 }
 
-/* Unlike a read, this also sees an end of input that lies behind unread bytes, such as TLS's. */
+/* Unlike a read, this also sees an end of input that lies behind unread bytes, such as TLS's. Some
+ * clients end their input after each request and still wait, so only an old request counts. */
 bool http_is_abandoned(const struct http_request *request)
 {
     const struct connection *connection = container_of(request, struct connection, request);
     struct pollfd watched = {.fd = socket_of(connection->handle), .events = POLLRDHUP};
-    return poll(&watched, 1, 0) > 0;
+    struct tcp_info info;
+    socklen_t size = sizeof(info);
+    if (poll(&watched, 1, 0) <= 0 ||
+        getsockopt(watched.fd, IPPROTO_TCP, TCP_INFO, &info, &size) != 0) {
+        return false;
+    }
+    return info.tcpi_state == TCP_CLOSE || info.tcpi_last_data_recv >= ABANDONED_AFTER_MS;
 }
 
 void http_header_add(struct http_response *response, const char *name, const char *value)

@@ -101,7 +101,7 @@ const char *http_header(const struct http_request *request, const char *name);
 bool http_query(const struct http_request *request, const char *name, char *out, size_t size);
 /* The same for any percent-encoded text. */
 bool http_unescape(struct slice text, char *out, size_t size);
-/* The client has closed the connection, or at least its side of it. */
+/* The client has reset the connection, or has closed its side and the request is stale. */
 bool http_is_abandoned(const struct http_request *request);
 void http_header_add(struct http_response *response, const char *name, const char *value);
 void http_respond(struct http_request *request, const struct http_response *response);

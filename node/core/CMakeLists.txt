@@ -92,7 +92,7 @@ set(solo_sources solo.c ring_cluster.c test_solo_logs.c test_solo_mishaps.c test
     test_solo_runs.c test_solo_sessions.c test_solo_trim.c test_solo_hints.c test_solo_tasks.c
     test_solo_answers.c test_solo_peers.c test_solo_requests.c test_solo_told.c
     test_solo_mending.c test_solo_members.c test_solo_threads.c test_solo_moderation.c
-    test_solo_counts.c)
+    test_solo_counts.c test_solo_order.c)
 columba_unit_sources(solo_sources ${solo_sources})
 columba_unit_test(solo LIBS columba_core
     SOURCES ${solo_sources} ${CMAKE_SOURCE_DIR}/tests/sim/model/found.c)

@@ -4,9 +4,9 @@
 #ifndef COLUMBA_NODE_CORE_STATE_H
 #define COLUMBA_NODE_CORE_STATE_H
 
-#include "base/fastest_clock.h"
+#include "base/clocks/fastest_clock.h"
 #include "base/hlc.h"
-#include "base/leads.h"
+#include "base/clocks/leads.h"
 #include "base/limits.h"
 #include "node/core/coordinator/hints.h"
 #include "node/core/coordinator/members/members_cache.h"

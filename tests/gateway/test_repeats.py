@@ -368,7 +368,7 @@ class Repeats(Case):
         self.assertIn(CALL_TIME, response.headers["Access-Control-Allow-Headers"])
         self.assertIn(NEXT_CALL_TIME, response.headers["Access-Control-Expose-Headers"])
 
-    def abandoned_status(self, call: Call, *headers: str) -> int:
+    def abandoned_status(self, call: Call, *headers: str, stall_s: float = 1.1) -> int:
         """The gateway reads the request only after its client has hung up."""
         gateway, body = self.gateway(*JWT_KEY), json.dumps(call.fields)
         address = urlsplit(gateway.url)
@@ -385,6 +385,7 @@ class Repeats(Case):
             os.waitpid(gateway.pid, os.WUNTRACED)
             connection.sendall("\r\n".join([*lines, "", body]).encode())
             connection.shutdown(socket.SHUT_WR)
+            time.sleep(stall_s)
             gateway.send_signal(signal.SIGCONT)
             with closing(HTTPResponse(connection)) as response:
                 response.begin()
@@ -397,6 +398,10 @@ class Repeats(Case):
         self.assertEqual(ann.call("ListContacts"), {})
         self.assertEqual(self.abandoned_status(Call(server, "SubmitErasure", user=ann.name)), 503)
         self.assertEqual(self.abandoned_status(block, f"{CALL_TIME}: {clock.next_ms()}"), 200)
+
+    def test_a_client_may_close_its_side_and_wait(self) -> None:
+        block = Call(User(unique("ann")), "SetContact", user="cy", rule="CONTACT_RULE_BLOCKED")
+        self.assertIn(200, (self.abandoned_status(block, stall_s=0) for _ in range(5)))
 
     def test_a_gateway_with_a_wrong_clock_reports_the_clusters_time(self) -> None:
         library = next(Path("/usr/lib").glob("*/faketime/libfaketimeMT.so.1"), None)

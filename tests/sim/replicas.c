@@ -11,7 +11,7 @@
 #include "ring/token.h"
 #include "tests/sim/host/host.h"
 #include "tests/sim/model/model.h"
-#include "tests/sim/workload/turncoat.h"
+#include "tests/sim/faults/turncoat.h"
 
 /* Which rows are compared: those that the audit has read, of them those of conversations, or all.
  */

@@ -31,7 +31,7 @@
 #include "tests/sim/faults/rings.h"
 #include "tests/sim/faults/upgrades.h"
 #include "tests/sim/faults/uploaders.h"
-#include "tests/sim/workload/turncoat.h"
+#include "tests/sim/faults/turncoat.h"
 #include "tests/sim/workload/wide.h"
 
 #define SETTLE_STEP_US 200000u

@@ -242,6 +242,7 @@ struct world {
     uint64_t timeouts_excused; /* while the judge itself kept a host away: repairs ask all */
     struct hedge_counts hedges;
     /* Late copies of changes of members: those in flight, and those whose outcome is unknown. */
+    uint32_t copied_acts;
     uint32_t copied_acts_in_flight;
     uint32_t copied_acts_in_doubt;
     uint64_t request_types; /* bitmap over those that clients have made */

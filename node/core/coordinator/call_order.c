@@ -7,14 +7,23 @@
 
 /* A little less than a client waits before it asks another node. */
 #define HELD_UP_MS 2000U
+/* No connection keeps a frame for so long, so its sender's clock is wrong. */
+#define FRAME_AGE_MAX_MS (UINT64_C(24) * 60 * 60 * 1000)
 
 struct call_time call_time_of(const struct core *core, const struct event *event)
 {
     COLUMBA_ASSERT(request_kind_of(event->request.message->type)->repeat == REQUEST_REPEAT_ORDERED);
     const uint64_t called = request_called(event->request.message);
     const uint64_t stamp = called != 0 ? called : event->clock;
-    const bool is_plausible = hlc_unix_ms(stamp) <= core->unix_ms + CLOCK_AHEAD_MAX_MS;
-    return (struct call_time){.stamp = is_plausible ? stamp : 0, .is_of_frame = called == 0};
+    const bool is_ahead = hlc_unix_ms(stamp) > core->unix_ms + CLOCK_AHEAD_MAX_MS;
+    const bool is_behind = called == 0 && hlc_unix_ms(stamp) + FRAME_AGE_MAX_MS < core->unix_ms;
+    return (struct call_time){.stamp = is_ahead || is_behind ? 0 : stamp,
+                              .is_of_frame = called == 0};
+}
+
+bool call_is_held_up(const struct core *core, const struct call_time *call)
+{
+    return hlc_unix_ms(call->stamp) + HELD_UP_MS < core->unix_ms;
 }
 
 bool call_order_check(struct core *core, struct op *op, const struct call_time *call,
@@ -27,7 +36,7 @@ bool call_order_check(struct core *core, struct op *op, const struct call_time *
     const uint64_t reach_ms = call->is_of_frame ? call_ms + CLOCK_CLIENT_DRAG_MAX_MS / 2
                                                 : core->unix_ms + CLOCK_AHEAD_MAX_MS;
     const bool can_be_passed = hlc_unix_ms(replaced) < reach_ms;
-    if (!can_be_passed && call_ms + HELD_UP_MS >= core->unix_ms) {
+    if (!can_be_passed && !call_is_held_up(core, call)) {
         return true;
     }
     core->counters.calls_overtaken++;

@@ -25,11 +25,13 @@
 #include "node/store/row/row.h"
 
 struct call_time {
-    uint64_t stamp;   /* 0: unknown or too far ahead, so nothing overtakes the call */
+    uint64_t stamp;   /* 0: unknown or implausible, so nothing overtakes the call */
     bool is_of_frame; /* the request has no `called` */
 };
 
 struct call_time call_time_of(const struct core *core, const struct event *event);
+/* The client has probably asked another node by now. */
+bool call_is_held_up(const struct core *core, const struct call_time *call);
 
 /* `replaced`: the newest timestamp of what the call would change. False: the call is overtaken, and
  * op->status says so. */

@@ -278,18 +278,36 @@ static enum columba_error fragment_make(struct core *core, struct op *op, uint64
                                            &op->arena, &change->row);
 }
 
-/* A removal replaces every column, and every column replaces a removal. */
+/* Since when the row has been there: its removal, or else its oldest cell. */
+static uint64_t presence_stamp(struct slice stored)
+{
+    struct row_reader reader;
+    struct cell cell;
+    uint64_t removed = 0;
+    uint64_t oldest = 0;
+    const bool is_read = row_reader_init(&reader, stored);
+    while (is_read && row_reader_next(&reader, &cell)) {
+        if (cell.column == COLUMN_WIDE_DELETED) {
+            removed = cell.timestamp;
+        } else if (oldest == 0 || cell.timestamp < oldest) {
+            oldest = cell.timestamp;
+        }
+    }
+    return oldest > removed ? oldest : removed;
+}
+
+/* A call whose condition failed has left no trace, so its copy must not act on a row that has come
+ * to meet the condition since. Writes to different columns of an existing row do not conflict. */
 static uint64_t replaced_stamp(const struct change *change, struct slice stored)
 {
-    struct cell deleted = {.timestamp = 0};
-    if (change->asked.removal != 0) {
+    const struct message_wide_change *asked = &change->asked;
+    if (asked->removal != 0 || asked->has.size > 0 || asked->lacks.size > 0 ||
+        asked->presence == WIDE_IS_ABSENT) {
         return wide_row_newest(stored);
     }
-    if (!row_find(stored, COLUMN_WIDE_DELETED, &deleted)) {
-        deleted.timestamp = 0;
-    }
+    const uint64_t present = presence_stamp(stored);
     const uint64_t replaced = call_order_replaced(TABLE_WIDE, stored, change->fragment);
-    return deleted.timestamp > replaced ? deleted.timestamp : replaced;
+    return present > replaced ? present : replaced;
 }
 
 static void change_propose(struct core *core, struct op *op)

@@ -53,8 +53,10 @@ static void copy_send(void *context, uint64_t argument)
         const uint16_t host = (uint16_t)random_under(&copies->random, world->plan.node_count);
         trace_note(&world->trace, "a late copy goes to host %u", host);
         struct frame header;
-        const bool is_act = frame_header_decode(copy->frame, &header) == COLUMBA_OK &&
-                            header.type == MESSAGE_MEMBERS_CHANGE;
+        const bool is_act =
+            frame_header_decode(copy->frame, &header) == COLUMBA_OK &&
+            (header.type == MESSAGE_MEMBERS_CHANGE || header.type == MESSAGE_CONVERSATION_SET);
+        world->copied_acts += is_act ? 1 : 0;
         world->copied_acts_in_flight += is_act ? 1 : 0;
         caller_replay(&copies->callers[copy->keyspace], host, slice_of(copy->frame, copy->size),
                       CALL_TIMEOUT_US, is_act ? act_answered : copy_answered, world);
@@ -69,15 +71,17 @@ static bool has_definitely_failed(const struct message *answer)
            !answer->status.outcome_unknown;
 }
 
-/* Hosts know a user's identity by the endpoint, so the copy would have a service's rights. */
-static bool is_of_user(struct copies *copies, const struct ended_call *call)
+/* Hosts know a user's identity by the endpoint, so the copy would have a service's rights. And a
+ * conditional write that carries no time, as no library's does, cannot be told from a new one. */
+static bool is_exempt(struct copies *copies, const struct ended_call *call)
 {
     struct message request;
     arena_reset(&copies->arena);
     caller_frame_decode(call->frame, &copies->arena, &request);
     const struct id guest = community_identity(copies->world->community, call->endpoint);
     const struct id sender = stutter_identity(copies->world, call->endpoint, &request);
-    return !id_is_zero(&guest) || !id_is_zero(&sender);
+    const bool is_untimed = request.type == MESSAGE_WIDE_CHANGE && request.wide_change.called == 0;
+    return is_untimed || !id_is_zero(&guest) || !id_is_zero(&sender);
 }
 
 void copies_offer(struct copies *copies, const struct ended_call *call, uint32_t permille)
@@ -87,7 +91,7 @@ void copies_offer(struct copies *copies, const struct ended_call *call, uint32_t
     }
     COLUMBA_ASSERT(call->keyspace < WORLD_KEYSPACES);
     if (call->endpoint == copies->callers[call->keyspace].endpoint ||
-        !random_chance(&copies->random, permille) || is_of_user(copies, call)) {
+        !random_chance(&copies->random, permille) || is_exempt(copies, call)) {
         return;
     }
     struct copy *copy = malloc(sizeof(*copy) + call->frame.size);

@@ -5,7 +5,7 @@
 
 #include <cmocka.h>
 
-#include "base/fastest_clock.h"
+#include "base/clocks/fastest_clock.h"
 
 #define UNIX_MS 1700000000000u
 #define NODE 3

@@ -647,7 +647,7 @@ static void members_loaded(struct core *core, struct op *op)
         return;
     }
     struct members_choice choice = {0};
-    if (is_overtaken(&op->fanout->order, load->version)) {
+    if (load->version != load->first_version && is_overtaken(&op->fanout->order, load->version)) {
         choice.audience = op->fanout->order.audience;
         choice.with_former = !choice.audience.is_estimate;
     }

@@ -159,6 +159,7 @@ int test_solo_told(void);
 int test_solo_threads(void);
 int test_solo_moderation(void);
 int test_solo_counts(void);
+int test_solo_order(void);
 int test_solo_peers(void);
 int test_solo_pages(void);
 int test_solo_rows(void);

@@ -736,5 +736,6 @@ int main(void)
            test_solo_upkeep() + test_solo_answers() + test_solo_hints() + test_solo_tasks() +
            test_solo_requests() + test_solo_members() + test_solo_told() + test_solo_threads() +
            test_solo_moderation() + test_solo_counts() + test_solo_peers() + test_solo_mending() +
-           test_solo_folds() + test_solo_pace() + test_solo_background() + test_solo_mishaps();
+           test_solo_folds() + test_solo_pace() + test_solo_background() + test_solo_mishaps() +
+           test_solo_order();
 }

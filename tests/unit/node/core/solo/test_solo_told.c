@@ -190,13 +190,13 @@ static void what_a_user_sets_is_stamped_now_or_above_what_a_faster_clock_has_set
             assert_int_equal(hlc_unix_ms(cell.timestamp), solo.unix_ms);
         }
         cell.timestamp = hlc_of_unix_ms(solo.unix_ms + DAY_MS / 2);
+        cell.value = slice_of_text("\3");
         assert_peer_asked(write_of(PARTITION_USER, ANN, packed_of(cases[i].table, key, cell)),
                           COLUMBA_OK);
         assert_asked(cases[i].request, COLUMBA_OK);
         assert_true(
-            cases[i].table == TABLE_DEVICE || /* which is not read first */
             stored_cell(PARTITION_USER, ANN, cases[i].table, key, cases[i].column).timestamp >
-                cell.timestamp);
+            cell.timestamp);
     }
 }
 

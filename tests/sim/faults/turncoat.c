@@ -1,4 +1,4 @@
-#include "tests/sim/workload/turncoat.h"
+#include "tests/sim/faults/turncoat.h"
 
 #include <stdio.h>
 #include <stdlib.h>
@@ -82,6 +82,8 @@ struct turncoat {
     /* Those whom the switches add and ban have new names after each doubt. */
     uint32_t doubts;
     uint32_t copied_doubts;
+    uint32_t copied_acts_ended; /* when the call in flight began */
+    bool has_stray_row;         /* a write to the range may still be on its way */
     char name[24];
     uint8_t records[RECORDS_BYTES];
     size_t records_bytes;
@@ -428,24 +430,38 @@ static const char *success_problem(struct turncoat *turncoat, const struct messa
 
 static bool is_act(enum step step)
 {
-    return step == SWITCH_MEMBER || step == SWITCH_BAN || step == SWITCH_ROLE;
+    return step == SWITCH_MEMBER || step == SWITCH_BAN || step == SWITCH_ROLE ||
+           step == SWITCH_TITLE;
 }
 
-/* A change of members that only a minority has stored may appear later, after a call that found
- * nothing to change (docs/internals/design/conversations.md, "Limits"). True: that may be so now.
- */
+/* An act that only a minority has stored may appear later, also the loser of two that ran at the
+ * same moment (docs/internals/design/conversations.md, "Limits"). True: that may be so now. */
 static bool acts_doubt(struct turncoat *turncoat, bool has_own_doubt)
 {
     const struct world *world = turncoat->world;
-    const bool has_doubt = has_own_doubt || turncoat->copied_doubts != world->copied_acts_in_doubt;
+    const bool has_raced =
+        turncoat->wanted != POSITION_UNKNOWN && world->copied_acts != turncoat->copied_acts_ended;
+    const bool has_doubt =
+        has_own_doubt || has_raced || turncoat->copied_doubts != world->copied_acts_in_doubt;
     if (has_doubt) {
         turncoat->copied_doubts = world->copied_acts_in_doubt;
         turncoat->doubts++;
         turncoat->positions[SWITCH_MEMBER] = POSITION_UNKNOWN;
         turncoat->positions[SWITCH_BAN] = POSITION_UNKNOWN;
         turncoat->positions[SWITCH_ROLE] = POSITION_UNKNOWN;
+        turncoat->positions[SWITCH_TITLE] = POSITION_UNKNOWN;
     }
     return has_doubt || (turncoat->wanted == POSITION_UNKNOWN && world->copied_acts_in_flight > 0);
+}
+
+/* Deleting a range removes only the rows that it finds (docs/guarantees.md). */
+static void range_answered(struct turncoat *turncoat, bool has_failed)
+{
+    if (turncoat->wanted == POSITION_ON) {
+        turncoat->has_stray_row = has_failed;
+    } else if (turncoat->has_stray_row) {
+        turncoat->positions[SWITCH_RANGE] = POSITION_UNKNOWN;
+    }
 }
 
 static void switch_answered(struct turncoat *turncoat, const struct message *answer,
@@ -459,6 +475,9 @@ static void switch_answered(struct turncoat *turncoat, const struct message *ans
     if (turncoat->wanted != POSITION_UNKNOWN) {
         if (!has_failed || answer->status.outcome_unknown) {
             *position = has_failed ? POSITION_UNKNOWN : turncoat->wanted;
+        }
+        if (turncoat->step == SWITCH_RANGE) {
+            range_answered(turncoat, has_failed);
         }
         return;
     }
@@ -533,7 +552,10 @@ static void turn_take(void *context, uint64_t argument)
         const struct message opposite = switch_write(turncoat, turncoat->wanted != POSITION_ON);
         agent_lose(&turncoat->owner, &opposite);
         turncoat->positions[turncoat->step] = POSITION_UNKNOWN;
+        turncoat->has_stray_row = turncoat->has_stray_row || turncoat->step == SWITCH_RANGE;
     }
+    turncoat->copied_acts_ended =
+        turncoat->world->copied_acts - turncoat->world->copied_acts_in_flight;
     const struct message request = request_of(turncoat);
     /* Each switch has a lane of its own, and any node may coordinate. */
     const struct id partition = id_of_bytes(slice_of(&turncoat->step, sizeof(turncoat->step)));

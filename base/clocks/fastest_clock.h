@@ -4,8 +4,8 @@
  * and the one before, so that what was heard is remembered for one span at least and forgotten
  * after two: somebody may have put that clock right.
  */
-#ifndef COLUMBA_BASE_FASTEST_CLOCK_H
-#define COLUMBA_BASE_FASTEST_CLOCK_H
+#ifndef COLUMBA_BASE_CLOCKS_FASTEST_CLOCK_H
+#define COLUMBA_BASE_CLOCKS_FASTEST_CLOCK_H
 
 #include <stdint.h>
 

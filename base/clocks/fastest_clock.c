@@ -1,4 +1,4 @@
-#include "base/fastest_clock.h"
+#include "base/clocks/fastest_clock.h"
 
 #include "base/assert.h"
 

@@ -5,8 +5,8 @@
  *
  * It is set-associative. A full set drops the value that the clock will pass first.
  */
-#ifndef COLUMBA_BASE_LEADS_H
-#define COLUMBA_BASE_LEADS_H
+#ifndef COLUMBA_BASE_CLOCKS_LEADS_H
+#define COLUMBA_BASE_CLOCKS_LEADS_H
 
 #include "base/id.h"
 

@@ -1,4 +1,4 @@
-#include "base/leads.h"
+#include "base/clocks/leads.h"
 
 #include "base/assert.h"
 

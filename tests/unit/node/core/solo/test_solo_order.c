@@ -1,0 +1,235 @@
+/* Late copies of calls, late fan-outs, and messages that must follow their cause. */
+#include "solo.h"
+
+#include "node/core/state.h"
+#include "proto/act.h"
+#include "proto/change.h"
+#include "proto/happening.h"
+#include "proto/request.h"
+#include "proto/wide.h"
+
+static const struct message_member cy = {.name = {(const uint8_t *)"cy", 2}};
+static struct id club;
+static struct id hello;
+
+static void club_start(void)
+{
+    club = conversation_make("club", "ann", "ben", "cy", NULL);
+    hello = send_text(club, "ann", "hello");
+    solo_wait(SECOND_MS);
+}
+
+/* A second later than the call before. */
+static struct message *call_of(const struct message *request)
+{
+    struct message *call = message_kept(request);
+    solo_wait(SECOND_MS);
+    request_called_set(call, hlc_of_unix_ms(solo.unix_ms));
+    return call;
+}
+
+static struct message *member_call_of(uint32_t kind)
+{
+    return call_of(MESSAGE(
+        MEMBERS_CHANGE,
+        .members_change = {.conversation = club, .kind = kind, .members = &cy, .member_count = 1}));
+}
+
+/* One of two opposite calls. */
+static struct message *switch_of(enum message_type type, bool is_on)
+{
+    const struct slice text = TEXT(is_on ? "on" : "off");
+    switch (type) {
+    case MESSAGE_CHANGE:
+        return call_of(change_of(club, hello, "ann", is_on ? CHANGE_PIN : CHANGE_UNPIN, NOTHING));
+    case MESSAGE_CONVERSATION_CREATE:
+        return !is_on
+                   ? member_call_of(ACT_REMOVE)
+                   : call_of(MESSAGE(CONVERSATION_CREATE,
+                                     .conversation_create = {
+                                         .name = TEXT("club"), .members = &cy, .member_count = 1}));
+    case MESSAGE_MEMBERS_CHANGE:
+        return member_call_of(is_on ? ACT_ADD : ACT_REMOVE);
+    case MESSAGE_CONVERSATION_SET:
+        return call_of(
+            MESSAGE(CONVERSATION_SET,
+                    .conversation_set = {.conversation = club, .title = text, .sets_title = true}));
+    case MESSAGE_INBOX_SET:
+        return call_of(MESSAGE(INBOX_SET, .inbox_set = {user_of("ann"), club, INBOX_CHOICE_ARCHIVED,
+                                                        .is_archived = is_on}));
+    case MESSAGE_DEVICE_SET:
+        return call_of(
+            MESSAGE(DEVICE_SET, .device_set = {TEXT("ann"), TEXT("phone"), .push_token = text}));
+    case MESSAGE_CONTACT_SET:
+        return call_of(MESSAGE(CONTACT_SET,
+                               .contact_set = {TEXT("ann"), TEXT("eve"),
+                                               .rule = is_on ? CONTACT_ALLOWED : CONTACT_BLOCKED}));
+    case MESSAGE_PROFILE_SET:
+        return call_of(
+            MESSAGE(PROFILE_SET, .profile_set = {TEXT("ann"), text, .sets_display_name = true}));
+    case MESSAGE_USER_SUSPEND:
+        return call_of(MESSAGE(USER_SUSPEND, .user_suspend = {TEXT("eve"), !is_on}));
+    case MESSAGE_WIDE_CHANGE:
+        return call_of(
+            MESSAGE(WIDE_CHANGE, .wide_change = {id_of_name(ID_WIDE, TEXT("rows")), TEXT("key"),
+                                                 .columns = column_of("name", text, 0)}));
+    default:
+        fail_msg("%s is ORDERED, and needs a pair of calls here", message_type_name(type));
+        return NULL;
+    }
+}
+
+static void no_ordered_call_undoes_a_later_one_and_each_can_be_made_again(void **state)
+{
+    (void)state;
+    club_start();
+    for (uint32_t type = 0; type <= UINT8_MAX; type++) {
+        const struct request_kind *kind = request_kind_of(type);
+        if (kind == NULL || kind->repeat != REQUEST_REPEAT_ORDERED || type == MESSAGE_REPORT) {
+            continue; /* a report has no opposite, and a test of its own */
+        }
+        struct message *lost = switch_of(type, true);
+        assert_asked(switch_of(type, false), COLUMBA_OK);
+        const uint64_t overtaken = solo_counters().calls_overtaken;
+        const struct message *answer = ask(lost);
+        assert_int_equal(error_of(answer), ERR_TOO_LATE);
+        assert_int_equal(solo_counters().calls_overtaken, overtaken + 1);
+        request_called_set(lost, hlc_of_unix_ms(answer->status.moved_to_ms));
+        assert_asked(lost, COLUMBA_OK);
+    }
+}
+
+static void a_late_copy_of_a_report_does_not_report_the_edited_message(void **state)
+{
+    (void)state;
+    club_start();
+    const struct message *request =
+        MESSAGE(REPORT, .report = {club, TEXT("club"), TEXT("ben"), .message = hello});
+    const struct message *report = call_of(request);
+    assert_asked(report, COLUMBA_OK);
+    assert_asked(call_of(change_of(club, hello, "ann", CHANGE_EDIT, text_of("ann", "sorry"))),
+                 COLUMBA_OK);
+    assert_asked(report, ERR_TOO_LATE);
+    assert_asked(call_of(request), COLUMBA_OK);
+}
+
+static void a_condition_that_failed_is_not_met_by_a_later_write(void **state)
+{
+    (void)state;
+    const struct id rows = id_of_name(ID_WIDE, TEXT("rows"));
+    const struct slice open = column_of("door", TEXT("open"), 0);
+    const struct slice cat = column_of("cat", TEXT("out"), 0);
+    const struct message *calls[] = {
+        call_of(MESSAGE(WIDE_CHANGE, .wide_change = {rows, TEXT("key"), cat, .has = open})),
+        call_of(MESSAGE(WIDE_CHANGE,
+                        .wide_change = {rows, TEXT("key"), cat, .presence = WIDE_IS_PRESENT})),
+    };
+    for (size_t i = 0; i < COUNT_OF(calls); i++) {
+        assert_false(ask(calls[i])->wide_page.was_changed);
+    }
+    assert_asked(call_of(MESSAGE(WIDE_CHANGE, .wide_change = {rows, TEXT("key"), open})),
+                 COLUMBA_OK);
+    for (size_t i = 0; i < COUNT_OF(calls); i++) {
+        assert_asked(calls[i], ERR_TOO_LATE);
+    }
+}
+
+static void a_client_without_call_times_is_judged_by_its_frame(void **state)
+{
+    (void)state;
+    const struct message *allow =
+        MESSAGE(CONTACT_SET, .contact_set = {TEXT("ann"), TEXT("eve"), .rule = CONTACT_ALLOWED});
+    const uint64_t sent = hlc_of_unix_ms(solo.unix_ms);
+    solo_wait(5 * SECOND_MS);
+    solo.clock = hlc_of_unix_ms(solo.unix_ms);
+    assert_asked(
+        MESSAGE(CONTACT_SET, .contact_set = {TEXT("ann"), TEXT("eve"), .rule = CONTACT_BLOCKED}),
+        COLUMBA_OK);
+    solo.clock = sent;
+    assert_asked(allow, ERR_TIMEOUT);
+    solo.clock = hlc_of_unix_ms(solo.unix_ms + 1);
+    assert_asked(allow, COLUMBA_OK);
+}
+
+static uint32_t unread_of(const char *user)
+{
+    const struct message *page = ask(MESSAGE(INBOX_READ, .inbox_read.user = user_of(user)));
+    return page->inbox.row_count == 0 ? 0 : page->inbox.rows[0].unread;
+}
+
+/* Stored by a coordinator that then went away. Cy comes after it, and ben leaves. */
+static struct id message_strand(void)
+{
+    club = conversation_make("club", "ann", "ben", NULL);
+    solo_wait(SECOND_MS);
+    const struct id message = id_at(solo.unix_ms, "ann");
+    assert_peer_asked(message_write_of(club, message, "hello"), COLUMBA_OK);
+    solo_wait(SECOND_MS);
+    members_change(club, ACT_ADD, "cy");
+    members_change(club, ACT_REMOVE, "ben");
+    return message;
+}
+
+static void a_late_fanout_reaches_the_members_of_then(void **state)
+{
+    (void)state;
+    const struct id message = message_strand();
+    assert_asked(MESSAGE(SEND, .send = {club, message, text_of("ann", "hello")}), COLUMBA_OK);
+    assert_int_equal(unread_of("ben"), 1);
+    assert_int_equal(unread_of("cy"), 0);
+}
+
+/* Returns the time that it was moved to; 0: it was stored where it is. */
+static uint64_t send_moved_to(const struct message *send)
+{
+    const struct message *answer = ask(send);
+    if (error_of(answer) == ERR_RATE_LIMITED) {
+        solo_wait(answer->status.retry_after_ms);
+        answer = ask(send);
+    }
+    assert_int_equal(error_of(answer), answer->status.moved_to_ms != 0 ? ERR_TOO_LATE : COLUMBA_OK);
+    return answer->status.moved_to_ms;
+}
+
+static void an_answer_is_moved_behind_a_question_from_a_fast_clock(void **state)
+{
+    (void)state;
+    club_start();
+    const uint64_t asked_ms = solo.unix_ms + 8 * SECOND_MS;
+    const struct id question = id_at(asked_ms, "ann");
+    assert_asked(MESSAGE(SEND, .send = {club, question, text_of("ann", "tea?")}), COLUMBA_OK);
+    const struct message *answer =
+        MESSAGE(SEND, .send = {club, id_at(solo.unix_ms, "ben"), text_of("ben", "yes"),
+                               .move_after_ms = 1});
+    assert_true(send_moved_to(answer) > asked_ms);
+}
+
+static void a_reply_is_moved_behind_its_message_however_close_they_are(void **state)
+{
+    (void)state;
+    club_start();
+    const uint64_t asked_ms = solo.unix_ms + 1;
+    const struct id question = id_at(asked_ms, "ann");
+    assert_asked(MESSAGE(SEND, .send = {club, question, text_of("ann", "tea?")}), COLUMBA_OK);
+    struct message *answer = MESSAGE(
+        SEND, .send = {club, id_at(solo.unix_ms, "ben"), text_of("ben", "hi"), .move_after_ms = 1});
+    assert_int_equal(send_moved_to(answer), 0);
+    answer->send.message = id_at(solo.unix_ms, "ben");
+    answer->send.content =
+        content_of((struct content){.sender = TEXT("ben"), .reply_to = question});
+    assert_true(send_moved_to(answer) > asked_ms);
+}
+
+int test_solo_order(void)
+{
+    const struct CMUnitTest tests[] = {
+        TEST(no_ordered_call_undoes_a_later_one_and_each_can_be_made_again),
+        TEST(a_late_copy_of_a_report_does_not_report_the_edited_message),
+        TEST(a_condition_that_failed_is_not_met_by_a_later_write),
+        TEST(a_client_without_call_times_is_judged_by_its_frame),
+        TEST(a_late_fanout_reaches_the_members_of_then),
+        TEST(an_answer_is_moved_behind_a_question_from_a_fast_clock),
+        TEST(a_reply_is_moved_behind_its_message_however_close_they_are),
+    };
+    return cmocka_run_group_tests(tests, NULL, NULL);
+}
