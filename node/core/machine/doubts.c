@@ -15,6 +15,7 @@ struct doubts *doubts_create(struct memory *memory, uint16_t nodes)
         return NULL;
     }
     doubts->has_unsaved = false;
+    doubts->has_new = false;
     doubts->spans.count = 0;
     for (uint16_t node = 0; node < nodes; node++) {
         doubts->recent[node].count = 0;
@@ -32,6 +33,7 @@ void doubts_add(struct core *core, uint16_t node, uint64_t first, uint64_t last)
         core->cluster.peers[node].position == POSITION_NONE) {
         return;
     }
+    doubts->has_new |= node == core->cluster.self;
     if (token_spans_add(&doubts->spans, (struct token_span){first, last, node})) {
         doubts->has_unsaved = true;
     }

@@ -28,6 +28,7 @@ struct recent_writes {
 
 struct doubts {
     bool has_unsaved;
+    bool has_new; /* for this node, since the replicas last materialised their user events */
     struct token_spans spans;
     struct recent_writes recent[]; /* by the coordinator's handle */
 };

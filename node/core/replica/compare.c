@@ -64,7 +64,7 @@ static void summed_up(struct core *core, struct op *op, const struct event *even
     const struct comparison *comparison = op->request;
     struct answer_to to = comparison->to;
     core->is_damage_in_the_way |=
-        event->read_done.error == ERR_CORRUPT && comparison->compare.lost != 0;
+        event->read_done.error == ERR_CORRUPT && fold_for_is_of_lost(comparison->compare.lost);
     op_end(core, op);
     compare_answer(core, &to,
                    &(struct message_compared){.error = event->read_done.error,

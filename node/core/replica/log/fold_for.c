@@ -31,16 +31,31 @@ static void folded(struct core *core, struct op *op)
     const struct fold_for *fold = op->request;
     struct peer *peer = peer_of(core, fold);
     if (op->status.error == COLUMBA_OK) {
-        peer->is_lost_folded = peer->lost == fold->lost;
+        peer->is_lost_folded |= peer->lost == fold->lost;
     }
     fold->done(core, op);
 }
 
-void fold_for_begin(struct core *core, struct op *op)
+static void fold_step(struct core *core, struct op *op)
 {
     const struct fold_for *fold = op->request;
-    struct peer *peer = peer_of(core, fold);
     bool is_all;
+    if (op->status.error != COLUMBA_OK) {
+        fold_end(core, op, op->status.error);
+        return;
+    }
+    if (core->mode == NODE_FAILED || !batch_has_room(&core->batch) ||
+        !fold_before(core, fold->log_end, FOLD_USERS, &is_all)) {
+        fold_end(core, op, ERR_OVERLOADED);
+        return;
+    }
+    batch_wait_op(&core->batch, op, is_all ? folded : fold_step);
+}
+
+void fold_for_begin(struct core *core, struct op *op)
+{
+    struct fold_for *fold = op->request;
+    struct peer *peer = peer_of(core, fold);
     if (op->status.error != COLUMBA_OK) {
         fold_end(core, op, op->status.error);
         return;
@@ -54,10 +69,6 @@ void fold_for_begin(struct core *core, struct op *op)
         peer->lost_log_end = core->user_log.tail.events_end;
         peer->is_lost_folded = false;
     }
-    if (core->mode == NODE_FAILED || !batch_has_room(&core->batch) ||
-        !fold_before(core, peer->lost_log_end, FOLD_USERS, &is_all)) {
-        fold_end(core, op, ERR_OVERLOADED);
-        return;
-    }
-    batch_wait_op(&core->batch, op, is_all ? folded : fold_for_begin);
+    fold->log_end = peer->lost_log_end;
+    fold_step(core, op);
 }

@@ -267,6 +267,10 @@ static void range_poll(struct core *core, struct scrub_range *range)
 static void poll_all(struct core *core)
 {
     struct scrub *scrub = core->repair.scrub;
+    /* A poll this late means that the process stood still while writes to it timed out. */
+    if (scrub->poll_ms != 0 && core->now_ms >= scrub->poll_ms + core->config.write_timeout_ms / 2) {
+        scrub_notes_missed(core, scrub->poll_ms);
+    }
     scrub->poll_ms = core->now_ms + MIN(core->config.repair_pause_ms, POLL_MS);
     scrub->scrubbed_bytes = 0;
     for (uint32_t i = 0; i < scrub->range_count; i++) {
@@ -381,6 +385,7 @@ void scrub_peer_changed(struct core *core, const struct event *event, bool was_u
     }
     peer->is_confirmed = false;
     peer->seen_ms = core->now_ms;
+    scrub_notes_peer_lost(core, event->peer.node);
     for (unsigned kind = 0; kind < SCRUB_LANES; kind++) {
         for (unsigned slot = 0; slot < SCRUB_WORKERS; slot++) {
             if (scrub->lanes[kind].workers[slot] != NULL) {

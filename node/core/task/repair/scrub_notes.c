@@ -21,6 +21,7 @@
 
 struct sent_note {
     uint16_t node;
+    uint64_t sent_ms;
     struct slice doubts;
 };
 
@@ -72,7 +73,40 @@ static void hints_lose(struct core *core, struct scrub_peer *peer)
 {
     if (peer->holds_hints) {
         peer->holds_hints = false;
+        peer->isolated_ms = 0;
         doubts_add(core, core->cluster.self, 0, UINT64_MAX);
+    }
+}
+
+static void hints_suspect(const struct core *core, struct scrub_peer *peer)
+{
+    peer->holds_hints = true;
+    peer->isolated_ms = core->now_ms;
+}
+
+void scrub_notes_missed(struct core *core, uint64_t since_ms)
+{
+    COLUMBA_ASSERT(since_ms <= core->now_ms);
+    for (uint16_t node = 0; node < core->cluster.peer_count; node++) {
+        struct scrub_peer *peer = &core->repair.scrub->peers[node];
+        const bool was_up = core->cluster.peers[node].state == PEER_UP ||
+                            (peer->seen_ms != 0 && peer->seen_ms >= since_ms);
+        if (was_up && node != core->cluster.self) {
+            hints_suspect(core, peer);
+        }
+    }
+}
+
+void scrub_notes_peer_lost(struct core *core, uint16_t lost)
+{
+    const struct scrub_peer *peers = core->repair.scrub->peers;
+    const uint64_t since_ms = core->now_ms - MIN(core->now_ms, core->config.repair_pause_ms);
+    COLUMBA_ASSERT(core->cluster.peers[lost].state != PEER_UP);
+    for (uint16_t node = 0; node < core->cluster.peer_count; node++) {
+        if (node != lost && peers[node].seen_ms > since_ms) {
+            scrub_notes_missed(core, since_ms);
+            return;
+        }
     }
 }
 
@@ -105,7 +139,7 @@ static void note_apply(struct core *core, uint16_t node, const struct message_re
     peer->crashed_start = note->crashed_start;
     peer->is_rebuilding = note->is_rebuilding;
     peer->is_disabled = note->is_disabled;
-    peer->holds_hints = note->holds_hints;
+    peer->holds_hints = note->holds_hints || peer->isolated_ms != 0;
     peer->is_confirmed = core->cluster.peers[node].state == PEER_UP;
     if (!core->clock_is_wrong) {
         times_read(core, note->times);
@@ -210,6 +244,12 @@ static void note_answered(struct core *core, struct op *op, uint16_t node,
         note_fail(core, op);
         return;
     }
+    /* Any other note may have waited in a buffer since before the writes that were missed. */
+    const struct sent_note *sent = op->request;
+    struct scrub_peer *peer = &core->repair.scrub->peers[node];
+    if (sent->sent_ms > peer->isolated_ms) {
+        peer->isolated_ms = 0;
+    }
     note_apply(core, node, &message->repair_note);
     note_end(core, op);
 }
@@ -254,6 +294,7 @@ static void note_send(struct core *core, uint16_t node)
         return;
     }
     sent->node = node;
+    sent->sent_ms = core->now_ms;
     sent->doubts = doubts_take(core, op, node);
     if (sent->doubts.size == 0) {
         core->repair.mending++; /* a drain waits only for doubts, which exist nowhere else */
@@ -282,6 +323,9 @@ static bool note_is_due(const struct core *core, uint16_t node)
     if (!is_urgent && core->now_ms < core->started_ms + core->config.repair_pause_ms) {
         return false;
     }
+    if (peer->isolated_ms != 0) {
+        return true;
+    }
     /* The end of a rebuild is polled for: a response may have overtaken a note that reported it. */
     return peer->is_note_due || !peer->is_confirmed || peer->is_rebuilding ||
            peer->told_hints != holds_hints(core, node) || doubts_due(core, node) > 0;
@@ -295,7 +339,11 @@ static void absence_poll(struct core *core, uint16_t node)
     if (absent_ms >= pause_ms && !peer->has_stopped) {
         doubts_add_recent(core, node);
     }
-    if (absent_ms >= HINTS_AWAITED_PAUSES * pause_ms) {
+    /* Other nodes still reach it, so it coordinates writes that it cannot send here. */
+    if (absent_ms >= pause_ms && cluster_is_alive(&core->cluster, node) && !peer->holds_hints) {
+        hints_suspect(core, peer);
+    }
+    if (MIN(absent_ms, core->now_ms - peer->isolated_ms) >= HINTS_AWAITED_PAUSES * pause_ms) {
         hints_lose(core, peer);
     }
 }

@@ -48,6 +48,7 @@ void scrub_order_add(struct core *core, uint64_t after, uint64_t up_to, uint64_t
         token_spans_remove(doubts, token_spans_find(doubts, core->cluster.self, 0), count);
         core->repair.scrub->order_has_doubts |= count > 0;
     }
+    core->repair.scrub->fold_name = 0;
     core->repair.scrub->must_save = true;
     core->repair.scrub->poll_ms = core->now_ms;
 }

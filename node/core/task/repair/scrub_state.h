@@ -12,6 +12,7 @@
 #define COLUMBA_NODE_CORE_TASK_SCRUB_STATE_H
 
 #include "node/core/machine/cluster.h"
+#include "node/core/replica/log/fold_for.h"
 #include "node/core/task/repair/survey.h"
 
 /* In each lane: as many as a node has threads for background reads. */
@@ -58,6 +59,9 @@ struct scrub_peer {
     bool holds_hints; /* for this node, or it may */
     bool has_stopped; /* gracefully */
     uint64_t seen_ms; /* when it last became unreachable; 0: not since this start */
+    /* When this node last noticed that it may have missed the peer's writes and notes. 0: the peer
+     * has reported on its hints since, or they have been given up. */
+    uint64_t isolated_ms;
     /* This node's notes to it. */
     bool is_note_due;
     bool is_note_in_flight;
@@ -66,6 +70,7 @@ struct scrub_peer {
 };
 
 struct scrub_worker {
+    struct fold_for fold; /* of this node's own pending events */
     enum scrub_lane_kind lane;
     struct scrub_range *range;
     struct scrub_pass *pass;
@@ -103,6 +108,10 @@ struct scrub {
     uint64_t doubt_token;   /* the sweep through this node's doubts continues here */
     uint64_t doubts_due_ms; /* 0: there are none */
     bool has_doubt_failed;  /* since the last sweep began */
+    /* Replicas materialise their pending user events once for each name (fold_for.h). 0: the next
+     * request takes a new name. */
+    uint64_t fold_name;
+    uint64_t fold_named_ms;
     uint64_t disk_bytes;
     uint64_t scrubbed_bytes; /* the sum of the ranges' `bytes` */
     uint64_t poll_ms;

@@ -81,7 +81,10 @@ static void worker_finish(struct core *core, struct scrub_worker *worker)
     core->repair.scrub->has_unsaved = true;
     if (worker->lane == LANE_DOUBT) {
         if (!is_repaired) {
+            /* A retry must not ask for more events than the attempt that ran out of time. */
+            const bool has_new = core->repair.doubts->has_new;
             doubts_add(core, core->cluster.self, scrub_pass_token(pass), pass->last);
+            core->repair.doubts->has_new = has_new;
             core->repair.scrub->has_doubt_failed = true;
         }
     } else if (!is_repaired) {
@@ -217,10 +220,11 @@ static struct message_compare request_of(const struct core *core, struct scrub_w
     request.topology_version = core->cluster.topology->version;
     request.hash_key = worker->hash_key;
     request.unix_ms = worker->unix_ms;
+    request.lost = worker->fold.lost;
     return request;
 }
 
-static bool own_ask(struct core *core, struct op *op)
+static bool own_scan(struct core *core, struct op *op)
 {
     struct scrub_worker *worker = op->request;
     worker->hash_key = repair_hash_key(core);
@@ -229,6 +233,42 @@ static bool own_ask(struct core *core, struct op *op)
     const struct read_query query = compare_query(core, &request);
     op->read_done = own_read;
     return effects_read(&core->effects, op_reference(op), &query);
+}
+
+static void own_folded(struct core *core, struct op *op)
+{
+    if (op->status.error != COLUMBA_OK || !own_scan(core, op)) {
+        step_fail(core, op);
+    }
+}
+
+/* A replica remembers one name for each peer, so all requests of this node share one. */
+static uint64_t fold_name(struct core *core)
+{
+    struct scrub *scrub = core->repair.scrub;
+    const uint64_t lost = repair_lost_name(core);
+    if (lost != 0) {
+        return lost;
+    }
+    if (scrub->fold_name == 0) {
+        scrub->fold_name = repair_hash_key(core) << 2 | 2U;
+        scrub->fold_named_ms = core->now_ms;
+        COLUMBA_ASSERT(!fold_for_is_of_lost(scrub->fold_name));
+    }
+    return scrub->fold_name;
+}
+
+/* Pending user events are in no row yet, so a comparison would not see who lacks them. */
+static bool own_ask(struct core *core, struct op *op)
+{
+    struct scrub_worker *worker = op->request;
+    worker->fold =
+        (struct fold_for){.node = core->cluster.self, .lost = fold_name(core), .done = own_folded};
+    if (fold_for_is_done(core, &worker->fold)) {
+        return own_scan(core, op);
+    }
+    fold_for_begin(core, op);
+    return true;
 }
 
 static bool others_ask(struct core *core, struct op *op)
@@ -307,6 +347,17 @@ void scrub_worker_peer_lost(struct core *core, struct scrub_worker *worker)
     }
 }
 
+/* The pass must see the events whose loss it is to repair. An order has seen to that itself. */
+static void fold_name_expire(struct core *core, enum scrub_lane_kind lane)
+{
+    struct scrub *scrub = core->repair.scrub;
+    const bool is_old = core->now_ms >= scrub->fold_named_ms + core->config.scrub_interval_ms / 2;
+    if ((lane == LANE_DOUBT && core->repair.doubts->has_new) || (lane == LANE_ROUTINE && is_old)) {
+        scrub->fold_name = 0;
+        core->repair.doubts->has_new = false;
+    }
+}
+
 struct scrub_worker *scrub_worker_create(struct core *core, enum scrub_lane_kind lane,
                                          struct scrub_range *range, struct scrub_pass *pass,
                                          uint16_t present)
@@ -321,6 +372,7 @@ struct scrub_worker *scrub_worker_create(struct core *core, enum scrub_lane_kind
         worker->doubt = *pass;
         pass = &worker->doubt;
     }
+    fold_name_expire(core, lane);
     worker->lane = lane;
     worker->unsaved_bytes = 0;
     worker->range = range;

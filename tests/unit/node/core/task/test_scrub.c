@@ -456,6 +456,92 @@ static void hints_on_a_lost_node_are_replaced_by_a_comparison(void **state)
     assert_true(has(third, key_of(5)));
 }
 
+static void a_replica_that_was_cut_off_doubts_the_hints_of_a_node_that_stays_away(void **state)
+{
+    (void)state;
+    reachable_set(third, false);
+    rows_store(second, 5, 1);
+    race_gossip(world, second, third, true);
+    race_gossip(world, third, second, true);
+    run(20 * DELAY_MS);
+    assert_true(has(third, key_of(5)));
+}
+
+static void a_replica_that_was_frozen_doubts_the_hints_of_a_node_that_has_gone(void **state)
+{
+    (void)state;
+    rows_store(second, 5, 1);
+    race_gossip(world, second, first, false);
+    race_gossip(world, first, second, false);
+    race_gossip(world, first, third, false);
+    deaf = first;
+    lost_type = MESSAGE_REPAIR_NOTE;
+    race_wait(world, 5 * DELAY_MS);
+    race_gossip(world, third, first, false);
+    run(20 * DELAY_MS);
+    assert_true(has(third, key_of(5)));
+}
+
+static void a_replica_doubts_the_hints_of_a_live_node_that_it_cannot_reach(void **state)
+{
+    (void)state;
+    race_step(world, third,
+              &(struct event){.type = EVENT_PEER, .peer = {.node = first, .alive = true}});
+    race_gossip(world, first, third, false);
+    rows_store(second, 5, 1);
+    run(20 * DELAY_MS);
+    assert_true(has(third, key_of(5)));
+}
+
+static void a_freeze_that_every_peer_has_outlived_costs_no_comparison(void **state)
+{
+    (void)state;
+    race_wait(world, 5 * DELAY_MS);
+    run(3 * DELAY_MS);
+    reachable_set(first, false);
+    run(20 * DELAY_MS);
+    assert_int_equal(race_looked(world), STORED);
+}
+
+/* Returns the key of the inbox row that the event makes. */
+static struct key_bytes event_append(uint16_t node, uint8_t conversation)
+{
+    const struct log_event event = {
+        .conversation = {{conversation}}, .message = {{1}}, .kind = HAPPENED_MESSAGE};
+    assert_non_null(user_log_append(core_of(node), &user, &event, true));
+    struct row_key key = {
+        .token = token, .partition = user, .table = TABLE_INBOX, .clustering_size = ID_BYTES};
+    memcpy(key.clustering, event.conversation.bytes, ID_BYTES);
+    return row_key_encode(&key);
+}
+
+static void each_repair_brings_the_inbox_rows_of_pending_events(void **state)
+{
+    (void)state;
+    for (uint8_t round = 1; round <= 2; round++) {
+        const struct key_bytes others = event_append(first, round);
+        const struct key_bytes own = event_append(third, (uint8_t)(round + 10));
+        repair_order(core_of(third), 0, 0, 0);
+        run(5 * DELAY_MS);
+        assert_true(has(third, others));
+        assert_true(has(second, own));
+    }
+}
+
+static void doubts_and_scrubs_bring_the_inbox_rows_of_pending_events(void **state)
+{
+    (void)state;
+    for (uint8_t round = 1; round <= 2; round++) {
+        const struct key_bytes key = event_append(second, round);
+        doubts_add(core_of(first), third, token, token);
+        run(8 * DELAY_MS);
+        assert_true(has(third, key));
+    }
+    const struct key_bytes key = event_append(second, 3);
+    run(INTERVAL_MS);
+    assert_true(has(third, key));
+}
+
 static void the_next_replica_stands_in_without_advancing_the_time(void **state)
 {
     (void)state;
@@ -528,6 +614,12 @@ int main(void)
         TEST(a_dropped_hint_costs_a_comparison_of_its_partition, scrubbed),
         TEST(the_last_writes_of_a_lost_coordinator_are_compared, scrubbed),
         TEST(hints_on_a_lost_node_are_replaced_by_a_comparison, scrubbed),
+        TEST(a_replica_that_was_cut_off_doubts_the_hints_of_a_node_that_stays_away, scrubbed),
+        TEST(a_replica_that_was_frozen_doubts_the_hints_of_a_node_that_has_gone, scrubbed),
+        TEST(a_replica_doubts_the_hints_of_a_live_node_that_it_cannot_reach, scrubbed),
+        TEST(a_freeze_that_every_peer_has_outlived_costs_no_comparison, scrubbed),
+        TEST(each_repair_brings_the_inbox_rows_of_pending_events, scrubbed),
+        TEST(doubts_and_scrubs_bring_the_inbox_rows_of_pending_events, scrubbed),
         TEST(the_next_replica_stands_in_without_advancing_the_time, scrubbed),
         TEST(the_rate_yields_to_clients_only_as_far_as_the_stores_size_allows, unscrubbed),
         TEST(a_scrub_keeps_to_its_rate, unscrubbed),
