@@ -21,6 +21,7 @@
 #include "tests/sim/model/model.h"
 #include "tests/sim/faults/nemesis.h"
 #include "tests/sim/faults/orders.h"
+#include "tests/sim/faults/isolation.h"
 #include "tests/sim/faults/scrubs.h"
 #include "tests/sim/workload/pests.h"
 #include "tests/sim/workload/pushes.h"
@@ -675,6 +676,8 @@ static void run_repair(struct world *world)
     /* Hints and doubts alone must have spread the messages. The scrub must then do the rest. */
     if (world->scrubs != NULL) {
         replicas_compare_messages(world);
+        isolation_run(world, run_until);
+        settle(world);
         scrubs_hurry(world);
     }
     run_reactions(world);
