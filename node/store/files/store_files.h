@@ -37,7 +37,7 @@ enum columba_error store_files_check(const char *directory, const struct data_ke
 enum columba_error store_files_admit(const char *directory, const struct data_keys *keys,
                                      char *out_text);
 
-/* Deletes the obsolete files that RocksDB has not finished deleting. */
+/* Deletes the obsolete files that RocksDB has not finished deleting. The store must be closed. */
 void store_files_trash_remove(const char *directory);
 
 #endif

@@ -34,6 +34,7 @@
 #include "node/store/rocksdb/rocksdb_reader.h"
 #include "node/store/rocksdb/rocksdb_replay.h"
 #include "node/store/rocksdb/compaction/rocksdb_room.h"
+#include "node/store/rocksdb/compaction/rocksdb_trash.h"
 #include "node/store/rocksdb/rocksdb_snapshot.h"
 #include "node/store/rocksdb/rocksdb_status.h"
 #include "node/store/rocksdb/rocksdb_sums.h"
@@ -322,21 +323,45 @@ static enum columba_error rocksdb_engine_flush(struct engine *engine)
     return error;
 }
 
+/* Repeats a compaction's last report, to learn whether it is to stop. */
+struct last_report {
+    const struct engine_compact_watch *watch; /* may be NULL */
+    uint64_t bytes;
+    uint64_t all_bytes;
+};
+
+static bool report_repeat(void *context)
+{
+    const struct last_report *last = context;
+    return last->watch == NULL ||
+           last->watch->written(last->watch->context, last->bytes, last->all_bytes);
+}
+
+static bool report_keep(void *context, uint64_t bytes, uint64_t all_bytes)
+{
+    struct last_report *last = context;
+    last->bytes = bytes;
+    last->all_bytes = all_bytes;
+    return report_repeat(last);
+}
+
 static enum columba_error range_compact(struct engine *engine, const struct engine_range *range,
                                         const struct engine_compact_watch *watch)
 {
     struct rocksdb_engine *rocksdb = rocksdb_engine_of(engine);
     rocksdb_reader_unpin(&rocksdb->reader);
     atomic_fetch_add(&rocksdb->compactions_asked, 1);
-    const enum columba_error error = rocksdb_compact(rocksdb->database, &rocksdb->setup,
-                                                     rocksdb->families, SPACES, range, watch);
+    struct last_report last = {.watch = watch};
+    const enum columba_error error =
+        rocksdb_compact(rocksdb->database, &rocksdb->setup, rocksdb->families, SPACES, range,
+                        &(struct engine_compact_watch){&last, report_keep});
     atomic_fetch_sub(&rocksdb->compactions_asked, 1);
     rocksdb_reader_unpin(&rocksdb->reader);
-    /* A slow disk must not leave erased text behind. */
-    if (error == COLUMBA_OK && rocksdb_upkeep_use(rocksdb->setup.rows).trash_bytes > 0) {
-        store_files_trash_remove(rocksdb->directory);
+    if (error != COLUMBA_OK) {
+        return error;
     }
-    return error;
+    /* Only now have the tables that the readers had pinned become trash. */
+    return rocksdb_trash_await(&rocksdb->setup, rocksdb->directory, report_repeat, &last);
 }
 
 static enum columba_error rocksdb_engine_compact(struct engine *engine,
@@ -638,6 +663,7 @@ static enum columba_error database_open(struct rocksdb_engine *rocksdb, const ch
     rocksdb->level0_merge.options = rocksdb->setup.rows;
     rocksdb->daily_flush.database = rocksdb->database;
     rocksdb->daily_flush.families = rocksdb->families;
+    rocksdb->daily_flush.compaction = rocksdb->setup.compaction;
     enum columba_error error = rocksdb_status_take(errptr, said);
     if (error != COLUMBA_OK) {
         rocksdb_open_failure_tell(error, directory, said, out_text);

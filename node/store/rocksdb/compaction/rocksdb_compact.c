@@ -5,7 +5,7 @@
 #include "node/store/rocksdb/rocksdb_status.h"
 #include "node/store/rocksdb/compaction/rocksdb_upkeep.h"
 
-/* Half a minute in all, because a file that cannot be deleted counts as trash for ever. */
+/* Half a minute in all. The next attempt then reports the full disk. */
 #define TRASH_POLL_NS 20000000
 #define TRASH_POLLS_MAX 1500u
 /* Each halves the step, down to one table. */
@@ -34,17 +34,6 @@ static bool goes_on(void *context)
     compacting->is_stopped |=
         watch != NULL && !watch->written(watch->context, bytes, compacting->all_bytes);
     return !compacting->is_stopped;
-}
-
-/* Operators compact to free space, or to be rid of erased text and old keys. */
-static void trash_await(struct compacting *compacting)
-{
-    for (unsigned i = 0;
-         i < TRASH_POLLS_MAX && rocksdb_upkeep_use(compacting->setup->rows).trash_bytes > 0 &&
-         goes_on(compacting);
-         i++) {
-        nanosleep(&(struct timespec){.tv_nsec = TRASH_POLL_NS}, NULL);
-    }
 }
 
 /* Automatic compactions and their trash hold space for a while. */
@@ -109,7 +98,6 @@ enum columba_error rocksdb_compact(rocksdb_t *database, const struct rocksdb_set
             return compacting.is_stopped && error == ERR_OVERLOADED ? ERR_CANCELLED : error;
         }
     }
-    trash_await(&compacting);
     if (watch != NULL) {
         const uint64_t bytes =
             rocksdb_upkeep_use(setup->rows).asked_bytes - compacting.before_bytes;

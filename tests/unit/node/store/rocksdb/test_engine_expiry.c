@@ -91,6 +91,23 @@ static void an_idle_store_flushes_after_a_day_and_drops_expired_text_after_a_mon
     engine->table->close(engine);
 }
 
+/* The second table is never the oldest of its keys, so rewriting it alone would drop nothing. */
+static void a_store_that_never_fills_level_0_drops_expired_text_too(void **state)
+{
+    (void)state;
+    const unsigned count = 100;
+    const uint64_t text_bytes = (uint64_t)count * BODY_BYTES;
+    struct engine *engine = opened();
+    (void)engine_poll(engine);
+    for (unsigned table = 0; table < 2; table++) {
+        messages_write(engine, count, HOUR_S);
+        assert_int_equal(engine->table->flush(engine), COLUMBA_OK);
+    }
+    now_s += UINT64_C(31) * DAY_S;
+    tables_await(engine, 1, text_bytes / 4);
+    engine->table->close(engine);
+}
+
 /* Remnants stay here, because purging them is the core's job (test_solo_upkeep.c). */
 static void a_steady_load_keeps_little_more_text_than_its_retention_holds(void **state)
 {
@@ -113,6 +130,8 @@ int main(void)
         cmocka_unit_test_setup_teardown(
             an_idle_store_flushes_after_a_day_and_drops_expired_text_after_a_month, make_directory,
             remove_directory),
+        cmocka_unit_test_setup_teardown(a_store_that_never_fills_level_0_drops_expired_text_too,
+                                        make_directory, remove_directory),
         cmocka_unit_test_setup_teardown(
             a_steady_load_keeps_little_more_text_than_its_retention_holds, make_directory,
             remove_directory),

@@ -92,6 +92,38 @@ static void trash_outlasts_neither_a_stop_nor_the_start_after_a_crash(void **sta
     engine->table->close(engine);
 }
 
+struct trash_watch {
+    unsigned calls;
+    char path[4096];
+};
+
+/* Plays a slow RocksDB: the file goes only after the compaction has reported for a while. */
+static bool trash_remove_late(void *context, uint64_t bytes, uint64_t all_bytes)
+{
+    struct trash_watch *trash = context;
+    trash->calls += bytes == all_bytes;
+    if (trash->calls == 20) {
+        assert_int_equal(remove(trash->path), 0);
+    }
+    return true;
+}
+
+static void a_compaction_waits_for_trash_and_leaves_its_deletion_to_rocksdb(void **state)
+{
+    (void)state;
+    engine_bytes_per_s = UINT64_C(1) << 30;
+    struct engine *engine = opened();
+    struct trash_watch trash = {0};
+    messages_flush(engine);
+    trash_make("999999.sst.trash");
+    (void)snprintf(trash.path, sizeof trash.path, "%s/999999.sst.trash", directory);
+    const struct engine_compact_watch watch = {&trash, trash_remove_late};
+    assert_int_equal(engine->table->compact(engine, &watch), COLUMBA_OK);
+    assert_true(trash.calls >= 20);
+    assert_int_equal(files_count("*.trash"), 0);
+    engine->table->close(engine);
+}
+
 #define TEST(name) cmocka_unit_test_setup_teardown(name, make_directory, remove_directory)
 
 int main(void)
@@ -99,6 +131,7 @@ int main(void)
     const struct CMUnitTest tests[] = {
         TEST(a_flush_compresses_and_a_compaction_compresses_more),
         TEST(a_copy_is_as_small_as_a_compacted_store_from_its_first_flush),
+        TEST(a_compaction_waits_for_trash_and_leaves_its_deletion_to_rocksdb),
         TEST(trash_outlasts_neither_a_stop_nor_the_start_after_a_crash),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
