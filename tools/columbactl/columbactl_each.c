@@ -427,6 +427,14 @@ static bool backup_is_whole(const json_t *backup)
            json_integer_value(json_object_get(backup, "damaged")) == 0;
 }
 
+static const char *backup_verdict(const json_t *backup)
+{
+    if (backup_is_whole(backup)) {
+        return "complete";
+    }
+    return json_is_true(json_object_get(backup, "restorable")) ? "restorable" : "INCOMPLETE";
+}
+
 static void backups_show(const json_t *answer)
 {
     size_t i;
@@ -436,7 +444,7 @@ static void backups_show(const json_t *answer)
         json_int_t damaged = json_integer_value(json_object_get(item, "damaged"));
         printable_put(stdout, show_text(item, "label"));
         show_names(" of ", json_object_get(item, "nodes"));
-        fputs(backup_is_whole(item) ? ": complete" : ": INCOMPLETE", stdout);
+        printf(": %s", backup_verdict(item));
         show_names("; missing ", json_object_get(item, "lacks"));
         show_names("; no longer in the ring (see backup list): ",
                    json_object_get(item, "departed"));

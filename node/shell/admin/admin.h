@@ -163,6 +163,7 @@
  *   {"directory": text, "files": n, "bytes": n, "problems": [text, …],      the first ones
  *    "backups": [{"label": text, "taken_ms": n, "cluster": text, "nodes": [name, …],
  *                 "lacks": [name, …],     nodes of the ring without this backup
+ *                 "restorable": true,     only if it lacks nodes, and the rest is a sound quorum
  *                 "departed": [name, …],  only if some of its nodes are no longer in the ring
  *                 "damaged": n}, …]}      files
  * backup list DIR              from the manifests alone, oldest first

@@ -6,6 +6,7 @@
 #include <xxhash.h>
 
 #include "node/shell/backup/backup.h"
+#include "node/shell/backup/backup_set.h"
 #include "node/shell/backup/folder_check.h"
 #include "node/shell/backup/manifest.h"
 #include "node/shell/os/path.h"
@@ -263,6 +264,57 @@ static enum columba_error verification_write(struct check *check, const json_t *
     return error;
 }
 
+static bool names_match(const json_t *names, const json_t *others)
+{
+    json_t *rest = json_copy((json_t *)(uintptr_t)names);
+    for (size_t i = 0; i < json_array_size(others); i++) {
+        const char *name = json_string_value(json_array_get(others, i));
+        names_remove(rest, name != NULL ? name : "");
+    }
+    const bool is_covered = rest != NULL && json_array_size(rest) == 0;
+    json_decref(rest);
+    return is_covered && json_array_size(names) == json_array_size(others);
+}
+
+static bool is_listed_as_restorable(const json_t *listed, const json_t *backup)
+{
+    bool is_found = false;
+    for (size_t i = 0; i < json_array_size(listed); i++) {
+        const json_t *entry = json_array_get(listed, i);
+        if (!json_equal(json_object_get(entry, "label"), json_object_get(backup, "label")) ||
+            !names_match(json_object_get(entry, "lacks"), json_object_get(backup, "lacks"))) {
+            continue;
+        }
+        if (!json_is_true(json_object_get(entry, "restorable"))) {
+            return false;
+        }
+        is_found = true;
+    }
+    return is_found;
+}
+
+/* An undamaged backup that lacks nodes gets the verdict of `backup list`, if that can be had. */
+static void restorable_mark(const struct check_order *order, const json_t *backups)
+{
+    char problem[MANIFEST_TEXT_BYTES] = "";
+    json_t *listed = NULL;
+    for (size_t i = 0; i < json_array_size(backups); i++) {
+        json_t *backup = json_array_get(backups, i);
+        if (manifest_number(backup, "damaged") > 0 ||
+            json_array_size(json_object_get(backup, "lacks")) == 0) {
+            continue;
+        }
+        if (listed == NULL &&
+            backup_sets_list(order->s3, order->root, &listed, problem) != COLUMBA_OK) {
+            return;
+        }
+        if (is_listed_as_restorable(listed, backup)) {
+            json_object_set_new(backup, "restorable", json_true());
+        }
+    }
+    json_decref(listed);
+}
+
 static enum columba_error root_check(struct check *check, char *out_text)
 {
     json_t *names = destination_list(check->order->s3, check->order->root);
@@ -301,6 +353,9 @@ enum columba_error backup_check(const struct check_order *order, const struct ba
             watch->wrong(watch->context, out_text);
             error = COLUMBA_OK;
         }
+    }
+    if (error == COLUMBA_OK && order->share_of == NULL) {
+        restorable_mark(order, *out_backups);
     }
     json_decref(draft);
     json_decref(check.all_damaged);
