@@ -40,17 +40,35 @@ void health_insert(json_t *findings, json_t *finding)
     json_array_insert(findings, at, finding);
 }
 
+/* Takes the text. */
+static void finding_add(const struct health *health, enum health_kind kind, json_t *text,
+                        const char *action)
+{
+    json_t *finding =
+        json_pack("{s:s, s:s, s:s?, s:o, s:s}", "severity", severity_names[kinds[kind].severity],
+                  "kind", kinds[kind].name, "node", health->node, "text", text, "action", action);
+    health_insert(health->findings, finding);
+    json_decref(finding);
+}
+
 void health_report(const struct health *health, enum health_kind kind, const char *format, ...)
 {
     va_list arguments;
     va_start(arguments, format);
     json_t *text = json_vsprintf(format, arguments);
     va_end(arguments);
-    json_t *finding = json_pack("{s:s, s:s, s:s?, s:o, s:s}", "severity",
-                                severity_names[kinds[kind].severity], "kind", kinds[kind].name,
-                                "node", health->node, "text", text, "action", kinds[kind].action);
-    health_insert(health->findings, finding);
-    json_decref(finding);
+    finding_add(health, kind, text, kinds[kind].action);
+}
+
+void health_down_report(const struct health *health, const json_t *member, const char *address)
+{
+    const char *action = kinds[HEALTH_node_down].action;
+    if (json_is_true(json_object_get(member, "joining"))) {
+        action = "Read its log and start it. If it is lost, end its join with 'columbactl topology "
+                 "abort' and its name.";
+    }
+    json_t *text = address != NULL ? json_sprintf("is down (%s)", address) : json_string("is down");
+    finding_add(health, HEALTH_node_down, text, action);
 }
 
 bool health_is_good(const json_t *findings)
@@ -232,6 +250,19 @@ static void backlogs_examine(const struct health *health, const json_t *info)
     }
 }
 
+static void waits_examine(const struct health *health, const json_t *info)
+{
+    const double stalled_s = number(info, "risk", "task_stalled_ms") / 1000;
+    if (number(info, "risk", "hints_held_back") > 0) {
+        health_report(health, HEALTH_hints_paused, "holds hints, and their delivery is paused");
+    }
+    if (stalled_s > HEALTH_TASK_STALLED_S) {
+        const char *text = json_string_value(field(info, "risk", "task_stall"));
+        health_report(health, HEALTH_task_stalled, "has a task without progress for %.0f min: %s",
+                      stalled_s / 60, text != NULL ? text : "see 'columbactl tasks list'");
+    }
+}
+
 static void load_examine(const struct health *health, const json_t *info)
 {
     const double missing_bytes = number(info, "risk", "memory_missing_bytes");
@@ -271,5 +302,6 @@ void health_info_examine(const struct health *health, const json_t *info, double
     corruption_examine(health, info, unix_s);
     certificate_examine(health, info, unix_s);
     backlogs_examine(health, info);
+    waits_examine(health, info);
     load_examine(health, info);
 }

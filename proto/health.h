@@ -27,6 +27,8 @@
 #define HEALTH_CLOCK_SKEW_S 1
 #define HEALTH_CERTIFICATE_DAYS 14
 #define HEALTH_HINTS_MAX 1000
+/* Longer than a thousandth of a large task takes at its lowest rate. */
+#define HEALTH_TASK_STALLED_S 900
 #define HEALTH_REPAIR_HOURS 24
 /* A range is due after one interval, and a scrub takes at most half of another. */
 #define HEALTH_SCRUB_INTERVALS 2
@@ -74,6 +76,8 @@
     X(backup_unverified, WARNING, "Run 'columbactl backup verify', and check the job that should.") \
     X(backup_retention, WARNING, "Check the permissions and lifecycle rules of backup_directory, then run 'columbactl backup'.") \
     X(erasure_failed, WARNING, "Correct the cause, then run 'columbactl erase sweep'.") \
+    X(hints_paused, WARNING, "Run 'columbactl hints resume' on it. Erasures and ring changes wait for these hints.") \
+    X(task_stalled, WARNING, "Correct what it waits for, or abort it; see 'columbactl tasks list'.") \
     X(ring_changing, WARNING, "Follow it with 'columbactl topology wait'.") \
     X(upgrade_pending, WARNING, "'columbactl upgrade status' names the next step.") \
     X(few_replicas, ADVICE, "With three nodes or more, raise the replication with 'columbactl alter' or 'keyspace alter'.") \
@@ -96,6 +100,8 @@ struct health {
 __attribute__((format(printf, 3, 4))) void health_report(const struct health *health,
                                                          enum health_kind kind, const char *format,
                                                          ...);
+/* Reports node_down, with the action that suits the member. `address` may be NULL. */
+void health_down_report(const struct health *health, const json_t *member, const char *address);
 /* Adds a reference to a finding that was made elsewhere. */
 void health_insert(json_t *findings, json_t *finding);
 bool health_is_good(const json_t *findings);

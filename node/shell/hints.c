@@ -28,6 +28,13 @@ json_t *hints_report(const struct node *node)
                      nodes, "full_disks", full_disks_name(node, full) ? full : NULL);
 }
 
+bool hints_are_held_back(const struct node *node)
+{
+    struct core_counters counters;
+    core_counters_get(node->core, &counters);
+    return counters.hints > 0 && core_hints_are_paused(node->core);
+}
+
 void hints_command(struct node *node, bool are_paused, bool gives_up)
 {
     turn_event(node, &(struct event){.type = EVENT_HINTS,

@@ -23,6 +23,8 @@ struct hints_told {
 json_t *hints_report(const struct node *node);
 /* `gives_up`: what there is goes. */
 void hints_command(struct node *node, bool are_paused, bool gives_up);
+/* Delivery is paused, and there is something to deliver. */
+bool hints_are_held_back(const struct node *node);
 /* Tells what was dropped, refused or not to be read since the last line. */
 void hints_look(struct node *node);
 

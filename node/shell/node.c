@@ -16,6 +16,7 @@
 #include "node/core/task/thread_backfill.h"
 #include "node/core/task/repair/scrub.h"
 #include "node/core/task/repair/scrub_row.h"
+#include "node/core/task/repair/hint_replay.h"
 #include "node/core/warm_state.h"
 #include "node/shell/admin/admin.h"
 #include "node/shell/admin/admin_erase.h"
@@ -401,6 +402,9 @@ static enum columba_error state_open(struct node *node, const struct node_option
     node->core_memory.has_tables = true;
     if (node->core != NULL) {
         core_format_set(node->core, node->directory.formats.active);
+    }
+    if (node->core != NULL && options->handover != NULL && options->handover->are_hints_paused) {
+        hint_replay_pause(node->core);
     }
     /* A rebuild follows the recovery of a corrupt store, which loses rows. */
     if (node->core != NULL && !core_config.is_rebuilding) {

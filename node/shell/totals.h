@@ -21,6 +21,7 @@ struct totals {
 struct handover {
     struct totals totals;
     struct latencies latencies;
+    bool are_hints_paused;
 };
 
 /* Gauges have their present value. */

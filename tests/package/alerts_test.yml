@@ -425,6 +425,34 @@ tests:
 
   - interval: 15s
     input_series:
+      - {series: 'columba_hints_held_back{node="a"}', values: 1+0x70}
+      - {series: 'columba_hints_held_back{node="b"}', values: 0+0x70}
+    alert_rule_test:
+      - {alertname: ColumbaHintsPaused, eval_time: 0s, exp_alerts: []}
+      - alertname: ColumbaHintsPaused
+        eval_time: 16m
+        exp_alerts:
+          - exp_labels: {node: a, severity: warning}
+            exp_annotations:
+              summary: a holds hints whose delivery is paused.
+              runbook_url: file:///usr/share/doc/columba-node/runbook.md#paused-hints
+
+  - interval: 15s
+    input_series:
+      - {series: 'columba_task_stalled_seconds{node="a"}', values: 901+0x70}
+      - {series: 'columba_task_stalled_seconds{node="b"}', values: 900+0x70}
+    alert_rule_test:
+      - {alertname: ColumbaTaskStalled, eval_time: 0s, exp_alerts: []}
+      - alertname: ColumbaTaskStalled
+        eval_time: 6m
+        exp_alerts:
+          - exp_labels: {node: a, severity: warning}
+            exp_annotations:
+              summary: a has a task that makes no progress.
+              runbook_url: file:///usr/share/doc/columba-node/runbook.md#stalled-task
+
+  - interval: 15s
+    input_series:
       - {series: 'columba_backup_failed{node="a"}', values: 1+0x70}
       - {series: 'columba_backup_failed{node="b"}', values: 0+0x70}
     alert_rule_test:

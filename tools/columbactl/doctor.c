@@ -29,8 +29,7 @@ static void state_examine(struct doctor *doctor, const json_t *node)
     const char *other = survey_cut_off_from(doctor->survey, doctor->health.node, NULL);
     const bool responds = json_object_get(node, "info") != NULL;
     if (!responds && other != NULL) {
-        health_report(&doctor->health, HEALTH_node_down, "is down (%s)",
-                      show_text(node, "address"));
+        health_down_report(&doctor->health, node, show_text(node, "address"));
     } else if (!responds) {
         health_report(&doctor->health, HEALTH_no_response,
                       "does not respond here, but no node reports it down");

@@ -115,6 +115,25 @@ static void files_sweep(struct tool *tool, const char *user)
     columba_future_destroy(sweep);
 }
 
+/* No erasure reaches the disk of a node that has left the ring. */
+static void departed_warn(struct tool *tool)
+{
+    struct columba_future *future =
+        columba_admin(tool->client, NULL, "topology", (const char *[]){"show"}, 1, NULL);
+    const bool is_read = columba_future_wait(future) == COLUMBA_ERROR_OK;
+    json_t *topology = is_read ? json_loads(columba_future_json(future), 0, NULL) : NULL;
+    const json_t *left = json_object_get(topology, "left");
+    const char *name = json_string_value(json_array_get(left, json_array_size(left) - 1));
+    if (name != NULL) {
+        tool_warn(tool,
+                  "nodes that have left the ring, such as %s, keep their copies: delete their data "
+                  "directories if they still exist",
+                  name);
+    }
+    json_decref(topology);
+    columba_future_destroy(future);
+}
+
 static enum tool_exit erase_everywhere(struct tool *tool, struct columba_erase_order order)
 {
     enum tool_exit result;
@@ -129,6 +148,7 @@ static enum tool_exit erase_everywhere(struct tool *tool, struct columba_erase_o
         (void)order_run(tool, order, counts);
     }
     if (code == COLUMBA_ERROR_OK) {
+        departed_warn(tool);
         files_sweep(tool, order.user);
     }
     if (json_object_size(counts) > 0) {
@@ -161,6 +181,9 @@ static enum tool_exit queue_call(struct tool *tool, const struct columba_erase_o
     if (is_done) {
         state_print(tool, columba_future_erase_state(future));
     }
+    if (is_done && columba_future_erase_state(future) == COLUMBA_ERASE_COMPLETE) {
+        departed_warn(tool);
+    }
     columba_future_destroy(future);
     return is_done ? TOOL_DONE : TOOL_FAILED;
 }
@@ -175,6 +198,7 @@ static enum tool_exit queue_sweep(struct tool *tool)
     if (!erase_sweep_await(tool)) {
         return TOOL_FAILED;
     }
+    departed_warn(tool);
     files_sweep(tool, NULL);
     state_print(tool, COLUMBA_ERASE_COMPLETE);
     return TOOL_DONE;

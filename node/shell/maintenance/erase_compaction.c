@@ -17,9 +17,10 @@
 
 static bool compaction_continues(void *context, uint64_t bytes, uint64_t all_bytes)
 {
-    (void)bytes;
+    struct job *job = context;
     (void)all_bytes;
-    return job_advance(context, ERASE_PROGRESS_TOTAL - 1, ERASE_PROGRESS_TOTAL);
+    atomic_store(&job->written_bytes, bytes);
+    return job_advance(job, ERASE_PROGRESS_TOTAL - 1, ERASE_PROGRESS_TOTAL);
 }
 
 static enum columba_error range_compact(struct job *job, const struct engine_range *range)
@@ -118,6 +119,23 @@ static enum columba_error removed_compact(struct job *job, const struct erasures
     return error;
 }
 
+/* In a batch, a row is erased on all replicas by the submission or by whichever node finds it
+ * first, so one node's count of rows says nothing. */
+static void outcome_say(struct job *job, const struct erase_sweep *sweep, enum columba_error error)
+{
+    if (sweep->mode == SWEEP_BATCH) {
+        snprintf(job->text, sizeof(job->text), "erasures swept: %zu; compaction: %.100s",
+                 sweep->set.count, error_text(error));
+        return;
+    }
+    uint64_t rows = 0;
+    for (unsigned i = 0; i < ERASE_COUNT_KINDS; i++) {
+        rows += sweep->counts[i];
+    }
+    snprintf(job->text, sizeof(job->text), "%" PRIu64 " rows erased; compaction: %.100s", rows,
+             error_text(error));
+}
+
 enum columba_error erase_compact(struct job *job, const struct erase_pass *pass,
                                  _Atomic uint32_t *done_count)
 {
@@ -130,12 +148,7 @@ enum columba_error erase_compact(struct job *job, const struct erase_pass *pass,
         error = removed_compact(job, &pass->sweep.set);
     }
     (void)job_advance(job, error == COLUMBA_OK ? ERASE_PROGRESS_TOTAL : 0, ERASE_PROGRESS_TOTAL);
-    uint64_t rows = 0;
-    for (unsigned i = 0; i < ERASE_COUNT_KINDS; i++) {
-        rows += pass->sweep.counts[i];
-    }
-    snprintf(job->text, sizeof(job->text), "%" PRIu64 " rows erased; compaction: %.100s", rows,
-             error_text(error));
+    outcome_say(job, &pass->sweep, error);
     if (error == ERR_DISK_FULL) {
         job_say_disk_full(job);
     }

@@ -48,8 +48,9 @@ struct job {
     _Atomic uint64_t total;
     _Atomic uint64_t found;
     _Atomic uint64_t mended;
-    atomic_bool is_aborted; /* the other way */
-    atomic_bool is_put_off; /* … by the node's end only: a later start goes on with it */
+    _Atomic uint64_t written_bytes; /* changes with work that `progress` does not count */
+    atomic_bool is_aborted;         /* the other way */
+    atomic_bool is_put_off;         /* … by the node's end only: a later start goes on with it */
     char text[TASK_TEXT_BYTES];
 };
 

@@ -143,7 +143,7 @@ static void member_examine(json_t *findings, const json_t *member)
     } else if (strcmp(state, "left") == 0 && json_is_true(json_object_get(member, "connected"))) {
         health_report(&health, HEALTH_drained, "is drained and rejects requests");
     } else {
-        health_report(&health, HEALTH_node_down, "is down");
+        health_down_report(&health, member, NULL);
     }
 }
 

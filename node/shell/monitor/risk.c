@@ -60,6 +60,7 @@ void risk_tick(struct risk *risk, struct node *node)
     struct core_counters counters;
     core_counters_get(node->core, &counters);
     pushes_tick(risk, node);
+    stalls_tick(&risk->stalls, node);
     const bool is_up_to_date = counters.comparisons_left == 0 || scrub_keeps_up(node->core);
     if (is_up_to_date && node->config->repair_bytes_per_s > 0) {
         risk->repair_idle_ms = node_now_ms(node);
@@ -127,7 +128,7 @@ json_t *risk_report(struct risk *risk, struct node *node)
     const bool has_warning = *risk->backup_warning != '\0';
     const bool has_failed = risk->backup_failed_ms > risk->backup_ms;
     const struct slice erasure_failure = slice_of_text(node->erase.batch_problem);
-    return json_pack(
+    json_t *report = json_pack(
         "{s:i, s:i, s:i, s:i, s:i, s:o, s:o, s:I, s:o, s:o*, s:i, s:o*, s:i, s:o*, s:i, s:o*, s:i}",
         "ranges", ranges.total, "ranges_under_replicated", ranges.under_replicated,
         "ranges_at_risk", ranges.at_risk, "ranges_unavailable", ranges.unavailable,
@@ -144,4 +145,7 @@ json_t *risk_report(struct risk *risk, struct node *node)
         erasure_failure.size > 0, "erasure_failure",
         erasure_failure.size > 0 ? report_text(erasure_failure) : NULL, "upgrade_pending",
         formats->active < formats->supported);
+    json_object_set_new(report, "hints_held_back", json_integer(hints_are_held_back(node)));
+    stalls_report(&risk->stalls, node, report);
+    return report;
 }

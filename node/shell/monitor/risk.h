@@ -6,6 +6,7 @@
 #include <stdint.h>
 
 #include "node/core/machine/tasks.h"
+#include "node/shell/monitor/stalls.h"
 
 struct node;
 
@@ -19,6 +20,7 @@ struct risk {
     char backup_warning[TASK_TEXT_BYTES]; /* of the newest complete backup; "": none */
     uint64_t backup_failed_ms; /* Unix time at which the newest failed backup began; 0: none */
     char backup_failure[TASK_TEXT_BYTES];
+    struct stalls stalls;
 };
 
 /* Token ranges of all keyspaces. */

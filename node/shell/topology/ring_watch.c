@@ -103,6 +103,8 @@ bool ring_awaits(const struct node *node, const struct member_view *views, char 
                  name);
     } else if (gossiper_is_rebuilding(node, index)) {
         snprintf(out_text, size, "%s is rebuilding its data from other replicas", name);
+    } else if (index == node->self && hints_are_held_back(node)) {
+        snprintf(out_text, size, "%s has paused its hints: run `columbactl hints resume`", name);
     } else if (node->topology->is_changing) {
         snprintf(out_text, size,
                  "%s has not finished streaming, or other nodes still need data from it", name);

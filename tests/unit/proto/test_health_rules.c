@@ -54,6 +54,9 @@ static const struct rule {
     {"backup_failed", "risk", "backup_failed", 0, 1, "backup_failed > 0\n"},
     {"backup_retention", "risk", "backup_warnings", 0, 1, "backup_warnings > 0\n"},
     {"erasure_failed", "risk", "erasure_failed", 0, 1, "erasure_failed > 0\n"},
+    {"hints_paused", "risk", "hints_held_back", 0, 1, "hints_held_back > 0\n"},
+    {"task_stalled", "risk", "task_stalled_ms", 900000, 900001,
+     "task_stalled_seconds > " TEXT(HEALTH_TASK_STALLED_S) "\n"},
     {"memory_low", "risk", "memory_missing_bytes", 0, 1, "memory_missing_bytes > 0\n"},
     {"hot_conversation", "traffic", "top_conversation_per_s", 49, 50,
      "conversation_rate >= " TEXT(HEALTH_HOT_PER_S) " and columba_top_conversation_ratio >= " TEXT(
@@ -140,6 +143,22 @@ static void the_alerts_have_the_same_thresholds(void **state)
     }
 }
 
+static void a_dead_joining_node_is_aborted_and_not_removed(void **state)
+{
+    (void)state;
+    for (int is_joining = 0; is_joining <= 1; is_joining++) {
+        const struct health health = {.findings = json_array(), .node = "a"};
+        json_t *member = json_pack("{s:b}", "joining", is_joining);
+        health_down_report(&health, member, NULL);
+        const char *action =
+            json_string_value(json_object_get(json_array_get(health.findings, 0), "action"));
+        assert_int_equal(strstr(action, "topology abort") != NULL, is_joining);
+        assert_int_equal(strstr(action, "removenode") != NULL, !is_joining);
+        json_decref(member);
+        json_decref(health.findings);
+    }
+}
+
 static void the_newest_verification_of_any_node_counts(void **state)
 {
     (void)state;
@@ -160,6 +179,7 @@ int main(void)
         cmocka_unit_test(each_rule_begins_at_its_threshold),
         cmocka_unit_test(slow_commits_are_blamed_on_their_cause),
         cmocka_unit_test(the_alerts_have_the_same_thresholds),
+        cmocka_unit_test(a_dead_joining_node_is_aborted_and_not_removed),
         cmocka_unit_test(the_newest_verification_of_any_node_counts),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

@@ -401,6 +401,31 @@ void erase_batch_tick(struct core *core)
     }
 }
 
+const char *erase_batch_awaited(const struct core *core)
+{
+    const struct erase_batch *batch = core->erase.batch;
+    if (batch == NULL || is_with_shell(batch)) {
+        return NULL;
+    }
+    if (!ring_is_stable(core)) {
+        return "the end of a ring change";
+    }
+    if (!erasure_queue_has_quorum(core)) {
+        return "a quorum of the erasure queue's replicas";
+    }
+    if (batch->is_reported) {
+        return "the other nodes to finish this stage";
+    }
+    if (batch->head.stage.phase != PHASE_DRAIN) {
+        return NULL;
+    }
+    if (batch->drain.state != AWAIT_HINTS) {
+        return "the fan-out of older messages";
+    }
+    return core->hints.are_paused ? "its hints, whose delivery is paused"
+                                  : "the delivery of its hints";
+}
+
 struct erase_batch *erase_batch_configure(struct core *core, uint64_t delay_ms,
                                           uint64_t bytes_per_s)
 {

@@ -55,6 +55,9 @@ void erase_batch_compacted(struct core *core, enum columba_error error);
 /* Polls the stage now, and ends a pause. */
 void erase_batch_wake(struct core *core);
 
+/* What its running task needs next, to follow "waits for". NULL: only this node's own work. */
+const char *erase_batch_awaited(const struct core *core);
+
 void erase_batch_tick(struct core *core);
 uint64_t erase_batch_due_ms(const struct core *core);
 void erase_batch_destroy(struct core *core);

@@ -509,3 +509,9 @@ uint64_t hint_replay_next_due_ms(const struct core *core)
     }
     return core->hints.pending == 0 ? UINT64_MAX : core->hints.due_ms;
 }
+
+void hint_replay_pause(struct core *core)
+{
+    COLUMBA_ASSERT(core->hints.replays == 0);
+    core->hints.are_paused = true;
+}

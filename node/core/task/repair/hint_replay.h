@@ -32,5 +32,7 @@ struct core;
 void hint_replay_reached(struct core *core, uint16_t node);
 void hint_replay_tick(struct core *core);
 uint64_t hint_replay_next_due_ms(const struct core *core);
+/* Before the core's first step: as `hints pause`. */
+void hint_replay_pause(struct core *core);
 
 #endif

@@ -188,6 +188,22 @@ groups:
           summary: "{{ $labels.node }} cannot complete background erasures."
           runbook_url: file:///usr/share/doc/columba-node/runbook.md#failed-erasure
 
+      - alert: ColumbaHintsPaused
+        expr: columba_hints_held_back > 0
+        for: 15m
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.node }} holds hints whose delivery is paused."
+          runbook_url: file:///usr/share/doc/columba-node/runbook.md#paused-hints
+
+      - alert: ColumbaTaskStalled
+        expr: columba_task_stalled_seconds > 900
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.node }} has a task that makes no progress."
+          runbook_url: file:///usr/share/doc/columba-node/runbook.md#stalled-task
+
       - alert: ColumbaBackupFailed
         expr: columba_backup_failed > 0
         for: 5m
