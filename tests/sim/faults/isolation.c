@@ -78,7 +78,7 @@ static void row_await(const struct scene *scene, const char *when)
 
 static void victim_cut_off(const struct scene *scene)
 {
-    for (uint16_t i = 0; i < scene->world->plan.node_count; i++) {
+    for (uint32_t i = 0; i < scene->world->plan.node_count; i++) {
         if (i != scene->victim->index) {
             network_block(scene->world->network, i, scene->victim->index, true);
             network_block(scene->world->network, scene->victim->index, i, true);

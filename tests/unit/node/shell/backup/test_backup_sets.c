@@ -331,7 +331,7 @@ static void a_check_reads_each_file_once_and_tells_of_every_backup(void **state)
     assert_string_equal(
         checked(place, 0),
         "OK 6 18 ({cluster:test,damaged:0,label:y,lacks:(a,c),nodes:(b),taken_ms:100}"
-        ",{cluster:test,damaged:0,label:z,lacks:(b),nodes:(a,c),taken_ms:200})");
+        ",{cluster:test,damaged:0,label:z,lacks:(b),nodes:(a,c),restorable:true,taken_ms:200})");
     assert_string_equal(seen.wrong, "");
     assert_int_equal(seen.done, 18);
     assert_int_equal(seen.total, 18);
