@@ -15,6 +15,7 @@
 #include "node/core/replica/committed.h"
 #include "node/core/replica/compare.h"
 #include "node/core/replica/page/dead_runs_kept.h"
+#include "node/core/replica/page/inbox_index.h"
 #include "node/core/replica/log/fanout.h"
 #include "node/core/replica/log/fold.h"
 #include "node/core/replica/ids_bound.h"
@@ -301,6 +302,7 @@ bool core_effect_next(struct core *core, struct effect *out_effect)
     if (out_effect->type == EFFECT_MERGE || out_effect->type == EFFECT_DROP) {
         history_cache_write(&core->history_cache, out_effect->write.key, out_effect->write.value,
                             core->batch.open);
+        inbox_indexes_write(core->inbox_indexes, out_effect->write.key, core->batch.open);
         if (core->fingerprints.has_key) {
             fingerprints_write(core, out_effect->write.key, out_effect->write.value);
         }

@@ -4,6 +4,7 @@
 #include "base/assert.h"
 #include "base/cluster_format.h"
 #include "node/core/coordinator/members/fanout.h"
+#include "node/core/replica/page/inbox_index.h"
 
 /* All are tried, so that all can be cleared. */
 static bool core_parts_init(struct core *core, const struct topology *topology)
@@ -34,6 +35,8 @@ static bool core_parts_init(struct core *core, const struct topology *topology)
     failed |= version_cache_init(&core->versions, memory, config->versions_cached);
     failed |=
         history_cache_init(&core->history_cache, memory, config->history_cache_bytes, config->seed);
+    core->inbox_indexes = inbox_indexes_create(memory, config->history_cache_bytes, config->seed);
+    failed |= core->inbox_indexes == NULL;
     failed |= hints_init(&core->hints, memory, core->cluster.peer_count, config->start_count);
     /* It looks into the view of the cluster, and can be cleared as it is. */
     failed = failed != 0 ? failed : repair_init(&core->repair, memory, &core->cluster);
@@ -86,6 +89,7 @@ void core_destroy(struct core *core)
     members_cache_clear(&core->members);
     version_cache_clear(&core->versions, memory);
     history_cache_clear(&core->history_cache);
+    inbox_indexes_destroy(core->inbox_indexes);
     sessions_clear(&core->sessions, memory);
     activity_clear(&core->activity, memory);
     interest_clear(&core->interest, memory);

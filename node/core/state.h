@@ -104,6 +104,7 @@ struct core {
     struct dead_runs dead_runs;
     struct tombstone_probe tombstone_probe;
     struct history_cache history_cache;
+    struct inbox_indexes *inbox_indexes;
     struct thread_index thread_index;
     struct written_rows written_rows;
     struct changes changes; /* since they were taken last */

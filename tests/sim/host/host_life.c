@@ -8,6 +8,7 @@
 #include "base/assert.h"
 #include "base/limits.h"
 #include "node/core/machine/tasks.h"
+#include "node/core/replica/page/inbox_index.h"
 #include "node/store/engine/id_bound.h"
 #include "tests/sim/faults/scrubs.h"
 
@@ -91,6 +92,9 @@ void host_start(struct host *host)
     config.is_unsettled = host->disk->settled < topology->version;
     host->core = core_create(&host->core_memory.memory, &config, topology);
     COLUMBA_ASSERT(host->core != NULL);
+    if (host->world->options.seed % 2 == 0) {
+        host->core->inbox_indexes->min_rows = 1; /* simulated inboxes are short */
+    }
     warm_state_give(host->warm, host->core);
     host_warm_state_drop(host);
     error = tasks_load(core_tasks(host->core), host->engine, 0);

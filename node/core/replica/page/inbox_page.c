@@ -4,6 +4,7 @@
 #include "base/cursor.h"
 #include "node/core/machine/partition.h"
 #include "node/core/replica/page/cached_read.h"
+#include "node/core/replica/page/long_inbox.h"
 #include "node/core/state.h"
 #include "node/store/row/key.h"
 #include "node/store/row/newest.h"
@@ -21,11 +22,8 @@ struct inbox_page {
     op_next *done;
     struct activity_page page;
     bool has_channels;
-    uint8_t scanned[ID_BYTES + 1]; /* where the next scan of all rows begins … */
-    bool has_scanned;              /* … if there was one */
+    struct long_inbox long_inbox;
 };
-
-static void all_scan(struct core *core, struct op *op);
 
 bool inbox_page_is_askable(const struct message_read *query)
 {
@@ -67,63 +65,12 @@ static struct row_key key_in(const struct inbox_page *read, enum table table)
         .token = read->token, .partition = read->query.partition, .table = (uint8_t)table};
 }
 
-/* --- all rows: any of them may be the newest ---------------------------------------------------
- */
-
-/* The next scan begins behind the last row of this one; false: there is none, or no inbox's. */
-static bool all_go_on(struct inbox_page *read, struct slice packed)
-{
-    struct packed_reader reader;
-    struct packed_row row = {.table = 0};
-    packed_reader_init(&reader, packed);
-    while (packed_reader_next(&reader, &row)) {
-    }
-    if (row.clustering.size != ID_BYTES) {
-        return false;
-    }
-    memcpy(read->scanned, row.clustering.data, ID_BYTES);
-    read->has_scanned = true;
-    return true;
-}
-
-static void all_scanned(struct core *core, struct op *op, const struct event *event)
+static void long_read(struct core *core, struct op *op)
 {
     struct inbox_page *read = op->inbox_page;
-    enum columba_error error = event->read_done.error;
-    if (error == COLUMBA_OK) {
-        error = activity_page_add(&read->page, event->read_done.packed);
-    }
-    if (error == COLUMBA_OK && event->read_done.more) {
-        if (all_go_on(read, event->read_done.packed)) {
-            all_scan(core, op);
-            return;
-        }
-        error = ERR_CORRUPT;
-    }
-    page_done(core, op, error);
-}
-
-static void all_scan(struct core *core, struct op *op)
-{
-    const struct inbox_page *read = op->inbox_page;
-    struct row_key key = key_in(read, TABLE_INBOX);
-    struct row_key behind = key;
-    behind.table++;
-    if (read->has_scanned) {
-        key.clustering_size = sizeof(read->scanned);
-        memcpy(key.clustering, read->scanned, sizeof(read->scanned));
-    }
-    struct key_bytes begin = row_key_encode(&key);
-    struct key_bytes end = row_key_encode(&behind);
-    struct read_query scan = {.space = SPACE_ROWS,
-                              .begin = key_slice(&begin),
-                              .end = key_slice(&end),
-                              .limit_rows = PAGE_MAX_ROWS,
-                              .limit_bytes = PAGE_MAX_BYTES};
-    op->read_done = all_scanned;
-    if (!cached_read(core, op, &scan)) {
-        page_done(core, op, ERR_NO_MEMORY);
-    }
+    read->long_inbox = (struct long_inbox){
+        .inbox = key_in(read, TABLE_INBOX), .page = &read->page, .done = read->done};
+    long_inbox_read(core, op, &read->long_inbox);
 }
 
 /* --- the newest ones ---------------------------------------------------------------------------
@@ -145,7 +92,7 @@ static void rows_read(struct core *core, struct op *op, const struct event *even
         return;
     }
     page_clear(op);
-    all_scan(core, op);
+    long_read(core, op);
 }
 
 /* The keys of the rows that the page may list, and one more: it tells that there are others. Empty:
@@ -191,11 +138,17 @@ static void newest_read(struct core *core, struct op *op, const struct event *ev
         places = row.table == TABLE_NEWEST ? newest_places(row.row) : places;
         read->has_channels = read->has_channels || row.table == TABLE_FOLLOWED;
     }
+    /* For any other list, all of the newest rows would be read. */
+    if (read->query.list != ACTIVITY_ALL &&
+        inbox_indexes_include(core->inbox_indexes, &read->query.partition)) {
+        long_read(core, op);
+        return;
+    }
     struct read_query scan = {.space = SPACE_ROWS,
                               .keys = keys_of(core, read, places, &count),
                               .limit_bytes = PAGE_MAX_BYTES};
     if (scan.keys.size == 0) {
-        all_scan(core, op);
+        long_read(core, op);
         return;
     }
     scan.limit_rows = count;
@@ -311,7 +264,8 @@ void inbox_page_begin(struct core *core, struct op *op, uint64_t token,
     }
     op->inbox_page = read;
     page_clear(op);
-    if (may_be_short(core, read)) {
+    if (!inbox_indexes_include(core->inbox_indexes, &query->partition) &&
+        may_be_short(core, read)) {
         short_scan(core, op);
     } else {
         newest_scan(core, op);

@@ -6,7 +6,7 @@
  *      |--it has, or is known to
  *   NEWEST --the page may lie within it--> ROWS, by their keys --they fill it--> done
  *      |--it does not                       |--they do not, or are too long
- *      `-----------------------------------> ALL, in as many scans as it takes --> done
+ *      `-----------------------------------> by an index or a scan (long_inbox.h) --> done
  *
  * The newest conversations are known without a look at the others (node/store/row/newest.h). What
  * moves between the two reads moves to the front, and came after the page was asked for.
