@@ -1,5 +1,8 @@
+#include <inttypes.h>
 #include <string.h>
 
+#include "base/bytes.h"
+#include "base/hlc.h"
 #include "base/name.h"
 #include "client/calls/file_reference.h"
 #include "client/runtime/held_files.h"
@@ -32,6 +35,41 @@ static bool delegation_set(struct columba_future *future, const struct columba_c
     return true;
 }
 
+static bool made_at_set(struct columba_future *future, uint64_t made_at_ms)
+{
+    const struct client *core = future->client->core;
+    if (made_at_ms > (uint64_t)COLUMBA_TIME_MAX_MS) {
+        future_refuse(future, ERR_INVALID,
+                      "made_at_ms is after the year 9999; give milliseconds since 1970");
+        return false;
+    }
+    /* Nodes ignore such a time, so the call would not be safe to repeat. */
+    if (client_time_is_known(core) && made_at_ms > client_unix_ms(core) + CLOCK_AHEAD_MAX_MS) {
+        future_refuse(future, ERR_CLOCK_AHEAD,
+                      "the call's time is %" PRIu64 " s ahead of the cluster's; correct your clock",
+                      (made_at_ms - client_unix_ms(core)) / 1000);
+        return false;
+    }
+    future->made_at_ms = made_at_ms;
+    return true;
+}
+
+size_t call_options_bytes(const struct columba_call *call)
+{
+    const bool is_plain = call->size < offsetof(struct columba_call_as, made_at_ms);
+    return is_plain ? sizeof(struct columba_call) : sizeof(struct columba_call_as);
+}
+
+struct id call_id_bound(const struct columba_future *future)
+{
+    struct id bound = {{0}};
+    if (future->made_at_ms != 0) {
+        /* An id begins with 48 bits of milliseconds, as a timestamp does. */
+        bytes_put_u64_be(bound.bytes, hlc_of_unix_ms(future->made_at_ms + 1));
+    }
+    return bound;
+}
+
 struct columba_future *call_begin(struct columba_client *client, const struct columba_call *call,
                                   part_done step)
 {
@@ -47,8 +85,8 @@ struct columba_future *call_begin(struct columba_client *client, const struct co
     }
     struct columba_call_as as = {.as_user = NULL};
     enum consistency known;
-    if (call != NULL && !call_arguments(future, call, (struct columba_call *)&as,
-                                        call->size < sizeof(as) ? sizeof(as.call) : sizeof(as))) {
+    if (call != NULL &&
+        !call_arguments(future, call, (struct columba_call *)&as, call_options_bytes(call))) {
         return call_end(future);
     }
     const struct columba_call own = as.call;
@@ -62,6 +100,9 @@ struct columba_future *call_begin(struct columba_client *client, const struct co
     future->deadline_ms =
         library_now(client) + (own.timeout_ms > 0 ? own.timeout_ms : client->timeout_ms);
     future->consistency = own.consistency != 0 ? (uint32_t)own.consistency : client->consistency;
+    if (!made_at_set(future, as.made_at_ms)) {
+        return call_end(future);
+    }
     return delegation_set(future, &as) ? future : call_end(future);
 }
 
@@ -348,6 +389,7 @@ void call_submit(struct columba_future *future, struct part *part)
     part->future = future;
     part->is_under_way = true;
     part->request.timeout_ms = (uint32_t)(future->deadline_ms - now_ms);
+    part->request.made_at_ms = future->made_at_ms;
     client_submit(client->core, &part->request);
 }
 
