@@ -302,7 +302,9 @@ bool core_effect_next(struct core *core, struct effect *out_effect)
     if (out_effect->type == EFFECT_MERGE || out_effect->type == EFFECT_DROP) {
         history_cache_write(&core->history_cache, out_effect->write.key, out_effect->write.value,
                             core->batch.open);
-        inbox_indexes_write(core->inbox_indexes, out_effect->write.key, core->batch.open);
+        if (row_key_table(out_effect->write.key) == TABLE_INBOX) {
+            inbox_indexes_write(core->inbox_indexes, out_effect->write.key, core->batch.open);
+        }
         if (core->fingerprints.has_key) {
             fingerprints_write(core, out_effect->write.key, out_effect->write.value);
         }

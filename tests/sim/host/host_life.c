@@ -93,7 +93,7 @@ void host_start(struct host *host)
     host->core = core_create(&host->core_memory.memory, &config, topology);
     COLUMBA_ASSERT(host->core != NULL);
     if (host->world->options.seed % 2 == 0) {
-        host->core->inbox_indexes->min_rows = 1; /* simulated inboxes are short */
+        host->core->inbox_indexes->min_rows = 2; /* simulated inboxes are short */
     }
     warm_state_give(host->warm, host->core);
     host_warm_state_drop(host);

@@ -201,7 +201,7 @@ void inbox_indexes_destroy(struct inbox_indexes *indexes)
 
 bool inbox_indexes_include(struct inbox_indexes *indexes, const struct id *user)
 {
-    return *index_link(indexes, user) != NULL;
+    return !list_is_empty(&indexes->by_use) && *index_link(indexes, user) != NULL;
 }
 
 struct inbox_index *inbox_index_open(struct inbox_indexes *indexes, const struct id *user,
@@ -325,7 +325,8 @@ static void entry_move(struct inbox_index *index, uint32_t at, struct activity_p
 
 void inbox_indexes_write(struct inbox_indexes *indexes, struct slice key, uint64_t batch)
 {
-    if (row_key_table(key) != TABLE_INBOX) {
+    COLUMBA_ASSERT(row_key_table(key) == TABLE_INBOX);
+    if (list_is_empty(&indexes->by_use)) {
         return;
     }
     const struct id user = row_key_partition(key);

@@ -44,7 +44,7 @@ struct inbox_candidates {
 struct inbox_indexes *inbox_indexes_create(struct memory *memory, uint64_t history_cache_bytes,
                                            uint64_t seed);
 void inbox_indexes_destroy(struct inbox_indexes *indexes);
-/* A row of any table is merged or dropped in this batch. */
+/* An inbox row is merged or dropped in this batch. */
 void inbox_indexes_write(struct inbox_indexes *indexes, struct slice key, uint64_t batch);
 bool inbox_indexes_include(struct inbox_indexes *indexes, const struct id *user);
 

@@ -1,5 +1,7 @@
 #include "node/core/replica/page/inbox_page.h"
 
+#include <sys/param.h>
+
 #include "base/assert.h"
 #include "base/cursor.h"
 #include "node/core/machine/partition.h"
@@ -22,7 +24,6 @@ struct inbox_page {
     op_next *done;
     struct activity_page page;
     bool has_channels;
-    struct long_inbox long_inbox;
 };
 
 bool inbox_page_is_askable(const struct message_read *query)
@@ -65,12 +66,58 @@ static struct row_key key_in(const struct inbox_page *read, enum table table)
         .token = read->token, .partition = read->query.partition, .table = (uint8_t)table};
 }
 
+/* ---- all rows: any of them may be the newest ---- */
+
+static struct read_query tables_query(const struct inbox_page *read, enum table first,
+                                      enum table last, uint32_t rows, struct page_span *bounds);
+
+/* An inbox with more rows is long enough for an index. */
+static uint32_t short_rows(const struct core *core)
+{
+    COLUMBA_ASSERT(core->inbox_indexes->min_rows > 1);
+    return MIN(SHORT_INBOX_ROWS, core->inbox_indexes->min_rows - 1);
+}
+
 static void long_read(struct core *core, struct op *op)
 {
     struct inbox_page *read = op->inbox_page;
-    read->long_inbox = (struct long_inbox){
+    struct long_inbox *inbox = op_allocate(op, sizeof(*inbox));
+    if (inbox == NULL) {
+        page_done(core, op, ERR_NO_MEMORY);
+        return;
+    }
+    *inbox = (struct long_inbox){
         .inbox = key_in(read, TABLE_INBOX), .page = &read->page, .done = read->done};
-    long_inbox_read(core, op, &read->long_inbox);
+    long_inbox_read(core, op, inbox);
+}
+
+static void all_probed(struct core *core, struct op *op, const struct event *event)
+{
+    if (event->read_done.error != COLUMBA_OK) {
+        page_done(core, op, event->read_done.error);
+    } else if (event->read_done.more) {
+        long_read(core, op);
+    } else {
+        page_done(core, op, activity_page_add(&op->inbox_page->page, event->read_done.packed));
+    }
+}
+
+/* Without the cache, nothing has told yet whether the inbox is short. */
+static void all_read(struct core *core, struct op *op)
+{
+    const struct inbox_page *read = op->inbox_page;
+    if (core->history_cache.buckets != NULL ||
+        inbox_indexes_include(core->inbox_indexes, &read->query.partition)) {
+        long_read(core, op);
+        return;
+    }
+    struct page_span bounds;
+    const struct read_query scan =
+        tables_query(read, TABLE_INBOX, TABLE_INBOX, short_rows(core), &bounds);
+    op->read_done = all_probed;
+    if (!effects_read(&core->effects, op_reference(op), &scan)) {
+        page_done(core, op, ERR_NO_MEMORY);
+    }
 }
 
 /* --- the newest ones ---------------------------------------------------------------------------
@@ -92,7 +139,7 @@ static void rows_read(struct core *core, struct op *op, const struct event *even
         return;
     }
     page_clear(op);
-    long_read(core, op);
+    all_read(core, op);
 }
 
 /* The keys of the rows that the page may list, and one more: it tells that there are others. Empty:
@@ -148,7 +195,7 @@ static void newest_read(struct core *core, struct op *op, const struct event *ev
                               .keys = keys_of(core, read, places, &count),
                               .limit_bytes = PAGE_MAX_BYTES};
     if (scan.keys.size == 0) {
-        long_read(core, op);
+        all_read(core, op);
         return;
     }
     scan.limit_rows = count;
@@ -225,7 +272,7 @@ static void short_scan(struct core *core, struct op *op)
 {
     struct page_span bounds;
     struct read_query scan =
-        tables_query(op->inbox_page, TABLE_INBOX, TABLE_INBOX, SHORT_INBOX_ROWS, &bounds);
+        tables_query(op->inbox_page, TABLE_INBOX, TABLE_INBOX, short_rows(core), &bounds);
     scan.limit_bytes = SHORT_INBOX_BYTES;
     op->read_done = short_scanned;
     if (!cached_read(core, op, &scan)) {
@@ -236,7 +283,8 @@ static void short_scan(struct core *core, struct op *op)
 /* Without the cache, nothing would remember that an inbox is long. */
 static bool may_be_short(struct core *core, const struct inbox_page *read)
 {
-    if (core->history_cache.buckets == NULL) {
+    if (core->history_cache.buckets == NULL ||
+        inbox_indexes_include(core->inbox_indexes, &read->query.partition)) {
         return false;
     }
     const struct row_key first = key_in(read, TABLE_INBOX);
@@ -264,8 +312,7 @@ void inbox_page_begin(struct core *core, struct op *op, uint64_t token,
     }
     op->inbox_page = read;
     page_clear(op);
-    if (!inbox_indexes_include(core->inbox_indexes, &query->partition) &&
-        may_be_short(core, read)) {
+    if (may_be_short(core, read)) {
         short_scan(core, op);
     } else {
         newest_scan(core, op);

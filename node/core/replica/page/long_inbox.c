@@ -50,6 +50,11 @@ static void scan_done(struct core *core, struct op *op, const struct event *even
         read_end(core, op, error);
         return;
     }
+    const bool is_whole = read->scan_from.clustering_size == 0 && !event->read_done.more;
+    if (is_whole && event->read_done.row_count < core->inbox_indexes->min_rows) {
+        read_end(core, op, COLUMBA_OK);
+        return;
+    }
     const struct slice last = scan_index(read, event->read_done.packed);
     if (!event->read_done.more) {
         if (read->index != NULL) {
