@@ -1,9 +1,12 @@
 #include "node/core/replica/page/inbox_page.h"
 
+#include <sys/param.h>
+
 #include "base/assert.h"
 #include "base/cursor.h"
 #include "node/core/machine/partition.h"
 #include "node/core/replica/page/cached_read.h"
+#include "node/core/replica/page/long_inbox.h"
 #include "node/core/state.h"
 #include "node/store/row/key.h"
 #include "node/store/row/newest.h"
@@ -21,11 +24,7 @@ struct inbox_page {
     op_next *done;
     struct activity_page page;
     bool has_channels;
-    uint8_t scanned[ID_BYTES + 1]; /* where the next scan of all rows begins … */
-    bool has_scanned;              /* … if there was one */
 };
-
-static void all_scan(struct core *core, struct op *op);
 
 bool inbox_page_is_askable(const struct message_read *query)
 {
@@ -67,61 +66,56 @@ static struct row_key key_in(const struct inbox_page *read, enum table table)
         .token = read->token, .partition = read->query.partition, .table = (uint8_t)table};
 }
 
-/* --- all rows: any of them may be the newest ---------------------------------------------------
- */
+/* ---- all rows: any of them may be the newest ---- */
 
-/* The next scan begins behind the last row of this one; false: there is none, or no inbox's. */
-static bool all_go_on(struct inbox_page *read, struct slice packed)
+static struct read_query tables_query(const struct inbox_page *read, enum table first,
+                                      enum table last, uint32_t rows, struct page_span *bounds);
+
+/* An inbox with more rows is long enough for an index. */
+static uint32_t short_rows(const struct core *core)
 {
-    struct packed_reader reader;
-    struct packed_row row = {.table = 0};
-    packed_reader_init(&reader, packed);
-    while (packed_reader_next(&reader, &row)) {
-    }
-    if (row.clustering.size != ID_BYTES) {
-        return false;
-    }
-    memcpy(read->scanned, row.clustering.data, ID_BYTES);
-    read->has_scanned = true;
-    return true;
+    COLUMBA_ASSERT(core->inbox_indexes->min_rows > 1);
+    return MIN(SHORT_INBOX_ROWS, core->inbox_indexes->min_rows - 1);
 }
 
-static void all_scanned(struct core *core, struct op *op, const struct event *event)
+static void long_read(struct core *core, struct op *op)
 {
     struct inbox_page *read = op->inbox_page;
-    enum columba_error error = event->read_done.error;
-    if (error == COLUMBA_OK) {
-        error = activity_page_add(&read->page, event->read_done.packed);
+    struct long_inbox *inbox = op_allocate(op, sizeof(*inbox));
+    if (inbox == NULL) {
+        page_done(core, op, ERR_NO_MEMORY);
+        return;
     }
-    if (error == COLUMBA_OK && event->read_done.more) {
-        if (all_go_on(read, event->read_done.packed)) {
-            all_scan(core, op);
-            return;
-        }
-        error = ERR_CORRUPT;
-    }
-    page_done(core, op, error);
+    *inbox = (struct long_inbox){
+        .inbox = key_in(read, TABLE_INBOX), .page = &read->page, .done = read->done};
+    long_inbox_read(core, op, inbox);
 }
 
-static void all_scan(struct core *core, struct op *op)
+static void all_probed(struct core *core, struct op *op, const struct event *event)
+{
+    if (event->read_done.error != COLUMBA_OK) {
+        page_done(core, op, event->read_done.error);
+    } else if (event->read_done.more) {
+        long_read(core, op);
+    } else {
+        page_done(core, op, activity_page_add(&op->inbox_page->page, event->read_done.packed));
+    }
+}
+
+/* Without the cache, nothing has told yet whether the inbox is short. */
+static void all_read(struct core *core, struct op *op)
 {
     const struct inbox_page *read = op->inbox_page;
-    struct row_key key = key_in(read, TABLE_INBOX);
-    struct row_key behind = key;
-    behind.table++;
-    if (read->has_scanned) {
-        key.clustering_size = sizeof(read->scanned);
-        memcpy(key.clustering, read->scanned, sizeof(read->scanned));
+    if (core->history_cache.buckets != NULL ||
+        inbox_indexes_include(core->inbox_indexes, &read->query.partition)) {
+        long_read(core, op);
+        return;
     }
-    struct key_bytes begin = row_key_encode(&key);
-    struct key_bytes end = row_key_encode(&behind);
-    struct read_query scan = {.space = SPACE_ROWS,
-                              .begin = key_slice(&begin),
-                              .end = key_slice(&end),
-                              .limit_rows = PAGE_MAX_ROWS,
-                              .limit_bytes = PAGE_MAX_BYTES};
-    op->read_done = all_scanned;
-    if (!cached_read(core, op, &scan)) {
+    struct page_span bounds;
+    const struct read_query scan =
+        tables_query(read, TABLE_INBOX, TABLE_INBOX, short_rows(core), &bounds);
+    op->read_done = all_probed;
+    if (!effects_read(&core->effects, op_reference(op), &scan)) {
         page_done(core, op, ERR_NO_MEMORY);
     }
 }
@@ -145,7 +139,7 @@ static void rows_read(struct core *core, struct op *op, const struct event *even
         return;
     }
     page_clear(op);
-    all_scan(core, op);
+    all_read(core, op);
 }
 
 /* The keys of the rows that the page may list, and one more: it tells that there are others. Empty:
@@ -191,11 +185,17 @@ static void newest_read(struct core *core, struct op *op, const struct event *ev
         places = row.table == TABLE_NEWEST ? newest_places(row.row) : places;
         read->has_channels = read->has_channels || row.table == TABLE_FOLLOWED;
     }
+    /* For any other list, all of the newest rows would be read. */
+    if (read->query.list != ACTIVITY_ALL &&
+        inbox_indexes_include(core->inbox_indexes, &read->query.partition)) {
+        long_read(core, op);
+        return;
+    }
     struct read_query scan = {.space = SPACE_ROWS,
                               .keys = keys_of(core, read, places, &count),
                               .limit_bytes = PAGE_MAX_BYTES};
     if (scan.keys.size == 0) {
-        all_scan(core, op);
+        all_read(core, op);
         return;
     }
     scan.limit_rows = count;
@@ -272,7 +272,7 @@ static void short_scan(struct core *core, struct op *op)
 {
     struct page_span bounds;
     struct read_query scan =
-        tables_query(op->inbox_page, TABLE_INBOX, TABLE_INBOX, SHORT_INBOX_ROWS, &bounds);
+        tables_query(op->inbox_page, TABLE_INBOX, TABLE_INBOX, short_rows(core), &bounds);
     scan.limit_bytes = SHORT_INBOX_BYTES;
     op->read_done = short_scanned;
     if (!cached_read(core, op, &scan)) {
@@ -283,7 +283,8 @@ static void short_scan(struct core *core, struct op *op)
 /* Without the cache, nothing would remember that an inbox is long. */
 static bool may_be_short(struct core *core, const struct inbox_page *read)
 {
-    if (core->history_cache.buckets == NULL) {
+    if (core->history_cache.buckets == NULL ||
+        inbox_indexes_include(core->inbox_indexes, &read->query.partition)) {
         return false;
     }
     const struct row_key first = key_in(read, TABLE_INBOX);
