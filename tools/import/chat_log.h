@@ -56,7 +56,8 @@ struct chat_message {
     uint64_t ts_ms;
     uint64_t line;
     uint64_t legacy_text_hash; /* of the entry's legacy_text; 0: it has none */
-    uint64_t other_text_hash;  /* with or without WhatsApp's marker, as `text` is not; 0: none */
+    uint64_t
+        other_text_hash; /* of the entry's other_text, or of the form that `text` is not; 0: none */
     struct columba_id id;
     uint32_t text_bytes;
     uint32_t sender_number;

@@ -212,6 +212,8 @@ static bool entry_add(struct chat_reading *reading, const char *conversation,
     if (entry->caption.data) {
         const struct slice other = entry->stores_caption ? entry->text : entry->caption;
         message.other_text_hash = XXH3_64bits(other.data, other.size);
+    } else if (entry->other_text.data) {
+        message.other_text_hash = XXH3_64bits(entry->other_text.data, entry->other_text.size);
     }
     message.log_number = reading->file ? (uint32_t)(reading->file - reading->input->files) : 0;
     message.may_be_medium = entry->may_be_medium;

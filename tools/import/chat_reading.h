@@ -33,6 +33,7 @@ struct chat_entry {
     struct slice text;
     struct slice legacy_text; /* as 0.1.0 stores it, which counts as equal; data NULL: `text` */
     struct slice caption;     /* `text` without what may be WhatsApp's marker; data NULL: none */
+    struct slice other_text;  /* as 0.5.0 stores it, which counts as equal; data NULL: `text` */
     struct slice media_url;   /* size 0: none */
     struct slice id;          /* what it was called where it comes from; size 0: nothing */
     struct slice reply_to;    /* the `id` of the message that it answers; size 0: none */

@@ -17,6 +17,7 @@
  */
 #include <ctype.h>
 #include <fnmatch.h>
+#include <iconv.h>
 #include <inttypes.h>
 #include <limits.h>
 #include <stdio.h>
@@ -37,12 +38,13 @@
 
 struct slack {
     struct chat_reading *reading;
-    json_t *names;    /* id: name, of users and channels */
-    json_t *channels; /* path of the folder: conversation */
-    json_t *by_id;    /* those paths that have the id of a channel with a name */
-    json_t *listed;   /* conversations that have a list of members */
-    bool has_guests;  /* senders from another workspace */
-    bool has_details; /* of users, which profiles do not get */
+    json_t *names;       /* id: name, of users and channels */
+    json_t *channels;    /* path of the folder: conversation */
+    json_t *misnamed;    /* those paths that have a channel's id or garbled name, not its name */
+    json_t *listed;      /* conversations that have a list of members */
+    bool has_wide_names; /* of channels: beyond ASCII */
+    bool has_guests;     /* senders from another workspace */
+    bool has_details;    /* of users, which profiles do not get */
     char conversation[NAME_BYTES];
     uint64_t number; /* of the message in the whole */
 };
@@ -51,6 +53,14 @@ static const char *text_of(const json_t *object, const char *key)
 {
     const char *text = json_string_value(json_object_get(object, key));
     return text ? text : "";
+}
+
+static bool is_ascii(const char *text)
+{
+    while (*text && isascii((unsigned char)*text)) {
+        text++;
+    }
+    return *text == '\0';
 }
 
 /* Takes each item of the current file. A damaged file is a bad line. False: failed (said). */
@@ -190,12 +200,13 @@ static bool name_channel(struct slack *slack, json_t *channel)
         name_of_members(slack, members, slack->conversation);
     }
     json_object_set_new_nocheck(slack->channels, folder, json_string(slack->conversation));
+    slack->has_wide_names |= !is_ascii(name);
     /* Some exports name a channel's folder by its id. */
     snprintf(folder, sizeof(folder), "%.*s%s", folder_bytes(slack), slack->reading->file->path,
              text_of(channel, "id"));
     if (name[0] && text_of(channel, "id")[0] && !json_object_get(slack->channels, folder)) {
         json_object_set_new_nocheck(slack->channels, folder, json_string(slack->conversation));
-        json_object_set_new_nocheck(slack->by_id, folder, json_true());
+        json_object_set_new_nocheck(slack->misnamed, folder, json_true());
     }
     return take_name(slack, channel);
 }
@@ -368,11 +379,16 @@ static bool take_message(struct slack *slack, json_t *message)
     }
     struct chat_mentions mentions = {.count = 0};
     /* "@ann has joined the channel" mentions nobody. */
-    char *text = slack_text_create(slack->names, message, false,
+    char *text = slack_text_create(slack->names, message, SLACK_AS_WRITTEN,
                                    entry.type == COLUMBA_TYPE_SYSTEM ? NULL : &mentions);
-    char *legacy_text = text ? slack_text_create(slack->names, message, true, NULL) : NULL;
-    if (!legacy_text) {
+    char *legacy_text = slack_text_create(slack->names, message, SLACK_LEGACY, NULL);
+    char *other_text = text && strchr(text, '<')
+                           ? slack_text_create(slack->names, message, SLACK_WITHOUT_BRACKETS, NULL)
+                           : NULL;
+    if (!text || !legacy_text || (!other_text && strchr(text, '<'))) {
         free(text);
+        free(legacy_text);
+        free(other_text);
         return chat_reading_fail(reading, "out of memory");
     }
     const enum chat_presence presence = sender_of(slack, message, sender);
@@ -387,6 +403,9 @@ static bool take_message(struct slack *slack, json_t *message)
     entry.sender = slice_of_text(sender);
     entry.text = slice_of_text(text);
     entry.legacy_text = slice_of_text(legacy_text);
+    if (other_text && strcmp(other_text, text) != 0) {
+        entry.other_text = slice_of_text(other_text);
+    }
     entry.id = slice_of_text(ts);
     entry.reply_to = slice_of_text(strcmp(thread, ts) != 0 ? thread : "");
     bool goes_on =
@@ -394,29 +413,81 @@ static bool take_message(struct slack *slack, json_t *message)
         (reading->log->total_messages == taken || presence_note(slack, sender, presence, subtype));
     free(text);
     free(legacy_text);
+    free(other_text);
     return goes_on;
 }
 
 /* ---- folders -----------------------------------------------------------------------------------
  */
 
-/* Sets slack->conversation for the current file. False: no memory. */
+/* The listed channel whose name gives this folder's if its UTF-8 is read in that encoding. */
+static const char *channel_misread(const struct slack *slack, const char *folder,
+                                   const char *encoding)
+{
+    char repaired[PATH_MAX] = "";
+    const char *slash = strrchr(folder, '/');
+    char *in = (char *)(slash ? slash + 1 : folder);
+    char *out = mempcpy(repaired, folder, (size_t)(in - folder));
+    size_t in_bytes = strlen(in);
+    size_t out_bytes = sizeof(repaired) - 1 - (size_t)(in - folder);
+    iconv_t converter = iconv_open(encoding, "UTF-8");
+    if ((intptr_t)converter == -1) {
+        return "";
+    }
+    const bool is_converted = iconv(converter, &in, &in_bytes, &out, &out_bytes) != (size_t)-1;
+    iconv_close(converter);
+    return is_converted ? text_of(slack->channels, repaired) : "";
+}
+
+/* Slack does not mark the names in its archive as UTF-8, so unzip programs garble them. Such a
+ * folder would lose its list of members. False: it may be any listed channel's (reported). */
+static bool folder_repair(struct slack *slack, const char *folder)
+{
+    static const char *const encodings[] = {"CP437", "CP850", "CP866", "CP1252", "MACINTOSH"};
+    char name[NAME_BYTES];
+    char normal[NAME_BYTES];
+    name_of_folder(slack, folder, name);
+    if (!slack->has_wide_names || is_ascii(name) || json_object_get(slack->channels, folder) ||
+        !chat_name_normalize(name, normal)) {
+        return true;
+    }
+    const char *channel = json_object_get(slack->listed, normal) ? normal : "";
+    for (size_t i = 0; !channel[0] && i < sizeof(encodings) / sizeof(encodings[0]); i++) {
+        channel = channel_misread(slack, folder, encodings[i]);
+    }
+    if (!channel[0]) {
+        return chat_reading_fail(slack->reading,
+                                 "no list of channels has this folder, whose name may be garbled: "
+                                 "import Slack's archive itself, or give the folder its channel's "
+                                 "name");
+    }
+    json_object_set_new_nocheck(slack->channels, folder, json_string(channel));
+    if (channel != normal) {
+        json_object_set_new_nocheck(slack->misnamed, folder, json_true());
+    }
+    return true;
+}
+
+/* Sets slack->conversation for the current file. False: failed (said). */
 static bool name_day(struct slack *slack)
 {
     char folder[PATH_MAX];
     snprintf(folder, sizeof(folder), "%.*s", folder_bytes(slack) - 1, slack->reading->file->path);
+    if (input_file_matches(slack->reading->file, DAYS) && !folder_repair(slack, folder)) {
+        return false;
+    }
     const char *listed = text_of(slack->channels, folder);
     if (listed[0]) {
         chat_name_clean(slice_of_text(listed), slack->conversation);
     } else {
         name_of_folder(slack, folder, slack->conversation);
     }
-    if (!json_object_get(slack->by_id, folder)) {
+    if (!json_object_get(slack->misnamed, folder)) {
         return true;
     }
-    /* 0.4.0 makes a conversation of such a folder. */
+    /* Earlier releases make a conversation of such a folder. */
     char former[NAME_BYTES];
-    json_object_del(slack->by_id, folder);
+    json_object_del(slack->misnamed, folder);
     name_of_folder(slack, folder, former);
     return chat_reading_created(slack->reading, slice_of_text(slack->conversation),
                                 &(struct chat_heading){.former_name = former}, 0);
@@ -453,7 +524,7 @@ bool chat_slack_read(struct chat_reading *reading)
     struct slack slack = {.reading = reading,
                           .names = json_object(),
                           .channels = json_object(),
-                          .by_id = json_object(),
+                          .misnamed = json_object(),
                           .listed = json_object()};
     bool is_read;
     if (reading->input->is_collection) {
@@ -475,7 +546,7 @@ bool chat_slack_read(struct chat_reading *reading)
     }
     json_decref(slack.names);
     json_decref(slack.channels);
-    json_decref(slack.by_id);
+    json_decref(slack.misnamed);
     json_decref(slack.listed);
     return is_read;
 }

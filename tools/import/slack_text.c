@@ -1,5 +1,6 @@
 #include "tools/import/slack_text.h"
 
+#include <ctype.h>
 #include <stdio.h>
 #include <stdlib.h>
 
@@ -10,7 +11,7 @@ struct rendering {
     const json_t *names;
     const char *text; /* of the message itself, which blocks often repeat */
     FILE *out;
-    bool is_legacy;
+    enum slack_form form;
     struct chat_mentions *mentions; /* NULL: references here mention nobody */
 };
 
@@ -58,7 +59,7 @@ static void put_reference(const struct rendering *rendering, const char *begin, 
     if (label) {
         *label++ = '\0';
     }
-    if (reference[0] == '#' && rendering->is_legacy) {
+    if (reference[0] == '#' && rendering->form == SLACK_LEGACY) {
         fprintf(out, "#%s", label ? label : reference + 1);
     } else if (reference[0] == '@' || reference[0] == '#') {
         char name[COLUMBA_NAME_MAX_BYTES + 1];
@@ -77,14 +78,38 @@ static void put_reference(const struct rendering *rendering, const char *begin, 
     }
 }
 
+/* Slack does not escape the brackets of every edited text. `text` follows a '<', which
+ * follows a word in "Either<A|B>". */
+static bool is_reference(const char *text, bool follows_word)
+{
+    static const char scheme[] =
+        "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789+.-";
+    /* The format of a date has spaces. */
+    const char *end = text + strcspn(text, strncmp(text, "!date^", 6) == 0 ? "<>|" : "<>| \t\n");
+    if ((*end != '>' && *end != '|') || end == text) {
+        return false;
+    }
+    if (text[0] == '@' || text[0] == '#' || text[0] == '!') {
+        return isalnum((unsigned char)text[1]) != 0;
+    }
+    if (*end == '|' && end[1] != '|' && !follows_word) {
+        return true;
+    }
+    const char *colon = text + strspn(text, scheme);
+    return isalpha((unsigned char)text[0]) && colon[0] == ':' && colon[1] != ':';
+}
+
 static void put_paragraph(const struct rendering *rendering, const char *text)
 {
+    const char *start = text;
     const char *last_bracket = strrchr(text, '>');
     if (text[0] && ftell(rendering->out) > 0) {
         fputc('\n', rendering->out);
     }
     while (*text) {
-        if (*text == '<' && last_bracket && text < last_bracket) {
+        if (*text == '<' && last_bracket && text < last_bracket &&
+            (rendering->form != SLACK_AS_WRITTEN ||
+             is_reference(text + 1, text > start && isalnum((unsigned char)text[-1])))) {
             size_t size = strcspn(text + 1, ">");
             put_reference(rendering, text + 1, size);
             text += size + 2;
@@ -129,9 +154,10 @@ static bool put_part(const struct rendering *rendering, const json_t *part, int 
     return has_text || put_part(rendering, json_object_get(part, "fallback"), depth + 1);
 }
 
-char *slack_text_create(const json_t *names, const json_t *message, bool is_legacy,
+char *slack_text_create(const json_t *names, const json_t *message, enum slack_form form,
                         struct chat_mentions *mentions)
 {
+    const bool is_legacy = form == SLACK_LEGACY;
     const json_t *blocks = is_legacy ? NULL : json_object_get(message, "blocks");
     const char *own = json_string_value(json_object_get(message, "text"));
     char *text = NULL;
@@ -139,7 +165,7 @@ char *slack_text_create(const json_t *names, const json_t *message, bool is_lega
     if (!own || (blocks && strcmp(own, "This content can't be displayed.") == 0)) {
         own = "";
     }
-    struct rendering rendering = {names, own, open_memstream(&text, &size), is_legacy, mentions};
+    struct rendering rendering = {names, own, open_memstream(&text, &size), form, mentions};
     if (!rendering.out) {
         return NULL;
     }

@@ -415,7 +415,7 @@ static void a_day_of_slack_has_senders_references_and_files(void **state)
          {"`bot_id`:`B`", "00:00:00 B: |"},
          {"`ts`:`" MAY_1 ".07`,`username`:` n\\u200e`", "00:00:00.070 n: |"},
          {"`user`:`\\u200eU`,`x`:`\\u0000`", "00:00:00 U: |"},
-         {"`text`:`<u|a|b> <u|ux> <>`", "00:00:00 slack: a|b (u) ux (u) |"},
+         {"`text`:`<u|a|b> <u|ux> <>`", "00:00:00 slack: a|b (u) ux (u) <>|"},
          {"`files`:[{},{},{}]", "00:00:00 slack: |n 0 a second file of a message was skipped 2 "
                                 "times, first in message 1\n"},
          {"`files`:null,`file`:{`permalink`:`p`}", "00:00:00 slack:  {file p}|"},
