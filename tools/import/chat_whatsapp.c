@@ -15,6 +15,7 @@
  */
 #include <ctype.h>
 #include <inttypes.h>
+#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -112,8 +113,10 @@ static void sender_find(struct whatsapp_head *head)
     const char *colon = strstr(text, ": ");
     colon = strchr(text, ' ') ? colon : strstr(text, ":" NBSP);
     size_t size = strlen(text);
-    /* In Chinese, iOS has its mark in place of the space. */
+    /* In Chinese, iOS has its mark in place of the space, or a file's marker follows at once. */
     const char *marked = head->style == STYLE_IOS ? strstr(text, ":" OWN_MARK) : NULL;
+    const char *bare = head->style == STYLE_IOS ? strstr(text, ":<") : NULL;
+    marked = bare && (!marked || bare < marked) ? bare : marked;
     if (marked && (!colon || marked < colon) && !is_quoted(text, marked)) {
         head->name_end = (size_t)(marked - text);
         head->body = head->name_end + 1;
@@ -194,6 +197,12 @@ static struct slice without_blank_lines(const char *text)
     return slice_of(text, (size_t)(end - text));
 }
 
+/* iOS puts a tilde before a sender who is not a contact, but not always in a notice. */
+static const char *without_tilde(const char *name)
+{
+    return name[0] == '~' ? name + 1 + (name[1] == ' ') : name;
+}
+
 /* "Ann: Ann created this group". A poll is marked too, but has several lines. */
 static bool is_about(const char *body, const char *sender)
 {
@@ -213,7 +222,8 @@ static bool is_own(const struct whatsapp *chat, const char *sender)
     /* A chat of two has the other person's name. Each option of a poll is marked. */
     const bool is_of_chat =
         strcmp(sender, chat->notice_sender) == 0 && !strstr(body, "\n" OWN_MARK);
-    return head->name_end == 0 || (is_notice(head) && (is_of_chat || is_about(body, sender)));
+    return head->name_end == 0 ||
+           (is_notice(head) && (is_of_chat || is_about(body, without_tilde(sender))));
 }
 
 /* The first comma, or else a conjunction. NULL: there is one name. */
@@ -228,8 +238,8 @@ static char *separator_find(char *names, size_t *out_size)
     return found;
 }
 
-static bool presence_note(struct whatsapp *chat, const char *user, enum chat_presence presence,
-                          int64_t ts_ms)
+static bool user_note(struct whatsapp *chat, const char *user, enum chat_presence presence,
+                      int64_t ts_ms)
 {
     const bool admits = presence == PRESENCE_WRITES || presence == PRESENCE_RETURNS;
     if (presence == PRESENCE_LEAVES) {
@@ -241,6 +251,29 @@ static bool presence_note(struct whatsapp *chat, const char *user, enum chat_pre
         chat->admitted_until_ms = ts_ms > chat->admitted_until_ms ? ts_ms : chat->admitted_until_ms;
     }
     return chat_presence_note(chat->reading, chat->conversation, user, presence);
+}
+
+/* For a name in a notice. Unless it is the notice's own sender, it may be written with a tilde or
+ * without: so all of those senders leave, and only the exact one returns. */
+static bool presence_note(struct whatsapp *chat, const char *name, enum chat_presence presence,
+                          int64_t ts_ms)
+{
+    static const char *const tildes[] = {"", "~", "~ "};
+    char user[NAME_BYTES + sizeof("~ ")];
+    chat_name_clean(slice_of(chat->head.text, chat->head.name_end), user);
+    if (strcmp(without_tilde(user), without_tilde(name)) == 0) {
+        return user_note(chat, user, presence, ts_ms);
+    }
+    if (presence != PRESENCE_LEAVES) {
+        return user_note(chat, name, presence, ts_ms);
+    }
+    for (size_t i = 0; i < sizeof(tildes) / sizeof(tildes[0]); i++) {
+        snprintf(user, sizeof(user), "%s%s", tildes[i], without_tilde(name));
+        if (!user_note(chat, user, presence, ts_ms)) {
+            return false;
+        }
+    }
+    return true;
 }
 
 /* If the current line is genuine, the lines above it that have a later time were pasted. */
@@ -375,7 +408,7 @@ static bool entry_take(struct whatsapp *chat, const struct chat_entry *entry)
         chat->newest_ms = entry->ts_ms;
     }
     return later_admissions_doubt(chat, presence, entry->ts_ms) &&
-           presence_note(chat, (const char *)entry->sender.data, presence, entry->ts_ms);
+           user_note(chat, (const char *)entry->sender.data, presence, entry->ts_ms);
 }
 
 /* `body` goes on to the end of the entry's text, or further. False: no memory (reported). */
