@@ -14,9 +14,9 @@
  * empty then, so that an import makes nobody one. The user's profile (details.h, with "record":
  * "profile") and files (file_lines.h) come last.
  *
- * Reactions and columns are left out, and counted. Pages are written as they come. A message that
- * cannot be opened is left out and counted, and the export has failed then: it is not all there.
- * Lines that cannot be taken back then end with {"error": …}, by which an import knows.
+ * Reactions, columns and other files are left out, and counted. Pages are written as they come. A
+ * message that cannot be opened is left out and counted, and the export has failed then: it is not
+ * all there. Lines that cannot be taken back then end with {"error": …}, by which an import knows.
  */
 #include <errno.h>
 #include <inttypes.h>
@@ -49,6 +49,7 @@ struct export
     uint64_t problems;
     uint64_t unsealed;
     uint64_t left_out;     /* reactions and columns */
+    uint64_t attachments;  /* in the file store, of which a chat log has only the URL */
     uint64_t from_joining; /* conversations with that rule of history */
 };
 
@@ -102,6 +103,8 @@ static void write_message(struct export *export, const char *conversation,
     if (export->reader && strcmp(export->reader, message->from) == 0) {
         file_export_note(&export->files, message->media_url, message->from, conversation,
                          &message->id);
+    } else if (chat_url_is_of_upload(message->media_url)) {
+        export->attachments++;
     }
     export->messages++;
     progress_set(export->messages);
@@ -244,6 +247,12 @@ static enum tool_exit finish(struct export *export, bool is_good)
     }
     if (export->left_out > 0) {
         tool_say(tool, "%" PRIu64 " reactions and columns were not exported", export->left_out);
+    }
+    if (export->attachments > 0) {
+        tool_say(tool,
+                 "%" PRIu64 " files were not exported, and their URLs work only in this keyspace; "
+                 "export --all includes files",
+                 export->attachments);
     }
     if (export->unsealed > 0) {
         tool_say(tool, "%" PRIu64 " messages are stored unencrypted although a key is set",
