@@ -54,7 +54,7 @@ columba_unit_test(chat_formats LIBS columba_tool ${COLUMBA_FAULTY_CALLS} -Wl,--w
 columba_fuzz_target(chat_log LIBS columba_tool)
 columba_fuzz_target(timestamp LIBS columba_tool)
 columba_unit_test(date_text LIBS columba_tool PkgConfig::ICU)
-foreach(noun chat_csv chat_exports chat_inventory chat_members chat_parts)
+foreach(noun chat_archives chat_csv chat_exports chat_inventory chat_members chat_parts)
     columba_unit_test(${noun} LIBS columba_tool
         SOURCES ${CMAKE_SOURCE_DIR}/tests/unit/support/leftovers.c)
 endforeach()

@@ -246,7 +246,12 @@ void chat_unused_files_report(struct chat_reading *reading)
                           "%zu text files are not in the %s format and were skipped, such as %s",
                           texts.count, reading->log->format, texts.examples);
     }
-    if (others.count > 0 && reading->log->format != NULL) {
+    if (others.count > 0 && reading->log->format == NULL) {
+        chat_reading_note(reading,
+                          "%zu files were skipped for their names, such as %s: in a folder or "
+                          "archive, a log's name must end with .log, .txt, .json or .csv",
+                          others.count, others.examples);
+    } else if (others.count > 0) {
         chat_reading_note(reading,
                           "%zu files belong to no imported message and were skipped, such as %s",
                           others.count, others.examples);

@@ -26,6 +26,7 @@
 #include "tools/import/chat_names.h"
 #include "tools/import/chat_presence.h"
 #include "tools/import/input.h"
+#include "tools/import/irc_archive.h"
 #include "tools/import/line_reader.h"
 
 #define DAY_SECONDS 86400
@@ -291,25 +292,34 @@ static bool is_event(const char *text)
                                         "is now known as *",
                                         "sets mode[: ]*",
                                         "has kicked * from [#&]*",
-                                        "gives channel operator status to *"};
+                                        "gives channel @(operator|half-operator) status to *",
+                                        "removes channel @(operator|half-operator) status from *",
+                                        "@(gives voice to|removes voice from) +([! ])",
+                                        "@(sets|removes) @(ban|exempt|invite|quiet) on *[!@]*",
+                                        "@(sets|removes) channel @(keyword|limit)*"};
     size_t size = strcspn(text, " ");
     if (text[0] == '(' && text[size] == ' ' && memchr(text, '@', size)) {
         text += size + 1; /* (user@host) */
     }
     for (size_t i = 0; i < sizeof(forms) / sizeof(forms[0]); i++) {
-        if (fnmatch(forms[i], text, 0) == 0) {
+        if (fnmatch(forms[i], text, FNM_EXTMATCH) == 0) {
             return true;
         }
     }
     return false;
 }
 
-/* Others are about nobody. `text` starts where the nick would. */
+/* Others are about nobody, or come from a server. `text` starts where the nick would. */
 static bool is_status(const char *text)
 {
+    if (text[0] == '*' || fnmatch("-?( *)", text, FNM_EXTMATCH) == 0) {
+        return true;
+    }
     return fnmatch("@(Now talking [io]n [#&]|Topic for [#&]|Topic is '|Set by * on |Channel "
                    "[#&]|You are now known as |You have left channel |Disconnected [(]|Loaded log "
-                   "from |Joins: |Parts: |Quits: )*",
+                   "from |Joins: |Parts: |Quits: |Looking up *.|Connecting to *.|Connected. Now "
+                   "logging "
+                   "in|Capabilities @(supported|requested|acknowledged): )*",
                    text, FNM_EXTMATCH) == 0;
 }
 
@@ -434,7 +444,16 @@ static bool take_stamped(struct irc *irc, uint64_t line, const struct irc_stamp 
                                      .legacy_text = slice_of_text(legacy),
                                      .ts_ms = ts_ms,
                                      .line = line};
-    return chat_reading_take(reading, &entry);
+    /* HexChat writes its many status lines, in the user's language, exactly as it writes actions.
+     */
+    const bool may_be_status = is_action && strncmp(text, " *\t", 3) == 0;
+    const uint64_t taken = reading->log->total_messages;
+    if (!chat_reading_take(reading, &entry)) {
+        return false;
+    }
+    return reading->log->total_messages == taken ||
+           chat_presence_note(reading, irc->conversation, nick,
+                              may_be_status ? PRESENCE_UNCERTAIN : PRESENCE_WRITES);
 }
 
 /* The line as UTF-8. NULL: no memory. */
@@ -546,6 +565,24 @@ static void keep_channel(char *name)
     }
 }
 
+/* The stored conversations of earlier releases are named after years and rotated files. */
+static bool name_find(struct irc *irc)
+{
+    char former[COLUMBA_NAME_MAX_BYTES + 1];
+    memcpy(former, irc->conversation, sizeof(former));
+    if (!irc_archive_name(irc->reading, irc->conversation)) {
+        return false;
+    }
+    keep_channel(former);
+    keep_channel(irc->conversation);
+    if (strcmp(former, irc->conversation) == 0) {
+        return true;
+    }
+    json_t *names = json_child(json_child(irc->reading->log->renames, "former"), irc->conversation);
+    return json_object_set_new_nocheck(names, former, json_true()) == 0 ||
+           chat_reading_fail(irc->reading, "out of memory");
+}
+
 /* A private chat has the other person's name, in everybody's logs. Folders that are named by
  * numbers are one person's years and months. */
 static bool name_claim(const struct irc *irc)
@@ -562,7 +599,11 @@ static bool name_claim(const struct irc *irc)
         at += part;
     }
     folder[size] = '\0';
-    return irc->conversation[0] == '#' || chat_name_claim(irc->reading, irc->conversation, folder);
+    if (irc->conversation[0] == '#' || irc->reading->options->conversation) {
+        return true;
+    }
+    return chat_name_claim(irc->reading, irc->conversation, folder) &&
+           chat_reading_guessed_name(irc->reading, slice_of_text(irc->conversation));
 }
 
 /* Reads up to the first stamp that rules out a clock of twelve hours. False: failed (said). */
@@ -603,8 +644,8 @@ static bool begin(struct irc *irc)
     if (!chat_conversation_name(irc->reading, irc->conversation)) {
         return false;
     }
-    if (!options->conversation) {
-        keep_channel(irc->conversation);
+    if (!options->conversation && !name_find(irc)) {
+        return false;
     }
     if (options->date) {
         take_date(options->date, &irc->day);

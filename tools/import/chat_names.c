@@ -152,6 +152,15 @@ static struct slice part_before(const char *path, const char *end)
 
 bool chat_conversation_name(struct chat_reading *reading, char *out_name)
 {
+    if (reading->options->conversation) {
+        chat_name_clean(slice_of_text(reading->options->conversation), out_name);
+        return true;
+    }
+    return chat_name_of_path(reading, reading->file->path, out_name);
+}
+
+bool chat_name_of_path(struct chat_reading *reading, const char *path, char *out_name)
+{
     static const char *const streams[] = {
         "-", "-/_chat*", "/dev/stdin", "/dev/stdin/_chat*", "/dev/fd/*", "/proc/*/fd/*", NULL};
     /* Files of different chats have these names, which would make one conversation of them. */
@@ -163,11 +172,6 @@ bool chat_conversation_name(struct chat_reading *reading, char *out_name)
                                          "[12][0-9][0-9][0-9]-[01][0-9]-[0-3][0-9]",
                                          "[12][09][0-9][0-9][01][0-9][0-3][0-9]",
                                          NULL};
-    const char *path = reading->file->path;
-    if (reading->options->conversation) {
-        chat_name_clean(slice_of_text(reading->options->conversation), out_name);
-        return true;
-    }
     struct slice file = part_before(path, path + strlen(path));
     name_of_part(file, out_name);
     if (is_any(out_name, common)) {
