@@ -4,7 +4,7 @@ add_subdirectory(convert)
 
 # The programs of the command line, on top of the shared library as any other program.
 columba_library(columba_tool
-    FOLDERS common dates import import/alignment import/table
+    FOLDERS common dates import import/alignment import/irc import/table
     SOURCES ${CMAKE_CURRENT_BINARY_DIR}/locale_table.c
     LIBS libcolumba columba_base columba_popt PkgConfig::JANSSON PkgConfig::ZLIB PkgConfig::XXHASH
          PkgConfig::SQLITE ${CMAKE_DL_LIBS})

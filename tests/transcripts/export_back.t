@@ -73,6 +73,7 @@ A conversation that is there keeps what it has, even if that is no title.
   $ sed s/group/broadcast/ both | columba import - | sort; shows club hall
   ! columba: importing club: the conversation's kind or title differs from the file's and was left unchanged
   ! columba: importing club: the file has --history joining but the conversation does not; it was left unchanged, so new members can read everything (change that with conversation set)
+  ! columba: importing club: these stay members, although they are not in the export (see --readers): 'new'
   ! columba: importing hall: the conversation's kind or title differs from the file's and was left unchanged
   2 messages in 2 conversations with 3 members; 0 bad lines, 0 conversations failed
   ["group","","start"]

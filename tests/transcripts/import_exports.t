@@ -84,6 +84,7 @@ A file that exceeds the memory is imported in parts. An import that got halfway 
   >   { print ($1 % 4 ? "large" : "c" $1 % 40) "," $1 ",u" int($1 / 3000) "," 1714521600 + int($1 / 7) ",t" $1 "," ($1 == 7999 ? 1 : "") }' >all.csv
   $ head -n 4001 all.csv >half.csv; quietly columba import half.csv
   $ bars import all.csv --sort-memory 1 | grep -v -e '^  ' -e '^reading'
+  checking [##############################] 8000/8000
   messages [##############################] 8000/8000
   columba: resumed: 4000 messages were already stored and were not sent again
   8000 messages in 11 conversations with 33 members; 0 bad lines, 0 conversations failed

@@ -12,12 +12,15 @@
       can read: ann, cy
   ! columba: log: line 2: this message is older than an earlier one in its conversation
   ! columba: log: 1 messages in 1 conversations were out of time order and have been sorted (--sort hides this note)
+  ! columba: no cluster was read (see --contact), so this holds only for conversations that are not stored yet
   $ gzip <log >packed; ln -s packed link; columba import link --dry-run --live --sort --format jsonl --format json
   {"messages":5,"conversations":2,"members":6,"bad_lines":0,"failed":0,"differing":0,"dry_run":true,"names":["a","b"],"readers":[{"conversation":"a","members":["ann","ben","dan","fay"],"other_senders":["eve"]},{"conversation":"b","members":["ann","cy"],"other_senders":[]}]}
+  ! {"program":"columba","message":"no cluster was read (see --contact), so this holds only for conversations that are not stored yet"}
 
 It lists every conversation.
 
   $ for i in $(seq 22); do said c$i ann 1 x; done | command columba import - --dry-run | tail -n 2
+  columba: no cluster was read (see --contact), so this holds only for conversations that are not stored yet
     c22
       can read: ann
 
@@ -26,17 +29,17 @@ Bad lines are named, twenty of them, and fail it. What is left out is said all t
   $ (said a ann 1 x '"mood":1'; yes 1 | head -n 22) >bad
   $ fewer columba import bad --dry-run
   1 messages in 1 conversations with 1 members; 22 bad lines, 0 conversations failed; nothing was written (--dry-run)
-  22:! columba: bad: line 20: not JSON: '[' or '{' expected near '1' at column 1
   23:! columba: bad: line 21: not JSON: '[' or '{' expected near '1' at column 1
   24:! columba: bad: "mood" was skipped 1 times, first in line 1
   25:! columba: bad: \xe2\x80\xa6 2 more bad lines (esc)
+  26:! columba: no cluster was read (see --contact), so this holds only for conversations that are not stored yet
   [2]
   $ head -n 21 bad | fewer columba import - --dry-run --format json --format text
   1 messages in 1 conversations with 1 members; 20 bad lines, 0 conversations failed; nothing was written (--dry-run)
-  21:! columba: -: line 19: not JSON: '[' or '{' expected near '1' at column 1
   22:! columba: -: line 20: not JSON: '[' or '{' expected near '1' at column 1
   23:! columba: -: line 21: not JSON: '[' or '{' expected near '1' at column 1
   24:! columba: -: "mood" was skipped 1 times, first in line 1
+  25:! columba: no cluster was read (see --contact), so this holds only for conversations that are not stored yet
   [2]
   $ columba import --dry-run - <<<'12:00 ann hello'
   0 messages in 0 conversations with 0 members; 1 bad lines, 0 conversations failed; nothing was written (--dry-run)

@@ -415,7 +415,7 @@ const struct tool_command command_table[] = {
         .summary = "compare a chat log with what the cluster stores",
         .usage = "FILE [--format FORMAT]",
         .text = "Reads every conversation of FILE back from the cluster and reports missing, extra "
-                "and different messages.",
+                "and different messages, and missing and extra members.",
         .examples = "columba verify chat.jsonl",
     },
     {

@@ -98,6 +98,7 @@ bool chat_draft_add_created(struct chat_reading *reading, const char *conversati
     struct copier copier = {.arena = &reading->log->arena};
     created.settings.title = copy_text(&copier, created.settings.title);
     created.settings.former_name = copy_text(&copier, created.settings.former_name);
+    created.settings.source = copy_text(&copier, created.settings.source);
     reading->created =
         grow(reading->created, reading->created_count, &reading->created_capacity, sizeof(created));
     if (copier.has_failed || reading->created_count == reading->created_capacity ||

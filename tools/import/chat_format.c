@@ -8,6 +8,8 @@
 
 /* Telegram starts with a paragraph, and a spreadsheet may start with a title. */
 #define HEAD_BYTES (16u << 10)
+/* Successive exports from one iPhone often round a message's time differently. */
+#define IPHONE_DRIFT_MS 1000u
 #define JSON_FILES "*.@(jsonl|ndjson|json)" INPUT_ROTATED
 
 enum format_id { JSONL, CSV, SLACK, TELEGRAM, WHATSAPP, IRC, JSON_TABLE, UNKNOWN };
@@ -264,6 +266,7 @@ static bool input_read(struct chat_reading *reading, struct input *input)
     reading->log->unit = formats[id].unit;
     reading->log->has_several_files = input->count > 1;
     reading->log->is_named_by_option = reading->options->conversation != NULL;
+    reading->log->drift_ms = id == WHATSAPP ? IPHONE_DRIFT_MS : 0;
     reading->log->pairs_edits =
         strcmp(formats[id].name, "whatsapp") == 0 && !reading->options->adds_edits;
     if (formats[id].has_attachments && input->listing && input->listing->is_archive &&
@@ -285,14 +288,15 @@ bool chat_format_read(struct chat_reading *reading)
         return chat_reading_fail(reading, "there is no format '%s'", options->format);
     }
     reading->input = &input;
-    reading->presence = json_object();
+    reading->log->presence = json_object();
+    reading->departures = json_object();
     reading->claims = json_object();
     bool is_read = input_open(&input, options->path, options->input)
                        ? input_read(reading, &input) && chat_presence_settle(reading)
                        : chat_reading_fail(reading, "%s", input.problem);
-    json_decref(reading->presence);
     json_decref(reading->claims);
-    reading->presence = reading->claims = NULL;
+    json_decref(reading->departures);
+    reading->claims = reading->departures = NULL;
     reading->input = NULL;
     reading->file = NULL;
     if (input.listing == reading->log->files) {

@@ -87,6 +87,15 @@ static int time_order(const void *left, const void *right)
     return a->place < b->place ? -1 : a->place > b->place;
 }
 
+static void sort_by_time(struct chat_conversation *conversation)
+{
+    for (size_t i = 0; i < conversation->message_count; i++) {
+        conversation->messages[i].place = (uint32_t)i;
+    }
+    qsort(conversation->messages, conversation->message_count, sizeof(struct chat_message),
+          time_order);
+}
+
 static void sort(struct chat_conversation *conversation)
 {
     bool rises = false;
@@ -97,11 +106,7 @@ static void sort(struct chat_conversation *conversation)
         reverse(conversation);
         return;
     }
-    for (size_t i = 0; i < conversation->message_count; i++) {
-        conversation->messages[i].place = (uint32_t)i;
-    }
-    qsort(conversation->messages, conversation->message_count, sizeof(struct chat_message),
-          time_order);
+    sort_by_time(conversation);
 }
 
 /* 0: the id does not show an order. */
@@ -184,6 +189,39 @@ static bool overlap_merge(struct chat_message *messages, size_t count,
     return false;
 }
 
+/* The same for WhatsApp, whose exports differ in times and mentions. It takes the earliest line
+ * that its file has not had, so that a burst of equal ones pairs off. */
+static bool drift_merge(struct chat_message *messages, size_t count,
+                        const struct chat_message *line, uint32_t drift_ms)
+{
+    const uint32_t log = 1u << line->log_number % 32;
+    const uint64_t essence = whatsapp_essence_hash(line->text);
+    struct chat_message *twin = NULL;
+    for (size_t back = 1; back <= count && back <= REPEAT_DISTANCE_MAX &&
+                          messages[count - back].ts_ms + drift_ms >= line->ts_ms;
+         back++) {
+        struct chat_message *earlier = &messages[count - back];
+        if (earlier->log_number != line->log_number && !(earlier->merged_logs & log) &&
+            earlier->sender == line->sender &&
+            (is_same_line(earlier, line) ||
+             (line->type == COLUMBA_TYPE_TEXT && earlier->type == COLUMBA_TYPE_TEXT &&
+              whatsapp_essence_hash(earlier->text) == essence))) {
+            twin = earlier;
+        }
+    }
+    if (twin == NULL) {
+        return false;
+    }
+    const struct chat_message before = *twin;
+    if (line->file != 0 || twin->file == 0) {
+        *twin = *line;
+    }
+    twin->ts_ms = before.ts_ms;
+    twin->log_number = line->log_number;
+    twin->merged_logs = before.merged_logs | 1u << before.log_number % 32;
+    return true;
+}
+
 /* With the first version of it that follows what its own file has matched. The edited one stays. */
 static bool edit_merge(struct chat_message *messages, size_t count, const struct chat_message *line)
 {
@@ -226,6 +264,7 @@ static void drop_repeated_rows(struct chat_reading *reading, struct chat_convers
 {
     struct chat_message *messages = conversation->messages;
     size_t count = 0;
+    const uint32_t drift_ms = reading->log->drift_ms;
     /* Whether another file has a file's previous line too. NULL keeps every version of an edit. */
     bool *overlaps = reading->log->pairs_edits ? file_flags_create(conversation) : NULL;
     for (size_t i = 0; i < conversation->message_count; i++) {
@@ -233,7 +272,9 @@ static void drop_repeated_rows(struct chat_reading *reading, struct chat_convers
         const size_t count_before = count;
         if (reading->log->is_table && is_repeated(messages, count, &messages[i])) {
             chat_reading_leave_out(reading, messages[i].line, "a repeated row");
-        } else if (!reading->log->is_table && overlap_merge(messages, count, &messages[i])) {
+        } else if (drift_ms > 0
+                       ? drift_merge(messages, count, &messages[i], drift_ms)
+                       : !reading->log->is_table && overlap_merge(messages, count, &messages[i])) {
             chat_reading_leave_out(reading, messages[i].line,
                                    "a message that another file has too");
         } else if (overlaps != NULL && overlaps[file] &&
@@ -309,8 +350,8 @@ static size_t count_of_time(const struct chat_conversation *conversation, size_t
     return end - first;
 }
 
-/* False: more messages of one time than there are places (said). */
-static bool number_messages(struct chat_reading *reading, struct chat_conversation *conversation)
+/* Returns the first message for which its time has no place left, or NULL. */
+static const struct chat_message *number_messages(struct chat_conversation *conversation)
 {
     uint32_t place = CHAT_PLACE_FIRST;
     uint32_t step = 1;
@@ -320,16 +361,32 @@ static bool number_messages(struct chat_reading *reading, struct chat_conversati
         step = is_next ? step : chat_place_step(count_of_time(conversation, i));
         place = is_next ? place + step : CHAT_PLACE_FIRST;
         if (place == CHAT_PLACES_MAX) {
-            return chat_reading_fail(
-                reading,
-                "%u messages of one conversation have the same time as line %" PRIu64
-                ": too many to give each an id",
-                CHAT_PLACES_MAX - CHAT_PLACE_FIRST, message->line);
+            return message;
         }
         message->place = place;
         chat_message_make_id(message);
     }
-    return true;
+    return NULL;
+}
+
+bool chat_conversation_renumber(struct chat_conversation *conversation)
+{
+    sort_by_time(conversation);
+    return number_messages(conversation) == NULL;
+}
+
+size_t chat_message_at(const struct chat_conversation *conversation, uint64_t time_ms)
+{
+    size_t low = 0;
+    for (size_t high = conversation->message_count; low < high;) {
+        const size_t middle = low + (high - low) / 2;
+        if (columba_message_id_unix_ms(&conversation->messages[middle].id) < time_ms) {
+            low = middle + 1;
+        } else {
+            high = middle;
+        }
+    }
+    return low;
 }
 
 static int id_order(const void *left, const void *right)
@@ -343,6 +400,14 @@ void chat_conversation_order(struct chat_conversation *conversation)
 {
     qsort(conversation->messages, conversation->message_count, sizeof(struct chat_message),
           id_order);
+}
+
+const struct chat_message *chat_message_find(const struct chat_conversation *conversation,
+                                             const struct columba_id *id)
+{
+    const struct chat_message wanted = {.id = *id};
+    return bsearch(&wanted, conversation->messages, conversation->message_count, sizeof(wanted),
+                   id_order);
 }
 
 /* In the order of ids, as they will be read; one id twice is one message too many. */
@@ -478,6 +543,7 @@ static void settings_add(struct chat_settings *settings, const struct chat_setti
     settings->history = said->history ? said->history : settings->history;
     settings->title = said->title ? said->title : settings->title;
     settings->former_name = said->former_name ? said->former_name : settings->former_name;
+    settings->source = said->source ? said->source : settings->source;
     settings->is_name_guessed |= said->is_name_guessed;
 }
 
@@ -507,8 +573,13 @@ bool chat_drafts_assemble(struct chat_reading *reading)
         if (log->is_table || log->has_several_files) {
             drop_repeated_rows(reading, &log->conversations[i]);
         }
-        if (!number_messages(reading, &log->conversations[i])) {
-            return false;
+        const struct chat_message *surplus = number_messages(&log->conversations[i]);
+        if (surplus) {
+            return chat_reading_fail(
+                reading,
+                "%u messages of one conversation have the same time as line %" PRIu64
+                ": too many to give each an id",
+                CHAT_PLACES_MAX - CHAT_PLACE_FIRST, surplus->line);
         }
         order_ids(reading, &log->conversations[i]);
     }

@@ -67,6 +67,7 @@ struct chat_message {
     uint32_t retention_s; /* of the conversation that it was exported from; 0: none */
     uint32_t file;        /* in the log's `files`, counted from 1; 0: it brings none along */
     uint32_t log_number;  /* of the input's file that it is from */
+    uint32_t merged_logs; /* a bit for each file, modulo 32, that has had this message too */
     uint8_t type;
     bool has_own_id;         /* Columba's: it stays */
     bool has_foreign_id;     /* its hash is of that, not of its text */
@@ -101,6 +102,7 @@ struct chat_settings {
     enum columba_history_from history;
     const char *title;
     const char *former_name; /* that earlier releases give it */
+    const char *source;      /* its id in the source system: "slack:C1" */
     bool is_name_guessed;    /* another chat can have it too */
 };
 
@@ -114,9 +116,9 @@ struct chat_conversation {
     bool members_are_all;   /* that the file names: who else has written has left */
     uint64_t created_at_ms; /* 0: not said */
     struct chat_settings settings;
-    bool exists; /* in the cluster; chat_align sets this and the next */
-    bool has_stored_message;
-    size_t unordered; /* messages that stood after a later one */
+    const char *exported_name; /* where `name` has become a stored one; else NULL */
+    bool exists;               /* in the cluster; chat_align sets it if there are messages */
+    size_t unordered;          /* messages that stood after a later one */
     uint64_t unordered_line;
     /* If it spans several parts: the id times that this part covers. 0: no bound. */
     uint64_t from_ms;
@@ -138,12 +140,15 @@ struct chat_log {
     uint64_t total_messages; /* including duplicates */
     uint64_t bad_lines;
     uint64_t unused_files;
+    uint32_t drift_ms; /* by which two exports may disagree on a message's time */
     bool has_several_files;
     bool is_named_by_option;
     bool pairs_edits; /* an edited message has no id, and is recognised by sender and time */
     bool is_table;    /* its rows have no order, and their ids are kept as columns */
     bool has_replies;
     bool has_failed;
+    bool is_rewound;                /* everything about it has been reported */
+    json_t *presence;               /* what chat_presence.h knows */
     struct export_files *files;     /* may be NULL */
     json_t *profiles;               /* user: {"display_name", "avatar"}; may be NULL */
     json_t *users;                  /* Telegram's, id: name; may be NULL */
@@ -194,6 +199,8 @@ struct chat_log_options {
     const char
         *conversation;    /* of formats whose files do not name it; NULL: from the file's name */
     const char *date;     /* of an IRC log whose lines have none: "2024-05-01"; NULL */
+    char **user_names;    /* "EXPORTED=NAME", ending with NULL; or NULL */
+    char **channel_names; /* likewise */
     const char *timezone; /* of stamps without one; NULL: UTC */
     bool is_unordered;    /* lines out of order are expected */
     bool adds_edits;      /* WhatsApp: each version of an edited message is a message */
@@ -213,6 +220,8 @@ struct chat_log_options {
 bool chat_log_read(struct chat_log *log, const struct chat_log_options *options);
 /* Replaces this part with the next. False: it was the last, or has_failed is set (said). */
 bool chat_log_next(struct chat_log *log);
+/* Returns to the first of several parts. False: has_failed is set (said). */
+bool chat_log_rewind(struct chat_log *log);
 /* How many conversations start in this part. */
 size_t chat_log_new_conversations(const struct chat_log *log);
 /* Points replies at their parents again, after ids have changed. False: no memory. */
@@ -232,6 +241,14 @@ bool chat_message_has_text(const struct chat_message *message, uint64_t text_has
 void chat_message_make_id(struct chat_message *message);
 /* Messages in the order of ids, after places have changed. */
 void chat_conversation_order(struct chat_conversation *conversation);
+/* Sorts the messages and gives them their ids again, after times have changed. False: too many
+ * have one time. */
+bool chat_conversation_renumber(struct chat_conversation *conversation);
+/* The first message whose id has this time or a later one. */
+size_t chat_message_at(const struct chat_conversation *conversation, uint64_t time_ms);
+/* NULL: no message has this id. */
+const struct chat_message *chat_message_find(const struct chat_conversation *conversation,
+                                             const struct columba_id *id);
 /* Whether the URL is that of a file in Columba's file store. */
 bool chat_url_is_of_upload(const char *url);
 /* What differs; NULL if nothing does. */

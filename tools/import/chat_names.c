@@ -190,6 +190,19 @@ bool chat_name_of_path(struct chat_reading *reading, const char *path, char *out
     return true;
 }
 
+void chat_name_replace(struct chat_reading *reading, char *const *pairs, char *name)
+{
+    const size_t size = strlen(name);
+    for (size_t i = 0; pairs && pairs[i]; i++) {
+        if (strncmp(pairs[i], name, size) == 0 && pairs[i][size] == '=') {
+            chat_name_clean(slice_of_text(pairs[i] + size + 1), name);
+            json_object_set_new_nocheck(json_child(reading->log->renames, "used"), pairs[i],
+                                        json_true());
+            return;
+        }
+    }
+}
+
 static bool folded_add(struct name_index *index, const char *name, uint32_t *out_number)
 {
     name += strspn(name, " ");

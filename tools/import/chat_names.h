@@ -32,6 +32,9 @@ void chat_name_clean(struct slice name, char *out_name);
 bool chat_conversation_name(struct chat_reading *reading, char *out_name);
 /* The same for any path, without regard to the option. */
 bool chat_name_of_path(struct chat_reading *reading, const char *path, char *out_name);
+/* Replaces `name` if one of `pairs` (options->user_names or channel_names) is about it, and notes
+ * that pair under "used" in the log's renames. */
+void chat_name_replace(struct chat_reading *reading, char *const *pairs, char *name);
 /* Finds two names that differ only in letter case, width, or spaces and periods around them. 1:
  * found; 0: there are none; -1: no memory. */
 int chat_names_find_similar(const struct name_index *names, const char *out_pair[2]);

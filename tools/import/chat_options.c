@@ -177,6 +177,22 @@ static bool check_names(struct chat_options *options, const struct name_index *n
     return result >= 0;
 }
 
+/* A slip here would import somebody under the name that was to be replaced. */
+static bool check_renames(struct chat_options *options, const char *option, char *const *pairs)
+{
+    const json_t *used = json_object_get(options->log->renames, "used");
+    for (size_t i = 0; pairs && pairs[i]; i++) {
+        if (!json_object_get(used, pairs[i])) {
+            tool_say(
+                options->tool,
+                "%s: %s '%s' renames nothing; write FROM=TO, where FROM is a name in the export",
+                options->path, option, pairs[i]);
+            return false;
+        }
+    }
+    return true;
+}
+
 static uint64_t media_max_bytes(const struct chat_options *options, const struct tool *tool)
 {
     if (options->files != CHAT_FILES_WANTED) {
@@ -192,6 +208,8 @@ bool chat_options_read(struct chat_options *options, struct tool *tool, const ch
         .path = path,
         .conversation = options->conversation,
         .adds_edits = options->adds_edits != 0,
+        .user_names = options->user_names,
+        .channel_names = options->channel_names,
         .date = options->date,
         .timezone = options->timezone,
         .is_unordered = options->sort != 0,
@@ -227,7 +245,9 @@ bool chat_options_read(struct chat_options *options, struct tool *tool, const ch
         tool_say(tool, "%s: it contains no messages", path);
     }
     *out_exit = TOOL_FAILED;
-    return is_read && check_names(options, &log->names, "conversations") &&
+    return is_read && check_renames(options, "--rename-user", options->user_names) &&
+           check_renames(options, "--rename-channel", options->channel_names) &&
+           check_names(options, &log->names, "conversations") &&
            check_names(options, &log->senders, "users");
 }
 
@@ -242,6 +262,8 @@ static void list_free(char **list)
 void chat_options_clear(struct chat_options *options)
 {
     list_free(options->formats);
+    list_free(options->user_names);
+    list_free(options->channel_names);
     list_free(options->membership.members);
     list_free(options->membership.others);
     list_free(options->csv.columns);

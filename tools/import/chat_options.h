@@ -14,6 +14,8 @@
 struct chat_options {
     char **formats; /* --format is the output's too: text, json */
     char *conversation;
+    char **user_names;
+    char **channel_names;
     char *date;
     char *timezone;
     int sort;
@@ -44,6 +46,15 @@ struct chat_options {
     {"conversation", 0, POPT_ARG_STRING, &(options)->conversation, 0, \
      "conversation name for whatsapp and irc (default: the file's name, or its folder's for " \
      "_chat.txt or a date), and for csv rows without one", "NAME"}, \
+    {"rename-user", 0, POPT_ARG_ARGV, &(options)->user_names, 0, \
+     "slack, whatsapp: the export's user FROM is the user TO; repeatable", "FROM=TO"}, \
+    {"rename-channel", 0, POPT_ARG_ARGV, &(options)->channel_names, 0, \
+     "slack: the export's channel FROM is the conversation TO; repeatable", "FROM=TO"}, \
+    {"member", 0, POPT_ARG_ARGV, &(options)->membership.members, 0, \
+     "whatsapp: this sender is a member, although the lines could be pasted; repeatable", \
+     "NAME"}, \
+    {"not-member", 0, POPT_ARG_ARGV, &(options)->membership.others, 0, \
+     "whatsapp: this sender may not read the chat; repeatable", "NAME"}, \
     {"date", 0, POPT_ARG_STRING, &(options)->date, 0, \
      "date of the first line of an IRC log that has only times", "YYYY-MM-DD"}, \
     {"date-order", 0, POPT_ARG_STRING, &(options)->date_order, 0, \

@@ -9,6 +9,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 
+#include "base/assert.h"
 #include "tools/import/chat_format.h"
 #include "tools/import/chat_spool.h"
 
@@ -124,7 +125,9 @@ static bool split_restore(struct split *split, struct chat_reading *reading)
     for (; split->messages.has_row; disk_table_next(&split->messages)) {
         struct chat_record record;
         chat_record_decode(split->messages.value, &record);
-        bool is_new_time = id_time_ms(&record.message) != split->next_ms;
+        /* A stored message must fall into the part that has its line, whichever time it has. */
+        bool is_new_time =
+            id_time_ms(&record.message) > split->next_ms + 2 * reading->log->drift_ms;
         split->next_ms = id_time_ms(&record.message);
         /* A surplus beyond the ids of one timestamp makes the part fail anyway. */
         if (reading->draft_count > 0 &&
@@ -142,13 +145,13 @@ static bool split_restore(struct split *split, struct chat_reading *reading)
 static bool split_load(struct split *split, struct chat_reading *reading)
 {
     struct chat_conversation part = split->outline.conversations[0];
-    part.from_ms = split->next_ms;
+    part.from_ms = split->next_ms > 0 ? split->next_ms - reading->log->drift_ms : 0;
     /* The empty draft makes the conversation exist even if it has no messages. */
     if (!chat_draft_add_created(reading, split->name, (struct chat_draft_created){0}) ||
         !split_restore(split, reading) || !chat_drafts_assemble(reading)) {
         return false;
     }
-    part.until_ms = split->messages.has_row ? split->next_ms : 0;
+    part.until_ms = split->messages.has_row ? split->next_ms - reading->log->drift_ms : 0;
     part.messages = reading->log->messages;
     part.message_count = reading->log->message_count;
     reading->log->conversations[0] = part;
@@ -267,6 +270,15 @@ bool chat_log_next(struct chat_log *log)
     return !log->has_failed;
 }
 
+bool chat_log_rewind(struct chat_log *log)
+{
+    COLUMBA_ASSERT(log->parts && !log->has_failed);
+    log->is_rewound = true;
+    disk_table_rewind(&log->parts->reading.spool->records);
+    log->has_failed = !part_load(log->parts);
+    return !log->has_failed;
+}
+
 size_t chat_log_new_conversations(const struct chat_log *log)
 {
     bool continues = log->conversation_count == 1 && log->conversations[0].from_ms > 0;
@@ -285,5 +297,6 @@ void chat_log_clear(struct chat_log *log)
     json_decref(log->profiles);
     json_decref(log->users);
     json_decref(log->renames);
+    json_decref(log->presence);
     *log = (struct chat_log){0};
 }

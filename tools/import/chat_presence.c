@@ -1,5 +1,7 @@
 #include "tools/import/chat_presence.h"
 
+#include "tools/import/input.h"
+
 enum state {
     STATE_NO_LINE, /* 0, as json_integer_value gives for a missing entry */
     STATE_MEMBER,
@@ -51,7 +53,7 @@ static enum state state_after(enum state state, enum chat_presence presence)
 bool chat_presence_note(struct chat_reading *reading, const char *conversation, const char *user,
                         enum chat_presence presence)
 {
-    json_t *users = json_child(reading->presence, conversation);
+    json_t *users = json_child(reading->log->presence, conversation);
     const enum state before = state_of(json_object_get(users, user));
     const enum state state = state_after(before, presence);
     if (!users ||
@@ -61,11 +63,33 @@ bool chat_presence_note(struct chat_reading *reading, const char *conversation, 
     return true;
 }
 
+bool chat_presence_note_at(struct chat_reading *reading, const char *conversation, const char *user,
+                           enum chat_presence presence, int64_t ts_ms)
+{
+    json_t *departures = json_child(reading->departures, conversation);
+    const json_t *departure = json_object_get(departures, user); /* [time, file] */
+    const json_int_t file = reading->file - reading->input->files;
+    const bool is_past = departure && json_integer_value(json_array_get(departure, 0)) >= ts_ms;
+    if (!chat_presence_note(reading, conversation, user, presence)) {
+        return false;
+    }
+    if (is_past && json_integer_value(json_array_get(departure, 1)) != file) {
+        return chat_presence_note(reading, conversation, user, PRESENCE_LEAVES);
+    }
+    if (presence == PRESENCE_LEAVES && !is_past &&
+        json_object_set_new_nocheck(departures, user,
+                                    json_pack("[I, I]", (json_int_t)ts_ms, file)) != 0) {
+        return chat_reading_fail(reading, "out of memory");
+    }
+    return true;
+}
+
 /* --member brings back nobody who has left, because it may be meant for another chat. For the same
  * reason it admits a quoted sender only where the input is a single chat. */
 static bool may_be_admitted(const struct chat_reading *reading, enum state state)
 {
-    return state == STATE_QUOTED ? json_object_size(reading->presence) == 1 : state != STATE_OUT;
+    return state == STATE_QUOTED ? json_object_size(reading->log->presence) == 1
+                                 : state != STATE_OUT;
 }
 
 static bool choice_apply(struct chat_reading *reading, const char *user, bool is_member)
@@ -77,7 +101,7 @@ static bool choice_apply(struct chat_reading *reading, const char *user, bool is
     if (!reading->log->format || strcmp(reading->log->format, "whatsapp") != 0) {
         return chat_reading_fail(reading, "%s applies only to WhatsApp exports", option);
     }
-    json_object_foreach(reading->presence, conversation, users)
+    json_object_foreach(reading->log->presence, conversation, users)
     {
         json_t *entry = json_object_get(users, user);
         if (has_line(state_of(entry)) &&
@@ -110,7 +134,7 @@ bool chat_presence_settle(struct chat_reading *reading)
         !choices_apply(reading, membership->members, true)) {
         return false;
     }
-    json_object_foreach(reading->presence, conversation, users)
+    json_object_foreach(reading->log->presence, conversation, users)
     {
         const char *user;
         const json_t *entry;
@@ -127,11 +151,19 @@ bool chat_presence_settle(struct chat_reading *reading)
             }
         }
     }
-    json_object_clear(reading->presence);
     return is_certain ||
            chat_reading_fail(reading,
                              "their lines may be pasted (same minute, or times out of order): "
                              "pass --member NAME or --not-member NAME for each");
+}
+
+bool chat_presence_is_doubtful(const struct chat_log *log,
+                               const struct chat_conversation *conversation, const char *user)
+{
+    const char *name =
+        conversation->exported_name ? conversation->exported_name : conversation->name;
+    const enum state state = state_of(json_object_get(json_object_get(log->presence, name), user));
+    return state == STATE_UNDECIDED || state == STATE_QUOTED;
 }
 
 bool chat_name_claim(struct chat_reading *reading, const char *conversation, const char *source)

@@ -20,8 +20,15 @@ enum chat_presence {
 /* Call in the order of events. All of these return false after a reported failure. */
 bool chat_presence_note(struct chat_reading *reading, const char *conversation, const char *user,
                         enum chat_presence presence);
-/* Hands over who is not a member, and forgets all notes. Applies struct chat_membership. */
+/* The same, for exports of which a folder may hold several, in any order. Nothing that comes before
+ * a departure in another file undoes that departure. */
+bool chat_presence_note_at(struct chat_reading *reading, const char *conversation, const char *user,
+                           enum chat_presence presence, int64_t ts_ms);
+/* Hands over who is not a member. Applies struct chat_membership. */
 bool chat_presence_settle(struct chat_reading *reading);
+/* Whether only the operator can tell if this sender is a member. */
+bool chat_presence_is_doubtful(const struct chat_log *log,
+                               const struct chat_conversation *conversation, const char *user);
 
 /* For a name that different chats can share, such as the other person's. Fails if another `source`
  * in this input has the name, unless --conversation gave it. */

@@ -369,7 +369,8 @@ bool chat_reading_created(struct chat_reading *reading, struct slice conversatio
                                        .members_are_all = heading->members_are_all,
                                        .settings = {.kind = heading->kind,
                                                     .history = heading->history,
-                                                    .former_name = heading->former_name}};
+                                                    .former_name = heading->former_name,
+                                                    .source = heading->source}};
     if (!take_name(reading, line, "conversation", conversation, name)) {
         return true;
     }

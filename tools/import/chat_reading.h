@@ -59,7 +59,8 @@ struct chat_heading {
     enum columba_kind kind;
     enum columba_history_from history;
     struct slice title;
-    const char *former_name; /* as in struct chat_settings */
+    const char *former_name; /* these two as in struct chat_settings */
+    const char *source;
 };
 
 /* Things of one kind that are left out are told once, with their number. */
@@ -82,7 +83,7 @@ struct chat_reading {
     const struct input *input;
     const struct input_file *file; /* that is being read; may be NULL */
     struct chat_spool *spool;      /* NULL while everything fits in memory */
-    json_t *presence;              /* conversation: {user: enum state} (chat_presence.c) */
+    json_t *departures;            /* conversation: {user: the latest} (chat_presence.c) */
     json_t *claims;                /* conversation: the source that has this name */
     struct chat_draft *drafts;
     size_t draft_count;

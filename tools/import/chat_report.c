@@ -15,6 +15,9 @@ static void say(struct chat_reading *reading, enum chat_remark remark, uint64_t 
 {
     char text[SENTENCE_BYTES];
     int used = 0;
+    if (reading->log->is_rewound && remark != CHAT_FAILED) {
+        return;
+    }
     if (reading->file && reading->input->is_collection) {
         const char *name = reading->file->path + strlen(reading->options->path);
         used = snprintf(text, sizeof(text), "%.200s: ", name + (name[0] == '/'));
@@ -27,7 +30,7 @@ void chat_reading_bad(struct chat_reading *reading, uint64_t line, const char *f
 {
     va_list arguments;
     va_start(arguments, format);
-    reading->log->bad_lines++;
+    reading->log->bad_lines += !reading->log->is_rewound;
     say(reading, CHAT_BAD_LINE, line, format, arguments);
     va_end(arguments);
 }
@@ -101,6 +104,9 @@ static void order_report(struct chat_reading *reading)
 
 void chat_reading_summarize(struct chat_reading *reading)
 {
+    if (reading->log->is_rewound) {
+        return;
+    }
     if (reading->has_local_times && !reading->options->timezone &&
         reading->log->total_messages > 0) {
         chat_reading_note(reading, "the file's times have no zone and are read as UTC; set one "

@@ -23,6 +23,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <xxhash.h>
 
 #include "tools/import/chat_format.h"
 #include "tools/import/chat_names.h"
@@ -132,6 +133,10 @@ static bool take_user(struct slack *slack, json_t *user)
     shown = shown[0] ? shown : text_of(user, "real_name");
     take_name(slack, user);
     user_name(slack, text_of(user, "id"), name);
+    if (slack->reading->options->user_names) {
+        chat_name_replace(slack->reading, slack->reading->options->user_names, name);
+        json_object_set_new(slack->names, text_of(user, "id"), json_string(name));
+    }
     chat_name_clean(slice_of_text(shown), display_name);
     return chat_reading_profile(slack->reading, name, display_name, picture_of(profile));
 }
@@ -178,6 +183,7 @@ static void name_of_folder(const struct slack *slack, const char *folder, char *
         name--;
     }
     chat_name_clean(slice_of_text(name), out_name);
+    chat_name_replace(slack->reading, slack->reading->options->channel_names, out_name);
 }
 
 /* Of the current file's folder, with the slash. */
@@ -220,6 +226,31 @@ static bool take_member(struct slack *slack, const json_t *member)
                                slice_of_text(name), NULL, 0);
 }
 
+/* A folder may hold several exports, whose lists of members must not be added up. */
+static bool listing_note(struct slack *slack, const json_t *channel)
+{
+    const char *id = text_of(channel, "name")[0] ? text_of(channel, "id") : "";
+    uint64_t sum = XXH3_64bits(id, strlen(id));
+    const json_t *member;
+    size_t i;
+    json_array_foreach(json_object_get(channel, "members"), i, member)
+    {
+        sum += XXH3_64bits(json_string_value(member), json_string_length(member));
+    }
+    const json_t *earlier = json_object_get(slack->listed, slack->conversation);
+    if (earlier && json_integer_value(earlier) != (json_int_t)sum) {
+        return chat_reading_fail(
+            slack->reading,
+            "'%s' is listed twice, with different ids or members: import each export alone",
+            slack->conversation);
+    }
+    if (json_object_set_new_nocheck(slack->listed, slack->conversation,
+                                    json_integer((json_int_t)sum)) != 0) {
+        return chat_reading_fail(slack->reading, "out of memory");
+    }
+    return true;
+}
+
 /* The first one becomes the owner: the creator, if still there. False: no memory. */
 static bool take_members(struct slack *slack, json_t *channel)
 {
@@ -229,12 +260,16 @@ static bool take_members(struct slack *slack, json_t *channel)
     size_t i;
     bool is_good = name_channel(slack, channel);
     if (json_is_array(members)) {
-        if (json_object_set_new_nocheck(slack->listed, slack->conversation, json_true()) != 0) {
-            return chat_reading_fail(slack->reading, "out of memory");
+        if (!listing_note(slack, channel)) {
+            return false;
         }
         /* By their number, two members would make it a direct conversation. */
         const bool is_small = text_of(channel, "name")[0] && json_array_size(members) <= 2;
+        char source[NAME_BYTES];
+        snprintf(source, sizeof(source), "slack:%s", text_of(channel, "id"));
+        const bool has_source = text_of(channel, "name")[0] && text_of(channel, "id")[0];
         const struct chat_heading heading = {.members_are_all = true,
+                                             .source = has_source ? source : NULL,
                                              .kind = is_small ? COLUMBA_KIND_GROUP
                                                               : COLUMBA_KIND_BY_MEMBERS};
         is_good =

@@ -351,7 +351,8 @@ static void file_take(const json_t *message, bool is_service, struct chat_entry 
 
 /* Service messages name members without their ids. So all of one name leave, and none of several
  * returns. */
-static bool namesakes_note(struct telegram *telegram, const char *name, enum chat_presence presence)
+static bool namesakes_note(struct telegram *telegram, const char *name, enum chat_presence presence,
+                           int64_t ts_ms)
 {
     json_t *namesakes = json_object_get(telegram->senders, name ? name : "");
     const char *user;
@@ -359,7 +360,7 @@ static bool namesakes_note(struct telegram *telegram, const char *name, enum cha
     json_object_foreach(namesakes, user, unused)
     {
         if ((presence == PRESENCE_LEAVES || json_object_size(namesakes) == 1) &&
-            !chat_presence_note(telegram->reading, telegram->chat, user, presence)) {
+            !chat_presence_note_at(telegram->reading, telegram->chat, user, presence, ts_ms)) {
             return false;
         }
     }
@@ -367,7 +368,7 @@ static bool namesakes_note(struct telegram *telegram, const char *name, enum cha
 }
 
 static bool presence_note(struct telegram *telegram, const json_t *message, const char *name,
-                          const char *sender)
+                          const char *sender, int64_t ts_ms)
 {
     const json_t *members = json_object_get(message, "members");
     const bool leaves = strcmp(text_of(message, "action"), "remove_members") == 0;
@@ -376,10 +377,11 @@ static bool presence_note(struct telegram *telegram, const json_t *message, cons
         0) {
         return chat_reading_fail(telegram->reading, "out of memory");
     }
-    bool is_noted = chat_presence_note(telegram->reading, telegram->chat, sender, PRESENCE_WRITES);
+    bool is_noted =
+        chat_presence_note_at(telegram->reading, telegram->chat, sender, PRESENCE_WRITES, ts_ms);
     for (size_t i = 0; is_noted && (leaves || returns) && i < json_array_size(members); i++) {
         is_noted = namesakes_note(telegram, json_string_value(json_array_get(members, i)),
-                                  leaves ? PRESENCE_LEAVES : PRESENCE_RETURNS);
+                                  leaves ? PRESENCE_LEAVES : PRESENCE_RETURNS, ts_ms);
     }
     return is_noted;
 }
@@ -437,7 +439,7 @@ static bool take_message(struct telegram *telegram, const json_t *message)
     return chat_reading_take(reading, &entry) &&
            (reading->log->total_messages == taken ||
             presence_note(telegram, message, text_of(message, is_service ? "actor" : "from"),
-                          sender));
+                          sender, entry.ts_ms));
 }
 
 /* ---- the document ------------------------------------------------------------------------------

@@ -28,9 +28,6 @@
 
 #define NAME_BYTES (COLUMBA_NAME_MAX_BYTES + 1)
 #define OWN_MARK WHATSAPP_OWN_MARK
-/* Around the name in a mention. */
-#define MENTION_BEGIN "@\u2068"
-#define MENTION_END "\u2069"
 /* In place of every space, in a chat that was copied from a web page. */
 #define NBSP "\u00a0"
 
@@ -250,7 +247,16 @@ static bool user_note(struct whatsapp *chat, const char *user, enum chat_presenc
         }
         chat->admitted_until_ms = ts_ms > chat->admitted_until_ms ? ts_ms : chat->admitted_until_ms;
     }
-    return chat_presence_note(chat->reading, chat->conversation, user, presence);
+    return chat_presence_note_at(chat->reading, chat->conversation, user, presence, ts_ms);
+}
+
+static bool subject_note(struct whatsapp *chat, const char *name, enum chat_presence presence,
+                         int64_t ts_ms)
+{
+    char user[NAME_BYTES];
+    chat_name_clean(slice_of_text(name), user);
+    chat_name_replace(chat->reading, chat->reading->options->user_names, user);
+    return user_note(chat, user, presence, ts_ms);
 }
 
 /* For a name in a notice. Unless it is the notice's own sender, it may be written with a tilde or
@@ -262,14 +268,14 @@ static bool presence_note(struct whatsapp *chat, const char *name, enum chat_pre
     char user[NAME_BYTES + sizeof("~ ")];
     chat_name_clean(slice_of(chat->head.text, chat->head.name_end), user);
     if (strcmp(without_tilde(user), without_tilde(name)) == 0) {
-        return user_note(chat, user, presence, ts_ms);
+        return subject_note(chat, user, presence, ts_ms);
     }
     if (presence != PRESENCE_LEAVES) {
-        return user_note(chat, name, presence, ts_ms);
+        return subject_note(chat, name, presence, ts_ms);
     }
     for (size_t i = 0; i < sizeof(tildes) / sizeof(tildes[0]); i++) {
         snprintf(user, sizeof(user), "%s%s", tildes[i], without_tilde(name));
-        if (!user_note(chat, user, presence, ts_ms)) {
+        if (!subject_note(chat, user, presence, ts_ms)) {
             return false;
         }
     }
@@ -434,14 +440,17 @@ static bool file_take(struct whatsapp *chat, const char *body, struct whatsapp_m
     return true;
 }
 
-static void mentions_find(const char *body, struct chat_mentions *mentions)
+static void mentions_find(struct chat_reading *reading, const char *body,
+                          struct chat_mentions *mentions)
 {
-    for (const char *at = body; (at = strstr(at, MENTION_BEGIN)) != NULL;) {
+    for (const char *at = body; (at = strstr(at, WHATSAPP_MENTION_BEGIN)) != NULL;) {
         char name[NAME_BYTES];
-        at += strlen(MENTION_BEGIN);
-        const char *end = memmem(at, strnlen(at, NAME_BYTES), MENTION_END, strlen(MENTION_END));
+        at += strlen(WHATSAPP_MENTION_BEGIN);
+        const char *end =
+            memmem(at, strnlen(at, NAME_BYTES), WHATSAPP_MENTION_END, strlen(WHATSAPP_MENTION_END));
         if (end) {
             chat_name_clean(slice_of(at, (size_t)(end - at)), name);
+            chat_name_replace(reading, reading->options->user_names, name);
             chat_mentions_add(mentions, name);
         }
     }
@@ -468,6 +477,7 @@ static bool hand_over(struct whatsapp *chat)
         chat_reading_bad(reading, head->line, "invalid date");
         return true;
     }
+    chat_name_replace(reading, reading->options->user_names, sender);
     chat->last_ms = chat_local_time_ms(local_s, chat->last_ms);
     struct chat_entry entry = {.conversation = slice_of_text(chat->conversation),
                                .sender = slice_of_text(sender[0] ? sender : "(no name)"),
@@ -480,7 +490,7 @@ static bool hand_over(struct whatsapp *chat)
     struct whatsapp_marker marker;
     struct chat_mentions mentions = {.count = 0};
     struct columba_envelope envelope;
-    mentions_find(head->text + head->body, &mentions);
+    mentions_find(reading, head->text + head->body, &mentions);
     chat_mentions_attach(reading, &mentions, &envelope, &entry);
     return file_take(chat, head->text + head->body, &marker, &entry) && entry_take(chat, &entry);
 }

@@ -71,6 +71,12 @@ bool disk_table_sort(struct disk_table *table, enum disk_table_ties ties)
     return ensure_open(table) && prepare(table, sql, &table->select) && disk_table_next(table);
 }
 
+bool disk_table_rewind(struct disk_table *table)
+{
+    check(table, sqlite3_reset(table->select));
+    return disk_table_next(table);
+}
+
 bool disk_table_find(struct disk_table *table, struct slice key)
 {
     if (ensure_open(table) && !table->select && execute(table, "CREATE INDEX i ON t (key)")) {

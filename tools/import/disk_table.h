@@ -24,9 +24,10 @@ struct disk_table {
 enum disk_table_ties { TIES_AS_ADDED, TIES_REVERSED };
 
 bool disk_table_add(struct disk_table *table, struct slice key, struct slice value);
-/* These three return `has_row`. A table is either sorted once, or searched. */
+/* These four return `has_row`. A table is either sorted once, or searched. */
 bool disk_table_sort(struct disk_table *table, enum disk_table_ties ties);
 bool disk_table_next(struct disk_table *table);
+bool disk_table_rewind(struct disk_table *table);
 bool disk_table_find(struct disk_table *table, struct slice key);
 void disk_table_clear(struct disk_table *table);
 

@@ -15,6 +15,8 @@
 #define RIGHT_TO_LEFT_MARK "\u200f"
 #define MARK_BYTES (sizeof(WHATSAPP_OWN_MARK) - 1)
 #define WIDE_COLON "："
+/* The shortest phone numbers, with their country. */
+#define NUMBER_DIGITS_MIN 7U
 /* A file's name and a few words. It bounds the searches for one message. */
 #define BRACKET_MAX_BYTES ((size_t)2 * WHATSAPP_FILE_NAME_BYTES)
 
@@ -366,4 +368,48 @@ bool whatsapp_may_be_edited(const char *body)
     const bool is_apart = isspace((unsigned char)open[-1]) || trimmed(body, open).end != open;
     return is_apart && *close == '>' && may_be_sentence(open, close) &&
            *whatsapp_skip_marks(close + 1) == '\0';
+}
+
+/* The words in place of a file: a first line "<Media omitted>", or a marked "image omitted". */
+static struct span omission_find(const char *body)
+{
+    const struct span line = trimmed(body, body + strcspn(body, "\n"));
+    if (span_ends_with(line, ">") && line.begin[0] == '<' &&
+        may_be_sentence(line.begin, line.end)) {
+        return line;
+    }
+    const char *last = NULL;
+    for (const char *at = body; (at = strstr(at, WHATSAPP_OWN_MARK)) != NULL; at++) {
+        last = at;
+    }
+    if (last == NULL || whatsapp_may_be_edited(body)) {
+        return (struct span){0};
+    }
+    return trimmed(last, last + strlen(last));
+}
+
+/* Of the mention that starts with this '@'; 1 if it is none. */
+static size_t mention_bytes(const char *at)
+{
+    COLUMBA_ASSERT(*at == '@');
+    if (strncmp(at, WHATSAPP_MENTION_BEGIN, strlen(WHATSAPP_MENTION_BEGIN)) == 0) {
+        const char *end = memmem(at, strnlen(at, BRACKET_MAX_BYTES), WHATSAPP_MENTION_END,
+                                 strlen(WHATSAPP_MENTION_END));
+        return end != NULL ? (size_t)(end - at) + strlen(WHATSAPP_MENTION_END) : 1;
+    }
+    const size_t digits = strspn(at + 1, "0123456789");
+    return digits >= NUMBER_DIGITS_MIN ? 1 + digits : 1;
+}
+
+uint64_t whatsapp_essence_hash(const char *body)
+{
+    const struct span omission = omission_find(body);
+    if (span_bytes(omission) > 0) {
+        return XXH3_64bits_withSeed(omission.begin, span_bytes(omission), 1);
+    }
+    uint64_t hash = 0;
+    for (const char *at; (at = strchr(body, '@')) != NULL; body = at + mention_bytes(at)) {
+        hash = XXH3_64bits_withSeed(body, (size_t)(at - body), hash);
+    }
+    return XXH3_64bits_withSeed(body, strlen(body), hash);
 }

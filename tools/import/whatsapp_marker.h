@@ -18,6 +18,9 @@
 
 /* iOS puts it before words of its own, and before the stamp too where they stand for a medium. */
 #define WHATSAPP_OWN_MARK "\u200e"
+/* Around the name in a mention. */
+#define WHATSAPP_MENTION_BEGIN "@\u2068"
+#define WHATSAPP_MENTION_END "\u2069"
 #define WHATSAPP_FILE_NAME_BYTES 256
 
 /* Where one log's files are. */
@@ -55,6 +58,9 @@ bool whatsapp_may_be_medium(const char *body);
 bool whatsapp_may_be_notice(const char *body);
 /* Whether a few words in angle brackets follow the text, as "<This message was edited>" does. */
 bool whatsapp_may_be_edited(const char *body);
+/* Of what every export writes alike. It omits whom a mention names, which may be a number or a
+ * contact, and the caption of a file that was not exported. */
+uint64_t whatsapp_essence_hash(const char *body);
 /* Skips marks of direction, a byte order mark, and spaces of any width. */
 const char *whatsapp_skip_marks(const char *text);
 

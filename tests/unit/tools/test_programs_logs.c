@@ -53,6 +53,11 @@ static bool writes_note(struct fake_node *fake, const struct message *request,
         name = (char)fake_name(fake, &request->history_import.conversation).data[0];
         note("%c+%u ", name, request->history_import.row_count);
         *answer = (struct message){.type = MESSAGE_STATUS};
+    } else if (request->type == MESSAGE_MEMBERS_READ &&
+               is_conversation(&request->members_read.conversation,
+                               "c")) { /* none whom an import would stop for */
+        *answer = (struct message){.type = MESSAGE_MEMBERS};
+        return true;
     } else if (request->type == MESSAGE_INBOX_IMPORT) {
         for (uint32_t i = 0; i < request->inbox_import.row_count; i++) {
             const struct message_inbox_import_row *row = &request->inbox_import.rows[i];
@@ -230,7 +235,7 @@ static bool pages_note(struct fake_node *fake, const struct message *request,
         return writes_note(fake, request, answer);
     }
     struct message_history_read read = request->history_read;
-    read.limit = 2;
+    read.limit = read.limit == 1 ? 1 : 2;
     note("%u-%u ", ms_of(&read.after), ms_of(&read.before));
     *answer = fake_history(fake, &read);
     return true;
@@ -259,7 +264,7 @@ static void only_the_times_of_a_log_are_looked_at_and_what_was_edited_is_not_sen
     node->script = pages_note;
     ended(command("verify log"), 2, "3 messages, 1 missing, 8 extra, 0 different");
     LOCKED(heard = (struct heard){.forgets = true});
-    ended(command("import log"), 0, "");
+    ended(command("import log --overlap add"), 0, "");
     was_written("0-56 0-56 49-56 b(x) a(x) a+1 a+1 a:55/55 ");
 
     /* In an export the time in the id counts, whatever the sender has said. */
@@ -293,6 +298,7 @@ static void lines_of_one_time_are_verified_in_any_order(void **state)
 static void a_dry_run_lists_all_conversations_and_steers_no_terminal(void **state)
 {
     (void)state;
+    assert_int_equal(unsetenv("COLUMBA_CONTACT"), 0);
     for (unsigned i = 1; i <= 21; i++) {
         file_add("log", "{`conversation`:`c%u\U000e0041`,`members`:[`x`]}\n", i);
     }

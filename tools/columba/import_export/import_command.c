@@ -1,11 +1,12 @@
 /*
- * import FILE: {"messages", "conversations", "members", "bad_lines", "failed", "differing"}, and
- * "dry_run" where nothing was to be written, and "names" of the first conversations then, or where
- * they were made of another program's file; "files", "profiles" and "unused_files" where there were
- * any. A dry run adds "readers" (import_readers.h).
+ * import FILE. import_report.h has what it prints.
  *
- * For each part of the file (chat_log.h), one step after the other, each with many calls under way:
- *   0. what is stored already at the times of the file (chat_alignment.h)
+ * First the whole file is compared with what is stored (import_names.h), and nothing is written if
+ * that would store messages twice (import_repeats.h) or show them to the wrong users
+ * (import_access.h). A dry run ends here.
+ *
+ * Then, for each part of the file (chat_log.h), one step after the other, each with many calls
+ * under way:
  *   1. every conversation with its senders as members, made at the time of its first message;
  *      one that was not there gets the kind, title and rule of history that the file says
  *   2. which conversations are channels, and which are set otherwise than the file says
@@ -15,7 +16,7 @@
  * The users' profiles follow the last part (import_profiles.h).
  *
  * Each step may be repeated without an effect, so an import that broke off is simply run again;
- * it then sends only the messages that step 0 did not find.
+ * it then sends only the messages that the comparison did not find.
  * What one conversation is refused for is said, and the rest goes on; what is wrong with the
  * cluster itself ends the import.
  *
@@ -36,10 +37,11 @@
 #include "tools/common/flight.h"
 #include "tools/columba/import_export/import_files.h"
 #include "tools/columba/import_export/import_names.h"
+#include "tools/columba/import_export/import_overlaps.h"
 #include "tools/columba/import_export/import_profiles.h"
-#include "tools/columba/import_export/import_readers.h"
+#include "tools/columba/import_export/import_repeats.h"
+#include "tools/columba/import_export/import_report.h"
 #include "tools/columba/import_export/live_import.h"
-#include "tools/common/printable.h"
 #include "tools/common/progress.h"
 #include "tools/records/full_export.h"
 
@@ -53,33 +55,24 @@
 #define BATCH_FILES 64u
 /* Of each message beside body and sender, as COLUMBA_IMPORT_MAX_BYTES counts. */
 #define ROW_OVERHEAD_BYTES 160u
-/* Conversations that the outcome names; the rest is counted. */
-#define NAMES_SHOWN 20u
+/* How long a dry run waits for a cluster that may not be running yet. */
+#define DRY_RUN_CONNECT_MS 2000u
 
 struct import {
     struct tool *tool;
     struct chat_log log;
-    char *const *excluded; /* by --not-member */
+    struct import_access access;
+    enum import_overlap overlap;
+    struct import_report report;
     struct flight flight;
     struct import_files files;
-    bool *has_failed;  /* of each conversation */
-    bool *is_channel;  /* of each conversation */
-    bool *is_to_set;   /* of each conversation: it was not there, and the file has settings */
-    uint64_t problems; /* said or not */
+    bool *has_failed; /* of each conversation */
+    bool *is_channel; /* of each conversation */
+    bool *is_to_set;  /* of each conversation: it was not there, and the file has settings */
     uint64_t progress;
-    /* Of the parts so far: */
-    uint64_t messages;
-    uint64_t stored;    /* before this run */
-    uint64_t file_less; /* of those, the ones that have only the name of their file */
-    size_t conversations;
-    size_t failed;
-    char names[NAMES_SHOWN][COLUMBA_NAME_MAX_BYTES + 1];
-    uint64_t members;
-    uint64_t profiles;
-    uint64_t outsiders; /* senders who do not become members */
-    uint64_t differing; /* messages that are stored otherwise, which was kept */
     bool is_aborted;
-    bool tells_names;
+    bool lacks_fields; /* the cluster's format does */
+    bool must_create_again;
     bool is_step_shown; /* by the bar; a file in parts has one bar, for its messages */
     struct columba_import_inbox rows[BATCH_ROWS]; /* of step 4, not yet sent */
     size_t row_owners[BATCH_ROWS];
@@ -110,7 +103,7 @@ static void job_failed(struct job *job, const struct columba_error_info *error)
     for (size_t i = 0; i < job->owner_count; i++) {
         import->has_failed[job->owners[i]] = true;
     }
-    if (import->problems++ < CHAT_PROBLEMS_SHOWN && !import->is_aborted) {
+    if (import->report.problems++ < CHAT_PROBLEMS_SHOWN && !import->is_aborted) {
         char doing[COLUMBA_NAME_MAX_BYTES + 32];
         snprintf(doing, sizeof(doing), "importing %s",
                  import->log.conversations[job->conversation].name);
@@ -122,8 +115,8 @@ static void job_failed(struct job *job, const struct columba_error_info *error)
 static void job_differs(struct job *job, uint32_t count)
 {
     struct import *import = job->import;
-    import->differing += count;
-    if (import->problems++ < CHAT_PROBLEMS_SHOWN) {
+    import->report.differing += count;
+    if (import->report.problems++ < CHAT_PROBLEMS_SHOWN) {
         tool_say(import->tool,
                  "importing %s: %u messages differ from the stored ones, which were kept",
                  import->log.conversations[job->conversation].name, count);
@@ -195,6 +188,12 @@ static void create_landed(struct flight *flight, struct columba_future *future, 
 {
     struct job *job = user;
     struct import *import = job->import;
+    if (columba_future_code(future) == COLUMBA_ERROR_NOT_SUPPORTED && !import->lacks_fields &&
+        import->log.conversations[job->conversation].settings.source) {
+        import->must_create_again = true;
+        free(job);
+        return;
+    }
     if (columba_future_code(future) != COLUMBA_ERROR_OK || !import->is_to_set[job->conversation]) {
         job_landed(flight, future, job);
         return;
@@ -281,7 +280,11 @@ static void create_conversation(struct import *import, size_t number, const char
         pair_is_named(slice_of_text(conversation->name))) {
         names[count++] = ERASED_SENDER;
     }
+    const struct columba_attribute fields[] = {{IMPORT_SOURCE_FIELD, conversation->settings.source},
+                                               {0}};
     const struct columba_conversation_new create = {
+        .size = sizeof(create),
+        .fields = conversation->settings.source && !import->lacks_fields ? fields : NULL,
         .name = conversation->name,
         .members = names,
         .member_count = count,
@@ -296,9 +299,8 @@ static void create_conversation(struct import *import, size_t number, const char
 static void find_new(struct import *import)
 {
     for (size_t i = 0; i < import->log.conversation_count && !import->is_aborted; i++) {
-        const struct chat_conversation *conversation = &import->log.conversations[i];
-        if (!import_readers_check(import->tool, conversation) ||
-            !import_readers_exclude(import->tool, conversation, import->excluded)) {
+        struct chat_conversation *conversation = &import->log.conversations[i];
+        if (!import_access_withhold(&import->access, conversation)) {
             import->has_failed[i] = true;
         } else if (conversation->settings.title || conversation->settings.history) {
             submit(import,
@@ -326,6 +328,16 @@ static void create_conversations(struct import *import)
         free((void *)names);
     }
     step_end(import);
+}
+
+static void remove_members(struct import *import)
+{
+    for (size_t i = 0; i < import->log.conversation_count && !import->is_aborted; i++) {
+        if (!import->has_failed[i] &&
+            !import_access_revoke(&import->access, &import->log.conversations[i])) {
+            import->has_failed[i] = true;
+        }
+    }
 }
 
 static void find_channels(struct import *import)
@@ -403,8 +415,6 @@ static size_t import_batch(struct import *import, size_t number, struct chat_mes
     if (messages[0].is_stored) {
         import_files_tie(&import->files, conversation, messages, 1);
         import->progress++;
-        import->stored++;
-        import->file_less += messages[0].lacks_upload;
         return 1;
     }
     const size_t taken = batch_size(messages, count, &files);
@@ -491,7 +501,7 @@ static void add_inbox_row(struct import *import, size_t number, const struct cha
 
 static void import_inboxes(struct import *import)
 {
-    step_begin(import, "inboxes", import->members);
+    step_begin(import, "inboxes", import->report.members);
     for (size_t i = 0; i < import->log.conversation_count && !import->is_aborted; i++) {
         const struct chat_conversation *conversation = &import->log.conversations[i];
         bool is_due = conversation->message_count > 0 && conversation->until_ms == 0;
@@ -518,94 +528,11 @@ static size_t count_failed(const struct import *import)
     return failed;
 }
 
-static size_t count_named(const struct import *import)
-{
-    size_t count = import->tells_names ? import->conversations : 0;
-    return count < NAMES_SHOWN ? count : NAMES_SHOWN;
-}
-
-static json_t *names_json(const struct import *import)
-{
-    json_t *names = json_array();
-    for (size_t i = 0; i < count_named(import); i++) {
-        json_array_append_new(names, json_string(import->names[i]));
-    }
-    return names;
-}
-
-static void print_names(const struct import *import)
-{
-    size_t count = count_named(import);
-    for (size_t i = 0; i < count; i++) {
-        fputs("  ", stdout);
-        printable_put(stdout, import->names[i]);
-        putchar('\n');
-    }
-    if (count > 0 && count < import->conversations) {
-        printf("  … %zu more\n", import->conversations - count);
-    }
-}
-
-/* Up to the items of "readers", which may not fit in memory. */
-static void print_json_head(struct tool *tool, json_t *outcome)
-{
-    char *text = json_dumps(outcome, JSON_COMPACT);
-    if (text) {
-        text[strlen(text) - 1] = ',';
-    }
-    printable_json(stdout, text ? text : "{\"error\":{\"code\":\"NO_MEMORY\"},");
-    fputs("\"readers\":[", stdout);
-    tool->has_printed = true;
-    free(text);
-    json_decref(outcome);
-}
-
-static void print_outcome(struct import *import, size_t failed, bool is_dry)
-{
-    if (import->tool->is_json) {
-        json_t *outcome =
-            json_pack("{s:I, s:I, s:I, s:I, s:I, s:I}", "messages", (json_int_t)import->messages,
-                      "conversations", (json_int_t)import->conversations, "members",
-                      (json_int_t)import->members, "bad_lines", (json_int_t)import->log.bad_lines,
-                      "failed", (json_int_t)failed, "differing", (json_int_t)import->differing);
-        if (import->files.uploaded > 0) {
-            json_object_set_new(outcome, "files", json_integer((json_int_t)import->files.uploaded));
-        }
-        if (import->profiles > 0) {
-            json_object_set_new(outcome, "profiles", json_integer((json_int_t)import->profiles));
-        }
-        if (import->log.unused_files > 0) {
-            json_object_set_new(outcome, "unused_files",
-                                json_integer((json_int_t)import->log.unused_files));
-        }
-        if (is_dry) {
-            json_object_set_new(outcome, "dry_run", json_true());
-        }
-        if (import->tells_names) {
-            json_object_set_new(outcome, "names", names_json(import));
-        }
-        (is_dry ? print_json_head : tool_print_json)(import->tool, outcome);
-        return;
-    }
-    printf("%" PRIu64 " messages in %zu conversations with %" PRIu64 " members; %" PRIu64
-           " bad lines, %zu conversations failed%s\n",
-           import->messages, import->conversations, import->members, import->log.bad_lines, failed,
-           is_dry ? "; nothing was written (--dry-run)" : "");
-    if (import->files.uploaded > 0 || import->profiles > 0) {
-        printf("%" PRIu64 " files and %" PRIu64 " profiles\n", import->files.uploaded,
-               import->profiles);
-    }
-    if (!is_dry) {
-        print_names(import);
-    }
-}
-
 static enum tool_exit finish(struct import *import)
 {
-    size_t failed = import->failed;
-    if (import->problems > CHAT_PROBLEMS_SHOWN) {
+    if (import->report.problems > CHAT_PROBLEMS_SHOWN) {
         tool_say(import->tool, "… %" PRIu64 " more failures",
-                 import->problems - CHAT_PROBLEMS_SHOWN);
+                 import->report.problems - CHAT_PROBLEMS_SHOWN);
     }
     if (import->is_aborted) {
         tool_say(
@@ -613,50 +540,58 @@ static enum tool_exit finish(struct import *import)
             "the import stopped early; what was imported is kept, and it is safe to run again");
         return TOOL_FAILED;
     }
-    if (import->log.parts && import->stored > 0) {
-        tool_say(import->tool,
-                 "resumed: %" PRIu64 " messages were already stored and were not sent again",
-                 import->stored);
-    }
-    if (import->file_less > 0) {
-        tool_say(import->tool,
-                 "%" PRIu64 " files were skipped, because their messages are already stored "
-                 "without them and an import never changes a message",
-                 import->file_less);
-    }
-    if (import->differing > 0) {
-        tool_say(import->tool,
-                 "%" PRIu64
-                 " messages differ from the stored messages with the same ids, which were kept; "
-                 "the key, the text or the file has changed ('columba verify' lists them)",
-                 import->differing);
-    }
-    if (import->outsiders > 0 && import->tells_names) {
-        tool_say(import->tool,
-                 "%" PRIu64 " senders had left or may only be quoted, and were not made members; "
-                 "--dry-run lists them",
-                 import->outsiders);
-    }
-    print_outcome(import, failed, false);
-    return failed > 0 || import->log.bad_lines > 0 || import->differing > 0 ? TOOL_FAILED
-                                                                            : TOOL_DONE;
+    import->report.files = import->files.uploaded;
+    return import_report_print(&import->report);
 }
 
-static void count_part(struct import *import)
+static bool part_align(struct import *import)
 {
-    import->messages += import->log.message_count;
-    for (size_t i = 0; i < chat_log_new_conversations(&import->log); i++) {
-        const struct chat_conversation *conversation = &import->log.conversations[i];
-        if (import->conversations < NAMES_SHOWN) {
-            snprintf(import->names[import->conversations], sizeof(import->names[0]), "%s",
-                     conversation->name);
+    return import_align(&import->log, import->tool, &import->flight) &&
+           import_repeats_check(import->tool, &import->log, import->overlap,
+                                &import->access.questions);
+}
+
+static bool part_check(struct import *import)
+{
+    const bool is_compared = import->report.is_compared;
+    if (is_compared && !part_align(import)) {
+        return false;
+    }
+    for (size_t i = 0; i < import->log.conversation_count; i++) {
+        struct chat_conversation *conversation = &import->log.conversations[i];
+        if (is_compared && !import_access_check(&import->access, conversation)) {
+            return false;
         }
-        import->conversations++;
-        for (size_t m = 0; m < conversation->member_count; m++) {
-            import->members += !conversation->members[m].has_left;
-            import->outsiders += conversation->members[m].has_left;
+        if (!import_report_add(&import->report, &import->access, conversation)) {
+            return false;
         }
     }
+    return true;
+}
+
+/* Ends at the log's last part. False: the import must not begin (said). */
+static bool log_check(struct import *import)
+{
+    bool is_checked;
+    if (import->log.parts) {
+        progress_begin("checking", import->log.total_messages);
+    }
+    do {
+        is_checked = part_check(import);
+        if (import->log.parts) {
+            progress_set(import->report.messages);
+        }
+    } while (is_checked && chat_log_next(&import->log));
+    progress_end();
+    const uint64_t questions = import->access.questions;
+    if (questions > CHAT_PROBLEMS_SHOWN) {
+        tool_warn(import->tool, "… %" PRIu64 " more such conversations",
+                  questions - CHAT_PROBLEMS_SHOWN);
+    }
+    if (questions > 0) {
+        tool_warn(import->tool, "nothing was written");
+    }
+    return is_checked && questions == 0 && !import->log.has_failed;
 }
 
 static bool flags_renew(bool **flags, size_t count)
@@ -676,13 +611,17 @@ static bool import_part(struct import *import)
         tool_say(import->tool, "out of memory");
         return false;
     }
-    if (!import_align(&import->log, import->tool, &import->flight)) {
+    if (import->log.is_rewound && !part_align(import)) {
         return false;
     }
-    count_part(import);
     if (count > 0) {
         find_new(import);
         create_conversations(import);
+        if (import->must_create_again && !import->lacks_fields) {
+            import->lacks_fields = true;
+            create_conversations(import);
+        }
+        remove_members(import);
         find_channels(import);
     }
     import_messages(import);
@@ -690,7 +629,7 @@ static bool import_part(struct import *import)
         import_columns(import);
     }
     import_inboxes(import);
-    import->failed += count_failed(import);
+    import->report.failed += count_failed(import);
     return true;
 }
 
@@ -703,43 +642,11 @@ static enum tool_exit import_log(struct import *import)
     } while (is_done && !import->is_aborted && chat_log_next(&import->log));
     progress_end();
     import->is_aborted |= !is_done || import->log.has_failed;
-    if (!import->is_aborted && !import_profiles(import->tool, &import->log, &import->profiles)) {
+    if (!import->is_aborted &&
+        !import_profiles(import->tool, &import->log, &import->report.profiles)) {
         import->is_aborted = true;
     }
-    return is_done || import->conversations > 0 ? finish(import) : TOOL_FAILED;
-}
-
-static size_t count_files(const struct chat_log *log)
-{
-    size_t count = 0;
-    for (size_t c = 0; c < log->conversation_count; c++) {
-        for (size_t i = 0; i < log->conversations[c].message_count; i++) {
-            count += log->conversations[c].messages[i].file != 0;
-        }
-    }
-    return count;
-}
-
-static enum tool_exit tell_only(struct import *import)
-{
-    struct disk_table readers = {0};
-    bool is_listed = true;
-    import->profiles = json_object_size(import->log.profiles);
-    do {
-        count_part(import);
-        import->files.uploaded += count_files(&import->log);
-        for (size_t i = 0; is_listed && i < chat_log_new_conversations(&import->log); i++) {
-            is_listed = import_readers_add(import->tool, &readers, &import->log.conversations[i]);
-        }
-    } while (is_listed && chat_log_next(&import->log));
-    if (is_listed && !import->log.has_failed) {
-        print_outcome(import, 0, true);
-        is_listed = import_readers_print(import->tool, &readers);
-        fputs(import->tool->is_json ? "]}\n" : "", stdout);
-    }
-    disk_table_clear(&readers);
-    return !is_listed || import->log.has_failed || import->log.bad_lines > 0 ? TOOL_FAILED
-                                                                             : TOOL_DONE;
+    return finish(import);
 }
 
 /* The file is read first: what is wrong with it is known before anything is written. */
@@ -749,9 +656,60 @@ struct import_way {
     int is_live;
     int admits_senders;
     int skips_files;
+    char *readers;
+    char *overlap;
     char *rate;
     char *devices;
 };
+
+/* `words` starts with the one for 1, and ends with NULL. 0: there is no value; -1: it is wrong. */
+static int word_find(const char *value, const char *const *words)
+{
+    for (int i = 0; value && words[i]; i++) {
+        if (strcmp(value, words[i]) == 0) {
+            return i + 1;
+        }
+    }
+    return value ? -1 : 0;
+}
+
+static bool choices_parse(struct import *import, const struct import_way *way)
+{
+    const int readers = word_find(way->readers, (const char *[]){"export", "stored", "both", NULL});
+    const int overlap = word_find(way->overlap, (const char *[]){"add", "skip", NULL});
+    if (readers < 0) {
+        tool_wrong(import->tool, "--readers must be export, stored or both, not '%s'",
+                   way->readers);
+    } else if (overlap < 0) {
+        tool_wrong(import->tool, "--overlap must be add or skip, not '%s'", way->overlap);
+    } else if (way->is_live && (readers > 0 || overlap > 0)) {
+        tool_wrong(import->tool, "--readers and --overlap do not apply with --live");
+    } else {
+        import->access.choice = (enum import_readers)readers;
+        import->overlap = (enum import_overlap)overlap;
+        return true;
+    }
+    return false;
+}
+
+/* A dry run also works without a cluster, so it asks only one that was named. */
+static bool cluster_is_there(struct tool *tool)
+{
+    enum tool_exit ignored;
+    const char *contact = tool->contact ? tool->contact : getenv("COLUMBA_CONTACT");
+    if (!(tool_uses_gateway(tool) || (contact && contact[0])) || !tool_connect(tool, &ignored)) {
+        return false;
+    }
+    const struct columba_call call = {.timeout_ms = tool->timeout ? 0 : DRY_RUN_CONNECT_MS};
+    struct columba_future *future = columba_connect(tool->client, &call);
+    const bool is_there = future && columba_future_wait(future) == COLUMBA_ERROR_OK;
+    if (future && !is_there) {
+        tool_warn(tool, "cannot compare with what is stored: %s",
+                  columba_future_error(future)->text);
+    }
+    columba_future_destroy(future);
+    return is_there;
+}
 
 static enum tool_exit run(struct import *import, struct chat_options *options,
                           const struct import_way *way)
@@ -767,6 +725,9 @@ static enum tool_exit run(struct import *import, struct chat_options *options,
     if ((way->rate || way->devices) && !way->is_live) {
         return tool_wrong(tool, "%s applies only with --live", way->rate ? "--rate" : "--devices");
     }
+    if (!choices_parse(import, way)) {
+        return TOOL_USAGE;
+    }
     if (way->admits_senders && (!way->is_live || way->is_dry || options->membership.others)) {
         return tool_wrong(
             tool, "--all-senders applies only with --live, and without --dry-run or --not-member");
@@ -774,6 +735,10 @@ static enum tool_exit run(struct import *import, struct chat_options *options,
     if (!way->is_live && full_import_applies(tool, options->formats)) {
         if (options->membership.members || options->membership.others) {
             return tool_wrong(tool, "--member and --not-member apply only to WhatsApp exports");
+        }
+        if (way->readers || way->overlap || options->user_names || options->channel_names) {
+            return tool_wrong(
+                tool, "--readers, --overlap and the --rename options apply only to chat logs");
         }
         return full_import(tool, tool->arguments[0], way->is_dry);
     }
@@ -785,19 +750,33 @@ static enum tool_exit run(struct import *import, struct chat_options *options,
     if (!chat_options_read(options, tool, tool->arguments[0], &import->log, &result)) {
         return result;
     }
-    import->excluded = options->membership.others;
-    import->tells_names = way->is_dry || options->makes_names;
-    if (way->is_dry) {
-        return tell_only(import);
-    }
-    if (way->is_live) {
+    if (way->is_live && !way->is_dry) {
         return live_import(tool, &import->log, &live);
     }
-    if (!tool_connect(tool, &result)) {
+    if (!way->is_dry && !tool_connect(tool, &result)) {
         return result;
     }
+    import->access.tool = tool;
+    import->access.log = &import->log;
+    import->access.excluded = options->membership.others;
+    import->access.lists_members = way->is_dry;
+    import->report.tool = tool;
+    import->report.log = &import->log;
+    import->report.is_dry = way->is_dry;
+    import->report.is_compared = !way->is_dry || (!way->is_live && cluster_is_there(tool));
+    import->report.tells_names = way->is_dry || options->makes_names;
     import->flight =
         (struct flight){.client = tool->client, .calls_max = CALLS_MAX, .bytes_max = BYTES_MAX};
+    if (!log_check(import)) {
+        return TOOL_FAILED;
+    }
+    if (way->is_dry) {
+        import->report.profiles = json_object_size(import->log.profiles);
+        return import_report_print(&import->report);
+    }
+    if (import->log.parts && !chat_log_rewind(&import->log)) {
+        return TOOL_FAILED;
+    }
     import_files_init(&import->files, tool, &import->log);
     return import_log(import);
 }
@@ -810,11 +789,14 @@ enum tool_exit import_command(struct tool *tool, int argc, const char **argv)
         CHAT_OPTIONS(&options),
         {"dry-run", 0, POPT_ARG_NONE, &way.is_dry, 0,
          "check FILE and list who could read each conversation, without writing anything", NULL},
-        {"member", 0, POPT_ARG_ARGV, &options.membership.members, 0,
-         "whatsapp: this sender is a member, although the lines could be pasted; repeatable",
-         "NAME"},
-        {"not-member", 0, POPT_ARG_ARGV, &options.membership.others, 0,
-         "whatsapp: this sender may not read the chat; repeatable", "NAME"},
+        {"readers", 0, POPT_ARG_STRING, &way.readers, 0,
+         "members of a stored conversation that has others than FILE: export (remove the rest), "
+         "stored (add nobody) or both (default: stop if anybody would gain access)",
+         "WHO"},
+        {"overlap", 0, POPT_ARG_STRING, &way.overlap, 0,
+         "messages that look new within a stored period: add or skip (default: stop if many may be "
+         "duplicates)",
+         "WHAT"},
         {"without-files", 0, POPT_ARG_NONE, &way.skips_files, 0,
          "telegram, whatsapp: upload no files; messages keep the files' names", NULL},
         {"live", 0, POPT_ARG_NONE, &way.is_live, 0,
@@ -841,10 +823,14 @@ enum tool_exit import_command(struct tool *tool, int argc, const char **argv)
         result = run(import, &options, &way);
         chat_log_clear(&import->log);
     }
+    import_members_clear(&import->access.members);
+    disk_table_clear(&import->report.readers);
     free(import->has_failed);
     free(import->is_channel);
     free(import->is_to_set);
     free(import);
+    free(way.readers);
+    free(way.overlap);
     free(way.rate);
     free(way.devices);
     chat_options_clear(&options);

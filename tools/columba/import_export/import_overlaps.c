@@ -5,8 +5,9 @@
 
 #include "base/assert.h"
 #include "tools/columba/columba_commands.h"
-#include "tools/columba/import_export/import_readers.h"
+#include "tools/columba/import_export/import_members.h"
 #include "tools/import/alignment/chat_alignment.h"
+#include "tools/import/alignment/chat_history.h"
 #include "tools/import/alignment/chat_renames.h"
 #include "tools/import/text_repair.h"
 
@@ -60,8 +61,8 @@ static bool overlap_read(struct search *search, const struct chat_conversation *
                          const char *stored, enum chat_overlap *out_overlap)
 {
     const uint64_t first_ms = conversation->message_count > 0 ? conversation->messages[0].ts_ms : 0;
-    const struct columba_id after =
-        columba_message_id_make(first_ms > 0 ? first_ms - 1 : 0, 0, "-");
+    const uint64_t drift_ms = search->log->drift_ms;
+    const struct columba_id after = chat_id_before(first_ms > drift_ms ? first_ms - drift_ms : 0);
     const struct columba_history_read read = {
         .conversation = stored, .after = &after, .limit = COMPARED_MAX, .oldest_first = true};
     struct columba_future *future = columba_history(search->tool->client, &read, NULL);
@@ -77,27 +78,59 @@ static bool overlap_read(struct search *search, const struct chat_conversation *
     return is_read;
 }
 
+enum match { MATCH_NONE, MATCH_UNLIKELY, MATCH_DOUBTFUL, MATCH_PROVEN };
+
+/* In doubt unless both have an id. */
+static enum match source_compare(struct search *search,
+                                 const struct chat_conversation *conversation, const char *stored)
+{
+    enum match match = MATCH_DOUBTFUL;
+    if (conversation->settings.source == NULL) {
+        return match;
+    }
+    struct columba_future *future = columba_conversation_get(search->tool->client, stored, NULL);
+    if (future == NULL || columba_future_wait(future) != COLUMBA_ERROR_UNKNOWN_CONVERSATION) {
+        search->has_failed |= !tool_wait(search->tool, future, "looking for %s", stored);
+    }
+    const struct columba_conversation *found = columba_future_conversation(future);
+    for (size_t i = 0; found != NULL && found->fields[i].name != NULL; i++) {
+        if (strcmp(found->fields[i].name, IMPORT_SOURCE_FIELD) == 0) {
+            const bool is_same = strcmp(found->fields[i].value, conversation->settings.source) == 0;
+            match = is_same ? MATCH_PROVEN : MATCH_NONE;
+        }
+    }
+    columba_future_destroy(future);
+    return match;
+}
+
 static void clash_report(struct search *search, const char *name)
 {
     tool_say(search->tool,
-             "importing %s: the stored conversation of this name is a chat that was renamed since; "
-             "give the new '%s' another name in the export (its file or folder, and its entry in "
-             "Slack's list of channels)",
-             name, name);
+             "importing %s: the stored conversation of this name is another chat; give the new "
+             "'%s' another name, with %s",
+             name, name,
+             strcmp(search->log->format, "slack") == 0 ? "--rename-channel FROM=TO"
+                                                       : "--conversation");
     search->has_failed = true;
 }
 
-/* Returns whether no stored conversation has its name. */
-static bool name_note(struct search *search, const struct chat_conversation *conversation)
+enum name_state { NAME_STORED, NAME_NEW, NAME_TAKEN /* by another chat */ };
+
+static enum name_state name_note(struct search *search,
+                                 const struct chat_conversation *conversation)
 {
-    if (use_of(search, conversation->name) == USE_RENAMED) {
-        clash_report(search, conversation->name);
-        return false;
+    const enum match source = source_compare(search, conversation, conversation->name);
+    if (source == MATCH_NONE || use_of(search, conversation->name) == USE_RENAMED) {
+        return NAME_TAKEN;
+    }
+    if (source == MATCH_PROVEN) {
+        use_set(search, conversation->name, USE_OWN);
+        return NAME_STORED;
     }
     enum chat_overlap overlap = OVERLAP_NONE;
     const bool exists = overlap_read(search, conversation, conversation->name, &overlap);
     use_set(search, conversation->name, exists && overlap == OVERLAP_NONE ? USE_UNPROVEN : USE_OWN);
-    return !exists;
+    return exists ? NAME_STORED : NAME_NEW;
 }
 
 /* Without the conversations that are known to be others, so that it stays small. */
@@ -111,7 +144,7 @@ static json_t *inbox_of(struct search *search, const char *user)
     inbox = json_child(search->inboxes, user);
     search->has_failed |= !command_conversations_of(search->tool, user, true, &names);
     for (size_t i = 0; i < names.count; i++) {
-        if (!is_direct(names.names[i]) && use_of(search, names.names[i]) < USE_OWN) {
+        if (use_of(search, names.names[i]) < USE_OWN) {
             memory_check(search, json_object_set_new_nocheck(inbox, names.names[i], json_true()));
         }
     }
@@ -119,16 +152,24 @@ static json_t *inbox_of(struct search *search, const char *user)
     return inbox;
 }
 
-enum match { MATCH_NONE, MATCH_UNLIKELY, MATCH_DOUBTFUL, MATCH_PROVEN };
-
-/* A WhatsApp chat needs both a dialogue and the same members. Slack's ids match too, so either is
- * enough there. They prove nothing alone, because they are unique only within a channel. */
+/* A WhatsApp chat needs both a dialogue and the same members. Slack's message ids match too, so
+ * either is enough there. Those prove nothing alone: they are unique only within a channel. */
 static enum match match_of(struct search *search, const struct chat_conversation *conversation,
                            const char *stored)
 {
+    if (is_direct(conversation->name) != is_direct(stored)) {
+        return MATCH_NONE;
+    }
+    const enum match source = source_compare(search, conversation, stored);
+    if (source != MATCH_DOUBTFUL) {
+        return source;
+    }
     enum chat_overlap overlap = OVERLAP_NONE;
     if (!overlap_read(search, conversation, stored, &overlap) || overlap == OVERLAP_NONE) {
         return MATCH_NONE;
+    }
+    if (is_direct(stored)) { /* its name is made of its users' names, so it cannot continue */
+        return overlap >= OVERLAP_MOST ? MATCH_DOUBTFUL : MATCH_NONE;
     }
     const bool is_slack = strcmp(search->log->format, "slack") == 0;
     if (is_slack && overlap == OVERLAP_DIALOGUE) {
@@ -139,7 +180,7 @@ static enum match match_of(struct search *search, const struct chat_conversation
     }
     bool has_same_members = false;
     search->has_failed |=
-        !import_readers_compare(search->tool, conversation, stored, &has_same_members);
+        !import_members_compare(search->tool, conversation, stored, &has_same_members);
     if (has_same_members) {
         return MATCH_PROVEN;
     }
@@ -185,7 +226,13 @@ static void candidates_try(struct search *search, struct chat_conversation *conv
                   "'%s' stays apart from '%s': the messages that both have do not prove a rename",
                   conversation->name, unlikely);
     }
-    if (doubtful != NULL && !search->has_failed) {
+    if (doubtful != NULL && is_direct(doubtful) && !search->has_failed) {
+        tool_say(search->tool,
+                 "importing %s: its messages are already stored in '%s', so a user was renamed; "
+                 "pass --rename-user with the export's name and the stored one, as FROM=TO",
+                 conversation->name, doubtful);
+        search->has_failed = true;
+    } else if (doubtful != NULL && !search->has_failed) {
         tool_say(search->tool,
                  "importing %s: '%s' has some of its messages, and may be the same chat; import it "
                  "alone, "
@@ -213,7 +260,7 @@ static void conversation_find(struct search *search, struct chat_conversation *c
 
 bool import_overlaps_find(struct chat_log *log, struct tool *tool)
 {
-    if (log->is_named_by_option ||
+    if (log->is_rewound ||
         (strcmp(log->format, "slack") != 0 && strcmp(log->format, "whatsapp") != 0)) {
         return true;
     }
@@ -221,22 +268,28 @@ bool import_overlaps_find(struct chat_log *log, struct tool *tool)
                             .tool = tool,
                             .uses = json_child(log->renames, "uses"),
                             .inboxes = json_child(log->renames, "inboxes")};
-    bool *is_new = calloc(log->conversation_count + 1, sizeof(*is_new));
-    if (is_new == NULL) {
+    enum name_state *states = calloc(log->conversation_count + 1, sizeof(*states));
+    if (states == NULL) {
         tool_say(tool, "out of memory");
         return false;
     }
     for (size_t i = 0; i < log->conversation_count && !search.has_failed; i++) {
         const struct chat_conversation *conversation = &log->conversations[i];
-        if (conversation->from_ms == 0 && !is_direct(conversation->name)) {
-            is_new[i] = name_note(&search, conversation);
+        if (conversation->from_ms == 0 &&
+            (!log->is_named_by_option || conversation->members_are_all)) {
+            states[i] = name_note(&search, conversation);
         }
     }
     for (size_t i = 0; i < log->conversation_count && !search.has_failed; i++) {
-        if (is_new[i] && log->conversations[i].message_count > 0) {
-            conversation_find(&search, &log->conversations[i]);
+        struct chat_conversation *conversation = &log->conversations[i];
+        if (states[i] != NAME_STORED &&
+            (conversation->message_count > 0 || conversation->settings.source != NULL)) {
+            conversation_find(&search, conversation);
+        }
+        if (states[i] == NAME_TAKEN && conversation->exported_name == NULL && !search.has_failed) {
+            clash_report(&search, conversation->name);
         }
     }
-    free(is_new);
+    free(states);
     return !search.has_failed;
 }

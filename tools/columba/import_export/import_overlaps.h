@@ -1,6 +1,7 @@
 /*
- * Finds the stored conversation of a renamed Slack channel or WhatsApp chat. No import stores an id
- * for those, so it is looked for among its members' conversations, by the messages that both have.
+ * Finds the stored conversation of a renamed Slack channel or WhatsApp chat. It is looked for among
+ * its members' conversations: by Slack's id where that is stored, else by the messages that both
+ * have.
  *
  * Merging two chats would show each one's history to the other's members. In doubt, the import
  * therefore stops and asks.
@@ -10,6 +11,9 @@
 
 #include "tools/common/tool.h"
 #include "tools/import/chat_log.h"
+
+/* The conversation's field that holds chat_settings.source. */
+#define IMPORT_SOURCE_FIELD "import_source"
 
 /* Renames the conversations of the log's current part. False: failed or in doubt (reported). */
 bool import_overlaps_find(struct chat_log *log, struct tool *tool);

@@ -7,7 +7,7 @@
 #include <time.h>
 
 #include "tools/common/flight.h"
-#include "tools/columba/import_export/import_readers.h"
+#include "tools/columba/import_export/import_members.h"
 #include "tools/columba/import_export/live_devices.h"
 #include "tools/common/progress.h"
 
@@ -611,7 +611,19 @@ static bool namesake_check(struct tool *tool, struct chat_conversation *conversa
     struct columba_future *found = columba_conversation_get(tool->client, conversation->name, NULL);
     conversation->exists = columba_future_wait(found) != COLUMBA_ERROR_UNKNOWN_CONVERSATION;
     columba_future_destroy(found);
-    return import_readers_check(tool, conversation);
+    bool are_equal = !conversation->exists;
+    if (conversation->exists &&
+        !import_members_compare(tool, conversation, conversation->name, &are_equal)) {
+        return false;
+    }
+    if (!are_equal) {
+        tool_say(tool,
+                 "importing %s: a conversation of this name has other members, who would read each "
+                 "other's messages; pass --conversation with another name, or with this one to "
+                 "merge them",
+                 conversation->name);
+    }
+    return are_equal;
 }
 
 enum tool_exit live_import(struct tool *tool, struct chat_log *log,

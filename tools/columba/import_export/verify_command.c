@@ -1,12 +1,13 @@
 /*
  * verify FILE: {"messages", "missing", "extra", "different", "conversations", "bad_lines",
- *               "unsealed", "unchecked"}
+ *               "unsealed", "unchecked"}; also "members_missing" and "members_extra", if any
  *
  * Reads every conversation of the file from its first message to its last, page by page, several
  * at a time, and walks through page and file together: by id it is known whether a message of the
  * file is missing or one was added, then sender, text and time are compared. Pages must come in
  * ascending order. Exit 0 only if nothing is missing, extra, different or, with a key, unsealed,
- * and every line of the file was good. What could not be read is unchecked, not missing.
+ * the members are the same (import_members.h), and every line of the file was good.
+ * What could not be read is unchecked, not missing.
  */
 #include <inttypes.h>
 #include <stdio.h>
@@ -17,7 +18,10 @@
 #include "tools/import/chat_log.h"
 #include "tools/import/chat_options.h"
 #include "tools/columba/columba_commands.h"
+#include "tools/columba/import_export/import_members.h"
 #include "tools/columba/import_export/import_names.h"
+#include "tools/import/alignment/chat_history.h"
+#include "tools/import/chat_presence.h"
 #include "tools/common/flight.h"
 #include "tools/common/progress.h"
 
@@ -34,6 +38,8 @@ struct verify {
     uint64_t extra;
     uint64_t different;
     uint64_t unsealed; /* stored in plain text although a key is set */
+    uint64_t members_missing;
+    uint64_t members_extra;
     uint64_t problems;
     uint64_t checked; /* messages of the file that were found, or found missing */
     bool has_failed;  /* a conversation could not be read to its end */
@@ -119,19 +125,9 @@ static void compare(struct walk *walk, const struct columba_message *got)
 
 static void page_landed(struct flight *flight, struct columba_future *future, void *user);
 
-/* The last possible id before this time: the boundary between two parts of a conversation. */
-static struct columba_id id_before(uint64_t time_ms)
-{
-    enum { SENDER_AT = 12 };
-    const uint64_t bits = ((uint64_t)CHAT_PLACES_MAX << CHAT_HASH_BITS) - 1;
-    struct columba_id id = columba_message_id_make(time_ms > 0 ? time_ms - 1 : 0, bits, "-");
-    memset(id.bytes + SENDER_AT, 0xff, sizeof(id.bytes) - SENDER_AT);
-    return id;
-}
-
 static void read_page(struct walk *walk)
 {
-    const struct columba_id before = id_before(walk->conversation->until_ms);
+    const struct columba_id before = chat_id_before(walk->conversation->until_ms);
     const struct columba_history_read read = {.conversation = walk->conversation->name,
                                               .after = walk->has_after ? &walk->after : NULL,
                                               .before =
@@ -199,11 +195,52 @@ static void read_conversations(struct verify *verify)
         walk->verify = verify;
         walk->conversation = &verify->log.conversations[i];
         walk->has_after = walk->conversation->from_ms > 0;
-        walk->after = id_before(walk->conversation->from_ms);
+        walk->after = chat_id_before(walk->conversation->from_ms);
         read_page(walk);
         flight_wait_for_room(&verify->flight);
     }
     flight_wait_for_all(&verify->flight);
+}
+
+/* The import may have been told about a doubtful sender either way. */
+static uint64_t members_point_out(struct verify *verify,
+                                  const struct chat_conversation *conversation, json_t *users,
+                                  const char *what)
+{
+    uint64_t count = 0;
+    const char *name;
+    const json_t *unused;
+    json_object_foreach(users, name, unused)
+    {
+        if (chat_presence_is_doubtful(&verify->log, conversation, name)) {
+            continue;
+        }
+        count++;
+        if (verify->problems++ < CHAT_PROBLEMS_SHOWN) {
+            tool_say(verify->tool, "%s: member '%s': %s", conversation->name, name, what);
+        }
+    }
+    return count;
+}
+
+static void compare_members(struct verify *verify)
+{
+    struct import_members members = {0};
+    for (size_t i = 0; i < verify->log.conversation_count && !verify->has_failed; i++) {
+        struct chat_conversation *conversation = &verify->log.conversations[i];
+        if (conversation->until_ms > 0) {
+            continue;
+        }
+        verify->has_failed =
+            !import_members_read(&members, verify->tool, &verify->log, conversation);
+        if (!verify->has_failed) {
+            verify->members_missing +=
+                members_point_out(verify, conversation, members.newcomers, "missing");
+            verify->members_extra +=
+                members_point_out(verify, conversation, members.absent, "not a member in the file");
+        }
+    }
+    import_members_clear(&members);
 }
 
 /* After a failure of the cluster, the remaining parts are only counted. */
@@ -219,6 +256,7 @@ static bool verify_part(struct verify *verify)
     verify->messages += log->message_count;
     verify->conversations += chat_log_new_conversations(log);
     read_conversations(verify);
+    compare_members(verify);
     return true;
 }
 
@@ -229,6 +267,7 @@ static enum tool_exit finish(struct verify *verify)
 {
     struct tool *tool = verify->tool;
     const uint64_t unchecked = verify->messages - verify->checked;
+    const bool members_differ = verify->members_missing > 0 || verify->members_extra > 0;
     if (verify->problems > CHAT_PROBLEMS_SHOWN) {
         tool_say(tool, "… %" PRIu64 " more differences", verify->problems - CHAT_PROBLEMS_SHOWN);
     }
@@ -239,14 +278,19 @@ static enum tool_exit finish(struct verify *verify)
                  verify->unsealed);
     }
     if (tool->is_json) {
-        tool_print_json(
-            tool,
-            json_pack("{s:I, s:I, s:I, s:I, s:I, s:I, s:I, s:I}", "messages",
-                      (json_int_t)verify->messages, "missing", (json_int_t)verify->missing, "extra",
-                      (json_int_t)verify->extra, "different", (json_int_t)verify->different,
-                      "conversations", (json_int_t)verify->conversations, "bad_lines",
-                      (json_int_t)verify->log.bad_lines, "unsealed", (json_int_t)verify->unsealed,
-                      "unchecked", (json_int_t)unchecked));
+        json_t *outcome = json_pack(
+            "{s:I, s:I, s:I, s:I, s:I, s:I, s:I, s:I}", "messages", (json_int_t)verify->messages,
+            "missing", (json_int_t)verify->missing, "extra", (json_int_t)verify->extra, "different",
+            (json_int_t)verify->different, "conversations", (json_int_t)verify->conversations,
+            "bad_lines", (json_int_t)verify->log.bad_lines, "unsealed",
+            (json_int_t)verify->unsealed, "unchecked", (json_int_t)unchecked);
+        if (members_differ) {
+            json_object_set_new(outcome, "members_missing",
+                                json_integer((json_int_t)verify->members_missing));
+            json_object_set_new(outcome, "members_extra",
+                                json_integer((json_int_t)verify->members_extra));
+        }
+        tool_print_json(tool, outcome);
     } else {
         printf("%" PRIu64 " messages, %" PRIu64 " missing, %" PRIu64 " extra, %" PRIu64
                " different",
@@ -254,10 +298,15 @@ static enum tool_exit finish(struct verify *verify)
         if (unchecked > 0) {
             printf(", %" PRIu64 " unchecked", unchecked);
         }
+        if (members_differ) {
+            printf("; members: %" PRIu64 " missing, %" PRIu64 " extra", verify->members_missing,
+                   verify->members_extra);
+        }
         putchar('\n');
     }
-    bool is_good = !verify->has_failed && verify->missing == 0 && verify->extra == 0 &&
-                   verify->different == 0 && verify->unsealed == 0 && verify->log.bad_lines == 0;
+    bool is_good = !verify->has_failed && !members_differ && verify->missing == 0 &&
+                   verify->extra == 0 && verify->different == 0 && verify->unsealed == 0 &&
+                   verify->log.bad_lines == 0;
     return is_good ? TOOL_DONE : TOOL_FAILED;
 }
 

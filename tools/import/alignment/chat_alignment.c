@@ -6,6 +6,7 @@
 
 #include "tools/import/chat_columns.h"
 #include "tools/import/chat_options.h"
+#include "tools/import/alignment/chat_drift.h"
 #include "tools/import/alignment/chat_places.h"
 #include "tools/import/alignment/chat_renames.h"
 #include "tools/import/text_repair.h"
@@ -21,6 +22,7 @@ struct alignment {
     size_t displaced;
     size_t paired;
     size_t edited;
+    size_t drifted;
     bool has_bar; /* a log in parts has one bar for everything */
     bool has_failed;
 };
@@ -79,7 +81,7 @@ static void presence_note(const struct chat_stamp *stamp, struct chat_message *m
 
 static void edit_note(const struct walk *walk, const struct chat_message *message)
 {
-    if (!message->is_other_version) {
+    if (!message->is_other_version || walk->alignment->log->is_rewound) {
         return;
     }
     if (walk->alignment->edited < CHAT_PROBLEMS_SHOWN) {
@@ -179,8 +181,6 @@ static void sameness_note(const struct walk *walk, const struct columba_message 
     if (!message) {
         return;
     }
-    /* Strangers can write the same words in the same minute. */
-    walk->conversation->has_stored_message |= !message->is_renamed || message->has_foreign_id;
     message->is_present = true;
     message->has_stored_columns = stored->is_deleted || chat_columns_match(message, stored);
     struct chat_message expected = *message;
@@ -233,6 +233,7 @@ bool chat_conversation_rename(struct chat_log *log, struct tool *tool,
     }
     tool_warn(tool, "'%s' is already stored as '%s', and continues there", conversation->name,
               stored);
+    conversation->exported_name = conversation->name;
     conversation->name = kept;
     return true;
 }
@@ -342,6 +343,11 @@ bool chat_align(struct chat_log *log, struct tool *tool, struct flight *flight)
         if (log->conversations[i].message_count == 0) {
             continue;
         }
+        if (log->drift_ms > 0 &&
+            !chat_drift_correct(log, tool, &log->conversations[i], &alignment.drifted)) {
+            alignment.has_failed = true;
+            break;
+        }
         struct walk *walk = malloc(sizeof(*walk));
         if (!walk) {
             out_of_memory(&alignment);
@@ -358,6 +364,15 @@ bool chat_align(struct chat_log *log, struct tool *tool, struct flight *flight)
     }
     for (size_t i = 0; i < log->conversation_count; i++) {
         chat_conversation_order(&log->conversations[i]);
+    }
+    if (log->is_rewound) {
+        return !alignment.has_failed;
+    }
+    if (alignment.drifted > 0) {
+        tool_warn(tool,
+                  "%zu messages count as already stored, although this export differs in their "
+                  "time by a second, or in a mention or caption",
+                  alignment.drifted);
     }
     if (alignment.displaced > 0) {
         tool_say(tool,

@@ -114,7 +114,7 @@ static const struct chat_message *message_find(const struct chat_log *log,
     const uint64_t ts_ms = columba_message_id_unix_ms(&stored->id);
     const uint64_t text_hash = XXH3_64bits(stored->body, stored->body_bytes);
     for (size_t i = first; i < conversation->message_count && i - first < SEARCHED_MAX &&
-                           conversation->messages[i].ts_ms == ts_ms;
+                           conversation->messages[i].ts_ms <= ts_ms + log->drift_ms;
          i++) {
         const struct chat_message *message = &conversation->messages[i];
         if (chat_message_has_text(message, text_hash) &&
@@ -180,15 +180,13 @@ enum chat_overlap chat_overlap_of(const struct chat_log *log,
                                   const struct chat_conversation *conversation,
                                   const struct columba_history_page *page)
 {
-    size_t first = 0;
     size_t compared = 0;
     struct shared_messages shared = {0};
     for (size_t i = 0; i < page->count; i++) {
         const struct columba_message *stored = &page->messages[i];
         const uint64_t ts_ms = columba_message_id_unix_ms(&stored->id);
-        while (first < conversation->message_count && conversation->messages[first].ts_ms < ts_ms) {
-            first++;
-        }
+        const size_t first =
+            chat_message_at(conversation, ts_ms > log->drift_ms ? ts_ms - log->drift_ms : 0);
         if (first == conversation->message_count || !is_distinctive(log, stored)) {
             continue;
         }

@@ -243,6 +243,26 @@ static void two_peoples_chats_with_a_third_stay_apart(void **state)
     assert_true(was_said("--conversation"));
 }
 
+static void two_exports_in_one_folder_do_not_add_up_their_members(void **state)
+{
+    (void)state;
+    write_file("pair/a.txt", B_LEFT "1.5.24 9:03 - a: secret");
+    write_file("pair/b.txt", "1.5.24 9:00 - a: x\n1.5.24 9:01 - b: x");
+    members_are("pair", (struct chat_log_options){.conversation = "c"}, "c: a -b;");
+    write_file("pair/b.txt", B_LEFT "1.5.24 9:03 - a: secret\n1.5.24 9:04 - b: back");
+    members_are("pair", (struct chat_log_options){.conversation = "c"}, "c: a b;");
+
+    write_file("twice/a/c/2024-05-01.json", "[{`ts`:`1`,`user`:`a`}]");
+    write_file("twice/a/channels.json", "[{`id`:`C1`,`name`:`c`,`members`:[`a`,`b`]}]");
+    write_file("twice/b/channels.json", "[{`id`:`C1`,`name`:`c`,`members`:[`b`,`a`]}]");
+    members_are("twice", (struct chat_log_options){0}, "c: a b;");
+    write_file("twice/b/channels.json", "[{`id`:`C1`,`name`:`c`,`members`:[`a`]}]");
+    assert_false(read_log(NULL, "twice", (struct chat_log_options){0}));
+    write_file("twice/b/channels.json", "[{`id`:`C2`,`name`:`c`,`members`:[`a`,`b`]}]");
+    assert_false(read_log(NULL, "twice", (struct chat_log_options){0}));
+    assert_true(was_said("import each export alone"));
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -258,6 +278,7 @@ int main(void)
         cmocka_unit_test(slack_has_its_listed_members_or_else_those_who_stayed),
         cmocka_unit_test(telegram_leaves_out_who_was_removed),
         cmocka_unit_test(two_peoples_chats_with_a_third_stay_apart),
+        cmocka_unit_test(two_exports_in_one_folder_do_not_add_up_their_members),
     };
     return cmocka_run_group_tests(tests, make_folder, remove_folder);
 }

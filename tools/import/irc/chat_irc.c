@@ -26,7 +26,7 @@
 #include "tools/import/chat_names.h"
 #include "tools/import/chat_presence.h"
 #include "tools/import/input.h"
-#include "tools/import/irc_archive.h"
+#include "tools/import/irc/irc_archive.h"
 #include "tools/import/line_reader.h"
 
 #define DAY_SECONDS 86400

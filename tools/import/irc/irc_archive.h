@@ -2,8 +2,7 @@
  * Names the conversation of an IRC log that is one file of an archive:
  *
  *     kiln/2023/2023-12-30.log, kiln/2023/12/30.log     folders by year and month
- *     kiln.log, kiln.1.log.gz, kiln.2.log.gz            rotated, with the number before the
- * extension
+ *     kiln.log, kiln.1.log.gz, kiln.2.log.gz            rotated files
  */
 #ifndef COLUMBA_TOOLS_IMPORT_IRC_ARCHIVE_H
 #define COLUMBA_TOOLS_IMPORT_IRC_ARCHIVE_H

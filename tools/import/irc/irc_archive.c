@@ -1,4 +1,4 @@
-#include "tools/import/irc_archive.h"
+#include "tools/import/irc/irc_archive.h"
 
 #include <fnmatch.h>
 #include <limits.h>

@@ -1,0 +1,197 @@
+#include "tools/columba/import_export/import_access.h"
+
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "base/assert.h"
+#include "tools/import/alignment/chat_history.h"
+#include "tools/import/chat_options.h"
+
+/* Of the names in one message, which must leave space for its advice. */
+#define NAMES_BYTES 400U
+
+/* Names every one of them, in as many messages as that takes. */
+static void users_report(const struct import_access *access, const char *conversation,
+                         json_t *users, void (*say)(struct tool *tool, const char *format, ...),
+                         const char *what)
+{
+    char names[NAMES_BYTES + COLUMBA_NAME_MAX_BYTES + sizeof(", ''")];
+    size_t used = 0;
+    size_t left = json_object_size(users);
+    const char *name;
+    const json_t *unused;
+    json_object_foreach(users, name, unused)
+    {
+        used += (size_t)snprintf(names + used, sizeof(names) - used, "%s'%s'", used > 0 ? ", " : "",
+                                 name);
+        COLUMBA_ASSERT(used < sizeof(names));
+        left--;
+        if (used >= NAMES_BYTES || left == 0) {
+            say(access->tool, "importing %s: %s: %s", conversation, what, names);
+            used = 0;
+        }
+    }
+}
+
+struct search {
+    const struct chat_conversation *conversation;
+    bool is_found;
+};
+
+static bool unexported_seek(void *user, const struct columba_message *stored)
+{
+    struct search *search = user;
+    search->is_found =
+        !stored->is_deleted && chat_message_find(search->conversation, &stored->id) == NULL;
+    return !search->is_found;
+}
+
+static bool unexported_find(struct import_access *access,
+                            const struct chat_conversation *conversation)
+{
+    const struct chat_period period = {conversation->from_ms, conversation->until_ms};
+    struct search search = {.conversation = conversation};
+    const bool is_read =
+        chat_history_visit(access->tool, conversation->name, period, unexported_seek, &search);
+    access->has_unexported = search.is_found;
+    return is_read;
+}
+
+/* --not-member must not seem to work for somebody who stays a member. */
+static void exclusions_check(struct import_access *access, const char *conversation)
+{
+    for (size_t i = 0; access->excluded != NULL && access->excluded[i] != NULL; i++) {
+        if (json_object_get(access->members.stored, access->excluded[i]) != NULL) {
+            tool_say(
+                access->tool,
+                "importing %s: '%s' is already a member, and --not-member removes nobody; pass "
+                "--readers export, or --conversation with another name",
+                conversation, access->excluded[i]);
+            access->questions++;
+        }
+    }
+}
+
+/* The option that keeps two chats apart, or that makes two names one user. */
+static const char *alternative_of(const struct chat_log *log)
+{
+    if (strcmp(log->format, "slack") == 0) {
+        return "; for another channel pass --rename-channel, and for a renamed user --rename-user";
+    }
+    if (strcmp(log->format, "whatsapp") == 0) {
+        return "; for another chat pass --conversation, and for a renamed contact --rename-user";
+    }
+    return strcmp(log->format, "jsonl") == 0 ? "" : "; for another chat pass --conversation";
+}
+
+static void question_ask(struct import_access *access, const char *conversation)
+{
+    const struct import_members *members = &access->members;
+    access->questions++;
+    if (access->questions > CHAT_PROBLEMS_SHOWN) {
+        return;
+    }
+    if (access->adds_messages) {
+        users_report(access, conversation, members->absent, tool_say,
+                     "these would read new messages, but are not members in the export");
+    }
+    if (access->has_unexported) {
+        users_report(access, conversation, members->newcomers, tool_say,
+                     "these would join, and read stored messages that the export lacks");
+    }
+    tool_say(access->tool,
+             "importing %s: say who its members are, with --readers export, stored or both%s",
+             conversation, alternative_of(access->log));
+}
+
+static void conversation_judge(struct import_access *access, const char *conversation)
+{
+    const struct import_members *members = &access->members;
+    if (access->choice == IMPORT_READERS_EXPORT) {
+        users_report(access, conversation, members->absent, tool_warn, "--readers export removes");
+        return;
+    }
+    exclusions_check(access, conversation);
+    if (access->choice != IMPORT_READERS_ASK) {
+        return;
+    }
+    if (access->has_unexported ||
+        (access->adds_messages && json_object_size(members->absent) > 0)) {
+        question_ask(access, conversation);
+        return;
+    }
+    users_report(access, conversation, members->absent, tool_warn,
+                 "these stay members, although they are not in the export (see --readers)");
+}
+
+bool import_access_check(struct import_access *access, struct chat_conversation *conversation)
+{
+    COLUMBA_ASSERT(!access->log->is_rewound);
+    const bool are_all = import_members_are_all(access->log, conversation);
+    if (!are_all && !access->lists_members && access->choice == IMPORT_READERS_ASK) {
+        import_members_clear(&access->members);
+        return true;
+    }
+    if (conversation->from_ms == 0) {
+        access->adds_messages = false;
+        access->has_unexported = false;
+    }
+    for (size_t i = 0; i < conversation->message_count; i++) {
+        access->adds_messages |= !conversation->messages[i].is_present;
+    }
+    if (!import_members_read(&access->members, access->tool, access->log, conversation)) {
+        return false;
+    }
+    if (are_all && access->choice == IMPORT_READERS_ASK && !access->has_unexported &&
+        json_object_size(access->members.newcomers) > 0 && !unexported_find(access, conversation)) {
+        return false;
+    }
+    if (conversation->until_ms == 0) {
+        conversation_judge(access, conversation->name);
+    }
+    return true;
+}
+
+bool import_access_withhold(struct import_access *access, struct chat_conversation *conversation)
+{
+    if (access->choice != IMPORT_READERS_STORED) {
+        return true;
+    }
+    if (!import_members_read(&access->members, access->tool, access->log, conversation)) {
+        return false;
+    }
+    for (size_t i = 0; i < conversation->member_count; i++) {
+        struct chat_member *member = &conversation->members[i];
+        member->has_left |= json_object_get(access->members.newcomers, member->name) != NULL;
+    }
+    if (json_object_get(access->members.newcomers, conversation->owner) != NULL) {
+        conversation->owner = NULL;
+    }
+    return true;
+}
+
+bool import_access_revoke(struct import_access *access, struct chat_conversation *conversation)
+{
+    if (access->choice != IMPORT_READERS_EXPORT) {
+        return true;
+    }
+    if (!import_members_read(&access->members, access->tool, access->log, conversation)) {
+        return false;
+    }
+    const char *name;
+    const json_t *unused;
+    json_object_foreach(access->members.absent, name, unused)
+    {
+        const struct columba_members_change change = {
+            .conversation = conversation->name, .members = &name, .member_count = 1};
+        struct columba_future *future = columba_members_remove(access->tool->client, &change, NULL);
+        const bool is_removed =
+            tool_wait(access->tool, future, "removing %s from %s", name, conversation->name);
+        columba_future_destroy(future);
+        if (!is_removed) {
+            return false;
+        }
+    }
+    return true;
+}

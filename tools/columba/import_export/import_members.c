@@ -1,0 +1,127 @@
+#include "tools/columba/import_export/import_members.h"
+
+#include <string.h>
+
+#include "base/assert.h"
+#include "tools/columba/columba_commands.h"
+
+bool import_members_are_all(const struct chat_log *log,
+                            const struct chat_conversation *conversation)
+{
+    if (strcmp(log->format, "slack") == 0 || strcmp(log->format, "telegram") == 0 ||
+        strcmp(log->format, "whatsapp") == 0) {
+        return true;
+    }
+    /* The export of a user who has left has an empty list, which says nothing about the others. */
+    return conversation->settings.is_name_guessed ||
+           (conversation->members_are_all && conversation->owner != NULL);
+}
+
+static bool name_add(struct tool *tool, json_t *names, const char *name)
+{
+    if (json_object_set_new_nocheck(names, name, json_true()) != 0) {
+        tool_say(tool, "out of memory");
+        return false;
+    }
+    return true;
+}
+
+static bool stored_add(struct tool *tool, void *names, const struct columba_member *member)
+{
+    return name_add(tool, names, member->name);
+}
+
+/* The alignment has looked only for conversations that have messages. */
+static bool existence_find(struct tool *tool, struct chat_conversation *conversation)
+{
+    if (conversation->message_count > 0 || conversation->exists) {
+        return true;
+    }
+    struct columba_future *future =
+        columba_conversation_get(tool->client, conversation->name, NULL);
+    const bool is_unknown =
+        future != NULL && columba_future_wait(future) == COLUMBA_ERROR_UNKNOWN_CONVERSATION;
+    conversation->exists =
+        !is_unknown && tool_wait(tool, future, "looking for %s", conversation->name);
+    columba_future_destroy(future);
+    return is_unknown || conversation->exists;
+}
+
+/* No call lists former members, but the nodes let only those read who are or were members. */
+static bool outsider_add(struct import_members *members, struct tool *tool,
+                         const char *conversation, const char *user)
+{
+    const struct columba_history_read read = {
+        .conversation = conversation, .limit = 1, .reader = user};
+    struct columba_future *future = columba_history(tool->client, &read, NULL);
+    const bool is_new = future != NULL && columba_future_wait(future) == COLUMBA_ERROR_NOT_A_MEMBER;
+    const bool is_known =
+        is_new || tool_wait(tool, future, "reading the members of %s", conversation);
+    columba_future_destroy(future);
+    return is_known && name_add(tool, is_new ? members->newcomers : members->former, user);
+}
+
+bool import_members_read(struct import_members *members, struct tool *tool,
+                         const struct chat_log *log, struct chat_conversation *conversation)
+{
+    import_members_clear(members);
+    if (!existence_find(tool, conversation)) {
+        return false;
+    }
+    if (!conversation->exists) {
+        return true;
+    }
+    *members = (struct import_members){.stored = json_object(),
+                                       .absent = json_object(),
+                                       .newcomers = json_object(),
+                                       .former = json_object()};
+    if (!command_each_member(tool, conversation->name, NULL, stored_add, members->stored)) {
+        return false;
+    }
+    if (import_members_are_all(log, conversation) &&
+        json_object_update(members->absent, members->stored) != 0) {
+        tool_say(tool, "out of memory");
+        return false;
+    }
+    for (size_t i = 0; i < conversation->member_count; i++) {
+        const struct chat_member *member = &conversation->members[i];
+        if (member->has_left) {
+            continue;
+        }
+        json_object_del(members->absent, member->name);
+        if (json_object_get(members->stored, member->name) == NULL &&
+            !outsider_add(members, tool, conversation->name, member->name)) {
+            return false;
+        }
+    }
+    return true;
+}
+
+void import_members_clear(struct import_members *members)
+{
+    json_decref(members->stored);
+    json_decref(members->absent);
+    json_decref(members->newcomers);
+    json_decref(members->former);
+    *members = (struct import_members){0};
+}
+
+bool import_members_compare(struct tool *tool, const struct chat_conversation *conversation,
+                            const char *stored, bool *out_are_equal)
+{
+    json_t *names = json_object();
+    const bool is_read = command_each_member(tool, stored, NULL, stored_add, names);
+    size_t count = 0;
+    size_t shared = 0;
+    for (size_t i = 0; i < conversation->member_count; i++) {
+        const struct chat_member *member = &conversation->members[i];
+        count += !member->has_left;
+        shared += !member->has_left && json_object_get(names, member->name) != NULL;
+    }
+    COLUMBA_ASSERT(shared <= count);
+    if (is_read) {
+        *out_are_equal = shared == count && shared == json_object_size(names);
+    }
+    json_decref(names);
+    return is_read;
+}
