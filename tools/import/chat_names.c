@@ -152,6 +152,15 @@ static struct slice part_before(const char *path, const char *end)
 
 bool chat_conversation_name(struct chat_reading *reading, char *out_name)
 {
+    if (reading->options->conversation) {
+        chat_name_clean(slice_of_text(reading->options->conversation), out_name);
+        return true;
+    }
+    return chat_name_of_path(reading, reading->file->path, out_name);
+}
+
+bool chat_name_of_path(struct chat_reading *reading, const char *path, char *out_name)
+{
     static const char *const streams[] = {
         "-", "-/_chat*", "/dev/stdin", "/dev/stdin/_chat*", "/dev/fd/*", "/proc/*/fd/*", NULL};
     /* Files of different chats have these names, which would make one conversation of them. */
@@ -163,11 +172,6 @@ bool chat_conversation_name(struct chat_reading *reading, char *out_name)
                                          "[12][0-9][0-9][0-9]-[01][0-9]-[0-3][0-9]",
                                          "[12][09][0-9][0-9][01][0-9][0-3][0-9]",
                                          NULL};
-    const char *path = reading->file->path;
-    if (reading->options->conversation) {
-        chat_name_clean(slice_of_text(reading->options->conversation), out_name);
-        return true;
-    }
     struct slice file = part_before(path, path + strlen(path));
     name_of_part(file, out_name);
     if (is_any(out_name, common)) {
@@ -184,6 +188,19 @@ bool chat_conversation_name(struct chat_reading *reading, char *out_name)
             "cannot derive a conversation name from the file name: pass --conversation NAME");
     }
     return true;
+}
+
+void chat_name_replace(struct chat_reading *reading, char *const *pairs, char *name)
+{
+    const size_t size = strlen(name);
+    for (size_t i = 0; pairs && pairs[i]; i++) {
+        if (strncmp(pairs[i], name, size) == 0 && pairs[i][size] == '=') {
+            chat_name_clean(slice_of_text(pairs[i] + size + 1), name);
+            json_object_set_new_nocheck(json_child(reading->log->renames, "used"), pairs[i],
+                                        json_true());
+            return;
+        }
+    }
 }
 
 static bool folded_add(struct name_index *index, const char *name, uint32_t *out_number)

@@ -15,6 +15,7 @@
  */
 #include <ctype.h>
 #include <inttypes.h>
+#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -27,9 +28,6 @@
 
 #define NAME_BYTES (COLUMBA_NAME_MAX_BYTES + 1)
 #define OWN_MARK WHATSAPP_OWN_MARK
-/* Around the name in a mention. */
-#define MENTION_BEGIN "@\u2068"
-#define MENTION_END "\u2069"
 /* In place of every space, in a chat that was copied from a web page. */
 #define NBSP "\u00a0"
 
@@ -112,8 +110,10 @@ static void sender_find(struct whatsapp_head *head)
     const char *colon = strstr(text, ": ");
     colon = strchr(text, ' ') ? colon : strstr(text, ":" NBSP);
     size_t size = strlen(text);
-    /* In Chinese, iOS has its mark in place of the space. */
+    /* In Chinese, iOS has its mark in place of the space, or a file's marker follows at once. */
     const char *marked = head->style == STYLE_IOS ? strstr(text, ":" OWN_MARK) : NULL;
+    const char *bare = head->style == STYLE_IOS ? strstr(text, ":<") : NULL;
+    marked = bare && (!marked || bare < marked) ? bare : marked;
     if (marked && (!colon || marked < colon) && !is_quoted(text, marked)) {
         head->name_end = (size_t)(marked - text);
         head->body = head->name_end + 1;
@@ -194,6 +194,12 @@ static struct slice without_blank_lines(const char *text)
     return slice_of(text, (size_t)(end - text));
 }
 
+/* iOS puts a tilde before a sender who is not a contact, but not always in a notice. */
+static const char *without_tilde(const char *name)
+{
+    return name[0] == '~' ? name + 1 + (name[1] == ' ') : name;
+}
+
 /* "Ann: Ann created this group". A poll is marked too, but has several lines. */
 static bool is_about(const char *body, const char *sender)
 {
@@ -213,7 +219,8 @@ static bool is_own(const struct whatsapp *chat, const char *sender)
     /* A chat of two has the other person's name. Each option of a poll is marked. */
     const bool is_of_chat =
         strcmp(sender, chat->notice_sender) == 0 && !strstr(body, "\n" OWN_MARK);
-    return head->name_end == 0 || (is_notice(head) && (is_of_chat || is_about(body, sender)));
+    return head->name_end == 0 ||
+           (is_notice(head) && (is_of_chat || is_about(body, without_tilde(sender))));
 }
 
 /* The first comma, or else a conjunction. NULL: there is one name. */
@@ -228,8 +235,8 @@ static char *separator_find(char *names, size_t *out_size)
     return found;
 }
 
-static bool presence_note(struct whatsapp *chat, const char *user, enum chat_presence presence,
-                          int64_t ts_ms)
+static bool user_note(struct whatsapp *chat, const char *user, enum chat_presence presence,
+                      int64_t ts_ms)
 {
     const bool admits = presence == PRESENCE_WRITES || presence == PRESENCE_RETURNS;
     if (presence == PRESENCE_LEAVES) {
@@ -240,7 +247,39 @@ static bool presence_note(struct whatsapp *chat, const char *user, enum chat_pre
         }
         chat->admitted_until_ms = ts_ms > chat->admitted_until_ms ? ts_ms : chat->admitted_until_ms;
     }
-    return chat_presence_note(chat->reading, chat->conversation, user, presence);
+    return chat_presence_note_at(chat->reading, chat->conversation, user, presence, ts_ms);
+}
+
+static bool subject_note(struct whatsapp *chat, const char *name, enum chat_presence presence,
+                         int64_t ts_ms)
+{
+    char user[NAME_BYTES];
+    chat_name_clean(slice_of_text(name), user);
+    chat_name_replace(chat->reading, chat->reading->options->user_names, user);
+    return user_note(chat, user, presence, ts_ms);
+}
+
+/* For a name in a notice. Unless it is the notice's own sender, it may be written with a tilde or
+ * without: so all of those senders leave, and only the exact one returns. */
+static bool presence_note(struct whatsapp *chat, const char *name, enum chat_presence presence,
+                          int64_t ts_ms)
+{
+    static const char *const tildes[] = {"", "~", "~ "};
+    char user[NAME_BYTES + sizeof("~ ")];
+    chat_name_clean(slice_of(chat->head.text, chat->head.name_end), user);
+    if (strcmp(without_tilde(user), without_tilde(name)) == 0) {
+        return subject_note(chat, user, presence, ts_ms);
+    }
+    if (presence != PRESENCE_LEAVES) {
+        return subject_note(chat, name, presence, ts_ms);
+    }
+    for (size_t i = 0; i < sizeof(tildes) / sizeof(tildes[0]); i++) {
+        snprintf(user, sizeof(user), "%s%s", tildes[i], without_tilde(name));
+        if (!subject_note(chat, user, presence, ts_ms)) {
+            return false;
+        }
+    }
+    return true;
 }
 
 /* If the current line is genuine, the lines above it that have a later time were pasted. */
@@ -375,7 +414,7 @@ static bool entry_take(struct whatsapp *chat, const struct chat_entry *entry)
         chat->newest_ms = entry->ts_ms;
     }
     return later_admissions_doubt(chat, presence, entry->ts_ms) &&
-           presence_note(chat, (const char *)entry->sender.data, presence, entry->ts_ms);
+           user_note(chat, (const char *)entry->sender.data, presence, entry->ts_ms);
 }
 
 /* `body` goes on to the end of the entry's text, or further. False: no memory (reported). */
@@ -401,14 +440,17 @@ static bool file_take(struct whatsapp *chat, const char *body, struct whatsapp_m
     return true;
 }
 
-static void mentions_find(const char *body, struct chat_mentions *mentions)
+static void mentions_find(struct chat_reading *reading, const char *body,
+                          struct chat_mentions *mentions)
 {
-    for (const char *at = body; (at = strstr(at, MENTION_BEGIN)) != NULL;) {
+    for (const char *at = body; (at = strstr(at, WHATSAPP_MENTION_BEGIN)) != NULL;) {
         char name[NAME_BYTES];
-        at += strlen(MENTION_BEGIN);
-        const char *end = memmem(at, strnlen(at, NAME_BYTES), MENTION_END, strlen(MENTION_END));
+        at += strlen(WHATSAPP_MENTION_BEGIN);
+        const char *end =
+            memmem(at, strnlen(at, NAME_BYTES), WHATSAPP_MENTION_END, strlen(WHATSAPP_MENTION_END));
         if (end) {
             chat_name_clean(slice_of(at, (size_t)(end - at)), name);
+            chat_name_replace(reading, reading->options->user_names, name);
             chat_mentions_add(mentions, name);
         }
     }
@@ -435,6 +477,7 @@ static bool hand_over(struct whatsapp *chat)
         chat_reading_bad(reading, head->line, "invalid date");
         return true;
     }
+    chat_name_replace(reading, reading->options->user_names, sender);
     chat->last_ms = chat_local_time_ms(local_s, chat->last_ms);
     struct chat_entry entry = {.conversation = slice_of_text(chat->conversation),
                                .sender = slice_of_text(sender[0] ? sender : "(no name)"),
@@ -447,7 +490,7 @@ static bool hand_over(struct whatsapp *chat)
     struct whatsapp_marker marker;
     struct chat_mentions mentions = {.count = 0};
     struct columba_envelope envelope;
-    mentions_find(head->text + head->body, &mentions);
+    mentions_find(reading, head->text + head->body, &mentions);
     chat_mentions_attach(reading, &mentions, &envelope, &entry);
     return file_take(chat, head->text + head->body, &marker, &entry) && entry_take(chat, &entry);
 }
