@@ -1,26 +1,22 @@
 """The Apple Push Notification service, with a signing key (.p8)."""
 
-import asyncio
 import json
 import re
-import socket
 import ssl
 import time
 from dataclasses import dataclass
 from typing import Any
 
-import httpcore
 import jwt
 from cryptography.hazmat.primitives.asymmetric import ec
 
-from .service import Notification, Outcome, Result, apple_alert, public_fields
+from .http2 import Connection, RequestError
+from .service import Notification, Outcome, Result, apple_alert, apple_headers, public_fields
 
 HOSTS = {"apns": "api.push.apple.com", "apns-sandbox": "api.sandbox.push.apple.com"}
 PORT = 443
 # Apple rejects a token that is older than an hour, or renewed within 20 minutes.
 TOKEN_RENEW_S = 40 * 60
-# Probes keep an idle connection open through NAT gateways, which forget it after a few minutes.
-KEEPALIVE_IDLE_S = 60
 
 
 @dataclass(frozen=True)
@@ -28,20 +24,6 @@ class SigningKey:
     key: ec.EllipticCurvePrivateKey
     key_id: str
     team: str
-
-
-def pool_open(tls: ssl.SSLContext) -> httpcore.AsyncConnectionPool:
-    """One connection that stays open, as Apple asks.
-
-    httpcore uses one stream until the server's settings allow more. APNs allows more only after it
-    has accepted a request.
-    """
-    options = [(socket.SOL_SOCKET, socket.SO_KEEPALIVE, 1)]
-    if hasattr(socket, "TCP_KEEPIDLE"):
-        options.append((socket.IPPROTO_TCP, socket.TCP_KEEPIDLE, KEEPALIVE_IDLE_S))
-    return httpcore.AsyncConnectionPool(
-        ssl_context=tls, http1=False, http2=True, socket_options=options
-    )
 
 
 def result_of(status: int, body: bytes, registered_ms: int) -> Result:
@@ -69,7 +51,8 @@ class Apns:
         self.key = key
         self.topic = topic
         self.tls = ssl.create_default_context()
-        self.pool = pool_open(self.tls)
+        self.tls.set_alpn_protocols(["h2"])
+        self.connection: Connection | None = None  # one that stays open, as Apple asks
         self.token = ""
         self.signed_at = 0
 
@@ -88,29 +71,23 @@ class Apns:
         return self.token
 
     async def send(self, notification: Notification, ttl_s: int) -> Result:
-        headers: Any = {
+        headers = {
             "authorization": f"bearer {self.provider_token()}",
             "apns-topic": self.topic,
             "apns-push-type": "alert",
-            "apns-priority": "10",
-            "apns-expiration": str(int(time.time()) + ttl_s),
+            **apple_headers(notification, ttl_s),
         }
         payload: dict[str, Any] = {"aps": apple_alert(notification), **public_fields(notification)}
-        url = f"https://{self.host}:{PORT}/3/device/{notification.address}"
-        pool = self.pool
+        if self.connection is None or self.connection.failure:
+            self.connection = Connection(self.host, PORT, self.tls)
         try:
-            response = await pool.request(
-                "POST", url, headers=headers, content=json.dumps(payload).encode()
+            response = await self.connection.post(
+                f"/3/device/{notification.address}", headers, json.dumps(payload).encode()
             )
-        except asyncio.CancelledError:
-            # A timeout. The connection may be dead, and the abandoned stream would count for ever.
-            if pool is self.pool:
-                self.pool = pool_open(self.tls)
-                await pool.aclose()
-            raise
-        except httpcore.ConnectError as error:
-            return Result(Outcome.UNAVAILABLE, f"cannot connect to {self.host}: {error}")
-        return result_of(response.status, response.content, notification.registered_ms)
+        except RequestError as error:
+            return Result(Outcome.UNAVAILABLE, str(error))
+        return result_of(response.status, response.body, notification.registered_ms)
 
     async def close(self) -> None:
-        await self.pool.aclose()
+        if self.connection is not None:
+            self.connection.close("the relay is stopping")

@@ -4,14 +4,21 @@ import asyncio
 import functools
 import json
 import re
-import time
 from typing import Any
 
 import aiohttp
 from google.auth.transport.requests import Request
 from google.oauth2.service_account import Credentials
 
-from .service import Notification, Outcome, Result, apple_alert, public_fields, retry_after_s
+from .service import (
+    Notification,
+    Outcome,
+    Result,
+    apple_alert,
+    apple_headers,
+    public_fields,
+    retry_after_s,
+)
 
 URL = "https://fcm.googleapis.com"
 SCOPE = "https://www.googleapis.com/auth/firebase.messaging"
@@ -49,7 +56,7 @@ def message_of(notification: Notification, ttl_s: int) -> dict[str, Any]:
         "data": public_fields(notification),
         "android": {"priority": "HIGH", "ttl": f"{ttl_s}s"},
         "apns": {
-            "headers": {"apns-priority": "10", "apns-expiration": str(int(time.time()) + ttl_s)},
+            "headers": apple_headers(notification, ttl_s),
             "payload": {"aps": apple_alert(notification)},
         },
     }

@@ -2,6 +2,7 @@
 
 import email.utils
 import enum
+import hashlib
 import time
 from dataclasses import dataclass
 from typing import Any, Protocol
@@ -85,6 +86,16 @@ def public_fields(notification: Notification) -> dict[str, str]:
     if notification.badge_ms:
         fields["badge_ms"] = str(notification.badge_ms)
     return fields
+
+
+def apple_headers(notification: Notification, ttl_s: int) -> dict[str, str]:
+    """A request whose response is lost is sent again. iOS merges alerts with one collapse id."""
+    message = f"{notification.conversation} {notification.message}"
+    return {
+        "apns-priority": "10",
+        "apns-expiration": str(int(time.time()) + ttl_s),
+        "apns-collapse-id": hashlib.sha256(message.encode()).hexdigest(),  # at most 64 bytes
+    }
 
 
 def apple_alert(notification: Notification) -> dict[str, Any]:

@@ -51,6 +51,8 @@ class ApnsMock(Mock):
         self.keys = dict.fromkeys(PRODUCTION + SANDBOX, (KEY_ID, self.key))  # by host
         self.connections = 0
         self.resets = 0  # so many of the next requests have their streams reset
+        self.shutdowns = 0  # so many of the next requests are accepted, but get only GOAWAY
+        self.collapse_ids = []  # of the accepted requests
         server_key = ec.generate_private_key(ec.SECP256R1())
         self.certificate_file.write_bytes(certificate_of(server_key) + pem_of(server_key))
         self.tls = ssl.SSLContext(ssl.PROTOCOL_TLS_SERVER)
@@ -80,6 +82,7 @@ class ApnsMock(Mock):
         if token in self.dead:
             return 410, {"reason": "Unregistered", "timestamp": int(time.time() * 1000)}
         self.delivered[token].append(payload)
+        self.collapse_ids.append(headers.get("apns-collapse-id"))
         return 200, None
 
     def check(self, headers, body):
@@ -93,6 +96,7 @@ class ApnsMock(Mock):
         require(headers["apns-push-type"] == "alert", "apns-push-type")
         require(headers["apns-priority"] in ("1", "5", "10"), "apns-priority")
         require(headers["apns-expiration"].isdecimal(), "apns-expiration")
+        require(len(headers.get("apns-collapse-id", "").encode()) <= 64, "apns-collapse-id")
         payload = json.loads(body)
         require(len(body) <= 4096 and payload["aps"]["alert"], "an alert of at most 4 KiB")
         require(isinstance(payload["aps"]["badge"], int), "badge")
@@ -107,6 +111,7 @@ class ApnsHandler(Handler):
             self.http2.local_settings = h2.settings.Settings(False, {STREAMS: 1})
             self.http2.initiate_connection()
             self.requests, self.bearer, self.unsent = {}, None, []
+            self.streams_max = 1
             self.server.mock.connections += 1
             while data := tls.recv(65536):
                 time.sleep(LATENCY_S)
@@ -138,7 +143,6 @@ class ApnsHandler(Handler):
         mock = self.server.mock
         if self.bearer is None:
             self.bearer = headers["authorization"]
-            self.http2.update_settings({STREAMS: 1000})
         elif self.bearer != headers["authorization"]:
             mock.violations.append("TooManyProviderTokenUpdates")
         if mock.resets > 0:
@@ -146,6 +150,15 @@ class ApnsHandler(Handler):
             self.http2.reset_stream(stream, h2.errors.ErrorCodes.REFUSED_STREAM)
             return
         status, error = mock.answer(headers, body)
+        if mock.shutdowns > 0:
+            mock.shutdowns -= 1
+            self.http2.close_connection(additional_data=b'{"reason":"Shutdown"}')
+            return
+        # After a rejection, APNs allows one stream until it has accepted another request.
+        streams_max = 1 if error else 1000
+        if streams_max != self.streams_max:
+            self.streams_max = streams_max
+            self.http2.update_settings({STREAMS: streams_max})
         apns_id = headers.get("apns-id", str(uuid.uuid4()))
         self.http2.send_headers(stream, [(":status", str(status)), ("apns-id", apns_id)], not error)
         if error:

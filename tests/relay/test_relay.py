@@ -140,6 +140,27 @@ class Delivery(RelayCase):
         self.drain()
         self.assertEqual([len(self.apns.delivered["aa"]), self.apns.connections], [1, 1])
 
+    def test_dead_tokens_lower_the_limit_of_streams_and_stall_no_other_phone(self):
+        phones = [f"{number:04x}" for number in range(100)]
+        self.apns.dead = set(phones[5::10])
+        self.start()
+        self.push(f"apns:{phone}" for phone in phones)
+        self.until(lambda: self.metric("queued") == 0 or self.metric("unavailable"))
+        self.assertEqual([self.metric("unavailable"), self.apns.connections], [0, 1])
+        self.assertEqual([len(self.apns.delivered[phone]) for phone in phones],
+                         [int(phone not in self.apns.dead) for phone in phones])
+
+    def test_an_iphone_can_merge_a_repeated_alert_but_not_those_of_other_messages(self):
+        self.start()
+        self.apns.shutdowns = 1
+        for change in ({}, {"message": "m" * 100}, {"conversation": "other"}):
+            self.push(["apns:aa", "fcm:f"], **change)
+            self.drain()
+        first, repeat, *others = self.apns.collapse_ids
+        self.assertEqual([repeat, len({first, *others}), self.apns.connections], [first, 3, 2])
+        self.assertEqual([message["apns"]["headers"]["apns-collapse-id"]
+                          for message in self.fcm.delivered["f"]], [first, *others])
+
     def test_a_token_of_another_application_waits_for_other_options(self):
         wrong = [*self.options, *self.apns.options("com.example.typo")]
         self.fcm.failure = (403, {}, error_of(403, "SENDER_ID_MISMATCH"))
