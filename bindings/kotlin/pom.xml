@@ -10,6 +10,11 @@
     <!-- The script `build` puts the native library here, and then runs Maven. -->
     <columba.output>${project.basedir}/../../build/kotlin</columba.output>
     <kotlin.version>2.4.21</kotlin.version>
+    <!-- The Android Gradle plugin 9 brings Kotlin 2.2, which reads libraries of at most 2.3. -->
+    <kotlin.compiler.languageVersion>2.2</kotlin.compiler.languageVersion>
+    <kotlin.compiler.apiVersion>2.2</kotlin.compiler.apiVersion>
+    <!-- kotlinx-serialization needs this version. -->
+    <kotlin.stdlib.version>2.3.20</kotlin.stdlib.version>
     <kotlin.compiler.daemon>false</kotlin.compiler.daemon>
     <project.build.sourceEncoding>UTF-8</project.build.sourceEncoding>
     <!-- They need a cluster, which tests/kotlin/run starts. -->
@@ -20,7 +25,7 @@
     <dependency>
       <groupId>org.jetbrains.kotlin</groupId>
       <artifactId>kotlin-stdlib</artifactId>
-      <version>${kotlin.version}</version>
+      <version>${kotlin.stdlib.version}</version>
     </dependency>
     <dependency>
       <groupId>org.jetbrains.kotlinx</groupId>
@@ -45,7 +50,7 @@
     <dependency>
       <groupId>org.jetbrains.kotlin</groupId>
       <artifactId>kotlin-test-junit</artifactId>
-      <version>${kotlin.version}</version>
+      <version>${kotlin.stdlib.version}</version>
       <scope>test</scope>
     </dependency>
   </dependencies>
