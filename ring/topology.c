@@ -31,7 +31,7 @@ struct topology_block {
 };
 
 /* A node on its way from the spec into the topology. */
-struct entry {
+struct build_node {
     const struct topology_node_spec *spec;
     uint16_t node; /* its index, once they are in order */
     uint16_t rack;
@@ -49,7 +49,7 @@ struct build {
     struct arena *kept;
     struct arena scratch;
     struct topology *topology;
-    struct entry *entries;
+    struct build_node *entries;
     struct topology_node *nodes;
     struct topology_rack *racks;
     struct topology_datacenter *datacenters;
@@ -60,17 +60,17 @@ struct build {
 
 static int by_host(const void *a, const void *b)
 {
-    const struct entry *left = a, *right = b;
+    const struct build_node *left = a, *right = b;
     return id_compare(&left->spec->host_id, &right->spec->host_id);
 }
 
 static int by_name(const void *a, const void *b)
 {
-    const struct entry *left = a, *right = b;
+    const struct build_node *left = a, *right = b;
     return slice_compare(left->spec->name, right->spec->name);
 }
 
-static bool has_left(const struct entry *entry)
+static bool has_left(const struct build_node *entry)
 {
     return entry->spec->state == MEMBER_LEFT;
 }
@@ -83,7 +83,7 @@ static int by_membership(const void *a, const void *b)
 
 static int by_address(const void *a, const void *b)
 {
-    const struct entry *left = a, *right = b;
+    const struct build_node *left = a, *right = b;
     int order = slice_compare(left->spec->address, right->spec->address);
     return order != 0
                ? order
@@ -92,7 +92,7 @@ static int by_address(const void *a, const void *b)
 
 static int by_place(const void *a, const void *b)
 {
-    const struct entry *left = a, *right = b;
+    const struct build_node *left = a, *right = b;
     int order = slice_compare(left->spec->datacenter, right->spec->datacenter);
     return order != 0 ? order : slice_compare(left->spec->rack, right->spec->rack);
 }
@@ -210,7 +210,7 @@ static enum columba_error places_make(struct build *build)
     }
     sort_heap(build->entries, build->member_count, sizeof(*build->entries), by_place);
     for (uint32_t i = 0; i < build->member_count; i++) {
-        struct entry *entry = &build->entries[i];
+        struct build_node *entry = &build->entries[i];
         enum columba_error error = COLUMBA_OK;
         bool is_new_datacenter =
             i == 0 || !slice_equal(entry->spec->datacenter, entry[-1].spec->datacenter);
@@ -277,7 +277,7 @@ static const uint64_t *tokens_keep(struct build *build, const uint64_t *tokens, 
     return copy;
 }
 
-static enum columba_error node_fill(struct build *build, const struct entry *entry)
+static enum columba_error node_fill(struct build *build, const struct build_node *entry)
 {
     const struct topology_node_spec *spec = entry->spec;
     struct topology_node *node = &build->nodes[entry->node];

@@ -33,15 +33,15 @@ void mls_signers_note(const struct mls_tree *before, const struct mls_tree *afte
 }
 
 /* One entry of a list. */
-struct entry {
+struct signer_entry {
     uint32_t leaf;
     bool is_member;
     struct mls_credential_view credential;
 };
 
-static void read_entry(struct reader *reader, struct entry *out)
+static void read_entry(struct reader *reader, struct signer_entry *out)
 {
-    *out = (struct entry){.leaf = reader_u32(reader)};
+    *out = (struct signer_entry){.leaf = reader_u32(reader)};
     out->is_member = mls_read_optional(reader);
     if (out->is_member) {
         out->credential.signature_key = mls_read_vector(reader);
@@ -53,7 +53,7 @@ static void read_entry(struct reader *reader, struct entry *out)
 bool mls_signers_are_valid(struct slice list, uint32_t leaf_width)
 {
     struct reader reader = reader_of(list);
-    struct entry entry;
+    struct signer_entry entry;
     uint32_t least = 0;
     while (reader_left(&reader) > 0) {
         read_entry(&reader, &entry);
@@ -65,7 +65,7 @@ bool mls_signers_are_valid(struct slice list, uint32_t leaf_width)
     return true;
 }
 
-static bool find_entry(struct slice list, uint32_t leaf, struct entry *out)
+static bool find_entry(struct slice list, uint32_t leaf, struct signer_entry *out)
 {
     struct reader reader = reader_of(list);
     while (reader_left(&reader) > 0) {
@@ -85,7 +85,7 @@ bool mls_group_find_signer(const struct mls_group *group, const struct mls_epoch
         return false;
     }
     for (size_t i = 0; i < group->past_count && tree == NULL; i++) {
-        struct entry entry;
+        struct signer_entry entry;
         const struct mls_epoch *past = group->past[i];
         if (past->context.epoch >= epoch->context.epoch &&
             find_entry(mls_buffer_done(&past->signers), leaf, &entry)) {
