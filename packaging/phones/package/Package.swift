@@ -16,7 +16,7 @@ let package = Package(
                 .headerSearchPath("public/client/include"),
             ]
         ),
-        .target(name: "Columba", dependencies: ["CColumba"]),
+        .target(name: "Columba", dependencies: ["CColumba"], resources: [.copy("PrivacyInfo.xcprivacy")]),
     ],
     swiftLanguageModes: [.v6],
     cLanguageStandard: .gnu11
