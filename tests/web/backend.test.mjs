@@ -84,7 +84,7 @@ const listing = (scopes) => ({ scopes_supported: scopes.split(" ") });
 for (const [name, metadata, options, expected] of [
   ["a provider that lists no scopes", {}, [], [STANDARD, "consent", null]],
   ["a provider that lists only some", listing("openid"), [], [STANDARD, "consent", null]],
-  ["Cognito", listing("openid email phone profile"), [], ["openid profile", null, null]],
+  ["Cognito", listing("openid email phone profile"), [], ["openid", null, null]],
   ["Google", { ...listing("openid email profile"), issuer: "https://accounts.google.com" }, [], ["openid profile", "consent", "offline"]],
   ["Entra", { ...listing(STANDARD), cloud_instance_name: "microsoftonline.com" }, [], [STANDARD, null, null]],
   ["the operator", {}, ["--oidc-scope", "openid offline_access", "--oidc-prompt", ""], ["openid offline_access", null, null]],
@@ -93,6 +93,20 @@ for (const [name, metadata, options, expected] of [
     const post = await withProvider(t, metadata, options);
     const { searchParams } = new URL((await post("/authorize")).url);
     assert.deepEqual(["scope", "prompt", "access_type"].map((key) => searchParams.get(key)), expected);
+  });
+}
+
+for (const [alg, offered] of [["ES256", ["ES256"]], ["EdDSA", ["ES384", "EdDSA"]], ["RS256", ["ES256", "RS256"]]]) {
+  test(`an ID token in ${alg} is accepted from a provider that offers ${offered}`, async (t) => {
+    const { publicKey, privateKey } = await generateKeyPair(alg);
+    const post = await withProvider(t, { id_token_signing_alg_values_supported: offered }, [], {
+      "/keys": async () => ({ keys: [await exportJWK(publicKey)] }),
+      "/token": async (iss) => {
+        const token = new SignJWT({ iss, aud: "chat", sub: "una" }).setProtectedHeader({ alg }).setIssuedAt().setExpirationTime("1h");
+        return { id_token: await token.sign(privateKey), refresh_token: "second" };
+      },
+    });
+    assert.equal((await post("/token", { session: "first" })).session, "second");
   });
 }
 

@@ -17,7 +17,9 @@ const isRejection = (error: unknown) => error instanceof errors.OPError && ["inv
 function refreshParameters(metadata: IssuerMetadata, chosen: Provider): AuthorizationParameters {
   const isCognito = [metadata.scopes_supported].flat().sort().join(" ") === "email openid phone profile";
   const isGoogle = metadata.issuer === "https://accounts.google.com";
-  const scope = chosen.scope ?? (isCognito || isGoogle ? "openid profile" : "openid profile offline_access");
+  // Cognito's default client may not ask for `profile`. With `openid` alone, its ID token has all that the client may read.
+  const usual = isGoogle ? "openid profile" : "openid profile offline_access";
+  const scope = chosen.scope ?? (isCognito ? "openid" : usual);
   // OpenID Connect requires the prompt for that scope. Entra does not, and there it stops users who may not consent.
   const isEntra = "cloud_instance_name" in metadata;
   const needsConsent = isGoogle || (scope.split(" ").includes("offline_access") && !isEntra);
@@ -25,15 +27,27 @@ function refreshParameters(metadata: IssuerMetadata, chosen: Provider): Authoriz
   return { scope, prompt: prompt || undefined, access_type: isGoogle ? "offline" : undefined };
 }
 
-export function providerLogins(provider: Provider): Logins {
-  const { issuer, clientId, clientSecret, userClaim } = provider;
-  // Not at the start, so that the page is served while the provider is down.
-  let known: Client | undefined;
-  const client = async () => (known ??= new (await Issuer.discover(issuer)).Client({
+/** openid-client accepts one algorithm. These are the gateway's, and OpenID Connect makes the first the default. */
+function signingAlgorithm(metadata: IssuerMetadata): string {
+  const offered = [metadata.id_token_signing_alg_values_supported].flat();
+  return ["RS256", "ES256", "EdDSA"].find((algorithm) => offered.includes(algorithm)) ?? "RS256";
+}
+
+async function discoverClient({ issuer, clientId, clientSecret }: Provider): Promise<Client> {
+  const discovered = await Issuer.discover(issuer);
+  return new discovered.Client({
     client_id: clientId,
     client_secret: clientSecret,
     token_endpoint_auth_method: clientSecret ? "client_secret_basic" : "none",
-  }));
+    id_token_signed_response_alg: signingAlgorithm(discovered.metadata),
+  });
+}
+
+export function providerLogins(provider: Provider): Logins {
+  const { userClaim } = provider;
+  // Not at the start, so that the page is served while the provider is down.
+  let known: Client | undefined;
+  const client = async () => (known ??= await discoverClient(provider));
   return {
     async authorize(origin) {
       const checks = { state: generators.state(), verifier: generators.codeVerifier() };
