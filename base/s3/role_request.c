@@ -83,6 +83,15 @@ static const char *token_read(const char *path, char token[S3_ROLE_TOKEN_BYTES])
     return *token == '\0' ? "the file is empty" : NULL;
 }
 
+/* China and the European Sovereign Cloud are separate partitions of AWS. */
+static const char *domain_of(const char *region)
+{
+    if (begins_with(region, "cn-")) {
+        return "amazonaws.com.cn";
+    }
+    return begins_with(region, "eusc-") ? "amazonaws.eu" : "amazonaws.com";
+}
+
 /* ---- web identity ---- */
 
 static bool sts_url_set(struct s3_role_fetch *fetch, s3_variable *variable, const char *region,
@@ -101,8 +110,7 @@ static bool sts_url_set(struct s3_role_fetch *fetch, s3_variable *variable, cons
     if (region[strspn(region, "abcdefghijklmnopqrstuvwxyz0123456789-")] != '\0') {
         return fail(out_problem, "AWS_REGION", "give the name of a region, such as eu-west-1");
     }
-    snprintf(fetch->url, sizeof fetch->url, "https://sts.%.64s.amazonaws.com%s/", region,
-             begins_with(region, "cn-") ? ".cn" : "");
+    snprintf(fetch->url, sizeof fetch->url, "https://sts.%.64s.%s/", region, domain_of(region));
     return true;
 }
 

@@ -66,6 +66,8 @@ static void web_identity_goes_to_the_regions_sts(void **state)
                                     "&RoleSessionName=a%40b&WebIdentityToken=x.y%26z");
     assert_true(PREPARE(WEB, "AWS_REGION", "cn-north-1"));
     assert_string_equal(fetch.url, "https://sts.cn-north-1.amazonaws.com.cn/");
+    assert_true(PREPARE(WEB, "AWS_REGION", "eusc-de-east-1"));
+    assert_string_equal(fetch.url, "https://sts.eusc-de-east-1.amazonaws.eu/");
     assert_false(PREPARE(WEB, "AWS_REGION", "example.com/"));
     assert_false(PREPARE(WEB, "AWS_ENDPOINT_URL_STS", "sts.example.com"));
     assert_false(PREPARE("AWS_WEB_IDENTITY_TOKEN_FILE", path));
