@@ -1,13 +1,14 @@
 # A whole messenger on one machine, at http://127.0.0.1:7490. Only this machine can reach it, because anybody
 # may create an account. To serve others, copy public.env to .env: see docs/how-to/go-public.md.
 #
-# A variable without a value here comes from .env. The nodes' addresses are fixed, so that programs on the host can reach them too.
+# A variable without a value here comes from .env. The nodes' addresses are fixed, so that programs on a Linux host can reach them too.
 name: columba
 
 x-image: &image
   # No registry has it, so Compose builds it for the service `keys`.
   image: columba:0.6.0
-  logging: {driver: local}
+  # Podman has no driver `local`.
+  logging: {driver: json-file, options: {max-size: 20m, max-file: "5"}}
 
 x-server: &server
   <<: *image
