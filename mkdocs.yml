@@ -50,6 +50,7 @@ nav:
           - reference/errors.md
           - reference/file-removal.md
           - reference/records.md
+          - reference/import.md
           - reference/glossary.md
       - C library:
           - reference/library/README.md

@@ -454,7 +454,7 @@ static bool acts_doubt(struct turncoat *turncoat, bool has_own_doubt)
     return has_doubt || (turncoat->wanted == POSITION_UNKNOWN && world->copied_acts_in_flight > 0);
 }
 
-/* Deleting a range removes only the rows that it finds (docs/guarantees.md). */
+/* Deleting a range removes only the rows that it finds (docs/reference/guarantees.md). */
 static void range_answered(struct turncoat *turncoat, bool has_failed)
 {
     if (turncoat->wanted == POSITION_ON) {
