@@ -1,5 +1,7 @@
 #include "node/core/coordinator/members/member_row.h"
 
+#include "base/hlc.h"
+#include "base/limits.h"
 #include "base/bytes.h"
 #include "node/core/coordinator/members/reading.h"
 #include "node/store/row/erased.h"
@@ -69,10 +71,12 @@ struct member_row member_row_read(struct slice row)
     return member;
 }
 
-/* Whoever comes later may read the history, but is not notified of it. */
+/* Whoever comes later may read the history, but is not notified of it. A send below QUORUM may be
+ * stamped by a slow clock below an act that it followed, so a near join counts as earlier. */
 bool member_is_of_audience(struct slice row, const struct audience *audience)
 {
     const struct member_row member = member_row_read(row);
-    const bool had_joined = audience->is_estimate || member.first_act < audience->stamp;
+    const uint64_t sent_ms = hlc_unix_ms(audience->stamp) + CLOCK_AHEAD_MAX_MS;
+    const bool had_joined = audience->is_estimate || hlc_unix_ms(member.first_act) <= sent_ms;
     return member.is_known && had_joined && reading_includes(member.reads, audience->stamp);
 }

@@ -158,13 +158,13 @@ static uint32_t unread_of(const char *user)
 }
 
 /* Stored by a coordinator that then went away. Cy comes after it, and ben leaves. */
-static struct id message_strand(void)
+static struct id message_strand(uint64_t joined_after_ms)
 {
     club = conversation_make("club", "ann", "ben", NULL);
     solo_wait(SECOND_MS);
     const struct id message = id_at(solo.unix_ms, "ann");
     assert_peer_asked(message_write_of(club, message, "hello"), COLUMBA_OK);
-    solo_wait(SECOND_MS);
+    solo_wait(joined_after_ms);
     members_change(club, ACT_ADD, "cy");
     members_change(club, ACT_REMOVE, "ben");
     return message;
@@ -173,10 +173,18 @@ static struct id message_strand(void)
 static void a_late_fanout_reaches_the_members_of_then(void **state)
 {
     (void)state;
-    const struct id message = message_strand();
+    const struct id message = message_strand(CLOCK_AHEAD_MAX_MS + SECOND_MS);
     assert_asked(MESSAGE(SEND, .send = {club, message, text_of("ann", "hello")}), COLUMBA_OK);
     assert_int_equal(unread_of("ben"), 1);
     assert_int_equal(unread_of("cy"), 0);
+}
+
+static void a_late_fanout_reaches_whoever_may_have_joined_before_by_another_clock(void **state)
+{
+    (void)state;
+    const struct id message = message_strand(CLOCK_AHEAD_MAX_MS - SECOND_MS);
+    assert_asked(MESSAGE(SEND, .send = {club, message, text_of("ann", "hello")}), COLUMBA_OK);
+    assert_int_equal(unread_of("cy"), 1);
 }
 
 /* Returns the time that it was moved to; 0: it was stored where it is. */
@@ -228,6 +236,7 @@ int test_solo_order(void)
         TEST(a_condition_that_failed_is_not_met_by_a_later_write),
         TEST(a_client_without_call_times_is_judged_by_its_frame),
         TEST(a_late_fanout_reaches_the_members_of_then),
+        TEST(a_late_fanout_reaches_whoever_may_have_joined_before_by_another_clock),
         TEST(an_answer_is_moved_behind_a_question_from_a_fast_clock),
         TEST(a_reply_is_moved_behind_its_message_however_close_they_are),
     };
