@@ -6,21 +6,16 @@
  * something to do. How far a run has got is in the file (archive_file.h), and every step can be
  * repeated, so a run may be dropped at any moment: a call does that to one that nobody waits for.
  */
-#include <sodium.h>
-#include <stdio.h>
 #include <stdlib.h>
 
 #include "client/secure/job.h"
-#include "client/store/archive/archive_run.h"
+#include "client/store/archive/archive_key.h"
 
 #define TABLE "mls history"
 #define FORMAT "2"
 /* While all entries have the first entry key, every release can read and write the archive. */
 #define FORMAT_UNROTATED "1"
 #define HEAD "" /* its one zero byte comes before all places */
-/* A run asks for the head and the user's devices: not for every message. */
-#define LOOK_FIRST_MS 1000u
-#define LOOK_EACH_MS 10000u
 
 /* ERR_CORRUPT: more than two columns take. No row can use up the arena, and so stop a load. */
 static enum columba_error value_take(const struct columba_row *row, struct arena *arena,
@@ -45,174 +40,7 @@ static enum columba_error value_take(const struct columba_row *row, struct arena
     return COLUMBA_OK;
 }
 
-/* ---- steps: the key ---- */
-
-static void key_read(struct archive *archive)
-{
-    bool has_key = archive_file_keys(run_file_begin(archive, DATABASE_READ), &archive->run.keys);
-    if (!run_file_end(archive)) {
-        return;
-    }
-    if (has_key) {
-        run_next(archive);
-    } else {
-        run_fail(archive, ERR_NOT_FOUND, "this device has no archive: create or join one");
-    }
-}
-
-static void key_parse(struct archive *archive, const char *text)
-{
-    if (recovery_key_from_text(text, &archive->run.keys.recovery)) {
-        archive_keys_derive(&archive->run.keys);
-        run_next(archive);
-    } else {
-        run_fail(archive, ERR_INVALID, "not a recovery key: expected 64 digits, 0-9 and a-f");
-    }
-}
-
-static void key_made(struct archive *archive, const struct columba_future *answer)
-{
-    recovery_key_make(answer->stamp, &archive->run.keys.recovery);
-    archive_keys_derive(&archive->run.keys);
-    run_next(archive);
-}
-
-static void key_make(struct archive *archive)
-{
-    run_ask(archive, handover_generation(archive->store->secure, &archive->run.call), key_made);
-}
-
-static void key_taken(struct archive *archive, const struct columba_future *answer)
-{
-    struct shared_keys *shared = &archive->run.keys.shared;
-    const size_t digits = strlen(answer->secret);
-    if (digits == 2 * sizeof(*shared) &&
-        sodium_hex2bin((uint8_t *)shared, sizeof(*shared), answer->secret, digits, NULL, NULL,
-                       NULL) == 0) {
-        run_next(archive);
-    } else {
-        key_parse(archive, answer->secret);
-    }
-}
-
-static void key_take(struct archive *archive)
-{
-    run_ask(archive, handover_take(archive->store->secure, &archive->run.call), key_taken);
-}
-
-static void key_give(struct archive *archive)
-{
-    struct run *run = &archive->run;
-    char text[2 * sizeof(run->keys.shared) + 1];
-    _Static_assert(sizeof(text) <= HANDOVER_MAX_BYTES, "the keys are handed over whole");
-    if (archive_keys_have_recovery(&run->keys)) {
-        recovery_key_to_text(&run->keys.recovery, text);
-    } else {
-        sodium_bin2hex(text, sizeof(text), (const uint8_t *)&run->keys.shared,
-                       sizeof(run->keys.shared));
-    }
-    run_ask(archive, handover_give(archive->store->secure, run->devices.name, text, &run->call),
-            run_resume);
-    sodium_memzero(text, sizeof(text));
-}
-
-/* Else the device would stop saving to the archive in use, and forget its key. */
-static void key_weigh(struct archive *archive, bool takes_equal)
-{
-    const struct archive_keys *given = &archive->run.keys;
-    struct archive_keys ours;
-    bool is_refused = archive_file_keys(run_file_begin(archive, DATABASE_READ), &ours) &&
-                      sodium_memcmp(&ours.shared, &given->shared, sizeof(ours.shared)) != 0 &&
-                      (archive_keys_generation(&ours) == archive_keys_generation(given)
-                           ? !takes_equal
-                           : archive_keys_generation(&ours) > archive_keys_generation(given));
-    sodium_memzero(&ours, sizeof(ours));
-    if (!run_file_end(archive)) {
-        return;
-    }
-    if (is_refused) {
-        run_fail(
-            archive, ERR_IN_USE,
-            "this device has another archive, whose key it would lose: load this one on a device "
-            "that has none, or delete this device's archive first");
-    } else {
-        run_next(archive);
-    }
-}
-
-static void key_compare(struct archive *archive)
-{
-    key_weigh(archive, false);
-}
-
-/* The nodes may show what was shared before a device was put out. */
-static void shared_compare(struct archive *archive)
-{
-    key_weigh(archive, true);
-}
-
-/* `change`: a function of escrow.h. False: the run has failed. */
-static bool escrow_apply(struct archive *archive,
-                         enum columba_error (*change)(struct device *, const struct escrow *))
-{
-    struct device *device = archive->store->secure->device;
-    const enum columba_error error = change(device, &archive->run.keys.shared.escrow);
-    if (error != COLUMBA_OK) {
-        run_fail(archive, error, device->database.text);
-    }
-    return error == COLUMBA_OK;
-}
-
-/* A new archive is loaded like any other, which finds nothing. */
-static void key_adopt(struct archive *archive, enum archive_trust trust, bool recovers)
-{
-    struct database *database = run_file_begin(archive, DATABASE_MAKE_SURE);
-    archive_file_adopt(database, &archive->run.keys);
-    archive_file_trust_raise(database, trust);
-    archive_file_load_begin(database);
-    if (recovers) {
-        archive_file_recovery_set(database, RECOVERY_BEGUN);
-    }
-    if (!run_file_end(archive)) {
-        return;
-    }
-    memset(archive->published, 0, sizeof(archive->published));
-    alarm_set(archive->store->client, &archive->alarm, LOOK_FIRST_MS);
-    if (escrow_apply(archive, trust == TRUST_GRANTED ? escrow_set : escrow_unset_other)) {
-        run_next(archive);
-    }
-}
-
-static void key_keep(struct archive *archive)
-{
-    key_adopt(archive, TRUST_JOINED, false);
-}
-
-static void key_keep_new(struct archive *archive)
-{
-    key_adopt(archive, TRUST_GRANTED, false);
-}
-
-static void key_keep_to_recover(struct archive *archive)
-{
-    key_adopt(archive, TRUST_JOINED, true);
-}
-
-static void key_forget(struct archive *archive)
-{
-    archive_file_forget(run_file_begin(archive, DATABASE_MAKE_SURE), &archive->run.keys);
-    if (run_file_end(archive)) {
-        run_next(archive);
-    }
-}
-
-static void recovery_key_erase(struct archive *archive)
-{
-    archive_file_forget_key(run_file_begin(archive, DATABASE_MAKE_SURE), &archive->run.keys);
-    if (run_file_end(archive)) {
-        run_next(archive);
-    }
-}
+/* ---- steps: entry keys and devices ---- */
 
 static void keys_fetch(struct archive *archive)
 {
@@ -780,28 +608,6 @@ struct columba_future *columba_archive_share(struct columba_store *store, const 
         run_next(store->archive);
     }
     return call_end(future);
-}
-
-enum columba_error_code columba_archive_key(struct columba_store *store, char *out_key)
-{
-    struct archive_keys key;
-    if (store == NULL || out_key == NULL || !library_is_own(store->client)) {
-        return COLUMBA_ERROR_INVALID;
-    }
-    if (!archive_file_keys(run_file_begin(store->archive, DATABASE_READ), &key)) {
-        database_fail(&store->database, ERR_NOT_FOUND, "it has no archive: create or join one");
-    } else if (!archive_keys_have_recovery(&key)) {
-        database_fail(&store->database, ERR_NOT_FOUND,
-                      "it does not keep the recovery key: if that is lost, create a new archive");
-    }
-    enum columba_error error = database_end(&store->database);
-    if (error == COLUMBA_OK) {
-        recovery_key_to_text(&key.recovery, out_key);
-    }
-    snprintf(store->error, sizeof(store->error), "%.*s", (int)sizeof(store->error) - 1,
-             store->database.text);
-    sodium_memzero(&key, sizeof(key));
-    return (enum columba_error_code)error;
 }
 
 void columba_archive_status_get(struct columba_store *store,

@@ -14,6 +14,9 @@
 #define WRITES_MAX 32u
 /* One transaction, during which nothing else happens. */
 #define PAGE_ROWS 200u
+/* A run asks for the head and the user's devices: not for every message. */
+#define LOOK_FIRST_MS 1000u
+#define LOOK_EACH_MS 10000u
 
 typedef void (*archive_step)(struct archive *archive);
 typedef void (*archive_heard)(struct archive *archive, const struct columba_future *answer);

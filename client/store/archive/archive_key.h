@@ -1,0 +1,34 @@
+/*
+ * The steps of a run that concern the archive's keys: where run.keys come from, whether they may
+ * replace the store's, and how they are stored, shared and erased.
+ */
+#ifndef COLUMBA_CLIENT_STORE_ARCHIVE_KEY_H
+#define COLUMBA_CLIENT_STORE_ARCHIVE_KEY_H
+
+#include "client/store/archive/archive_run.h"
+
+/* These set run.keys: from the store, from the user, at random, or from another device. */
+void key_read(struct archive *archive);
+void key_parse(struct archive *archive, const char *text);
+void key_make(struct archive *archive);
+void key_take(struct archive *archive);
+/* To the device that the run names. */
+void key_give(struct archive *archive);
+
+/* These fail the run if keys from the user, or from another device, may not replace the store's. */
+void key_compare(struct archive *archive);
+void shared_compare(struct archive *archive);
+
+/* These make run.keys the store's. */
+void key_keep(struct archive *archive);
+void key_keep_new(struct archive *archive);
+void key_keep_to_recover(struct archive *archive);
+
+void key_forget(struct archive *archive);
+void recovery_key_erase(struct archive *archive);
+
+/* `change`: a function of escrow.h. False: the run has failed. */
+bool escrow_apply(struct archive *archive,
+                  enum columba_error (*change)(struct device *, const struct escrow *));
+
+#endif
