@@ -526,9 +526,9 @@ COLUMBA_API struct columba_future *columba_archive_share(struct columba_store *s
 /* Makes an archive the store's, and loads it: lists show the messages as they come. `recovery_key`
  * NULL: the one that was shared with this device (NOT_FOUND: none; NOT_ALLOWED: it is not linked).
  * INVALID: that is no key; WRONG_KEY: of no archive of this user; NEWER_FORMAT; CORRUPT: messages
- * that were altered are left out, the others are loaded; IN_USE: the store has another archive. A
- * `recovery_key` replaces that only if a device was put out after it and before the key was made;
- * one that was shared does unless it is from before such a removal. */
+ * that were altered are left out, the others are loaded. If the store has another archive, a
+ * `recovery_key` replaces it only if a device was removed between the two, and is otherwise merged
+ * into it. A shared key replaces it, unless that key is from before such a removal (IN_USE). */
 COLUMBA_API struct columba_future *columba_archive_join(struct columba_store *store,
                                                         const char *recovery_key,
                                                         const struct columba_call *call);

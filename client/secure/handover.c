@@ -6,6 +6,7 @@
 #include "client/secure/handover.h"
 
 #include <sodium.h>
+#include <stdio.h>
 
 #include "client/secure/job.h"
 #include "client/secure/device_lists/known.h"
@@ -85,6 +86,8 @@ static void devices_fill(struct device *device, const struct roster *roster)
         if (crypto_sign_ed25519_pk_to_curve25519(key, roster->devices[i].key.data) != 0) {
             continue;
         }
+        snprintf(out->names[out->count], sizeof(out->names[0]), "%.*s",
+                 (int)roster->devices[i].name.size, (const char *)roster->devices[i].name.data);
         out->count++;
         if (slice_equal(roster->devices[i].name, slice_of_text(out->name))) {
             memcpy(out->named_key, key, sizeof(out->named_key));
@@ -118,6 +121,19 @@ struct parcel {
     struct columba_row_column column;
 };
 
+/* The receiver's key, and the slot if the task has one. Empty: the task has failed. */
+static struct slice row_of(struct device *device, struct slice key)
+{
+    const struct id *slot = &device_task(device)->conversation_id;
+    uint8_t *row = task_allocate(device, key.size + ID_BYTES);
+    if (row == NULL) {
+        return slice_of(NULL, 0);
+    }
+    memcpy(row, key.data, key.size);
+    memcpy(row + key.size, slot->bytes, ID_BYTES);
+    return slice_of(row, key.size + (id_is_zero(slot) ? 0 : ID_BYTES));
+}
+
 static void given(struct device *device, const struct answer *answer)
 {
     (void)answer;
@@ -138,20 +154,25 @@ static void give_entered(struct device *device)
                   task->members[0]);
         return;
     }
+    const struct slice row = row_of(device, to->key);
+    if (row.size == 0) {
+        return;
+    }
+    const uint32_t lifetime_s = id_is_zero(&task->conversation_id) ? LIFETIME_S : 0;
     randombytes_buf(parcel->bytes, crypto_box_NONCEBYTES);
     crypto_box_easy_afternm(parcel->bytes + crypto_box_NONCEBYTES, task->body.data, task->body.size,
                             parcel->bytes, parcel->shared);
     parcel->column = (struct columba_row_column){.name = COLUMN,
                                                  .value = parcel->bytes,
                                                  .value_bytes = BOX_BYTES + task->body.size,
-                                                 .lifetime_s = LIFETIME_S};
+                                                 .lifetime_s = lifetime_s};
     device_ask(device,
                &(struct ask){.type = ASK_PUT,
                              .of.write = {.table = TABLE,
                                           .partition = device->user,
                                           .partition_bytes = strlen(device->user),
-                                          .row = to->key.data,
-                                          .row_bytes = to->key.size,
+                                          .row = row.data,
+                                          .row_bytes = row.size,
                                           .columns = &parcel->column,
                                           .column_count = 1}},
                given);
@@ -209,7 +230,10 @@ static void box_told(struct device *device, const struct answer *answer)
 
 static void take_entered(struct device *device)
 {
-    struct slice key = mls_identity_signature_key(device->identity);
+    struct slice key = row_of(device, mls_identity_signature_key(device->identity));
+    if (key.size == 0) {
+        return;
+    }
     device_ask(device,
                &(struct ask){.type = ASK_GET,
                              .of.read = {.table = TABLE,
@@ -260,13 +284,14 @@ static bool job_fill(struct job *job, const char *device, const char *text)
 }
 
 static struct columba_future *handover_call(struct columba_secure *secure, task_step step,
-                                            const char *device, const char *text,
-                                            const struct columba_call *call)
+                                            const struct id *slot, const char *device,
+                                            const char *text, const struct columba_call *call)
 {
     struct columba_future *future = call_begin_own(secure->client, call);
     if (call_is_begun(future)) {
         struct job *job = job_new(secure, step, job_finish);
         if (job != NULL && job_fill(job, device, text)) {
+            job->task.conversation_id = *slot;
             job_wait(future, job);
             job_begin(job);
         } else {
@@ -291,10 +316,23 @@ struct columba_future *handover_devices(struct columba_secure *secure, struct ow
 struct columba_future *handover_give(struct columba_secure *secure, const char *device,
                                      const char *text, const struct columba_call *call)
 {
-    return handover_call(secure, give_begin, device, text, call);
+    return handover_call(secure, give_begin, &(struct id){{0}}, device, text, call);
 }
 
 struct columba_future *handover_take(struct columba_secure *secure, const struct columba_call *call)
 {
-    return handover_call(secure, take_begin, "", "", call);
+    return handover_call(secure, take_begin, &(struct id){{0}}, "", "", call);
+}
+
+struct columba_future *handover_give_in(struct columba_secure *secure, const struct id *slot,
+                                        const char *device, const char *text,
+                                        const struct columba_call *call)
+{
+    return handover_call(secure, give_begin, slot, device, text, call);
+}
+
+struct columba_future *handover_take_from(struct columba_secure *secure, const struct id *slot,
+                                          const struct columba_call *call)
+{
+    return handover_call(secure, take_begin, slot, "", "", call);
 }

@@ -5,13 +5,14 @@
 #include "client/runtime/library.h"
 #include "client/secure/device_lists/roster.h"
 
-#define HANDOVER_MAX_BYTES 384u
+#define HANDOVER_MAX_BYTES 448u
 
 /* The user's device list. Its keys are X25519. */
 struct own_devices {
     char name[COLUMBA_NAME_MAX_BYTES + 1]; /* the caller may set this … */
     uint8_t named_key[ROSTER_KEY_BYTES]; /* … to get this; untouched if there is no such device */
     uint8_t keys[ROSTER_DEVICES_MAX][ROSTER_KEY_BYTES];
+    char names[ROSTER_DEVICES_MAX][COLUMBA_NAME_MAX_BYTES + 1];
     size_t count;
     uint8_t hash[ROSTER_HASH_BYTES];
     uint64_t generation; /* as of handover_generation */
@@ -33,6 +34,14 @@ struct columba_future *handover_give(struct columba_secure *secure, const char *
 /* future->secret: what one of the user's devices has left for this one. */
 struct columba_future *handover_take(struct columba_secure *secure,
                                      const struct columba_call *call);
+/* As these two, in the device's slot of that name. What is left there does not expire. */
+struct columba_future *handover_give_in(struct columba_secure *secure, const struct id *slot,
+                                        const char *device, const char *text,
+                                        const struct columba_call *call);
+struct columba_future *handover_take_from(struct columba_secure *secure, const struct id *slot,
+                                          const struct columba_call *call);
+/* recovery/escrow.h: finds out whether the key file is an old copy, unless that is known. */
+struct columba_future *escrow_check(struct columba_secure *secure, const struct columba_call *call);
 /* recovery/escrow.h: writes the snapshots that are missing, and with `renews` those that are old.
  */
 struct columba_future *escrow_update(struct columba_secure *secure, bool renews,

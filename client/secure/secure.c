@@ -14,6 +14,7 @@
 #include "client/secure/job.h"
 #include "client/secure/device_lists/known.h"
 #include "client/secure/messages/withheld.h"
+#include "client/secure/recovery/checkpoint.h"
 #include "proto/content.h"
 
 /* Key packages are looked after so often; after a failure sooner. */
@@ -340,6 +341,44 @@ static void page_confirmed(struct session_opener *opener)
     }
 }
 
+static void checkpoint_written(struct task *task, const struct columba_error_info *error)
+{
+    struct job *job = container_of(task, struct job, task);
+    struct columba_secure *secure = job->secure;
+    const bool is_awaited = secure->opener.page != NULL && job->page == secure->pages;
+    if (is_awaited && error->code != COLUMBA_ERROR_OK) {
+        session_unopened(&secure->opener, error);
+    } else if (is_awaited) {
+        event_next(secure);
+    }
+    job_free(job);
+}
+
+static void checkpoint_begin(struct columba_secure *secure)
+{
+    struct job *job = job_new(secure, checkpoint_write, checkpoint_written);
+    if (job == NULL) {
+        struct columba_error_info error;
+        error_fill(&error, ERR_NO_MEMORY, "%s", error_text(ERR_NO_MEMORY));
+        session_unopened(&secure->opener, &error);
+        return;
+    }
+    job->page = secure->pages;
+    device_do(secure->device, &job->task);
+}
+
+static bool page_has_gap(struct columba_secure *secure)
+{
+    size_t count;
+    const struct columba_session_event *events = session_events(&secure->opener, &count);
+    for (size_t i = 0; i < count; i++) {
+        if (events[i].type == COLUMBA_SESSION_GAP) {
+            return true;
+        }
+    }
+    return false;
+}
+
 /* That this page has come shows that the one before was confirmed, if it was handed out. Else its
  * texts are nobody's yet, and need not be among those that come now. */
 static void page_begin(struct columba_secure *secure)
@@ -352,7 +391,11 @@ static void page_begin(struct columba_secure *secure)
     secure->pages++;
     secure->event = 0;
     secure->has_read = false;
-    event_next(secure);
+    if (secure->has_store && page_has_gap(secure)) {
+        checkpoint_begin(secure);
+    } else {
+        event_next(secure);
+    }
     secure_go(secure);
 }
 

@@ -164,6 +164,7 @@ static void event_keep(struct columba_store *store, const struct columba_future 
     switch (event->type) {
     case COLUMBA_SESSION_GAP:
         gap_keep(store);
+        archive_note_gap(store->archive);
         return;
     case COLUMBA_SESSION_UNFOLLOWED: /* of some channels nothing is told: they are read anew */
         history_doubt(store, NULL);

@@ -318,6 +318,8 @@ void archive_destroy(struct archive *archive);
 /* Its runs, while the file is open. */
 void archive_begin(struct archive *archive);
 void archive_end(struct archive *archive);
+/* Inside a transaction: the session has missed events. */
+void archive_note_gap(struct archive *archive);
 
 /* ---- titles.c ---- */
 

@@ -161,7 +161,15 @@ static const char *const migrations[] = {
            " sealed BLOB NOT NULL, detail INTEGER NOT NULL, is_wanted INTEGER NOT NULL,"
            " PRIMARY KEY (conversation, position))",
     /* `left_version`: the membership version that decided `has_left`; 0: not known. */
-    [13] = "ALTER TABLE conversation ADD COLUMN left_version INTEGER NOT NULL DEFAULT 0",
+    [13] = "ALTER TABLE conversation ADD COLUMN left_version INTEGER NOT NULL DEFAULT 0;"
+           /* checkpoint.h */
+           "CREATE TABLE checkpoint (number INTEGER PRIMARY KEY AUTOINCREMENT,"
+           " conversation BLOB NOT NULL, epoch INTEGER NOT NULL, state BLOB NOT NULL,"
+           " UNIQUE (conversation, epoch));"
+           /* successor.c */
+           "ALTER TABLE owner ADD COLUMN predecessor BLOB;"
+           /* In format 12, a ciphertext with an opened reaction has the form of a text. */
+           "UPDATE owner SET has_forms = 0",
 };
 
 const struct file_format schema_format = {

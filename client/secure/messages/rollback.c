@@ -17,6 +17,7 @@
 
 #include "base/bytes.h"
 #include "client/secure/device.h"
+#include "client/secure/recovery/escrow.h"
 
 #define TABLE "mls counts"
 #define COLUMN "count"
@@ -128,6 +129,7 @@ static void restored_note(struct device *device, uint64_t count)
     database_do(database, "UPDATE owner SET was_restored = 1, uses = ?1",
                 VALUES(of_number(count < COUNT_MAX ? count : COUNT_MAX)));
     database_do(database, "DELETE FROM renewed", NO_VALUES);
+    escrow_restart(database);
     database_do(
         database,
         "INSERT INTO notices (user, text, is_problem) VALUES (?1, 'has an old copy of this"

@@ -9,6 +9,10 @@
 
 #define RENEW_EACH_S (UINT64_C(24) * 3600)
 #define PART_BYTES ((size_t)COLUMBA_ROW_VALUE_MAX_BYTES)
+/* Two copies of a file choose the same next number once in so many times. */
+#define STEP_MAX (UINT32_C(1) << 24)
+/* The row of table `snapshots` whose sequence is the lowest that a renewal may delete. */
+#define FLOOR_OWNER "-1"
 
 _Static_assert(MLS_MESSAGE_MAX_BYTES / PART_BYTES < UINT16_MAX, "parts are counted in 16 bits");
 
@@ -17,6 +21,7 @@ struct snapshot {
     struct escrow escrow;
     struct id conversation; /* zero: of key packages */
     struct snapshot_row row;
+    struct snapshot_row from; /* the oldest one that a renewal deletes */
     struct snapshot_row kept; /* the oldest one that a renewal leaves */
     uint8_t partition[CREDENTIAL_MAX_BYTES];
     size_t partition_bytes;
@@ -33,7 +38,7 @@ static enum columba_error escrow_change(struct device *device, const char *sql,
     struct database *database = &device->database;
     database_begin(database, DATABASE_WRITE);
     if (database_do(database, sql, VALUES(of_bytes(slice_of(escrow, sizeof(*escrow))))) > 0) {
-        database_do_once(database, "DELETE FROM snapshots");
+        database_do_once(database, "DELETE FROM snapshots WHERE owner != " FLOOR_OWNER);
     }
     return database_end(database);
 }
@@ -62,10 +67,28 @@ bool escrow_is_complete(struct device *device)
     return database_end(&device->database) == COLUMBA_OK && count > 0;
 }
 
+void escrow_restart(struct database *database)
+{
+    uint64_t start;
+    randombytes_buf(&start, sizeof(start));
+    start >>= 2; /* leaves room to count in SQLite's 63 bits */
+    database_do(database, "UPDATE owner SET sequence = ?1", VALUES(of_number(start)));
+    database_do_once(database, "DELETE FROM snapshots");
+    database_do(database, "INSERT INTO snapshots VALUES (" FLOOR_OWNER ", ?1, 0, NULL)",
+                VALUES(of_number(start)));
+}
+
+bool escrow_has_earlier_life(struct device *device)
+{
+    database_begin(&device->database, DATABASE_READ);
+    const uint64_t was_restored =
+        database_number(&device->database, "SELECT was_restored FROM owner");
+    return database_end(&device->database) != COLUMBA_OK || was_restored != 0;
+}
+
 /* ---- writing one ---- */
 
-/* Inside a transaction. */
-static void packages_append(struct database *database, struct mls_buffer *out)
+void escrow_packages_append(struct database *database, struct mls_buffer *out)
 {
     sqlite3_stmt *rows = database_ask(database, "SELECT package FROM packages", NO_VALUES);
     while (database_row(database, rows)) {
@@ -90,7 +113,8 @@ static void snapshot_seal(struct device *device, const struct mls_buffer *plain)
     struct database *database = &device->database;
     struct snapshot *snapshot = device->snapshot;
     const struct escrow *escrow = &snapshot->escrow;
-    database_do_once(database, "UPDATE owner SET sequence = sequence + 1");
+    database_do(database, "UPDATE owner SET sequence = sequence + 1 + ?1",
+                VALUES(of_number(randombytes_uniform(STEP_MAX))));
     sqlite3_stmt *owner = database_ask(database, "SELECT escrow, sequence FROM owner", NO_VALUES);
     if (database_row(database, owner) && column_bytes(owner, 0).size == sizeof(*escrow)) {
         memcpy(&snapshot->escrow, column_bytes(owner, 0).data, sizeof(*escrow));
@@ -159,7 +183,7 @@ static bool snapshot_write(struct device *device, const struct mls_group *group,
     }
     database_begin(&device->database, DATABASE_MAKE_SURE);
     if (group == NULL) {
-        packages_append(&device->database, &plain);
+        escrow_packages_append(&device->database, &plain);
     }
     snapshot_seal(device, &plain);
     mls_buffer_clear(&plain);
@@ -253,8 +277,8 @@ static void update_written(struct device *device)
                              .of.range = {.table = ESCROW_TABLE,
                                           .partition = snapshot->partition,
                                           .partition_bytes = snapshot->partition_bytes,
-                                          .from = &snapshot->kept,
-                                          .from_bytes = offsetof(struct snapshot_row, sequence),
+                                          .from = &snapshot->from,
+                                          .from_bytes = offsetof(struct snapshot_row, part),
                                           .to = &snapshot->kept,
                                           .to_bytes = offsetof(struct snapshot_row, part)}},
                update_record);
@@ -281,6 +305,8 @@ static void update_begin(struct device *device, uint64_t max_age_s)
         previous = column_number(due, 1);
     }
     database_enough(due);
+    const uint64_t lowest =
+        database_number(database, "SELECT sequence FROM snapshots WHERE owner = " FLOOR_OWNER);
     if (!task_file_end(device)) {
         return;
     }
@@ -292,6 +318,8 @@ static void update_begin(struct device *device, uint64_t max_age_s)
         return;
     }
     if (snapshot_write(device, device->group != NULL ? device->group->mls : NULL, update_written)) {
+        device->snapshot->from = device->snapshot->row;
+        bytes_put_u64_be(device->snapshot->from.sequence, lowest);
         device->snapshot->kept = device->snapshot->row;
         bytes_put_u64_be(device->snapshot->kept.sequence, previous);
     }
@@ -316,6 +344,20 @@ static void update_done(struct task *task, const struct columba_error_info *erro
     } else {
         job_end(job, error);
     }
+}
+
+static void copy_check(struct device *device)
+{
+    if (device->rollback.is_checked) {
+        task_finish(device);
+    } else {
+        rollback_check(device, task_finish);
+    }
+}
+
+struct columba_future *escrow_check(struct columba_secure *secure, const struct columba_call *call)
+{
+    return job_call(secure, copy_check, job_finish, NULL, call);
 }
 
 struct columba_future *escrow_update(struct columba_secure *secure, bool renews,

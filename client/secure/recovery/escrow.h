@@ -9,6 +9,9 @@
  *    new, and a *renewal* each day on which it has messages.
  * 3. A renewal deletes what is older than the previous renewal, and needs an archive that has
  *    caught up. No key is therefore lost before the text that it opens has been saved.
+ * 4. A copy of the key file has the same sequence number as the original. So the number grows by
+ *    random steps, and a file that is found to be an old copy jumps to a random one, below which
+ *    it deletes nothing. It thus leaves the snapshots of secrets that it never had.
  *
  *   row     ESCROW_SNAPSHOT, the device's signature key, 16 tag, u64 sequence, u16 part, u16 parts
  *   tag     a keyed hash of the conversation; zeros for key packages, which thus come first
@@ -45,6 +48,15 @@ enum columba_error escrow_unset_other(struct device *device, const struct escrow
 /* Whether the snapshots cover everything that is sent to the device. False too after an error,
  * which device->database has. */
 bool escrow_is_complete(struct device *device);
+
+/* Inside a transaction, when the key file is found to be an old copy. The escrow is incomplete
+ * until the device has written all snapshots again. */
+void escrow_restart(struct database *database);
+/* Whether the key file was ever found to be an old copy. True too after an error. */
+bool escrow_has_earlier_life(struct device *device);
+
+/* Inside a transaction. The saved key packages, as MLS vectors. */
+void escrow_packages_append(struct database *database, struct mls_buffer *out);
 
 /* As device_ask, for a question that makes a secret of `group` usable; NULL: of a key package. */
 void escrow_then_ask(struct device *device, const struct mls_group *group, const struct ask *ask,

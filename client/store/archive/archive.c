@@ -16,6 +16,8 @@
 /* While all entries have the first entry key, every release can read and write the archive. */
 #define FORMAT_UNROTATED "1"
 #define HEAD "" /* its one zero byte comes before all places */
+/* An idle store learns this late that another device has replaced or deleted the archive. */
+#define HEAD_EACH_MS (15u * 60u * 1000u)
 
 /* ERR_CORRUPT: more than two columns take. No row can use up the arena, and so stop a load. */
 static enum columba_error value_take(const struct columba_row *row, struct arena *arena,
@@ -147,9 +149,39 @@ static void snapshots_add(struct archive *archive)
     }
 }
 
+/* The old snapshots open what a gap has kept from the archive so far. */
 static void snapshots_renew(struct archive *archive)
 {
-    run_ask(archive, escrow_update(archive->store->secure, true, &archive->run.call), run_resume);
+    archive->head_due_ms = library_now(archive->store->client) + HEAD_EACH_MS;
+    const bool has_gap = archive_file_last_checkpoint(run_file_begin(archive, DATABASE_READ)) > 0;
+    if (run_file_end(archive)) {
+        run_ask(archive, escrow_update(archive->store->secure, !has_gap, &archive->run.call),
+                run_resume);
+    }
+}
+
+/* An old copy lacks what the device had saved, and must not save over it. With the recovery key,
+ * it also opens what was sent for the secrets that it has lost. */
+static void copy_told(struct archive *archive, const struct columba_future *answer)
+{
+    (void)answer;
+    struct device *device = archive->store->secure->device;
+    if (!escrow_is_complete(device) && escrow_has_earlier_life(device)) {
+        struct database *database = run_file_begin(archive, DATABASE_MAKE_SURE);
+        archive_file_load_again(database);
+        if (archive_keys_have_recovery(&archive->run.keys)) {
+            archive_file_recovery_set(database, RECOVERY_BEGUN);
+        }
+        if (!run_file_end(archive)) {
+            return;
+        }
+    }
+    run_next(archive);
+}
+
+static void copy_check(struct archive *archive)
+{
+    run_ask(archive, escrow_check(archive->store->secure, &archive->run.call), copy_told);
 }
 
 static void snapshots_delete(struct archive *archive)
@@ -273,6 +305,21 @@ static enum columba_error entry_take(struct archive *archive, const struct colum
                               out_entry);
 }
 
+/* Inside a transaction. The store keeps no key of that archive, so only the run has the cursor. */
+static void foreign_loaded(struct archive *archive, struct slice next, uint64_t refused)
+{
+    struct run *run = &archive->run;
+    if (next.size > sizeof(run->cursor)) {
+        database_fail(&archive->store->database, ERR_CORRUPT, "its key in the archive is too long");
+        return;
+    }
+    if (next.size > 0) {
+        memcpy(run->cursor, next.data, next.size);
+    }
+    run->cursor_bytes = next.size;
+    run->refused += refused;
+}
+
 static void page_told(struct archive *archive, const struct columba_future *answer)
 {
     const struct columba_row_page *page = columba_future_rows(answer);
@@ -283,7 +330,7 @@ static void page_told(struct archive *archive, const struct columba_future *answ
         const struct columba_row *row = &page->rows[i];
         const enum columba_error error = entry_take(archive, row, &entry);
         if (error == COLUMBA_OK) {
-            archive_file_load(archive->store, &entry, &archive->arena);
+            archive_file_load(archive->store, &entry, archive->run.is_foreign, &archive->arena);
             loaded++;
         } else if (error == ERR_NO_MEMORY) {
             database_fail(database, error, error_text(error)); /* the page is asked for again */
@@ -294,7 +341,9 @@ static void page_told(struct archive *archive, const struct columba_future *answ
     /* Another device may begin to use a new entry key at any time. */
     const bool needs_keys = refused > 0 && !archive->run.has_fresh_keys;
     archive->run.has_fresh_keys = needs_keys;
-    if (!needs_keys) {
+    if (!needs_keys && archive->run.is_foreign) {
+        foreign_loaded(archive, slice_of(page->next, page->next_bytes), refused);
+    } else if (!needs_keys && !archive->run.is_load_outdated) {
         archive_file_loaded(database, slice_of(page->next, page->next_bytes), loaded, refused);
     }
     if (!run_file_end(archive)) {
@@ -303,6 +352,8 @@ static void page_told(struct archive *archive, const struct columba_future *answ
     store_changed(archive->store);
     if (needs_keys) {
         entry_keys_fetch(archive, load);
+    } else if (archive->run.is_foreign && archive->run.cursor_bytes == 0) {
+        run_next(archive);
     } else {
         load(archive);
     }
@@ -314,14 +365,18 @@ static void load(struct archive *archive)
     if (!run_file_end(archive)) {
         return;
     }
-    if (!state.is_loading) {
+    struct run *run = &archive->run;
+    if (!state.is_loading && !run->is_foreign) {
         run_next(archive);
         return;
     }
+    const struct slice cursor = run->is_foreign ? slice_of(run->cursor, run->cursor_bytes)
+                                                : slice_of(state.cursor, state.cursor_bytes);
+    run->is_load_outdated = false;
     struct columba_row_range range = run_range(archive, TABLE);
     range.limit = PAGE_ROWS;
-    range.cursor = state.cursor_bytes > 0 ? state.cursor : NULL;
-    range.cursor_bytes = state.cursor_bytes;
+    range.cursor = cursor.size > 0 ? cursor.data : NULL;
+    range.cursor_bytes = cursor.size;
     run_ask(archive, columba_row_scan(archive->store->client, &range, &archive->run.call),
             page_told);
 }
@@ -332,7 +387,7 @@ static void load_done(struct archive *archive)
     if (!run_file_end(archive)) {
         return;
     }
-    if (refused > 0) {
+    if ((archive->run.is_foreign ? archive->run.refused : refused) > 0) {
         run_fail(archive, ERR_CORRUPT,
                  "some messages in the archive were altered and were skipped; the rest were "
                  "loaded. A device that has them can create a new archive");
@@ -342,6 +397,10 @@ static void load_done(struct archive *archive)
 }
 
 /* ---- steps: saving ---- */
+
+#define TOO_LARGE_TEXT                                                                             \
+    "a message with its edit and reactions is too large for the archive and was skipped; the "     \
+    "rest were saved"
 
 static void save(struct archive *archive);
 
@@ -397,15 +456,14 @@ static void save(struct archive *archive)
     }
     run->saved = 0;
     if (run->too_large > 0) {
-        run_fail(archive, ERR_TOO_LARGE,
-                 "a message with its edit and reactions is too large for the archive and was "
-                 "skipped; the rest were saved");
+        run_fail(archive, ERR_TOO_LARGE, TOO_LARGE_TEXT);
     } else {
         run_next(archive);
     }
 }
 
-#define SAVING key_judge, entry_key_publish, head_raise, save
+#define OPENING key_read, key_follow, head_check, trust_check, copy_check, snapshots_add, load
+#define SAVING key_judge, successor_announce, entry_key_publish, head_raise, save
 #define CREATING key_make, head_put, key_keep_new, run_done
 
 /* During a recovery, `steps` take the place of the run's remaining ones. */
@@ -433,19 +491,29 @@ static void recovery_finish(struct archive *archive)
     recovery_branch(archive, steps);
 }
 
+/* The store keeps its own archive, and later saves there what the other one has added. */
+static void merge_branch(struct archive *archive)
+{
+    static const archive_step steps[] = {load, archive_recover_foreign, load_done};
+    if (archive->run.is_foreign) {
+        archive->run.steps = steps;
+    }
+    run_next(archive);
+}
+
 /* A key that is given takes the place of the first step. */
 static const archive_step creating[] = {recovery_finish, CREATING};
 static const archive_step joining[] = {key_take,    head_check,    shared_compare, key_keep,
                                        trust_check, snapshots_add, load,           load_done};
 static const archive_step recovering[] = {
-    NULL, head_check,      key_compare, key_keep_to_recover, trust_check, snapshots_add,
-    load, archive_recover, load_done};
-static const archive_step syncing[] = {key_read, head_check, trust_check,       snapshots_add,
-                                       load,     SAVING,     recovery_continue, snapshots_renew,
+    NULL,        head_check, key_compare,   merge_branch, key_keep_to_recover,
+    trust_check, copy_check, snapshots_add, load,         archive_recover,
+    load_done};
+static const archive_step syncing[] = {OPENING, SAVING, recovery_continue, snapshots_renew,
                                        run_done};
-static const archive_step sharing[] = {key_read,        head_check, trust_check,
-                                       snapshots_add,   SAVING,     keys_fetch,
-                                       entry_keys_give, key_give,   run_done};
+static const archive_step sharing[] = {OPENING,         SAVING,   keys_fetch,
+                                       entry_keys_give, key_give, run_done};
+static const archive_step catching_up[] = {archive_catch_up, run_done};
 static const archive_step forgetting[] = {key_read, recovery_key_erase, run_done};
 static const archive_step deleting[] = {key_read, snapshots_delete, rows_delete, key_forget,
                                         run_done};
@@ -470,17 +538,41 @@ static void archive_look(struct alarm *alarm)
 {
     struct archive *archive = container_of(alarm, struct archive, alarm);
     struct columba_store *store = archive->store;
-    const struct archive_state state = archive_file_state(run_file_begin(archive, DATABASE_READ));
-    if (database_end(&store->database) != COLUMBA_OK || state.has_key) {
+    struct database *database = run_file_begin(archive, DATABASE_READ);
+    const struct archive_state state = archive_file_state(database);
+    const bool has_gap = archive_file_last_checkpoint(database) > 0;
+    const bool has_successor = successor_is_due(database);
+    if (database_end(database) != COLUMBA_OK || state.has_key || has_gap) {
         alarm_set(store->client, alarm, LOOK_EACH_MS);
     }
+    if (archive->run.steps != NULL || !store->follower.is_complete || store->is_stopped) {
+        return;
+    }
+    const uint64_t now_ms = library_now(store->client);
     const bool has_work =
-        state.has_key && (state.recovery != RECOVERY_NONE || !has_caught_up(store, &state));
-    if (archive->run.steps == NULL && store->follower.is_complete && !store->is_stopped &&
-        has_work) {
+        state.has_key && (state.recovery != RECOVERY_NONE || has_successor ||
+                          now_ms >= archive->head_due_ms || !has_caught_up(store, &state));
+    archive->has_tried_catch_up = has_gap && !(has_work && archive->has_tried_catch_up);
+    if (archive->has_tried_catch_up) {
+        archive->run.steps = catching_up;
+        run_next(archive);
+    } else if (has_work) {
         archive->run.steps = syncing;
         run_next(archive);
     }
+}
+
+/* The user's other devices have saved what this one has missed, or has no key for. */
+void archive_note_gap(struct archive *archive)
+{
+    struct columba_store *store = archive->store;
+    if (store->secure == NULL) {
+        return;
+    }
+    archive_file_load_again(&store->database);
+    archive->run.is_load_outdated = true;
+    database_do_once(&store->database, "UPDATE conversation SET gathered_ms = 0 WHERE gathered_ms");
+    alarm_set(store->client, &archive->alarm, LOOK_FIRST_MS);
 }
 
 struct archive *archive_create(struct columba_store *store)
@@ -627,9 +719,12 @@ void columba_archive_status_get(struct columba_store *store,
                                                   .keeps_key = state.has_recovery_key,
                                                   .is_recovering = state.recovery != RECOVERY_NONE,
                                                   .is_key_exposed = state.is_exposed};
+    const bool has_gap = archive_file_last_checkpoint(database) > 0;
     if (database_end(database) != COLUMBA_OK) {
         error_fill(&out_status->error, database->error, "%s", database->text);
-    } else if (state.refused == 0 && !state.has_skipped) {
+    } else if (state.refused == 0 && !state.has_skipped && !has_gap) {
         out_status->is_current = has_caught_up(store, &state);
+    } else if (state.has_skipped && out_status->error.code == COLUMBA_ERROR_OK) {
+        error_fill(&out_status->error, ERR_TOO_LARGE, "%s", TOO_LARGE_TEXT);
     }
 }

@@ -44,6 +44,11 @@ uint64_t archive_file_unsaved_count(struct database *database)
     return count;
 }
 
+uint64_t archive_file_last_checkpoint(struct database *database)
+{
+    return database_number(database, "SELECT max(number) FROM checkpoint");
+}
+
 /* ---- the key ---- */
 
 static bool column_copy(sqlite3_stmt *row, int column, void *out, size_t size)
@@ -71,7 +76,7 @@ bool archive_file_keys(struct database *database, struct archive_keys *out_keys)
     return is_there;
 }
 
-static bool is_ours(struct database *database, const struct archive_keys *keys)
+bool archive_file_is_ours(struct database *database, const struct archive_keys *keys)
 {
     struct archive_keys ours;
     bool is = archive_file_keys(database, &ours) &&
@@ -88,7 +93,7 @@ static void archive_drop(struct database *database)
 
 void archive_file_adopt(struct database *database, const struct archive_keys *keys)
 {
-    if (!is_ours(database, keys)) {
+    if (!archive_file_is_ours(database, keys)) {
         archive_drop(database);
         database_do(database, "INSERT INTO archive (only, key, shared) VALUES (1, x'', ?1)",
                     VALUES(of_bytes(slice_of(&keys->shared, sizeof(keys->shared)))));
@@ -109,7 +114,7 @@ void archive_file_trust_raise(struct database *database, enum archive_trust trus
 
 void archive_file_forget(struct database *database, const struct archive_keys *keys)
 {
-    if (is_ours(database, keys)) {
+    if (archive_file_is_ours(database, keys)) {
         archive_drop(database);
         database_do_once(database, "DELETE FROM unsaved");
     }
@@ -180,6 +185,12 @@ void archive_file_load_begin(struct database *database)
                                " WHERE NOT is_loading");
 }
 
+void archive_file_load_again(struct database *database)
+{
+    database_do_once(database,
+                     "UPDATE archive SET is_loading = 1, cursor = x'', loaded = 0, refused = 0");
+}
+
 static bool is_hidden(struct database *database, const struct archive_entry *entry)
 {
     sqlite3_stmt *row = database_ask(
@@ -192,7 +203,7 @@ static bool is_hidden(struct database *database, const struct archive_entry *ent
 
 /* What this device has opened itself counts as the newer: the nodes may show an old entry. */
 void archive_file_load(struct columba_store *store, const struct archive_entry *entry,
-                       struct arena *arena)
+                       bool is_foreign, struct arena *arena)
 {
     struct database *database = &store->database;
     struct message_history_row here, merged = entry->row;
@@ -217,6 +228,9 @@ void archive_file_load(struct columba_store *store, const struct archive_entry *
     conversation_tell(database, &entry->conversation, entry->name);
     post_put(store, &entry->conversation, &merged, ROW_OPENED);
     conversation_touch(database, &entry->conversation);
+    if (is_foreign) {
+        return; /* the triggers have noted whatever it changed */
+    }
     const struct slice ours = row_encode(&merged, arena), saved = row_encode(&entry->row, arena);
     if (ours.size == 0 || saved.size == 0) {
         database_fail(database, ERR_NO_MEMORY, error_text(ERR_NO_MEMORY));

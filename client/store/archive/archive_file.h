@@ -37,8 +37,11 @@ struct archive_state {
 
 struct archive_state archive_file_state(struct database *database);
 uint64_t archive_file_unsaved_count(struct database *database);
+/* The number of the newest one (checkpoint.h); 0: the store has caught up on every gap. */
+uint64_t archive_file_last_checkpoint(struct database *database);
 /* False: there is none. */
 bool archive_file_keys(struct database *database, struct archive_keys *out_keys);
+bool archive_file_is_ours(struct database *database, const struct archive_keys *keys);
 /* The store's archive from now on. If it is another one it lacks all that is here. */
 void archive_file_adopt(struct database *database, const struct archive_keys *keys);
 void archive_file_trust_raise(struct database *database, enum archive_trust trust);
@@ -59,8 +62,11 @@ bool archive_file_entry_key_next(struct database *database, uint64_t *number,
 
 /* From the start, unless one was broken off. */
 void archive_file_load_begin(struct database *database);
+/* From the start in any case. */
+void archive_file_load_again(struct database *database);
+/* `is_foreign`: the entry is of another archive than the store's, which therefore may lack it. */
 void archive_file_load(struct columba_store *store, const struct archive_entry *entry,
-                       struct arena *arena);
+                       bool is_foreign, struct arena *arena);
 /* `next` is empty behind the last page. */
 void archive_file_loaded(struct database *database, struct slice next, uint64_t loaded,
                          uint64_t refused);

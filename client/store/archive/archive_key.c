@@ -88,7 +88,8 @@ static void key_weigh(struct archive *archive, bool takes_equal)
     if (!run_file_end(archive)) {
         return;
     }
-    if (is_refused) {
+    archive->run.is_foreign = is_refused;
+    if (is_refused && takes_equal) {
         run_fail(
             archive, ERR_IN_USE,
             "this device has another archive, whose key it would lose: load this one on a device "
@@ -120,10 +121,15 @@ bool escrow_apply(struct archive *archive,
     return error == COLUMBA_OK;
 }
 
-/* A new archive is loaded like any other, which finds nothing. */
-static void key_adopt(struct archive *archive, enum archive_trust trust, bool recovers)
+/* A new archive is loaded like any other, which finds nothing. False: the run has failed. */
+static bool key_store(struct archive *archive, enum archive_trust trust, bool recovers)
 {
     struct database *database = run_file_begin(archive, DATABASE_MAKE_SURE);
+    if (trust == TRUST_GRANTED) {
+        successor_prepare(database);
+    } else if (!archive_file_is_ours(database, &archive->run.keys)) {
+        successor_cancel(database);
+    }
     archive_file_adopt(database, &archive->run.keys);
     archive_file_trust_raise(database, trust);
     archive_file_load_begin(database);
@@ -131,13 +137,30 @@ static void key_adopt(struct archive *archive, enum archive_trust trust, bool re
         archive_file_recovery_set(database, RECOVERY_BEGUN);
     }
     if (!run_file_end(archive)) {
-        return;
+        return false;
     }
     memset(archive->published, 0, sizeof(archive->published));
     alarm_set(archive->store->client, &archive->alarm, LOOK_FIRST_MS);
-    if (escrow_apply(archive, trust == TRUST_GRANTED ? escrow_set : escrow_unset_other)) {
+    return escrow_apply(archive, trust == TRUST_GRANTED ? escrow_set : escrow_unset_other);
+}
+
+static void key_adopt(struct archive *archive, enum archive_trust trust, bool recovers)
+{
+    if (key_store(archive, trust, recovers)) {
         run_next(archive);
     }
+}
+
+static void successor_keep(struct archive *archive)
+{
+    if (key_store(archive, TRUST_JOINED, false)) {
+        key_follow(archive);
+    }
+}
+
+void key_follow(struct archive *archive)
+{
+    successor_find(archive, successor_keep);
 }
 
 void key_keep(struct archive *archive)
@@ -157,7 +180,11 @@ void key_keep_to_recover(struct archive *archive)
 
 void key_forget(struct archive *archive)
 {
-    archive_file_forget(run_file_begin(archive, DATABASE_MAKE_SURE), &archive->run.keys);
+    struct database *database = run_file_begin(archive, DATABASE_MAKE_SURE);
+    if (archive_file_is_ours(database, &archive->run.keys)) {
+        successor_prepare(database);
+    }
+    archive_file_forget(database, &archive->run.keys);
     if (run_file_end(archive)) {
         run_next(archive);
     }

@@ -15,14 +15,17 @@ void key_take(struct archive *archive);
 /* To the device that the run names. */
 void key_give(struct archive *archive);
 
-/* These fail the run if keys from the user, or from another device, may not replace the store's. */
+/* Sets run.is_foreign if keys from the user may not replace the store's. */
 void key_compare(struct archive *archive);
+/* Fails the run if keys from another device may not. */
 void shared_compare(struct archive *archive);
 
 /* These make run.keys the store's. */
 void key_keep(struct archive *archive);
 void key_keep_new(struct archive *archive);
 void key_keep_to_recover(struct archive *archive);
+/* Moves the store and the run to the archive that has replaced theirs, if there is one. */
+void key_follow(struct archive *archive);
 
 void key_forget(struct archive *archive);
 void recovery_key_erase(struct archive *archive);

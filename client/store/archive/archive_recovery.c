@@ -7,6 +7,9 @@
  * for this device only once it is listed, so there are three rounds: at once, when it is listed,
  * and after a grace period for senders that had not noticed. Each call of sync adds one. A round
  * that is dropped begins again, without the histories and texts that it had finished.
+ *
+ * A single round also serves for an archive that the store merges, and for the checkpoints that
+ * this device has made at a gap (checkpoint.h).
  */
 #include "base/assert.h"
 #include "base/bytes.h"
@@ -230,6 +233,27 @@ static void group_replay(struct archive *archive)
     }
 }
 
+/* `state` is a group of the replay's conversation, or key packages if that is zero. */
+static void state_replay(struct archive *archive, struct slice state)
+{
+    struct recovery_round *round = &archive->run.round;
+    struct replay *replay = &round->missed.replay;
+    replay->group = state;
+    if (id_is_zero(&replay->conversation)) {
+        mls_write_bytes(&round->packages, replay->group);
+        replay->group.size = 0;
+    } else {
+        round->has_groups = true;
+    }
+    replay->packages = mls_buffer_done(&round->packages);
+    replay->arena = &archive->arena;
+    if (replay->group.size > 0) {
+        group_replay(archive);
+    } else {
+        replay_ask(archive);
+    }
+}
+
 /* One that does not open was cut off while it was written, so its secrets were never used. */
 static void snapshot_open(struct archive *archive)
 {
@@ -245,21 +269,8 @@ static void snapshot_open(struct archive *archive)
         snapshot_ask(archive);
         return;
     }
-    replay->group = reader_bytes(&plain, reader_left(&plain));
-    if (id_is_zero(&replay->conversation)) {
-        mls_write_bytes(&round->packages, replay->group);
-        replay->group.size = 0;
-    } else {
-        round->has_groups = true;
-    }
     replay->key = slice_of(round->row.device, sizeof(round->row.device));
-    replay->packages = mls_buffer_done(&round->packages);
-    replay->arena = &archive->arena;
-    if (replay->group.size > 0) {
-        group_replay(archive);
-    } else {
-        replay_ask(archive);
-    }
+    state_replay(archive, reader_bytes(&plain, reader_left(&plain)));
 }
 
 static void part_take(struct archive *archive, struct slice part)
@@ -277,11 +288,27 @@ static void part_take(struct archive *archive, struct slice part)
     }
 }
 
+/* A recovery that is in progress keeps what was gathered. */
+static void single_round_end(struct archive *archive)
+{
+    struct database *database = run_file_begin(archive, DATABASE_WRITE);
+    database_do(database, "DELETE FROM checkpoint WHERE number <= ?1",
+                VALUES(of_number(archive->run.round.last_checkpoint)));
+    archive_file_recovery_set(database, archive_file_state(database).recovery);
+    if (run_file_end(archive)) {
+        run_next(archive);
+    }
+}
+
 static void round_end(struct archive *archive)
 {
     const struct run *run = &archive->run;
     if (run->round.error.code != COLUMBA_ERROR_OK) {
         run_fail(archive, (enum columba_error)run->round.error.code, run->round.error.text);
+        return;
+    }
+    if (run->round.kind != ROUND_RECOVERY) {
+        single_round_end(archive);
         return;
     }
     struct database *database = run_file_begin(archive, DATABASE_WRITE);
@@ -418,7 +445,8 @@ static void snapshot_told(struct archive *archive, const struct columba_future *
     }
     if (!has_row) {
         deletion_ask(archive);
-    } else if (memcmp(row->device, own.data, own.size) == 0) {
+    } else if (memcmp(row->device, own.data, own.size) == 0 &&
+               !escrow_has_earlier_life(archive->store->secure->device)) {
         round->row = *row;
         device_skip(&round->row);
         snapshot_ask(archive);
@@ -445,11 +473,47 @@ static void snapshot_scan(struct archive *archive, struct slice cursor)
             snapshot_told);
 }
 
+static void checkpoint_next(struct archive *archive)
+{
+    const struct device *device = archive->store->secure->device;
+    struct recovery_round *round = &archive->run.round;
+    struct replay *replay = &round->missed.replay;
+    struct database *database = run_file_begin(archive, DATABASE_READ);
+    sqlite3_stmt *row =
+        database_ask(database,
+                     "SELECT number, conversation, state FROM checkpoint"
+                     " WHERE number > ?1 AND number <= ?2 ORDER BY number LIMIT 1",
+                     VALUES(of_number(round->checkpoint), of_number(round->last_checkpoint)));
+    const bool is_found = database_row(database, row);
+    if (is_found) {
+        round->checkpoint = column_number(row, 0);
+        replay->conversation = column_id(row, 1);
+        mls_buffer_clear(&round->box);
+        mls_write_bytes(&round->box, column_bytes(row, 2));
+    }
+    database_enough(row);
+    if (round->box.failed) {
+        database_fail(database, ERR_NO_MEMORY, error_text(ERR_NO_MEMORY));
+    }
+    if (!run_file_end(archive)) {
+        return;
+    }
+    if (!is_found) {
+        deletion_ask(archive);
+        return;
+    }
+    replay->credential = slice_of(device->credential, device->credential_size);
+    replay->key = mls_identity_signature_key(device->identity);
+    state_replay(archive, mls_buffer_done(&round->box));
+}
+
 static void snapshot_ask(struct archive *archive)
 {
     const struct recovery_round *round = &archive->run.round;
     if (round->box.failed || round->packages.failed) {
         run_fail(archive, ERR_NO_MEMORY, error_text(ERR_NO_MEMORY));
+    } else if (round->kind == ROUND_CATCH_UP) {
+        checkpoint_next(archive);
     } else {
         snapshot_scan(archive, slice_of(NULL, 0));
     }
@@ -457,16 +521,40 @@ static void snapshot_ask(struct archive *archive)
 
 /* ---- rounds ---- */
 
+static void round_begin(struct archive *archive, enum round_kind kind)
+{
+    struct recovery_round *round = &archive->run.round;
+    round->kind = kind;
+    round->begun_ms = client_unix_ms(archive->store->client->core);
+    round->row.kind = ESCROW_SNAPSHOT;
+    round->box = mls_buffer_of(memory_system());
+    round->packages = mls_buffer_of(memory_system());
+}
+
+void archive_recover_foreign(struct archive *archive)
+{
+    COLUMBA_ASSERT(archive->run.is_foreign);
+    round_begin(archive, ROUND_MERGE);
+    snapshot_ask(archive);
+}
+
+void archive_catch_up(struct archive *archive)
+{
+    round_begin(archive, ROUND_CATCH_UP);
+    archive->run.round.last_checkpoint =
+        archive_file_last_checkpoint(run_file_begin(archive, DATABASE_READ));
+    if (run_file_end(archive)) {
+        inbox_ask(archive, NULL);
+    }
+}
+
 static void devices_told(struct archive *archive, const struct columba_future *answer)
 {
     (void)answer;
     struct run *run = &archive->run;
     struct recovery_round *round = &run->round;
-    round->begun_ms = client_unix_ms(archive->store->client->core);
+    round_begin(archive, ROUND_RECOVERY);
     round->is_last = round->recovery > RECOVERY_UNLISTED && round->begun_ms >= round->recovery;
-    round->row.kind = ESCROW_SNAPSHOT;
-    round->box = mls_buffer_of(memory_system());
-    round->packages = mls_buffer_of(memory_system());
     const bool is_newly_listed = round->recovery == RECOVERY_UNLISTED && run->devices.is_listed;
     if (run->future != NULL || round->recovery == RECOVERY_BEGUN || is_newly_listed ||
         round->is_last) {

@@ -47,6 +47,13 @@ void run_resume(struct archive *archive, const struct columba_future *answer)
     run_next(archive);
 }
 
+/* Of handover_take: nothing is there, nothing from a listed device, or this one is not listed. */
+static bool is_absence(enum columba_error_code code)
+{
+    return code == COLUMBA_ERROR_NOT_FOUND || code == COLUMBA_ERROR_WRONG_KEY ||
+           code == COLUMBA_ERROR_NOT_ALLOWED;
+}
+
 static void answered(struct columba_future *answer, void *user)
 {
     struct archive *archive = user;
@@ -61,6 +68,8 @@ static void answered(struct columba_future *answer, void *user)
     run->too_large += is_skipped;
     is_skipped |= run->round.survives_error;
     run->round.survives_error = false;
+    is_skipped |= run->expects_absence && is_absence(answer->error.code);
+    run->expects_absence = false;
     if (answer->client == NULL) {
         /* The client was destroyed, and all futures have ended. */
     } else if (answer->error.code != COLUMBA_ERROR_OK && !is_skipped) {

@@ -22,7 +22,16 @@ typedef void (*archive_step)(struct archive *archive);
 typedef void (*archive_heard)(struct archive *archive, const struct columba_future *answer);
 
 /* archive_recovery.c */
+enum round_kind {
+    ROUND_RECOVERY, /* the snapshots in the store's archive, as archive_state.recovery says */
+    ROUND_MERGE,    /* those in another archive, once */
+    ROUND_CATCH_UP, /* this device's checkpoints */
+};
+
 struct recovery_round {
+    enum round_kind kind;
+    uint64_t checkpoint;      /* by its number: the one that was read last … */
+    uint64_t last_checkpoint; /* … of these */
     struct missed missed;
     struct snapshot_row row; /* that was read last */
     struct mls_buffer box;
@@ -52,6 +61,8 @@ struct archive {
     /* The hash of the device list whose devices have this device's entry key. */
     uint8_t published[ROSTER_HASH_BYTES];
     unsigned purge_retries;
+    uint64_t head_due_ms;    /* when even an idle store checks that its archive is still in use */
+    bool has_tried_catch_up; /* in its last run, so that saving gets the next one */
     struct run {
         const archive_step *steps;     /* that are left; NULL: there is no run */
         struct columba_future *future; /* NULL: nobody waits */
@@ -69,8 +80,16 @@ struct archive {
         bool is_stopped;      /* see enum archive_trust */
         bool is_rotated;      /* the head says so */
         bool has_fresh_keys;  /* they were fetched for the page that is being loaded */
-        archive_step fetched; /* entry_keys_fetch */
+        archive_step fetched; /* entry_keys_fetch and successor_find */
         uint64_t given;       /* entry_keys_give: up to this number */
+        bool is_foreign;      /* the keys are of an archive that the store only merges */
+        uint64_t refused;     /* of that archive's entries */
+        uint8_t cursor[2 * COLUMBA_ROW_KEY_MAX_BYTES]; /* in that archive */
+        size_t cursor_bytes;
+        bool is_load_outdated; /* the load has begun again since its page was requested */
+        unsigned successors;   /* that this run has followed */
+        size_t announced;      /* of `devices` */
+        bool expects_absence;  /* NOT_FOUND and the like answer the question in flight */
         struct recovery_round round;
     } run;
 };
@@ -107,5 +126,23 @@ void entry_keys_fetch(struct archive *archive, archive_step fetched);
 
 /* A step: decrypts what was sent to the user's lost devices, if a round of that is due. */
 void archive_recover(struct archive *archive);
+/* A step: the same from the archive that the run merges. */
+void archive_recover_foreign(struct archive *archive);
+/* A step that needs no archive: decrypts what was sent to this device during its gaps. */
+void archive_catch_up(struct archive *archive);
+
+/* ---- successor.c ---- */
+
+/* These two inside a transaction. Before the store's archive is deleted or replaced: */
+void successor_prepare(struct database *database);
+/* When the store has joined an archive that it has not created: */
+void successor_cancel(struct database *database);
+/* Inside a transaction: whether the user's other devices have yet to get the store's archive. */
+bool successor_is_due(struct database *database);
+/* A step, after run.devices was read: gives them the archive, if that is due. */
+void successor_announce(struct archive *archive);
+/* Reads the keys that have replaced run.keys into run.keys, and calls `found`. If there are none,
+ * the run goes on. */
+void successor_find(struct archive *archive, archive_step found);
 
 #endif

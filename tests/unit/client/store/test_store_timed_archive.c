@@ -379,7 +379,7 @@ static void another_archive_of_the_same_devices_takes_no_archives_place(void **s
     strcpy(earlier, key);
     archive_begins();
     alice_says("one");
-    ENDS(columba_archive_join(store, earlier, NULL), IN_USE);
+    ENDS(columba_archive_join(store, earlier, NULL), OK);
     ENDS(columba_archive_delete(store, earlier, NULL), OK);
     OK(columba_archive_key(store, kept));
     assert_string_equal(kept, key);
@@ -398,7 +398,7 @@ static void another_archive_of_the_same_devices_takes_no_archives_place(void **s
 static void a_key_counts_as_a_whole_and_a_later_one_replaces_it(void **state)
 {
     (void)state;
-    char text[sizeof(key)];
+    char text[sizeof(key)], kept[sizeof(key)];
     struct recovery_key forged;
     archive_begins();
     assert_true(recovery_key_from_text(key, &forged));
@@ -407,8 +407,9 @@ static void a_key_counts_as_a_whole_and_a_later_one_replaces_it(void **state)
         memset(forged.bytes + 24, 0xff, 8 * is_later);
         recovery_key_to_text(&forged, text);
         row_saves(&forged, slice_of("", 1), slice_of_text("1"));
-        assert_int_equal(end_of(columba_archive_join(store, text, NULL)),
-                         is_later ? COLUMBA_ERROR_OK : COLUMBA_ERROR_IN_USE);
+        ENDS(columba_archive_join(store, text, NULL), OK);
+        OK(columba_archive_key(store, kept));
+        assert_string_equal(kept, is_later ? text : key);
     }
 }
 
@@ -716,7 +717,7 @@ static void want_of_memory_costs_no_reaction_its_place_here_or_in_the_archive(vo
     for (size_t bytes = 16; error == ERR_NO_MEMORY; bytes += 16) {
         arena_init(&arena, memory_system(), bytes);
         database_begin(database, DATABASE_WRITE);
-        archive_file_load(store, &entry, &arena);
+        archive_file_load(store, &entry, false, &arena);
         error = database_end(database);
         arena_clear(&arena);
         assert_int_equal(archive_now().unsaved, 1);

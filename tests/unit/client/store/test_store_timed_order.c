@@ -154,7 +154,8 @@ static void a_file_of_format_12_keeps_its_state_until_the_inbox_corrects_it(void
     device_opens();
     membership_tell(HAPPENED_LEFT, 2);
     device_closes();
-    file_do("ALTER TABLE conversation DROP COLUMN left_version; PRAGMA user_version = 12");
+    file_do("ALTER TABLE conversation DROP COLUMN left_version; DROP TABLE checkpoint;"
+            "ALTER TABLE owner DROP COLUMN predecessor; PRAGMA user_version = 12");
     inbox_says(false, 3);
     world.held_type = MESSAGE_INBOX_READ;
     device_opens();
