@@ -294,9 +294,17 @@ static void mark_hole(struct view *view)
     "SELECT" POST_COLUMNS "FROM message WHERE conversation = ?1"                                   \
     " AND is_hidden = 0 AND gone_ms NOT BETWEEN 1 AND ?3"
 
-/* A ciphertext that came only as history, or a tombstone before such: post.c has the forms. */
+/* When the user joined last. If the story lacks that, it was before the first text they read. */
+#define JOINED_AT                                                                                  \
+    " coalesce((SELECT max(s.id) FROM story AS s JOIN story_user ON event = s.number"              \
+    " WHERE s.conversation = ?1 AND s.kind IN (1, 2) AND name = (SELECT user FROM owner)),"        \
+    " (SELECT o.id FROM message AS o WHERE o.conversation = ?1 AND o.is_sealed AND o.form = 0"     \
+    " ORDER BY o.id LIMIT 1), x'ff') "
+/* A ciphertext from before then that came only as history, or a tombstone before such: post.c has
+ * the forms. */
 #define IS_EARLIER(row)                                                                            \
-    " (" row ".incoming = 0 AND (" row ".form = 1 OR " row ".form = 2"                             \
+    " (" row ".incoming = 0 AND " row ".form > 0 AND " row ".id <" JOINED_AT "AND (" row           \
+    ".form = 1 OR " row ".form = 2"                                                                \
     " AND EXISTS (SELECT 1 FROM conversation WHERE id = ?1 AND evidence > 0 AND encryption != 1)"  \
     " AND " row ".id < coalesce((SELECT c.id FROM message AS c WHERE c.conversation = ?1"          \
     " AND c.form = 1 AND c.incoming = 0 ORDER BY c.id DESC LIMIT 1), x''))) "

@@ -283,6 +283,10 @@ static enum post_form form_of(const struct message_history_row *row, bool is_sea
     if (row->is_deleted) {
         return is_sealed ? POST_READABLE : POST_TOMBSTONE;
     }
+    /* An opened reaction leaves only the outline of its message's ciphertext. */
+    if (is_sealed && row->edited.size == 0 && secrecy_of(row, false) == SECRECY_ENCRYPTED) {
+        return POST_CIPHERTEXT;
+    }
     return encryption_of_content(row->content) == ENCRYPTION_END_TO_END ? POST_CIPHERTEXT
                                                                         : POST_READABLE;
 }
