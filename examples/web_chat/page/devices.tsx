@@ -95,28 +95,43 @@ async function backUp(device: Device, showKey: (key: string) => void): Promise<v
 async function restore(device: Device, key: string): Promise<void> {
   const hasStopped = async () => (await device.status()).archive.error?.code === "NOT_ALLOWED";
   if ((await device.status()).archive.exists && !(await syncBackup(device)) && !(await hasStopped())) await device.deleteArchive();
+  const hasUnshownKey = (await device.status()).archive.keepsKey;
   await device.joinArchive({ recoveryKey: key.trim() });
   // Replacing a stopped backup needs its key.
-  if (!(await hasStopped())) await device.forgetArchiveKey();
+  if (!hasUnshownKey && !(await hasStopped())) await device.forgetArchiveKey();
 }
 
-function backupState({ exists, current, loading, error }: Status["archive"]): string {
-  if (!exists) return "This browser has no backup.";
-  if (!current && error?.code === "WRONG_KEY") return "The backup has stopped, because another device has replaced its key.";
-  if (!current && error?.code === "NOT_ALLOWED") return "The backup has stopped, because a device was removed. Make a new one.";
+/** What keeps the backup from becoming complete by itself. */
+export function backupProblem({ exists, current, refused, error }: Status["archive"]): string | undefined {
+  if (!exists || current) return undefined;
+  if (error?.code === "WRONG_KEY") return "The backup has stopped, because another device has deleted it or replaced its key.";
+  if (error?.code === "NOT_ALLOWED") return "The backup has stopped, because a device was removed. Make a new one.";
   if (error && !error.retryable) return `The backup has a problem. ${explain(error)}`;
-  if (current) return "Your backup is up to date.";
-  return loading ? "Your history is being restored." : "Some messages are not backed up yet.";
+  return refused > 0 ? "Some messages in the backup are damaged. Replace the key to make a new one." : undefined;
+}
+
+function backupState(archive: Status["archive"]): string {
+  if (!archive.exists) return "This browser has no backup.";
+  if (archive.current) return "Your backup is up to date.";
+  return backupProblem(archive) ?? (archive.loading ? "Your history is being restored." : "Some messages are not backed up yet.");
+}
+
+export function signOutQuestion(status: Status | undefined): string {
+  const unsent = status?.queued ? `, including ${status.queued} unsent` : "";
+  const question = `Sign out? This erases your keys and messages from this browser${unsent}.`;
+  if (!status || status.archive.current) return question;
+  return `${question}\n\n${backupState(status.archive)} Messages that none of your other devices has will be lost.`;
 }
 
 function Backup({ archive, shownKey, showKey }: { archive: Status["archive"]; shownKey: string; showKey: (key: string) => void }): JSX.Element {
   const { device, online } = useApp();
   const persistent = useIsPersistent();
+  const [isRestored, setIsRestored] = useState(false);
   const exists = archive.current || (archive.exists && archive.error?.code !== "WRONG_KEY");
   const replaces = exists && !archive.keepsKey;
   const submit = async () => {
     if (replaces) {
-      if (!confirm("Replace the recovery key? The old one stops working. Enter the new one on your other devices.")) return;
+      if (!confirm("Replace the recovery key? The old one stops working. Your other devices switch to the new backup by themselves.")) return;
       await replaceBackup(device);
     }
     await backUp(device, showKey);
@@ -133,12 +148,13 @@ function Backup({ archive, shownKey, showKey }: { archive: Status["archive"]; sh
           ? <code id="recovery-key">{shownKey}</code>
           : <button id="back-up" disabled={!online}>{replaces ? "Replace the key" : "Back up and show the key"}</button>}
       </Form>
-      {!exists && (
-        <Form submit={({ key = "" }: Fields) => restore(device, key)} errors={RECOVERY_ERRORS}>
-          <label>Or enter your recovery key <input name="key" autocomplete="off" required /></label>
-          <button id="restore" disabled={!online}>Restore</button>
-        </Form>
-      )}
+      <Form submit={({ key = "" }: Fields) => restore(device, key).then(() => setIsRestored(true))} errors={RECOVERY_ERRORS}>
+        <label>{exists ? "Missing messages? Enter a recovery key, also an earlier one" : "Or enter your recovery key"}
+          <input name="key" autocomplete="off" required onInput={() => setIsRestored(false)} />
+        </label>
+        {isRestored && <p id="restored" class="hint" role="status">The messages of that backup are restored.</p>}
+        <button id="restore" disabled={!online}>Restore</button>
+      </Form>
     </>
   );
 }

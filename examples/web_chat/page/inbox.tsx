@@ -25,6 +25,7 @@ interface Props {
   inbox: List<Conversation>;
   notifications: Notifications;
   hasBackup?: boolean;
+  backupProblem?: string;
 }
 
 function Preview({ entry: { typing, draft, newest, direct }, found, isCurrent }: EntryProps): JSX.Element {
@@ -112,7 +113,7 @@ function Tip({ id, text, action, act }: { id: string; text: string; action: stri
 }
 
 export function Inbox(props: Props): JSX.Element {
-  const { route, inbox, notifications, hasBackup } = props;
+  const { route, inbox, notifications, hasBackup, backupProblem } = props;
   const { device, online } = useApp();
   const [search, setSearch] = useState("");
   const isAtRisk = !useIsPersistent(notifications.state) && !hasBackup && inbox.items.length > 0;
@@ -132,6 +133,12 @@ export function Inbox(props: Props): JSX.Element {
         <Tip id="notifications-tip" text="Get a notification when a message arrives." action="Turn on" act={notifications.allow} />
       )}
       {isAtRisk && <Tip id="eviction-tip" text={EVICTION_WARNING} action="Back up" act={() => navigate({ dialog: "devices" })} />}
+      {backupProblem && (
+        <div id="backup-warning" class="tip warning" role="alert">
+          <p class="error">{backupProblem}</p>
+          <button onClick={() => navigate({ dialog: "devices" })}>Fix the backup</button>
+        </div>
+      )}
       <footer>
         <button id="profile" class="row" title="Profile and settings" onClick={() => navigate({ dialog: "settings" })}>
           <UserAvatar user={device.user} />

@@ -6,7 +6,7 @@ import { type JSX, render } from "preact";
 import { useEffect, useMemo, useReducer, useState } from "preact/hooks";
 import { type App, AppContext, useApp } from "./app.js";
 import { Chat } from "./chat.js";
-import { DevicesDialog, LinkScreen, useLinking } from "./devices.js";
+import { DevicesDialog, LinkScreen, backupProblem, signOutQuestion, useLinking } from "./devices.js";
 import { explain } from "./errors.js";
 import { Inbox } from "./inbox.js";
 import { SHORTCUTS, onShortcut } from "./keyboard.js";
@@ -44,7 +44,8 @@ function Messenger({ status, membershipEvents }: { status?: Status; membershipEv
   const chats: Conversation[] = inbox.items.filter(({ left }) => !left);
   return (
     <div class={route.chat ? "app open" : "app"}>
-      <Inbox route={route} inbox={inbox} notifications={notifications} hasBackup={status?.archive.exists} />
+      <Inbox route={route} inbox={inbox} notifications={notifications} hasBackup={status?.archive.exists}
+        backupProblem={status && backupProblem(status.archive)} />
       {route.chat && (inbox.items.length > 0 || !inbox.loading)
         ? <Chat key={`${route.found} ${route.chat}`} name={route.chat} route={route} chats={chats} membershipEvents={membershipEvents} />
         : <Welcome />}
@@ -105,8 +106,7 @@ function SignedIn({ login }: { login: Login }): JSX.Element {
   const me = useLinking(device);
   const run = (work: Promise<unknown>) => void work.catch((reason) => setError(explain(reason)));
   const leave = async () => {
-    const queued = (await device?.status().catch(() => undefined))?.queued;
-    if (!confirm(`Sign out? This erases your keys and messages from this browser${queued ? `, including ${queued} unsent` : ""}.`)) return;
+    if (!confirm(signOutQuestion(await device?.status().catch(() => undefined)))) return;
     setIsLeaving(true);
     await signOut(user, device);
   };
