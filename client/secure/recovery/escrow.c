@@ -78,12 +78,20 @@ void escrow_restart(struct database *database)
                 VALUES(of_number(start)));
 }
 
-bool escrow_has_earlier_life(struct device *device)
+enum columba_error escrow_origin_read(struct device *device, enum escrow_origin *out_origin)
 {
-    database_begin(&device->database, DATABASE_READ);
-    const uint64_t was_restored =
-        database_number(&device->database, "SELECT was_restored FROM owner");
-    return database_end(&device->database) != COLUMBA_OK || was_restored != 0;
+    struct database *database = &device->database;
+    enum escrow_origin origin = ESCROW_ORIGINAL;
+    database_begin(database, DATABASE_READ);
+    if (database_number(database, "SELECT was_restored FROM owner") != 0) {
+        const uint64_t count = database_number(database, "SELECT 1 FROM snapshots WHERE owner = 0");
+        origin = count > 0 ? ESCROW_RESTARTED : ESCROW_RESTARTING;
+    }
+    const enum columba_error error = database_end(database);
+    if (error == COLUMBA_OK) {
+        *out_origin = origin;
+    }
+    return error;
 }
 
 /* ---- writing one ---- */

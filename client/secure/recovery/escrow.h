@@ -52,8 +52,14 @@ bool escrow_is_complete(struct device *device);
 /* Inside a transaction, when the key file is found to be an old copy. The escrow is incomplete
  * until the device has written all snapshots again. */
 void escrow_restart(struct database *database);
-/* Whether the key file was ever found to be an old copy. True too after an error. */
-bool escrow_has_earlier_life(struct device *device);
+
+enum escrow_origin {
+    ESCROW_ORIGINAL,
+    ESCROW_RESTARTING, /* the key file is an old copy, and its snapshots are still missing */
+    ESCROW_RESTARTED,
+};
+
+enum columba_error escrow_origin_read(struct device *device, enum escrow_origin *out_origin);
 
 /* Inside a transaction. The saved key packages, as MLS vectors. */
 void escrow_packages_append(struct database *database, struct mls_buffer *out);

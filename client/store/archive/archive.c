@@ -165,8 +165,10 @@ static void snapshots_renew(struct archive *archive)
 static void copy_told(struct archive *archive, const struct columba_future *answer)
 {
     (void)answer;
-    struct device *device = archive->store->secure->device;
-    if (!escrow_is_complete(device) && escrow_has_earlier_life(device)) {
+    if (!run_origin_read(archive)) {
+        return;
+    }
+    if (archive->run.origin == ESCROW_RESTARTING) {
         struct database *database = run_file_begin(archive, DATABASE_MAKE_SURE);
         archive_file_load_again(database);
         if (archive_keys_have_recovery(&archive->run.keys)) {
@@ -286,6 +288,10 @@ static void rows_delete(struct archive *archive)
 
 /* ---- steps: loading ---- */
 
+#define ALTERED_TEXT                                                                               \
+    "some messages in the archive were altered and were skipped; the rest were loaded. A device "  \
+    "that has them can create a new archive"
+
 static void load(struct archive *archive);
 
 /* Into the archive's arena, in the place of the one before. */
@@ -388,9 +394,7 @@ static void load_done(struct archive *archive)
         return;
     }
     if ((archive->run.is_foreign ? archive->run.refused : refused) > 0) {
-        run_fail(archive, ERR_CORRUPT,
-                 "some messages in the archive were altered and were skipped; the rest were "
-                 "loaded. A device that has them can create a new archive");
+        run_fail(archive, ERR_CORRUPT, ALTERED_TEXT);
     } else {
         run_done(archive);
     }
@@ -726,5 +730,7 @@ void columba_archive_status_get(struct columba_store *store,
         out_status->is_current = has_caught_up(store, &state);
     } else if (state.has_skipped && out_status->error.code == COLUMBA_ERROR_OK) {
         error_fill(&out_status->error, ERR_TOO_LARGE, "%s", TOO_LARGE_TEXT);
+    } else if (state.refused > 0 && out_status->error.code == COLUMBA_ERROR_OK) {
+        error_fill(&out_status->error, ERR_CORRUPT, "%s", ALTERED_TEXT);
     }
 }

@@ -446,7 +446,7 @@ static void snapshot_told(struct archive *archive, const struct columba_future *
     if (!has_row) {
         deletion_ask(archive);
     } else if (memcmp(row->device, own.data, own.size) == 0 &&
-               !escrow_has_earlier_life(archive->store->secure->device)) {
+               archive->run.origin == ESCROW_ORIGINAL) {
         round->row = *row;
         device_skip(&round->row);
         snapshot_ask(archive);
@@ -535,7 +535,9 @@ void archive_recover_foreign(struct archive *archive)
 {
     COLUMBA_ASSERT(archive->run.is_foreign);
     round_begin(archive, ROUND_MERGE);
-    snapshot_ask(archive);
+    if (run_origin_read(archive)) {
+        snapshot_ask(archive);
+    }
 }
 
 void archive_catch_up(struct archive *archive)
@@ -573,7 +575,7 @@ void archive_recover(struct archive *archive)
     }
     if (run->round.recovery == RECOVERY_NONE) {
         run_next(archive);
-    } else {
+    } else if (run_origin_read(archive)) {
         run_ask(archive, handover_devices(archive->store->secure, &run->devices, &run->call),
                 devices_told);
     }

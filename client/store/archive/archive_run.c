@@ -1,5 +1,7 @@
 #include "client/store/archive/archive_run.h"
 
+#include "client/secure/job.h"
+
 void run_drop(struct archive *archive)
 {
     for (size_t i = 0; i < archive->run.asking_count; i++) {
@@ -106,6 +108,16 @@ bool run_file_end(struct archive *archive)
         return false;
     }
     return true;
+}
+
+bool run_origin_read(struct archive *archive)
+{
+    struct device *device = archive->store->secure->device;
+    const enum columba_error error = escrow_origin_read(device, &archive->run.origin);
+    if (error != COLUMBA_OK) {
+        run_fail(archive, error, device->database.text);
+    }
+    return error == COLUMBA_OK;
 }
 
 /* ---- rows ---- */

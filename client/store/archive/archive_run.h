@@ -90,6 +90,7 @@ struct archive {
         unsigned successors;   /* that this run has followed */
         size_t announced;      /* of `devices` */
         bool expects_absence;  /* NOT_FOUND and the like answer the question in flight */
+        enum escrow_origin origin;
         struct recovery_round round;
     } run;
 };
@@ -105,6 +106,8 @@ bool run_ask(struct archive *archive, struct columba_future *question, archive_h
 struct database *run_file_begin(struct archive *archive, enum database_use use);
 /* False: the run has failed. */
 bool run_file_end(struct archive *archive);
+/* Sets run.origin. False: the run has failed. */
+bool run_origin_read(struct archive *archive);
 
 /* The archive's partition of a table. */
 struct columba_row_range run_range(struct archive *archive, const char *table);

@@ -102,12 +102,12 @@ async function restore(device: Device, key: string): Promise<void> {
 }
 
 /** What keeps the backup from becoming complete by itself. */
-export function backupProblem({ exists, current, refused, error }: Status["archive"]): string | undefined {
+export function backupProblem({ exists, current, error }: Status["archive"]): string | undefined {
   if (!exists || current) return undefined;
   if (error?.code === "WRONG_KEY") return "The backup has stopped, because another device has deleted it or replaced its key.";
   if (error?.code === "NOT_ALLOWED") return "The backup has stopped, because a device was removed. Make a new one.";
-  if (error && !error.retryable) return `The backup has a problem. ${explain(error)}`;
-  return refused > 0 ? "Some messages in the backup are damaged. Replace the key to make a new one." : undefined;
+  if (error?.code === "CORRUPT") return "Some messages in the backup cannot be read. Replace the key to make a new one.";
+  return error && !error.retryable ? `The backup has a problem. ${explain(error)}` : undefined;
 }
 
 function backupState(archive: Status["archive"]): string {

@@ -662,7 +662,8 @@ static void a_call_without_memory_says_so_and_can_be_repeated(void **state)
         assert_true(strcmp(status.error.text, error_text(ERR_NO_MEMORY)) != 0 ||
                     code == COLUMBA_ERROR_NO_MEMORY);
         assert_true(code != COLUMBA_ERROR_OK || archive_now().unsaved == 0);
-        assert_true(code != COLUMBA_ERROR_OK || asked(MESSAGE_WIDE_WRITE) == 1);
+        /* The entry, and the new archive for the one listed device. */
+        assert_true(code != COLUMBA_ERROR_OK || asked(MESSAGE_WIDE_WRITE) == 2);
         while (!client_is_connected(client->core)) { /* an answer found no memory */
             pass(50);
         }
